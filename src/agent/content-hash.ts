@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { ServiceDefinition } from '../config/index.js'
+import { serviceOptions } from '../catalog/model/service-options.js'
 
 /**
  * Hashes the fields that `/v1/agent/service/:id` returns, which exclude checks. The result is 16 hex digits and
@@ -22,6 +23,7 @@ export function contentHash(service: ServiceDefinition): string {
     service.weights.warning,
     service.enableTagOverride,
     ...(service.mesh === undefined ? [] : [service.mesh]),
+    ...Object.entries(serviceOptions(service)),
   ]
   return createHash('sha256').update(JSON.stringify(shown)).digest('hex').slice(0, 16)
 }

@@ -19,8 +19,9 @@ export const wanTranslation: AddressTranslation = {
   },
   service: service => {
     const wan = service.taggedAddresses?.wan
-    return wan === undefined || wan.address === ''
-      ? service
-      : { ...service, address: wan.address, port: wan.port > 0 ? wan.port : service.port }
+    if (wan === undefined || wan.address === '') return service
+    const port = wan.port > 0 ? wan.port : service.port
+    const ports = service.ports?.map(one => (one.default ? { ...one, port } : one))
+    return { ...service, address: wan.address, port, ...(ports !== undefined && { ports }) }
   },
 }

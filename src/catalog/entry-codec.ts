@@ -3,11 +3,13 @@ import { isObject, type Fields } from '../lib/data/plain-data.js'
 import { revision, type Entry } from '../store/index.js'
 import { bytes, list, number, parse, text, stringMap } from './fields.js'
 import type { Check, CheckData, Instance, MeshData, Node, NodeData, Revisions, Service, ServiceData } from './types.js'
+import { localityField } from './model/locality.js'
+import { serviceOptions } from './model/service-options.js'
 
 /** A check with the name and tags that its service had when the check was written. */
 export type StoredCheck = CheckData & Pick<Check, 'serviceName' | 'serviceTags'>
 
-const nodeFields = ['node', 'id', 'address', 'taggedAddresses', 'meta', 'origin'] as const
+const nodeFields = ['node', 'id', 'address', 'taggedAddresses', 'meta', 'locality', 'origin'] as const
 
 export const encodeNode = (data: NodeData): Uint8Array => bytes(picked(data, nodeFields))
 
@@ -31,6 +33,9 @@ export const encodeService = (data: ServiceData): Uint8Array =>
     weights: data.weights.passing === 1 && data.weights.warning === 1 ? undefined : data.weights,
     enableTagOverride: data.enableTagOverride || undefined,
     mesh: data.mesh,
+    ports: data.ports,
+    locality: data.locality,
+    priority: data.priority,
   } satisfies Record<keyof ServiceData, unknown>)
 
 export const encodeCheck = (data: StoredCheck): Uint8Array =>
@@ -63,6 +68,7 @@ function nodeOf(fields: Fields, { created, modified }: Revisions): Node {
     address: text(fields.address),
     taggedAddresses: stringMap(fields.taggedAddresses),
     meta: stringMap(fields.meta),
+    ...localityField(fields.locality),
     ...(typeof fields.origin === 'string' && { origin: fields.origin }),
     created,
     modified,
@@ -88,6 +94,7 @@ function serviceOf(fields: Fields, { created, modified }: Revisions): Service {
     enableTagOverride: fields.enableTagOverride === true,
     created,
     modified,
+    ...serviceOptions(fields),
     ...(isObject(fields.mesh) && { mesh: mesh(fields.mesh) }),
   }
 }

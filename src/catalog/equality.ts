@@ -1,6 +1,7 @@
 import { sameData } from '../lib/data/plain-data.js'
 import type { StoredCheck } from './entry-codec.js'
 import type { NodeData, ServiceData } from './types.js'
+import { sameOptions } from './model/service-options.js'
 
 /** Whether two nodes are equal, ignoring map key order. */
 export const sameNode = (a: NodeData, b: NodeData): boolean =>
@@ -10,6 +11,7 @@ export const sameNode = (a: NodeData, b: NodeData): boolean =>
   && a.origin === b.origin
   && sameData(a.taggedAddresses, b.taggedAddresses)
   && sameData(a.meta, b.meta)
+  && sameData(a.locality, b.locality)
 
 /** Whether two services are equal. Tag order matters. */
 export const sameService = (a: ServiceData, b: ServiceData): boolean =>
@@ -27,6 +29,7 @@ export const sameService = (a: ServiceData, b: ServiceData): boolean =>
   && sameData(a.meta, b.meta)
   && sameData(a.taggedAddresses, b.taggedAddresses)
   && sameData(a.mesh, b.mesh)
+  && sameOptions(a, b)
 
 /** Whether two checks are equal. Ignores `since`, which changes only with the status. */
 export const sameCheck = (a: StoredCheck, b: StoredCheck): boolean =>

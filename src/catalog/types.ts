@@ -1,4 +1,6 @@
 import type { Revision } from '../store/index.js'
+import type { Locality } from './model/locality.js'
+import type { ServiceOptions } from './model/service-options.js'
 
 /** Addresses of a node or service by network name (`lan`, `wan`, `lan_ipv4`, ...). */
 export type NodeAddresses = Readonly<Record<string, string>>
@@ -24,6 +26,7 @@ export interface NodeData {
   readonly address: string
   readonly taggedAddresses: NodeAddresses | null
   readonly meta: Readonly<Record<string, string>> | null
+  readonly locality?: Locality
   /** Address of the Consul cluster that this node and its entries are mirrored from, if any. */
   readonly origin?: string
 }
@@ -38,7 +41,7 @@ export interface MeshData {
 }
 
 /** A service instance without its revisions. An empty `address` means the node's address. */
-export interface ServiceData {
+export interface ServiceData extends ServiceOptions {
   readonly node: string
   readonly id: string
   readonly name: string

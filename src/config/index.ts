@@ -20,3 +20,4 @@ export { ConfigSource, type ConfigLoad, type LastGoodStore, type SourceInput } f
 export type { ConfigFormat } from './read/syntax/index.js'
 export { validatePaths, validateText, type Validation } from './validate.js'
 export type { FileSubject } from './file-subjects.js'
+export { changeDetails } from './change-details.js'

@@ -40,7 +40,7 @@ const names: readonly (readonly [string, string])[] = [
 ]
 
 /** Maps whose members are not settings of their own, so they are compared as a whole. */
-const whole = new Set(['nodeMeta', 'taggedAddresses', 'dns.serviceTtl', 'http.responseHeaders'])
+const whole = new Set(['nodeMeta', 'locality', 'taggedAddresses', 'dns.serviceTtl', 'http.responseHeaders'])
 
 /** Settings without a config key: `dev` is only a flag, and the others are derived. */
 const keyless = new Set(['dev', 'engine', 'lone'])

@@ -1,6 +1,7 @@
 import type { AutopilotConfiguration } from '../catalog/model/autopilot.js'
 import type { Duration } from '../lib/time/duration.js'
 import type { AgentTls, ListenerTls } from '../lib/net/certificates/tls-settings.js'
+import type { Locality } from '../catalog/model/locality.js'
 
 /** The tokens that an agent uses for its own operations and for requests without a token. */
 export type AgentToken = 'default' | 'agent' | 'agentRecovery' | 'replication' | 'configFileServiceRegistration' | 'dns'
@@ -17,6 +18,8 @@ export interface Settings {
   readonly nodeId: string
   readonly disableHostNodeId: boolean
   readonly nodeMeta: Readonly<Record<string, string>>
+  /** Both strings are empty if none is configured. */
+  readonly locality: Locality
   /** Only the user-defined ones. The agent fills in lan, wan and their _ipv4/_ipv6 forms. */
   readonly taggedAddresses: Readonly<Record<string, string>>
   /** '' only with -dev. */

@@ -1,5 +1,6 @@
 import type { AccessKind, DeclaredAccess } from '../acl/policy/index.js'
 import type { CheckKindOptions } from '../checks/schema/index.js'
+import type { ServiceOptions } from '../catalog/model/service-options.js'
 
 /**
  * A position in a file. `file` is the path as the user gave it (directory plus file name); line and column are 1-based.
@@ -51,7 +52,7 @@ export interface CheckDefinition {
 }
 
 /** A service ready to register, with defaults applied. The order of `checks` determines their numbered IDs. */
-export interface ServiceDefinition {
+export interface ServiceDefinition extends ServiceOptions {
   readonly id: string
   readonly name: string
   readonly kind: string

@@ -16,6 +16,8 @@ export type NamedQuestion =
       readonly zone: string
       readonly service: string
       readonly tag: string
+      /** The name of a port that the instances must have. */
+      readonly port?: string
       readonly datacenter: string
     }
   | { readonly kind: 'node'; readonly zone: string; readonly node: string; readonly datacenter: string }
@@ -25,8 +27,10 @@ export type NamedQuestion =
   | { readonly kind: 'reverse'; readonly address: Uint8Array | undefined }
   | { readonly kind: 'outside' }
 
+export type ServiceName = NamedQuestion & { readonly kind: 'service' }
+
 /**
- * Parses a name as Consul 1.10 does: strips the zone, then scans the labels from the right for a keyword such as
+ * Parses a name as Consul does: strips the zone, then scans the labels from the right for a keyword such as
  * `service`. An optional datacenter follows the keyword and the subject precedes it. `labels` are in their original
  * case. SOA and NS questions refer to the zone whatever precedes it, and SRV questions may omit `service` (RFC 2782).
  */
@@ -57,13 +61,14 @@ const kinds = new Set(['service', 'connect', 'ingress', 'node', 'query', 'addr']
 
 function readSubject(labels: readonly string[], type: number, zone: string): NamedQuestion {
   const unknown: NamedQuestion = { kind: 'unknown', zone }
+  const withPort = readPortName(labels, zone)
+  if (withPort !== undefined) return withPort
   const at = labels.findLastIndex(label => kinds.has(label) || (type === recordType.SRV && label.startsWith('_')))
   if (at < 0) return unknown
   const named = kinds.has(labels[at] ?? '')
   const subject = labels.slice(0, named ? at : at + 1)
-  const after = labels.slice(at + 1)
-  if (subject.length === 0 || after.length > 1) return unknown
-  const datacenter = after[0] ?? ''
+  const datacenter = datacenterOf(labels.slice(at + 1))
+  if (subject.length === 0 || datacenter === undefined) return unknown
   switch (named ? labels[at] : 'service') {
     case 'service':
       return { kind: 'service', zone, ...serviceAndTag(subject), datacenter }
@@ -77,6 +82,26 @@ function readSubject(labels: readonly string[], type: number, zone: string): Nam
     default:
       return unknown
   }
+}
+
+/** Parses the labels before the zone: none, `dc1` or `dc1.dc`. Returns undefined for anything else. */
+export const datacenterOf = (labels: readonly string[]): string | undefined =>
+  labels.length < 2 || (labels.length === 2 && labels[1] === 'dc') ? (labels[0] ?? '') : undefined
+
+/** Parses `SUBJECT.service.PORT.port[.DATACENTER]`. The port may be named like a keyword. */
+function readPortName(labels: readonly string[], zone: string): NamedQuestion | undefined {
+  const at = labels.findLastIndex((label, i) => label === 'service' && labels[i + 2] === 'port')
+  const [rest, port] = [labels.slice(at + 3), labels[at + 1]]
+  const datacenter = datacenterOf(rest)
+  // In `service.x.port.service.consul`, the labels are a tag and a service named "port".
+  if (at < 1 || port === undefined || datacenter === undefined || rest.some(label => kinds.has(label))) return undefined
+  return { kind: 'service', zone, ...serviceAndTag(labels.slice(0, at)), port, datacenter }
+}
+
+/** Splits what stands in the place of a tag, if it has the RFC 2782 form `_PORT._tcp[.TAG]`. */
+export function splitPortPrefix(labels: string): { readonly port: string; readonly tag: string } | undefined {
+  const [, port, tag = ''] = /^_([^.]+)\._(?:tcp|udp)(?:\.(.+))?$/.exec(labels) ?? []
+  return port === undefined ? undefined : { port, tag }
 }
 
 /** Parses `_web._tcp` (any instance), `_web._v1` (with that tag), or `[tag.]web`, where the tag may contain dots. */

@@ -1,5 +1,6 @@
 import { answerSet, failure, noSuchName, noData, type ZoneQuestion } from './cache/answer-sets.js'
 import type { LookupContext } from './lookup-context.js'
+import { isEmptyNonTerminal } from './empty-names.js'
 import { readName, type NamedQuestion } from './names.js'
 import { answerAddress, answerNode } from './records/node-records.js'
 import { rcode, recordType } from './wire/protocol.js'
@@ -7,8 +8,7 @@ import type { Query } from './wire/query.js'
 import type { AnswerSet } from './records/records.js'
 import { answerQuery, answerService } from './records/service-records.js'
 import { answerApex, answerReverse } from './records/zone-records.js'
-import type { Instance } from '../catalog/index.js'
-import { hasTag, isHealthy } from './records/health.js'
+import type { ResolvedQuery } from '../catalog/index.js'
 
 /**
  * Turns NXDOMAIN into NODATA where names exist below the name. A resolver takes NXDOMAIN to cover the whole subtree
@@ -17,37 +17,8 @@ import { hasTag, isHealthy } from './records/health.js'
 function withEmptyNames(gathering: LookupContext, ask: ZoneQuestion, named: NamedQuestion, set: AnswerSet): AnswerSet {
   if (set.rcode !== rcode.NXDOMAIN) return set
   // Built again in either case, since the lookup may add to what a cached answer depends on.
-  return exists(gathering, ask, named) ? noData(gathering, ask) : noSuchName(gathering, ask)
+  return isEmptyNonTerminal(gathering, ask, named) ? noData(gathering, ask) : noSuchName(gathering, ask)
 }
-
-function exists(gathering: LookupContext, ask: ZoneQuestion, named: NamedQuestion): boolean {
-  if (named.kind === 'node') return gathering.hasNodeBelow(named.datacenter, named.node)
-  if (named.kind === 'service') {
-    // `_tcp.service` and `_tag.service` are the parents of RFC 2782 names.
-    if (named.tag === '' && named.service.startsWith('_')) return gathering.hasDatacenter(named.datacenter)
-    return named.tag !== '' && tagsOf(gathering, named).some(tag => tag.toLowerCase().endsWith(`.${named.tag}`))
-  }
-  if (named.kind !== 'unknown') return false
-  const labels = ask.name.toLowerCase().split('.')
-  // `_web._tcp.consul` has only SRV records.
-  const asSrv = readName(labels, recordType.SRV, gathering.profile)
-  if (asSrv.kind === 'service')
-    return healthy(gathering, asSrv).some(one => hasTag(one, asSrv.tag)) || exists(gathering, ask, asSrv)
-  const [first = '', second, ...more] = labels.slice(0, -named.zone.split('.').length)
-  if (more.length > 0) return false
-  if (branches.has(first)) return gathering.hasDatacenter(second ?? '')
-  return second === undefined && gathering.hasDatacenter(first)
-}
-
-const branches = new Set(['service', 'node', 'query', 'addr'])
-
-type ServiceName = NamedQuestion & { readonly kind: 'service' }
-
-const healthy = (gathering: LookupContext, { datacenter, service }: ServiceName): readonly Instance[] =>
-  (gathering.instances(datacenter, service) ?? []).filter(one => isHealthy(one, gathering.profile.onlyPassing))
-
-const tagsOf = (gathering: LookupContext, named: ServiceName): readonly string[] =>
-  healthy(gathering, named).flatMap(({ service }) => service.tags)
 
 /** Maximum length of a chain of names followed inside the zone. */
 const maxDepth = 3
@@ -96,7 +67,7 @@ function answer(gathering: LookupContext, ask: ZoneQuestion, named: NamedQuestio
     case 'query':
       return isForeign(gathering, named.datacenter)
         ? noSuchName(gathering, ask)
-        : answerQuery(gathering, ask, gathering.query(named.query))
+        : answerQuery(gathering, ask, resolveQuery(gathering, named.query))
     case 'apex':
       return answerApex(gathering, ask)
     case 'transfer':
@@ -108,6 +79,13 @@ function answer(gathering: LookupContext, ask: ZoneQuestion, named: NamedQuestio
     case 'outside':
       return 'outside'
   }
+}
+
+/** Resolves `NAME` or `_NAME._PROTOCOL`. A template may match the second form as it is, and then takes precedence. */
+function resolveQuery(gathering: LookupContext, name: string): ResolvedQuery | undefined {
+  const literal = gathering.query(name)
+  const [, bare] = /^_(.+)\._[^.]+$/.exec(name) ?? []
+  return bare === undefined || (literal?.instances.length ?? 0) > 0 ? literal : gathering.query(bare)
 }
 
 /** Only local prepared queries are served; they fail over to other datacenters themselves. */

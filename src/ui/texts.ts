@@ -139,6 +139,10 @@ export const texts = {
     deregisterMore: 'It was registered through the API and stays removed until it is registered again.',
     fileHint: 'To remove it, remove it from the file',
     tags: 'Tags',
+    ports: 'Ports',
+    defaultPort: '(default)',
+    priority: 'Priority',
+    locality: 'Locality',
     details: (id: string) => `Details of ${id}`,
   },
   nodes: {

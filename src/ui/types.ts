@@ -36,6 +36,9 @@ export interface Service {
   readonly Tags: readonly string[] | null
   readonly Address: string
   readonly Port: number
+  readonly Ports?: readonly { readonly Name: string; readonly Port: number; readonly Default: boolean }[]
+  readonly Priority?: number
+  readonly Locality?: { readonly Region: string; readonly Zone: string }
   readonly Meta: Readonly<Record<string, string>> | null
 }
 

@@ -5,10 +5,7 @@ import { serve, type Served } from './support/serve.js'
 
 type Json = Readonly<Record<string, unknown>>
 
-/**
- * Leaves the indexes out of an answer, after seeing that they are there and above 0, and since when checks have their
- * status, which Consul does not say.
- */
+/** Removes the indexes, which must be above 0, and `StatusSince`, which Consul lacks. */
 function withoutIndexes(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutIndexes)
   if (typeof value !== 'object' || value === null) return value
@@ -47,6 +44,7 @@ const check = (node: string, id: string, more: Json = {}): Json => ({
   Timeout: '',
   ExposedPort: 0,
   Definition: {},
+  PeerName: '',
   ...more,
 })
 
@@ -194,6 +192,7 @@ void t.test('views hold exactly what Consul shows', async t => {
         EnableTagOverride: false,
         Proxy: {},
         Connect: {},
+        PeerName: '',
       },
     ],
   })
@@ -234,6 +233,7 @@ void t.test('views hold exactly what Consul shows', async t => {
         EnableTagOverride: false,
         Proxy: {},
         Connect: {},
+        PeerName: '',
       },
       Checks: [check('a', 'alive'), check('a', 'web1', { ServiceID: 'web1', ServiceName: 'web', ServiceTags: ['v1'] })],
     },

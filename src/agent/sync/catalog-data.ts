@@ -2,6 +2,8 @@ import type { CheckData, NodeData, ServiceData } from '../../catalog/index.js'
 import type { ServiceDefinition, Settings } from '../../config/index.js'
 import type { LocalCheck } from '../api.js'
 import { storedOutput } from '../../catalog/model/entry-limits.js'
+import { localityField } from '../../catalog/model/locality.js'
+import { serviceOptions } from '../../catalog/model/service-options.js'
 
 /** Returns this node's catalog entry. As in Consul, its meta always includes an empty network segment. */
 export function nodeData(settings: Settings, nodeId: string): NodeData {
@@ -20,6 +22,7 @@ export function nodeData(settings: Settings, nodeId: string): NodeData {
       ...settings.taggedAddresses,
     },
     meta: { ...settings.nodeMeta, 'consul-network-segment': '' },
+    ...localityField(settings.locality),
   }
 }
 
@@ -40,6 +43,7 @@ export function serviceData(node: string, service: ServiceDefinition): ServiceDa
     socketPath,
     weights,
     enableTagOverride,
+    ...serviceOptions(service),
     ...(mesh !== undefined && { mesh }),
   }
 }

@@ -13,6 +13,7 @@ import { sameData } from '../../lib/data/plain-data.js'
 import type { LocalCheck, LocalReads } from '../api.js'
 import { originText } from '../sources/source.js'
 import { checkData, serviceData } from './catalog-data.js'
+import { sameOptions } from '../../catalog/model/service-options.js'
 
 /** This server's `consul` service in the catalog. Undefined on a client agent. */
 export type ServersService = Omit<ServiceData, 'node'> | undefined
@@ -76,6 +77,7 @@ export const sameNode = (remote: NodeContents, wanted: NodeData): boolean =>
   && remote.node.address === wanted.address
   && sameMap(remote.node.taggedAddresses, wanted.taggedAddresses)
   && sameMap(remote.node.meta, wanted.meta)
+  && sameData(remote.node.locality, wanted.locality)
 
 function compareServices(local: LocalReads, remote: NodeContents, node: string, options: CompareOptions) {
   const held = new Map(remote.services.map(service => [service.id, service]))
@@ -166,6 +168,7 @@ const sameService = (there: Service, wanted: ServiceData): boolean =>
   && sameMap(there.meta, wanted.meta)
   && sameMap(there.taggedAddresses, wanted.taggedAddresses)
   && sameData(there.mesh, wanted.mesh)
+  && sameOptions(there, wanted)
 
 const sameCheck = (there: Check, wanted: CheckData, ignoreOutput: boolean): boolean =>
   there.name === wanted.name

@@ -19,9 +19,9 @@ const common = ['CreateIndex', 'ModifyIndex', 'Hash', 'Namespace', 'Partition', 
 
 /** Fields that are imported or belong to the service mesh, by record type and path. */
 const known: Readonly<Record<string, string>> = {
-  'Register': 'ID Node Address TaggedAddresses NodeMeta SkipNodeUpdate Service Check Checks',
+  'Register': 'ID Node Address TaggedAddresses NodeMeta Locality SkipNodeUpdate Service Check Checks',
   'Register.Service':
-    'Kind ID Service Tags Address TaggedAddresses Meta Port SocketPath Weights EnableTagOverride Proxy Connect LocallyRegisteredAsSidecar',
+    'Kind ID Service Tags Address TaggedAddresses Meta Port Ports Locality SocketPath Weights EnableTagOverride Proxy Connect LocallyRegisteredAsSidecar',
   'Register.Check':
     'Node CheckID Name Status Notes Output ServiceID ServiceName ServiceTags Type Interval Timeout ExposedPort Definition',
   'KVS': 'Key Value Flags LockIndex Session',

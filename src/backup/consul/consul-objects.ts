@@ -14,6 +14,8 @@ import { milliseconds, type Duration } from '../../lib/time/duration.js'
 import { list, number, text, stringMap } from '../../lib/data/field-values.js'
 import { objectsOf, fieldsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
 import { revision } from '../../store/index.js'
+import { localityFromJson } from '../../catalog/model/locality.js'
+import { serviceOptionsFromJson } from '../../catalog/model/service-options.js'
 
 /** Seconds from Go's zero time (year 1) to the Unix epoch. */
 const goEpoch = 62_135_596_800n
@@ -66,6 +68,7 @@ export function registrationOf(fields: Fields): RegisterRequest {
     address: text(fields.Address),
     taggedAddresses: stringMap(fields.TaggedAddresses),
     meta: stringMap(fields.NodeMeta),
+    ...localityFromJson(fields.Locality),
     ...(isObject(service) && { service: serviceOf(service) }),
     ...(isObject(check) && { checks: [checkOf(check)] }),
   }
@@ -91,6 +94,7 @@ export function serviceOf(fields: Fields): RegisterService {
     socketPath: text(fields.SocketPath),
     weights: { passing: number(weights.Passing, 1), warning: number(weights.Warning, 1) },
     enableTagOverride: fields.EnableTagOverride === true,
+    ...serviceOptionsFromJson(fields),
   }
 }
 

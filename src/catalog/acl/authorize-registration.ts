@@ -104,6 +104,7 @@ function changesNode(node: NonNullable<ReturnType<DraftReads['nodes']['find']>>,
     || address !== node.address
     || !sameData(taggedAddresses ?? {}, node.taggedAddresses ?? {})
     || !sameData(meta ?? {}, node.meta ?? {})
+    || !sameData(request.locality, node.locality)
   )
 }
 

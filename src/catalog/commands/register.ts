@@ -10,6 +10,9 @@ import { upsertNode } from './upsert-node.js'
 import { outputProblem, tagsProblem } from '../model/entry-limits.js'
 import { impliedType } from '../../checks/schema/index.js'
 import { formatDuration, milliseconds, parseDuration } from '../../lib/time/duration.js'
+import { localityField, type Locality } from '../model/locality.js'
+import { defaultPort } from '../model/ports.js'
+import { serviceOptions, serviceOptionsError } from '../model/service-options.js'
 
 type Definition = Readonly<Record<string, unknown>>
 
@@ -60,6 +63,7 @@ export interface RegisterRequest {
   readonly address?: string
   readonly taggedAddresses?: NodeAddresses | null
   readonly meta?: Readonly<Record<string, string>> | null
+  readonly locality?: Locality
   /** Do not update an existing node. */
   readonly skipNodeUpdate?: boolean
   readonly service?: RegisterService
@@ -95,10 +99,11 @@ export const register = (request: RegisterRequest): Command<{ readonly writes: n
 
 function registerNode(
   draft: Draft,
-  { node, id = '', address = '', taggedAddresses = null, meta = null, skipNodeUpdate }: RegisterRequest,
+  { node, id = '', address = '', taggedAddresses = null, meta = null, locality, skipNodeUpdate }: RegisterRequest,
 ): string {
   const existing = skipNodeUpdate === true ? draft.nodeNamed(node) : undefined
-  if (existing === undefined) return upsertNode(draft, { node, id, address, taggedAddresses, meta })
+  if (existing === undefined)
+    return upsertNode(draft, { node, id, address, taggedAddresses, meta, ...localityField(locality) })
   draft.requireNode(existing.node)
   return existing.node
 }
@@ -133,6 +138,8 @@ export function completeService(given: RegisterService): Omit<ServiceData, 'node
   if (anyAddress.has(address)) throw invalid('Invalid service address')
   assertId('service id', id)
   assertId('service name', name)
+  const options = serviceOptions(given)
+  assertWithinLimit(serviceOptionsError(options, given.port ?? 0, given.socketPath ?? ''))
   return {
     id,
     name,
@@ -141,10 +148,11 @@ export function completeService(given: RegisterService): Omit<ServiceData, 'node
     tags: given.tags ?? [],
     taggedAddresses: given.taggedAddresses ?? null,
     meta: given.meta ?? null,
-    port: given.port ?? 0,
+    port: defaultPort(options.ports) ?? given.port ?? 0,
     socketPath: given.socketPath ?? '',
     weights: usableWeights(given.weights),
     enableTagOverride: given.enableTagOverride ?? false,
+    ...options,
     ...(given.mesh !== undefined && { mesh: given.mesh }),
   }
 }

@@ -34,8 +34,8 @@ export class SyncAuthorizer {
     this.#caller = caller
   }
 
-  node({ node, id, address, taggedAddresses, meta }: NodeData): boolean {
-    return this.#registers('node', node, () => ({ node, id, address, taggedAddresses, meta }))
+  node(node: NodeData): boolean {
+    return this.#registers('node', node.node, () => node)
   }
 
   service(node: string, service: ServiceData): boolean {

@@ -3,16 +3,19 @@ import { serfHealthCheckId } from '../model/health.js'
 import { assertNodeName, checkKey } from '../keys.js'
 import type { Node, NodeData } from '../types.js'
 import type { Draft } from './draft.js'
+import { localityError } from '../model/locality.js'
 
 /**
  * Writes a node, identifying it by ID. A known ID with a new name renames the node and removes everything under the old
  * name. A name used by another ID can be taken over only if its owner is down (serfHealth critical), has no agent (no
  * serfHealth) or has no ID. A write without an ID keeps the existing one.
  * @returns the spelling of the name to use for the node's services and checks
- * @throws MusterError CATALOG_NODE_NAME_TAKEN, CATALOG_NAME_TOO_LONG
+ * @throws MusterError CATALOG_NODE_NAME_TAKEN, CATALOG_NAME_TOO_LONG, REGISTER_INVALID
  */
 export function upsertNode(draft: Draft, wanted: NodeData): string {
   assertNodeName(wanted.node)
+  const invalid = localityError(wanted.locality)
+  if (invalid !== undefined) throw new MusterError('REGISTER_INVALID', invalid, { status: 400 })
   const holder = draft.nodeNamed(wanted.node)
   const known = wanted.id === '' ? undefined : draft.nodeWithId(wanted.id)
   const renamed = known !== undefined && known.node.toLowerCase() !== wanted.node.toLowerCase()

@@ -9,6 +9,8 @@ export interface ChangeRow {
   readonly ID: string
   /** `conf/web3.json:4` */
   readonly Origin: string
+  /** For example `priority: 1 -> 2`. */
+  readonly Details?: readonly string[]
 }
 
 export interface RestartRow {
@@ -40,9 +42,9 @@ const styles = { add: 'green', change: 'yellow', remove: 'red' } as const
 /** One line per change, setting and pending restart: `+ service web3  conf/web3.json:4`. */
 export function changeLines(report: ChangeReport, color: boolean): string {
   const width = Math.max(0, ...report.Changes.map(({ Kind, ID }) => Kind.length + ID.length + 1))
-  const lines = report.Changes.map(({ Op, Kind, ID, Origin }) => {
+  const lines = report.Changes.flatMap(({ Op, Kind, ID, Origin, Details = [] }) => {
     const line = printable(`${marks[Op]} ${`${Kind} ${ID}`.padEnd(width)}  ${Origin}`)
-    return color ? styled(styles[Op], line) : line
+    return [color ? styled(styles[Op], line) : line, ...Details.map(detail => `    ${printable(detail)}`)]
   })
   for (const key of report.Settings) lines.push(`~ setting ${key}`)
   for (const { Key, Running, Written, Origin } of report.NeedsRestart) {

@@ -2,6 +2,7 @@ import path from 'node:path'
 import { MusterError } from '../../lib/errors.js'
 import { ConfigSource, diagnosticLine, type ServiceDefinition } from '../../config/index.js'
 import type { Io } from '../output/io.js'
+import { serviceOptionsJson } from '../../catalog/model/service-options.js'
 
 /**
  * Reads and validates the services in the given files as an agent would.
@@ -37,6 +38,7 @@ export function toApi(definition: ServiceDefinition): { readonly Name: string } 
     Tags: definition.tags,
     Address: definition.address,
     Port: definition.port,
+    ...serviceOptionsJson(definition),
     SocketPath: definition.socketPath,
     Meta: definition.meta,
     EnableTagOverride: definition.enableTagOverride,

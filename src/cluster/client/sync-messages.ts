@@ -13,6 +13,8 @@ import type {
 import { MusterError } from '../../lib/errors.js'
 import { nodeNameError } from '../../catalog/model/name-limits.js'
 import { MessageReader } from '../rpc/index.js'
+import { localityField } from '../../catalog/model/locality.js'
+import { serviceOptions, serviceOptionsError } from '../../catalog/model/service-options.js'
 
 export const syncMethods = { read: 'sync/read', write: 'sync/write' } as const
 
@@ -64,12 +66,12 @@ export const readSyncRejections = (body: unknown): readonly SyncRefusal[] =>
 
 function readNode(value: unknown): NodeData {
   const shape = new MessageReader(value, 'a node')
-  const { taggedAddresses, meta } = value as NodeData
+  const { taggedAddresses, meta, locality } = value as NodeData
   assertMaps({ taggedAddresses, meta })
   const [name, address] = [shape.text('node'), shape.text('address')]
   const fault = isIP(address) === 0 ? `${JSON.stringify(address)} is not an IP address` : nodeNameError(name)
   if (fault !== undefined) throw new MusterError('CLUSTER_MESSAGE', `a node: ${fault}`, { status: 400 })
-  return { node: name, id: shape.text('id'), address, taggedAddresses, meta }
+  return { node: name, id: shape.text('id'), address, taggedAddresses, meta, ...localityField(locality) }
 }
 
 function readService(value: unknown): ServiceData {
@@ -81,6 +83,9 @@ function readService(value: unknown): ServiceData {
     meta: service.meta,
     ...(service.mesh !== undefined && { mesh: service.mesh }),
   })
+  const options = serviceOptions(service)
+  const invalid = serviceOptionsError(options, shape.number('port'), text(service.socketPath))
+  if (invalid !== undefined) throw new MusterError('CLUSTER_MESSAGE', `a service: ${invalid}`, { status: 400 })
   return {
     node: shape.text('node'),
     id: text(service.id),
@@ -94,6 +99,7 @@ function readService(value: unknown): ServiceData {
     socketPath: text(service.socketPath),
     weights: { passing: weights.number('passing'), warning: weights.number('warning') },
     enableTagOverride: shape.flag('enableTagOverride'),
+    ...options,
     ...(service.mesh !== undefined && { mesh: service.mesh }),
   }
 }

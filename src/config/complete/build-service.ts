@@ -2,6 +2,9 @@ import { isIPv4, isIPv6 } from 'node:net'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import type { WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
+import { defaultPort } from '../../catalog/model/ports.js'
+import { serviceOptions } from '../../catalog/model/service-options.js'
+import { validLocality } from './locality-warning.js'
 
 type TaggedAddresses = NonNullable<ServiceDefinition['taggedAddresses']>
 
@@ -9,21 +12,24 @@ const noTags: readonly never[] = Object.freeze([])
 const noMeta: Readonly<Record<string, never>> = Object.freeze({})
 
 export function buildService(written: WrittenService, checks: readonly CheckDefinition[]): ServiceDefinition {
-  const { weights } = written
+  const { weights, ports, priority } = written
+  const options = serviceOptions({ ports, priority, locality: validLocality(written.locality) })
+  const port = defaultPort(options.ports) ?? written.port ?? 0
   return {
     id: serviceId(written),
     name: written.name,
     kind: written.kind ?? '',
     tags: written.tags ?? noTags,
     address: written.address ?? '',
-    taggedAddresses: taggedAddresses(written),
+    taggedAddresses: taggedAddresses(written, port),
     meta: written.meta ?? noMeta,
-    port: written.port ?? 0,
+    port,
     socketPath: written.socket_path ?? '',
     weights: { passing: weights?.passing ?? 1, warning: weights?.warning ?? 1 },
     enableTagOverride: written.enable_tag_override ?? false,
     token: written.token ?? '',
     checks,
+    ...options,
   }
 }
 
@@ -35,7 +41,10 @@ export const isWildcard = (address: string | undefined): boolean =>
   address === '0.0.0.0' || address === '::' || address === '[::]'
 
 /** Returns the configured tagged addresses, plus `lan_` and `wan_` defaults for the service address's IP family. */
-function taggedAddresses({ tagged_addresses: tagged, address = '', port = 0 }: WrittenService): TaggedAddresses | null {
+function taggedAddresses(
+  { tagged_addresses: tagged, address = '' }: WrittenService,
+  port: number,
+): TaggedAddresses | null {
   const family = address === '' ? undefined : familyOf(address)
   const own = family === undefined ? undefined : { address, port }
   if (tagged === undefined)

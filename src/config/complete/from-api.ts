@@ -12,6 +12,7 @@ import { buildCheck, serviceCheckIdentity } from './build-check.js'
 import { buildService, isWildcard, serviceId } from './build-service.js'
 import type { Limits } from './problem.js'
 import { tagsProblem } from '../../catalog/model/entry-limits.js'
+import { serviceOptions, serviceOptionsError } from '../../catalog/model/service-options.js'
 
 // The spellings that the HTTP API accepts: case-insensitive CamelCase, and the few snake_case ones that Consul
 // supports. The service mesh fields ProxyHTTP and ProxyGRPC are ignored. So is Token, because the request's token
@@ -63,6 +64,28 @@ const serviceFields: Fields = fields([
   ],
   ['Meta', 'meta', 'textMap'],
   ['Port', 'port', 'count'],
+  [
+    'Ports',
+    'ports',
+    {
+      list: fields([
+        ['Name', 'name', 'text'],
+        ['Port', 'port', 'count'],
+        ['Default', 'default', 'flag'],
+      ]),
+    },
+  ],
+  ['Priority', 'priority', 'count'],
+  [
+    'Locality',
+    'locality',
+    {
+      object: fields([
+        ['Region', 'region', 'text'],
+        ['Zone', 'zone', 'text'],
+      ]),
+    },
+  ],
   ['SocketPath', 'socket_path', 'text'],
   ['EnableTagOverride enable_tag_override', 'enable_tag_override', 'flag'],
   [
@@ -107,8 +130,9 @@ export function serviceFromApi(body: unknown, limits: Limits, token = ''): Servi
   if (isNonEmpty(socket) && (isNonEmpty(address) || port !== 0))
     throw invalidDefinition('Invalid service: SocketPath cannot be set together with Address or Port')
   const written = checksOf(given)
-  const excess = tagsProblem(given.tags, written.length)
-  if (excess !== undefined) throw invalidDefinition(`Invalid service: ${excess}`)
+  const invalid =
+    tagsProblem(given.tags, written.length) ?? serviceOptionsError(serviceOptions(given), port, socket ?? '')
+  if (invalid !== undefined) throw invalidDefinition(`Invalid service: ${invalid}`)
   const kinds = written.map(kindOf)
   for (const { status } of written)
     if (!isStatus(status)) throw invalidDefinition("Status for checks must 'passing', 'warning', 'critical'")

@@ -6,6 +6,8 @@ import type { WrittenService } from '../../generated/types.js'
 import { isWildcard } from './build-service.js'
 import type { Problems } from './problem.js'
 import { tagsProblem } from '../../catalog/model/entry-limits.js'
+import { portsProblem, readPorts } from '../../catalog/model/ports.js'
+import { localityWarning } from './locality-warning.js'
 
 /** Maximum length of a DNS label (RFC 1035). */
 const labelLimit = 63
@@ -29,6 +31,9 @@ export function validateService(written: WrittenService, problems: Problems): vo
     )
   }
   validateWeights(written, problems)
+  if (written.ports !== undefined) validatePorts(written, problems)
+  const ignored = localityWarning(written.locality)
+  if (ignored !== undefined) problems.warning(['locality'], 'bad-value', ignored)
   const excess = tagsProblem(written.tags, (written.checks?.length ?? 0) + (written.check === undefined ? 0 : 1))
   if (excess !== undefined) problems.error(['tags'], 'too-long', excess, 'use fewer or shorter tags')
   if (meta === undefined) return
@@ -85,6 +90,26 @@ function validateTaggedAddresses(tagged: NonNullable<WrittenService['tagged_addr
 
 function validatePort(port: number, path: readonly string[], problems: Problems): void {
   if (port < 0 || port > 65535) problems.error(path, 'out-of-range', `port is ${port}; 0 to 65535 are allowed`)
+}
+
+function validatePorts(
+  { ports: written, port = 0, socket_path: socket = '' }: WrittenService,
+  problems: Problems,
+): void {
+  const ports = readPorts(written)
+  const problem = portsProblem(ports, port, socket)
+  if (problem !== undefined) {
+    problems.error(problem.path, 'bad-ports', problem.message, problem.hint)
+    return
+  }
+  for (const [at, { name }] of ports.entries())
+    if (/[^\w-]/.test(name))
+      problems.warning(
+        ['ports', at, 'name'],
+        'dns-name',
+        `the port name "${name}" may not be discoverable over DNS`,
+        'use letters, digits, "-" and "_"',
+      )
 }
 
 function validateWeights({ weights }: WrittenService, problems: Problems): void {

@@ -136,8 +136,7 @@ function toDiagnostic(root: unknown, error: SchemaError): KeyDiagnostic {
 const durations = 'a duration such as "10s" or "1m30s"'
 
 function unknownKey(path: Path, node: KeyNode | undefined, key: string): KeyDiagnostic {
-  const gone =
-    path.length === 0 ? unsupportedKey('file', key) : node === serviceKeys ? unsupportedKey('service', key) : undefined
+  const gone = path.length === 0 ? unsupportedKey(key) : undefined
   if (gone !== undefined) {
     return {
       path: [...path, key],

@@ -27,17 +27,5 @@ const topLevelKeys: ReadonlyMap<string, UnsupportedKey> = new Map([
   ['dogstatsd_tags', { why: 'Consul 1.0 moved it', hint: 'write it inside "telemetry"' }],
 ])
 
-/** Service keys added after Consul 1.21. */
-const serviceKeys: ReadonlyMap<string, UnsupportedKey> = new Map([
-  [
-    'ports',
-    {
-      why: 'multiple named ports are a Consul 1.22 feature',
-      hint: 'write the default one as "port", and declare a service for each of the others',
-    },
-  ],
-])
-
-/** Explains an unknown top-level or service key. Returns undefined if no Consul version has it either. */
-export const unsupportedKey = (holder: 'file' | 'service', key: string): UnsupportedKey | undefined =>
-  (holder === 'file' ? topLevelKeys : serviceKeys).get(key.toLowerCase())
+/** Explains an unknown top-level key. Returns undefined if no Consul version has it either. */
+export const unsupportedKey = (key: string): UnsupportedKey | undefined => topLevelKeys.get(key.toLowerCase())

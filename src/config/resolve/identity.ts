@@ -4,10 +4,19 @@ import { isUuid } from '../../lib/text/uuid.js'
 import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
+import { localityWarning, validLocality } from '../complete/locality-warning.js'
 
 type Identity = Pick<
   Settings,
-  'datacenter' | 'primaryDatacenter' | 'nodeName' | 'nodeId' | 'disableHostNodeId' | 'nodeMeta' | 'domain' | 'altDomain'
+  | 'datacenter'
+  | 'primaryDatacenter'
+  | 'nodeName'
+  | 'nodeId'
+  | 'disableHostNodeId'
+  | 'nodeMeta'
+  | 'locality'
+  | 'domain'
+  | 'altDomain'
 >
 
 /** Resolves this node's datacenter, name, ID, metadata and DNS domains. */
@@ -20,6 +29,7 @@ export function resolveIdentity(reader: SettingsReader, hostname: string): Ident
     nodeId: nodeId(reader),
     disableHostNodeId: reader.flag('disable_host_node_id'),
     nodeMeta: nodeMeta(reader),
+    locality: locality(reader),
     domain: domain(reader, 'domain'),
     altDomain: altDomain(reader, datacenter),
   }
@@ -74,6 +84,13 @@ function nodeId(reader: SettingsReader): string {
     })
   }
   return id
+}
+
+function locality(reader: SettingsReader): Settings['locality'] {
+  const written = reader.written('locality')
+  const message = localityWarning(written)
+  if (message !== undefined) reader.report('locality', { severity: 'warning', code: 'bad-value', message })
+  return validLocality(written) ?? { region: '', zone: '' }
 }
 
 const metaPairs = 64

@@ -23,6 +23,7 @@ export function answerSet(gathering: LookupContext, parts: Partial<AnswerSet>): 
     units,
     distinct: new Set(units.map(unit => unit.key)).size === units.length,
     shuffled: false,
+    ranked: units.some(unit => unit.priority !== units[0]?.priority),
     oneOf: false,
     isCounted: false,
     limit: 0,

@@ -1,4 +1,5 @@
 import type { Check, Instance } from '../../catalog/index.js'
+import { defaultPriority } from '../../catalog/model/service-options.js'
 
 /**
  * Whether an instance is returned: none of its own or its node's checks is critical. With `onlyPassing`, all must pass.
@@ -10,6 +11,14 @@ export const isHealthy = ({ checks }: Instance, onlyPassing: boolean): boolean =
 export function weightOf({ service, checks }: Instance): number {
   const weight = checks.some(isWarning) ? service.weights.warning : service.weights.passing
   return Math.min(0xffff, Math.max(0, Math.trunc(weight)))
+}
+
+export const priorityOf = ({ service }: Instance): number => service.priority ?? defaultPriority
+
+/** Returns the instances with the lowest priority number. */
+export function bestPriority(instances: readonly Instance[]): readonly Instance[] {
+  const best = instances.reduce((lowest, one) => Math.min(lowest, priorityOf(one)), Number.POSITIVE_INFINITY)
+  return instances.filter(one => priorityOf(one) === best)
 }
 
 const isWarning = (check: Check): boolean => check.status === 'warning'

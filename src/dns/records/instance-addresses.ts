@@ -3,6 +3,7 @@ import { wanTranslation, noTranslation, type Instance, type Node, type Service }
 import { parseAddress } from '../../lib/net/address-bytes.js'
 import { addressToHex } from './addresses.js'
 import { recordType } from '../wire/protocol.js'
+import type { NamedPort } from '../../catalog/model/ports.js'
 
 /** An IP address, or a host name that resolves to one. */
 export type DnsTarget = IpTarget | { readonly host: string }
@@ -31,9 +32,14 @@ export const serviceDnsAddress = ({ service }: Instance, type: number, wan: bool
 export const nodeDnsAddress = (node: Node, type: number, wan: boolean): DnsTarget | undefined =>
   selectTarget(choicesOf(node, wan), type)
 
-export function servicePort(instance: Instance, wan: boolean): number {
-  return (wan ? wanTranslation : noTranslation).service(instance.service).port
+/** Returns the port with the lowercase `name`, or the default port if the service has none of that name. */
+export function servicePort(instance: Instance, wan: boolean, name: string): number {
+  const service = (wan ? wanTranslation : noTranslation).service(instance.service)
+  return portNamed(service, name)?.port ?? service.port
 }
+
+export const portNamed = ({ ports }: Service, name: string): NamedPort | undefined =>
+  ports?.find(one => one.name.toLowerCase() === name)
 
 function choicesOf(row: Node | Service, wan: boolean): Choices {
   const cache = wan ? parsed.wan : parsed.lan

@@ -11,6 +11,7 @@ export type DnsRecord =
       readonly type: 'SRV'
       readonly name: string
       readonly ttl: number
+      readonly priority: number
       readonly weight: number
       readonly port: number
       readonly target: string
@@ -29,15 +30,14 @@ export type DnsRecord =
       readonly minimum: number
     }
 
-/** Priority of every SRV record. Instances of a service differ only in weight. */
-export const srvPriority = 1
-
 /**
  * One instance's answer records and their additional records. Units with the same `key` are duplicates, and only the
  * first in an answer is used.
  */
 export interface Unit {
   readonly key: string
+  /** Lower priorities come first, so that truncation drops backups before primaries. */
+  readonly priority?: number
   readonly answers: readonly DnsRecord[]
   readonly additional: readonly DnsRecord[]
 }
@@ -54,6 +54,8 @@ export interface AnswerSet {
   readonly distinct: boolean
   /** Whether the units are returned in a new random order each time. */
   readonly shuffled: boolean
+  /** Whether the units differ in priority. */
+  readonly ranked: boolean
   /** Whether only the first unit is returned, because a name can have only one CNAME. */
   readonly oneOf: boolean
   /**

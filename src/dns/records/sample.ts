@@ -2,6 +2,7 @@ import type { Instance } from '../../catalog/index.js'
 import { shuffled } from '../../lib/data/shuffled.js'
 import type { LookupContext } from '../lookup-context.js'
 import type { Unit } from './records.js'
+import { priorityOf } from './health.js'
 
 /** Services with up to this many instances are never sampled. */
 const minSample = 256
@@ -11,7 +12,7 @@ const sampleLifetime = 250
 /**
  * Builds the records of a service's instances. A packet holds only a fraction of a large service, so this stops once it
  * has more distinct units than fit, which truncates the response exactly as the full set would.
- * @param shuffle pick instances at random; otherwise take the first ones
+ * @param shuffle pick instances at random; otherwise take the first ones. Either way, better priorities come first.
  */
 export function sampleUnits(
   gathering: LookupContext,
@@ -22,7 +23,8 @@ export function sampleUnits(
   const enough = Math.max(minSample, gathering.maxAnswers + 1)
   const units: Unit[] = []
   const keys = new Set<string>()
-  for (const instance of shuffle && instances.length > enough ? shuffled(instances, gathering.random) : instances) {
+  const drawn = shuffle && instances.length > enough ? shuffled(instances, gathering.random) : instances
+  for (const instance of drawn.toSorted((a, b) => priorityOf(a) - priorityOf(b))) {
     if (keys.size === enough) {
       if (shuffle) gathering.keepFor(sampleLifetime)
       break

@@ -3,10 +3,10 @@ import type { Instance, ResolvedQuery } from '../../catalog/index.js'
 import { addressRecord, addressToHex, isLoopback } from './addresses.js'
 import { answerSet, noData, noSuchName, type ZoneQuestion } from '../cache/answer-sets.js'
 import type { LookupContext } from '../lookup-context.js'
-import { hasTag, isHealthy, weightOf } from './health.js'
+import { bestPriority, hasTag, isHealthy, priorityOf, weightOf } from './health.js'
 import { followHost, classifyTarget } from './host-names.js'
-import { nodeDnsAddress, serviceDnsAddress, servicePort, type DnsTarget } from './instance-addresses.js'
-import { isDomainName, type NamedQuestion } from '../names.js'
+import { nodeDnsAddress, portNamed, serviceDnsAddress, servicePort, type DnsTarget } from './instance-addresses.js'
+import { isDomainName, splitPortPrefix, type ServiceName } from '../names.js'
 import { metadataRecords } from './node-records.js'
 import { wholeSeconds } from '../profile.js'
 import { recordType } from '../wire/protocol.js'
@@ -19,26 +19,30 @@ interface AnswerContext {
   readonly ttl: number
   readonly datacenter: string
   readonly wan: boolean
+  /** The name of the port for SRV records; '' for the default port. */
+  readonly port: string
 }
 
 /** Answers `<service>.service` and its longer forms. */
-export function answerService(
-  gathering: LookupContext,
-  ask: ZoneQuestion,
-  named: NamedQuestion & { kind: 'service' },
-): AnswerSet {
-  const { onlyPassing } = gathering.profile
-  const healthy = gathering
-    .instances(named.datacenter, named.service)
-    ?.filter(instance => hasTag(instance, named.tag) && isHealthy(instance, onlyPassing))
-  return answerInstances(
-    gathering,
-    ask,
-    healthy ?? [],
-    gathering.profile.serviceTtl(named.service),
-    named.datacenter,
-    true,
-  )
+export function answerService(gathering: LookupContext, ask: ZoneQuestion, named: ServiceName): AnswerSet {
+  return answerInstances(gathering, ask, instancesNamed(gathering, named), {
+    ttl: gathering.profile.serviceTtl(named.service),
+    datacenter: named.datacenter,
+    port: named.port ?? splitPortPrefix(named.tag)?.port ?? '',
+    shuffle: true,
+  })
+}
+
+/** Returns the healthy instances that a name selects. */
+export function instancesNamed(gathering: LookupContext, { datacenter, service, tag, port }: ServiceName): Instance[] {
+  const prefixed = port === undefined ? splitPortPrefix(tag) : undefined
+  const hasPort = (one: Instance, name: string): boolean => portNamed(one.service, name) !== undefined
+  // `_metrics._tcp` is also a valid tag, so it selects the instances with either the tag or the port.
+  const matches = (one: Instance): boolean =>
+    (hasTag(one, tag) && (port === undefined || hasPort(one, port)))
+    || (prefixed !== undefined && hasPort(one, prefixed.port) && hasTag(one, prefixed.tag))
+  const all = gathering.instances(datacenter, service) ?? []
+  return all.filter(one => matches(one) && isHealthy(one, gathering.profile.onlyPassing))
 }
 
 /** Answers a prepared query, whose result may come from another datacenter. */
@@ -49,30 +53,34 @@ export function answerQuery(
 ): AnswerSet {
   const service = outcome?.instances[0]?.service.name.toLowerCase() ?? ''
   const ttl = outcome?.ttl === undefined ? gathering.profile.serviceTtl(service) : wholeSeconds(outcome.ttl)
-  return answerInstances(
-    gathering,
-    ask,
-    outcome?.instances ?? [],
+  return answerInstances(gathering, ask, outcome?.instances ?? [], {
     ttl,
-    (outcome?.datacenter ?? '').toLowerCase(),
-    outcome?.ordered !== true,
-  )
+    datacenter: (outcome?.datacenter ?? '').toLowerCase(),
+    port: '',
+    shuffle: outcome?.ordered !== true,
+  })
 }
 
 function answerInstances(
   gathering: LookupContext,
   ask: ZoneQuestion,
-  instances: readonly Instance[],
-  ttl: number,
-  datacenter: string,
-  shuffle: boolean,
+  healthy: readonly Instance[],
+  {
+    ttl,
+    datacenter,
+    port,
+    shuffle,
+  }: Pick<AnswerContext, 'ttl' | 'datacenter' | 'port'> & { readonly shuffle: boolean },
 ): AnswerSet {
-  if (instances.length === 0) return noSuchName(gathering, ask)
+  if (healthy.length === 0) return noSuchName(gathering, ask)
+  // Only SRV records can tell the client which instances are backups.
+  const instances = ask.type === recordType.SRV ? healthy : bestPriority(healthy)
   const local = gathering.isLocal(datacenter)
   const shared: AnswerContext = {
     gathering,
     ask,
     ttl,
+    port,
     datacenter: local ? gathering.profile.datacenter : datacenter,
     wan: !local && gathering.profile.translateWanAddresses,
   }
@@ -146,8 +154,9 @@ function srvUnit(shared: AnswerContext, instance: Instance): Unit | undefined {
   const { gathering, ask, ttl, wan } = shared
   const target = srvTarget(shared, instance)
   if (target === undefined) return undefined
-  const port = servicePort(instance, wan)
-  const answer: DnsRecord = { type: 'SRV', name: ask.name, ttl, weight: weightOf(instance), port, target: target.name }
+  const port = servicePort(instance, wan, shared.port)
+  const [priority, weight] = [priorityOf(instance), weightOf(instance)]
+  const answer: DnsRecord = { type: 'SRV', name: ask.name, ttl, priority, weight, port, target: target.name }
   const owner = nodeName(shared, instance)
   const texts =
     gathering.profile.additionalNodeMeta && isDomainName(owner)
@@ -155,6 +164,7 @@ function srvUnit(shared: AnswerContext, instance: Instance): Unit | undefined {
       : []
   return {
     key: `${instance.node.node} ${instance.service.address} ${port}`,
+    priority,
     answers: [answer],
     additional: [...target.records, ...texts],
   }

@@ -1,6 +1,6 @@
 import { clientSubnetOption, headerFlag, headerSize, optSize, recordClass, recordType } from './protocol.js'
 import { echoedFlags, type Query } from './query.js'
-import { srvPriority, type DnsRecord } from '../records/records.js'
+import type { DnsRecord } from '../records/records.js'
 
 /** A response ready to encode: its records in order, and the header fields that are not copied from the query. */
 export interface Message {
@@ -164,7 +164,7 @@ class Writer {
         this.#name(record.target, this.#compress)
         return
       case 'SRV':
-        this.#uint16(srvPriority)
+        this.#uint16(record.priority)
         this.#uint16(record.weight)
         this.#uint16(record.port)
         this.#name(record.target, false)

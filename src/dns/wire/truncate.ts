@@ -173,7 +173,8 @@ function choose(set: AnswerSet, order: readonly number[], maxAnswers: number): U
   const chosen: Unit[] = []
   const seen = set.distinct ? undefined : new Set<string>()
   const limit = set.oneOf ? 1 : set.limit
-  for (const at of order) {
+  const priorityAt = (at: number): number => set.units[at]?.priority ?? 0
+  for (const at of set.ranked ? order.toSorted((a, b) => priorityAt(a) - priorityAt(b)) : order) {
     const unit = set.units[at]
     if (unit === undefined || seen?.has(unit.key) === true) continue
     seen?.add(unit.key)

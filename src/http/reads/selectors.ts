@@ -1,9 +1,12 @@
 import type { SelectorTree } from '../../lib/filter/index.js'
+import { defaultPriority } from '../../catalog/model/service-options.js'
 
-/* As in Consul, every JSON field can be selected except indexes and service mesh fields. */
+/* As in Consul, every JSON field can be selected except indexes, localities and service mesh fields. */
 
 const weights = { struct: { Passing: 'number', Warning: 'number' } } as const
 const addresses = { map: { struct: { Address: 'string', Port: 'number' } } } as const
+const ports = { structs: { Name: 'string', Port: 'number', Default: 'boolean' } } as const
+const priority = { numberOr: defaultPriority } as const
 
 const node = {
   ID: 'string',
@@ -12,6 +15,7 @@ const node = {
   Datacenter: 'string',
   TaggedAddresses: { map: 'string' },
   Meta: { map: 'string' },
+  PeerName: 'string',
 } as const satisfies SelectorTree
 
 const check = {
@@ -28,6 +32,7 @@ const check = {
   Interval: 'string',
   Timeout: 'string',
   ExposedPort: 'number',
+  PeerName: 'string',
 } as const satisfies SelectorTree
 
 const nodeService = {
@@ -39,6 +44,9 @@ const nodeService = {
   TaggedAddresses: addresses,
   Meta: { map: 'string' },
   Port: 'number',
+  Ports: ports,
+  Priority: priority,
+  PeerName: 'string',
   SocketPath: 'string',
   Weights: weights,
   EnableTagOverride: 'boolean',
@@ -65,6 +73,9 @@ export const selectors = {
     ServiceWeights: weights,
     ServiceMeta: { map: 'string' },
     ServicePort: 'number',
+    ServicePorts: ports,
+    ServicePriority: priority,
+    PeerName: 'string',
     ServiceSocketPath: 'string',
     ServiceEnableTagOverride: 'boolean',
   },

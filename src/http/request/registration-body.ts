@@ -17,6 +17,8 @@ import {
 import { decodeFailed, invalidDuration } from './json-body.js'
 import { jsonExcess } from './json-limits.js'
 import { tryParseObject } from '../../lib/data/plain-data.js'
+import { localityFromJson } from '../../catalog/model/locality.js'
+import { serviceOptionsFromJson } from '../../catalog/model/service-options.js'
 
 /** A duration as a string or in nanoseconds; Go clients send both. */
 const duration: Reader<string | number> = (value, where) => {
@@ -30,6 +32,14 @@ const duration: Reader<string | number> = (value, where) => {
 
 const address = object({ Address: string, Port: integer })
 
+export const locality = object({ Region: string, Zone: string })
+
+/** An empty peer name means a local entry. */
+export const peerName: Reader<string> = (value, where) => {
+  if (string(value, where) === '') return ''
+  throw decodeFailed(`${where}: muster has no cluster peering`, 'leave PeerName empty')
+}
+
 const serviceFields = {
   Kind: string,
   ID: string,
@@ -39,6 +49,10 @@ const serviceFields = {
   TaggedAddresses: map(address),
   Meta: map(string),
   Port: integer,
+  Ports: list(object({ Name: string, Port: integer, Default: boolean })),
+  Priority: integer,
+  Locality: locality,
+  PeerName: peerName,
   SocketPath: string,
   Weights: object({ Passing: integer, Warning: integer }),
   EnableTagOverride: boolean,
@@ -87,6 +101,7 @@ export const check = object({
   Interval: string,
   Timeout: string,
   ExposedPort: integer,
+  PeerName: peerName,
   Namespace: string,
   Definition: definition,
   CreateIndex: integer,
@@ -100,6 +115,8 @@ const registration = object({
   Address: string,
   TaggedAddresses: map(string),
   NodeMeta: map(string),
+  Locality: locality,
+  PeerName: peerName,
   SkipNodeUpdate: boolean,
   Service: service,
   Check: check,
@@ -114,6 +131,7 @@ const deregistration = object({
   Address: string,
   ServiceID: string,
   CheckID: string,
+  PeerName: peerName,
   Namespace: string,
   Token: string,
   WriteRequest: object({ Token: string }),
@@ -132,6 +150,7 @@ export function readRegistration(body: Buffer): RegisterRequest {
     address: given.Address ?? '',
     taggedAddresses: given.TaggedAddresses ?? null,
     meta: given.NodeMeta ?? null,
+    ...localityFromJson(given.Locality),
     skipNodeUpdate: given.SkipNodeUpdate ?? false,
     checks,
     ...(given.Service !== undefined && { service: registerService(given.Service) }),
@@ -186,6 +205,7 @@ export function registerService(given: ServiceBody): RegisterService {
     port: given.Port ?? 0,
     socketPath: given.SocketPath ?? '',
     enableTagOverride: given.EnableTagOverride ?? false,
+    ...serviceOptionsFromJson(given),
     ...(hasContent(mesh) && { mesh }),
     ...(weights !== undefined && { weights: { passing: weights.Passing ?? 0, warning: weights.Warning ?? 0 } }),
   }

@@ -3,8 +3,9 @@ import { base64ErrorOffset } from '../../lib/text/base64.js'
 import { MusterError } from '../../lib/errors.js'
 import { integer, list, map, object, string, type Decoded, type Reader } from './decode.js'
 import { decodedAs, decodeFailed, parseJson } from './json-body.js'
-import { check, registerCheck, registerService, transactionService } from './registration-body.js'
+import { locality, peerName, check, registerCheck, registerService, transactionService } from './registration-body.js'
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
+import { localityFromJson } from '../../catalog/model/locality.js'
 
 /**
  * Decodes a JSON body without rounding integers, for readers that use {@link uint64}.
@@ -56,6 +57,8 @@ const nodeOp = object({
     Datacenter: string,
     TaggedAddresses: map(string),
     Meta: map(string),
+    Locality: locality,
+    PeerName: peerName,
     CreateIndex: integer,
     ModifyIndex: uint64,
   }),
@@ -122,6 +125,7 @@ const nodeOperation = ({ Verb: verb = '', Node: given = {} }: NodeBody): TxnOp =
     address: given.Address ?? '',
     taggedAddresses: given.TaggedAddresses ?? null,
     meta: given.Meta ?? null,
+    ...localityFromJson(given.Locality),
   },
 })
 

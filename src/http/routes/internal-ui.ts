@@ -13,6 +13,7 @@ import { required } from '../reads/selection.js'
 import { sessionJson } from '../serializers/session-json.js'
 import { checkJson, healthEntryJson, nodeServiceJson } from '../serializers/catalog-json.js'
 import { jsonList } from '../response/body-serializer.js'
+import { localityJson } from '../../catalog/model/locality.js'
 
 /** `/v1/internal/ui/*`: aggregated node, service and session data for the web UI. */
 export const internalUiRoutes = (deps: Deps): readonly Route[] => [
@@ -274,5 +275,6 @@ const nodeHead = (one: Node) => ({
   Address: one.address,
   TaggedAddresses: one.taggedAddresses,
   Meta: one.meta,
+  ...localityJson(one.locality),
   ...(one.origin !== undefined && { Origin: one.origin }),
 })

@@ -2,6 +2,7 @@ import { checkTimes, originText, type LocalCheck, type LocalService } from '../.
 import type { MemberStatus } from '../../catalog/index.js'
 import type { Member, LostContact } from '../../cluster/index.js'
 import { checkJson, proxyJson, taggedAddresses } from './catalog-json.js'
+import { serviceOptionsJson } from '../../catalog/model/service-options.js'
 
 export const agentServiceJson = ({ definition, origin }: LocalService, datacenter: string) => ({
   ...(definition.kind !== '' && { Kind: definition.kind }),
@@ -10,6 +11,7 @@ export const agentServiceJson = ({ definition, origin }: LocalService, datacente
   Tags: definition.tags,
   Meta: definition.meta,
   Port: definition.port,
+  ...serviceOptionsJson(definition),
   Address: definition.address,
   SocketPath: definition.socketPath,
   ...taggedAddresses('TaggedAddresses', definition.taggedAddresses),

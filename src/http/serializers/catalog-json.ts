@@ -1,4 +1,6 @@
 import type { Check, Instance, Node, Service, ServiceAddresses } from '../../catalog/index.js'
+import { localityJson } from '../../catalog/model/locality.js'
+import { serviceOptionsJson } from '../../catalog/model/service-options.js'
 
 /** A node in `/v1/catalog/nodes`. */
 export const nodeJson = (node: Node, datacenter: string) => ({
@@ -8,6 +10,7 @@ export const nodeJson = (node: Node, datacenter: string) => ({
   Datacenter: datacenter,
   TaggedAddresses: node.taggedAddresses,
   Meta: node.meta,
+  ...localityJson(node.locality),
   ...(node.origin !== undefined && { Origin: node.origin }),
   CreateIndex: node.created,
   ModifyIndex: node.modified,
@@ -23,11 +26,13 @@ export const nodeServiceJson = (service: Service) => ({
   ...taggedAddresses('TaggedAddresses', service.taggedAddresses),
   Meta: service.meta === null || isEmpty(service.meta) ? null : service.meta,
   Port: service.port,
+  ...serviceOptionsJson(service),
   ...(service.socketPath !== '' && { SocketPath: service.socketPath }),
   Weights: { Passing: service.weights.passing, Warning: service.weights.warning },
   EnableTagOverride: service.enableTagOverride,
   Proxy: proxyJson(service.mesh?.proxy),
   Connect: service.mesh?.connect ?? {},
+  PeerName: '',
   CreateIndex: service.created,
   ModifyIndex: service.modified,
 })
@@ -49,6 +54,7 @@ export const catalogServiceJson = ({ node, service }: Pick<Instance, 'node' | 's
   ServiceWeights: { Passing: service.weights.passing, Warning: service.weights.warning },
   ServiceMeta: service.meta ?? {},
   ServicePort: service.port,
+  ...serviceOptionsJson(service, 'Service'),
   ServiceSocketPath: service.socketPath,
   ServiceEnableTagOverride: service.enableTagOverride,
   ServiceProxy: proxyJson(service.mesh?.proxy),
@@ -88,6 +94,7 @@ export const checkJson = (check: SerializableCheck) => ({
   ...statusSinceJson(check),
   ExposedPort: 0,
   Definition: check.definition,
+  PeerName: '',
   CreateIndex: check.created,
   ModifyIndex: check.modified,
 })

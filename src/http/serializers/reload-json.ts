@@ -1,5 +1,6 @@
 import type { PlanReport, ReloadReport, ReloadSummary } from '../../agent/index.js'
 import {
+  changeDetails,
   diagnosticFields,
   type DeclaredChange,
   type Diagnostic,
@@ -27,12 +28,19 @@ const diagnosticJson = (diagnostic: Diagnostic) => ({
 })
 
 /**
- * Identifies a change by ID and position only. The definitions may contain tokens and are available from
+ * Identifies a change by ID and position. The definitions may contain tokens and are available from
  * `/v1/agent/services`.
  */
 const changeJson = (change: DeclaredChange) => {
   const { origin } = change.op === 'remove' ? change.before : change.declared
-  return { Op: change.op, Kind: change.kind, ID: change.id, Origin: `${origin.file}:${origin.line}` }
+  const details = changeDetails(change)
+  return {
+    Op: change.op,
+    Kind: change.kind,
+    ID: change.id,
+    Origin: `${origin.file}:${origin.line}`,
+    ...(details.length > 0 && { Details: details }),
+  }
 }
 
 const restartJson = ({ key, running, written, at }: NeedsRestart) => ({

@@ -59,6 +59,10 @@ function compile(expression: Expression, tree: SelectorTree, meter: Meter): Pred
 
 /** Compiles a comparison for the field that the first `depth` parts of its selector lead to. */
 function descend(field: Field, depth: number, comparison: Comparison, meter: Meter): Predicate {
+  if (typeof field === 'object' && 'numberOr' in field) {
+    const inner = descend('number', depth, comparison, meter)
+    return value => inner(value ?? field.numberOr)
+  }
   const name = comparison.selector[depth]
   if (name === undefined) return compare(field, comparison, meter)
   if (typeof field === 'object' && 'map' in field) {

@@ -5,6 +5,8 @@
 export type Field =
   | 'string'
   | 'number'
+  /** A number that has this value if it is missing. */
+  | { readonly numberOr: number }
   | 'boolean'
   | 'strings'
   | { readonly map: Field }

@@ -6,7 +6,7 @@ import { OriginLink } from '../components/origin.js'
 import { StatusMark, worst } from '../components/status.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { Check, Instance, AgentService, Self } from '../types.js'
+import type { Check, Instance, AgentService, Self, Service } from '../types.js'
 import { Checks } from './checks.js'
 import { useState } from 'preact/hooks'
 
@@ -77,6 +77,7 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
             ))}
           </dd>
         )}
+        <Options service={Service} />
         {Object.entries(Service.Meta ?? {}).map(([name, value]) => (
           <>
             <dt>{name}</dt>
@@ -87,6 +88,31 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
       {checks.every(({ ServiceID }) => ServiceID === '') && <p class="faint">{words.noChecks}</p>}
       <Checks checks={checks} wanted={wanted.startsWith(`${Node.Node}/`) ? wanted.slice(Node.Node.length + 1) : ''} />
       {own.state === 'ready' && <Actions service={own.data} node={Node.Node} checks={checks} />}
+    </>
+  )
+}
+
+function Options({ service: { Ports, Priority, Locality } }: { readonly service: Service }) {
+  return (
+    <>
+      {Ports !== undefined && <dt>{words.ports}</dt>}
+      {Ports !== undefined && (
+        <dd>
+          {Ports.map(({ Name, Port, Default }) => (
+            <span key={Name} class="tag">
+              {Name} {Port} {Default && words.defaultPort}
+            </span>
+          ))}
+        </dd>
+      )}
+      {Priority !== undefined && <dt>{words.priority}</dt>}
+      {Priority !== undefined && <dd>{Priority}</dd>}
+      {Locality !== undefined && <dt>{words.locality}</dt>}
+      {Locality !== undefined && (
+        <dd>
+          {Locality.Region} {Locality.Zone}
+        </dd>
+      )}
     </>
   )
 }

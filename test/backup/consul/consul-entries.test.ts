@@ -32,6 +32,17 @@ async function restored(t: Test, entries: readonly SavedEntry[]): Promise<Catalo
 const terms = { clock: recorded, datacenter: 'dc1' }
 const record = (type: number, value: object): ConsulRecord => ({ type, value: packMessage(value) })
 
+void t.test('ports and localities of a current Consul', async t => {
+  const Locality = { Region: 'eu', Zone: 'eu-1' }
+  const Service = { Service: 'web', Port: 0, Ports: [{ Name: 'http', Port: 80, Default: true }], Locality }
+  const read = await consulEntries([record(0, { Node: 'n1', Address: '192.0.2.1', Locality, Service })], terms)
+  t.strictSame(read.leftOut, [])
+  const locality = { region: 'eu', zone: 'eu-1' }
+  t.hasStrict((await restored(t, read.entries)).health.instances('web'), [
+    { node: { locality }, service: { port: 80, ports: [{ name: 'http', port: 80, default: true }], locality } },
+  ])
+})
+
 void t.test('a recorded archive with access control', async t => {
   const read = await consulEntries(await records('consul-1.10-acl'), terms)
   t.equal(read.hasAccess, true)
@@ -126,8 +137,8 @@ void t.test('keys keep flags, bytes and locks', async t => {
 void t.test('what other versions add is counted and named, and holds up nothing', async t => {
   const read = await consulEntries(
     [
-      record(0, { Node: 'n', Address: '192.0.2.1', Locality: { Region: 'r', Zone: '' }, Partition: 'default' }),
-      record(0, { Node: 'n', Address: '192.0.2.1', Service: { ID: 'web', Service: 'web', Ports: [{ Port: 1 }] } }),
+      record(0, { Node: 'n', Address: '192.0.2.1', Rack: { Row: 'r' }, Partition: 'default' }),
+      record(0, { Node: 'n', Address: '192.0.2.1', Service: { ID: 'web', Service: 'web', Shards: [{ ID: 1 }] } }),
       record(0, { Node: 'n', Address: '192.0.2.1', Service: { ID: 'p', Service: 'p', Kind: 'connect-proxy' } }),
       record(0, { Node: 'n', Address: '192.0.2.1', Check: { CheckID: 'c', Name: 'c', ServiceID: 'p' } }),
       record(0, { Node: 'far', Address: '192.0.2.2', PeerName: 'other' }),
@@ -149,7 +160,7 @@ void t.test('what other versions add is counted and named, and holds up nothing'
   const notes = restoreNotes(read).join('\n')
   for (const part of [
     /4 records \(PeeringDelete, Unknown\(99\)\): unknown to this version/,
-    /2 registration fields \(Locality, Service\.Ports\): unknown/,
+    /2 registration fields \(Rack, Service\.Shards\): unknown/,
     /1 registration \(n\/p\): service mesh data/,
     /1 registration \(n\/c\): its service was left out/,
     /1 registration \(far\): imported by cluster peering/,

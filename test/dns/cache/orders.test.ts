@@ -10,6 +10,7 @@ const setOf = (count: number, shuffled = true): AnswerSet => ({
   authoritative: true,
   distinct: true,
   shuffled,
+  ranked: false,
   oneOf: false,
   isCounted: true,
   limit: 0,

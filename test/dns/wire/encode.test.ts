@@ -38,7 +38,15 @@ const record: fc.Arbitrary<DnsRecord> = fc.oneof(
     address: fc.uint8Array({ minLength: 16, maxLength: 16 }),
   }),
   fc.record({ type: fc.constantFrom('CNAME' as const, 'NS' as const, 'PTR' as const), name, ttl, target: name }),
-  fc.record({ type: fc.constant('SRV' as const), name, ttl, weight: uint16, port: uint16, target: name }),
+  fc.record({
+    type: fc.constant('SRV' as const),
+    name,
+    ttl,
+    priority: uint16,
+    weight: uint16,
+    port: uint16,
+    target: name,
+  }),
   fc.record({ type: fc.constant('TXT' as const), name, ttl, text: fc.uint8Array({ maxLength: 600 }) }),
 )
 
@@ -49,7 +57,7 @@ const expected = (one: DnsRecord): unknown => {
     case 'AAAA':
       return Buffer.from(one.address).toString('hex')
     case 'SRV':
-      return { priority: 1, weight: one.weight, port: one.port, target: one.target }
+      return { priority: one.priority, weight: one.weight, port: one.port, target: one.target }
     case 'TXT':
       return Buffer.from(one.text).toString('hex')
     case 'SOA':
@@ -106,6 +114,7 @@ void t.test('whatever is written can be read back, compressed or not', async t =
 void t.test('names far into a large message are not pointed at', async t => {
   const answers = Array.from({ length: 1000 }, (_, i): DnsRecord => ({
     type: 'SRV',
+    priority: 1,
     name: 'web.service.consul',
     ttl: 0,
     weight: 1,

@@ -20,6 +20,7 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
   nodeId: '',
   disableHostNodeId: true,
   nodeMeta: { rack: 'r1' },
+  locality: { region: '', zone: '' },
   taggedAddresses: {},
   dataDir: '',
   dev: false,

@@ -24,6 +24,7 @@ import { objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { retryDelay } from '../../../lib/async/retry-delay.js'
 import { queryConsul, findMissingObjects, type ConsulApi } from './consul-client.js'
 import { checkOf, serviceOf } from '../consul-objects.js'
+import { localityFromJson } from '../../../catalog/model/locality.js'
 
 /**
  * Builds the sync request that makes the local copy match a Consul node with its services and checks. The copy has no
@@ -49,6 +50,7 @@ function mirrorRequest(shown: Fields, origin: string, state: CatalogReads): Sync
       address: text(shown.Address),
       taggedAddresses: stringMap(shown.TaggedAddresses),
       meta: stringMap(shown.Meta),
+      ...localityFromJson(shown.Locality),
       origin,
     },
     put: { services, checks },

@@ -12,6 +12,7 @@ import type { AgentInfo, LeaseMarkData, MemberData, MemberRecord } from '../../m
 import type { Node, ServiceData } from '../../types.js'
 import { drafted, type Draft } from '../draft.js'
 import { upsertNode } from '../upsert-node.js'
+import { localityField } from '../../model/locality.js'
 
 export interface MemberArrival {
   readonly info: AgentInfo
@@ -211,13 +212,13 @@ function forget(draft: Draft, state: CatalogReads, record: MemberRecord): void {
 }
 
 /**
- * Writes the member's node if its ID, name or address changed. Keeps its meta, and its tagged addresses unless the
- * address changed.
+ * Writes the member's node if its ID, name or address changed. Keeps its meta and locality, and its tagged addresses
+ * unless the address changed.
  */
 function upsertMemberNode(draft: Draft, { id, name, address }: AgentInfo, takenOver: boolean): string {
   const own = draft.nodeWithId(id)
   const taggedAddresses = own?.address === address ? own.taggedAddresses : null
-  const wanted = { node: name, id, address, taggedAddresses, meta: own?.meta ?? null }
+  const wanted = { node: name, id, address, taggedAddresses, meta: own?.meta ?? null, ...localityField(own?.locality) }
   if (!takenOver) return upsertNode(draft, wanted)
   if (own !== undefined) draft.deleteNode(own)
   draft.putNode(wanted)

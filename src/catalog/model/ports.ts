@@ -1,0 +1,75 @@
+import { number, text } from '../../lib/data/field-values.js'
+import { objectsOf } from '../../lib/data/plain-data.js'
+import { lengthError } from './name-limits.js'
+
+/** One of a service's named ports. The default one is also the service's `port`. */
+export interface NamedPort {
+  readonly name: string
+  readonly port: number
+  readonly default: boolean
+}
+
+const maxPorts = 256
+/** A port's name is a DNS label. */
+const maxNameBytes = 63
+
+/** Why a list of ports is invalid. `path` is relative to the service, with the keys of a config file. */
+export interface PortsProblem {
+  readonly path: readonly (string | number)[]
+  readonly message: string
+  readonly hint: string
+}
+
+/** Reads ports in the form of config files and of the store. */
+export const readPorts = (value: unknown): readonly NamedPort[] =>
+  objectsOf(value).map(one => ({ name: text(one.name), port: number(one.port, 0), default: one.default === true }))
+
+/** Reads ports in the form of the HTTP API. */
+export const portsFromJson = (value: unknown): readonly NamedPort[] =>
+  readPorts(objectsOf(value).map(({ Name, Port, Default }) => ({ name: Name, port: Port, default: Default })))
+
+export const portsJson = (ports: readonly NamedPort[]) =>
+  ports.map(one => ({ Name: one.name, Port: one.port, Default: one.default }))
+
+export const defaultPort = (ports: readonly NamedPort[] = []): number | undefined =>
+  ports.find(one => one.default)?.port
+
+/**
+ * Returns the first problem of a service's ports. `port` may repeat the default port, because responses contain both
+ * and clients send back what they read.
+ */
+export function portsProblem(ports: readonly NamedPort[], port: number, socketPath: string): PortsProblem | undefined {
+  if (ports.length === 0) return undefined
+  if (ports.length > maxPorts)
+    return problem([], `the service has ${ports.length} ports, at most ${maxPorts} are allowed`, 'split the service')
+  const invalid = ports.map((one, at) => portProblem(one, at, ports.slice(0, at))).find(one => one !== undefined)
+  if (invalid !== undefined) return invalid
+  const preferred = defaultPort(ports)
+  if (preferred === undefined)
+    return problem([], 'none of the ports is the default', 'add default: true to one of them')
+  if (socketPath !== '')
+    return { path: ['socket_path'], message: 'a service with ports cannot have a socket', hint: 'remove one of them' }
+  return port === 0 || port === preferred
+    ? undefined
+    : { path: ['port'], message: `port is ${port}, but the default of ports is ${preferred}`, hint: 'remove port' }
+}
+
+function portProblem(one: NamedPort, at: number, earlier: readonly NamedPort[]): PortsProblem | undefined {
+  if (one.name === '') return problem([at], `port ${one.port} has no name`, 'write name: "http"')
+  const tooLong = lengthError('the port name', one.name, maxNameBytes)
+  if (tooLong !== undefined) return problem([at, 'name'], tooLong, 'shorten it')
+  const name = JSON.stringify(one.name)
+  if (earlier.some(other => other.name.toLowerCase() === one.name.toLowerCase()))
+    return problem([at, 'name'], `two ports are named ${name}`, 'rename one of them; DNS ignores case')
+  if (one.port < 1 || one.port > 65535)
+    return problem([at, 'port'], `port ${name} is ${one.port}`, '1 to 65535 are allowed')
+  return one.default && earlier.some(other => other.default)
+    ? problem([at, 'default'], `port ${name} is a second default`, 'keep default: true on only one port')
+    : undefined
+}
+
+const problem = (path: PortsProblem['path'], message: string, hint: string): PortsProblem => ({
+  path: ['ports', ...path],
+  message,
+  hint,
+})

@@ -1,0 +1,21 @@
+import { localityError, localityField, type Locality } from '../../catalog/model/locality.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+
+/*
+ * Earlier releases accepted any object as `locality` in a file. An invalid one is therefore a warning and is ignored.
+ */
+
+/** Says why the `locality` of a file is invalid, if it is. */
+export function localityWarning(written: unknown): string | undefined {
+  const odd = Object.entries(fieldsOf(written)).find(
+    ([key, value]) => !['region', 'zone'].includes(key) || typeof value !== 'string',
+  )
+  const error =
+    odd === undefined
+      ? localityError(localityField(written).locality)
+      : `locality has only the strings "region" and "zone", found ${JSON.stringify(odd[0])}`
+  return error === undefined ? undefined : `${error}; the locality is ignored`
+}
+
+export const validLocality = (written: unknown): Locality | undefined =>
+  written === undefined || localityWarning(written) !== undefined ? undefined : localityField(written).locality
