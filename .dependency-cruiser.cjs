@@ -48,7 +48,7 @@ const modules = {
   'cluster': ['cluster/rpc', ...catalogWithAcls, 'store', 'store/etcd/supervisor', 'lib/tls'],
   'cluster/rpc': ['lib/tls'],
   'checks': ['config', 'checks/schema', 'lib/tls'],
-  'config': ['consumers/model', 'checks/schema', 'acl/policy', 'lib/tls'],
+  'config': ['consumers/model', 'checks/schema', 'acl/policy', 'lib/tls', 'lib/go-template'],
   'checks/schema': [],
   'acl/auth': [...catalogWithAcls, 'lib/filter'],
   'acl/replication': [...catalogWithAcls, 'store'],
@@ -62,6 +62,7 @@ const modules = {
   'lib/telemetry': ['lib', 'compat'],
   'lib/tls': ['lib'],
   'lib/filter': ['lib'],
+  'lib/go-template': ['lib'],
   'lib': [],
   // Runs in the browser, and knows the agent through its HTTP API only.
   'ui': [],

@@ -72,7 +72,7 @@ const texts: readonly (readonly [template: string, text: string])[] = [
   ['{{ GetAllInterfaces | offset 2 | limit "1" | attr `name` }}', 'docker0'],
   ['{{ GetAllInterfaces | include "name" "eth1" | sort "private" | join "address" " " }}', '192.168.7.9 93.184.215.14'],
   ...[
-    'network 10.1.2.0/24',
+    'network 10.1.2.0',
     'netmask 255.255.255.0',
     'mask_bits 24',
     'size 256',
@@ -85,7 +85,14 @@ const texts: readonly (readonly [template: string, text: string])[] = [
   ]
     .map(line => line.split(' '))
     .map(([name = '', value = '']) => [`{{ GetDefaultInterfaces | attr "${name}" }}`, value] as const),
-  ['{{ GetDefaultInterfaces | include "type" "IPv6" | attr "network" }}', 'fd00:1::/64'],
+  ['{{ GetDefaultInterfaces | include "type" "IPv6" | attr "network" }}', 'fd00:1::'],
+  [
+    '{{ range $i, $a := GetAllInterfaces }}{{ if eq $i 2 }}{{ attr `address` $a }} {{ .Name }}{{ end }}{{ end }}',
+    '172.17.0.1 docker0',
+  ],
+  ['{{ or (GetInterfaceIP "eth9") GetPrivateIP }}', '10.1.2.3'],
+  ['{{ with $all := GetAllInterfaces | include "size" 32 }}{{ attr "name" $all }}{{ end }}', 'tun0'],
+  ['{{ GetAllInterfaces | include "address" "^100\\." | attr "name" }}', 'tun0'],
 ]
 
 t.test('templates and what they stand for on a machine', t => {
@@ -94,20 +101,14 @@ t.test('templates and what they stand for on a machine', t => {
 })
 
 const faults: readonly (readonly [template: string, fault: RegExp])[] = [
-  ['{{ GetPrivateIPX }}', /"GetPrivateIPX" is not a template function; did you mean GetPrivateIPs?\?/],
-  ['{{ range . }}', /control structures/],
-  ['{{ GetAllInterfaces | math "address" "+1" | attr "address" }}', /"math" is not a template function/],
-  ['{{ }}', /is empty/],
-  ['{{ GetAllInterfaces }}', /returns interfaces instead of a string; add \| attr "address"/],
-  ['{{ GetAllInterfaces | }}', /ends with "\|"/],
-  ['{{ attr "address" }}', /attr must follow a "\|"/],
-  ['{{ GetPrivateIP | limit 1 }}', /GetPrivateIP returns a string/],
-  [
-    '{{ GetAllInterfaces | GetPrivateInterfaces | attr "address" }}',
-    /GetPrivateInterfaces must come first in a template/,
-  ],
-  ['{{ GetInterfaceIP }}', /GetInterfaceIP takes one argument, found 0/],
-  ['{{ GetInterfaceIP eth0 }}', /syntax error at "eth0"/],
+  ['{{ GetPrivateIPX }}', /unknown function "GetPrivateIPX"; did you mean GetPrivateIPs?\?/],
+  ['{{ range . }}', /this range is not closed/],
+  ['{{ }}', /expected a value/],
+  ['{{ GetAllInterfaces }}', /prints interfaces instead of a string; add \| attr "address"/],
+  ['{{ attr "address" }}', /attr: expected 2 arguments, found 1/],
+  ['{{ GetPrivateIP | limit 1 }}', /limit: expected interfaces, found string/],
+  ['{{ GetInterfaceIP }}', /GetInterfaceIP: expected 1 argument, found 0/],
+  ['{{ GetInterfaceIP eth0 }}', /unknown function "eth0"; a string needs quotes/],
   ['{{ GetAllInterfaces | include "network" "10/8" | attr "address" }}', /"10\/8" is not a valid network/],
   [
     '{{ GetAllInterfaces | include "colour" "red" | attr "address" }}',
@@ -118,11 +119,9 @@ const faults: readonly (readonly [template: string, fault: RegExp])[] = [
   ['{{ GetAllInterfaces | include "flags" "fast" | attr "address" }}', /the flag "fast" is not known/],
   ['{{ GetAllInterfaces | include "name" "(" | attr "address" }}', /"\(" is not a valid regular expression/],
   ['{{ GetAllInterfaces | sort "colour" | attr "address" }}', /cannot sort by "colour"/],
-  ['{{ GetAllInterfaces | limit "some" | attr "address" }}', /limit takes a whole number, found "some"/],
+  ['{{ GetAllInterfaces | limit "some" | attr "address" }}', /limit: expected a whole number, found "some"/],
   ['{{ GetAllInterfaces | attr "constructor" }}', /"constructor" is not an attribute; the attributes are address, /],
-  ['{{ range $i, $a := GetAllInterfaces }}{{ end }}', /control structures.* are not supported.*found "range"/],
-  ['{{ attr "address" (GetAllInterfaces) }}', /parentheses are not supported/],
-  ['{{ GetPrivateIP', /opened by/],
+  ['{{ GetPrivateIP', /the action is not closed/],
 ]
 
 t.test('what is wrong with a template, also where the network is not asked', t => {
@@ -132,6 +131,7 @@ t.test('what is wrong with a template, also where the network is not asked', t =
     t.equal(judged.kind, 'error', template)
   }
   t.strictSame(expandTemplates('{{ GetPrivateIP }}', undefined), { kind: 'unknown' })
+  t.strictSame(expandTemplates('{{ index GetAllInterfaces 3 | attr "name" }}', undefined), { kind: 'unknown' })
   t.end()
 })
 

@@ -150,7 +150,7 @@ const refusals: readonly [string, Record<string, unknown>, RegExp, (readonly Int
   ['several private addresses', { bind_addr: '0.0.0.0' }, /^Multiple private IPv4 addresses found/, laptop],
   ['no private address', { bind_addr: '0.0.0.0' }, /^No private IPv4 address found/, []],
   ['a template without an address', { bind_addr: '{{ GetInterfaceIP "eth9" }}' }, /finds no address/, laptop],
-  ['an open template', { bind_addr: '{{ GetPrivateIP' }, /opened by/, laptop],
+  ['an open template', { bind_addr: '{{ GetPrivateIP' }, /the action is not closed/, laptop],
   ['two addresses where one is taken', { bind_addr: '10.0.0.1 10.0.0.2' }, /takes one address/],
   ['an empty address', { bind_addr: '' }, /^bind_addr cannot be empty/],
   ['both ways to bootstrap', { server: true, bootstrap: true, bootstrap_expect: 3 }, /mutually exclusive/],
@@ -191,7 +191,7 @@ t.test('validation never asks the network', t => {
   ]) {
     t.strictSame(attempt(value).messages, [], JSON.stringify(value))
   }
-  t.match(attempt({ bind_addr: '{{ GetNothing }}' }).messages, [/is not a template function/])
+  t.match(attempt({ bind_addr: '{{ GetNothing }}' }).messages, [/unknown function "GetNothing"/])
   t.end()
 })
 

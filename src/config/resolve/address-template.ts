@@ -1,8 +1,9 @@
 import { isIPv4 } from 'node:net'
+import { withoutUnknownEscapes } from '../../compat/address-escapes.js'
+import { createCompiler, finish, TemplateError, toBytes, toText } from '../../lib/go-template/index.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { entriesOf } from './template/entries.js'
-import { compileTemplate, type Template } from './template/pipeline.js'
-import { TemplateError } from './template/steps.js'
+import { addressFunctions } from './template/functions.js'
 
 /** The result of expanding templates. `unknown` if that needs the network interfaces and they may not be queried. */
 export type Expanded =
@@ -15,63 +16,38 @@ interface Problem {
   readonly hint: string
 }
 
-const template = /\{\{(?:-\s)?(.*?)(?:\s-)?\}\}/gs
+const compile = createCompiler(addressFunctions)
+
+/** Stands in for the machine when only the template is validated. */
+const sampleMachine: readonly InterfaceAddress[] = [
+  { name: 'eth0', address: '10.0.0.1', family: 4, prefix: 8, isDefault: true },
+]
 
 /**
- * Replaces go-sockaddr templates such as `{{ GetInterfaceIP "eth0" }}` by addresses of this machine. A plural form
- * gives all addresses, separated by spaces, and one that finds nothing gives '' and a warning.
- * `interfaces` undefined: only the form of the templates is judged.
+ * Executes a go-sockaddr template such as `{{ GetInterfaceIP "eth0" }}`. An action that finds no address gives '' and a
+ * warning. Without `interfaces`, only validates the template.
  */
 export function expandTemplates(text: string, interfaces: (() => readonly InterfaceAddress[]) | undefined): Expanded {
-  let expanded = ''
-  let end = 0
-  let warning: Problem | undefined
-  for (const match of text.matchAll(template)) {
-    const result = evaluate((match[1] ?? '').trim(), interfaces)
-    if (result.kind === 'error') return result
-    if (result.kind === 'text') {
-      expanded += text.slice(end, match.index) + result.text
-      warning ??= result.warning
-    }
-    end = match.index + match[0].length
-  }
-  const rest = text.slice(end)
-  if (/\{\{|\}\}/.test(rest))
-    return {
-      kind: 'error',
-      message: 'a template is opened by "{{" and closed by "}}"',
-      hint: 'write e.g. {{ GetPrivateIP }}',
-    }
-  return end > 0 && interfaces === undefined
-    ? { kind: 'unknown' }
-    : { kind: 'text', text: expanded + rest, ...(warning !== undefined && { warning }) }
-}
-
-function evaluate(expression: string, interfaces: (() => readonly InterfaceAddress[]) | undefined): Expanded {
-  const compiled = compile(expression)
-  if (typeof compiled !== 'function') return compiled
-  if (interfaces === undefined) return { kind: 'unknown' }
-  const all = interfaces()
-  const text = compiled(entriesOf(all))
-  if (text !== '') return { kind: 'text', text }
-  const names = [...new Set(all.map(address => address.name))].join(', ')
-  return {
-    kind: 'text',
-    text,
-    warning: {
-      message: `the template {{ ${expression} }} finds no address on this machine`,
-      hint: `its interfaces are ${names}`,
-    },
-  }
-}
-
-function compile(expression: string): Template | Extract<Expanded, { kind: 'error' }> {
+  const machine = interfaces?.() ?? sampleMachine
+  let empty: string | undefined
+  let output: string
   try {
-    return compileTemplate(expression)
+    const template = compile({ name: '', bytes: toBytes(withoutUnknownEscapes(text)) })
+    const onEmptyAction = (action: string): void => {
+      empty ??= action
+    }
+    output = toText(finish(template.execute({ context: entriesOf(machine), onEmptyAction })))
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error
-    return { kind: 'error', message: error.message, hint: error.hint }
+    const dependsOnMachine = error.callee === 'index' || error.callee === 'slice'
+    if (interfaces === undefined && dependsOnMachine) return { kind: 'unknown' }
+    return { kind: 'error', message: error.message, hint: error.hint ?? 'write e.g. {{ GetPrivateIP }}' }
   }
+  if (interfaces === undefined && text.includes('{{')) return { kind: 'unknown' }
+  if (empty === undefined && output.trim() !== '') return { kind: 'text', text: output }
+  const names = [...new Set(machine.map(address => address.name))].join(', ')
+  const message = `the template ${empty ?? text} finds no address on this machine`
+  return { kind: 'text', text: output, warning: { message, hint: `its interfaces are ${names}` } }
 }
 
 /** Returns the private IPv4 addresses (RFC 6890), excluding loopback and link-local ones. */

@@ -40,8 +40,7 @@ export const attributes: Readonly<Record<string, (entry: Entry) => string | unde
   port: () => '0',
   mask_bits: ({ ip }) => String(ip.prefix),
   size: ({ ip }) => String(1n << BigInt(bitsOf(ip.family) - ip.prefix)),
-  network: ({ ip }) =>
-    `${ipText(ip.family, networkOf(ip).first)}${ip.prefix === bitsOf(ip.family) ? '' : `/${ip.prefix}`}`,
+  network: ({ ip }) => ipText(ip.family, networkOf(ip).first),
   netmask: ({ ip }) =>
     ipText(ip.family, (1n << BigInt(bitsOf(ip.family))) - (1n << BigInt(bitsOf(ip.family) - ip.prefix))),
   broadcast: ({ ip }) => (ip.family === 4 ? ipText(4, networkOf(ip).last) : undefined),

@@ -1,3 +1,16 @@
+import {
+  aString,
+  fail,
+  fixed,
+  Int,
+  List,
+  Struct,
+  toBytes,
+  toText,
+  wrongType,
+  type Functions,
+  type Parameter,
+} from '../../../lib/go-template/index.js'
 import { compileRegex } from '../../../lib/text/regex.js'
 import { alternatives, quote } from '../../read/key-diagnostic.js'
 import {
@@ -14,35 +27,7 @@ import {
 import { bitsOf } from './ip-address.js'
 import { isForwardable, isOfRfc, knownRfcs } from './special-networks.js'
 
-export class TemplateError extends Error {
-  constructor(
-    message: string,
-    readonly hint: string,
-  ) {
-    super(message)
-  }
-}
-
 type Filter = (entries: readonly Entry[]) => readonly Entry[]
-
-/**
- * A template function: its argument count and a factory that binds the arguments. `make` throws {@link TemplateError}
- * for invalid ones.
- */
-type Step =
-  | { readonly kind: 'source'; readonly takes: 0; readonly make: () => Filter }
-  | { readonly kind: 'filter'; readonly takes: 1 | 2; readonly make: (first: string, second: string) => Filter }
-  | {
-      readonly kind: 'text'
-      readonly takes: 1 | 2
-      readonly make: (first: string, second: string) => (entries: readonly Entry[]) => string
-    }
-  /** Forms a complete template by itself. */
-  | {
-      readonly kind: 'whole'
-      readonly takes: 0 | 1
-      readonly make: (first: string) => (entries: readonly Entry[]) => string
-    }
 
 const preferred: readonly Order[] = ['default', 'type', 'size'].flatMap(name => orders[name] ?? [])
 const reachable: Filter = entries =>
@@ -70,110 +55,68 @@ function ofInterface(name: string): Filter {
   }
 }
 
-const addressOf = (entry: Entry | undefined): string => (entry === undefined ? '' : (attributes.address?.(entry) ?? ''))
-const one =
-  (filter: Filter) =>
-  (entries: readonly Entry[]): string =>
-    addressOf(filter(entries)[0])
-const all =
-  (filter: Filter) =>
-  (entries: readonly Entry[]): string =>
-    filter(entries).map(addressOf).join(' ')
+/** The addresses of the machine. */
+type Machine = readonly Entry[]
 
-/** All supported functions, by name. */
-export const steps: ReadonlyMap<string, Step> = new Map<string, Step>([
-  ['GetAllInterfaces', { kind: 'source', takes: 0, make: () => entries => entries }],
-  [
-    'GetDefaultInterfaces',
-    { kind: 'source', takes: 0, make: () => entries => entries.filter(({ isDefault }) => isDefault) },
-  ],
-  ['GetPrivateInterfaces', { kind: 'source', takes: 0, make: () => privateOnes }],
-  ['GetPublicInterfaces', { kind: 'source', takes: 0, make: () => publicOnes }],
-  ['GetPrivateIP', { kind: 'whole', takes: 0, make: () => one(privateOnes) }],
-  ['GetPrivateIPs', { kind: 'whole', takes: 0, make: () => all(privateOnes) }],
-  ['GetPublicIP', { kind: 'whole', takes: 0, make: () => one(publicOnes) }],
-  ['GetPublicIPs', { kind: 'whole', takes: 0, make: () => all(publicOnes) }],
-  ['GetInterfaceIP', { kind: 'whole', takes: 1, make: name => one(ofInterface(name)) }],
-  ['GetInterfaceIPs', { kind: 'whole', takes: 1, make: name => all(ofInterface(name)) }],
-  [
-    'include',
-    {
-      kind: 'filter',
-      takes: 2,
-      make: (by, what) => {
-        const wanted = matcher(by, what)
-        return entries => entries.filter(wanted)
-      },
-    },
-  ],
-  [
-    'exclude',
-    {
-      kind: 'filter',
-      takes: 2,
-      make: (by, what) => {
-        const unwanted = matcher(by, what)
-        return entries => entries.filter(entry => !unwanted(entry))
-      },
-    },
-  ],
-  [
-    'sort',
-    {
-      kind: 'filter',
-      takes: 1,
-      make: by => {
-        const wanted = by.split(',').map(orderOf)
-        return entries => sorted(entries, wanted)
-      },
-    },
-  ],
-  [
-    'limit',
-    {
-      kind: 'filter',
-      takes: 1,
-      make: text => {
-        const max = wholeNumber('limit', text, /^\d+$/)
-        return entries => entries.slice(0, max)
-      },
-    },
-  ],
-  [
-    'offset',
-    {
-      kind: 'filter',
-      takes: 1,
-      make: text => {
-        const from = wholeNumber('offset', text, /^-?\d+$/)
-        return entries => entries.slice(from)
-      },
-    },
-  ],
-  ['unique', { kind: 'filter', takes: 1, make: unique }],
-  [
-    'attr',
-    {
-      kind: 'text',
-      takes: 1,
-      make: name => {
-        const read = attribute(name)
-        return entries => (entries[0] === undefined ? '' : (read(entries[0]) ?? ''))
-      },
-    },
-  ],
-  [
-    'join',
-    {
-      kind: 'text',
-      takes: 2,
-      make: (name, separator) => {
-        const read = attribute(name)
-        return entries => entries.flatMap(entry => read(entry) ?? []).join(separator)
-      },
-    },
-  ],
-])
+const entryOfValue = new WeakMap<Struct, Entry>()
+
+function valueOf(entry: Entry): Struct {
+  const text = (): never =>
+    fail('the template prints interfaces instead of a string', 'add | attr "address", or | join "address" " "')
+  const value = new Struct('sockaddr.IfAddr', { Name: toBytes(entry.name), SockAddr: entryText(entry) }, { text })
+  entryOfValue.set(value, entry)
+  return value
+}
+
+const listOf = (entries: readonly Entry[]): List => new List(entries.map(valueOf), 'sockaddr.IfAddrs')
+
+/** Accepts a list of interfaces, or a single one. */
+const interfaces: Parameter<readonly Entry[]> = value =>
+  (value instanceof List ? value.items : [value]).map(
+    item => (item instanceof Struct ? entryOfValue.get(item) : undefined) ?? wrongType('interfaces', item),
+  )
+
+/** Numbers may be written with or without quotes. */
+const word: Parameter<string> = value => (value instanceof Int ? String(value.value) : toText(aString(value)))
+
+const addressesOf = (entries: readonly Entry[]): string =>
+  entries.flatMap(entry => attributes.address?.(entry) ?? []).join(' ')
+
+const source = (filter: Filter) => fixed<[], Machine>([], ({ context }) => listOf(filter(context)))
+const addresses = (filter: Filter, max: number) =>
+  fixed<[], Machine>([], ({ context }) => addressesOf(filter(context).slice(0, max)))
+const interfaceAddresses = (max: number) =>
+  fixed<[string], Machine>([word], ({ context }, name) => addressesOf(ofInterface(name)(context).slice(0, max)))
+
+/** The functions of go-sockaddr's templates. */
+export const addressFunctions: Functions<Machine> = {
+  GetAllInterfaces: source(entries => entries),
+  GetDefaultInterfaces: source(entries => entries.filter(({ isDefault }) => isDefault)),
+  GetPrivateInterfaces: source(privateOnes),
+  GetPublicInterfaces: source(publicOnes),
+  GetPrivateIP: addresses(privateOnes, 1),
+  GetPrivateIPs: addresses(privateOnes, Infinity),
+  GetPublicIP: addresses(publicOnes, 1),
+  GetPublicIPs: addresses(publicOnes, Infinity),
+  GetInterfaceIP: interfaceAddresses(1),
+  GetInterfaceIPs: interfaceAddresses(Infinity),
+  include: fixed([word, word, interfaces], (_, by, what, entries) => listOf(entries.filter(matcher(by, what)))),
+  exclude: fixed([word, word, interfaces], (_, by, what, entries) => {
+    const unwanted = matcher(by, what)
+    return listOf(entries.filter(entry => !unwanted(entry)))
+  }),
+  sort: fixed([word, interfaces], (_, by, entries) => listOf(sorted(entries, by.split(',').map(orderOf)))),
+  limit: fixed([word, interfaces], (_, max, entries) => listOf(entries.slice(0, wholeNumber('limit', max, /^\d+$/)))),
+  offset: fixed([word, interfaces], (_, from, entries) =>
+    listOf(entries.slice(wholeNumber('offset', from, /^-?\d+$/))),
+  ),
+  unique: fixed([word, interfaces], (_, by, entries) => listOf(unique(by)(entries))),
+  attr: fixed([word, interfaces], (_, name, entries) => toBytes(entries.map(attribute(name))[0] ?? '')),
+  join: fixed([word, word, interfaces], (_, name, separator, entries) => {
+    const read = attribute(name)
+    return toBytes(entries.flatMap(entry => read(entry) ?? []).join(separator))
+  }),
+}
 
 function matcher(by: string, what: string): (entry: Entry) => boolean {
   const words = what.toLowerCase().split('|')
@@ -263,7 +206,7 @@ function attribute(name: string): (entry: Entry) => string | undefined {
 function wholeNumber(what: string, text: string, form: RegExp): number {
   return form.test(text) && Number(text) <= Math.max(bitsOf(6), 1_000_000)
     ? Number(text)
-    : fail(`${what} takes a whole number, found ${quote(text)}`, `write e.g. ${what} 1`)
+    : fail(`expected a whole number, found ${quote(text)}`, `write e.g. ${what} 1`)
 }
 
 function expression(source: string): (text: string) => boolean {
@@ -273,8 +216,4 @@ function expression(source: string): (text: string) => boolean {
   } catch {
     return fail(`${quote(source)} is not a valid regular expression`, 'use Go (RE2) syntax')
   }
-}
-
-function fail(message: string, hint: string): never {
-  throw new TemplateError(message, hint)
 }

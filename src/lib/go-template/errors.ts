@@ -1,0 +1,54 @@
+import { MusterError } from '../errors.js'
+import { LineMap, type LineColumn } from '../syntax/line-map.js'
+import { nearest } from '../text/nearest.js'
+import { toText } from './bytes.js'
+
+/** A template's text as a byte string, and its name for messages. */
+export interface Source {
+  readonly name: string
+  readonly bytes: string
+}
+
+export type Position = LineColumn & { readonly file: string }
+
+/**
+ * A syntax or execution error. Messages quote names from the template but never the values that it works on, which may
+ * be secret. Functions throw it without a position, and the engine adds that of the call.
+ */
+export class TemplateError extends MusterError {
+  at: Position | undefined
+  /** The function that failed, if any. */
+  callee: string | undefined
+
+  constructor(message: string, hint?: string) {
+    super('TEMPLATE', message, hint === undefined ? {} : { hint })
+  }
+
+  /** Sets the position, unless an inner call already has. */
+  locate(source: Source, offset: number): this {
+    if (this.at !== undefined) return this
+    const before = toText(source.bytes.slice(0, offset))
+    this.at = { file: source.name, ...new LineMap(before).place(before.length) }
+    return this
+  }
+
+  /** `web.ctmpl:3:9: message (hint)` */
+  get text(): string {
+    const where = this.at === undefined ? '' : `${this.at.file}:${this.at.line}:${this.at.column}: `
+    return `${where}${this.message}${this.hint === undefined ? '' : ` (${this.hint})`}`
+  }
+}
+
+/** Throws a {@link TemplateError}, for use in expressions. */
+export function fail(message: string, hint?: string): never {
+  throw new TemplateError(message, hint)
+}
+
+/** Returns a hint with the candidate that `name` probably misspells. */
+export function suggest(name: string, candidates: Iterable<string>): string | undefined {
+  const near = name.length > 64 ? undefined : nearest(name, [...candidates].slice(0, 1000))
+  return near === undefined ? undefined : `did you mean ${toText(near)}?`
+}
+
+/** Quotes a piece of the template for a message. */
+export const quoted = (bytes: string): string => JSON.stringify(toText(bytes.slice(0, 64)))

@@ -1,0 +1,62 @@
+import type { Budget } from './budget.js'
+import { fail } from './errors.js'
+import { Dict, Int, List, typeOf, type Value } from './values.js'
+
+/** What a function can use besides its arguments. */
+export interface Call<Context = unknown> {
+  readonly budget: Budget
+  readonly context: Context
+  /** Returns the output of a template that was declared with `define`. */
+  readonly include: (name: string, dot: Value) => string
+}
+
+/** @throws TemplateError */
+export type TemplateFunction<Context = unknown> = (call: Call<Context>, args: readonly Value[]) => Value
+
+export type Functions<Context = unknown> = Readonly<Record<string, TemplateFunction<Context>>>
+
+/** Converts an argument. @throws TemplateError if it has another type */
+export type Parameter<Type> = (value: Value) => Type
+
+type Parameters<Types extends readonly unknown[]> = { readonly [Index in keyof Types]: Parameter<Types[Index]> }
+
+const pipeHint = 'a piped value is the last argument'
+
+export const wrongType = (wanted: string, found: Value): never => fail(`expected ${wanted}, found ${typeOf(found)}`)
+
+export const anyValue: Parameter<Value> = value => value
+export const aString: Parameter<string> = value => (typeof value === 'string' ? value : wrongType('a string', value))
+export const aBool: Parameter<boolean> = value => (typeof value === 'boolean' ? value : wrongType('a bool', value))
+export const aList: Parameter<List> = value => (value instanceof List ? value : wrongType('a list', value))
+export const aMap: Parameter<Dict> = value => (value instanceof Dict ? value : wrongType('a map', value))
+export const anInt: Parameter<number> = value =>
+  value instanceof Int ? Number(value.value) : wrongType('an integer', value)
+
+/** Declares a function with a fixed number of arguments. */
+export function fixed<Types extends readonly unknown[], Context = unknown>(
+  parameters: Parameters<[...Types]>,
+  body: (call: Call<Context>, ...args: Types) => Value,
+): TemplateFunction<Context> {
+  return (call, args) => {
+    checkCount(args.length, parameters.length, parameters.length)
+    return body(call, ...(parameters.map((convert, i) => convert(args[i])) as readonly unknown[] as Types))
+  }
+}
+
+/** Declares a function with `min` to `max` arguments of one type. */
+export function variadic<Type, Context = unknown>(
+  parameter: Parameter<Type>,
+  [min, max = Infinity]: readonly [min: number, max?: number],
+  body: (call: Call<Context>, args: readonly Type[]) => Value,
+): TemplateFunction<Context> {
+  return (call, args) => {
+    checkCount(args.length, min, max)
+    return body(call, args.map(parameter))
+  }
+}
+
+export function checkCount(found: number, min: number, max: number): void {
+  if (found >= min && found <= max) return
+  const wanted = min === max ? `${min}` : max === Infinity ? `at least ${min}` : `${min} to ${max}`
+  fail(`expected ${wanted} argument${wanted.endsWith('1') ? '' : 's'}, found ${found}`, pipeHint)
+}
