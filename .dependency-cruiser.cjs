@@ -107,7 +107,7 @@ const subfolders = {
 };
 
 /** A check kind's schema sits next to its runner, but belongs to the module below config/. */
-const kindSchemas = 'kinds/[^/]+/schema\\.ts$';
+const kindSchemas = 'kinds/[^/]+/[^/]*schema\\.ts$';
 
 /** A pattern for the files of a module, without those of the modules nested in it. */
 function filesOf(name) {

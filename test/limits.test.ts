@@ -40,6 +40,8 @@ const sources: Readonly<Record<string, string>> = {
   'Ports of a service': 'catalog/model/ports maxPorts',
   'Name of a port': 'catalog/model/ports maxNameBytes',
   'Region or zone': 'catalog/model/locality maxBytes',
+  "Entries in each part of a check's `expect`": 'checks/kinds/http/expect-schema maxEntries',
+  'Body that `expect` compares': 'checks/kinds/http/compare-response maxBodyBytes',
   'Node name': 'catalog/model/name-limits maxNodeBytes',
   'ID or name of a service or check': 'catalog/model/name-limits maxIdBytes',
   "ID or name of an agent's service": 'catalog/model/name-limits maxServiceIdBytes',

@@ -1,20 +1,44 @@
 import type { NamedPort } from '../catalog/model/ports.js'
 import { defaultPriority } from '../catalog/model/service-options.js'
-import type { DeclaredChange, ServiceDefinition } from './types.js'
+import type { CheckDefinition, DeclaredChange, ServiceDefinition } from './types.js'
+import { formatDuration, milliseconds } from '../lib/time/duration.js'
 
 const portText = (one: NamedPort): string => `${one.name}=${one.port}${one.default ? ' (default)' : ''}`
 
-/** The keys that decide where a service's clients go, each with its value as one line. */
-const routingKeys = (service: ServiceDefinition | undefined): ReadonlyMap<string, string> =>
-  new Map([
-    ['ports', service?.ports?.map(portText).join(', ') ?? 'none'],
-    ['priority', String(service?.priority ?? defaultPriority)],
-  ])
+type Values = readonly (readonly [key: string, value: string])[]
+
+/** The keys that decide where clients go, each with its value as one line. */
+const serviceValues = (service: ServiceDefinition | undefined): Values => [
+  ['ports', service?.ports?.map(portText).join(', ') ?? 'none'],
+  ['priority', String(service?.priority ?? defaultPriority)],
+  ...(service?.checks.flatMap(checkValues) ?? []),
+]
+
+/** Shows only the names of expected headers, whose values may be secrets. */
+function checkValues(check: CheckDefinition | undefined): Values {
+  if (check?.kind.type !== 'http' || check.kind.expect === undefined) return []
+  const { status, body, headers, json, maxLatency } = check.kind.expect
+  const values = {
+    status: status?.join(', '),
+    body,
+    headers: headers && Object.keys(headers).join(', '),
+    json: json && JSON.stringify(json),
+    max_latency: maxLatency === undefined ? undefined : formatDuration(milliseconds(maxLatency)),
+  }
+  return Object.entries(values).map(([key, value]) => [`expect.${key} of ${check.id}`, value ?? 'none'])
+}
+
+function valuesOf(change: DeclaredChange): readonly [before: Values, after: Values] {
+  if (change.op === 'remove') return [[], []]
+  if (change.kind === 'check') return [checkValues(change.before?.definition), checkValues(change.declared.definition)]
+  if (change.kind !== 'service') return [[], []]
+  return [serviceValues(change.before?.definition), serviceValues(change.declared.definition)]
+}
 
 /** Describes what a change does to those keys, for `plan` and `reload`: `priority: 1 -> 2`. */
 export function changeDetails(change: DeclaredChange): readonly string[] {
-  if (change.op === 'remove' || change.kind !== 'service') return []
-  const [before, after] = [routingKeys(change.before?.definition), routingKeys(change.declared.definition)]
+  const [previous, next] = valuesOf(change)
+  const [before, after] = [new Map(previous), new Map(next)]
   return [...new Set([...before.keys(), ...after.keys()])].flatMap(key => {
     const [old = 'none', value = 'none'] = [before.get(key), after.get(key)]
     if (old === value) return []

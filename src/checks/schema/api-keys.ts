@@ -14,12 +14,17 @@ export interface ApiKey {
   readonly value: CheckKey['value']
   /** Whether check definitions in catalog writes have this key. */
   readonly inCatalog: boolean
+  /** The keys of an object. */
+  readonly fields: readonly ApiKey[]
 }
 
+const apiKeysOf = (keys: typeof all): readonly ApiKey[] =>
+  keys.flatMap(([name, { api, value, inCatalog = true, fields = {} }]) =>
+    api === undefined ? [] : [{ name, spellings: api, value, inCatalog, fields: apiKeysOf(Object.entries(fields)) }],
+  )
+
 /** The keys that define how a check runs. Excludes identity keys such as ID, name and service. */
-export const apiKeys: readonly ApiKey[] = all.flatMap(([name, { api, value, inCatalog = true }]) =>
-  api === undefined ? [] : [{ name, spellings: api, value, inCatalog }],
-)
+export const apiKeys: readonly ApiKey[] = apiKeysOf(all)
 
 /** Maps key names in files to field names in API responses. */
 export const apiNames: ReadonlyMap<string, string> = new Map(apiKeys.map(({ name, spellings }) => [name, spellings[0]]))

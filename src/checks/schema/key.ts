@@ -1,5 +1,9 @@
-/** The value type of a check key. `textsMap` is a map of string lists. */
-export type KeyValue = 'text' | 'flag' | 'count' | 'duration' | 'texts' | 'textsMap'
+/**
+ * The value type of a check key. `textsMap` is a map of string lists, `list` and `free` hold any values, and an
+ * `object` has {@link CheckKey.fields}.
+ */
+export type KeyValue =
+  'text' | 'flag' | 'count' | 'duration' | 'texts' | 'textMap' | 'textsMap' | 'list' | 'free' | 'object'
 
 /**
  * Describes one key of a check in files and HTTP bodies. The JSON Schema, the request parsing tables and the response
@@ -14,6 +18,8 @@ export interface CheckKey {
   readonly api?: readonly [shown: string, ...others: string[]]
   /** False if check definitions in catalog writes do not have this key. */
   readonly inCatalog?: false
+  /** The keys of an `object`. */
+  readonly fields?: CheckKeys
   /** The key that this one is an alias of in files. */
   readonly aliasOf?: string
   /** Additional schema keywords: `enum`, `minimum`, and the `x-` keywords of `tools/generate.mjs`. */

@@ -13,6 +13,10 @@ const valueSchemas: Readonly<Record<KeyValue, JsonSchema>> = {
   count: { type: 'integer' },
   duration: { $ref: '#/$defs/duration' },
   texts,
+  textMap: { type: 'object', additionalProperties: text },
+  list: { type: 'array' },
+  free: { type: 'object' },
+  object: { type: 'object', additionalProperties: false },
   textsMap: { type: 'object', additionalProperties: texts },
 }
 
@@ -46,10 +50,13 @@ export function checkSchema(): JsonSchema {
   }
 }
 
-const propertyOf = ({ value, description, default: fallback, aliasOf, schema }: CheckKey): JsonSchema => ({
+const propertyOf = ({ value, description, default: fallback, aliasOf, fields, schema }: CheckKey): JsonSchema => ({
   description,
   ...valueSchemas[value],
   ...(fallback !== undefined && { default: fallback }),
+  ...(fields !== undefined && {
+    properties: Object.fromEntries(Object.entries(fields).map(([name, key]) => [name, propertyOf(key)])),
+  }),
   ...schema,
   ...(aliasOf !== undefined && { 'x-alias-of': aliasOf }),
 })

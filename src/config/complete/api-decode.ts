@@ -6,7 +6,7 @@ import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 /** Formats nanoseconds, the unit of JSON numbers in the HTTP API, as a Go duration. */
 const durationText = (nanoseconds: number): string => formatDuration(milliseconds(nanoseconds / 1e6))
 
-/** The type of a field. `any` is not validated; `free` is an object with arbitrary keys, kept unchanged. */
+/** The type of a field. The contents of `any`, `list` and the object `free` are not validated. */
 export type FieldType =
   | 'text'
   | 'flag'
@@ -16,6 +16,7 @@ export type FieldType =
   | 'textMap'
   | 'textsMap'
   | 'free'
+  | 'list'
   | 'any'
   | { readonly object: Fields }
   | { readonly list: Fields }
@@ -83,6 +84,8 @@ function decode(value: unknown, type: FieldType, where: string): unknown {
       )
     case 'free':
       return mapOf(value, where, member => member)
+    case 'list':
+      return elements(value, where)
     case 'any':
       return value
   }

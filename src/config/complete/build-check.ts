@@ -1,20 +1,23 @@
-import { kindNamed, apiKeys, apiNames, type KindName } from '../../checks/schema/index.js'
+import { kindNamed, apiKeys, type ApiKey, type KindName } from '../../checks/schema/index.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { durationOf, normalDuration } from '../../lib/time/read-duration.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import type { CheckDefinition } from '../types.js'
 import type { Limits } from './problem.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
 
-const durations: ReadonlySet<string> = new Set(apiKeys.filter(key => key.value === 'duration').map(key => key.name))
+const byName = (keys: readonly ApiKey[]): ReadonlyMap<string, ApiKey> => new Map(keys.map(key => [key.name, key]))
+const checkKeys = byName(apiKeys)
 
 /** Converts a check's settings to the API's format: CamelCase keys and Go duration strings. */
-function apiSpelling(written: WrittenCheck): Readonly<Record<string, unknown>> {
+function apiSpelling(written: object, keys = checkKeys): Readonly<Record<string, unknown>> {
   const result: Record<string, unknown> = {}
-  for (const key in written) {
-    const name = apiNames.get(key)
-    const value: unknown = written[key as keyof WrittenCheck]
-    if (name !== undefined && value !== '')
-      result[name] = typeof value === 'string' && durations.has(key) ? normalDuration(value) : value
+  for (const [name, value] of Object.entries(fieldsOf(written))) {
+    const key = keys.get(name)
+    if (key === undefined || value === '') continue
+    if (key.value === 'object') result[key.spellings[0]] = apiSpelling(fieldsOf(value), byName(key.fields))
+    else
+      result[key.spellings[0]] = typeof value === 'string' && key.value === 'duration' ? normalDuration(value) : value
   }
   return result
 }

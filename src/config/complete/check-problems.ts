@@ -2,6 +2,7 @@ import {
   checkKinds,
   validateDuration,
   kindNamed,
+  validateExpectations,
   kindsOf,
   minInterval,
   type KindName,
@@ -37,6 +38,7 @@ export function validateCheck(written: WrittenCheck, problems: Problems): KindNa
     kindNamed(kind).judge?.(written, problems)
   }
   validateCommonFields(written, problems)
+  validateExpectations(written, problems)
   return kinds.length === 1 ? kind : undefined
 }
 

@@ -1,4 +1,11 @@
-import { kindNamed, kindsOf, apiKeys, type KindName } from '../../checks/schema/index.js'
+import {
+  kindNamed,
+  kindsOf,
+  apiKeys,
+  validateExpectations,
+  type ApiKey,
+  type KindName,
+} from '../../checks/schema/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { isCheckStatus } from '../../catalog/model/health.js'
@@ -7,12 +14,18 @@ import { lengthError, maxIdBytes, maxServiceIdBytes } from '../../catalog/model/
 import { durationOf } from '../../lib/time/read-duration.js'
 import type { WrittenCheck, WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
-import { decodeObject, fields, type Field, type Fields } from './api-decode.js'
+import { decodeObject, fields, type Field, type Fields, type FieldType } from './api-decode.js'
 import { buildCheck, serviceCheckIdentity } from './build-check.js'
 import { buildService, isWildcard, serviceId } from './build-service.js'
-import type { Limits } from './problem.js'
+import { Problems, type Limits } from './problem.js'
 import { tagsProblem } from '../../catalog/model/entry-limits.js'
 import { serviceOptions, serviceOptionsError } from '../../catalog/model/service-options.js'
+
+const rowOf = ({ spellings, name, value, fields: inner }: ApiKey): readonly [string, string, FieldType] => [
+  spellings.join(' '),
+  name,
+  value === 'object' ? { object: fields(inner.map(rowOf)) } : value,
+]
 
 // The spellings that the HTTP API accepts: case-insensitive CamelCase, and the few snake_case ones that Consul
 // supports. The service mesh fields ProxyHTTP and ProxyGRPC are ignored. So is Token, because the request's token
@@ -21,7 +34,7 @@ const commonCheckFields: Fields = fields([
   ['Name', 'name', 'text'],
   ['Status', 'status', 'text'],
   ['Notes', 'notes', 'text'],
-  ...apiKeys.map(({ spellings, name, value }) => [spellings.join(' '), name, value] as const),
+  ...apiKeys.map(rowOf),
   ['ProxyHTTP ProxyGRPC', '', 'any'],
 ])
 
@@ -188,10 +201,22 @@ export function checkFromApi(body: unknown, limits: Limits, token = ''): CheckDe
 function kindOf(written: WrittenCheck): KindName {
   const text = checkError(written)
   if (text !== undefined) throw invalidDefinition(`Invalid check: ${text}`)
+  if (written.expect !== undefined)
+    assertNoErrors('Invalid check', problems => {
+      validateExpectations(written, problems)
+    })
   const ttl = durationOf(written.ttl) ?? 0
   const kind = kindsOf(written).find(one => one !== 'ttl' || ttl > 0)
   if (kind === undefined) throw invalidDefinition('Invalid check: TTL must be > 0 for TTL checks')
   return kind
+}
+
+/** Applies a validation of config files, for fields that Consul does not have. */
+function assertNoErrors(prefix: string, validate: (problems: Problems) => void): void {
+  const problems = new Problems()
+  validate(problems)
+  const error = problems.list.find(({ severity }) => severity === 'error')
+  if (error !== undefined) throw invalidDefinition(`${prefix}: ${error.message}`, error.hint)
 }
 
 function checkError(written: WrittenCheck): string | undefined {

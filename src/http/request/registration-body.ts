@@ -75,7 +75,11 @@ const readers: Readonly<Record<KeyValue, Reader<unknown>>> = {
   count: integer,
   duration,
   texts: list(string),
+  textMap: map(string),
   textsMap: map(list(string)),
+  list: list(anything),
+  free: map(anything),
+  object: map(anything),
 }
 
 const definition = object({

@@ -29,6 +29,7 @@ export const agentServiceJson = ({ definition, origin }: LocalService, datacente
  */
 export const agentCheckJson = (check: LocalCheck, node: string) => ({
   ...checkJson({ ...check, ...checkTimes(check), node, definition: {}, created: 0, modified: 0 }),
+  ...(check.definition?.written.Expect !== undefined && { Expect: check.definition.written.Expect }),
   Origin: originText(check.origin),
 })
 

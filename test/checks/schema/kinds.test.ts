@@ -51,7 +51,7 @@ for (const kind of checkKinds) {
     const own = Object.fromEntries(kind.targets.map(target => [target, someValue(target)]))
     const written = kind.variantOf === undefined ? own : { ...own, args: ['true'] }
     t.strictSame(kindsOf(written), [kind.name], 'its targets ask for it alone')
-    const options = kind.options(written)
+    const options = kind.options({ ...kind.example, ...written })
     t.equal(options.type, kind.name)
     t.strictSame(Object.keys({ type: '', ...kind.kept }).sort(), Object.keys(options).sort(), 'all of it is kept')
     for (const [name, accepts] of Object.entries(kind.kept))

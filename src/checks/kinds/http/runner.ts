@@ -11,6 +11,7 @@ import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { dialError, networkReason } from '../../dial-error.js'
 import { expectedName } from '../../dial-target.js'
 import type { CheckResult, CheckTls, PolledKind } from '../../types.js'
+import { acceptsStatus, maxBodyBytes, missedExpectation, needsBody } from './compare-response.js'
 
 type Options = Parameters<PolledKind<'http'>['run']>[0]
 
@@ -25,25 +26,26 @@ const secureAgent = new SecureAgent({ keepAlive: false, maxCachedSessions: 0 })
 interface StatusLine {
   readonly code: number
   readonly phrase: string
+  readonly headers?: IncomingMessage['headersDistinct']
 }
 
 /**
  * Requests a URL: 2xx is passing, 429 warning, any other status critical. The timeout covers redirects, headers and
- * body. The status code alone decides the result; a truncated, malformed or slow body is reported as far as it was
- * read.
+ * body. Without `expect`, the status code alone decides the result; a truncated, malformed or slow body is reported as
+ * far as it was read.
  */
 export const http: PolledKind<'http'> = {
   type: 'http',
   async run(options, { signal, outputMaxSize, tls }) {
     const what = `HTTP ${options.method} ${redactUrl(options.url)}:`
     const exchange = new Exchange(options, tls, new TailBuffer(outputMaxSize))
+    const started = performance.now()
     const ended = await withDeadline<Ended>(signal, options.timeout, done => exchange.start(done))
     const { answer } = exchange
-    if (answer !== undefined)
-      return {
-        status: statusOf(answer.code),
-        output: `${what} ${answer.code} ${answer.phrase} Output: ${exchange.body()}`,
-      }
+    if (answer !== undefined) {
+      const { status, note } = evaluate(options, answer, exchange.bodyStart, performance.now() - started)
+      return { status, output: `${what} ${answer.code} ${answer.phrase}${note} Output: ${exchange.body()}` }
+    }
     if (ended === 'timeout' || ended === 'aborted') {
       return {
         status: 'critical',
@@ -59,6 +61,22 @@ interface Ended {
   readonly message?: string
 }
 
+/** Returns the status of a response, and what the output says about the expectations. */
+function evaluate(
+  { expect }: Options,
+  { code, headers = {} }: StatusLine,
+  body: readonly Buffer[],
+  latency: number,
+): { readonly status: CheckResult['status']; readonly note: string } {
+  const status = expect?.status === undefined ? statusOf(code) : 'passing'
+  if (expect === undefined || status !== 'passing') return { status, note: '' }
+  const missed = missedExpectation(expect, { code, headers, body: Buffer.concat(body), latency })
+  const keys = Object.keys(expect).join(', ').replace('maxLatency', 'max_latency')
+  return missed === undefined
+    ? { status, note: `, as expected (${keys}).` }
+    : { status: 'critical', note: `, ${missed}.` }
+}
+
 function statusOf(code: number): CheckResult['status'] {
   if (code >= 200 && code <= 299) return 'passing'
   return code === 429 ? 'warning' : 'critical'
@@ -70,6 +88,8 @@ class Exchange {
   readonly #tls: CheckTls
   readonly #tail: TailBuffer
   answer: StatusLine | undefined
+  /** The first chunks of the body, if the expectations need them. */
+  readonly bodyStart: Buffer[] = []
   #current: ClientRequest | undefined
 
   constructor(options: Options, tls: CheckTls, tail: TailBuffer) {
@@ -101,9 +121,9 @@ class Exchange {
       })
       request.on('response', response => {
         attempt(() => {
-          const next = this.#options.disableRedirects
-            ? undefined
-            : afterRedirect(hop, response.statusCode ?? 0, response.headers.location)
+          const code = response.statusCode ?? 0
+          const isFinal = this.#options.disableRedirects || acceptsStatus(this.#options.expect?.status ?? [], code)
+          const next = isFinal ? undefined : afterRedirect(hop, code, response.headers.location)
           if (next === undefined) {
             this.#collect(response, done)
             return
@@ -125,9 +145,19 @@ class Exchange {
   }
 
   #collect(response: IncomingMessage, done: (ended: Ended) => void): void {
-    this.answer = { code: response.statusCode ?? 0, phrase: response.statusMessage ?? '' }
+    const { expect = {} } = this.#options
+    this.answer = {
+      code: response.statusCode ?? 0,
+      phrase: response.statusMessage ?? '',
+      ...(expect.headers !== undefined && { headers: response.headersDistinct }),
+    }
+    let bytes = 0
     response.on('data', (chunk: Buffer) => {
       this.#tail.push(chunk)
+      if (!needsBody(expect)) return
+      this.bodyStart.push(chunk)
+      bytes += chunk.length
+      if (bytes > maxBodyBytes) done({})
     })
     response.on('end', () => {
       done({})

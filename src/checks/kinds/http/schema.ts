@@ -3,6 +3,8 @@ import { isNonEmpty } from '../../../lib/data/non-empty.js'
 import { readHttpUrl } from '../../../lib/http/http-url.js'
 import type { KindOf, Timed, Tls } from '../../schema/kind.js'
 import { timed, timedValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
+import { isObject } from '../../../lib/data/plain-data.js'
+import { expectationsOf, expectKey, type Expectations } from './expect-schema.js'
 
 export interface HttpOptions extends Timed, Tls {
   readonly type: 'http'
@@ -11,6 +13,7 @@ export interface HttpOptions extends Timed, Tls {
   readonly header: Readonly<Record<string, readonly string[]>>
   readonly body: string
   readonly disableRedirects: boolean
+  readonly expect?: Expectations
 }
 
 const noHeader: Readonly<Record<string, never>> = Object.freeze({})
@@ -18,7 +21,13 @@ const noHeader: Readonly<Record<string, never>> = Object.freeze({})
 export const http: KindOf<HttpOptions> = {
   name: 'http',
   targets: ['http'],
-  example: { http: 'https://shop.example.com/health', interval: '10s', timeout: '2s', failures_before_critical: 3 },
+  example: {
+    http: 'https://shop.example.com/health',
+    interval: '10s',
+    timeout: '2s',
+    failures_before_critical: 3,
+    expect: { status: ['2xx'] },
+  },
   keys: {
     http: {
       value: 'text',
@@ -34,6 +43,7 @@ export const http: KindOf<HttpOptions> = {
       default: false,
       api: ['DisableRedirects'],
     },
+    expect: expectKey,
   },
   polled: true,
   judge({ http: url = '' }, findings) {
@@ -48,6 +58,7 @@ export const http: KindOf<HttpOptions> = {
     header: written.header ?? noHeader,
     body: written.body ?? '',
     disableRedirects: written.disable_redirects ?? false,
+    ...(written.expect !== undefined && { expect: expectationsOf(written.expect) }),
     ...timed(written),
     ...tlsOptions(written),
   }),
@@ -57,6 +68,7 @@ export const http: KindOf<HttpOptions> = {
     header: isMapOf(isStringArray),
     body: isString,
     disableRedirects: isBoolean,
+    expect: value => value === undefined || isObject(value),
     ...timedValidators,
     ...tlsValidators,
   },

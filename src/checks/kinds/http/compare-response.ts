@@ -1,0 +1,109 @@
+import { isObject, sameData, tryParseJson } from '../../../lib/data/plain-data.js'
+import { compileRegex, type Regex } from '../../../lib/text/regex.js'
+import { secretWords } from '../../../lib/text/secret-words.js'
+import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
+import type { Expectations } from '../../schema/index.js'
+
+/** How much of a body is compared. */
+export const maxBodyBytes = 256 * 1024
+/** Limits the time of one match: a large expression searches a shorter prefix. See {@link Regex.cost}. */
+const maxMatchCost = maxBodyBytes + 1
+const maxQuotedLength = 100
+
+export interface ReceivedResponse {
+  readonly code: number
+  /** By lowercase name. */
+  readonly headers: Readonly<Record<string, readonly string[] | undefined>>
+  /** The start of the body: more than {@link maxBodyBytes} only if the body is longer than that. */
+  readonly body: Buffer
+  /** In milliseconds. */
+  readonly latency: number
+}
+
+export const acceptsStatus = (status: readonly string[], code: number): boolean =>
+  status.includes(String(code)) || status.includes(`${Math.floor(code / 100)}xx`)
+
+export const needsBody = ({ body, json }: Expectations): boolean => body !== undefined || json !== undefined
+
+/** Describes the first expectation that a response misses, and what it has instead. */
+export function missedExpectation(expect: Expectations, response: ReceivedResponse): string | undefined {
+  const { status, maxLatency = Number.POSITIVE_INFINITY } = expect
+  if (status !== undefined && !acceptsStatus(status, response.code))
+    return `expected status ${status.join(' or ')}, found ${response.code}`
+  const duration = (ms: number): string => formatDuration(milliseconds(ms))
+  if (response.latency > maxLatency)
+    return `expected max_latency ${duration(maxLatency)}, found ${duration(Math.ceil(response.latency))}`
+  return missedHeader(expect, response) ?? missedBody(expect, response) ?? missedJson(expect, response)
+}
+
+function missedHeader(expect: Expectations, { headers }: ReceivedResponse): string | undefined {
+  for (const [name, pattern] of Object.entries(expect.headers ?? {})) {
+    const values = Object.hasOwn(headers, name.toLowerCase()) ? (headers[name.toLowerCase()] ?? []) : []
+    if (values.length === 0) return `expected header ${name}, found none`
+    // Equality comes first, because values such as `application/health+json` do not match themselves.
+    const regex = regexOf(expect, pattern)
+    const share = searchLength(regex) / values.length
+    if (values.some(value => value === pattern || regex.test(value.slice(0, share)))) continue
+    return new RegExp(secretWords, 'i').test(name)
+      ? `expected header ${name} to match, found another value`
+      : `expected header ${name} to match ${quoted(pattern)}, found ${quoted(values.join(', '))}`
+  }
+  return undefined
+}
+
+function missedBody(expect: Expectations, { body }: ReceivedResponse): string | undefined {
+  if (expect.body === undefined) return undefined
+  const regex = regexOf(expect, expect.body)
+  const length = searchLength(regex)
+  const text = body.toString('utf8', 0, length)
+  if (regex.test(text)) return undefined
+  const part = body.length > length ? `the first ${length} bytes of the body` : 'body'
+  return `expected ${part} to match ${quoted(expect.body)}, found ${quoted(text)}`
+}
+
+function missedJson({ json }: Expectations, { body }: ReceivedResponse): string | undefined {
+  if (json === undefined) return undefined
+  if (body.length > maxBodyBytes) return `expected json of at most ${maxBodyBytes} bytes, found a longer body`
+  const text = new TextDecoder().decode(body)
+  const document = tryParseJson(text)
+  if (document === undefined) return `expected json, found ${quoted(text)}`
+  for (const [pointer, wanted] of Object.entries(json)) {
+    const found = valueAt(document, pointer)
+    if (!sameData(wanted, found)) return `expected json ${pointer} to be ${quoted(wanted)}, found ${described(found)}`
+  }
+  return undefined
+}
+
+/** Evaluates a JSON Pointer (RFC 6901). */
+const valueAt = (document: unknown, pointer: string): unknown =>
+  pointer
+    .split('/')
+    .slice(1)
+    .map(step => step.replaceAll('~1', '/').replaceAll('~0', '~'))
+    .reduce<unknown>((value, step) => {
+      if (Array.isArray(value)) return /^(0|[1-9]\d*)$/.test(step) ? value[Number(step)] : undefined
+      return isObject(value) && Object.hasOwn(value, step) ? value[step] : undefined
+    }, document)
+
+/** Does not serialize objects and lists, which the checked server may nest to any depth. */
+function described(value: unknown): string {
+  if (value === undefined) return 'nothing'
+  if (Array.isArray(value)) return `a list of length ${value.length}`
+  return isObject(value) ? 'an object' : quoted(value)
+}
+
+function quoted(value: unknown): string {
+  const text = JSON.stringify(typeof value === 'string' ? value.slice(0, maxQuotedLength) : value)
+  return text.length > maxQuotedLength ? `${text.slice(0, maxQuotedLength)}…` : text
+}
+
+const searchLength = (regex: Regex): number => Math.floor(maxMatchCost / regex.cost(0)) - 1
+
+const compiled = new WeakMap<Expectations, Map<string, Regex>>()
+
+function regexOf(expect: Expectations, pattern: string): Regex {
+  const known = compiled.get(expect) ?? new Map<string, Regex>()
+  const regex = known.get(pattern) ?? compileRegex(pattern)
+  compiled.set(expect, known.set(pattern, regex))
+  return regex
+}
