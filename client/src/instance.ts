@@ -6,6 +6,10 @@ export interface Instance {
   /** The service address, or the node address if it has none. */
   readonly address: string
   readonly port: number
+  /** Named ports, if the service has any. */
+  readonly ports?: Readonly<Record<string, number>>
+  /** Lower wins. Absent if it is the default, 1. */
+  readonly priority?: number
   readonly tags: readonly string[]
   readonly meta: Readonly<Record<string, string>>
   readonly status: 'passing' | 'warning'
@@ -21,6 +25,8 @@ export interface HealthEntry {
     readonly Service: string
     readonly Address: string
     readonly Port: number
+    readonly Ports?: readonly { readonly Name: string; readonly Port: number }[] | null
+    readonly Priority?: number
     readonly Tags: readonly string[] | null
     readonly Meta: Readonly<Record<string, string>> | null
     readonly Weights?: { readonly Passing: number; readonly Warning: number }
@@ -42,6 +48,8 @@ function toInstance({ Node, Service, Checks }: HealthEntry): Instance {
     node: Node.Node,
     address: Service.Address === '' ? Node.Address : Service.Address,
     port: Service.Port,
+    ...(Service.Ports && { ports: Object.fromEntries(Service.Ports.map(({ Name, Port }) => [Name, Port])) }),
+    ...(Service.Priority !== undefined && { priority: Service.Priority }),
     tags: Service.Tags ?? [],
     meta: Service.Meta ?? {},
     status: passing ? 'passing' : 'warning',
