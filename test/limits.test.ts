@@ -42,6 +42,7 @@ const sources: Readonly<Record<string, string>> = {
   'Region or zone': 'catalog/model/locality maxBytes',
   "Entries in each part of a check's `expect`": 'checks/kinds/http/expect-schema maxEntries',
   'Body that `expect` compares': 'checks/kinds/http/compare-response maxBodyBytes',
+  'Entries in `tags_from_checks`': 'config/complete/tag-checks maxTagChecks',
   'Node name': 'catalog/model/name-limits maxNodeBytes',
   'ID or name of a service or check': 'catalog/model/name-limits maxIdBytes',
   "ID or name of an agent's service": 'catalog/model/name-limits maxServiceIdBytes',

@@ -1,5 +1,5 @@
 import type { CatalogReads, SyncTarget } from '../catalog/index.js'
-import type { CheckRunner, RunnerDependencies } from '../checks/index.js'
+import type { CheckReports, CheckRunner, RunnerDependencies } from '../checks/index.js'
 import { consulService, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { errorMessage } from '../lib/errors.js'
@@ -21,6 +21,7 @@ import { originText } from './sources/source.js'
 import { Sources } from './sources/sources.js'
 import { logStatusChanges } from './checks/status-log.js'
 import { Sync } from './sync/sync.js'
+import { TagChecks } from './checks/tag-checks.js'
 
 export interface AgentDependencies {
   readonly settings: Settings
@@ -58,6 +59,7 @@ export interface AgentComponents {
   readonly restored: Restored
   readonly aliases: ReturnType<typeof aliasSource>
   readonly runner: CheckRunner
+  readonly tagChecks: TagChecks
   readonly states: CheckStates
   readonly history: CheckHistory
   readonly registrations: Registrations
@@ -79,9 +81,23 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
   const history = new CheckHistory(local, () => clock.now())
   const restored = persistence.restore()
   const aliases = aliasSource(settings.nodeName, local, deps.catalog, deps.clock)
-  const runner = createRunner(deps, local, aliases, (serviceId, checkId) => {
-    reapService({ local, registrations, log }, serviceId, checkId)
+  const createRunner = (report: CheckReports['report']): CheckRunner =>
+    deps.createRunner({
+      clock,
+      random: deps.random,
+      aliases,
+      concurrency: checkConcurrency,
+      reports: {
+        report,
+        reap: (serviceId, checkId) => {
+          reapService({ local, registrations, log }, serviceId, checkId)
+        },
+      },
+    })
+  const runner = createRunner((id, status, output) => {
+    local.setStatus(id, status, output)
   })
+  const tagChecks = new TagChecks({ local, createRunner, log: deps.log.child('checks') })
   const states = new CheckStates(
     {
       local,
@@ -97,7 +113,7 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
   const sync = createSync(deps, local, () => reloader.settings)
   const reloader = createReloader(deps, { local, sync }, events)
   registerGauges(deps, local)
-  return { local, restored, aliases, runner, states, history, registrations, sync, reloader }
+  return { local, restored, aliases, runner, tagChecks, states, history, registrations, sync, reloader }
 }
 
 /** The agent's sources in order of precedence. A new source is one more entry of this list. */
@@ -109,26 +125,6 @@ export function createSources(
   const log = deps.log.child('agent')
   const sources = [new FileSource({ ...deps, log, reloader, firstSync }), new ApiSource(registrations, restored)]
   return new Sources(sources, { local, registrations, settings: () => reloader.settings, log })
-}
-
-function createRunner(
-  deps: AgentDependencies,
-  local: LocalState,
-  aliases: AgentComponents['aliases'],
-  reap: (serviceId: string, checkId: string) => void,
-): CheckRunner {
-  return deps.createRunner({
-    clock: deps.clock,
-    random: deps.random,
-    aliases,
-    concurrency: checkConcurrency,
-    reports: {
-      report: (id, status, output) => {
-        local.setStatus(id, status, output)
-      },
-      reap,
-    },
-  })
 }
 
 /** `current` returns the active settings, which reloads replace. */

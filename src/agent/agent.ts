@@ -25,6 +25,7 @@ import type {
 } from './api.js'
 import { apiKind } from './sources/api/kind.js'
 import type { Sources } from './sources/sources.js'
+import { allChecks } from '../config/index.js'
 
 /** The local agent: this node's services and checks, their config files, and their sync to the catalog. */
 export class Agent implements AgentApi {
@@ -126,7 +127,7 @@ export class Agent implements AgentApi {
 
   async registerService(registration: ServiceRegistration): Promise<void> {
     this.#assertRestored()
-    for (const check of registration.definition.checks) this.#assertAllowed(check)
+    for (const check of allChecks(registration.definition)) this.#assertAllowed(check)
     await this.#afterPush(this.#components.registrations.registerService(registration))
   }
 
@@ -218,7 +219,11 @@ export class Agent implements AgentApi {
     await this.#sources?.close()
     // Close this while the checks still run, since it asks TTL checks for their deadline.
     this.#components.states.close()
-    await Promise.all([this.#components.sync.stop(), this.#components.runner.close()])
+    await Promise.all([
+      this.#components.sync.stop(),
+      this.#components.runner.close(),
+      this.#components.tagChecks.close(),
+    ])
     this.#components.aliases.close()
     await this.#deps.persistence.close()
   }

@@ -20,6 +20,15 @@ export interface LocalService {
   readonly definition: ServiceDefinition
   readonly origin: EntryOrigin
   readonly contentHash: string
+  /** The last result of each check in `tags_from_checks` that has run, by tag. */
+  readonly tagStatuses: ReadonlyMap<string, TagStatus>
+}
+
+export interface TagStatus {
+  readonly status: CheckStatus
+  readonly output: string
+  /** Time of the last status change, in Unix milliseconds. */
+  readonly since: number
 }
 
 /** A local check. Maintenance markers are checks of type `maintenance` without a definition. */

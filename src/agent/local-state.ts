@@ -5,9 +5,9 @@ import { sameData } from '../lib/data/plain-data.js'
 import type { CheckDefinition, ServiceDefinition } from '../config/index.js'
 import type { LocalCheck, LocalReads, LocalService } from './api.js'
 import type { EntryOrigin } from './sources/source.js'
-import { contentHash } from './content-hash.js'
 import { maintenanceCheckId, maintenanceMarker, maintenanceType } from './checks/maintenance.js'
 import { ServiceWaits } from './service-waits.js'
+import { changedEntry, entryOf, type ServiceEntry } from './service-entry.js'
 
 /** A change to the local state. `output` means that only a check's output changed. */
 export interface LocalChange {
@@ -97,7 +97,7 @@ export class LocalState implements LocalReads {
     return this.#reported.has(checkId)
   }
 
-  /** Returns the definition as registered. With tag override, `services()` has the catalog's tags instead. */
+  /** Returns the definition as registered. Its tags in `services()` may also come from the catalog or checks. */
   registered(serviceId: string): ServiceDefinition | undefined {
     return this.#services.get(serviceId)?.registered
   }
@@ -118,7 +118,7 @@ export class LocalState implements LocalReads {
   ): Touched {
     const before = this.#services.get(definition.id)
     const same = before !== undefined && sameData(before.registered, definition)
-    const entry = new ServiceEntry(same ? before.definition : definition, origin, definition)
+    const entry = same ? changedEntry(before, { origin }) : entryOf(definition, origin, before?.tagStatuses)
     this.#services.set(definition.id, entry)
     if (!same) this.#announce({ kind: 'service', id: definition.id, what: 'put' })
     const gone = this.#outdatedChecks(definition, before?.registered, options.replaceChecks)
@@ -231,8 +231,25 @@ export class LocalState implements LocalReads {
   adoptTags(serviceId: string, tags: readonly string[]): void {
     const entry = this.#services.get(serviceId)
     if (entry === undefined) return
-    this.#services.set(serviceId, new ServiceEntry({ ...entry.definition, tags }, entry.origin, entry.registered))
+    this.#services.set(serviceId, changedEntry(entry, { definition: { ...entry.definition, tags } }))
     this.#waits.wake(serviceId)
+  }
+
+  /** Records a result of the check of a tag. Returns whether that added or removed the tag. */
+  setTagStatus(serviceId: string, tag: string, status: CheckStatus, result: string): boolean {
+    const entry = this.#services.get(serviceId)
+    const before = entry?.tagStatuses.get(tag)
+    const output = this.#discardOutput ? '' : result
+    if (entry === undefined || (before?.status === status && before.output === output)) return false
+    const since = before?.status === status ? before.since : this.#now()
+    const statuses = new Map(entry.tagStatuses).set(tag, { status, output, since })
+    this.#services.set(serviceId, entryOf(entry.registered, entry.origin, statuses))
+    if ((before?.status === 'passing') === (status === 'passing')) return false
+    this.#announce({ kind: 'service', id: serviceId, what: 'put' })
+    // Checks carry a copy of their service's tags.
+    for (const { definition, origin } of this.checksOfService(serviceId))
+      if (definition !== undefined) this.putCheck(definition, origin)
+    return true
   }
 
   /** Updates the position of an unchanged entry, for example after a line was added above it. */
@@ -244,7 +261,7 @@ export class LocalState implements LocalReads {
     }
     const entry = this.#services.get(id)
     if (entry === undefined) return
-    this.#services.set(id, new ServiceEntry(entry.definition, origin, entry.registered))
+    this.#services.set(id, changedEntry(entry, { origin }))
     for (const check of entry.registered.checks) this.moveOrigin('check', check.id, origin)
   }
 
@@ -296,23 +313,4 @@ export class LocalState implements LocalReads {
 function tokenOf(...registered: readonly ({ readonly token: string } | undefined)[]): Pick<LocalChange, 'token'> {
   const token = registered.find(one => one !== undefined && one.token !== '')?.token
   return token === undefined ? {} : { token }
-}
-
-/** A service's effective and registered definitions. The hash is computed lazily, since it is rarely needed. */
-class ServiceEntry implements LocalService {
-  readonly definition: ServiceDefinition
-  readonly origin: EntryOrigin
-  readonly registered: ServiceDefinition
-  #hash: string | undefined
-
-  constructor(definition: ServiceDefinition, origin: EntryOrigin, registered: ServiceDefinition) {
-    this.definition = definition
-    this.origin = origin
-    this.registered = registered
-  }
-
-  get contentHash(): string {
-    this.#hash ??= contentHash(this.definition)
-    return this.#hash
-  }
 }

@@ -2,6 +2,7 @@ import type { NamedPort } from '../catalog/model/ports.js'
 import { defaultPriority } from '../catalog/model/service-options.js'
 import type { CheckDefinition, DeclaredChange, ServiceDefinition } from './types.js'
 import { formatDuration, milliseconds } from '../lib/time/duration.js'
+import { allChecks } from './complete/index.js'
 
 const portText = (one: NamedPort): string => `${one.name}=${one.port}${one.default ? ' (default)' : ''}`
 
@@ -11,7 +12,8 @@ type Values = readonly (readonly [key: string, value: string])[]
 const serviceValues = (service: ServiceDefinition | undefined): Values => [
   ['ports', service?.ports?.map(portText).join(', ') ?? 'none'],
   ['priority', String(service?.priority ?? defaultPriority)],
-  ...(service?.checks.flatMap(checkValues) ?? []),
+  ['tags_from_checks', service?.tagChecks?.map(({ tag, check }) => `${tag} (${check.kind.type})`).join(', ') ?? 'none'],
+  ...(service === undefined ? [] : allChecks(service).flatMap(checkValues)),
 ]
 
 /** Shows only the names of expected headers, whose values may be secrets. */

@@ -71,6 +71,13 @@ export interface ServiceDefinition extends ServiceOptions {
   }
   readonly token: string
   readonly checks: readonly CheckDefinition[]
+  readonly tagChecks?: readonly TagCheck[]
+}
+
+/** An entry of `tags_from_checks`: the service has `tag` while `check` passes. */
+export interface TagCheck {
+  readonly tag: string
+  readonly check: CheckDefinition
 }
 
 export interface DeclaredService {

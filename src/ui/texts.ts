@@ -139,6 +139,8 @@ export const texts = {
     deregisterMore: 'It was registered through the API and stays removed until it is registered again.',
     fileHint: 'To remove it, remove it from the file',
     tags: 'Tags',
+    tagCheck: (tag: string, isPresent: boolean) => `Tag ${tag}: ${isPresent ? 'present' : 'absent'}`,
+    tagCheckMore: (type: string) => `follows a check of type ${type}, which does not count towards health`,
     ports: 'Ports',
     defaultPort: '(default)',
     priority: 'Priority',

@@ -68,6 +68,7 @@ export interface NodeDetails extends Node {
 export interface AgentService extends Service {
   readonly Origin: string
   readonly OriginAccessor?: string
+  readonly TagsFromChecks?: Readonly<Record<string, Pick<Check, 'Status' | 'Output' | 'Type' | 'StatusSince'>>>
 }
 
 /** An entry of `/v1/agent/check/history/ID`. */

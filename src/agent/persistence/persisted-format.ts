@@ -74,6 +74,10 @@ const serviceShape: FieldChecks = {
   priority: value => value === undefined || isNumber(value),
   mesh: value => value === undefined || isObject(value),
   token: isString,
+  tagChecks: value =>
+    value === undefined
+    || (Array.isArray(value)
+      && value.every(one => isObject(one) && hasAll(one, { tag: isString, check: isCheckDefinition }))),
   checks: value => Array.isArray(value) && value.every(isCheckDefinition),
 }
 

@@ -1,5 +1,5 @@
 import { startsProgram } from '../../checks/schema/index.js'
-import type { CheckDefinition, DeclaredChange, Settings } from '../../config/index.js'
+import { allChecks, type CheckDefinition, type DeclaredChange, type Settings } from '../../config/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { compareDeclared } from './compare-declared.js'
 import type { LocalState } from '../local-state.js'
@@ -59,7 +59,7 @@ export class Sources {
       if (
         change.kind === 'service'
         && change.op !== 'remove'
-        && this.#mayRun(source, change.declared.definition.checks)
+        && this.#mayRun(source, allChecks(change.declared.definition))
       )
         registrations.declareService(source, change.declared)
     for (const change of changes)

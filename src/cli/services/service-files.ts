@@ -31,7 +31,7 @@ export function servicesInFiles(paths: readonly string[], io: Io): Promise<reado
 
 /** Returns the HTTP request body that registers the service. */
 export function toApi(definition: ServiceDefinition): { readonly Name: string } & Readonly<Record<string, unknown>> {
-  const { taggedAddresses } = definition
+  const { taggedAddresses, tagChecks } = definition
   return {
     Name: definition.name,
     ID: definition.id,
@@ -47,6 +47,11 @@ export function toApi(definition: ServiceDefinition): { readonly Name: string } 
     ...(taggedAddresses !== null && {
       TaggedAddresses: Object.fromEntries(
         Object.entries(taggedAddresses).map(([name, { address, port }]) => [name, { Address: address, Port: port }]),
+      ),
+    }),
+    ...(tagChecks !== undefined && {
+      TagsFromChecks: Object.fromEntries(
+        tagChecks.map(({ tag, check }) => [tag, { ...check.written, Name: check.name, Notes: check.notes }]),
       ),
     }),
     // Set the ID here because the agent would number the checks in a different order.

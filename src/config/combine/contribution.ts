@@ -3,6 +3,7 @@ import type { Content } from '../read/content.js'
 import type { Entries } from '../complete/entries.js'
 import type { Path } from '../read/keys.js'
 import type { DeclaredCheck, DeclaredService } from '../types.js'
+import { allChecks } from '../complete/index.js'
 
 /** An ID that a file declares, and its path in the file. */
 export interface Claim {
@@ -45,14 +46,15 @@ export function contributionOf(file: string, content: Content, entries: Entries)
   // `map` instead of `push`: growing arrays reserve spare capacity, which adds up over thousands of files.
   if (entries.services.length > 0) {
     contribution.services = entries.services.map(({ declared, path }) => {
-      const { id, checks: inside } = declared.definition
+      const { id, checks: own, tagChecks } = declared.definition
+      const tagPath = (at: number): Path => path.concat('tags_from_checks', tagChecks?.[at]?.tag ?? '')
       return {
         declared,
         claim: { contribution, id, path, serviceId: '', script: false },
-        checks: inside.map((check, i) => ({
+        checks: allChecks(declared.definition).map((check, i) => ({
           contribution,
           id: check.id,
-          path: checkPath(content, path, i),
+          path: i < own.length ? checkPath(content, path, i) : tagPath(i - own.length),
           serviceId: id,
           script: startsProgram(check.kind.type),
         })),

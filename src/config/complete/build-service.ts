@@ -1,7 +1,7 @@
 import { isIPv4, isIPv6 } from 'node:net'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import type { WrittenService } from '../../generated/types.js'
-import type { CheckDefinition, ServiceDefinition } from '../types.js'
+import type { CheckDefinition, ServiceDefinition, TagCheck } from '../types.js'
 import { defaultPort } from '../../catalog/model/ports.js'
 import { serviceOptions } from '../../catalog/model/service-options.js'
 import { validLocality } from './locality-warning.js'
@@ -11,7 +11,11 @@ type TaggedAddresses = NonNullable<ServiceDefinition['taggedAddresses']>
 const noTags: readonly never[] = Object.freeze([])
 const noMeta: Readonly<Record<string, never>> = Object.freeze({})
 
-export function buildService(written: WrittenService, checks: readonly CheckDefinition[]): ServiceDefinition {
+export function buildService(
+  written: WrittenService,
+  checks: readonly CheckDefinition[],
+  tagChecks: readonly TagCheck[],
+): ServiceDefinition {
   const { weights, ports, priority } = written
   const options = serviceOptions({ ports, priority, locality: validLocality(written.locality) })
   const port = defaultPort(options.ports) ?? written.port ?? 0
@@ -30,6 +34,7 @@ export function buildService(written: WrittenService, checks: readonly CheckDefi
     token: written.token ?? '',
     checks,
     ...options,
+    ...(tagChecks.length > 0 && { tagChecks }),
   }
 }
 

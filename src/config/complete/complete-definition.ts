@@ -7,6 +7,7 @@ import { buildService, serviceId } from './build-service.js'
 import { validateCheck } from './check-problems.js'
 import { Problems, type Limits, type Problem } from './problem.js'
 import { validateService } from './service-problems.js'
+import { buildTagChecks } from './tag-checks.js'
 
 /** `definition` is undefined if any problem is an error. */
 export interface Completed<Definition> {
@@ -47,8 +48,10 @@ export function completeService(written: WrittenService, limits: Limits): Comple
     const kind = validateCheck(check, inside)
     if (kind !== undefined) checks.push(buildCheck(check, kind, identity, limits))
   }
+  const tagChecks = buildTagChecks(written, validateCheck, limits, problems)
   // Copy the list to free the capacity that V8 reserves for growing arrays.
-  return { definition: problems.fatal ? undefined : buildService(written, checks.slice()), problems: problems.list }
+  const definition = problems.fatal ? undefined : buildService(written, checks.slice(), tagChecks)
+  return { definition, problems: problems.list }
 }
 
 /** Builds the definition of a top-level check. */

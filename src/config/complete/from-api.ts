@@ -20,6 +20,7 @@ import { buildService, isWildcard, serviceId } from './build-service.js'
 import { Problems, type Limits } from './problem.js'
 import { tagsProblem } from '../../catalog/model/entry-limits.js'
 import { serviceOptions, serviceOptionsError } from '../../catalog/model/service-options.js'
+import { buildTagChecks, possibleTags } from './tag-checks.js'
 
 const rowOf = ({ spellings, name, value, fields: inner }: ApiKey): readonly [string, string, FieldType] => [
   spellings.join(' '),
@@ -114,6 +115,7 @@ const serviceFields: Fields = fields([
   ['Token', '', 'text'],
   ['Check', 'check', { object: innerCheckFields }],
   ['Checks', 'checks', { list: innerCheckFields }],
+  ['TagsFromChecks tags_from_checks', 'tags_from_checks', { map: innerCheckFields }],
   ['Proxy', 'proxy', 'free'],
   ['Connect', 'connect', 'free'],
 ])
@@ -144,7 +146,7 @@ export function serviceFromApi(body: unknown, limits: Limits, token = ''): Servi
     throw invalidDefinition('Invalid service: SocketPath cannot be set together with Address or Port')
   const written = checksOf(given)
   const invalid =
-    tagsProblem(given.tags, written.length) ?? serviceOptionsError(serviceOptions(given), port, socket ?? '')
+    tagsProblem(possibleTags(given), written.length) ?? serviceOptionsError(serviceOptions(given), port, socket ?? '')
   if (invalid !== undefined) throw invalidDefinition(`Invalid service: ${invalid}`)
   const kinds = written.map(kindOf)
   for (const { status } of written)
@@ -156,7 +158,8 @@ export function serviceFromApi(body: unknown, limits: Limits, token = ''): Servi
     buildCheck(check, kinds[i] ?? 'ttl', serviceCheckIdentity(check, i, written.length, identity), limits),
   )
   for (const { id } of checks) assertLength('check id', id, maxIdBytes)
-  const built = buildService(given, checks)
+  const tagChecks = assertNoErrors('Invalid service', problems => buildTagChecks(given, kindOf, limits, problems))
+  const built = buildService(given, checks, tagChecks)
   const mesh = meshOf(given)
   return mesh === undefined ? built : { ...built, mesh }
 }
@@ -212,11 +215,12 @@ function kindOf(written: WrittenCheck): KindName {
 }
 
 /** Applies a validation of config files, for fields that Consul does not have. */
-function assertNoErrors(prefix: string, validate: (problems: Problems) => void): void {
+function assertNoErrors<Result>(prefix: string, validate: (problems: Problems) => Result): Result {
   const problems = new Problems()
-  validate(problems)
+  const result = validate(problems)
   const error = problems.list.find(({ severity }) => severity === 'error')
   if (error !== undefined) throw invalidDefinition(`${prefix}: ${error.message}`, error.hint)
+  return result
 }
 
 function checkError(written: WrittenCheck): string | undefined {

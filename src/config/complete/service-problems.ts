@@ -8,6 +8,7 @@ import type { Problems } from './problem.js'
 import { tagsProblem } from '../../catalog/model/entry-limits.js'
 import { portsProblem, readPorts } from '../../catalog/model/ports.js'
 import { localityWarning } from './locality-warning.js'
+import { possibleTags } from './tag-checks.js'
 
 /** Maximum length of a DNS label (RFC 1035). */
 const labelLimit = 63
@@ -34,7 +35,10 @@ export function validateService(written: WrittenService, problems: Problems): vo
   if (written.ports !== undefined) validatePorts(written, problems)
   const ignored = localityWarning(written.locality)
   if (ignored !== undefined) problems.warning(['locality'], 'bad-value', ignored)
-  const excess = tagsProblem(written.tags, (written.checks?.length ?? 0) + (written.check === undefined ? 0 : 1))
+  const excess = tagsProblem(
+    possibleTags(written),
+    (written.checks?.length ?? 0) + (written.check === undefined ? 0 : 1),
+  )
   if (excess !== undefined) problems.error(['tags'], 'too-long', excess, 'use fewer or shorter tags')
   if (meta === undefined) return
   const fault = metaError(meta)

@@ -1,14 +1,25 @@
 import { checkTimes, originText, type LocalCheck, type LocalService } from '../../agent/index.js'
 import type { MemberStatus } from '../../catalog/index.js'
 import type { Member, LostContact } from '../../cluster/index.js'
-import { checkJson, proxyJson, taggedAddresses } from './catalog-json.js'
+import { checkJson, proxyJson, statusSinceJson, taggedAddresses } from './catalog-json.js'
 import { serviceOptionsJson } from '../../catalog/model/service-options.js'
 
-export const agentServiceJson = ({ definition, origin }: LocalService, datacenter: string) => ({
+/** The state of a service's `tags_from_checks`. Like a check, each is critical until it has run. */
+function tagChecksJson({ definition: { tagChecks }, tagStatuses }: Omit<LocalService, 'origin' | 'contentHash'>) {
+  const entries = tagChecks?.map(({ tag, check }) => {
+    const { status = 'critical', output = '', since } = tagStatuses.get(tag) ?? {}
+    const result = { Status: status, Output: output, ...(since !== undefined && statusSinceJson({ since })) }
+    return [tag, { Name: check.name, Notes: check.notes, Type: check.kind.type, ...result }] as const
+  })
+  return entries && { TagsFromChecks: Object.fromEntries(entries) }
+}
+
+export const agentServiceJson = ({ definition, origin, tagStatuses }: LocalService, datacenter: string) => ({
   ...(definition.kind !== '' && { Kind: definition.kind }),
   ID: definition.id,
   Service: definition.name,
   Tags: definition.tags,
+  ...tagChecksJson({ definition, tagStatuses }),
   Meta: definition.meta,
   Port: definition.port,
   ...serviceOptionsJson(definition),

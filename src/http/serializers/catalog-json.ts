@@ -71,7 +71,7 @@ export const proxyJson = (proxy: Readonly<Record<string, unknown>> | undefined):
 const maxDateMs = 8.64e15
 
 /** When the check last changed status, if known. Consul has no such field. */
-const statusSinceJson = ({ since }: { readonly since?: number }): { readonly StatusSince?: string } =>
+export const statusSinceJson = ({ since }: { readonly since?: number }): { readonly StatusSince?: string } =>
   since === undefined || Math.abs(since) > maxDateMs ? {} : { StatusSince: new Date(since).toISOString() }
 
 /** A catalog check, or a local check, which has no catalog revisions. */

@@ -4,7 +4,7 @@ import { StatusMark } from '../components/status.js'
 import { Ago, clockText } from '../components/time.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { Check, StatusChange } from '../types.js'
+import type { AgentService, Check, StatusChange } from '../types.js'
 
 const { service: words } = texts
 
@@ -19,6 +19,33 @@ export function Checks({ checks, wanted }: { readonly checks: readonly Check[]; 
       {checks.toSorted(bySeverity).map(check => (
         <li key={check.CheckID} class={check.CheckID === wanted ? 'wanted' : ''}>
           <OneCheck check={check} />
+        </li>
+      ))}
+    </ul>
+  )
+}
+
+/** Lists a service's `tags_from_checks`. They have no status mark, because an absent tag is not a failure. */
+export function TagChecks({ service: { TagsFromChecks } }: { readonly service: AgentService }) {
+  if (TagsFromChecks === undefined) return null
+  return (
+    <ul class="checks">
+      {Object.entries(TagsFromChecks).map(([tag, { Status, Output, Type, StatusSince }]) => (
+        <li key={tag}>
+          <div class="check">
+            <strong>{words.tagCheck(tag, Status === 'passing')}</strong>
+            <span class="faint">{words.tagCheckMore(Type)}</span>
+            {StatusSince !== undefined && (
+              <span class="since">
+                <Ago at={StatusSince} />
+              </span>
+            )}
+          </div>
+          {Output !== '' && (
+            <pre tabIndex={0} class="short">
+              {Output.trimEnd()}
+            </pre>
+          )}
         </li>
       ))}
     </ul>

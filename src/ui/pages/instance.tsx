@@ -7,7 +7,7 @@ import { StatusMark, worst } from '../components/status.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 import type { Check, Instance, AgentService, Self, Service } from '../types.js'
-import { Checks } from './checks.js'
+import { Checks, TagChecks } from './checks.js'
 import { useState } from 'preact/hooks'
 
 const { service: words } = texts
@@ -87,6 +87,7 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
       </dl>
       {checks.every(({ ServiceID }) => ServiceID === '') && <p class="faint">{words.noChecks}</p>}
       <Checks checks={checks} wanted={wanted.startsWith(`${Node.Node}/`) ? wanted.slice(Node.Node.length + 1) : ''} />
+      {own.state === 'ready' && <TagChecks service={own.data} />}
       {own.state === 'ready' && <Actions service={own.data} node={Node.Node} checks={checks} />}
     </>
   )

@@ -71,6 +71,7 @@ export class AgentTwin implements AgentApi {
       definition: service,
       origin: { source: fileKind, at: { file, line, column: 3 } },
       contentHash: hashOf(service),
+      tagStatuses: new Map(),
     })
   }
 
@@ -97,7 +98,12 @@ export class AgentTwin implements AgentApi {
 
   registerService({ definition, replaceExistingChecks }: ServiceRegistration): Promise<void> {
     this.told.push(`register ${definition.id}${replaceExistingChecks ? ' replacing' : ''}`)
-    this.#services.set(definition.id, { definition, origin: apiOrigin, contentHash: hashOf(definition) })
+    this.#services.set(definition.id, {
+      definition,
+      origin: apiOrigin,
+      contentHash: hashOf(definition),
+      tagStatuses: new Map(),
+    })
     for (const look of this.#listeners) look()
     return Promise.resolve()
   }

@@ -55,6 +55,9 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   await page.getByRole('link', { name: 'mail' }).waitFor()
   await picture(page, 'web-page', ['light'], 630)
   await client.stop('SIGKILL')
+  await go('#/services/shop')
+  for (const shown of ['metrics 9090', 'Priority', 'eu eu-1', 'as expected (body)', 'Tag primary: absent'])
+    await page.getByText(shown).first().waitFor()
   for (const [name, hash, shown] of pages) {
     await go(hash)
     await page.getByText(shown).first().waitFor()
@@ -99,7 +102,12 @@ async function busyAgents(t: Test): Promise<{ readonly agent: AgentProcess; read
       'agent.json5': `{\n  ports: { https: 0 },\n  tls: { https: { cert_file: "conf/n1.pem", key_file: "conf/n1-key.pem" } },\n}\n`,
       'shop.json5': `{
   services: [
-    { name: "shop", port: 8080, tags: ["v2", "public"], check: { http: "http://127.0.0.1:${web.port}/", interval: "10s" } },
+    {
+      name: "shop", tags: ["v2", "public"], priority: 2, locality: { region: "eu", zone: "eu-1" },
+      ports: [{ name: "http", port: 8080, default: true }, { name: "metrics", port: 9090 }],
+      check: { http: "http://127.0.0.1:${web.port}/", interval: "10s", expect: { body: "ok" } },
+      tags_from_checks: { primary: { tcp: "127.0.0.1:1", interval: "10s" } },
+    },
     { name: "cart", port: 8081, check: { http: "http://127.0.0.1:1/health", interval: "10s" } },
   ],
 }
