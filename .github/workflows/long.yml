@@ -32,6 +32,7 @@ jobs:
       - run: |
           sudo env "PATH=$PATH" CI=true \
             CONSUL_BINARY="$RUNNER_TEMP/conda/bin/consul" \
+            DOCKER_HOST=unix:///var/run/docker.sock \
             OTHER_ETCD="$RUNNER_TEMP/etcd" \
             MUSTER_NODE="$RUNNER_TEMP/node-arm64" \
             npm run test:long

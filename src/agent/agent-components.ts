@@ -16,6 +16,7 @@ import type { Persistence, Restored } from './persistence/persistence.js'
 import { Registrations } from './registrations.js'
 import { Reloader, type ConfigReader, type InitialLoad, type NamedFiles } from './sources/files/reload.js'
 import { ApiSource } from './sources/api/source.js'
+import { DockerSource } from './sources/docker/source.js'
 import { FileSource } from './sources/files/source.js'
 import { originText } from './sources/source.js'
 import { Sources } from './sources/sources.js'
@@ -123,8 +124,13 @@ export function createSources(
   firstSync: Promise<void>,
 ): Sources {
   const log = deps.log.child('agent')
-  const sources = [new FileSource({ ...deps, log, reloader, firstSync }), new ApiSource(registrations, restored)]
-  return new Sources(sources, { local, registrations, settings: () => reloader.settings, log })
+  const settings = () => reloader.settings
+  const sources = [
+    new FileSource({ ...deps, log, reloader, firstSync }),
+    new DockerSource({ ...deps, log: deps.log.child('docker'), local, settings, dockerHost: process.env.DOCKER_HOST }),
+    new ApiSource(registrations, restored),
+  ]
+  return new Sources(sources, { local, registrations, settings, log })
 }
 
 /** `current` returns the active settings, which reloads replace. */

@@ -24,6 +24,7 @@ import type {
   SyncDenial,
 } from './api.js'
 import { apiKind } from './sources/api/kind.js'
+import type { SourceStatus } from './sources/source.js'
 import type { Sources } from './sources/sources.js'
 import { allChecks } from '../config/index.js'
 
@@ -46,6 +47,7 @@ export class Agent implements AgentApi {
         this.#settingsChanged(settings)
       },
       onReload: report => {
+        this.#sources?.reloaded()
         for (const run of this.#reloadListeners) run(report)
       },
     })
@@ -76,6 +78,9 @@ export class Agent implements AgentApi {
   syncDenials(): readonly SyncDenial[] {
     return this.#components.sync.denials(this.settings.datacenter)
   }
+  sources(): readonly SourceStatus[] {
+    return this.#sources?.statuses() ?? []
+  }
   settingOrigin(key: string): Origin | undefined {
     return this.#components.reloader.load.settingOrigin(key)
   }
@@ -100,6 +105,9 @@ export class Agent implements AgentApi {
   async start(): Promise<void> {
     const firstSync = deferred()
     this.#sources = createSources(this.#deps, this.#components, firstSync.promise)
+    const preparing = this.#sources.prepare()
+    if (preparing !== undefined) await preparing
+    if (this.#phase === 'closed') return
     const watching = this.#sources.start()
     this.#components.states.forgetFound()
     this.#phase = 'syncing'

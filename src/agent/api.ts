@@ -12,7 +12,7 @@ import type {
   ServiceDefinition,
   Settings,
 } from '../config/index.js'
-import type { EntryOrigin } from './sources/source.js'
+import type { EntryOrigin, SourceStatus } from './sources/source.js'
 import type { WithFirstSeen } from './sources/files/first-seen.js'
 
 /** A local service. `contentHash` is the hash for `/v1/agent/service/:id?hash=`. */
@@ -159,6 +159,8 @@ export interface AgentApi extends LocalReads {
   readonly configPaths: readonly string[]
   readiness(): Readiness
   syncDenials(): readonly SyncDenial[]
+  /** The enabled sources that read from another program. */
+  sources(): readonly SourceStatus[]
   /** Returns a check's recent status changes, newest first. The first is the current status. */
   checkHistory(checkId: string): readonly StatusChange[]
   /** Returns the file position that sets a dotted key. Undefined for defaults and command-line flags. */

@@ -70,7 +70,7 @@ export class Registrations {
     const { local, log, persistence } = this.#deps
     if (local.services().get(definition.id)?.origin.source === apiKind) {
       const owned = local.registered(definition.id)?.checks ?? []
-      log.warn('a file declares a service that was registered over the API: the file wins', {
+      log.warn(`a ${source.name} declares a service that was registered over the API: the ${source.name} wins`, {
         service: definition.id,
         at: source.describe(origin),
       })
@@ -95,7 +95,7 @@ export class Registrations {
       return false
     }
     if (local.checks().get(definition.id)?.origin.source === apiKind) {
-      log.warn('a file declares a check that was registered over the API: the file wins', {
+      log.warn(`a ${source.name} declares a check that was registered over the API: the ${source.name} wins`, {
         check: definition.id,
         at: source.describe(origin),
       })
@@ -123,7 +123,8 @@ export class Registrations {
     const { local, log, persistence } = this.#deps
     const before = local.services().get(definition.id)?.origin
     if (before?.source.isDeclarative === true) {
-      log.warn('a client registered a service that a file declares: the file wins at the next reload', {
+      const { name } = before.source
+      log.warn(`a client registered a service that a ${name} declares: the ${name} wins at the next reload`, {
         service: definition.id,
         at: originText(before),
       })

@@ -36,6 +36,11 @@ class Runner implements CheckRunner {
 
   start(definition: CheckDefinition, resume?: ResumedState): void {
     if (this.#closed) return
+    if (definition.kind.type === 'container') {
+      this.stop(definition.id)
+      this.#reports.report(definition.id, definition.kind.status, definition.kind.output)
+      return
+    }
     const before = this.#definitions.get(definition.id)
     if (before !== undefined && runsTheSame(before, definition)) {
       this.#redefine(definition)
@@ -62,7 +67,7 @@ class Runner implements CheckRunner {
     const definition = this.#definitions.get(checkId)
     if (definition === undefined) return
     this.#definitions.delete(checkId)
-    this.#counts[definition.kind.type]--
+    if (definition.kind.type !== 'container') this.#counts[definition.kind.type]--
     this.#reaper.forget(checkId)
     this.#part(definition).stop(checkId)
   }

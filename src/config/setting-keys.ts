@@ -66,7 +66,8 @@ export function settingKey(path: string): string {
 }
 
 const isSecret = (key: string): boolean =>
-  key === 'store.etcd.password' || key === 'mirror.token' || key === 'encrypt' || key.startsWith('acl.tokens.')
+  ['store.etcd.password', 'mirror.token', 'sources.docker.token', 'encrypt'].includes(key)
+  || key.startsWith('acl.tokens.')
 
 /** Replaces secrets in output, as in Consul. */
 const hidden = 'hidden'
@@ -75,13 +76,14 @@ const shown = (key: string, value: unknown): unknown => (isSecret(key) && value 
 
 /** Returns the settings with secrets redacted. */
 export function withoutSecrets(settings: Settings): Settings {
-  const { acl, encryption, etcd, mirror } = settings
+  const { acl, encryption, etcd, mirror, sources } = settings
   const { tokens } = acl
   const concealed = (secret: string): string => (secret === '' ? '' : hidden)
   return {
     ...settings,
     etcd: { ...etcd, password: concealed(etcd.password) },
     mirror: { ...mirror, token: concealed(mirror.token) },
+    sources: { docker: { ...sources.docker, token: concealed(sources.docker.token) } },
     encryption: { ...encryption, encrypt: concealed(encryption.encrypt) },
     acl: {
       ...acl,

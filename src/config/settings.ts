@@ -228,6 +228,17 @@ export interface Settings {
     /** Initial autopilot configuration. Afterwards the one in the store applies. */
     readonly autopilot: AutopilotConfiguration
   }
+  readonly sources: {
+    readonly docker: {
+      readonly enabled: boolean
+      /** '' means DOCKER_HOST, or else the standard socket. */
+      readonly host: string
+      readonly registerAll: boolean
+      readonly internal: boolean
+      readonly tags: readonly string[]
+      readonly token: string
+    }
+  }
   /** The Consul cluster to mirror during a migration; `address` is '' for none. `caFile` is a path. */
   readonly mirror: {
     readonly address: string

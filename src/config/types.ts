@@ -30,6 +30,13 @@ export interface Diagnostic {
   readonly more?: { readonly errors: number; readonly warnings: number }
 }
 
+/** A check that does not run: its source declares the result, and declares it again when it changes. */
+export interface ContainerHealth {
+  readonly type: 'container'
+  readonly status: CheckDefinition['status']
+  readonly output: string
+}
+
 /** A check ready to run, with defaults applied, durations parsed and IDs assigned. */
 export interface CheckDefinition {
   readonly id: string
@@ -40,7 +47,7 @@ export interface CheckDefinition {
   readonly token: string
   readonly status: 'passing' | 'warning' | 'critical'
   /** Durations are in milliseconds. */
-  readonly kind: CheckKindOptions
+  readonly kind: CheckKindOptions | ContainerHealth
   readonly successBeforePassing: number
   readonly failuresBeforeWarning: number
   readonly failuresBeforeCritical: number

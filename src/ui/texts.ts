@@ -54,6 +54,8 @@ export const texts = {
     more: (number: number) => `and ${number} more, which "muster doctor" lists`,
   },
   overview: {
+    engineUnreachable: (endpoint: string) => `The container engine at ${endpoint} is unreachable`,
+    engineHint: 'The services of its containers stay as they were.',
     title: 'Overview',
     problems: 'Needs attention',
     fine: 'Nothing needs attention',
@@ -137,6 +139,7 @@ export const texts = {
     deregister: 'Deregister',
     deregisterSure: (id: string) => `Deregister ${id}?`,
     deregisterMore: 'It was registered through the API and stays removed until it is registered again.',
+    containerHint: 'To remove it, stop the container',
     fileHint: 'To remove it, remove it from the file',
     tags: 'Tags',
     tagCheck: (tag: string, isPresent: boolean) => `Tag ${tag}: ${isPresent ? 'present' : 'absent'}`,

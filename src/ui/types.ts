@@ -152,6 +152,15 @@ export interface Self {
   readonly DebugConfig: { readonly DNSDomain: string }
 }
 
+/** `/v1/agent/sources` */
+export interface Source {
+  readonly Endpoint: string
+  readonly Reachable: boolean
+  readonly Error?: string
+  readonly UnreachableSince?: string
+  readonly Diagnostics: readonly { readonly Origin: string; readonly Severity: string; readonly Text: string }[]
+}
+
 /** `/v1/agent/sync` */
 export interface SyncState {
   readonly Denied: readonly {

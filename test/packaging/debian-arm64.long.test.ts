@@ -5,7 +5,8 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { run } from '../support/run.js'
 import { until } from '../support/until.js'
-import { debianRoot, layOver, must } from './machine.js'
+import { debianRoot, must } from './debian-root.js'
+import { layOver } from './machine.js'
 import { packageFile, withoutArm64 } from './packages.js'
 
 /** Has the kernel start programs for arm64 in an emulator, in whatever root they are; many machines do so already. */

@@ -7,6 +7,7 @@ import { run, type Outcome } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { inOwnControlGroups } from './control-groups.js'
+import { debianRoot, must } from './debian-root.js'
 
 /** A Debian machine of its own, which systemd runs, with a network that nobody else is on. */
 export interface Machine {
@@ -85,28 +86,7 @@ export async function bootMachine(t: Test): Promise<Machine> {
   }
 }
 
-/**
- * A Debian system that nobody has installed muster on, made by debootstrap with these options. Making it takes minutes,
- * so it is kept under its name.
- */
-export async function debianRoot(
-  name: string,
-  options: readonly string[],
-  complete: (root: string) => Promise<void> = () => Promise.resolve(),
-): Promise<string> {
-  const root = path.resolve('node_modules/.cache/muster', name)
-  if (fs.existsSync(root)) return root
-  const unfinished = `${root}.${process.pid}`
-  fs.mkdirSync(unfinished, { recursive: true })
-  await must('debootstrap', ['--variant=minbase', ...options, 'bookworm', unfinished])
-  await complete(unfinished)
-  // A test beside this one may have made the same system meanwhile.
-  if (fs.existsSync(root)) fs.rmSync(unfinished, { recursive: true })
-  else fs.renameSync(unfinished, root)
-  return root
-}
-
-/** The same system in another folder, where it can be changed until the test ends: what is below stays as it is. */
+/** A system in another folder, where it can be changed until the test ends: what is below stays as it is. */
 export async function layOver(t: Test, base: string): Promise<string> {
   const folder = temporaryDirectory(t)
   const root = path.join(folder, 'root')
@@ -115,10 +95,4 @@ export async function layOver(t: Test, base: string): Promise<string> {
   await must('mount', ['-t', 'overlay', 'overlay', '-o', layers, root])
   t.teardown(() => until('nobody uses the system any more', async () => (await run('umount', [root])).code === 0))
   return root
-}
-
-/** Runs a program, for 15 minutes at most. Rejects with what it said when it fails. */
-export async function must(program: string, args: readonly string[]): Promise<void> {
-  const { code, out, err } = await run(program, args, { timeout: 900_000 })
-  if (code !== 0) throw new Error(`${program} ${args.join(' ')}: exit code ${code}\n${out.slice(-2000)}${err}`)
 }

@@ -14,6 +14,7 @@ export const ownEndpoints = [
   '/v1/agent/config/settings',
   '/v1/agent/stream',
   '/v1/agent/plan',
+  '/v1/agent/sources',
   '/v1/agent/sync',
   '/v1/agent/check/history/*',
   '/metrics',

@@ -9,6 +9,7 @@ process.env.PATH = `${process.env.PATH}:/usr/sbin:/sbin`
 /** The Debian package of each program. */
 export const packages = {
   'bash': 'bash',
+  'busybox': 'busybox-static',
   'chromium': 'chromium',
   'coreutils': 'coreutils',
   'curl': 'curl',
@@ -23,6 +24,7 @@ export const packages = {
   'haproxy': 'haproxy',
   'ip': 'iproute2',
   'iptables': 'iptables',
+  'mke2fs': 'e2fsprogs',
   'nginx': 'nginx-light',
   'npm': 'npm',
   'openssl': 'openssl',
@@ -33,6 +35,7 @@ export const packages = {
   'python3': 'python3',
   'python3-consul': 'python3-consul',
   'qemu-aarch64-static': 'qemu-user-static',
+  'qemu-system-x86_64': 'qemu-system-x86',
   'script': 'bsdutils',
   'sed': 'sed',
   'systemd-analyze': 'systemd',

@@ -4,7 +4,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import { compareDeclared } from './compare-declared.js'
 import type { LocalState } from '../local-state.js'
 import type { Registrations } from '../registrations.js'
-import type { Declarations, ServiceSource, SourceKind } from './source.js'
+import type { Declarations, ServiceSource, SourceKind, SourceStatus } from './source.js'
 
 interface SourcesDeps {
   readonly local: LocalState
@@ -26,6 +26,20 @@ export class Sources {
   constructor(sources: readonly ServiceSource[], deps: SourcesDeps) {
     this.#sources = sources
     this.#deps = deps
+  }
+
+  /** Returns undefined if no source has anything to wait for. */
+  prepare(): Promise<unknown> | undefined {
+    const waits = this.#sources.flatMap(source => source.prepare?.() ?? [])
+    return waits.length === 0 ? undefined : Promise.all(waits)
+  }
+
+  reloaded(): void {
+    for (const source of this.#sources) source.reloaded?.()
+  }
+
+  statuses(): readonly SourceStatus[] {
+    return this.#sources.flatMap(source => source.status?.() ?? [])
   }
 
   /** Starts all sources synchronously, in order. */
@@ -67,8 +81,8 @@ export class Sources {
         registrations.declareCheck(source, change.declared)
     const removals = changes.filter(({ op }) => op === 'remove')
     const checks = removals.length === 0 ? undefined : checkIdsOf(wanted)
-    for (const { kind, id } of removals)
-      if (kind === 'check' && !checks?.has(id)) registrations.withdrawCheck(source, id)
+    // A service that another source has taken over stays, but without the checks of this one.
+    for (const id of removals.flatMap(checkIdsRemovedBy)) if (!checks?.has(id)) registrations.withdrawCheck(source, id)
     for (const { kind, id } of removals) if (kind === 'service') registrations.withdrawService(source, id)
     for (const { kind, id, at } of compared.moved) local.moveOrigin(kind, id, { source, at })
     return changes
@@ -91,6 +105,11 @@ function without(declared: Declarations, taken: Declarations): Declarations {
     services: new Map([...declared.services].filter(([id]) => !taken.services.has(id))),
     checks: new Map([...declared.checks].filter(([id]) => !taken.checks.has(id))),
   }
+}
+
+function checkIdsRemovedBy(change: DeclaredChange): readonly string[] {
+  if (change.kind === 'check') return [change.id]
+  return change.kind === 'service' ? (change.before?.definition.checks ?? []).map(({ id }) => id) : []
 }
 
 /** The IDs of all declared checks, including those of services. */

@@ -43,7 +43,7 @@ function grantFor(service: string, { node, datacenter }: Context): string {
 /** The fix for an entry that is synced with a token of its own. */
 function ownTokenFix({ accessor = '' }: SyncRefusal, grant: string, origin: EntryOrigin | undefined): string {
   if (accessor !== '') return `muster acl token update -id ${accessor} -append-${grant} && muster reload`
-  const use =
-    origin?.source.isDeclarative === true ? `set it as "token" in the ${origin.source.name}` : 'register again with it'
+  const { isDeclarative = false, name = '', tokenKey = `"token" in the ${name}` } = origin?.source ?? {}
+  const use = isDeclarative ? `set it as ${tokenKey}` : 'register again with it'
   return `muster acl token create -${grant}  # then ${use}`
 }

@@ -39,7 +39,7 @@ export function kindNamed(name: KindName): AnyKind {
 }
 
 /** Whether checks of this kind run a user-specified executable. */
-export const startsProgram = (name: KindName): boolean => kindNamed(name).startsProgram === true
+export const startsProgram = (name: string): boolean => byName.get(name)?.startsProgram === true
 
 /** Whether a value read from disk is valid options for some check kind. */
 export function isKindOptions(value: unknown): value is CheckKindOptions {

@@ -37,7 +37,7 @@ export const command: Command = {
     }
     const isApplied = status === 200 && report.Outcome === 'applied'
     const denials = await readDenials(client)
-    const isSynced = denials.every(({ Origin }) => Origin === '' || Origin === 'api')
+    const isSynced = denials.every(({ Origin }) => Origin === '' || Origin === 'api' || Origin.startsWith('docker:'))
     if (json) {
       printJson(io, { ...report, ...(denials.length > 0 && { Denied: denials }) })
       return isApplied && isSynced ? 0 : 1

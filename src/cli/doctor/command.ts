@@ -10,6 +10,7 @@ import { examineEtcd } from './etcd.js'
 import { examineClock, examineDisk, examineFileLimits } from './machine.js'
 import { examineNames } from './dns.js'
 import { examinePorts } from './ports.js'
+import { examineSources } from './sources.js'
 import { examineSync } from './sync.js'
 import type { Examination, DoctorResult } from './types.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
@@ -22,6 +23,7 @@ const defaultConfigDir = '/etc/muster'
 const examinations: readonly Examination[] = [
   examineAgent,
   examineSync,
+  examineSources,
   examinePorts,
   examineNames,
   examineEtcd,
@@ -34,7 +36,7 @@ const examinations: readonly Examination[] = [
 export const command: Command = {
   usage: 'doctor [options] [PATH...]',
   description:
-    'Checks for common problems with the configuration files, the agent, its ports, DNS forwarding, etcd, certificates, disk, limits and the clock. Suggests a fix for each and changes nothing. Reads the files in /etc/muster unless you specify other paths.',
+    'Checks for common problems with the configuration files, the agent, its container engine, its ports, DNS forwarding, etcd, certificates, disk, limits and the clock. Suggests a fix for each and changes nothing. Reads the files in /etc/muster unless you specify other paths.',
   exits: [
     [0, 'no problems found, except possibly warnings'],
     [1, 'a problem was found'],

@@ -13,6 +13,7 @@ import { resolveHttp, resolveUi } from './http.js'
 import { resolveIdentity, resolveLog } from './identity.js'
 import { resolveMirror } from './mirror.js'
 import { resolveMode, type AgentHistory } from './mode.js'
+import { resolveSources } from './sources.js'
 import { resolveTelemetry } from './telemetry.js'
 import { checkPortClashes, checkRequiredPorts, resolvePorts } from './ports.js'
 import { SettingsReader } from './settings-reader.js'
@@ -89,6 +90,7 @@ export function resolve(merged: Merged, environment: Environment): Resolved {
     cluster: resolveCluster(reader, addresses.bindAddr, environment.interfaces),
     etcd: resolveEtcd(reader),
     mirror: resolveMirror(reader, mode),
+    sources: resolveSources(reader),
   }
   const access = resolveDeclaredAcl(reader, settings)
   checkPortClashes(reader, settings)

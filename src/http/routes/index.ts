@@ -11,6 +11,7 @@ import { agentMonitorRoutes } from './agent/monitor.js'
 import { agentSelfRoutes } from './agent/self.js'
 import { agentServicesRoutes } from './agent/services.js'
 import { agentStreamRoutes } from './agent/stream.js'
+import { agentSourcesRoutes } from './agent/sources.js'
 import { agentSyncRoutes } from './agent/sync.js'
 import { catalogRoutes } from './catalog.js'
 import { catalogWriteRoutes } from './catalog-writes.js'
@@ -38,6 +39,7 @@ const areas: readonly ((deps: Deps) => readonly Route[])[] = [
   agentCheckReportRoutes,
   agentCheckHistoryRoutes,
   agentSyncRoutes,
+  agentSourcesRoutes,
   agentHealthRoutes,
   agentControlRoutes,
   agentConfigRoutes,

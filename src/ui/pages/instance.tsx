@@ -117,13 +117,15 @@ function Options({ service: { Ports, Priority, Locality } }: { readonly service:
     </>
   )
 }
+const isContainer = (origin: string): boolean => origin.startsWith('docker:')
 
 function Origin({ service, node }: { readonly service: AgentService; readonly node: string }) {
   const { Origin: origin, OriginAccessor: accessor } = service
   const self = useLive<Self>('/v1/agent/self')
   if (origin === 'api') return <>{accessor === undefined ? words.byApi : words.byApiToken(accessor)}</>
   // Only the agent that reads a file can display it.
-  if (self.state === 'ready' && self.data.Config.NodeName === node) return <OriginLink origin={origin} />
+  if (self.state === 'ready' && self.data.Config.NodeName === node && !isContainer(origin))
+    return <OriginLink origin={origin} />
   return (
     <>
       <code>{origin}</code> {words.onNode(node)}
@@ -162,7 +164,7 @@ function Actions({
           work={() => request('PUT', withQuery(`/v1/agent/service/deregister/${id}`, { node }))}
         />
       ) : (
-        <span class="faint">{words.fileHint}</span>
+        <span class="faint">{isContainer(service.Origin) ? words.containerHint : words.fileHint}</span>
       )}
     </div>
   )

@@ -4,7 +4,7 @@ import { useLive } from '../live/live.js'
 import { LoadedData } from '../components/loaded-data.js'
 import { token } from '../session.js'
 import { texts } from '../texts.js'
-import type { Check, Configuration, Member, ServiceSummary } from '../types.js'
+import type { Check, Configuration, Member, ServiceSummary, Source } from '../types.js'
 import { Members, type ServerHealth } from './members.js'
 import { Problems, problemsOf } from './problems.js'
 import { SyncDenials, useSyncDenials } from './sync-denials.js'
@@ -36,6 +36,7 @@ export function Overview() {
   const members = useLive<readonly Member[]>(isElsewhere ? '/v1/agent/members?wan=1' : '/v1/agent/members')
   const leader = useLive<string>(withQuery('/v1/status/leader', inDatacenter))
   const config = useLive<Configuration>(isElsewhere ? undefined : '/v1/agent/config')
+  const sources = useLive<readonly Source[]>(isElsewhere ? undefined : '/v1/agent/sources')
   const health = useLive<ClusterHealth>(withQuery('/v1/operator/autopilot/health', inDatacenter))
   const denials = useSyncDenials()
   const failing = [critical, warning].flatMap(live => (live.state === 'ready' ? live.data : []))
@@ -49,6 +50,7 @@ export function Overview() {
   const problems = problemsOf({
     hasLeader: leaderAddress !== '' || leader.state !== 'ready',
     config: config.state === 'ready' ? config.data : undefined,
+    sources: sources.state === 'ready' ? sources.data : [],
     agents,
     servers,
     checks: checks.slice(0, maxChecks),

@@ -2,7 +2,7 @@ import { datacenter, linkTo } from '../address.js'
 import { StatusMark } from '../components/status.js'
 import { Ago } from '../components/time.js'
 import { texts } from '../texts.js'
-import type { Check, Configuration, Member, Status } from '../types.js'
+import type { Check, Configuration, Member, Source, Status } from '../types.js'
 import { nodeOf, type ServerHealth } from './members.js'
 
 const { overview } = texts
@@ -19,6 +19,7 @@ export interface Problem {
 export interface ProblemSources {
   readonly hasLeader: boolean
   readonly config: Configuration | undefined
+  readonly sources: readonly Source[]
   readonly agents: readonly Member[]
   readonly servers: readonly ServerHealth[]
   readonly checks: readonly Check[]
@@ -29,6 +30,7 @@ export interface ProblemSources {
 export function problemsOf({
   hasLeader,
   config,
+  sources,
   agents,
   servers,
   checks,
@@ -37,6 +39,7 @@ export function problemsOf({
   const all = [
     ...(hasLeader ? [] : [noLeader()]),
     ...(config === undefined ? [] : configProblems(config)),
+    ...sources.flatMap(sourceProblems),
     ...agents.filter(({ Status }) => Status === 4).map(member => memberProblem(member, agentChecks)),
     ...servers.filter(({ Healthy, SerfStatus }) => !Healthy && SerfStatus === 'alive').map(serverProblem),
     ...checks.map(checkProblem),
@@ -49,7 +52,7 @@ export function Problems({ problems }: { readonly problems: readonly Problem[] }
   return (
     <ul class="problems">
       {problems.map(({ status, title, more, since, link }) => (
-        <li key={link + title} class={status}>
+        <li key={link + title + more} class={status}>
           <a href={link} data-row>
             <StatusMark status={status} quiet />
             <strong>{title}</strong>
@@ -105,6 +108,24 @@ function checkProblem({ Node, CheckID, Name, Status, Output, ServiceName, Servic
         ? linkTo(['nodes', Node], { check: CheckID })
         : linkTo(['services', ServiceName], { check: `${Node}/${CheckID}` }),
   }
+}
+
+/** An unreachable container engine, and containers whose labels are invalid. */
+function sourceProblems({ Endpoint, Reachable, Error: error = '', UnreachableSince, Diagnostics }: Source) {
+  const unreachable: Problem = {
+    status: 'critical',
+    title: overview.engineUnreachable(Endpoint),
+    more: `${error}. ${overview.engineHint}`,
+    since: UnreachableSince,
+    link: linkTo(['files', 'settings'], { q: 'sources.docker' }),
+  }
+  const containers = Diagnostics.map(({ Origin, Severity, Text }): Problem => ({
+    status: Severity === 'error' ? 'critical' : 'warning',
+    title: Origin,
+    more: Text,
+    link: linkTo(['services']),
+  }))
+  return Reachable ? containers : [unreachable, ...containers]
 }
 
 /** Config diagnostics, such as invalid files and expiring certificates, and settings that require a restart. */

@@ -42,6 +42,9 @@ export class AgentTwin implements AgentApi {
   }
   readonly reloads = []
   readonly history = new Map<string, readonly StatusChange[]>()
+  sources(): readonly never[] {
+    return []
+  }
   syncDenials(): readonly never[] {
     return []
   }

@@ -163,6 +163,7 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
     program: 'etcd',
     quotaBytes: 4 * 1024 ** 3,
   },
+  sources: { docker: { enabled: false, host: '', registerAll: false, internal: false, tags: [], token: '' } },
   mirror: { address: '', token: '', caFile: '', kvPrefixes: [''] },
   ...parts,
 })

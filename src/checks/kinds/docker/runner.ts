@@ -1,7 +1,10 @@
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { errorMessage } from '../../../lib/errors.js'
-import { networkReason } from '../../dial-error.js'
-import { dockerEndpoint, dockerJson, dockerStream, type DockerEndpoint } from './api.js'
+import { networkReason } from '../../../lib/net/dial-error.js'
+import { fieldsOf } from '../../../lib/data/plain-data.js'
+import { dockerJson, dockerRequest } from '../../../lib/docker/client.js'
+import { dockerEndpoint, type DockerEndpoint } from '../../../lib/docker/endpoint.js'
+import { DockerFrames } from './frames.js'
 import { TailBuffer } from '../../../lib/process/tail-buffer.js'
 import type { CheckResult, PolledKind } from '../../types.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
@@ -37,35 +40,21 @@ async function attempt(options: Options, outputMaxSize: number, signal: AbortSig
   const endpoint = dockerEndpoint(process.env.DOCKER_HOST)
   const exec = await createExec(endpoint, options, signal)
   const output = new TailBuffer(outputMaxSize)
-  await dockerStream(
-    endpoint,
-    `/exec/${exec}/start`,
-    { Detach: false, Tty: false },
-    chunk => {
-      output.push(chunk)
-    },
-    signal,
-  )
-  const state = await dockerJson(endpoint, 'GET', `/exec/${exec}/json`, undefined, signal)
-  const code = state.ExitCode
+  const frames = new DockerFrames(chunk => {
+    output.push(chunk)
+  })
+  const body = { Detach: false, Tty: false }
+  for await (const chunk of await dockerRequest(endpoint, `/exec/${exec}/start`, { body, signal }))
+    frames.push(chunk as Buffer)
+  const code = fieldsOf(await dockerJson(endpoint, `/exec/${exec}/json`, { signal })).ExitCode
   if (typeof code !== 'number') throw new Error(`the program in container ${options.containerId} has no exit code`)
   return { status: code === 0 ? 'passing' : code === 1 ? 'warning' : 'critical', output: output.markedText() }
 }
 
 async function createExec(endpoint: DockerEndpoint, options: Options, signal: AbortSignal): Promise<string> {
-  const created = await dockerJson(
-    endpoint,
-    'POST',
-    `/containers/${encodeURIComponent(options.containerId)}/exec`,
-    {
-      AttachStdin: false,
-      AttachStdout: true,
-      AttachStderr: true,
-      Tty: false,
-      Cmd: command(options),
-    },
-    signal,
-  )
+  const body = { AttachStdin: false, AttachStdout: true, AttachStderr: true, Tty: false, Cmd: command(options) }
+  const path = `/containers/${encodeURIComponent(options.containerId)}/exec`
+  const created = fieldsOf(await dockerJson(endpoint, path, { body, signal }))
   if (typeof created.Id !== 'string') throw new Error('the response to "create exec" has no Id')
   return encodeURIComponent(created.Id)
 }

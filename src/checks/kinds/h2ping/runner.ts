@@ -3,7 +3,7 @@ import { bracketed } from '../../../lib/net/host-port.js'
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { lookUp } from '../../../lib/net/host-resolver.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
-import { networkReason } from '../../dial-error.js'
+import { networkReason } from '../../../lib/net/dial-error.js'
 import type { CheckResult, PolledKind } from '../../types.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 

@@ -4,7 +4,7 @@ import { printable } from '../../../lib/text/printable.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { certificateError } from '../../../lib/net/certificates/certificate-errors.js'
-import { dialError } from '../../dial-error.js'
+import { dialError } from '../../../lib/net/dial-error.js'
 import { dialTarget, expectedName } from '../../dial-target.js'
 import type { CheckResult, PolledKind } from '../../types.js'
 

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram'
 import { lookUpOne } from '../../../lib/net/host-resolver.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
-import { dialError } from '../../dial-error.js'
+import { dialError } from '../../../lib/net/dial-error.js'
 import type { PolledKind } from '../../types.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 

@@ -1,4 +1,4 @@
-import { errorCode, errorMessage } from '../lib/errors.js'
+import { errorCode, errorMessage } from '../errors.js'
 
 const reasons: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'connect: connection refused',

@@ -1,0 +1,62 @@
+import { nodeMaintenanceCheckId, serfHealthCheckId, serviceMaintenancePrefix } from '../../../catalog/model/health.js'
+import type { DeclaredCheck, DeclaredService, Diagnostic } from '../../../config/index.js'
+import type { LocalReads } from '../../api.js'
+import { originText, type Declarations } from '../source.js'
+import type { ContainerService } from './declare.js'
+import { containerKind } from './kind.js'
+
+const maxServices = 10_000
+
+export interface Settled extends Declarations {
+  /** One for each service that was left out. */
+  readonly diagnostics: readonly Diagnostic[]
+}
+
+/**
+ * Leaves out each service whose ID, or that of a check, belongs to someone else: to the cluster, a file, an API client
+ * that came first, or an earlier one of `wanted`.
+ * @param before the previous result
+ */
+export function settle(wanted: readonly ContainerService[], local: LocalReads, before: Declarations): Settled {
+  const services = new Map<string, DeclaredService>()
+  const checks = new Map<string, DeclaredCheck>()
+  const checkOwners = new Map<string, string>()
+  const diagnostics: Diagnostic[] = []
+  for (const { service, health } of wanted) {
+    const { definition, origin } = service
+    const ownerOf = (kind: 'service' | 'check', id: string): string | undefined => {
+      const known = (kind === 'service' ? local.services() : local.checks()).get(id)?.origin
+      if (isReserved(kind, id)) return 'the cluster'
+      const isForeign = known !== undefined && known.source !== containerKind
+      if (isForeign && (known.source.isDeclarative || !before.services.has(definition.id))) return originText(known)
+      return kind === 'service' ? services.get(id)?.origin.file : checkOwners.get(id)
+    }
+    const checkIds = [...definition.checks.map(({ id }) => id), `container:${definition.id}`]
+    const taken = [['service', definition.id] as const, ...checkIds.map(id => ['check', id] as const)].find(
+      ([kind, id]) => ownerOf(kind, id) !== undefined,
+    )
+    if (taken !== undefined) {
+      const message = `the ${taken[0]} id ${JSON.stringify(taken[1])} belongs to ${ownerOf(taken[0], taken[1]) ?? ''}`
+      diagnostics.push({
+        severity: 'error',
+        code: 'duplicate-id',
+        at: origin,
+        message,
+        hint: 'give one of them another id',
+      })
+    } else if (services.size >= maxServices) {
+      const message = `containers may declare at most ${maxServices} services`
+      diagnostics.push({ severity: 'error', code: 'too-large', at: origin, message })
+    } else {
+      services.set(definition.id, service)
+      if (health !== undefined) checks.set(health.definition.id, health)
+      for (const id of checkIds) checkOwners.set(id, origin.file)
+    }
+  }
+  return { services, checks, diagnostics }
+}
+
+const isReserved = (kind: 'service' | 'check', id: string): boolean =>
+  kind === 'service'
+    ? id === 'consul'
+    : id === serfHealthCheckId || id === nodeMaintenanceCheckId || id.startsWith(serviceMaintenancePrefix)

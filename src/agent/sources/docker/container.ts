@@ -1,0 +1,117 @@
+import { constants } from 'node:os'
+import { fieldsOf, objectsOf, type Fields } from '../../../lib/data/plain-data.js'
+
+/** A port inside a container, and where the engine publishes it on the host. */
+export interface ContainerPort {
+  readonly port: number
+  readonly protocol: string
+  readonly bindings: readonly { readonly address: string; readonly port: number }[]
+}
+
+/** A container's addresses in one network; '' for none. */
+export interface Attachment {
+  readonly network: string
+  readonly ipv4: string
+  readonly ipv6: string
+}
+
+/** What the agent retains of a running container. It is the same for all engines and API versions. */
+export interface Container {
+  readonly id: string
+  readonly name: string
+  readonly image: string
+  /** Only those that can declare something. The others may hold secrets. */
+  readonly labels: Readonly<Record<string, string>>
+  readonly variables: Readonly<Record<string, string>>
+  /** `host`, `container:ID`, or the name of a network. */
+  readonly networkMode: string
+  readonly attachments: readonly Attachment[]
+  /** In ascending order, TCP first. */
+  readonly ports: readonly ContainerPort[]
+  readonly state: 'running' | 'paused' | 'stopping'
+  /** Undefined without a HEALTHCHECK. */
+  readonly health: { readonly status: string; readonly output: string } | undefined
+  /** In Unix milliseconds, by the engine's clock; 0 if unknown. */
+  readonly startedAt: number
+  readonly stopSignal: number
+  /** How long the engine waits after the stop signal, in milliseconds. */
+  readonly stopTimeout: number
+}
+
+export const composeServiceLabel = 'com.docker.compose.service'
+
+const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
+
+/** Reads the response to an inspect request. Returns undefined unless the container has a process. */
+export function readContainer(id: string, inspected: unknown): Container | undefined {
+  const { Name, Config, HostConfig, NetworkSettings, State } = fieldsOf(inspected)
+  const [config, network, state] = [fieldsOf(Config), fieldsOf(NetworkSettings), fieldsOf(State)]
+  const status = state.Paused === true ? 'paused' : (state.Status ?? (state.Running === true && 'running'))
+  if (status !== 'running' && status !== 'paused' && status !== 'stopping') return undefined
+  const variables = (Array.isArray(config.Env) ? config.Env : []).map(line => textOf(line).split(/=(.*)/s, 2))
+  return {
+    id,
+    name: textOf(Name).replace(/^\//, '') || id.slice(0, 12),
+    image: textOf(config.Image),
+    labels: selected(Object.entries(fieldsOf(config.Labels)), /^(?:muster\.|SERVICE_|com\.docker\.compose\.service$)/),
+    variables: selected(variables, /^SERVICE_/),
+    networkMode: textOf(fieldsOf(HostConfig).NetworkMode),
+    attachments: attachmentsOf(network),
+    ports: portsOf({ ...fieldsOf(config.ExposedPorts), ...fieldsOf(network.Ports) }),
+    state: status,
+    health: healthOf(config, state),
+    startedAt: Math.max(Date.parse(textOf(state.StartedAt)) || 0, 0),
+    stopSignal: signalNumber(config.StopSignal) ?? constants.signals.SIGTERM,
+    stopTimeout: 1000 * (typeof config.StopTimeout === 'number' ? Math.max(config.StopTimeout, 0) : 10),
+  }
+}
+
+const selected = (pairs: readonly (readonly unknown[])[], keys: RegExp): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    pairs.flatMap(([key, value]) =>
+      keys.test(textOf(key)) && textOf(value) !== '' ? [[textOf(key), textOf(value)]] : [],
+    ),
+  )
+
+function attachmentsOf(settings: Fields): readonly Attachment[] {
+  const named = Object.entries(fieldsOf(settings.Networks)).sort(([a], [b]) => (a < b ? -1 : 1))
+  // Before API 1.52, the addresses on the default network are also at the top level.
+  return (named.length > 0 ? named : [['bridge', settings] as const])
+    .map(([network, value]) => {
+      const { IPAddress, GlobalIPv6Address } = fieldsOf(value)
+      return { network, ipv4: textOf(IPAddress), ipv6: textOf(GlobalIPv6Address) }
+    })
+    .filter(({ ipv4, ipv6 }) => ipv4 !== '' || ipv6 !== '')
+}
+
+const portsOf = (ports: Fields): readonly ContainerPort[] =>
+  Object.entries(ports)
+    .map(([key, bindings]) => ({
+      port: Number.parseInt(key, 10),
+      protocol: key.split('/')[1] ?? 'tcp',
+      bindings: objectsOf(bindings)
+        .map(({ HostIp, HostPort }) => ({ address: textOf(HostIp), port: Number(HostPort) }))
+        .filter(({ port }) => port > 0),
+    }))
+    .filter(({ port }) => port > 0)
+    .sort((a, b) => a.port - b.port || Number(a.protocol !== 'tcp') - Number(b.protocol !== 'tcp'))
+
+function healthOf(config: Fields, state: Fields): Container['health'] {
+  const { Status, Log } = fieldsOf(state.Health)
+  const test = fieldsOf(config.Healthcheck).Test
+  const isConfigured = Array.isArray(test) && test.length > 0 && test[0] !== 'NONE'
+  // Podman's status is '' before the first run.
+  const status = textOf(Status) || (isConfigured ? 'starting' : 'none')
+  return status === 'none' ? undefined : { status, output: textOf(objectsOf(Log).at(-1)?.Output).trim() }
+}
+
+/** The first real-time signal on Linux. Images with systemd stop on `SIGRTMIN+3`. */
+const firstRealTimeSignal = 34
+
+/** Reads a signal as engines write it: `15`, `TERM`, `SIGTERM` or `SIGRTMIN+3`. */
+export function signalNumber(written: unknown): number | undefined {
+  const name = (typeof written === 'number' ? String(written) : textOf(written)).toUpperCase().replace(/^SIG/, '')
+  if (/^\d+$/.test(name)) return Number(name) || undefined
+  if (/^RTMIN(?:\+\d+)?$/.test(name)) return firstRealTimeSignal + Number(name.slice('RTMIN'.length))
+  return Object.entries(constants.signals).find(([known]) => known === `SIG${name}`)?.[1]
+}

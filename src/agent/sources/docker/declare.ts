@@ -1,0 +1,163 @@
+// Translates one container to services. Pure.
+import {
+  defineService,
+  type DeclaredCheck,
+  type DeclaredService,
+  type Diagnostic,
+  type Origin,
+  type Settings,
+  type WrittenCheck,
+  type WrittenService,
+} from '../../../config/index.js'
+import { isObject, type Fields } from '../../../lib/data/plain-data.js'
+import { errorMessage, MusterError } from '../../../lib/errors.js'
+import { confineCheck, containerCheck, locateCheck } from './checks.js'
+import { composeServiceLabel, type Container } from './container.js'
+import { containerKind } from './kind.js'
+import { flagLabel, flatService, overlay, serviceLabel } from './labels.js'
+import { publishedPorts, type Network } from './placement.js'
+import { imageName, registratorServices, type Draft } from './registrator.js'
+import { candidatePorts, placeService } from './service-address.js'
+
+const maxLabelBytes = 64 * 1024
+const maxLabels = 512
+const maxServices = 128
+const maxChecks = 16
+const maxDiagnostics = 10
+
+/** A service, and the check that mirrors the state of its container. */
+export interface ContainerService {
+  readonly service: DeclaredService
+  readonly health: DeclaredCheck | undefined
+}
+
+export interface ContainerDeclarations {
+  readonly services: readonly ContainerService[]
+  readonly diagnostics: readonly Diagnostic[]
+}
+
+export const originOf = (name: string): Origin => ({ file: `docker:${name}`, line: 1, column: 1 })
+
+/**
+ * Returns what a container declares. A service with an error is left out. Never throws because of a label.
+ * @param owner the container whose network it uses
+ */
+export function declareContainer(container: Container, owner: Container, settings: Settings): ContainerDeclarations {
+  const origin = originOf(container.name)
+  const diagnostics: Diagnostic[] = []
+  const context = { container, settings, diagnostics }
+  const definitions = attempt(diagnostics, () => {
+    if (flagLabel(container, 'ignore') === true) return []
+    const name = container.labels['muster.network']
+    const internal = flagLabel(container, 'internal') ?? (name !== undefined || settings.sources.docker.internal)
+    const network = { owner, internal, name, nodeAddress: settings.advertiseAddr }
+    const drafts = draftsOf({ ...context, network })
+    assertAtMost(drafts.length, maxServices, 'services')
+    return drafts.flatMap(draft => attempt(diagnostics, () => define(draft, { ...context, network })))
+  })
+  const distinct = new Map(diagnostics.map(one => [one.message, { ...one, at: origin }]))
+  return {
+    services: definitions.map(definition => {
+      const health = containerCheck(container, definition, settings.checkOutputMaxSize)
+      return { service: { definition, origin }, health: health && { definition: health, origin } }
+    }),
+    diagnostics: [...distinct.values()].sort((a, b) => a.severity.localeCompare(b.severity)).slice(0, maxDiagnostics),
+  }
+}
+
+interface Context {
+  readonly container: Container
+  readonly network: Network
+  readonly settings: Settings
+  readonly diagnostics: Diagnostic[]
+}
+
+/** Turns any error into a diagnostic, so that one container cannot harm the others. */
+function attempt<Item>(diagnostics: Diagnostic[], work: () => readonly Item[]): readonly Item[] {
+  try {
+    return work()
+  } catch (error) {
+    const { code, message, hint } =
+      error instanceof MusterError
+        ? error
+        : new MusterError('bad-label', `cannot read the labels: ${errorMessage(error)}`)
+    diagnostics.push({ severity: 'error', code, message: message.slice(0, 500), ...(hint !== undefined && { hint }) })
+    return []
+  }
+}
+
+function assertAtMost(found: number, limit: number, what: string): void {
+  if (found > limit)
+    throw new MusterError('too-large', `the container declares ${found} ${what}, at most ${limit} are allowed`)
+}
+
+/** Our labels declare one service, and `SERVICE_*` one for each port. Flat labels amend both. */
+function draftsOf({ container, network, settings, diagnostics }: Context): readonly Draft[] {
+  const pairs = [...Object.entries(container.labels), ...Object.entries(container.variables)]
+  assertAtMost(pairs.length, maxLabels, 'labels and variables')
+  assertAtMost(Buffer.byteLength(pairs.flat().join('')), maxLabelBytes, 'bytes of labels and variables')
+  const flat = flatService(container)
+  const amended = (value: Fields): Fields => overlay(value, flat)
+  const label = serviceLabel(container)
+  diagnostics.push(...label.diagnostics)
+  if (label.value !== undefined)
+    return [{ value: flat.check === undefined ? amended(label.value) : polled(amended(label.value)) }]
+  if (label.diagnostics.length > 0) return []
+  if (flat.name === undefined && flat.port === undefined) {
+    // A container that uses the network of another one has only its own exposed ports.
+    const candidates = candidatePorts({ ...network, owner: container })
+    const all = settings.sources.docker.registerAll && (network.internal || publishedPorts(container).length > 0)
+    const drafts = registratorServices(container, candidates, { all, node: settings.nodeName })
+    if (drafts.length > 0 || Object.keys(flat).length === 0)
+      return drafts.map(draft => ({ ...draft, value: polled(amended(draft.value)) }))
+  }
+  return [{ value: polled(amended({ name: container.labels[composeServiceLabel] ?? imageName(container.image) })) }]
+}
+
+/** Gives the check an interval if it needs one. */
+function polled(service: Fields): Fields {
+  const { check } = service
+  if (!isObject(check) || (check.interval ?? check.ttl ?? check.alias_service ?? check.alias_node) !== undefined)
+    return service
+  return { ...service, check: { ...check, interval: '10s' } }
+}
+
+function define({ value, protocol }: Draft, context: Context) {
+  const { settings, network, diagnostics } = context
+  const defined = defineService(value, written => adapt(written, protocol, context), settings)
+  diagnostics.push(...defined.diagnostics)
+  const { definition } = defined
+  if (definition === undefined) return []
+  if (containerKind.allowsScripts(settings)) return [definition]
+  const checks = definition.checks.map(check => confineCheck(check, network))
+  const tagChecks = definition.tagChecks?.map(({ tag, check }) => ({ tag, check: confineCheck(check, network) }))
+  return [{ ...definition, checks, ...(tagChecks && { tagChecks }) }]
+}
+
+/** Fills in what only the engine and the agent know: the ID, the address, the ports on the host, and the token. */
+function adapt(written: WrittenService, protocol: string | undefined, context: Context): WrittenService {
+  const { container, settings, diagnostics } = context
+  const { tags, token } = settings.sources.docker
+  const tagged = Object.entries(written.tags_from_checks ?? {})
+  const checks = [written.check ?? [], written.checks ?? [], tagged.map(([, check]) => check)].flat()
+  assertAtMost(checks.length, maxChecks, 'checks for one service')
+  if ([written, ...checks].some(entry => (entry.token ?? '') !== ''))
+    diagnostics.push({
+      severity: 'warning',
+      code: 'no-effect',
+      message: 'a token in a label has no effect',
+      hint: 'set sources.docker.token',
+    })
+  const { placed, locate } = placeService(written, protocol, context.network)
+  const adaptCheck = (check: WrittenCheck): WrittenCheck => ({ ...locateCheck(check, locate), token })
+  return {
+    ...written,
+    ...placed,
+    id: (written.id ?? '') || `${written.name}:${container.name}`,
+    tags: [...new Set([...(written.tags ?? []), ...tags])],
+    token,
+    ...(written.check && { check: adaptCheck(written.check) }),
+    ...(written.checks && { checks: written.checks.map(adaptCheck) }),
+    tags_from_checks: Object.fromEntries(tagged.map(([tag, check]) => [tag, locateCheck(check, locate)])),
+  }
+}

@@ -1,0 +1,65 @@
+import { parseServiceText, serviceValueFromText, type Diagnostic } from '../../../config/index.js'
+import { fieldsOf, isObject, type Fields } from '../../../lib/data/plain-data.js'
+import { MusterError } from '../../../lib/errors.js'
+import { parseBool } from '../../../lib/text/parse-bool.js'
+import type { Container } from './container.js'
+
+const prefix = 'muster.'
+/** Labels that are not keys of a service. */
+const reserved = new Set(['service', 'network', 'internal', 'ignore'])
+
+/** Splits at commas; `\,` is a comma within a tag. */
+export const splitTags = (text: string): readonly string[] =>
+  text
+    .split(/(?<!\\),/)
+    .map(tag => tag.replaceAll('\\,', ',').trim())
+    .filter(tag => tag !== '')
+
+/** @throws MusterError unless the label is absent or a boolean */
+export function flagLabel({ labels }: Container, key: 'internal' | 'ignore'): boolean | undefined {
+  const text = labels[prefix + key]
+  const flag = text === undefined ? undefined : parseBool(text)
+  if (text === undefined || flag !== undefined) return flag
+  throw new MusterError(
+    'bad-label',
+    `${prefix}${key} must be true or false, found ${JSON.stringify(text.slice(0, 60))}`,
+  )
+}
+
+/** Returns the keys of a service that the flat `muster.*` labels set. Their values are not validated yet. */
+export function flatService({ labels }: Container): Fields {
+  return Object.entries(labels).reduce<Fields>((service, [label, text]) => {
+    const key = label.slice(prefix.length)
+    if (!label.startsWith(prefix) || reserved.has(key)) return service
+    if (key === 'tags') return { ...service, tags: splitTags(text) }
+    const path = key.startsWith('meta.') ? ['meta', key.slice('meta.'.length)] : key.split('.', maxDepth)
+    const nested = path.reduceRight((value, step) => ({ [step]: value }), serviceValueFromText(path, text))
+    return overlay(service, fieldsOf(nested))
+  }, {})
+}
+
+/** Deeper than any key of a service. */
+const maxDepth = 8
+
+/** Reads the label `muster.service`. `value` is undefined if it is absent or has a syntax error. */
+export function serviceLabel({ labels }: Container): { value: Fields | undefined; diagnostics: readonly Diagnostic[] } {
+  const text = labels[`${prefix}service`]
+  if (text === undefined) return { value: undefined, diagnostics: [] }
+  const { value, diagnostics } = parseServiceText(text)
+  return {
+    value,
+    diagnostics: diagnostics.map(({ at, message, ...rest }) => ({
+      ...rest,
+      message: `${prefix}service:${at?.line ?? 1}:${at?.column ?? 1}: ${message}`,
+    })),
+  }
+}
+
+/** Merges objects recursively. Other values of `top` replace those of `base`. */
+export function overlay(base: Fields, top: Fields): Fields {
+  const merged = Object.entries(top).map(([key, value]) => {
+    const below = Object.hasOwn(base, key) ? base[key] : undefined
+    return [key, isObject(below) && isObject(value) ? overlay(below, value) : value] as const
+  })
+  return { ...base, ...Object.fromEntries(merged) }
+}

@@ -1,0 +1,102 @@
+import { MusterError } from '../../../lib/errors.js'
+import type { Attachment, Container, ContainerPort } from './container.js'
+
+/** What a container asks for, and whose network it uses: its own, or that of `container:ID`. */
+export interface Network {
+  readonly owner: Container
+  /** Prefer the container's address to a published port. */
+  readonly internal: boolean
+  /** The network whose address to use. */
+  readonly name: string | undefined
+  readonly nodeAddress: string
+}
+
+/** Where others reach a service. */
+export interface Placement {
+  /** '' for the node's address. */
+  readonly address: string
+  /** The container's IPv6 address, if `address` is its IPv4 address. */
+  readonly ipv6?: string
+  /** The address at which the agent's checks reach it. */
+  readonly checkAddress: string
+  /** Translates a port inside the container to the one that goes with `address`. */
+  portOf(inner: number): number
+}
+
+const wildcards = new Set(['', '0.0.0.0', '::'])
+const loopback = '127.0.0.1'
+
+/** The ports that the host has. With host networking these are all exposed ones. */
+export const publishedPorts = ({ ports, networkMode }: Container): readonly ContainerPort[] =>
+  ports.filter(({ bindings }) => networkMode === 'host' || bindings.length > 0)
+
+/**
+ * Places a service with these inner ports: on the host if all of them are published at one address, and otherwise at
+ * the container's address. The container's address never comes with a port of the host.
+ * @throws MusterError if others cannot reach the ports
+ */
+export function place(network: Network, ports: readonly number[], protocol: string | undefined): Placement {
+  const { owner, internal } = network
+  const onNode = { address: '', checkAddress: loopback, portOf: (inner: number) => inner }
+  if (owner.networkMode === 'host') return onNode
+  const bindingOf = (inner: number) => bindingFor(network, inner, protocol)
+  const first = ports[0] === undefined ? undefined : bindingOf(ports[0])
+  const addressOf = (bound: string | undefined) => (bound !== undefined && wildcards.has(bound) ? '' : bound)
+  const address = addressOf(first?.address)
+  if (!internal && address !== undefined && ports.every(port => addressOf(bindingOf(port)?.address) === address))
+    return {
+      address,
+      checkAddress: address || (first?.address === '::' ? '::1' : loopback),
+      portOf: inner => bindingOf(inner)?.port ?? inner,
+    }
+  const attachment = attachmentOf(network)
+  if (attachment !== undefined) {
+    const { ipv4, ipv6 } = attachment
+    const own = ipv4 || ipv6
+    return { ...onNode, address: own, checkAddress: own, ...(ipv4 !== '' && ipv6 !== '' && { ipv6 }) }
+  }
+  if (ports.length === 0) return onNode
+  throw new MusterError('no-address', `the container has no address at which port ${ports.join(', ')} is reachable`, {
+    hint: internal ? 'connect it to a network' : 'publish the port, or connect the container to a network',
+  })
+}
+
+/** The engine binds a port once for each address family, at times to different numbers. The node's family wins. */
+function bindingFor({ owner, nodeAddress }: Network, inner: number, protocol: string | undefined) {
+  const { bindings = [] } =
+    owner.ports.find(
+      one => one.port === inner && one.bindings.length > 0 && (protocol ?? one.protocol) === one.protocol,
+    ) ?? {}
+  const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1'
+  const rank = (address: string): number =>
+    2 * Number(isLoopback(address)) + Number(address.includes(':') !== nodeAddress.includes(':'))
+  return bindings.toSorted((a, b) => rank(a.address) - rank(b.address))[0]
+}
+
+function attachmentOf({ owner: { attachments, networkMode }, name }: Network): Attachment | undefined {
+  const named = (wanted: string) => attachments.find(({ network }) => network === wanted)
+  if (name === undefined) return named(networkMode === 'default' ? 'bridge' : networkMode) ?? attachments[0]
+  // Compose puts the project's name in front.
+  const suffixed = attachments.filter(({ network }) => network.endsWith(`_${name}`))
+  const found = named(name) ?? (suffixed.length === 1 ? suffixed[0] : undefined)
+  if (found !== undefined) return found
+  const names = attachments.map(({ network }) => network).join(', ')
+  throw new MusterError('no-address', `the container has no address in the network ${JSON.stringify(name)}`, {
+    hint: names === '' ? 'connect it to that network' : `its networks are ${names}`,
+  })
+}
+
+/** Whether an address and port lead to this container, so that a request to them gains it nothing. */
+export function isOwnTarget({ owner, nodeAddress }: Network, host: string, port: number): boolean {
+  const isThisNode = [loopback, '::1', 'localhost', nodeAddress].includes(host)
+  // With host networking, the container can send such a request itself.
+  if (owner.networkMode === 'host') return isThisNode
+  const isBound = ({ protocol, bindings }: ContainerPort): boolean =>
+    protocol === 'tcp'
+    && bindings.some(
+      one =>
+        one.port === port
+        && (wildcards.has(one.address) ? isThisNode : one.address === host.replace('localhost', loopback)),
+    )
+  return owner.attachments.some(({ ipv4, ipv6 }) => host === ipv4 || host === ipv6) || owner.ports.some(isBound)
+}

@@ -1,0 +1,199 @@
+import { diagnosticText, type Diagnostic, type Settings } from '../../../config/index.js'
+import type { Clock } from '../../../lib/async/clock.js'
+import { pause } from '../../../lib/async/pause.js'
+import { dockerHost } from '../../../lib/docker/endpoint.js'
+import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
+import type { LocalState } from '../../local-state.js'
+import type { ServiceSource, SourceStatus, UpdateSource } from '../source.js'
+import { settle, type Settled } from './conflicts.js'
+import type { Container } from './container.js'
+import { declareContainer, originOf, type ContainerDeclarations } from './declare.js'
+import { containerKind } from './kind.js'
+import { ContainerWatcher } from './watcher.js'
+
+/** How long the agent's start waits for an engine that does not respond. */
+const startWaitMs = 5000
+const maxReportedDiagnostics = 200
+
+interface DockerSourceDeps {
+  readonly settings: () => Settings
+  /** The value of DOCKER_HOST. */
+  readonly dockerHost: string | undefined
+  readonly local: LocalState
+  readonly clock: Clock
+  readonly log: Logger
+  readonly metrics: Metrics
+}
+
+/** A container's declarations, and what they were computed from. */
+interface Translated extends ContainerDeclarations {
+  readonly owner: Container
+  readonly settings: Settings
+  readonly isStopping: boolean
+}
+
+/** Declares the services of the containers that a Docker or Podman engine runs. */
+export class DockerSource implements ServiceSource {
+  readonly kind = containerKind
+  readonly #deps: DockerSourceDeps
+  readonly #containers = new Map<string, Container>()
+  readonly #translated = new WeakMap<Container, Translated>()
+  /** Containers that were inspected since the last update, which restores their entries if a client removed them. */
+  readonly #inspected = new Set<string>()
+  #watcher: ContainerWatcher | undefined
+  #update: UpdateSource | undefined
+  #subscription: { close(): void } | undefined
+  #scheduled: NodeJS.Immediate | undefined
+  #settled: Settled = { services: new Map(), checks: new Map(), diagnostics: [] }
+  #diagnostics: readonly Diagnostic[] = []
+
+  constructor(deps: DockerSourceDeps) {
+    this.#deps = deps
+    const gauge = (name: string, help: string, read: () => number): void => {
+      deps.metrics.gauge(`sources.docker.${name}`, help, () => (this.#watcher === undefined ? NaN : read()))
+    }
+    gauge('up', '1 if the container engine is reachable, else 0', () => Number(this.#watcher?.failure === undefined))
+    gauge('services', 'services that containers declare', () => this.#settled.services.size)
+    gauge(
+      'errors',
+      'errors that keep services of containers from being registered',
+      () => this.#diagnostics.filter(({ severity }) => severity === 'error').length,
+    )
+  }
+
+  prepare(): Promise<void> | undefined {
+    this.#configure()
+    return this.#watcher && this.#awaitLoaded(this.#watcher)
+  }
+
+  start(update: UpdateSource): Promise<void> {
+    this.#update = update
+    // An ID that a container is waiting for may have become free.
+    this.#subscription = this.#deps.local.subscribe(({ what }) => {
+      if (what === 'gone' && this.#settled.diagnostics.length > 0) this.#schedule()
+    })
+    this.#publish()
+    return Promise.resolve()
+  }
+
+  reloaded(): void {
+    if (this.#update === undefined) return
+    this.#configure()
+    for (const id of this.#containers.keys()) this.#inspected.add(id)
+    this.#publish()
+    this.#watcher?.refresh()
+  }
+
+  status(): SourceStatus | undefined {
+    if (this.#watcher === undefined) return undefined
+    const { host: endpoint, failure } = this.#watcher
+    const diagnostics = this.#diagnostics.slice(0, maxReportedDiagnostics)
+    return { name: 'docker', endpoint, failure, services: this.#settled.services.size, diagnostics }
+  }
+
+  async close(): Promise<void> {
+    this.#update = undefined
+    this.#subscription?.close()
+    clearImmediate(this.#scheduled)
+    await this.#watcher?.close()
+  }
+
+  /** A large engine on a busy machine gets more time, as long as containers keep arriving. */
+  async #awaitLoaded({ loaded }: ContainerWatcher): Promise<void> {
+    const waiting = new AbortController()
+    void loaded.then(() => {
+      waiting.abort()
+    })
+    for (let known = -1; known < this.#containers.size && !waiting.signal.aborted;) {
+      known = this.#containers.size
+      await pause(this.#deps.clock, startWaitMs, waiting.signal)
+    }
+  }
+
+  /** Starts, replaces or stops the watcher. Known containers stay until a new engine has responded. */
+  #configure(): void {
+    const { settings, clock, log } = this.#deps
+    const { enabled, host: configured } = settings().sources.docker
+    const host = enabled ? dockerHost(configured, this.#deps.dockerHost) : undefined
+    if (host === this.#watcher?.host) return
+    void this.#watcher?.close()
+    const onChange = (id: string): void => {
+      this.#inspected.add(id)
+      this.#schedule()
+    }
+    const containers = this.#containers
+    this.#watcher = host === undefined ? undefined : new ContainerWatcher({ host, containers, onChange, clock, log })
+    if (host === undefined) containers.clear()
+  }
+
+  /** Batches the changes of one event loop turn. */
+  #schedule(): void {
+    this.#scheduled ??= setImmediate(() => {
+      this.#scheduled = undefined
+      this.#publish()
+    })
+  }
+
+  #publish(): void {
+    // A disabled source must not add to the cost of a reload.
+    if (
+      this.#update === undefined
+      || (this.#watcher === undefined && this.#settled.services.size + this.#diagnostics.length === 0)
+    )
+      return
+    // Of two containers with one service ID the older keeps it, until it is told to stop.
+    const all = [...this.#containers.values()]
+      .sort((a, b) => a.startedAt - b.startedAt || (a.id < b.id ? -1 : 1))
+      .map(container => this.#translate(container))
+      .sort((a, b) => Number(a.isStopping) - Number(b.isStopping))
+    this.#settled = settle(
+      all.flatMap(({ services }) => services),
+      this.#deps.local,
+      this.#settled,
+    )
+    const inspected = new Set([...this.#inspected].map(id => this.#originOf(id).file))
+    this.#inspected.clear()
+    this.#update(this.#settled, file => inspected.has(file))
+    const failed = [...(this.#watcher?.errors ?? [])].map(([id, reason]): Diagnostic => ({
+      severity: 'warning',
+      code: 'inspect-failed',
+      at: this.#originOf(id),
+      message: `cannot inspect the container: ${reason}`,
+    }))
+    this.#report([...all.flatMap(({ diagnostics }) => diagnostics), ...this.#settled.diagnostics, ...failed])
+  }
+
+  #originOf(id: string) {
+    return originOf(this.#containers.get(id)?.name ?? id.slice(0, 12))
+  }
+
+  #translate(container: Container): Translated {
+    const settings = this.#deps.settings()
+    const owner = this.#networkOwner(container)
+    const isStopping = this.#watcher?.isStopping(container) === true
+    const known = this.#translated.get(container)
+    if (known?.owner === owner && known.settings === settings && known.isStopping === isStopping) return known
+    const current: Container = isStopping ? { ...container, state: 'stopping' } : container
+    const translated = { ...declareContainer(current, owner, settings), owner, settings, isStopping }
+    this.#translated.set(container, translated)
+    return translated
+  }
+
+  #networkOwner(container: Container): Container {
+    const other = /^container:(.+)/.exec(container.networkMode)?.[1]
+    if (other === undefined) return container
+    return this.#containers.get(other) ?? [...this.#containers.values()].find(({ name }) => name === other) ?? container
+  }
+
+  /** Logs each diagnostic when it first appears. */
+  #report(diagnostics: readonly Diagnostic[]): void {
+    const keyOf = ({ at, message }: Diagnostic): string => `${at?.file ?? ''} ${message}`
+    const known = new Set(this.#diagnostics.map(keyOf))
+    this.#diagnostics = diagnostics
+    for (const one of diagnostics.filter(diagnostic => !known.has(keyOf(diagnostic)))) {
+      const fields = { at: one.at?.file, code: one.code, problem: diagnosticText(one) }
+      if (one.severity === 'error') this.#deps.log.error('cannot register a service of a container', fields)
+      else this.#deps.log.warn('a container has a problem', fields)
+    }
+  }
+}

@@ -1,0 +1,204 @@
+import { setMaxListeners } from 'node:events'
+import { constants } from 'node:os'
+import type { Clock } from '../../../lib/async/clock.js'
+import { deferred } from '../../../lib/async/deferred.js'
+import { pause } from '../../../lib/async/pause.js'
+import { retryDelay } from '../../../lib/async/retry-delay.js'
+import { dockerEndpoint } from '../../../lib/docker/endpoint.js'
+import { errorMessage } from '../../../lib/errors.js'
+import type { Logger } from '../../../lib/telemetry/index.js'
+import type { SourceStatus } from '../source.js'
+import type { Container } from './container.js'
+import { Engine, type ContainerEvent } from './engine.js'
+
+const reconnectDelays = { min: 100, max: 2000 }
+/** The list repairs what lost events left wrong, and reveals an engine that hangs. */
+const listIntervalMs = 15_000
+const retryInspectMs = 1000
+/** Some engines send the headers of the event stream only with the first event. */
+const subscribeWaitMs = 1000
+const concurrentInspections = 8
+/** A container that outlives its stop timeout by this long has ignored the signal, and is evidently meant to run. */
+const stopGraceMs = 300_000
+
+interface WatcherDeps {
+  readonly host: string
+  /** The containers by ID. The watcher corrects the map, and leaves it alone while the engine is unreachable. */
+  readonly containers: Map<string, Container>
+  readonly onChange: (id: string) => void
+  readonly clock: Clock
+  readonly log: Logger
+}
+
+/** The signals sent to a container since it started, with the times of the engine and of the monotonic clock. */
+type Signals = Map<number, { readonly at: number; readonly received: number }>
+
+/** Keeps a map of containers equal to an engine's. An event only means "inspect this container again". */
+export class ContainerWatcher {
+  readonly host: string
+  failure: SourceStatus['failure']
+  /** Why a listed container could not be inspected, by ID. */
+  readonly errors = new Map<string, string>()
+  readonly #deps: WatcherDeps
+  readonly #closing = new AbortController()
+  readonly #loaded = deferred()
+  readonly #running: Promise<void>
+  readonly #signals = new Map<string, Signals>()
+  readonly #queued = new Set<string>()
+  readonly #inspecting = new Set<string>()
+  #listed: ReadonlyMap<string, string> = new Map()
+  #engine: Engine | undefined
+  #inspectsAll = true
+  /** Ends the wait for the next list. */
+  #wake = new AbortController()
+
+  constructor(deps: WatcherDeps) {
+    this.#deps = deps
+    this.host = deps.host
+    this.#running = this.#run()
+  }
+
+  /** Resolves when every container has been inspected once, or the engine has turned out to be unreachable. */
+  get loaded(): Promise<void> {
+    return this.#loaded.promise
+  }
+
+  /** Whether the container has been told to stop. Other signals, such as SIGHUP, do not count. */
+  isStopping({ id, stopSignal, stopTimeout, startedAt }: Container): boolean {
+    return [stopSignal, constants.signals.SIGKILL].some(signal => {
+      const sent = this.#signals.get(id)?.get(signal)
+      return (
+        sent !== undefined
+        && sent.at >= startedAt
+        && this.#deps.clock.monotonic() - sent.received < stopTimeout + stopGraceMs
+      )
+    })
+  }
+
+  /** Lists and inspects all containers now. */
+  refresh(): void {
+    this.#inspectsAll = true
+    this.#wake.abort()
+  }
+
+  close(): Promise<void> {
+    this.#closing.abort()
+    this.#loaded.resolve()
+    return this.#running
+  }
+
+  async #run(): Promise<void> {
+    const { clock, log, host } = this.#deps
+    for (let failures = 1; ; failures++) {
+      const began = clock.monotonic()
+      const reason = await this.#watch().catch(errorMessage)
+      if (this.#closing.signal.aborted) return
+      if (this.failure?.reason !== reason)
+        log.warn('the container engine is unreachable; its services stay', { host, error: reason })
+      this.failure = { reason, since: this.failure?.since ?? clock.now() }
+      this.#loaded.resolve()
+      if (clock.monotonic() - began > reconnectDelays.max) failures = 1
+      await pause(clock, retryDelay(reconnectDelays, failures), this.#closing.signal)
+    }
+  }
+
+  /** Follows the engine until the connection fails. Subscribes before it lists, so that no change falls between. */
+  async #watch(): Promise<never> {
+    const session = new AbortController()
+    const end = (): void => {
+      session.abort()
+      this.#wake.abort()
+    }
+    setMaxListeners(2 * concurrentInspections, session.signal)
+    this.#closing.signal.throwIfAborted()
+    this.#closing.signal.addEventListener('abort', end)
+    try {
+      const engine = await Engine.connect(dockerEndpoint(this.host), session.signal)
+      const events = engine.events()
+      await Promise.race([events, pause(this.#deps.clock, subscribeWaitMs, session.signal)])
+      this.#engine = engine
+      this.#inspectsAll = true
+      return await Promise.race([this.#follow(events), this.#listRepeatedly(engine)])
+    } finally {
+      this.#closing.signal.removeEventListener('abort', end)
+      end()
+    }
+  }
+
+  async #follow(events: Promise<AsyncIterable<ContainerEvent>>): Promise<never> {
+    const subscribed = await events
+    try {
+      for await (const event of subscribed) this.#handle(event)
+    } catch (error) {
+      throw new Error(`the event stream broke: ${errorMessage(error)}`, { cause: error })
+    }
+    throw new Error('the engine closed the event stream')
+  }
+
+  #handle({ id, action, signal, at }: ContainerEvent): void {
+    if (action === 'start') this.#signals.delete(id)
+    if (signal !== undefined) {
+      const signals: Signals = new Map(this.#signals.get(id))
+      this.#signals.set(id, signals.set(signal, { at, received: this.#deps.clock.monotonic() }))
+      // The engine may not answer an inspection until the container has stopped.
+      this.#deps.onChange(id)
+    }
+    this.#queued.add(id)
+    this.#inspectQueued()
+  }
+
+  async #listRepeatedly(engine: Engine): Promise<never> {
+    const { containers, clock, log, host } = this.#deps
+    for (let isFirst = true; ; isFirst = false) {
+      const wake = (this.#wake = new AbortController())
+      const listed = await engine.list()
+      if (isFirst) log.info('connected to the container engine', { host, api: engine.prefix.slice(2) })
+      this.failure = undefined
+      const before = this.#inspectsAll ? undefined : this.#listed
+      this.#inspectsAll = false
+      this.#listed = listed
+      for (const [id, summary] of listed) if (before?.get(id) !== summary || !containers.has(id)) this.#queued.add(id)
+      for (const id of containers.keys()) if (!listed.has(id)) this.#queued.add(id)
+      for (const id of [...this.errors.keys(), ...this.#signals.keys()]) this.#queued.add(id)
+      this.#inspectQueued()
+      await pause(clock, listIntervalMs, wake.signal)
+      engine.signal.throwIfAborted()
+    }
+  }
+
+  /** Inspects each container once at a time, so that an older response never overwrites a newer one. */
+  #inspectQueued(): void {
+    const engine = this.#engine
+    if (engine === undefined || engine.signal.aborted) return
+    for (const id of this.#queued) {
+      if (this.#inspecting.size >= concurrentInspections) return
+      if (this.#inspecting.has(id)) continue
+      this.#queued.delete(id)
+      this.#inspecting.add(id)
+      void this.#inspect(engine, id).then(() => {
+        this.#inspecting.delete(id)
+        this.#inspectQueued()
+      })
+    }
+    if (this.#inspecting.size === 0 && !this.#inspectsAll) this.#loaded.resolve()
+  }
+
+  async #inspect(engine: Engine, id: string): Promise<void> {
+    const found = await engine.inspect(id).catch(errorMessage)
+    if (engine.signal.aborted) return
+    const { containers, clock, onChange } = this.#deps
+    const failedBefore = this.errors.delete(id)
+    if (typeof found === 'object') containers.set(id, found)
+    else if (found === undefined || (failedBefore && !this.#listed.has(id))) {
+      containers.delete(id)
+      if (!this.#queued.has(id)) this.#signals.delete(id)
+    } else {
+      this.errors.set(id, found)
+      if (!failedBefore)
+        void pause(clock, retryInspectMs).then(() => {
+          this.#wake.abort()
+        })
+    }
+    onChange(id)
+  }
+}

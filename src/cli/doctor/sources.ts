@@ -1,0 +1,45 @@
+import { tryParseJson } from '../../lib/data/plain-data.js'
+import { count } from '../../lib/text/count.js'
+import { printable } from '../../lib/text/printable.js'
+import type { DoctorContext, DoctorResult } from './types.js'
+
+/** An entry of `/v1/agent/sources`. */
+interface Source {
+  readonly Name: string
+  readonly Endpoint: string
+  readonly Error?: string
+  readonly UnreachableSince?: string
+  readonly Services: number
+  readonly Diagnostics: readonly { readonly Origin: string; readonly Severity: string; readonly Text: string }[]
+}
+
+/** Reports whether the agent reaches its container engine, and the containers that it cannot register. */
+export async function examineSources({ client, answers }: DoctorContext): Promise<readonly DoctorResult[]> {
+  if (!answers) return []
+  const { status, body } = await client.request('GET', '/v1/agent/sources')
+  const sources = status === 200 ? tryParseJson(body) : undefined
+  if (!Array.isArray(sources)) return []
+  return (sources as readonly Source[]).flatMap(source => [
+    engineResult(source),
+    ...source.Diagnostics.map(({ Origin, Severity, Text }): DoctorResult => ({
+      topic: source.Name,
+      state: Severity === 'error' ? 'bad' : 'warning',
+      found: printable(`${Origin}: ${Text}`),
+    })),
+  ])
+}
+
+function engineResult({ Name: topic, Endpoint, Error: error, UnreachableSince = '', Services }: Source): DoctorResult {
+  const services = count(Services, 'service')
+  if (error === undefined) return { topic, state: 'good', found: `${services} from the engine at ${Endpoint}` }
+  return {
+    topic,
+    state: 'bad',
+    found: printable(
+      `the engine at ${Endpoint} is unreachable since ${UnreachableSince}, leaving ${services} as last seen: ${error}`,
+    ),
+    remedy: error.includes('permission denied')
+      ? "add the agent's user to the group of the socket, and restart the agent"
+      : 'start the engine, or correct sources.docker.host',
+  }
+}

@@ -1,0 +1,24 @@
+import { parseDockerHost } from '../../lib/docker/endpoint.js'
+import { quote } from '../read/key-diagnostic.js'
+import type { Settings } from '../settings.js'
+import type { SettingsReader } from './settings-reader.js'
+
+export function resolveSources(reader: SettingsReader): Settings['sources'] {
+  const host = reader.text('sources.docker.host')
+  if (host !== '' && parseDockerHost(host) === undefined)
+    reader.report('sources.docker.host', {
+      code: 'bad-address',
+      message: `the engine's address must be unix://PATH or tcp://HOST:PORT, found ${quote(host)}`,
+      hint: 'e.g. "unix:///var/run/docker.sock"',
+    })
+  return {
+    docker: {
+      enabled: reader.written('sources.docker') !== undefined && reader.written('sources.docker.enabled') !== false,
+      host,
+      registerAll: reader.flag('sources.docker.register_all'),
+      internal: reader.flag('sources.docker.internal'),
+      tags: reader.list('sources.docker.tags'),
+      token: reader.text('sources.docker.token'),
+    },
+  }
+}

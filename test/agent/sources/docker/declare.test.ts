@@ -1,0 +1,283 @@
+import t from 'tap'
+import { readContainer, signalNumber } from '../../../../src/agent/sources/docker/container.js'
+import { declareContainer } from '../../../../src/agent/sources/docker/declare.js'
+import type { Settings } from '../../../../src/config/index.js'
+import { versionPrefix } from '../../../../src/lib/docker/client.js'
+import { dockerHost, parseDockerHost } from '../../../../src/lib/docker/endpoint.js'
+import { settingsWith } from '../../../http/support/settings.js'
+import { inspected, type ContainerSpec } from '../../../support/scripted-engine.js'
+
+type Options = Partial<Settings['sources']['docker'] & Pick<Settings, 'advertiseAddr' | 'enableScriptChecks'>>
+
+function declare(
+  spec: ContainerSpec,
+  { advertiseAddr = '192.0.2.1', enableScriptChecks = false, ...docker }: Options = {},
+) {
+  const base = settingsWith()
+  const sources = { docker: { ...base.sources.docker, ...docker } }
+  const settings = {
+    ...base,
+    nodeName: 'n1',
+    advertiseAddr,
+    enableScriptChecks,
+    enableLocalScriptChecks: true,
+    sources,
+  }
+  const container = readContainer('id', inspected('c1', spec))
+  if (container === undefined) throw new Error('not running')
+  const { services, diagnostics } = declareContainer(container, container, settings)
+  const definitions = services.map(({ service }) => service.definition)
+  return {
+    definitions,
+    check: definitions[0]?.checks[0],
+    health: services[0]?.health?.definition.kind,
+    places: definitions.map(({ name, address, port }) => `${name} ${address}:${port}`),
+    problems: diagnostics.map(({ severity, code }) => `${severity} ${code}`),
+    diagnostics,
+  }
+}
+
+const ports = { '80/tcp': [8080] }
+const two = { '80/tcp': [8080], '443/tcp': [8443] }
+const web = (labels: Record<string, string> = {}, spec: ContainerSpec = {}): ContainerSpec => ({
+  ports,
+  labels: { 'muster.name': 'web', ...labels },
+  ...spec,
+})
+const json = (service: object, spec: ContainerSpec = {}): ContainerSpec => ({
+  ports,
+  labels: { 'muster.service': JSON.stringify({ name: 'web', ...service }) },
+  ...spec,
+})
+
+t.test('addresses and ports', async t => {
+  const networks = { app_back: ['10.1.0.2'], app_front: ['10.2.0.2'] } as const
+  const cases: readonly (readonly [string, ContainerSpec, string, Options?])[] = [
+    ['published', web(), ':8080'],
+    ['by its inner port', web({ 'muster.port': '443' }, { ports: two }), ':8443'],
+    ['by its host port', web({ 'muster.port': '8443' }, { ports: two }), ':8443'],
+    ['published at one address', web({}, { ports: { '80/tcp': ['192.0.2.7:81'] } }), '192.0.2.7:81'],
+    ['loopback comes last', web({}, { ports: { '80/tcp': ['127.0.0.1:81', '0.0.0.0:82'] } }), ':82'],
+    ['an IPv4 node', web({}, { ports: { '80/tcp': [':::81', '0.0.0.0:82'] } }), ':82'],
+    ['an IPv6 node', web({}, { ports: { '80/tcp': ['0.0.0.0:82', ':::81'] } }), ':81', { advertiseAddr: 'fd00::1' }],
+    ['only exposed', web({}, { ports: { '80/tcp': [] } }), '172.17.0.2:80'],
+    ['another port is published', web({ 'muster.port': '9090' }), '172.17.0.2:9090'],
+    ['no port', web({}, { ports: {} }), '172.17.0.2:0'],
+    ['no port and no network', web({}, { ports: {}, mode: 'none' }), ':0'],
+    ['internal by label', web({ 'muster.internal': 'true' }), '172.17.0.2:80'],
+    ['internal by setting', web(), '172.17.0.2:80', { internal: true }],
+    ['the label beats the setting', web({ 'muster.internal': 'false' }), ':8080', { internal: true }],
+    ['a user network, published', web({}, { mode: 'app_front', networks }), ':8080'],
+    ['the primary network', web({}, { mode: 'app_front', networks }), '10.2.0.2:80', { internal: true }],
+    ['a chosen network', web({ 'muster.network': 'app_back' }, { mode: 'app_front', networks }), '10.1.0.2:80'],
+    ['as Compose names it', web({ 'muster.network': 'back' }, { mode: 'app_front', networks }), '10.1.0.2:80'],
+    ['host networking', web({}, { mode: 'host' }), ':80', { internal: true }],
+    ['IPv6 only', web({}, { ports: { '80/tcp': [] }, networks: { v6: ['', 'fd00::2'] } }), 'fd00::2:80'],
+    ['a declared address', web({ 'muster.address': 'web.example' }), 'web.example:8080'],
+    ["the container's address, declared", web({ 'muster.address': '172.17.0.2' }), '172.17.0.2:80'],
+  ]
+  for (const [name, spec, place, options] of cases) {
+    const { places, problems } = declare(spec, options)
+    t.strictSame([places, problems], [[`web ${place}`], []], name)
+  }
+  const [dual] = declare(web({}, { networks: { both: ['10.0.0.2', 'fd00::2'] } }), { internal: true }).definitions
+  t.strictSame(dual?.taggedAddresses?.lan_ipv6, { address: 'fd00::2', port: 80 })
+})
+
+t.test('named ports share one address', async t => {
+  const named = (spec: ContainerSpec) => {
+    const list = [
+      { name: 'http', port: 80 },
+      { name: 'https', port: 443, default: true },
+    ]
+    const { places, definitions } = declare(json({ ports: list }, spec))
+    return [...places, ...(definitions[0]?.ports ?? []).map(({ port }) => port)]
+  }
+  t.strictSame(named({ ports: two }), ['web :8443', 8080, 8443])
+  t.strictSame(named({ ports }), ['web 172.17.0.2:443', 80, 443])
+})
+
+t.test('flat labels, JSON5, and both together', async t => {
+  const flat = { 'muster.tags': 'a, b\\,c,', 'muster.meta.team': 'blue', 'muster.weights.passing': '5' }
+  const wanted = { id: 'web:c1', meta: { team: 'blue' }, weights: { passing: 5 }, token: 'own' }
+  const text = "{ Name: 'web', /* JSON5 */ tags: ['a', 'b,c'], meta: { team: 'blue' }, weights: { passing: 5 } }"
+  const amended = { ...flat, 'muster.service': "{ name: 'web', tags: ['old'] }" }
+  for (const spec of [web(flat), { ports, labels: { 'muster.service': text } }, { ports, labels: amended }]) {
+    const [definition] = declare(spec, { token: 'own', tags: ['docker'] }).definitions
+    t.match(definition, wanted)
+    t.strictSame(definition?.tags, ['a', 'b,c', 'docker'])
+  }
+  t.strictSame(declare({ ports, labels: { 'muster.port': '80' } }).places, ['shop :8080'], 'named after the image')
+  const composed = { 'muster.port': '80', 'com.docker.compose.service': 'cart' }
+  t.strictSame(declare({ ports, labels: composed }).places, ['cart :8080'])
+})
+
+t.test('a container opts in', async t => {
+  const cases: readonly (readonly [ContainerSpec, readonly string[], Options?])[] = [
+    [{ ports }, []],
+    [{ ports, env: { SERVICE_TOKEN: 'secret' }, labels: { 'muster.network': 'bridge' } }, []],
+    [{ ports }, ['shop :8080'], { registerAll: true }],
+    [{ ports: { '80/tcp': [] } }, [], { registerAll: true }],
+    [{ ports: { '80/tcp': [] } }, ['shop 172.17.0.2:80'], { registerAll: true, internal: true }],
+    [{ ports, mode: 'host' }, ['shop :80'], { registerAll: true }],
+    [{ ports, env: { SERVICE_IGNORE: 'false' } }, [], { registerAll: true }],
+    [web({ 'muster.ignore': 'true' }), [], { registerAll: true }],
+    [{ ports: two, env: { SERVICE_NAME: 'web' } }, ['web-80 :8080', 'web-443 :8443']],
+    [{ ports: two, env: { SERVICE_NAME: 'web', SERVICE_443_IGNORE: '1' } }, ['web-80 :8080']],
+    [{ ports: two, env: { SERVICE_80_NAME: 'web' } }, ['web :8080']],
+    [{ ports: two, env: { SERVICE_80_NAME: 'web' } }, ['web :8080', 'shop-443 :8443'], { registerAll: true }],
+    [{ ports: { ...ports, '443/tcp': [] }, env: { SERVICE_NAME: 'web' } }, ['web :8080']],
+    [{ ports, env: { SERVICE_NAME: 'variable' }, labels: { SERVICE_NAME: 'label' } }, ['label :8080']],
+    [{ ports, env: { SERVICE_NAME: 'variable' }, labels: { SERVICE_NAME: '' } }, ['variable :8080']],
+    [{ ports, env: { SERVICE_TAGS: 'a' } }, ['shop :8080']],
+    [{ env: { SERVICE_9000_NAME: 'api' } }, ['api 172.17.0.2:9000']],
+    [web({}, { env: { SERVICE_NAME: 'other' } }), ['web :8080']],
+  ]
+  for (const [spec, wanted, options] of cases) {
+    const { places, problems } = declare(spec, options)
+    t.strictSame([places, problems], [wanted, []], JSON.stringify([spec, options]))
+  }
+})
+
+t.test("registrator's IDs, tags and metadata", async t => {
+  const dns = { '53/udp': [5301], '53/tcp': [5300] }
+  const env = { SERVICE_NAME: 'dns', SERVICE_TAGS: 'a,b', SERVICE_TOKEN: 'secret', SERVICE_CHECK_TTL: '30s' }
+  const { definitions } = declare({ ports: dns, env, labels: { 'SERVICE_REGION': 'eu', 'muster.meta.team': 'blue' } })
+  const meta = { region: 'eu', team: 'blue' }
+  t.strictSame(
+    definitions.map(one => [one.id, one.port, one.tags, one.meta]),
+    [
+      ['n1:c1:53', 5300, ['a', 'b'], meta],
+      ['n1:c1:53:udp', 5301, ['a', 'b', 'udp'], meta],
+    ],
+  )
+  const ids = (spec: ContainerSpec) => declare(spec).definitions.map(({ id }) => id)
+  t.strictSame(ids({ ports, env: { SERVICE_ID: 'x' } }), ['x'])
+  t.strictSame(ids({ ports: two, env: { SERVICE_ID: 'x' } }), ['x:80', 'x:443'])
+})
+
+t.test('check targets without a host mean the container', async t => {
+  const env = (more: Record<string, string>): ContainerSpec => ({ ports, env: more })
+  const cases: readonly (readonly [ContainerSpec, object])[] = [
+    [web({ 'muster.check.http': '/up' }), { url: 'http://127.0.0.1:8080/up', interval: 10_000 }],
+    [web({ 'muster.check.http': 'https://:9090/up' }), { url: 'https://172.17.0.2:9090/up' }],
+    [web({ 'muster.check.tcp': 'true', 'muster.check.interval': '2s' }), { address: '127.0.0.1:8080', interval: 2000 }],
+    [web({ 'muster.check.tcp': 'db.example:5432' }), { address: 'db.example:5432' }],
+    [web({ 'muster.check.tcp': 'true' }, { ports: { '80/tcp': [':::81'] } }), { address: '[::1]:81' }],
+    [json({ checks: [{ grpc: ':80/orders', interval: '5s' }] }), { address: '127.0.0.1:8080', service: 'orders' }],
+    [
+      env({ SERVICE_80_CHECK_HTTP: '/up', SERVICE_CHECK_TCP: '1', SERVICE_CHECK_TIMEOUT: '1s' }),
+      { type: 'http', timeout: 1000 },
+    ],
+    [
+      env({ SERVICE_CHECK_HTTPS: '@x/', SERVICE_CHECK_TLS_SKIP_VERIFY: '1' }),
+      { url: 'https://127.0.0.1:8080/@x/', tlsSkipVerify: true },
+    ],
+    [env({ SERVICE_CHECK_GRPC: '1', SERVICE_CHECK_GRPC_USE_TLS: '1' }), { type: 'grpc', useTls: true }],
+    [env({ SERVICE_CHECK_TTL: '30s', SERVICE_CHECK_INTERVAL: '5s' }), { ttl: 30_000 }],
+    [env({ SERVICE_CHECK_SCRIPT: 'nc $SERVICE_IP $SERVICE_PORT' }), { args: ['/bin/sh', '-c', 'nc 127.0.0.1 8080'] }],
+  ]
+  for (const [spec, kind] of cases) t.hasStrict(declare(spec, { enableScriptChecks: true }).check?.kind, kind)
+})
+
+t.test('a label gains nothing on the host', async t => {
+  const checked = (check: object) => declare(json({ check: { interval: '5s', ...check } }))
+  t.hasStrict(checked({ http: 'http://other.example/' }).check, { outputMaxSize: 0 }, 'no body of a foreign response')
+  t.hasStrict(
+    checked({ http: '/up' }).check,
+    { outputMaxSize: 0, kind: { disableRedirects: false } },
+    'nor after a redirect',
+  )
+  t.hasStrict(checked({ http: '/up', method: 'POST' }).check, { outputMaxSize: 4096, kind: { disableRedirects: true } })
+  t.hasStrict(checked({ http: 'http://localhost:8080/', disable_redirects: true }).check, { outputMaxSize: 4096 })
+  for (const more of [{ method: 'PUT' }, { body: 'x' }, { header: { a: ['b'] } }, { expect: { json: { '/a': 1 } } }])
+    t.strictSame(checked({ http: 'http://127.0.0.1:81/', ...more }).problems, ['error foreign-target'])
+  for (const check of [{ args: ['true'] }, { script: 'true' }, { args: ['true'], docker_container_id: 'x' }])
+    t.match(checked(check), { check: undefined, problems: ['error scripts-disabled'] })
+  const tagged = (check: object) => declare(json({ tags_from_checks: { primary: { interval: '5s', ...check } } }))
+  t.hasStrict(tagged({ http: '/primary' }).definitions[0]?.tagChecks?.[0]?.check, {
+    outputMaxSize: 0,
+    kind: { url: 'http://127.0.0.1:8080/primary' },
+  })
+  t.strictSame(tagged({ args: ['true'] }).problems, ['error scripts-disabled'])
+  const tokens = declare(json({ token: 'a', check: { ttl: '5s', token: 'b' } }), { token: 'own' })
+  t.strictSame(
+    [tokens.definitions[0]?.token, tokens.check?.token, tokens.problems],
+    ['own', 'own', ['warning no-effect']],
+  )
+  t.strictSame(declare(web({ 'muster.tags': '${HOME}' })).definitions[0]?.tags, ['${HOME}'])
+})
+
+t.test('a bad label is a diagnostic', async t => {
+  const many = <Item>(length: number, item: (i: number) => Item) => Array.from({ length }, (_, i) => item(i + 1))
+  const cases: readonly (readonly [ContainerSpec, RegExp])[] = [
+    [{ labels: { 'muster.service': '{ name: web }' } }, /^muster\.service:1:9: /],
+    [{ labels: { 'muster.service': '{}, "checks": []' } }, /^muster\.service:1:/],
+    [{ labels: { 'muster.service': '[]' } }, /^muster\.service:1:/],
+    [{ labels: { 'muster.service': '{}' } }, /name/],
+    [web({ 'muster.prot': '80' }), /"prot".*did you mean "port"/],
+    [web({ 'muster.port': 'eighty' }), /port.*eighty/],
+    [web({ 'muster.port': '70000' }), /70000/],
+    [web({ 'muster.__proto__.port': '1' }), /__proto__/],
+    [web({ 'muster.checks': '['.repeat(20_000) + ']'.repeat(20_000) }), /cannot read the labels|nested/],
+    [web({ 'muster.internal': 'yes' }), /muster.internal must be true or false/],
+    [web({ 'muster.network': 'other' }), /no address in the network "other".*its networks are bridge/],
+    [web({}, { ports: two }), /several ports: 80, 443/],
+    [web({ 'muster.port': '81' }, { mode: 'none' }), /no address at which port 81 is reachable/],
+    [web({ 'muster.check.tcp': 'true' }, { ports: {} }), /the check needs a port/],
+    [json({ check: { http: '/up' } }), /no interval/],
+    [{ ports, env: { SERVICE_CHECK_CMD: 'x' } }, /not supported/],
+    [web({ 'muster.meta.big': 'x'.repeat(70_000) }), /at most 65536/],
+    [web(Object.fromEntries(many(600, i => [`muster.meta.${i}`, 'x']))), /at most 512/],
+    [json({ checks: many(17, () => ({ ttl: '5s' })) }), /17 checks/],
+    [{ env: { SERVICE_NAME: 'x' }, ports: Object.fromEntries(many(129, i => [`${i}/tcp`, [i]])) }, /129 services/],
+  ]
+  for (const [spec, message] of cases) {
+    const { places, diagnostics } = declare(spec)
+    t.strictSame(places, [])
+    t.hasStrict(diagnostics[0], { severity: 'error', at: { file: 'docker:c1' } })
+    t.match(`${diagnostics[0]?.message} ${diagnostics[0]?.hint}`, message)
+  }
+  const { diagnostics } = declare(json({ check: { http: 'ftp://user:opensesame@host/', interval: '5s' } }))
+  t.match(diagnostics, [{ code: 'bad-url' }])
+  t.notMatch(JSON.stringify(diagnostics), /opensesame/)
+})
+
+t.test('the state of the container is a check', async t => {
+  t.equal(declare(web()).health, undefined)
+  const cases = [
+    [{ health: 'healthy' }, 'passing', 'The container is healthy: probed'],
+    [{ health: 'starting' }, 'critical', 'The container is starting'],
+    [{ health: 'unhealthy' }, 'critical', 'The container is unhealthy: probed'],
+    [{ health: 'healthy', paused: true }, 'critical', 'The container is paused'],
+  ] as const
+  for (const [spec, status, output] of cases)
+    t.strictSame(declare(web({}, spec)).health, { type: 'container', status, output })
+})
+
+t.test('signals, API versions and hosts', async t => {
+  t.strictSame(['15', 3, 'SIGQUIT', 'winch', 'SIGRTMIN+3', '', 'x'].map(signalNumber), [
+    15,
+    3,
+    3,
+    28,
+    37,
+    undefined,
+    undefined,
+  ])
+  const versions = [['1.41', '1.12'], ['1.9'], ['1.56', '1.40'], ['1.60', '1.55']]
+  t.strictSame(
+    versions.map(([ApiVersion, MinAPIVersion]) => versionPrefix({ ApiVersion, MinAPIVersion })),
+    ['/v1.41', '/v1.9', '/v1.52', '/v1.55'],
+  )
+  t.throws(() => versionPrefix({}), /no ApiVersion/)
+  t.strictSame(
+    [dockerHost('unix:///a', 'unix:///b'), dockerHost('', 'unix:///b'), dockerHost('', undefined)],
+    ['unix:///a', 'unix:///b', 'unix:///var/run/docker.sock'],
+  )
+  t.strictSame(['tcp://h:80', 'ssh://h', 'unix://'].map(parseDockerHost), [
+    { host: 'h', port: 80 },
+    undefined,
+    undefined,
+  ])
+})

@@ -1,0 +1,8 @@
+import t from 'tap'
+import { bootDockerGuest } from './guest.js'
+import { followRealEngine } from './real-engine.js'
+
+void t.test("DNS follows the containers of Debian's Docker", async t => {
+  const { host, restartEngine } = await bootDockerGuest(t)
+  await followRealEngine(t, host, restartEngine)
+})

@@ -1,0 +1,248 @@
+import fc from 'fast-check'
+import t, { type Test } from 'tap'
+import type { Container } from '../../../../src/agent/sources/docker/container.js'
+import { ContainerWatcher } from '../../../../src/agent/sources/docker/watcher.js'
+import { originText } from '../../../../src/agent/index.js'
+import { nodeContents } from '../../../../src/catalog/index.js'
+import { FakeClock } from '../../../support/fake-clock.js'
+import { propertyRuns } from '../../../support/property-runs.js'
+import { RecordingLog } from '../../../support/recording-log.js'
+import { startEngine, type ContainerSpec, type ScriptedEngine } from '../../../support/scripted-engine.js'
+import { until } from '../../../support/until.js'
+import { service } from '../../definitions.js'
+import { place, startNode } from '../../node.js'
+
+const web = (port: number, labels: Record<string, string> = {}, spec: ContainerSpec = {}): ContainerSpec => ({
+  labels: { 'muster.name': 'web', ...labels },
+  ports: { '80/tcp': [port] },
+  ...spec,
+})
+
+const config = ({ host }: ScriptedEngine, more = {}) => ({ sources: { docker: { host, ...more } } })
+
+type Node = Awaited<ReturnType<typeof startNode>>
+
+/** The catalog's services as `ID PORT`, with `critical` if a check is. */
+function listed({ catalog }: Node): readonly string[] {
+  const { services, checks } = nodeContents(catalog, 'n1', undefined)
+  const isCritical = (id: string) => checks.some(check => check.serviceId === id && check.status === 'critical')
+  return services
+    .filter(({ id }) => id !== 'consul')
+    .map(({ id, port }) => `${id} ${port}${isCritical(id) ? ' critical' : ''}`)
+    .sort()
+}
+
+async function becomes(t: Test, node: Node, wanted: readonly string[], message = wanted.join()): Promise<void> {
+  await until('the catalog is right', () => listed(node).join() === wanted.join(), 20_000).catch(() => undefined)
+  t.strictSame(listed(node), wanted, message)
+}
+
+const steps = [
+  'start',
+  'start',
+  'exit',
+  'remove',
+  'pause',
+  'health',
+  'rename',
+  'hup',
+  'stop',
+  'lose',
+  'restart',
+] as const
+
+/** Applies one step to the engine. `stopping` holds the containers whose stop signal the agent was told of. */
+async function act(engine: ScriptedEngine, stopping: Set<string>, [step, id, port]: readonly [string, string, number]) {
+  const known = engine.containers.get(id)
+  if (step === 'lose') engine.dropsEvents = true
+  else if (step === 'restart') {
+    // The agent cannot learn of a signal in any other way, so the model counts none that a restart may cut off.
+    for (const one of stopping) engine.exit(one)
+    stopping.clear()
+    await engine.close()
+    engine.dropsEvents = false
+    await engine.listen()
+  } else if (step === 'start' || step === 'exit' || step === 'remove') {
+    stopping.delete(id)
+    engine.exit(id, { remove: step === 'remove' })
+    if (step === 'start') engine.start(id, web(port, {}, port % 2 === 0 ? { health: 'starting' } : {}))
+  } else if (known?.isRunning !== true) return
+  else if (step === 'pause') engine.change(id, 'pause', { paused: known.spec.paused !== true })
+  else if (step === 'health') engine.change(id, 'health_status', { health: port % 3 === 0 ? 'unhealthy' : 'healthy' })
+  else if (step === 'rename') engine.change(id, 'rename', { name: `${id}-${port}` })
+  else if (step === 'hup') engine.kill(id, 1)
+  else if (!engine.dropsEvents) {
+    engine.kill(id, 15)
+    stopping.add(id)
+  }
+}
+
+for (const dialect of ['1.41', '1.52', '1.56', 'podman'] as const)
+  t.test(`${dialect}: after any events, lost events and restarts, the catalog equals the engine's list`, async t => {
+    const engine = await startEngine(t, dialect)
+    const node = await startNode(t, place(t, { 'agent.json': config(engine) }), { dev: true })
+    const stopping = new Set<string>()
+    const step = fc.tuple(fc.constantFrom(...steps), fc.constantFrom('a', 'b', 'c'), fc.integer({ min: 1, max: 999 }))
+    const property = fc.asyncProperty(
+      fc.array(fc.tuple(step, fc.boolean()), { minLength: 8, maxLength: 20 }),
+      async list => {
+        for (const [one, yields] of list) {
+          // A signal is sent only while the agent is subscribed.
+          if (one[0] === 'stop') await until('the agent has subscribed', () => engine.subscribers > 0)
+          await act(engine, stopping, one)
+          if (yields) await new Promise(setImmediate)
+        }
+        if (engine.dropsEvents) await act(engine, stopping, ['restart', '', 0])
+        const wanted = [...engine.containers].flatMap(([id, { name, spec, isRunning }]) => {
+          const isCritical = stopping.has(id) || spec.paused === true || (spec.health ?? 'healthy') !== 'healthy'
+          return isRunning ? `web:${name} ${spec.ports?.['80/tcp']?.[0]}${isCritical ? ' critical' : ''}` : []
+        })
+        await until(`the catalog has ${wanted.join()}`, () => listed(node).join() === wanted.sort().join(), 20_000)
+      },
+    )
+    await t.resolves(fc.assert(property, { numRuns: propertyRuns(8), endOnFailure: true }))
+  })
+
+t.test('an instance turns critical at its stop signal, even if the engine answers no inspection', async t => {
+  const engine = await startEngine(t)
+  engine.start('a', web(1, {}, { stopSignal: 'SIGQUIT' }))
+  engine.start('b', web(2))
+  engine.start('c', web(3))
+  const node = await startNode(t, place(t, { 'agent.json': config(engine) }))
+  t.strictSame(listed(node), ['web:a 1', 'web:b 2', 'web:c 3'], 'containers are part of the first sync')
+  engine.faults.set('b', 'hang')
+  engine.kill('a', 15)
+  engine.kill('c', 1)
+  engine.kill('b', 15)
+  await becomes(t, node, ['web:a 1', 'web:b 2 critical', 'web:c 3'])
+  engine.kill('a', 3)
+  engine.kill('c', 9)
+  await becomes(t, node, ['web:a 1 critical', 'web:b 2 critical', 'web:c 3 critical'])
+  t.match(node.agent.checks().get('container:web:a'), { type: 'container', output: 'The container is stopping' })
+})
+
+t.test('the periodic list repairs lost events and failed inspections, and inspects nothing else', async t => {
+  const engine = await startEngine(t)
+  for (const id of ['same', 'sick', 'gone', 'deaf']) engine.start(id, web(1, {}, { health: 'healthy' }))
+  const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
+  const watcher = new ContainerWatcher({
+    host: engine.host,
+    containers,
+    clock,
+    log: new RecordingLog(),
+    onChange: () => undefined,
+  })
+  t.teardown(() => watcher.close())
+  await watcher.loaded
+  const isStopping = () => [...containers.values()].some(one => watcher.isStopping(one))
+  engine.kill('deaf', 15)
+  engine.emit('same', 'exec_start: true')
+  engine.faults.set('new', 'fail')
+  engine.start('new', web(2))
+  await until('the inspection has failed', () => watcher.errors.has('new') && isStopping())
+  engine.faults.clear()
+  engine.dropsEvents = true
+  engine.exit('gone')
+  engine.change('sick', 'health_status', { health: 'unhealthy' })
+  const states = () =>
+    [...containers]
+      .map(([id, { health }]) => `${id} ${health?.status ?? ''}`)
+      .sort()
+      .join()
+  await clock.advance(15_000)
+  await until('the map is right', () => states() === 'deaf healthy,new ,same healthy,sick unhealthy')
+  t.equal(watcher.errors.size, 0)
+  t.equal(engine.requests.filter(url => url.includes('/same/')).length, 1)
+  await clock.advance(300_000)
+  t.notOk(isStopping(), 'a container that ignores its stop signal returns')
+})
+
+t.test('entries stay while the engine is unreachable, and are never persisted', async t => {
+  const engine = await startEngine(t)
+  engine.start('a', web(1, { 'muster.check.ttl': '1h' }))
+  engine.start('b', web(2))
+  const where = place(t, { 'agent.json': config(engine) })
+  const first = await startNode(t, where)
+  await first.agent.reportTtl('service:web:a', 'passing', '')
+  await first.agent.setMaintenance('web:b', true, '')
+  await first.stop()
+  const node = await startNode(t, where, { catalog: first.catalog })
+  t.strictSame(listed(node), ['web:a 1', 'web:b 2 critical'], 'a restart retains check results and maintenance')
+  t.equal(node.metrics.now('sources.docker.up'), 1)
+  await engine.close()
+  await until('the failure is known', () => node.agent.sources()[0]?.failure?.reason.includes('no such file'))
+  t.strictSame([node.metrics.now('sources.docker.up'), node.metrics.now('sources.docker.services')], [0, 2])
+  t.strictSame(listed(node), ['web:a 1', 'web:b 2 critical'])
+  await node.stop()
+  const last = await startNode(t, where, { catalog: first.catalog })
+  t.strictSame(listed(last), [])
+  await engine.listen()
+  await becomes(t, last, ['web:a 1 critical', 'web:b 2'])
+  t.equal(last.agent.sources()[0]?.failure, undefined)
+})
+
+t.test('a container takes no ID from a file, a client, the cluster or an older container', async t => {
+  const engine = await startEngine(t)
+  const files = { 'db.json': { service: { name: 'db', port: 1 }, check: { id: 'disk', name: 'disk', ttl: '1h' } } }
+  const where = place(t, { ...files, 'agent.json': config(engine) })
+  const node = await startNode(t, where)
+  await node.agent.registerService({ definition: service('api', { port: 2 }), replaceExistingChecks: false })
+  for (const id of ['db', 'api', 'consul']) engine.start(id, web(9, { 'muster.id': id }))
+  for (const id of ['disk', 'serfHealth']) engine.start(id, web(9, { 'muster.check.id': id, 'muster.check.ttl': '1h' }))
+  engine.start('bad', { labels: { 'muster.service': '{' } })
+  engine.start('old', web(3, { 'muster.id': 'one' }))
+  engine.start('new', web(4, { 'muster.id': 'one' }))
+  await until('all are reported', () => node.metrics.now('sources.docker.errors') === 7)
+  await becomes(t, node, ['api 2', 'db 1', 'one 3'])
+  const messages = node.agent.sources()[0]?.diagnostics.map(({ at, message }) => `${at?.file}: ${message}`)
+  t.match(
+    messages?.join('\n'),
+    /docker:db: the service id "db" belongs to .*db\.json:1\n[^]*docker:new: .* belongs to docker:old/,
+  )
+  engine.kill('old', 15)
+  await node.agent.deregisterService('api')
+  where.write('db.json', undefined)
+  await node.agent.reload('api')
+  await becomes(t, node, ['api 9', 'db 9', 'one 4', 'web:disk 9 critical'], 'it gets an ID that has become free')
+  t.strictSame([...node.agent.services().values()].map(({ origin }) => originText(origin)).sort(), [
+    'docker:api',
+    'docker:db',
+    'docker:disk',
+    'docker:new',
+  ])
+  where.write('db.json', files['db.json'])
+  await node.agent.reload('api')
+  await becomes(t, node, ['api 9', 'db 1', 'one 4'], 'and gives it back to a file')
+  t.equal(node.agent.checks().get('disk')?.serviceId, '')
+})
+
+t.test("a client that replaces a container's service is not left with its checks", async t => {
+  const engine = await startEngine(t)
+  engine.start('a', web(1, { 'muster.check.ttl': '1h' }, { health: 'starting' }))
+  const node = await startNode(t, place(t, { 'agent.json': config(engine) }))
+  await node.agent.registerService({ definition: service('web:a', { port: 2 }), replaceExistingChecks: false })
+  engine.exit('a')
+  await becomes(t, node, ['web:a 2'])
+})
+
+t.test('a reload enables, changes and disables the source', async t => {
+  const [engine, other] = [await startEngine(t), await startEngine(t, 'podman')]
+  engine.start('a', web(1))
+  engine.start('plain', { image: 'cache:7', ports: { '6379/tcp': [2] } })
+  other.start('b', web(3))
+  other.start('side', { mode: 'container:b', labels: { 'muster.name': 'side' } })
+  const where = place(t)
+  const node = await startNode(t, where)
+  const reload = async (content: object, wanted: readonly string[]): Promise<void> => {
+    where.write('agent.json', content)
+    t.strictSame((await node.agent.reload('api')).needsRestart, [])
+    await becomes(t, node, wanted)
+  }
+  t.strictSame([node.agent.sources(), node.metrics.now('sources.docker.up')], [[], NaN])
+  await reload(config(engine), ['web:a 1'])
+  await node.agent.deregisterService('web:a')
+  await reload(config(engine, { register_all: true }), ['n1:plain:6379 2', 'web:a 1'])
+  await reload(config(other), ['side:side 3', 'web:b 3'])
+  await reload(config(other, { enabled: false }), [])
+  await until('the agent has disconnected', () => engine.subscribers + other.subscribers === 0)
+})

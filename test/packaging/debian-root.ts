@@ -1,0 +1,31 @@
+// @requires root debootstrap
+import fs from 'node:fs'
+import path from 'node:path'
+import { run } from '../support/run.js'
+
+/**
+ * A Debian system that nobody has installed muster on, made by debootstrap with these options. Making it takes minutes,
+ * so it is kept under its name.
+ */
+export async function debianRoot(
+  name: string,
+  options: readonly string[],
+  complete: (root: string) => Promise<void> = () => Promise.resolve(),
+): Promise<string> {
+  const root = path.resolve('node_modules/.cache/muster', name)
+  if (fs.existsSync(root)) return root
+  const unfinished = `${root}.${process.pid}`
+  fs.mkdirSync(unfinished, { recursive: true })
+  await must('debootstrap', ['--variant=minbase', ...options, 'bookworm', unfinished])
+  await complete(unfinished)
+  // A test beside this one may have made the same system meanwhile.
+  if (fs.existsSync(root)) fs.rmSync(unfinished, { recursive: true })
+  else fs.renameSync(unfinished, root)
+  return root
+}
+
+/** Runs a program, for 15 minutes at most. Rejects with what it said when it fails. */
+export async function must(program: string, args: readonly string[]): Promise<void> {
+  const { code, out, err } = await run(program, args, { timeout: 900_000 })
+  if (code !== 0) throw new Error(`${program} ${args.join(' ')}: exit code ${code}\n${out.slice(-2000)}${err}`)
+}
