@@ -5,7 +5,16 @@
 const fs = require('node:fs');
 
 /** Leaf modules that every module outside lib/ may import. */
-const shared = ['lib', 'lib/telemetry', 'version.ts', 'generated', 'compat', 'acl/model', 'catalog/model'];
+const shared = [
+  'lib',
+  'lib/telemetry',
+  'version.ts',
+  'consul-version.ts',
+  'generated',
+  'compat',
+  'acl/model',
+  'catalog/model',
+];
 const catalogWithAcls = ['catalog', 'acl/policy', 'acl/store'];
 
 const modules = {

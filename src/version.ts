@@ -4,13 +4,10 @@
  */
 export const version = '0.2.0'
 
-/** The Consul release whose HTTP API, DNS names and config keys this version implements. */
+/** The oldest Consul release whose HTTP API, DNS names and config keys this version implements. */
 export const consulCompatibility = '1.10'
 
-/**
- * The Consul version that the API reports. Clients derive features from it, and some, such as consul-esm, refuse to
- * work with an older one.
- */
+/** The Consul version that agents report to each other, whatever their `consul_version`. */
 export const apiVersion = `${consulCompatibility}.0`
 
 /**

@@ -56,7 +56,8 @@ const sources: Readonly<Record<string, string>> = {
   'Check output in the catalog': 'catalog/model/entry-limits maxOutputBytes',
   "All services and checks registered through an agent's API": 'agent/persistence/entry-log defaultMaxBytes',
   'Key name': 'catalog/keys maxKvKeyBytes',
-  'Operations of a transaction': 'http/request/txn-body maxOps',
+  'Operations of a transaction': 'consul-version maxTxnOperations[0]',
+  'Operations of a transaction with `consul_version` 1.21': 'consul-version maxTxnOperations[1]',
   "One write to a server's own etcd": 'store/etcd/supervisor/arguments maxRequestBytes',
   'Session TTL': 'catalog/commands/session maxTtl',
   'Lock delay': 'catalog/commands/end-session maxLockDelay',
@@ -74,7 +75,7 @@ const sources: Readonly<Record<string, string>> = {
   'Name of a service or node identity': 'acl/model/identity-names maxNameBytes',
   'Characters of a description': 'catalog/acl/names maxDescriptionLength',
   'Policies, roles or identities of a token or role, each': 'acl/store/commands/grants maxLinks',
-  'Lifetime of a token that expires': 'acl/policy/token-lifetime maxTokenLifetime',
+  'Lifetime of a token that expires, unless `consul_version` is 1.21': 'consul-version maxTokenLifetime[0]',
   'Configuration of an auth method': 'acl/policy/auth-config/config-reader maxConfigBytes',
   'Bearer token of a login': 'acl/auth/signature maxTokenBytes',
   'Response of an identity provider': 'acl/auth/fetch maxReplyBytes',
@@ -128,11 +129,11 @@ function quantity(text: string): number {
   return Number(digits.replaceAll(',', '')) * (units[unit] ?? 1)
 }
 
-/** Evaluates the one-line declaration of a constant, so that the sources need not export it. */
+/** Evaluates the one-line declaration of a constant or a table row, so that the sources need not export it. */
 function constant(source: string): unknown {
   const [, file = '', name = '', rest = ''] = /^(\S+) (\w+)(.*)$/.exec(source) ?? []
   const declaration = new RegExp(
-    `^(?:export )?const ${name}(?:: \\w+)? = (?:\\(\\): number => )?(.+?)(?: as const)?$`,
+    `^(?:(?:export )?const ${name}(?:: \\w+)? = (?:\\(\\): number => )?| +${name}: (?=\\[))(.+?)(?: as const|,)?$`,
     'm',
   )
   const value = declaration.exec(read(`src/${file}.ts`))?.[1] ?? 'NaN'

@@ -95,6 +95,7 @@ const withoutExample = [
   'GET /debug/pprof/trace',
   'GET /metrics',
   'GET /v1/agent/config/settings',
+  'GET /v1/agent/metrics/stream',
   'GET /v1/agent/monitor',
   'GET /v1/agent/stream',
   'GET /v1/internal/acl/copies/policies',

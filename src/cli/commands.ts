@@ -164,6 +164,11 @@ export const commands: readonly CommandEntry[] = [
     load: () => import('./snapshot/inspect.js'),
   },
   {
+    name: 'snapshot decode',
+    summary: 'Print the records of a snapshot file as JSON',
+    load: () => import('./snapshot/decode.js'),
+  },
+  {
     name: 'acl bootstrap',
     summary: 'Create the initial management token',
     load: () => import('./acl/commands/bootstrap.js'),

@@ -86,6 +86,7 @@ const noEffectFlags: readonly AgentFlag[] = [
   intFlag('raft-protocol', 'raft_protocol', noEffectHelp),
   stringFlag('segment', 'segment', 'NAME', noEffectHelp),
   { ...intFlag('grpc-port', 'ports.grpc', noEffectHelp), aliases: ['xds-port'] },
+  intFlag('grpc-tls-port', 'ports.grpc_tls', noEffectHelp),
   listFlag('primary-gateway', 'primary_gateways', 'ADDRESS', noEffectHelp),
 ]
 

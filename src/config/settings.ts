@@ -1,3 +1,4 @@
+import type { ConsulVersionName } from '../consul-version.js'
 import type { AutopilotConfiguration } from '../catalog/model/autopilot.js'
 import type { Duration } from '../lib/time/duration.js'
 import type { AgentTls, ListenerTls } from '../lib/net/certificates/tls-settings.js'
@@ -20,6 +21,8 @@ export interface Settings {
   readonly nodeMeta: Readonly<Record<string, string>>
   /** Both strings are empty if none is configured. */
   readonly locality: Locality
+  readonly consulVersion: ConsulVersionName
+  readonly version: string
   /** Only the user-defined ones. The agent fills in lan, wan and their _ipv4/_ipv6 forms. */
   readonly taggedAddresses: Readonly<Record<string, string>>
   /** '' only with -dev. */
@@ -106,6 +109,12 @@ export interface Settings {
     readonly httpMaxResponseBytes: number
     readonly httpsHandshakeTimeout: Duration
     readonly rpcHandshakeTimeout: Duration
+    /** Rates are per second; a negative one means no limit. */
+    readonly requestLimits: {
+      readonly mode: 'disabled' | 'permissive' | 'enforcing'
+      readonly readRate: number
+      readonly writeRate: number
+    }
   }
   readonly tls: {
     readonly https: ListenerTls

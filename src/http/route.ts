@@ -2,6 +2,7 @@ import type { HeaderList } from './header-list.js'
 import type { Caller, Shows } from '../acl/model/access.js'
 import type { EndSignal } from '../lib/async/end-signal.js'
 import type { Settings } from '../config/index.js'
+import type { ConsulVersion } from '../consul-version.js'
 import type { RpcPort } from '../cluster/rpc/index.js'
 import type { ApiResponse } from './response/api-response.js'
 import type { RequestNeeds } from './access/requirements.js'
@@ -29,6 +30,8 @@ export interface ApiRequest {
   readonly accepts: AcceptedRequests
   /** The resources by which the response is filtered. */
   readonly shows: Shows
+  /** The Consul version of the agent that the client sent the request to. */
+  readonly consul: ConsulVersion
   readonly caller: Caller
   /**
    * Resolves the token again after a blocking wait, since it may have been deleted or lost permissions.

@@ -354,6 +354,7 @@ export const texts = {
       Selector: 'Selector: which logins it applies to',
       BindType: 'Bind type',
       BindName: 'Bind name; may use ${claims} from the JWT',
+      BindVars: 'Variables of a templated policy, as JSON: {"Name": "web"}',
     } as Readonly<Record<string, string>>,
   },
   keys: {

@@ -18,6 +18,7 @@ const without: Readonly<Record<string, readonly string[]>> = {
   'it runs until it is stopped, or runs programs': ['agent', 'exec', 'lock', 'monitor'],
   'it prints JSON always': ['kv export', 'watch'],
   'it prints one word, or a text for another program': ['keygen', 'acl translate-rules', 'completion', 'man'],
+  'it prints only JSON': ['snapshot decode'],
   'it writes files': ['debug', 'login', 'snapshot save', 'tls ca create', 'tls cert create'],
   'it does something, and says that it is done': [
     ...['join', 'leave', 'force-leave', 'logout', 'services register', 'services deregister', 'snapshot restore'],

@@ -79,5 +79,9 @@ for (const release of releases) {
           `${command} of ${cli === old ? release.commit : 'today'}`,
         )
     }
+    if (release.hasAcls)
+      await until('the cluster has the read-only policy', () =>
+        late.json('GET', '/v1/acl/policy/name/builtin/global-read-only'),
+      )
   })
 }

@@ -1,4 +1,4 @@
-// Hand-written notes on how muster's endpoints, commands and keys differ from Consul 1.10. Used to generate
+// Hand-written notes on how muster's endpoints, commands and keys differ from Consul. Used to generate
 // docs/reference/consul.md.
 
 const aliasRights =
@@ -26,15 +26,16 @@ export const ownEndpoints = [
   '/v1/internal/acl/copies/*',
 ]
 
-/** Endpoints that differ from Consul 1.10. All others behave the same. */
+/** Endpoints that differ from Consul. All others behave the same. */
 export const endpointNotes = {
   '/v1/agent/self':
-    "has no gossip statistics; `Version` is `1.10.0`, which clients use for feature detection, and muster's version is in `MusterVersion`; a member's `build` tag contains both, as in `1.10.0:0.1.0`; `DebugConfig` contains only settings that apply to muster; `Stats` and `Coord` may be up to a second old",
+    "has no gossip statistics; `Version` follows `consul_version`, since clients use it for feature detection, and muster's version is in `MusterVersion` and, under 1.21, in `Revision`; `BuildDate` is a placeholder; a member's `build` tag contains both, as in `1.10.0:0.1.0`; `DebugConfig` contains only settings that apply to muster; `Stats` and `Coord` may be up to a second old",
   '/v1/agent/members':
     'adds `UnheardSince` to members whose status is unknown because there is no leader; statuses are based on leases, see [failure detection times](../clusters.md#failure-detection)',
+  '/v1/agent/version': "`SHA` is muster's version, and `BuildDate` is a placeholder",
   '/v1/agent/services': 'each entry also reports its source',
   '/v1/agent/service/*':
-    "also reports the source of the service, with the token's accessor ID if it was registered through the API; `?node=` forwards the request to that node's agent",
+    "`ContentHash` is not the hash that Consul computes for the same service; also reports the source of the service, with the token's accessor ID if it was registered through the API; `?node=` forwards the request to that node's agent",
   '/v1/agent/service/register': aliasRights,
   '/v1/agent/service/deregister/*':
     "sets `X-Muster-Warning` if a file defines the service, because a reload registers it again; `?node=` forwards the request to that node's agent",
@@ -58,7 +59,8 @@ export const endpointNotes = {
   '/v1/catalog/deregister': 'same as `/v1/catalog/register`',
   '/v1/catalog/nodes':
     'nodes mirrored from Consul have an `Origin` field, here and in all other responses that contain nodes',
-  '/v1/catalog/service/*': 'a blocking query on a service that does not exist yet wakes only for that service',
+  '/v1/catalog/service/*':
+    'a blocking query on a service that does not exist yet wakes only for that service; the metadata `version` of the `consul` service is always `1.10.0`',
   '/v1/catalog/node/*': 'a blocking query wakes only for changes to that node',
   '/v1/catalog/node-services/*': 'a blocking query wakes only for changes to that node',
   '/v1/health/node/*': 'a blocking query wakes only for changes to that node',
@@ -66,23 +68,26 @@ export const endpointNotes = {
     'checks include the time of their last status change (`StatusSince`) if it is known, here and in the other health endpoints',
   '/v1/health/service/*': 'same as `/v1/catalog/service/*`',
   '/v1/kv/*':
-    'a key can start with a slash or contain consecutive slashes if they are encoded as `%2F`; writing a key that is mirrored from Consul returns 409',
+    'a key can start with a slash or contain consecutive slashes if they are encoded as `%2F`; writing a key that is mirrored from Consul returns 409; keys with `..` segments, which Consul 1.22 rejects by default, are accepted',
   '/v1/event/fire/*': "name, payload and filters can total 512 bytes; Consul's limit also counts the encoding overhead",
-  '/v1/event/list': 'servers distribute events, so each agent receives an event at least once instead of at most once',
+  '/v1/event/list':
+    'servers distribute events, so each agent receives an event at least once instead of at most once; `node`, `service` and `tag` have no effect, as in Consul',
   '/v1/query/*/execute': '`connect` has no effect',
   '/v1/operator/raft/peer': 'rejected if the cluster would lose quorum',
-  '/v1/operator/raft/transfer-leader': 'as in Consul 1.11 and later',
-  '/v1/operator/usage': 'as in Consul 1.15 and later',
   '/v1/operator/keyring': keyring,
+  '/v1/acl/create':
+    'this and the other legacy ACL endpoints, which Consul removed in 1.11 and 1.15, remain under both values of `consul_version`',
+  '/v1/internal/acl/authorize':
+    'the `operator` rule decides about the resource `peering`; `peering` rules have no effect',
   '/v1/snapshot':
     "uses the same container format (gzip, tar, checksums); muster can restore Consul's snapshots, but Consul cannot restore muster's",
-  '/v1/acl/templated-policies': 'as in Consul 1.17 and later',
-  '/v1/acl/templated-policy/name/*': 'as in Consul 1.17 and later',
-  '/v1/acl/templated-policy/preview/*': 'as in Consul 1.17 and later',
 }
 
-/** Consul 1.10 endpoints for which muster returns 404, with the reason. Excludes the service mesh. */
-export const absentEndpoints = { '/debug/pprof/*': 'the other profiles are specific to Go' }
+/** Consul endpoints for which muster returns 404, with the reason. Excludes the service mesh. */
+export const absentEndpoints = {
+  '/debug/pprof/*': 'the other profiles are specific to Go',
+  '/v1/internal/ui/catalog-overview': "it serves only Consul's own web UI",
+}
 
 /** Commands that Consul does not have. */
 export const ownCommands = [
@@ -100,7 +105,7 @@ export const ownCommands = [
   'man',
 ]
 
-/** Commands that differ from Consul 1.10. All others behave the same. */
+/** Commands that differ from Consul. All others behave the same. */
 export const commandNotes = {
   'agent':
     "accepts Consul's flags, and `-h` marks those that have no effect; `-data-dir` is optional; runs as a single server unless a role is configured",
@@ -110,24 +115,22 @@ export const commandNotes = {
   'kv delete':
     'rejects `-recurse` without a prefix, which is usually an unset shell variable; pass `""` to delete all keys',
   'keyring': keyring,
-  'debug': 'the archive contains no KV values, tokens or passwords; `-output` uses the same file names',
+  'debug':
+    'the archive contains no KV values, tokens or passwords; `-output` uses the same file names; has no `-since`',
+  'login': 'has no `-aws-*` flags',
+  'catalog services': 'has no `-peer`',
+  'version': "`Version` is muster's own",
   'snapshot save': "writes muster's own format, see `/v1/snapshot`",
+  'snapshot decode': "also reads muster's snapshots, whose records have other fields",
   'snapshot restore': "also restores Consul's snapshots, and reports the data that it skips",
   'snapshot inspect': "also reads Consul's snapshots, and reports the data that a restore would skip",
-  'operator raft transfer-leader': 'as in Consul 1.11 and later',
-  'operator usage instances': 'as in Consul 1.15 and later, but prints a single table',
+  'operator usage instances': 'prints a single table',
   'operator raft remove-peer': 'rejected if the cluster would lose quorum',
   'acl bootstrap':
-    'accepts a secret that you provide, as in Consul 1.15 and later; also sets agent tokens for the node, the services in its files and DNS, unless you pass `-no-agent-tokens`',
-  'acl token read': 'supports `-expanded`, as in Consul 1.12 and later',
-  'acl token update':
-    'supports `-append-...`, as in Consul 1.15 and later; keeps all links if none are given, and warns about removed ones',
+    'also sets agent tokens for the node, the services in its files and DNS, unless you pass `-no-agent-tokens`',
+  'acl token update': 'keeps all links if none are given, and warns about removed ones',
   'acl binding-rule update': 'keeps the type unless `-bind-type` is given',
-  'acl templated-policy list': 'as in Consul 1.17 and later',
-  'acl templated-policy read': 'as in Consul 1.17 and later',
-  'acl templated-policy preview': 'as in Consul 1.17 and later',
-  'acl set-agent-token':
-    'persists the token across restarts, unless `acl.enable_token_persistence` is false; also supports the `recovery`, `config_file_service_registration` and `dns` tokens of later Consul versions',
+  'acl set-agent-token': 'persists the token across restarts, unless `acl.enable_token_persistence` is false',
   'lock': 'requires `session:write` and `key:write`; unlike Consul, requires `agent:read` only with `-datacenter`',
   'exec':
     'requires `session:write`, and `key:write` and `event:write` on `_rexec`; unlike Consul, requires `agent:read` only with `-datacenter`',
@@ -140,14 +143,16 @@ const cloud =
   'muster has no cloud auto-join. Use a DNS name that resolves to the servers, list their addresses, or have a script write `{"retry_join": [...]}` to a file in the configuration directory'
 
 export const refusedKeys = {
-  encrypt: 'also accepts a join key (`muster keygen -join`), which does not allow the agent to act as a server',
-  verify_incoming: withKey,
-  verify_incoming_rpc: withKey,
-  verify_outgoing: withKey,
-  verify_server_hostname: withKey,
-  auto_encrypt:
+  'encrypt': 'also accepts a join key (`muster keygen -join`), which does not allow the agent to act as a server',
+  'verify_incoming': withKey,
+  'verify_incoming_rpc': withKey,
+  'verify_outgoing': withKey,
+  'verify_server_hostname': withKey,
+  'auto_encrypt':
     '`allow_tls` also requires `encrypt`, from which the certificates are derived. The HTTPS API does not use these certificates',
-  tls: `\`verify_*\` of \`defaults\` and \`internal_rpc\`: ${withKey}`,
-  retry_join: `\`provider=...\` is rejected, because ${cloud}`,
-  retry_join_wan: 'same as `retry_join`',
+  'tls': `\`verify_*\` of \`defaults\` and \`internal_rpc\`: ${withKey}`,
+  'retry_join': `\`provider=...\` is rejected, because ${cloud}`,
+  'limits.request_limits':
+    'counts HTTP requests instead of RPCs, and treats every method but GET as a write; allows bursts of one second; always rejects with 429, never with 503; `/v1/status`, `/v1/operator` and the calls between agents are exempt',
+  'retry_join_wan': 'same as `retry_join`',
 }

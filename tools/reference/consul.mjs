@@ -1,4 +1,4 @@
-// Generates the page of differences from Consul 1.10, from the notes and the schemas' aliases and no-effect keys.
+// Generates the page of differences from Consul, from the notes and the schemas' aliases and no-effect keys.
 import {
   absentEndpoints,
   commandNotes,
@@ -9,17 +9,20 @@ import {
 } from './consul-notes.mjs'
 import { anchor, blocks, code, plain, table } from './markdown.mjs'
 
-const introduction = `# Differences from Consul 1.10
+const introduction = `# Differences from Consul
 
-muster supports every endpoint, command and configuration key of Consul 1.10 except those of the service mesh. See the references for the
+muster supports the endpoints, commands and configuration keys of Consul 1.10 through 1.22. Where these releases contradict each other,
+[\`consul_version\`](../coming-from-consul.md#choose-a-consul-version) selects the behavior. See the references for the
 [HTTP API](http-api.md), the [command line](command-line.md), [configuration keys](configuration.md) and
 [services, checks and watches](declarations.md). This page lists the differences. Anything not listed here behaves as in Consul.
 
-**Not supported:** the service mesh (Connect, intentions, proxies, gateways, config entries). Consul Enterprise keys (namespaces, partitions, segments, audit, read
-replicas) are accepted but have no effect. Requests that specify a namespace or a partition are rejected.
+**Not supported:** the service mesh (Connect, intentions, proxies, gateways, config entries), cluster peering, and the \`aws-iam\` auth method. Consul Enterprise keys (namespaces, partitions, segments, audit, read
+replicas) are accepted but have no effect. Requests that specify a namespace, a partition, a peer or a sameness group are rejected.
+
+**Unknown fields** in a request body are ignored if they are empty (\`null\`, \`""\`, \`0\`, \`false\`, \`[]\`, or an object of such values), so that newer clients keep working. Consul rejects them.
 
 **Software written for Consul** needs only the agent's address. muster is tested with unmodified releases of Traefik (routing by tags and by KV),
-Vault (storage, active node discovery, issuing tokens), Nomad (services, checks, deployments, templates), and the Python and Node.js client libraries. Prometheus discovers targets with \`consul_sd_configs\`.`
+Vault (storage, active node discovery, issuing tokens), Nomad (services, checks, deployments, templates, workload identity), and the Python and Node.js client libraries. Prometheus discovers targets with \`consul_sd_configs\`.`
 
 /**
  * @param endpoints the path, summary and reference link of every endpoint

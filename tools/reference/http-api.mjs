@@ -65,7 +65,7 @@ const overview = (pages, { common, waiting, freshness, cached }) =>
   blocks(
     `# HTTP API
 
-muster implements the HTTP API of Consul 1.10 and adds some endpoints; see the [differences](consul.md). Every agent serves the API, by default on port 8500. In a path, \`*\` is a name, an ID
+muster implements the HTTP API of Consul 1.10 through 1.22 and adds some endpoints; see the [differences](consul.md). This reference shows the responses of the default [\`consul_version\`](../coming-from-consul.md#choose-a-consul-version). Every agent serves the API, by default on port 8500. In a path, \`*\` is a name, an ID
 or a key. Request and response bodies are JSON unless noted, with field names such as \`NodeName\` and \`ID\`. The IDs, times and indexes in the examples will differ from yours.`,
     `## Common parameters
 

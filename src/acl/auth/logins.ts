@@ -1,10 +1,4 @@
-import {
-  readAuthConfig,
-  bindName,
-  type AuthMethodType,
-  type NodeIdentity,
-  type ServiceIdentity,
-} from '../policy/index.js'
+import { readAuthConfig, bindName, type AuthMethodType } from '../policy/index.js'
 import { methodNotFound, type LoginRequest } from '../store/index.js'
 import type { AuthMethod, BindingRule } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
@@ -90,14 +84,6 @@ function descriptionOf(meta: Credentials['meta']): string {
   return `token created via login: ${shown}`
 }
 
-/** The roles and identities that a login grants. */
-interface Bindings {
-  /** Role names. The roles may not exist. */
-  readonly roles: readonly string[]
-  readonly serviceIdentities: readonly ServiceIdentity[]
-  readonly nodeIdentities: readonly NodeIdentity[]
-}
-
 /**
  * Applies every binding rule whose selector matches the identity.
  * @param datacenter the datacenter for node identities
@@ -108,15 +94,19 @@ function bindingsFor(
   type: AuthMethodType,
   rules: readonly BindingRule[],
   datacenter: string,
-): Bindings {
+): Omit<LoginRequest, 'method' | 'description'> {
   const bound = rules
     .filter(({ selector }) => selects(selector, type, identity))
-    .map(rule => ({ type: rule.bindType, name: boundName(rule, identity) }))
+    .map(rule => ({ type: rule.bindType, template: rule.bindName, name: boundName(rule, identity) }))
   const named = (wanted: BindingRule['bindType']): readonly string[] => [
     ...new Set(bound.flatMap(({ type: bindType, name }) => (bindType === wanted ? [name] : []))),
   ]
   return {
     roles: named('role'),
+    policies: named('policy'),
+    templatedPolicies: bound
+      .filter(one => one.type === 'templated-policy')
+      .map(({ template, name }) => ({ template, name, datacenters: [] })),
     serviceIdentities: named('service').map(service => ({ service, datacenters: [] })),
     nodeIdentities: named('node').map(node => ({ node, datacenter })),
   }

@@ -1,4 +1,5 @@
-const nameForm = /^[A-Za-z0-9_-]+$/
+const nameForm = /^[\w-]+$/
+const policyNameForm = /^[\w-]+(?:\/[\w-]*)?$/
 
 /** In characters. */
 const maxNameLength = { 'Policy': 128, 'Role': 256, 'Auth Method': 128 } as const
@@ -7,4 +8,7 @@ const maxNameLength = { 'Policy': 128, 'Role': 256, 'Auth Method': 128 } as cons
 export type NamedObject = keyof typeof maxNameLength
 
 export const isAclName = (what: NamedObject, name: string): boolean =>
-  name.length <= maxNameLength[what] && nameForm.test(name)
+  name.length <= maxNameLength[what] && (what === 'Policy' ? policyNameForm : nameForm).test(name)
+
+/** Whether a policy name is reserved for built-in policies. */
+export const isBuiltinName = (name: string): boolean => name.toLowerCase().startsWith('builtin/')

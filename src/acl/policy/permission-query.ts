@@ -68,10 +68,12 @@ export function explainPermissionQuery(permissions: Decisions, question: Permiss
   }
 }
 
-function validateQuery({ resource, access }: PermissionQuery): {
+function validateQuery({ resource: written, access }: PermissionQuery): {
   readonly resource: Resource
   readonly access: Access | 'write-prefix'
 } {
+  // muster has no `peering` rules, and without one Consul applies the `operator` rule.
+  const resource = written === 'peering' ? 'operator' : written
   if (!isResource(resource))
     throw invalidQuery(`Bad request: Invalid ACL resource requested: ${JSON.stringify(resource)}`)
   if (!accesses[resource].includes(access) || !(isAccess(access) || access === 'write-prefix'))

@@ -1,6 +1,4 @@
-import { hours, minutes } from '../../lib/time/duration.js'
+import { minutes } from '../../lib/time/duration.js'
 
 /** Minimum TTL of an expiring token, as in Consul. */
 export const minTokenLifetime = minutes(1)
-/** Maximum TTL of an expiring token, as in Consul. */
-export const maxTokenLifetime = hours(24)

@@ -5,11 +5,19 @@ export { startTokenReaper } from './reaper.js'
 export { PermissionWatch } from './permission-watch.js'
 export { TokenPermissions } from './token-permissions.js'
 export { deleteAuthMethod, readAuthMethod, setAuthMethod, type AuthMethodRequest } from './commands/auth-method.js'
-export { createBindingRule, deleteBindingRule, updateBindingRule } from './commands/binding-rule.js'
+export { createBindingRule, deleteBindingRule, unknownBindType, updateBindingRule } from './commands/binding-rule.js'
 export type { BindingRuleRequest } from './commands/binding-rule.js'
-export { bootstrapAcl, closeBootstrap, initializeAcls } from './commands/bootstrap.js'
+export { bootstrapAcl, closeBootstrap, completeBuiltinPolicies, initializeAcls } from './commands/bootstrap.js'
 export { destroyLegacyToken, putLegacyToken } from './commands/legacy.js'
 export { createLoginToken, logout, methodNotFound, type LoginRequest } from './commands/login.js'
 export { createPolicy, deletePolicy, updatePolicy } from './commands/policy.js'
 export { createRole, deleteRole, updateRole, type RoleRequest } from './commands/role.js'
-export { cloneToken, createToken, deleteToken, liveToken, updateToken, type TokenRequest } from './commands/token.js'
+export {
+  cloneToken,
+  createToken,
+  deleteToken,
+  findLiveToken,
+  liveToken,
+  updateToken,
+  type TokenRequest,
+} from './commands/token.js'

@@ -1,5 +1,6 @@
 import type { CheckData, NodeData, ServiceData } from '../../catalog/index.js'
 import type { ServiceDefinition, Settings } from '../../config/index.js'
+import { nodeMetaOf } from '../../consul-version.js'
 import type { LocalCheck } from '../api.js'
 import { storedOutput } from '../../catalog/model/entry-limits.js'
 import { localityField } from '../../catalog/model/locality.js'
@@ -21,7 +22,7 @@ export function nodeData(settings: Settings, nodeId: string): NodeData {
       [`wan_${family(wan)}`]: wan,
       ...settings.taggedAddresses,
     },
-    meta: { ...settings.nodeMeta, 'consul-network-segment': '' },
+    meta: { ...nodeMetaOf(settings), 'consul-network-segment': '' },
     ...localityField(settings.locality),
   }
 }

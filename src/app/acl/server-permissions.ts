@@ -38,7 +38,7 @@ const primaryTokenResolver = (
   },
 })
 
-const denialCode = (text: string): string => (text.startsWith('ACL not found') ? 'ACL_NOT_FOUND' : 'ACL_DENIED')
+const denialCode = (text: string): string => (text.includes('ACL not found') ? 'ACL_NOT_FOUND' : 'ACL_DENIED')
 
 interface ServerPermissionsDeps {
   readonly settings: Settings

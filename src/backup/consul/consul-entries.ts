@@ -33,7 +33,7 @@ const known: Readonly<Record<string, string>> = {
   'ACLPolicy': 'ID Name Description Rules Syntax Datacenters',
   'ACLRole': 'ID Name Description Policies ServiceIdentities NodeIdentities TemplatedPolicies',
   'ACLAuthMethod': 'Name Type DisplayName Description MaxTokenTTL TokenLocality Config',
-  'ACLBindingRule': 'ID Description AuthMethod Selector BindType BindName',
+  'ACLBindingRule': 'ID Description AuthMethod Selector BindType BindName BindVars',
 }
 
 const knownAt = new Map(

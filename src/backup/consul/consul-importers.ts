@@ -16,6 +16,7 @@ import {
   bindingRuleOf,
   policyOf,
   queryOf,
+  queryProblem,
   registrationOf,
   roleOf,
   sessionOf,
@@ -102,7 +103,10 @@ export const recordImporters: ReadonlyMap<string, RecordImporter> = new Map<stri
     },
   ],
   ['KVS', key],
-  ['PreparedQuery', { what: 'prepared query', nameOf: byName, carry: fields => createQuery(queryOf(fields)) }],
+  [
+    'PreparedQuery',
+    { what: 'prepared query', nameOf: byName, carry: fields => queryProblem(fields) ?? createQuery(queryOf(fields)) },
+  ],
   [
     'Autopilot',
     { what: 'autopilot configuration', nameOf: () => '', carry: fields => setAutopilot(autopilotOf(fields)) },

@@ -56,7 +56,8 @@ const inMilliseconds = (seconds: bigint, nanoseconds: number): number | undefine
  * times and most durations as strings.
  */
 
-const nanoseconds = (value: unknown): Duration => milliseconds(number(value, 0) / 1e6)
+const nanoseconds = (value: unknown): Duration =>
+  milliseconds((typeof value === 'bigint' ? Number(value) : number(value, 0)) / 1e6)
 const ids = (value: unknown): readonly string[] => objectsOf(value).map(({ ID }) => text(ID))
 
 /** Converts a registration: a node with an optional service and check. */
@@ -144,6 +145,7 @@ export function queryOf(fields: Fields): QueryData {
       failover: {
         nearestN: number(failover.NearestN, 0),
         datacenters: targets.length > 0 ? targets : listOrNull(failover.Datacenters),
+        ...(targets.length > 0 && { asTargets: true }),
       },
       onlyPassing: service.OnlyPassing === true,
       ignoreCheckIds: listOrNull(service.IgnoreCheckIDs),
@@ -179,6 +181,16 @@ export const roleOf = (fields: Fields): Role => ({
   ...unwritten,
 })
 
+/** Returns a templated policy's name variable. Consul writes its key in lowercase, and muster capitalized. */
+export const nameVariable = (variables: unknown): string => text(fieldsOf(variables).Name ?? fieldsOf(variables).name)
+
+/** Returns why a prepared query cannot be carried over, or undefined if it can. */
+export function queryProblem(fields: Fields): string | undefined {
+  const { Peer, SamenessGroup, Failover } = fieldsOf(fields.Service)
+  const scopes = [Peer, SamenessGroup, ...objectsOf(fieldsOf(Failover).Targets).map(target => target.Peer)]
+  return scopes.some(name => text(name) !== '') ? 'uses cluster peering, which muster does not support' : undefined
+}
+
 const grantsOf = (fields: Fields) => ({
   policies: ids(fields.Policies),
   serviceIdentities: objectsOf(fields.ServiceIdentities).map(one => ({
@@ -191,7 +203,7 @@ const grantsOf = (fields: Fields) => ({
   })),
   templatedPolicies: objectsOf(fields.TemplatedPolicies).map(one => ({
     template: text(one.TemplateName),
-    name: text(fieldsOf(one.TemplateVariables).Name),
+    name: nameVariable(one.TemplateVariables),
     datacenters: list(one.Datacenters),
   })),
 })
@@ -231,6 +243,7 @@ export const bindingRuleOf = (fields: Fields): BindingRuleRequest => ({
   selector: text(fields.Selector),
   bindType: text(fields.BindType),
   bindName: text(fields.BindName),
+  ...(nameVariable(fields.BindVars) !== '' && { bindVars: { name: nameVariable(fields.BindVars) } }),
   description: text(fields.Description),
 })
 

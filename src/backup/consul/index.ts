@@ -1,3 +1,5 @@
 export { consulEntries, restoreNotes } from './consul-entries.js'
 export { SkippedRecordList, formatSkipped } from './skipped-records.js'
 export { endMirroring, mirrorConsul } from './mirror/mirror.js'
+export { nameVariable, queryProblem } from './consul-objects.js'
+export { decodeRecords } from './decode-records.js'

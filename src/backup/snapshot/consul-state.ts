@@ -68,11 +68,14 @@ const binary: ReadonlySet<string> = new Set(['Key', 'Value', 'Hash', 'CreateTime
  * Decodes a record into fields with the HTTP API's names. `Key`, `Value`, `Hash` and times are Buffers.
  * @throws Error if the record is not a map
  */
-export function readConsulRecord({ value }: ConsulRecord): Fields {
-  const fields = readValue(value, binary)
+export function readConsulRecord(record: ConsulRecord): Fields {
+  const fields = readConsulValue(record)
   if (!isObject(fields)) throw new Error('a record is not a map')
   return fields
 }
+
+/** Like {@link readConsulRecord}, for a record of any type. Coordinates, for example, are a list. */
+export const readConsulValue = ({ value }: ConsulRecord): unknown => readValue(value, binary)
 
 /** Record type names as in `consul snapshot inspect`, indexed by type number. */
 const types: readonly string[] = [

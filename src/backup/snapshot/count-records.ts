@@ -41,6 +41,9 @@ const types: Readonly<Record<string, string>> = {
   'acl-origin': 'ACLOrigin',
 }
 
+/** Returns the type name of a muster record. */
+export const recordType = (key: string): string => types[key.split('/')[0] ?? ''] ?? 'Other'
+
 /** `key` is set for KV entries. */
 interface Counted {
   readonly type: string
@@ -59,7 +62,7 @@ function* counted(saved: SavedRecords): Generator<Counted> {
     return
   }
   for (const { key, value } of saved.records) {
-    const type = types[key.split('/')[0] ?? ''] ?? 'Other'
+    const type = recordType(key)
     const size = Buffer.byteLength(key) + value.length
     yield key.startsWith('kv/') ? { type, size, key: key.slice('kv/'.length) } : { type, size }
   }

@@ -1,5 +1,5 @@
 export * from './types.js'
 export { checkArchive, readArchive, writeArchive } from './archive.js'
-export { consulType, readConsulRecord } from './consul-state.js'
+export { consulType, readConsulRecord, readConsulValue } from './consul-state.js'
 export { packTar, type TarFile } from './tar.js'
-export { countKv, countRecords } from './count-records.js'
+export { countKv, countRecords, recordType } from './count-records.js'

@@ -1,4 +1,10 @@
-import { accessKinds, type NodeIdentity, type ServiceIdentity, type TemplatedPolicy } from '../../acl/policy/index.js'
+import {
+  accessKinds,
+  bindTypes,
+  type NodeIdentity,
+  type ServiceIdentity,
+  type TemplatedPolicy,
+} from '../../acl/policy/index.js'
 import { milliseconds } from '../../lib/time/duration.js'
 import { objectsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
 import type { Entry } from '../../store/index.js'
@@ -99,20 +105,34 @@ export function decodeAuthMethod(entry: Entry): AuthMethod {
   }
 }
 
+/**
+ * Earlier releases read an unknown bind type as `service`, which would grant the wrong permissions. A rule that binds a
+ * policy is therefore stored under `binding`, and they see one that binds a role which does not exist.
+ */
 export const encodeBindingRule = (data: BindingRuleData): Uint8Array => {
-  const { id, authMethod, selector, bindType, bindName, description } = data
-  return bytes({ id, authMethod, selector, bindType, bindName, description })
+  const { id, authMethod, selector, bindType, bindName, bindVars, description } = data
+  const binding = { bindType, bindName, bindVars }
+  const isPolicy = bindType === 'policy' || bindType === 'templated-policy'
+  return bytes({
+    id,
+    authMethod,
+    selector,
+    ...(isPolicy ? { bindType: 'role', bindName: id, binding } : binding),
+    description,
+  })
 }
 
 /** @throws MusterError CATALOG_UNREADABLE */
 export function decodeBindingRule(entry: Entry): BindingRule {
   const fields = parse(entry)
+  const { bindType, bindName, bindVars } = isObject(fields.binding) ? fields.binding : fields
   return {
     id: text(fields.id),
     authMethod: text(fields.authMethod),
     selector: text(fields.selector),
-    bindType: fields.bindType === 'node' || fields.bindType === 'role' ? fields.bindType : 'service',
-    bindName: text(fields.bindName),
+    bindType: bindTypes.find(type => type === bindType) ?? 'role',
+    bindName: text(bindName),
+    ...(isObject(bindVars) && { bindVars: { name: text(bindVars.name) } }),
     description: text(fields.description),
     ...revisionsOf(entry),
   }

@@ -1,17 +1,33 @@
-import { managementPolicyId, type PolicyData } from './types.js'
+import { managementPolicyId, readOnlyPolicyId, type PolicyData } from './types.js'
 
 const words = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
 
-/** The initial `global-management` policy. Its rules cannot be changed. */
-export const managementPolicy: PolicyData = {
-  id: managementPolicyId,
-  name: 'global-management',
-  description: 'Builtin Policy that grants unlimited access',
-  rules: [
-    ...['acl', 'keyring', 'mesh', 'operator'].map(word => `${word} = "write"`),
+const everywhere = (access: 'read' | 'write'): string =>
+  [
+    ...['acl', 'keyring', 'mesh', 'operator'].map(word => `${word} = "${access}"`),
     ...words.map(
-      word => `${word}_prefix "" {\n\tpolicy = "write"${word === 'service' ? '\n\tintentions = "write"' : ''}\n}`,
+      word =>
+        `${word}_prefix "" {\n\tpolicy = "${access}"${word === 'service' ? `\n\tintentions = "${access}"` : ''}\n}`,
     ),
-  ].join('\n'),
-  datacenters: [],
-}
+  ].join('\n')
+
+/** The policies that every cluster has. They cannot be deleted, and their rules cannot be changed. */
+export const builtinPolicies: readonly PolicyData[] = [
+  {
+    id: managementPolicyId,
+    name: 'global-management',
+    description: 'Builtin Policy that grants unlimited access',
+    rules: everywhere('write'),
+    datacenters: [],
+  },
+  {
+    id: readOnlyPolicyId,
+    name: 'builtin/global-read-only',
+    description: 'Builtin Policy that grants unlimited read-only access to all components',
+    rules: everywhere('read'),
+    datacenters: [],
+  },
+]
+
+export const builtinPolicy = (id: string): PolicyData | undefined =>
+  builtinPolicies.find(policy => policy.id === id.toLowerCase())

@@ -11,6 +11,7 @@ import type { Duration } from '../../lib/time/duration.js'
 import type { Revisions } from '../types.js'
 
 export const managementPolicyId = `${reservedPrefix}01`
+export const readOnlyPolicyId = `${reservedPrefix}02`
 /** Secret of the anonymous token, which applies to requests without a token. */
 export const anonymousSecret = 'anonymous'
 

@@ -3,7 +3,7 @@ import { sameName } from '../../lib/text/same-name.js'
 import type { Condition, Revision } from '../../store/index.js'
 import type { Command } from '../api.js'
 import { encodeCheck, encodeNode, encodeService, type StoredCheck } from '../entry-codec.js'
-import { noValue } from '../fields.js'
+import { noValue, withoutRevisions } from '../fields.js'
 import {
   checkKey,
   checksRange,
@@ -16,6 +16,8 @@ import {
 } from '../keys.js'
 import { nodeNamed, nodeWithId } from '../named-node.js'
 import { sameCheck, sameNode, sameService } from '../equality.js'
+import { followsSession } from '../sessions/session-checks.js'
+import type { SessionData } from '../sessions/types.js'
 import type { Check, CheckData, Node, NodeData, Service, ServiceData } from '../types.js'
 import { endSession } from './end-session.js'
 import { KeyDraft } from './kv/key-draft.js'
@@ -27,6 +29,7 @@ import { KeyDraft } from './kv/key-draft.js'
  */
 export class Draft extends KeyDraft {
   readonly #services = new Map<string, ServiceData>()
+  readonly #checks = new Map<string, CheckData>()
   #bytes = 0
 
   /** Approximate size of the service and check values written. */
@@ -80,6 +83,7 @@ export class Draft extends KeyDraft {
   putCheck(data: CheckData): void {
     const owner = data.serviceId === '' ? undefined : this.#ownerOf(data)
     const key = checkKey(data.node, data.id)
+    this.#checks.set(key, data)
     const existing = this.state.checks.get(data.node, data.id)
     const since = existing?.status === data.status ? (existing.since ?? data.since) : data.since
     const ofService = { serviceName: owner?.service.name ?? '', serviceTags: owner?.service.tags ?? noTags }
@@ -91,6 +95,19 @@ export class Draft extends KeyDraft {
       encodeCheck(stored),
     )
     if (written && owner?.asSeen !== undefined) this.when.set(owner.key, owner.asSeen)
+  }
+
+  /** Sets the status of the checks that follow a session. */
+  reportSession(session: SessionData, status: 'passing' | 'critical'): void {
+    const output = `Session '${session.id}' ${status === 'passing' ? 'in force' : 'is invalid'}`
+    for (const stored of this.state.checks.ofNode(session.node)) {
+      if (!followsSession(stored, session)) continue
+      const key = checkKey(stored.node, stored.id)
+      const { since: _since, ...check } = this.#checks.get(key) ?? withoutRevisions(stored)
+      if (this.deletes(key) || !followsSession(check, session)) continue
+      this.relyOn(stored)
+      this.putCheck({ ...check, status, output })
+    }
   }
 
   /** Requires that the check is unmodified at commit. */

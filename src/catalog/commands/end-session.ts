@@ -43,12 +43,17 @@ function endLocks(draft: KeyDraft, { id, behavior, lockDelay }: Session): void {
 /** Cleanups for everything bound to a session. They run in the same transaction as its invalidation. */
 const bound: readonly ((draft: KeyDraft, session: Session) => void)[] = [endLocks, endQueries]
 
+interface SessionDraft extends KeyDraft {
+  reportSession(session: Session, status: 'critical'): void
+}
+
 /** Invalidates a session and everything bound to it. */
-export function endSession(draft: KeyDraft, session: Session): void {
+export function endSession(draft: SessionDraft, session: Session): void {
   const key = sessionKey(session.id)
   if (draft.deletes(key)) return
   draft.relyOnKey(key, session.modified)
   draft.delete(key)
   draft.delete(nodeSessionKey(session.node, session.id))
   for (const end of bound) end(draft, session)
+  draft.reportSession(session, 'critical')
 }

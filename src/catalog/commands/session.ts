@@ -4,6 +4,7 @@ import type { Command } from '../api.js'
 import { noValue } from '../fields.js'
 import { nodeSessionKey, sessionKey } from '../keys.js'
 import { encodeSession } from '../sessions/session-codec.js'
+import { followsSession } from '../sessions/session-checks.js'
 import { uuidError } from '../uuid-error.js'
 import { checksOf, type SessionBehavior, type SessionData } from '../sessions/types.js'
 import { drafted } from './draft.js'
@@ -18,7 +19,8 @@ export interface SessionRequest extends Omit<SessionData, 'behavior'> {
 const maxTtl = milliseconds(24 * 3_600_000)
 
 /**
- * Creates a session and returns its ID. The node and checks must exist, and the checks must not be critical. Rejects
+ * Creates a session and returns its ID. The node and checks must exist, and the checks must not be critical unless
+ * they follow this session. Rejects
  * with SESSION_INVALID and Consul's message.
  * @param minTtl the `session_ttl_min` setting
  */
@@ -33,12 +35,14 @@ export const createSession = (request: SessionRequest, minTtl: Duration): Comman
     for (const id of checksOf(request)) {
       const check = draft.state.checks.get(node.node, id)
       if (check === undefined) throw invalid(`apply failed: Missing check '${id}' registration`)
-      if (check.status === 'critical') throw invalid(`apply failed: Check '${id}' is in critical state`)
+      if (check.status === 'critical' && !followsSession(check, request))
+        throw invalid(`apply failed: Check '${id}' is in critical state`)
       draft.relyOn(check)
     }
     const session: SessionData = { ...request, node: node.node, behavior }
     draft.put(sessionKey(session.id), encodeSession(session))
     draft.put(nodeSessionKey(node.node, session.id), noValue)
+    draft.reportSession(session, 'passing')
     return session.id
   })
 

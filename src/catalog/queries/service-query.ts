@@ -8,7 +8,11 @@ export function readServiceQuery(value: unknown): ServiceQuery {
   const failover = isObject(service.failover) ? service.failover : {}
   return {
     service: text(service.service),
-    failover: { nearestN: number(failover.nearestN, 0), datacenters: listOrNull(failover.datacenters) },
+    failover: {
+      nearestN: number(failover.nearestN, 0),
+      datacenters: listOrNull(failover.datacenters),
+      ...(failover.asTargets === true && { asTargets: true }),
+    },
     onlyPassing: service.onlyPassing === true,
     ignoreCheckIds: listOrNull(service.ignoreCheckIds),
     near: text(service.near),

@@ -9,7 +9,12 @@ type Texts = Readonly<Record<string, string>>
 export interface ServiceQuery {
   readonly service: string
   /** Datacenters to try if there are no local results: the nearest N, then the named ones. */
-  readonly failover: { readonly nearestN: number; readonly datacenters: readonly string[] | null }
+  readonly failover: {
+    readonly nearestN: number
+    readonly datacenters: readonly string[] | null
+    /** The client wrote the datacenters as `Targets`, and reads them back in that form. */
+    readonly asTargets?: true
+  }
   /** Also exclude instances with a warning. */
   readonly onlyPassing: boolean
   readonly ignoreCheckIds: readonly string[] | null

@@ -25,6 +25,8 @@ export interface ServiceReads {
     names(): Topic
     /** Names and tags per node, and node meta: `/v1/catalog/services?node-meta=`. */
     namesOnNodes(): Topic
+    /** Every instance and its node: `/v1/catalog/services?filter=`. */
+    instances(): Topic
   }
 }
 
@@ -35,6 +37,7 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   readonly topics: ServiceReads['topics'] = {
     names: () => this.#registry.table('services'),
     namesOnNodes: () => this.#registry.table('services-on-nodes'),
+    instances: () => this.#registry.table('instances'),
   }
   /** Topics `service:<name>`. */
   readonly byNameTopics: TopicFamily
@@ -79,6 +82,7 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
 
   /** Marks every instance on a node after the node or a node check changed. */
   touchNode(node: string, touched: Touched): void {
+    touched.add(this.#registry.tables, 'instances')
     for (const service of this.#byNode.unordered(node)) this.touchHealth(service, touched)
   }
 
@@ -98,6 +102,7 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   }
 
   #touch(before: Service | undefined, after: Service | undefined, touched: Touched): void {
+    touched.add(this.#registry.tables, 'instances')
     const hasSameName = before?.name === after?.name
     if (before !== undefined && !(hasSameName && before.node === after?.node)) this.#touchInstance(before, touched)
     if (after !== undefined) this.#touchInstance(after, touched)

@@ -1,45 +1,63 @@
-import type { ResultFilter } from '../../acl/policy/index.js'
+import { denied, type AccessDenied, type ResultFilter, type Subject } from '../../acl/policy/index.js'
 import type { Caller } from '../../acl/model/access.js'
 import type { CatalogReads } from '../api.js'
 import { nodesWritten } from '../acl/authorize-registration.js'
 import { entryId } from '../entry-id.js'
 import { nodeNamed } from '../named-node.js'
 import { isWriteOp } from './transaction.js'
-import type { TxnOp, TxnResult } from './types.js'
+import type { KvOp, TxnOp, TxnResult } from './types.js'
 
-/** Whether a caller may run a transaction operation. Read results are filtered afterward. */
-export function permits({ authorizer, unrestricted }: Caller, op: TxnOp, state: CatalogReads): boolean {
-  if (unrestricted) return true
-  const writesService = (name: string): boolean =>
-    authorizer.allows('service', 'write', name)
-    && state.services.spellings(name).every(one => authorizer.allows('service', 'write', one))
+/** Returns the error if a caller may not run a transaction operation. Read results are filtered afterward. */
+export function denialOf(caller: Caller, op: TxnOp, state: CatalogReads): AccessDenied | undefined {
+  if (caller.unrestricted) return undefined
+  if (op.kind === 'kv') return kvDenial(caller, op)
+  if (!isWriteOp(op)) return undefined
+  for (const [resource, about] of writtenBy(op, state)) {
+    const name = typeof about === 'string' ? about : about.found
+    // DNS does not distinguish case, so a write affects every spelling of a service name.
+    const names = resource === 'service' ? [name, ...state.services.spellings(name)] : [name]
+    const found = names.find(one => !caller.authorizer.allows(resource, 'write', one))
+    if (found !== undefined)
+      return denied(caller, resource, 'write', { found, by: typeof about === 'string' ? about : about.by })
+  }
+  return undefined
+}
+
+function kvDenial(caller: Caller, { verb, data: { key } }: KvOp): AccessDenied | undefined {
+  if (verb === 'get' || verb === 'get-or-empty' || verb === 'get-tree') return undefined
+  const access = verb === 'check-index' || verb === 'check-session' ? 'read' : 'write'
+  const isPrefix = verb === 'delete-tree'
+  const allowed = isPrefix
+    ? caller.authorizer.allowsAll('key', access, key)
+    : caller.authorizer.allows('key', access, key)
+  return allowed ? undefined : denied(caller, 'key', access, key, { isPrefix })
+}
+
+type Written = readonly [resource: 'node' | 'service', about: Subject]
+
+/** Returns the nodes and services on which a catalog write requires write permission. */
+function writtenBy(op: Exclude<TxnOp, KvOp>, state: CatalogReads): readonly Written[] {
   switch (op.kind) {
-    case 'kv': {
-      const { key } = op.data
-      if (op.verb === 'delete-tree') return authorizer.allowsAll('key', 'write', key)
-      if (op.verb === 'get' || op.verb === 'get-tree') return true
-      const reads = op.verb === 'check-index' || op.verb === 'check-session'
-      return authorizer.allows('key', reads ? 'read' : 'write', key)
-    }
     case 'node':
-      return !isWriteOp(op) || nodesWritten(state, op.node).every(name => authorizer.allows('node', 'write', name))
+      return nodesWritten(state, op.node).map(found => ['node', { found, by: op.node.node }])
     case 'service': {
-      if (!isWriteOp(op)) return true
       const { name = '' } = op.service
-      const existing = state.services.get(op.node, entryId(op.service))
-      const named = name === '' ? existing?.name : name
-      return writesService(named ?? '') && (existing === undefined || writesService(existing.name))
+      const id = entryId(op.service)
+      const existing = state.services.get(op.node, id)
+      if (existing === undefined) return [['service', name]]
+      const replaced: Written = ['service', { found: existing.name, by: id }]
+      return name === '' ? [replaced] : [['service', name], replaced]
     }
     case 'check': {
-      if (!isWriteOp(op)) return true
       const { node = '', serviceId = '' } = op.check
-      const onNode = authorizer.allows('node', 'write', nodeNamed(state, node)?.node ?? node)
-      const existing = state.checks.get(node, entryId(op.check))
-      const may = (service: string): boolean => (service === '' ? onNode : writesService(service))
-      return (
-        may(serviceId === '' ? '' : (state.services.get(node, serviceId)?.name ?? serviceId))
-        && (existing === undefined || may(existing.serviceName))
-      )
+      const id = entryId(op.check)
+      const existing = state.checks.get(node, id)
+      const owner = (found: string, by: string): Written =>
+        found === '' ? ['node', { found: nodeNamed(state, node)?.node ?? node, by: node }] : ['service', { found, by }]
+      return [
+        owner(serviceId === '' ? '' : (state.services.get(node, serviceId)?.name ?? serviceId), serviceId),
+        ...(existing === undefined ? [] : [owner(existing.serviceName, id)]),
+      ]
     }
   }
 }

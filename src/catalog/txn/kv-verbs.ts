@@ -1,3 +1,4 @@
+import { revision } from '../../store/index.js'
 import type { DraftReads, KeyDraft } from '../commands/kv/key-draft.js'
 import { acquireKv, releaseKv } from '../commands/kv/kv-lock.js'
 import { casKv, deleteCasKv, deleteKv, deleteTreeKv, setKv } from '../commands/kv/kv-write.js'
@@ -11,8 +12,11 @@ export type After = (state: DraftReads) => readonly TxnResult[]
 
 const none: After = () => []
 
+const neverWritten = { value: Buffer.alloc(0), session: '', lockIndex: 0, created: revision(0), modified: revision(0) }
+
 const kvReadVerbs: ReadonlySet<string> = new Set([
   'get',
+  'get-or-empty',
   'get-tree',
   'check-index',
   'check-session',
@@ -74,7 +78,8 @@ function write(draft: KeyDraft, { verb, data, index, session }: KvOp): After {
   }
 }
 
-function read(draft: KeyDraft, { verb, data: { key }, index, session }: KvOp): After {
+function read(draft: KeyDraft, { verb, data, index, session }: KvOp): After {
+  const { key } = data
   if (verb === 'get-tree') {
     const entries = [...draft.state.kv.below(key)]
     // Both conditions are needed: the range condition detects added and changed keys, and the per-key conditions detect
@@ -85,6 +90,7 @@ function read(draft: KeyDraft, { verb, data: { key }, index, session }: KvOp): A
   }
   const entry = draft.state.kv.get(key)
   draft.relyOnKey(kvKey(key), entry?.modified)
+  if (verb === 'get-or-empty') return () => shown(entry ?? { ...data, ...neverWritten }, true)
   if (verb === 'check-not-exists') {
     if (entry !== undefined) throw failure(`key ${quoted(key)} exists`)
     return none

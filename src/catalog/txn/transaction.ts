@@ -12,10 +12,10 @@ import type { TxnError, TxnOp, TxnOutcome, TxnResult } from './types.js'
 /** Whether an operation may write. Unknown verbs are classified as in Consul. */
 export const isWriteOp = (op: TxnOp): boolean => (op.kind === 'kv' ? kvWriteVerbs.has(op.verb) : op.verb !== 'get')
 
-/** Authorizes an operation against the state that it is planned from. */
-export type Permits = (op: TxnOp, state: CatalogReads) => boolean
+/** Authorizes an operation against the state that it is planned from. Returns the error if it is denied. */
+export type Authorize = (op: TxnOp, state: CatalogReads) => string | undefined
 
-const everything: Permits = () => true
+const everything: Authorize = () => undefined
 
 /** Bounds the results of a transaction: 64 `get-tree` operations can return the whole store 64 times. */
 export interface ResultLimit {
@@ -41,9 +41,12 @@ const tooLarge = (maxBytes: number): MusterError =>
  * revision {@link pending} in the results.
  */
 const transaction =
-  (ops: readonly TxnOp[], permits: Permits, { maxBytes, sizeOf }: ResultLimit): Command<TxnOutcome> =>
+  (ops: readonly TxnOp[], authorize: Authorize, { maxBytes, sizeOf }: ResultLimit): Command<TxnOutcome> =>
   state => {
-    const forbidden = ops.flatMap((op, opIndex) => (permits(op, state) ? [] : [{ opIndex, what: 'Permission denied' }]))
+    const forbidden = ops.flatMap((op, opIndex) => {
+      const what = authorize(op, state)
+      return what === undefined ? [] : [{ opIndex, what }]
+    })
     if (forbidden.length > 0) return { when: [], then: [], result: { errors: forbidden } }
     const overlay = new Overlay(state)
     const when = new Map<string, Condition>()
@@ -89,10 +92,10 @@ const transaction =
 export async function runTransaction(
   catalog: CatalogWrites,
   ops: readonly TxnOp[],
-  permits: Permits = everything,
+  authorize: Authorize = everything,
   limit = unlimited,
 ): Promise<TxnOutcome> {
-  const { result, revision } = await catalog.execute(transaction(ops, permits, limit))
+  const { result, revision } = await catalog.execute(transaction(ops, authorize, limit))
   return 'errors' in result ? result : { results: result.results.map(one => settled(one, revision)) }
 }
 
@@ -103,11 +106,11 @@ export async function runTransaction(
 export function readTransaction(
   state: CatalogReads,
   ops: readonly TxnOp[],
-  permits: Permits = everything,
+  authorize: Authorize = everything,
   limit = unlimited,
 ): TxnOutcome {
   if (ops.some(isWriteOp)) throw new TypeError('a transaction with writes must use runTransaction')
-  const plan = transaction(ops, permits, limit)(state)
+  const plan = transaction(ops, authorize, limit)(state)
   if ('refusal' in plan) throw plan.refusal
   return plan.result
 }

@@ -1,21 +1,34 @@
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import { aclCommandError } from './command-errors.js'
 import { stringFlag } from './flags.js'
 
 export const bindingRuleFlags: readonly FlagSpec[] = [
   stringFlag('description', 'TEXT', 'description of the binding rule'),
   stringFlag('selector', 'FILTER', 'identities that the rule matches, e.g. value.team == ops (default: all)'),
-  stringFlag('bind-type', 'service|node|role', 'what they get (of a new rule, by default service)'),
+  stringFlag('bind-type', 'TYPE', 'service, node, role, policy or templated-policy (default for a new rule: service)'),
   stringFlag('bind-name', 'NAME', 'name to bind; may contain ${...}: web-${value.team}'),
+  stringFlag('bind-vars', 'Name=VALUE', 'the name variable of a templated policy; may contain ${...}'),
 ]
 
 /** What flags say of a binding rule; what they do not say is left out. */
-export function bindingRuleFromFlags(flags: ParsedFlags): Readonly<Record<string, string>> {
+export function bindingRuleFromFlags(flags: ParsedFlags): Readonly<Record<string, unknown>> {
   const [description, selector] = [flagValue(flags, 'description'), flagValue(flags, 'selector')]
   const [type, name] = [flagValue(flags, 'bind-type'), flagValue(flags, 'bind-name')]
+  const variable = flagValue(flags, 'bind-vars')
   return {
     ...(description !== undefined && { Description: description }),
     ...(selector !== undefined && { Selector: selector }),
     ...(type !== undefined && { BindType: type }),
     ...(name !== undefined && { BindName: name }),
+    // Only a templated policy has variables.
+    ...(type !== undefined && type !== 'templated-policy' && { BindVars: undefined }),
+    ...(variable !== undefined && { BindVars: { Name: nameIn(variable) } }),
   }
+}
+
+function nameIn(variable: string): string {
+  const name = /^name=(.*)$/is.exec(variable)?.[1]
+  if (name === undefined)
+    throw aclCommandError(`Malformed -bind-vars argument: ${JSON.stringify(variable)}`, 'write -bind-vars Name=VALUE')
+  return name
 }

@@ -102,6 +102,7 @@ const rulePairs = (rule: BindingRule, withMeta: boolean): readonly (readonly [st
   ['Description', rule.Description],
   ['BindType', rule.BindType],
   ['BindName', rule.BindName],
+  ...given('BindVars', rule.BindVars?.Name === undefined ? undefined : `Name=${rule.BindVars.Name}`),
   ['Selector', rule.Selector],
   ...metaPairs(rule, withMeta),
 ]
@@ -114,7 +115,7 @@ export const bindingRuleEntry = (rule: BindingRule, withMeta: boolean): readonly
   ...lines(14, rulePairs(rule, withMeta)).map(indented),
 ]
 
-export const templateLines = (template: PolicyTemplate): readonly string[] => [
+export const templateLines = (template: PolicyTemplate, withMeta: boolean): readonly string[] => [
   ...lines(18, [
     ['Name', template.TemplateName],
     ['Description', template.Description],
@@ -123,6 +124,7 @@ export const templateLines = (template: PolicyTemplate): readonly string[] => [
   ...(template.Schema === ''
     ? ['   None']
     : ['   Name: String - Required - The name to be used within the policy. Names are in small letters.']),
+  ...(withMeta && template.Schema !== '' ? ['Schema:', template.Schema] : []),
   'Raw Template:',
   template.Template,
 ]

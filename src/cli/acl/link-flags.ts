@@ -58,6 +58,14 @@ export const grantFlags: readonly FlagSpec[] = [
   },
 ]
 
+/** The flags with which an update adds to the templated policies, or replaces only them. */
+export const templateUpdateFlags: readonly FlagSpec[] = grantFlags
+  .filter(({ name }) => name.startsWith('templated-policy'))
+  .flatMap(flag => [
+    { ...flag, name: `append-${flag.name}`, help: `like -${flag.name}, added to the existing templated policies` },
+    { ...flag, name: `replace-${flag.name}`, help: `like -${flag.name}, in place of the existing templated policies` },
+  ])
+
 /** Role flags, for tokens only. */
 export const roleFlags: readonly FlagSpec[] = [
   repeatableFlag('role-id', 'ID', 'ID of a role, or a unique prefix'),
@@ -76,7 +84,7 @@ export async function linksFromFlags(client: Client, flags: ParsedFlags, io: Io,
     Roles: await links('role'),
     ServiceIdentities: all('service-identity').map(serviceIdentity),
     NodeIdentities: all('node-identity').map(nodeIdentity),
-    TemplatedPolicies: prefix === '' ? await templatedPolicies(flags, io) : [],
+    TemplatedPolicies: await templatedPolicies(flags, io, prefix),
   }
 }
 
@@ -100,14 +108,22 @@ function nodeIdentity(text: string): NodeIdentity {
   return { NodeName: read.node, Datacenter: read.datacenter }
 }
 
-async function templatedPolicies(flags: ParsedFlags, io: Io): Promise<readonly TemplatedPolicy[]> {
-  const [template, file] = [flagValue(flags, 'templated-policy'), flagValue(flags, 'templated-policy-file')]
+/** Reads the templated policy flags with a prefix. `-var` applies to all of them. */
+export async function templatedPolicies(
+  flags: ParsedFlags,
+  io: Io,
+  prefix: string,
+): Promise<readonly TemplatedPolicy[]> {
+  const [template, file] = [
+    flagValue(flags, `${prefix}templated-policy`),
+    flagValue(flags, `${prefix}templated-policy-file`),
+  ]
   if (template !== undefined && file !== undefined)
     throw aclCommandError(
       'Cannot combine the use of templated-policy flag with templated-policy-file. Use one or the other.',
     )
   const variables = flags.values.get('var') ?? []
-  if (template === undefined && variables.length > 0)
+  if (variables.length > 0 && !['', 'append-', 'replace-'].some(one => flags.values.has(`${one}templated-policy`)))
     throw aclCommandError('Cannot specify variables without the templated-policy flag')
   if (file !== undefined) return fromFile(await readDataText(`@${file}`, io), file)
   return template === undefined ? [] : [{ TemplateName: template, ...variablesOf(variables) }]

@@ -1,4 +1,6 @@
-import { linkLists, type FlagLinks } from './link-flags.js'
+import type { ParsedFlags } from '../../lib/process/flags.js'
+import type { Io } from '../output/io.js'
+import { linkLists, templatedPolicies, type FlagLinks } from './link-flags.js'
 import type { Links } from './objects.js'
 
 /** The name of a link list that an update can append to or replace. */
@@ -12,3 +14,10 @@ export const mergedLinks = (before: Links, given: FlagLinks, isKept: (list: Link
   Object.fromEntries(
     linkLists.map(list => [list, isKept(list) ? [...(before[list] ?? []), ...given[list]] : given[list]]),
   )
+
+/** Applies `-replace-templated-policy` and then `-append-templated-policy` to the links of an update. */
+export async function withTemplateUpdates(links: Links, flags: ParsedFlags, io: Io): Promise<Links> {
+  const replacing = await templatedPolicies(flags, io, 'replace-')
+  const kept = replacing.length > 0 ? replacing : (links.TemplatedPolicies ?? [])
+  return { ...links, TemplatedPolicies: [...kept, ...(await templatedPolicies(flags, io, 'append-'))] }
+}

@@ -82,6 +82,7 @@ export interface BindingRule extends Meta {
   readonly Description: string
   readonly BindType: string
   readonly BindName: string
+  readonly BindVars?: { readonly Name?: string }
   readonly Selector: string
 }
 

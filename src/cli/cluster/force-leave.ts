@@ -12,7 +12,11 @@ export const command: Command = {
     ['muster force-leave n3', 'mark the member as left'],
     ['muster force-leave -prune n3', 'also remove it from the member list'],
   ],
-  flags: [{ name: 'prune', type: 'bool', help: 'remove the member from the member list' }, ...clientFlags],
+  flags: [
+    { name: 'prune', type: 'bool', help: 'remove the member from the member list' },
+    { name: 'wan', type: 'bool', help: 'look only among the WAN members, named NODE.DATACENTER' },
+    ...clientFlags,
+  ],
   async run(flags, io) {
     const [node, ...others] = flags.positional
     if (node === undefined || others.length > 0)
@@ -20,6 +24,7 @@ export const command: Command = {
     const client = await Client.connect(flags, io)
     await client.put(`/v1/agent/force-leave/${encodeURIComponent(node)}`, {
       prune: flagIsSet(flags, 'prune') ? '1' : undefined,
+      wan: flagIsSet(flags, 'wan') ? '1' : undefined,
     })
     return 0
   },

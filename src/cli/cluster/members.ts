@@ -40,6 +40,12 @@ export const command: Command = {
   flags: [
     { name: 'detailed', type: 'bool', help: 'show every tag' },
     { name: 'status', type: 'string', placeholder: 'REGEXP', help: 'only members whose status matches (default .*)' },
+    {
+      name: 'filter',
+      type: 'string',
+      placeholder: 'EXPRESSION',
+      help: 'only members that match, e.g. Tags.role == consul',
+    },
     { name: 'wan', type: 'bool', help: 'list the members of the WAN pool' },
     {
       name: 'segment',
@@ -55,10 +61,10 @@ export const command: Command = {
     const status = pattern(flagValue(flags, 'status') ?? '.*')
     const wan = flagIsSet(flags, 'wan')
     const client = await Client.connect(flags, io)
-    const all = await client.get<Member[]>(
-      '/v1/agent/members',
-      wan ? { wan: '1' } : { segment: flagValue(flags, 'segment') ?? '_all' },
-    )
+    const all = await client.get<Member[]>('/v1/agent/members', {
+      ...(wan ? { wan: '1' } : { segment: flagValue(flags, 'segment') ?? '_all' }),
+      filter: flagValue(flags, 'filter'),
+    })
     const shown = all
       .filter(member => status.test(statusNames[member.Status] ?? 'none'))
       .sort((a, b) => compare(segment(a), segment(b)) || compare(a.Name, b.Name))

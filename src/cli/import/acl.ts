@@ -1,8 +1,9 @@
 import { readRules, readStoredRules, ruleText } from '../../acl/policy/index.js'
 import { anonymousAccessor } from '../../acl/model/access.js'
+import { nameVariable } from '../../backup/consul/index.js'
 import { text } from '../../lib/data/field-values.js'
 import { MusterError } from '../../lib/errors.js'
-import { fieldsOf, isObject, sameData, type Fields } from '../../lib/data/plain-data.js'
+import { fieldsOf, isObject, objectsOf, sameData, type Fields } from '../../lib/data/plain-data.js'
 import type { Client } from '../api/client.js'
 import { contentOf, without } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
@@ -22,9 +23,18 @@ const isBuiltin = ({ ID, Name }: Fields): boolean =>
 const names = (links: unknown): readonly Fields[] =>
   Array.isArray(links) ? links.filter(isObject).map(({ Name }) => ({ Name })) : []
 
-/** Returns an object with its links by name. */
+/** Returns an object with its links by name, and its templated policies in the form that both sides accept. */
 const linked = (fields: Fields): Fields =>
-  contentOf({ ...fields, Policies: names(fields.Policies), Roles: names(fields.Roles) })
+  contentOf({
+    ...fields,
+    Policies: names(fields.Policies),
+    Roles: names(fields.Roles),
+    TemplatedPolicies: objectsOf(fields.TemplatedPolicies).map(({ TemplateName, TemplateVariables, Datacenters }) => ({
+      TemplateName,
+      TemplateVariables: { Name: nameVariable(TemplateVariables) },
+      Datacenters,
+    })),
+  })
 
 const withId = (id: string, { content }: ImportItem): Fields => ({ ...content, ID: id })
 
@@ -101,9 +111,12 @@ const bindingRules: ImportKind = {
   read: async ({ client }) =>
     (await rows(client, '/v1/acl/binding-rules')).map(rule => ({
       // Binding rules have no names, so they are matched by content.
-      name: [rule.AuthMethod, rule.BindType, rule.BindName, rule.Selector].map(text).filter(Boolean).join(' '),
+      name: [rule.AuthMethod, rule.BindType, rule.BindName, nameVariable(rule.BindVars), rule.Selector]
+        .map(text)
+        .filter(Boolean)
+        .join(' '),
       id: text(rule.ID),
-      content: contentOf(without(rule, 'ID')),
+      content: contentOf({ ...without(rule, 'ID'), BindVars: { Name: nameVariable(rule.BindVars) } }),
     })),
   write: async (client, wanted, existing) => {
     if (existing === undefined) await client.put('/v1/acl/binding-rule', {}, wanted.content)

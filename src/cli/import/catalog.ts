@@ -1,3 +1,4 @@
+import { queryProblem } from '../../backup/consul/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { text } from '../../lib/data/field-values.js'
 import { grouped } from '../../lib/data/grouped.js'
@@ -90,8 +91,9 @@ export const queries: ImportKind = {
   read: async ({ client, leftOut }) =>
     (await client.get<readonly Fields[]>('/v1/query')).flatMap(query => {
       const [name, isTemplate] = [text(query.Name), text(fieldsOf(query.Template).Type) !== '']
-      if (text(query.Session) !== '') {
-        leftOut.add('prepared query', 'bound to a session', name)
+      const problem = text(query.Session) === '' ? queryProblem(query) : 'bound to a session'
+      if (problem !== undefined) {
+        leftOut.add('prepared query', problem, name)
         return []
       }
       const content = contentOf(without(query, 'ID'))

@@ -123,7 +123,8 @@ async function write(to: Client, { kind, added, changed }: Step, faults: WriteFa
       await kind.write(to, wanted, standing)
     } catch (error) {
       if (!(error instanceof MusterError) || error.code === 'CLI_UNREACHABLE') throw error
-      faults.push({ title: kind.title, name: wanted.name, message: errorMessage(error) })
+      const hint = error.hint === undefined ? '' : `; ${error.hint}`
+      faults.push({ title: kind.title, name: wanted.name, message: error.message + hint })
     }
   }
 }

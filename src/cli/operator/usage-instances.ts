@@ -1,13 +1,17 @@
+import { MusterError } from '../../lib/errors.js'
+import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
 import { Client } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
 
-interface Usage {
-  readonly Usage: Readonly<
-    Record<string, { readonly Nodes: number; readonly Services: number; readonly ServiceInstances: number }>
-  >
+interface Counts {
+  readonly Nodes: number
+  readonly Services: number
+  readonly ServiceInstances: number
+  readonly BillableServiceInstances: number
+  readonly ConnectServiceInstances: Readonly<Record<string, number>>
 }
 
 export const command: Command = {
@@ -17,23 +21,45 @@ export const command: Command = {
     ['muster operator usage instances', 'in this datacenter'],
     ['muster operator usage instances -datacenter=dc2', 'in another datacenter'],
   ],
-  flags: [formatFlag, ...clientFlags, ...serverFlags],
+  flags: [
+    { name: 'all-datacenters', type: 'bool', help: 'count in every known datacenter' },
+    { name: 'billable', type: 'bool', help: 'show only the instances other than the servers and the service mesh' },
+    { name: 'connect', type: 'bool', help: 'show only the instances of the service mesh' },
+    formatFlag,
+    ...clientFlags,
+    ...serverFlags,
+  ],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const { Usage: usage } = await (await Client.connect(flags, io)).get<Usage>('/v1/operator/usage')
+    const columns = Object.entries(columnsOf(flags))
+    const client = await Client.connect(flags, io)
+    const { Usage: usage } = await client.get<{ readonly Usage: Readonly<Record<string, Counts>> }>(
+      '/v1/operator/usage',
+      {
+        global: flagIsSet(flags, 'all-datacenters') ? 'true' : undefined,
+      },
+    )
+    const rows = Object.entries(usage).map(([datacenter, counts]) => [
+      datacenter,
+      ...columns.map(([, count]) => String(count(counts))),
+    ])
     if (json) printJson(io, usage)
-    else
-      io.out(
-        table([
-          ['Datacenter', 'Nodes', 'Services', 'Service instances'],
-          ...Object.entries(usage).map(([datacenter, { Nodes, Services, ServiceInstances }]) => [
-            datacenter,
-            String(Nodes),
-            String(Services),
-            String(ServiceInstances),
-          ]),
-        ]),
-      )
+    else io.out(table([['Datacenter', ...columns.map(([title]) => title)], ...rows]))
     return 0
   },
+}
+
+function columnsOf(flags: ParsedFlags): Readonly<Record<string, (counts: Counts) => number>> {
+  const [billable, connect] = [flagIsSet(flags, 'billable'), flagIsSet(flags, 'connect')]
+  if (billable && connect) throw new MusterError('USAGE', 'Cannot specify both -billable and -connect flags')
+  if (billable) return { 'Billable service instances': counts => counts.BillableServiceInstances }
+  if (connect)
+    return {
+      'Connect service instances': counts => Object.values(counts.ConnectServiceInstances).reduce((a, b) => a + b, 0),
+    }
+  return {
+    'Nodes': counts => counts.Nodes,
+    'Services': counts => counts.Services,
+    'Service instances': counts => counts.ServiceInstances,
+  }
 }

@@ -1,4 +1,6 @@
 import fs from 'node:fs/promises'
+import path from 'node:path'
+import { flagValue } from '../../lib/process/flags.js'
 import { replaceVerified } from '../../lib/fs/durable-files.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { SnapshotMeta } from '../../backup/snapshot/index.js'
@@ -16,16 +18,54 @@ export const command: Command = {
     ['muster snapshot save backup.snap', 'from this datacenter'],
     ['muster snapshot save -stale backup.snap', 'from any server, even without a leader'],
   ],
-  flags: [...clientFlags, ...serverFlags],
+  flags: [
+    {
+      name: 'append-filename',
+      type: 'string',
+      placeholder: 'PARTS',
+      help: 'add these to the file name, before its extension: version, dc, node, status; separated by commas',
+    },
+    ...clientFlags,
+    ...serverFlags,
+  ],
   async run(flags, io) {
-    const file = fileArgument(flags, io)
-    const { bytes } = await (await Client.connect(flags, io)).download('/v1/snapshot')
+    const given = fileArgument(flags, io)
+    const client = await Client.connect(flags, io)
+    const parts = flagValue(flags, 'append-filename') ?? ''
+    const file = parts === '' ? given : await withParts(client, given, parts.split(','))
+    const { bytes } = await client.download('/v1/snapshot')
     const { Index: index, Build: build } = await saveVerified(file, bytes)
     io.out(`Saved and verified snapshot to index ${index}\n`)
     // Consul archives have no `Build` field.
     if (build === '') io.err('  note: this is a Consul archive; both Consul and muster can restore it\n')
     return 0
   },
+}
+
+interface Self {
+  readonly Config: { readonly Version: string; readonly Datacenter: string; readonly NodeName: string }
+  readonly Stats: { readonly consul?: { readonly leader?: string } }
+}
+
+/** The parts in the order in which they are appended. */
+const nameParts: Readonly<Record<string, (self: Self) => string>> = {
+  version: ({ Config }) => Config.Version,
+  dc: ({ Config }) => Config.Datacenter,
+  node: ({ Config }) => Config.NodeName,
+  status: ({ Stats }) => (Stats.consul?.leader === 'true' ? 'leader' : 'follower'),
+}
+
+/** Returns the file's path with facts about the agent before the extension. */
+async function withParts(client: Client, file: string, wanted: readonly string[]): Promise<string> {
+  const unknown = wanted.find(part => !Object.hasOwn(nameParts, part))
+  if (unknown !== undefined)
+    throw new MusterError('USAGE', `-append-filename: "${unknown}" is not one of ${Object.keys(nameParts).join(', ')}`)
+  const self = await client.get<Self>('/v1/agent/self')
+  const values = Object.entries(nameParts).flatMap(([part, read]) =>
+    wanted.includes(part) ? [read(self).replaceAll('/', '_')] : [],
+  )
+  const { dir, name, ext } = path.parse(file)
+  return path.join(dir, [name, ...values].join('-') + ext)
 }
 
 /** Writes the archive, verifies it on disk and returns its metadata. */

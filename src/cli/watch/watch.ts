@@ -19,7 +19,7 @@ import type { Io } from '../output/io.js'
 import { commandClock } from '../../lib/async/clock.js'
 
 /** String flags that map directly to keys of a watch definition. */
-const stringFlags = ['type', 'key', 'prefix', 'service', 'state', 'name'] as const
+const stringFlags = ['type', 'key', 'prefix', 'service', 'state', 'name', 'filter'] as const
 
 export const command: Command = {
   usage: 'watch [options] [PROGRAM...]',
@@ -63,6 +63,12 @@ export const command: Command = {
       type: 'string',
       placeholder: 'NAME',
       help: 'with event: the name; with agent_service: the same as -service',
+    },
+    {
+      name: 'filter',
+      type: 'string',
+      placeholder: 'EXPRESSION',
+      help: 'with services, nodes, service and checks: only entries that match',
     },
     { name: 'shell', type: 'bool', help: 'run the program in a shell (default true)' },
     ...clientFlags,

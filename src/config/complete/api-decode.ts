@@ -1,6 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
 import { goDurationError } from '../../lib/time/go-duration.js'
-import { isObject } from '../../lib/data/plain-data.js'
+import { isObject, isZeroValue } from '../../lib/data/plain-data.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 
 /** Formats nanoseconds, the unit of JSON numbers in the HTTP API, as a Go duration. */
@@ -42,7 +42,7 @@ export function fields(rows: readonly (readonly [spellings: string, to: string, 
 
 /**
  * Decodes a JSON request body by a field table, as Go does: keys are case-insensitive, `null` means omitted, and
- * unknown keys are rejected.
+ * unknown keys are rejected. Unlike in Go, an unknown key with an empty value is ignored.
  * @throws MusterError 400 `Request decode failed: ...`
  */
 export function decodeObject(value: unknown, table: Fields, where = ''): Record<string, unknown> {
@@ -51,8 +51,8 @@ export function decodeObject(value: unknown, table: Fields, where = ''): Record<
   for (const key in value) {
     const member = value[key]
     const field = table.get(key.toLowerCase())
-    if (field === undefined) throw unknownField(key, table)
-    if (field.to === '' || member === null || member === undefined) continue
+    if (field === undefined && !isZeroValue(member)) throw unknownField(key, table)
+    if (field === undefined || field.to === '' || member === null || member === undefined) continue
     result[field.to] = decode(member, field.type, where === '' ? key : `${where}.${key}`)
   }
   return result

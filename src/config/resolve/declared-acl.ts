@@ -2,7 +2,7 @@ import {
   authMethodTypes,
   bindName,
   isAclName,
-  maxTokenLifetime,
+  isBuiltinName,
   minTokenLifetime,
   nodeIdentityError,
   readAuthConfig,
@@ -35,8 +35,8 @@ type Element<List extends keyof Written> = NonNullable<Written[List]>[number]
 type Grants = Pick<DeclaredRole, 'policies' | 'serviceIdentities' | 'nodeIdentities' | 'templatedPolicies'>
 
 const base = 'acl.declared'
-/** Exists without being declared. */
-const builtinPolicy = 'global-management'
+/** These exist without being declared. */
+const builtinPolicies = ['global-management', 'builtin/global-read-only']
 
 /**
  * Resolves the ACL objects declared in config files and validates them as the API would. Problems are reported to the
@@ -94,14 +94,14 @@ class AclResolver {
     this.#reader = reader
     this.#datacenter = settings.datacenter
     this.#primary = isSecondary(settings) ? settings.primaryDatacenter : undefined
-    this.#policies = [builtinPolicy, ...(written.policies ?? []).map(({ name }) => name)]
+    this.#policies = [...builtinPolicies, ...(written.policies ?? []).map(({ name }) => name)]
     this.#roles = (written.roles ?? []).map(({ name }) => name)
     this.#methods = (written.auth_methods ?? []).map(({ name }) => name)
   }
 
   policy({ name, description = '', rules, datacenters = [] }: Element<'policies'>, key: string): void {
     this.#validateName('Policy', name, key)
-    if (name.toLowerCase() === builtinPolicy)
+    if (builtinPolicies.includes(name.toLowerCase()) || isBuiltinName(name))
       this.#error(
         `${key}.name`,
         'bad-value',
@@ -146,7 +146,11 @@ class AclResolver {
 
   bindingRule(rule: Element<'binding_rules'>, key: string): void {
     const { name, description = '', auth_method: authMethod, selector = '' } = rule
-    const pattern = { bindType: rule.bind_type, bindName: rule.bind_name }
+    const pattern = {
+      bindType: rule.bind_type,
+      bindName: rule.bind_name,
+      ...(rule.bind_vars && { bindVars: rule.bind_vars }),
+    }
     this.#validateReference(`${key}.auth_method`, 'auth method', authMethod, this.#methods)
     const method = this.#declaredMethod(authMethod)
     if (method !== undefined)
@@ -274,11 +278,11 @@ class AclResolver {
 
   #maxTokenTtl(text: string, key: string): DeclaredAuthMethod['maxTokenTtl'] {
     const ttl = this.#reader.parsed(key, text)
-    if (ttl !== 0 && (ttl < minTokenLifetime || ttl > maxTokenLifetime))
+    if (ttl !== 0 && ttl < minTokenLifetime)
       this.#error(
         key,
         'out-of-range',
-        `"max_token_ttl" must be from ${formatDuration(minTokenLifetime)} to ${formatDuration(maxTokenLifetime)}, found ${quote(text)}`,
+        `"max_token_ttl" must be at least ${formatDuration(minTokenLifetime)}, found ${quote(text)}`,
       )
     return ttl
   }

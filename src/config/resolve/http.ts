@@ -73,3 +73,25 @@ export function resolveUi(reader: SettingsReader, settings: Pick<Settings, 'engi
 /** Whether the HTTP API is reachable only from this machine. */
 const isPrivate = ({ http, https }: Settings['addresses']): boolean =>
   [...http, ...https].every(address => address.startsWith('unix://') || address === '::1' || address.startsWith('127.'))
+
+const limitModes = ['disabled', 'permissive', 'enforcing'] as const
+
+/** An unknown mode is only a warning, since earlier releases accepted any. */
+export function resolveRequestLimits(reader: SettingsReader): Settings['limits']['requestLimits'] {
+  const key = (name: string): string => `limits.request_limits.${name}`
+  const written = reader.text(key('mode'))
+  const mode = limitModes.find(known => known === written)
+  if (mode === undefined) {
+    reader.report(key('mode'), {
+      severity: 'warning',
+      code: 'bad-value',
+      message: `${quote(written)} is not a mode of "request_limits"; requests are not limited`,
+      hint: `write one of ${limitModes.join(', ')}`,
+    })
+  }
+  return {
+    mode: mode ?? 'disabled',
+    readRate: reader.number(key('read_rate')),
+    writeRate: reader.number(key('write_rate')),
+  }
+}

@@ -1,4 +1,5 @@
 import { lengthError, maxNodeBytes, nodeNameError } from '../../catalog/model/name-limits.js'
+import { consulVersionName } from '../../consul-version.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { quote } from '../read/key-diagnostic.js'
@@ -14,6 +15,8 @@ type Identity = Pick<
   | 'nodeId'
   | 'disableHostNodeId'
   | 'nodeMeta'
+  | 'consulVersion'
+  | 'version'
   | 'locality'
   | 'domain'
   | 'altDomain'
@@ -29,6 +32,8 @@ export function resolveIdentity(reader: SettingsReader, hostname: string): Ident
     nodeId: nodeId(reader),
     disableHostNodeId: reader.flag('disable_host_node_id'),
     nodeMeta: nodeMeta(reader),
+    consulVersion: consulVersionName(reader.text('consul_version')),
+    version: reader.text('version'),
     locality: locality(reader),
     domain: domain(reader, 'domain'),
     altDomain: altDomain(reader, datacenter),

@@ -9,7 +9,7 @@ import { resolveCache, resolveCluster } from './cluster.js'
 import { resolveDeclaredAcl } from './declared-acl.js'
 import { resolveDns, resolveRecursors } from './dns.js'
 import { resolveEtcd } from './etcd.js'
-import { resolveHttp, resolveUi } from './http.js'
+import { resolveHttp, resolveRequestLimits, resolveUi } from './http.js'
 import { resolveIdentity, resolveLog } from './identity.js'
 import { resolveMirror } from './mirror.js'
 import { resolveMode, type AgentHistory } from './mode.js'
@@ -113,6 +113,7 @@ const resolveLimits = (reader: SettingsReader): Settings['limits'] => ({
   httpMaxResponseBytes: reader.number('limits.http_max_response_bytes'),
   httpsHandshakeTimeout: reader.duration('limits.https_handshake_timeout'),
   rpcHandshakeTimeout: reader.duration('limits.rpc_handshake_timeout'),
+  requestLimits: resolveRequestLimits(reader),
 })
 
 /** Returns a flag whose default differs between client agents and servers. */

@@ -4,10 +4,10 @@ export const watchTypes: Readonly<
 > = {
   key: { required: ['key'], optional: ['stale'] },
   keyprefix: { required: ['prefix'], optional: ['stale'] },
-  services: { required: [], optional: ['stale'] },
-  nodes: { required: [], optional: ['stale'] },
-  service: { required: ['service'], optional: ['tag', 'passingonly', 'stale'] },
-  checks: { required: [], optional: ['service', 'state', 'stale'] },
+  services: { required: [], optional: ['filter', 'stale'] },
+  nodes: { required: [], optional: ['filter', 'stale'] },
+  service: { required: ['service'], optional: ['tag', 'passingonly', 'filter', 'stale'] },
+  checks: { required: [], optional: ['service', 'state', 'filter', 'stale'] },
   event: { required: [], optional: ['name'] },
   agent_service: { required: ['service_id'], optional: ['stale'] },
 }

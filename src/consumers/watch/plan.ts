@@ -67,6 +67,7 @@ interface WatchConfig {
   readonly prefix?: string
   readonly service?: string
   readonly tag?: string | readonly string[]
+  readonly filter?: string
   readonly passingonly?: boolean
   readonly state?: string
   readonly name?: string
@@ -196,6 +197,7 @@ function search(written: WatchConfig, ...more: readonly (readonly [string, strin
   if (isNonEmpty(written.datacenter)) parameters.append('dc', written.datacenter)
   if (written.stale === true) parameters.append('stale', '')
   if (isNonEmpty(written.token)) parameters.append('token', written.token)
+  if (isNonEmpty(written.filter)) parameters.append('filter', written.filter)
   for (const [name, value] of more) parameters.append(name, value)
   const text = parameters.toString()
   return text === '' ? '' : `?${text}`

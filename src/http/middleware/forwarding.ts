@@ -48,6 +48,9 @@ export interface Forwarding {
 /** Names the agent that the client is connected to. Accepted only from other agents. */
 export const agentHeader = 'muster-agent'
 
+/** Carries the `consul_version` of that agent. Agents that do not send it have the default version. */
+export const consulVersionHeader = 'muster-consul-version'
+
 /**
  * The destination of a request, and the error when none of its agents can be reached. The error is created lazily,
  * since capturing a stack takes 10% of a request's time.

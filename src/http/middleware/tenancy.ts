@@ -1,12 +1,32 @@
 import { MusterError } from '../../lib/errors.js'
 import type { Query } from '../request/query.js'
 
-/** Paths that Consul Enterprise scopes by namespace. */
-const namespacedPaths = /^\/v1\/(?:kv|session|txn|catalog|health|agent\/(?:services?|checks?|health))(?:\/|$)/
+const entries = 'kv|session|txn|catalog|health|agent/(?:services?|checks?|health)'
+const aclObjects =
+  'acl/(?:tokens?(?!/self)|polic(?:y|ies)|roles?|auth-methods?|binding-rules?|templated-polic(?:y|ies)|login)'
+const members = 'coordinate|agent/(?:members|force-leave|join)'
 
+const under = (...areas: readonly string[]): RegExp => new RegExp(`^/v1/(?:${areas.join('|')})(?:/|$)`)
+
+/** Elsewhere `default` is accepted, as in earlier releases: it is the right name for what muster has. */
+const entryPaths = under(entries)
+
+/** Each kind of tenant, with the paths that Consul Enterprise scopes by it. */
 const kinds = [
-  { name: 'Namespaces', parameter: 'ns', header: 'x-consul-namespace', shown: 'X-Consul-Namespace' },
-  { name: 'Partitions', parameter: 'partition', header: 'x-consul-partition', shown: 'X-Consul-Partition' },
+  {
+    name: 'Namespaces',
+    parameter: 'ns',
+    header: 'x-consul-namespace',
+    shown: 'X-Consul-Namespace',
+    paths: under(entries, aclObjects),
+  },
+  {
+    name: 'Partitions',
+    parameter: 'partition',
+    header: 'x-consul-partition',
+    shown: 'X-Consul-Partition',
+    paths: under(entries, aclObjects, members),
+  },
 ] as const
 
 /** The headers that {@link rejectTenancy} checks. All have the same length. */
@@ -20,10 +40,31 @@ export const tenancyHeaders: ReadonlySet<string> = new Set(kinds.map(({ header }
 export function rejectTenancy(path: string, query: Query, header: (name: string) => string | undefined): void {
   for (const kind of kinds) {
     const inHeader = (header(kind.header) ?? '') !== ''
-    if ((!inHeader && query.first(kind.parameter) === '') || !namespacedPaths.test(path)) continue
+    const name = inHeader ? header(kind.header) : query.first(kind.parameter)
+    if (name === '' || !(name === 'default' ? entryPaths : kind.paths).test(path)) continue
     const where = inHeader ? `header: "${kind.shown}"` : `query parameter: "${kind.parameter}"`
     throw new MusterError('HTTP_TENANCY', `Invalid ${where} - ${kind.name} are a Consul Enterprise feature`, {
       status: 400,
     })
   }
+}
+
+const samenessGroups = 'Sameness groups are a Consul Enterprise feature'
+
+/** Parameters that select data which muster does not have, with the reason. */
+const foreignScopes = [
+  { parameter: 'peer', reason: 'muster has no cluster peering', paths: under('catalog|health|internal/ui') },
+  { parameter: 'sg', reason: samenessGroups, paths: under('catalog|health') },
+  { parameter: 'sameness-group', reason: samenessGroups, paths: under('catalog|health') },
+  { parameter: 'authmethod-ns', reason: 'Namespaces are a Consul Enterprise feature', paths: under('acl/tokens') },
+] as const
+
+/**
+ * Rejects requests for the data of a peer or a similar scope, which would otherwise get local data.
+ * @throws MusterError 400
+ */
+export function rejectForeignScope(path: string, query: Query): void {
+  for (const { parameter, reason, paths } of foreignScopes)
+    if (query.has(parameter) && query.all(parameter).some(value => value !== '') && paths.test(path))
+      throw new MusterError('HTTP_TENANCY', `Invalid query parameter: "${parameter}" - ${reason}`, { status: 400 })
 }

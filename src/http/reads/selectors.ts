@@ -87,6 +87,20 @@ export const selectors = {
   check,
   /** `/v1/agent/services` */
   agentService: { ...nodeService, Datacenter: 'string', Origin: 'string' },
+  /** `/v1/agent/members` */
+  member: {
+    Name: 'string',
+    Addr: 'string',
+    Port: 'number',
+    Tags: { map: 'string' },
+    Status: 'number',
+    ProtocolMin: 'number',
+    ProtocolMax: 'number',
+    ProtocolCur: 'number',
+    DelegateMin: 'number',
+    DelegateMax: 'number',
+    DelegateCur: 'number',
+  },
   /** `/v1/internal/ui/nodes` */
   nodeInfo: {
     ID: 'string',

@@ -1,6 +1,7 @@
 import type { PermissionQuery } from '../../acl/policy/index.js'
 import type { AuthMethodRequest, BindingRuleRequest, RoleRequest, TokenRequest } from '../../acl/store/index.js'
 import type { PolicyData } from '../../catalog/index.js'
+import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { milliseconds, parseDuration, type Duration } from '../../lib/time/duration.js'
 import {
   anything,
@@ -17,7 +18,7 @@ import {
 import { decodedAs, decodeFailed, invalidDuration } from './json-body.js'
 
 const duration: Reader<Duration> = (value, where) => {
-  if (typeof value === 'number' && Number.isFinite(value)) return milliseconds(value / 1e6)
+  if (typeof value === 'number' && Math.abs(value) < 2 ** 63) return milliseconds(value / 1e6)
   const read = typeof value === 'string' ? (value === '' ? milliseconds(0) : parseDuration(value)) : undefined
   if (read !== undefined) return read
   throw typeof value === 'string' ? invalidDuration(value) : decodeFailed(`${where}: expected a duration, e.g. "1h"`)
@@ -40,7 +41,12 @@ const grants = {
   ServiceIdentities: list(object({ ServiceName: string, Datacenters: list(string) })),
   NodeIdentities: list(object({ NodeName: string, Datacenter: string })),
   TemplatedPolicies: list(
-    object({ TemplateName: string, TemplateVariables: object({ Name: string }), Datacenters: list(string) }),
+    object({
+      TemplateID: string,
+      TemplateName: string,
+      TemplateVariables: object({ Name: string }),
+      Datacenters: list(string),
+    }),
   ),
 }
 
@@ -175,6 +181,7 @@ const bindingRule = object({
   Selector: string,
   BindType: string,
   BindName: string,
+  BindVars: object({ Name: string }),
   ...readOnlyFields,
 })
 
@@ -191,6 +198,7 @@ export function readBindingRule(body: Buffer): BindingRuleRequest {
     selector: given.Selector ?? '',
     bindType: given.BindType ?? '',
     bindName: given.BindName ?? '',
+    ...(isNonEmpty(given.BindVars?.Name) && { bindVars: { name: given.BindVars.Name } }),
   }
 }
 

@@ -1,5 +1,5 @@
 import { nearest } from '../../lib/text/nearest.js'
-import { isObject } from '../../lib/data/plain-data.js'
+import { isObject, isZeroValue } from '../../lib/data/plain-data.js'
 import { parseJson, decodeFailed } from './json-body.js'
 
 /** Reads one value of a request body. `where` is its dotted path, for messages. @throws MusterError 400 */
@@ -68,11 +68,12 @@ export type Decoded<Spec extends Fields> = {
 
 /**
  * An object with known keys, matched case-insensitively as in Go. Null counts as a missing key. If a key appears in two
- * spellings, the last wins.
+ * spellings, the last wins. An unknown key is rejected unless its value is empty, since newer clients send their unset
+ * fields.
  */
 export const object = <Spec extends Fields>(fields: Spec): Reader<Decoded<Spec>> =>
-  keyed(fields, (written, known) => {
-    throw unknownField(written, known)
+  keyed(fields, (written, value, known) => {
+    if (!isZeroValue(value)) throw unknownField(written, known)
   })
 
 /** Like {@link object}, but ignores unknown keys. */
@@ -80,9 +81,10 @@ export const openObject = <Spec extends Fields>(fields: Spec): Reader<Decoded<Sp
 
 const keyed = <Spec extends Fields>(
   fields: Spec,
-  unknown: (written: string, known: readonly string[]) => void,
+  unknown: (written: string, value: unknown, known: readonly string[]) => void,
 ): Reader<Decoded<Spec>> => {
-  const known = new Map(Object.keys(fields).map(key => [key.toLowerCase(), key]))
+  const names = Object.keys(fields)
+  const known = new Map(names.map(key => [key.toLowerCase(), key]))
   return (value, where) => {
     // As in Go, a null body is an empty object; clients send it when they have no fields to set.
     if (value === null && where === '') return {}
@@ -91,7 +93,7 @@ const keyed = <Spec extends Fields>(
     for (const [written, one] of Object.entries(value)) {
       const key = known.get(written.toLowerCase())
       const reader = key === undefined ? undefined : fields[key]
-      if (key === undefined || reader === undefined) unknown(written, [...known.values()])
+      if (key === undefined || reader === undefined) unknown(written, one, names)
       else if (one !== null) decoded[key] = reader(one, where === '' ? key : `${where}.${key}`)
       else if (reader.ofNull !== undefined) decoded[key] = reader.ofNull
     }

@@ -1,5 +1,12 @@
 import type { QueryData } from '../../catalog/index.js'
+import { MusterError } from '../../lib/errors.js'
 import { boolean, decodeBody, integer, list, map, object, string } from './decode.js'
+
+const failoverBody = object({
+  NearestN: integer,
+  Datacenters: list(string),
+  Targets: list(object({ Datacenter: string })),
+})
 
 const body = object({
   ID: string,
@@ -9,7 +16,7 @@ const body = object({
   Template: object({ Type: string, Regexp: string, RemoveEmptyTags: boolean }),
   Service: object({
     Service: string,
-    Failover: object({ NearestN: integer, Datacenters: list(string) }),
+    Failover: failoverBody,
     OnlyPassing: boolean,
     IgnoreCheckIDs: list(string),
     Near: string,
@@ -25,12 +32,11 @@ const body = object({
 
 /**
  * Parses a prepared query; `id` is '' if absent.
- * @throws MusterError 400
+ * @throws MusterError 400; 500 if it has both forms of failover
  */
 export function readQuery(bytes: Buffer): QueryData {
   const given = decodeBody(bytes, body)
   const { Template: template = {}, Service: service = {}, DNS: dns = {} } = given
-  const failover = service.Failover ?? {}
   return {
     id: given.ID ?? '',
     name: given.Name ?? '',
@@ -43,7 +49,7 @@ export function readQuery(bytes: Buffer): QueryData {
     },
     service: {
       service: service.Service ?? '',
-      failover: { nearestN: failover.NearestN ?? 0, datacenters: failover.Datacenters ?? null },
+      failover: failoverOf(service.Failover ?? {}),
       onlyPassing: service.OnlyPassing ?? false,
       ignoreCheckIds: service.IgnoreCheckIDs ?? null,
       near: service.Near ?? '',
@@ -54,4 +60,15 @@ export function readQuery(bytes: Buffer): QueryData {
     },
     ttl: dns.TTL ?? '',
   }
+}
+
+function failoverOf(given: ReturnType<typeof failoverBody>): QueryData['service']['failover'] {
+  const { NearestN: nearestN = 0, Datacenters: datacenters = null, Targets: targets = [] } = given
+  if (targets.length === 0) return { nearestN, datacenters }
+  if (nearestN !== 0 || (datacenters ?? []).length > 0)
+    throw new MusterError(
+      'QUERY_INVALID',
+      'Invalid prepared query: Targets cannot be populated with NearestN or Datacenters',
+    )
+  return { nearestN, datacenters: targets.map(({ Datacenter = '' }) => Datacenter), asTargets: true }
 }

@@ -86,6 +86,7 @@ const definition = object({
   ...Object.fromEntries(
     apiKeys.filter(key => key.inCatalog).map(({ spellings: [name], value }) => [name, readers[value]]),
   ),
+  SessionName: string,
   IntervalDuration: duration,
   TimeoutDuration: duration,
   DeregisterCriticalServiceAfterDuration: duration,

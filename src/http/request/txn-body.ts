@@ -24,9 +24,6 @@ const uint64: Reader<bigint> = (value, where) => {
   return read
 }
 
-/** Maximum operations per transaction. */
-const maxOps = 64
-
 /** Reads a string as valid UTF-8: a lone surrogate becomes U+FFFD, as in Go. */
 const utf8: Reader<string> = (value, where) => Buffer.from(string(value, where)).toString()
 
@@ -79,9 +76,13 @@ type OperationBody = Decoded<{ KV: typeof kvOp; Node: typeof nodeOp; Service: ty
  * @param maxValueSize `limits.kv_max_value_size` in bytes
  * @throws MusterError 400 for a malformed body; 413 for too many operations or an oversized value
  */
-export function readTransaction(body: Buffer, maxValueSize: number): readonly TxnOp[] {
+export function readTransaction(body: Buffer, maxValueSize: number, maxOps: number): readonly TxnOp[] {
   const given = decodedAs('Failed to parse body: ', () => decodeExactly(body, operations))
-  if (given.length > maxOps) throw tooLarge(`Transaction contains too many operations (${given.length} > ${maxOps})`)
+  if (given.length > maxOps)
+    throw tooLarge(
+      `Transaction contains too many operations (${given.length} > ${maxOps})`,
+      'split it; the limit depends on consul_version',
+    )
   for (const { KV: kv } of given) {
     const size = kv?.Value?.length ?? 0
     if (size > maxValueSize)
@@ -131,4 +132,5 @@ const nodeOperation = ({ Verb: verb = '', Node: given = {} }: NodeBody): TxnOp =
 
 const parseError = (detail: string): MusterError =>
   new MusterError('HTTP_DECODE', `Failed to parse body: ${detail}`, { status: 400 })
-const tooLarge = (message: string): MusterError => new MusterError('HTTP_TOO_LARGE', message, { status: 413 })
+const tooLarge = (message: string, hint?: string): MusterError =>
+  new MusterError('HTTP_TOO_LARGE', message, { status: 413, ...(hint !== undefined && { hint }) })

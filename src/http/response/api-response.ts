@@ -30,7 +30,7 @@ export type ApiResponse =
       readonly start: (sink: Writable, gone: EndSignal) => void
     }
 
-const plainText = 'text/plain; charset=utf-8'
+export const plainText = 'text/plain; charset=utf-8'
 
 export const json = (value: unknown, status = 200, headers: HeaderList = []): ApiResponse => ({
   kind: 'json',

@@ -11,6 +11,7 @@ import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '../reads/selection.js'
 import { catalogServiceJson, nodeServiceJson, nodeJson } from '../serializers/catalog-json.js'
+import type { Built } from '../response/prepared-body.js'
 import { jsonList } from '../response/body-serializer.js'
 
 /** Reads of `/v1/catalog/*`. */
@@ -48,7 +49,8 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
     accepts: 'forwarded',
     GET: {
       summary: 'List the names of services with their tags',
-      parameters: { ...nodeMeta, ...waiting, ...cached },
+      details: '`filter` selects instances, with the fields of `/v1/catalog/service/*`.',
+      parameters: { ...filter, ...nodeMeta, ...waiting, ...cached },
       needs: 'nothing',
       shows: ['node', 'service'],
       answer: request => services(deps, request),
@@ -121,50 +123,60 @@ function nodes(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   })
 }
 
-function services({ catalog, reads }: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
+function services(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
+  const { catalog, reads, settings, filterWork } = deps
   const byMeta = nodeMetaFilter(request.query)
-  if (byMeta === undefined) {
+  const filter = itemFilter(request.query, 'catalogService', filterWork)
+  if (byMeta === undefined && filter === undefined) {
     return reads.answer(request, {
       topic: catalog.services.topics.names(),
       shapedBy: [],
       cacheable: true,
       build: (_isClientWaiting, aclFilter) =>
-        builtJson(
-          JSON.stringify(
-            Object.fromEntries(
-              aclFilter
-                .of([...catalog.services.names()], ({ name }) => aclFilter.sees('service', name))
-                .map(({ name, tags }) => [name, [...tags]]),
-            ),
-          ),
+        tagsJson(
+          aclFilter
+            .of([...catalog.services.names()], ({ name }) => aclFilter.sees('service', name))
+            .map(({ name, tags }) => [name, tags]),
         ),
     })
   }
+  const { datacenter } = settings()
   return reads.answer(request, {
-    topic: catalog.services.topics.namesOnNodes(),
-    shapedBy: ['node-meta'],
+    ...(filter === undefined
+      ? { topic: catalog.services.topics.namesOnNodes() }
+      : { topic: catalog.services.topics.instances(), coarse: true }),
+    shapedBy: ['filter', 'node-meta'],
     cacheable: true,
-    build: (_isClientWaiting, aclFilter) =>
-      builtJson(JSON.stringify(servicesOnNodes(catalog, [...catalog.nodes.all()].filter(byMeta), aclFilter))),
+    build: (isClientWaiting, aclFilter) =>
+      buildFiltered(
+        filter,
+        aclFilter
+          .of(
+            [...catalog.nodes.all()].filter(one => byMeta?.(one) ?? true),
+            one => aclFilter.sees('node', one.node),
+          )
+          .flatMap(node =>
+            visibleServices(catalog.services.ofNode(node.node), aclFilter).map(service => ({ node, service })),
+          ),
+        one => catalogServiceJson(one, datacenter),
+        isClientWaiting,
+        chosen => tagsJson(tagsByName(chosen)),
+      ),
   })
 }
 
-/** Returns the names and tags of the services on the given nodes. */
-function servicesOnNodes(
-  catalog: ReadDeps['catalog'],
-  chosen: readonly Node[],
-  aclFilter: ResultFilter,
-): Record<string, readonly string[]> {
-  const tagsByName = new Map<string, Set<string>>()
-  const all = aclFilter
-    .of(chosen, one => aclFilter.sees('node', one.node))
-    .flatMap(one => visibleServices(catalog.services.ofNode(one.node), aclFilter))
-  for (const { name, tags } of all) {
-    const union = tagsByName.get(name) ?? new Set<string>()
-    for (const tag of tags) union.add(tag)
-    tagsByName.set(name, union)
+const tagsJson = (names: Iterable<readonly [name: string, tags: ReadonlySet<string>]>): Built =>
+  builtJson(JSON.stringify(Object.fromEntries(Array.from(names, ([name, tags]) => [name, [...tags]]))))
+
+/** Returns the union of the instances' tags for each service name. */
+function tagsByName(instances: readonly { readonly service: Service }[]): ReadonlyMap<string, ReadonlySet<string>> {
+  const byName = new Map<string, Set<string>>()
+  for (const { service } of instances) {
+    const union = byName.get(service.name) ?? new Set<string>()
+    for (const tag of service.tags) union.add(tag)
+    byName.set(service.name, union)
   }
-  return Object.fromEntries([...tagsByName].map(([name, tags]) => [name, [...tags]]))
+  return byName
 }
 
 function service(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {

@@ -1,3 +1,5 @@
+import { completeBuiltinPolicies } from '../../acl/store/index.js'
+import { isSecondary } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { version } from '../../version.js'
 import { keepAccess, type Token } from '../../catalog/index.js'
@@ -132,6 +134,7 @@ class Restores {
       saved.writer === 'muster' ? { entries: saved.records, notes: [] } : await this.#entriesOf(saved.records)
     const tokens = [...catalog.tokens.all()]
     const revision = await catalog.restore(entries)
+    if (!isSecondary(settings())) await catalog.execute(completeBuiltinPolicies)
     const lost = tokens.filter(({ secret }) => catalog.tokens.withSecret(secret) === undefined)
     // Other agents notice the restore on their next full sync, within about a minute.
     agent.serversChanged()

@@ -7,7 +7,7 @@ import {
   type TxnOp,
   type TxnOutcome,
   type TxnResult,
-  permits,
+  denialOf,
   isResultVisible,
 } from '../../catalog/index.js'
 import { builtResponse, type ApiResponse } from '../response/api-response.js'
@@ -43,8 +43,11 @@ export const txnRoutes = (deps: Deps): readonly Route[] => [
 async function transact(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, settings, membership, lastContact, reads } = deps
   const { limits, datacenter } = settings()
-  const ops = readTransaction(request.body, limits.kvMaxValueSize)
-  const permitted = (op: TxnOp, state: CatalogReads): boolean => permits(request.caller, op, state)
+  const ops = readTransaction(request.body, limits.kvMaxValueSize, request.consul.maxTxnOperations)
+  const authorize = (op: TxnOp, state: CatalogReads): string | undefined => {
+    const denial = denialOf(request.caller, op, state)
+    return denial && (request.consul.denial(denial.disclosed) ?? denial).message
+  }
   const aclFilter = ResultFilter.of(request.caller, request.shows)
   const limit = {
     maxBytes: limits.txnMaxResponseBytes,
@@ -57,13 +60,13 @@ async function transact(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
     // The size was checked before the commit; an applied transaction always gets its results.
     return builtResponse(await reads.serialize(request, txnContent(shown, datacenter, more), Infinity), headers)
   }
-  if (ops.some(isWriteOp)) return respond(await runTransaction(catalog, ops, permitted, limit))
+  if (ops.some(isWriteOp)) return respond(await runTransaction(catalog, ops, authorize, limit))
   const { consistency } = readOptions(request.query, request.header('cache-control'), settings(), {
     path: request.path,
     age: lastContact(),
   })
   if (consistency !== 'stale') await catalog.barrier({ ofMajority: consistency === 'consistent' })
-  const outcome = answerFrom(catalog, ops, permitted, limit)
+  const outcome = answerFrom(catalog, ops, authorize, limit)
   const knownLeader = membership.leader() !== ''
   const about = {
     Index: catalog.revision,

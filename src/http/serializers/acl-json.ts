@@ -151,6 +151,7 @@ export const bindingRuleJson = (rule: BindingRule, state: Origins) => ({
   Selector: rule.selector,
   BindType: rule.bindType,
   BindName: rule.bindName,
+  ...(rule.bindVars !== undefined && { BindVars: { Name: rule.bindVars.name } }),
   ...originJson(state, 'binding-rule', rule.id),
   ...indexes(rule),
 })

@@ -2,6 +2,7 @@ import { checkTimes, originText, type LocalCheck, type LocalService } from '../.
 import type { MemberStatus } from '../../catalog/index.js'
 import type { Member, LostContact } from '../../cluster/index.js'
 import { checkJson, proxyJson, statusSinceJson, taggedAddresses } from './catalog-json.js'
+import type { ConsulVersion } from '../../consul-version.js'
 import { serviceOptionsJson } from '../../catalog/model/service-options.js'
 
 /** The state of a service's `tags_from_checks`. Like a check, each is critical until it has run. */
@@ -58,12 +59,15 @@ export const unheardJson = (
     ? {}
     : { UnheardSince: since === undefined ? '' : new Date(since).toISOString() }
 
+const withReportedVersion = (tags: Member['tags'], reported: string): Member['tags'] =>
+  tags.build?.includes(':') === true ? { ...tags, build: tags.build.replace(/^[^:]*/, reported) } : tags
+
 /** The protocol versions are those of a Consul 1.10 agent, which clients expect. */
-export const memberJson = (member: Member) => ({
+export const memberJson = (member: Member, { reported }: ConsulVersion) => ({
   Name: member.name,
   Addr: member.address,
   Port: member.port,
-  Tags: member.tags,
+  Tags: withReportedVersion(member.tags, reported),
   Status: statusNumbers[member.status],
   ProtocolMin: 1,
   ProtocolMax: 5,

@@ -1,7 +1,7 @@
 import { hostPort } from '../../lib/net/host-port.js'
 import { formatDuration, type Duration } from '../../lib/time/duration.js'
 import { tlsVersions } from '../../lib/net/certificates/tls-settings.js'
-import { apiVersion } from '../../version.js'
+import { consulVersions } from '../../consul-version.js'
 import type { Settings } from '../../config/index.js'
 
 /**
@@ -60,7 +60,7 @@ function agentJson(settings: Settings, nodeId: string): Readonly<Record<string, 
     UnixSocketGroup: unixSockets.group,
     UnixSocketMode: unixSockets.mode,
     UnixSocketUser: unixSockets.user,
-    Version: apiVersion,
+    Version: consulVersions[settings.consulVersion].reported,
   }
 }
 

@@ -16,7 +16,7 @@ export const preparedQueryJson = (
   Template: { Type: template.type, Regexp: template.regexp, RemoveEmptyTags: template.removeEmptyTags },
   Service: {
     Service: service.service,
-    Failover: { NearestN: service.failover.nearestN, Datacenters: service.failover.datacenters },
+    Failover: failoverJson(service.failover),
     OnlyPassing: service.onlyPassing,
     IgnoreCheckIDs: service.ignoreCheckIds,
     Near: service.near,
@@ -29,6 +29,11 @@ export const preparedQueryJson = (
   CreateIndex: created,
   ModifyIndex: modified,
 })
+
+const failoverJson = ({ nearestN, datacenters, asTargets }: PreparedQuery['service']['failover']) =>
+  asTargets === true
+    ? { NearestN: nearestN, Datacenters: null, Targets: datacenters?.map(Datacenter => ({ Peer: '', Datacenter })) }
+    : { NearestN: nearestN, Datacenters: datacenters }
 
 /**
  * Caches the JSON of query result instances for their lifetime, since each execution returns the same ones in a

@@ -2,7 +2,8 @@ import type { Caller } from '../../acl/model/access.js'
 import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
 import { unrestrictedCaller, checkAccessRequirements } from '../../acl/policy/index.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { MusterError, errorMessage } from '../../lib/errors.js'
+import { consulVersionName, consulVersions, type ConsulVersion } from '../../consul-version.js'
+import { errorMessage } from '../../lib/errors.js'
 import type {
   InternalResponse,
   BatchSource,
@@ -15,13 +16,14 @@ import { eitherSignal } from './either-signal.js'
 import type { Distribution } from '../../lib/telemetry/index.js'
 import { isAborted } from '../request/aborted.js'
 import { type Callers, secretOf } from '../access/caller.js'
-import { empty, headerText, hintHeaders, text, type ApiResponse } from '../response/api-response.js'
+import { empty, headerText, text, type ApiResponse } from '../response/api-response.js'
 import { acceptsGzip } from '../response/prepared-body.js'
 import { headerValue } from '../header-list.js'
 import { DisconnectSignals } from './disconnect-signals.js'
 import type { Deps } from '../deps.js'
 import {
   agentHeader,
+  consulVersionHeader,
   homeDestination,
   destination,
   isBatchableRead,
@@ -34,9 +36,10 @@ import type { Prepared } from './prepared.js'
 import { exchangeOf, batchedExchange, inProcessExchange, noBody, type Exchange } from './exchange.js'
 import { Query } from '../request/query.js'
 import { Readiness } from '../middleware/readiness.js'
-import { RequestFailureLog } from './failure-log.js'
+import type { RequestLimiter } from '../middleware/request-limits.js'
+import { ErrorResponses, type ErrorResponseDeps } from './error-responses.js'
 import type { ViewReads } from './view-reads.js'
-import { logRequest, redactPathSecret } from './request-log.js'
+import { logRequest } from './request-log.js'
 import {
   defaultBodyLimit,
   allowHeader,
@@ -50,14 +53,15 @@ import {
 } from '../route.js'
 import type { Router } from './router.js'
 import { finalizeResponse, flatten, send, type FlatResponse, type SendOptions } from './send.js'
-import { rejectTenancy } from '../middleware/tenancy.js'
+import { rejectForeignScope, rejectTenancy } from '../middleware/tenancy.js'
 
 /** A larger body would not fit in a batch even when compressed, so it is not worth compressing. */
 const maxBatchedBytes = 1024 * 1024
 
-export interface EndpointDeps extends Pick<Deps, 'clock' | 'log' | 'closing' | 'forwarding' | 'unread'> {
+export interface EndpointDeps extends ErrorResponseDeps, Pick<Deps, 'closing' | 'forwarding' | 'unread'> {
   readonly agent: Pick<Deps['agent'], 'readiness'>
   readonly catalog: Pick<Deps['catalog'], 'loaded'>
+  readonly limiter: RequestLimiter
   /**
    * Set in a process that serves only successful reads. Returns any other request to the main process before a response
    * is written.
@@ -74,7 +78,7 @@ export class Endpoints {
   readonly #prepared: () => Prepared
   readonly #readiness: Readiness
   readonly #disconnects: DisconnectSignals
-  readonly #failureLog: RequestFailureLog
+  readonly #errors: ErrorResponses
   readonly #callers: Callers
   readonly #local: ViewReads | undefined
 
@@ -93,21 +97,24 @@ export class Endpoints {
     this.#prepared = prepared
     this.#readiness = new Readiness(deps)
     this.#disconnects = new DisconnectSignals(deps.closing)
-    this.#failureLog = new RequestFailureLog(deps.log, deps.clock)
+    this.#errors = new ErrorResponses(deps, callers)
   }
 
   /** Handles one request. `served` is the cluster port where it arrived, if another agent forwarded it. */
   async run(request: IncomingMessage, response: ServerResponse, served: RpcPort | undefined): Promise<void> {
     const began = this.#deps.clock.monotonic()
-    const requested = this.#parseTarget(request.url ?? '/', this.#disconnects.of(response))
+    const requested = this.#parseTarget(
+      request.url ?? '/',
+      this.#disconnects.of(response),
+      served && consulOf(request.headers[consulVersionHeader]),
+    )
     if (this.#deps.log.takesDebug) logRequest(request, response, this.#deps, requested.route)
     let answer: ApiResponse | undefined
     try {
       answer = requested.atOnce ?? (await this.#dispatch(exchangeOf(request, response, served, this.#deps), requested))
     } catch (error) {
       if (isAborted(error)) response.destroy()
-      else if (this.#deps.giveBack === undefined)
-        answer = this.#errorResponse(request.method ?? 'GET', error, requested)
+      else if (this.#deps.giveBack === undefined) answer = this.#errors.of(request.method ?? 'GET', error, requested)
       else this.#deps.giveBack(request)
     }
     if (answer === undefined) return
@@ -130,7 +137,11 @@ export class Endpoints {
     // Request logging needs the request's own connection.
     if (this.#deps.log.takesDebug) return undefined
     const began = this.#deps.clock.monotonic()
-    const requested = this.#parseTarget(read.target, this.#disconnects.of(from.response))
+    const requested = this.#parseTarget(
+      read.target,
+      this.#disconnects.of(from.response),
+      consulOf(headerValue(read.headers, consulVersionHeader)),
+    )
     if (requested.atOnce !== undefined) return undefined
     const exchange = batchedExchange(read, from)
     let response: ApiResponse | undefined
@@ -138,7 +149,7 @@ export class Endpoints {
       response = await this.#dispatch(exchange, requested)
     } catch (error) {
       if (isAborted(error)) return undefined
-      response = this.#errorResponse('GET', error, requested)
+      response = this.#errors.of('GET', error, requested)
     }
     if (response === undefined || response.kind === 'stream') return undefined
     const flat = flatten(response, requested.pretty)
@@ -161,7 +172,7 @@ export class Endpoints {
       flat = flatten(response.kind === 'stream' ? streamNotAllowed : response, false)
       own.reserve?.(flat.bytes.length)
     } catch (error) {
-      flat = flatten(this.#errorResponse(own.method, error, asked), false)
+      flat = flatten(this.#errors.of(own.method, error, asked), false)
     } finally {
       release()
     }
@@ -176,7 +187,8 @@ export class Endpoints {
     }
   }
 
-  #parseTarget(target: string, gone: ParsedTarget['gone']): ParsedTarget {
+  /** @param consul the version of the agent that forwarded the request */
+  #parseTarget(target: string, gone: ParsedTarget['gone'], consul?: ConsulVersion): ParsedTarget {
     const prepared = this.#prepared()
     const { path, route } = this.#router.locate(target)
     const isRead = path.kind === 'ok'
@@ -187,6 +199,7 @@ export class Endpoints {
       pretty: prepared.settings.dev || query.has('pretty'),
       gone,
       url: target,
+      consul: consul ?? consulVersions[prepared.settings.consulVersion],
       route,
       prepared,
       atOnce: isRead ? undefined : path.kind === 'bad' ? text(path.reason, 400) : empty(301, ['Location', path.to]),
@@ -212,17 +225,21 @@ export class Endpoints {
     const { endpoint, rest } = route === undefined ? noEndpoint : endpointAt(route, path)
     if (served !== undefined && (endpoint === undefined || !isAcceptedOn(endpoint.accepts, served)))
       throw notForwardableError(served)
-    if (endpoint === undefined) return empty(404)
+    if (endpoint === undefined) return unknownPath(parts)
     if (method === 'OPTIONS') return empty(200, allowHeader(endpoint))
     const operation = operationOf(endpoint, method)
     if (operation === undefined) return text(`method ${method} not allowed`, 405, allowHeader(endpoint))
     if (method !== 'GET' && method !== 'HEAD') guards.checkWriter(exchange.client)
     if (served === undefined) rejectTenancy(path, query, exchange.header)
+    // Also for forwarded requests, which an older agent has not checked.
+    rejectForeignScope(path, query)
     const journey = { endpoint, query, served: served !== undefined, bodyDatacenter: '' }
     const elsewhere = destination(journey, this.#deps.forwarding, settings)
     const callerNow = (): Caller | Promise<Caller> => this.#authorize(exchange, query, rest, operation)
     const requested = { exchange, parts, endpoint, operation, rest, callerNow }
     if (elsewhere !== undefined) return this.#serveRemotely(requested, elsewhere)
+    const limited = this.#deps.limiter.check(method, path, endpoint, settings)
+    if (limited !== undefined) return limited
     const waiting = this.#readiness.check(endpoint, settings)
     return waiting === undefined
       ? this.#serveLocally(requested, journey)
@@ -308,7 +325,7 @@ export class Endpoints {
       target: forwardedTarget(url, settings, !first, home),
       isQuick: quick,
       requestHeaders: [
-        ...(first ? [agentHeader, headerText(settings.nodeName)] : []),
+        ...(first ? [agentHeader, headerText(settings.nodeName), consulVersionHeader, settings.consulVersion] : []),
         ...(token === '' ? [] : [tokenHeader, tokenForHeader(token)]),
       ],
       responseHeaders: first ? common : [],
@@ -316,33 +333,6 @@ export class Endpoints {
     })
     if (response === 'unreachable') throw unreachable()
     return response
-  }
-
-  /**
-   * Converts a thrown error to a response. The body is the single line that Consul would send, since clients compare
-   * it; the hint goes in a header. Logs 5xx errors, without the query string because it may contain a token.
-   */
-  #errorResponse(method: string, error: unknown, { path, route }: Pick<ParsedTarget, 'path' | 'route'>): ApiResponse {
-    const shown = (text: string): string => redactPathSecret(text, path, route)
-    const fields = {
-      method,
-      path: shown(path),
-      error: shown(errorMessage(error)),
-      ...(error instanceof MusterError && error.hint !== undefined && { hint: shown(error.hint) }),
-    }
-    if (!(error instanceof MusterError)) {
-      this.#deps.log.error('a request failed unexpectedly', {
-        ...fields,
-        stack: error instanceof Error ? error.stack : undefined,
-      })
-      return text(`internal error: ${errorMessage(error)}`, 500)
-    }
-    this.#callers.failed(error, { method, path: fields.path })
-    if (error.status >= 500) this.#failureLog.warn(error.code, { ...fields, status: error.status })
-    return text(error.message, error.status, [
-      ...(error.status === 503 ? ['Retry-After', '1'] : []),
-      ...hintHeaders(error.hint),
-    ])
   }
 }
 
@@ -362,13 +352,14 @@ function requestOf(
   bodyLimit = 0,
 ): ApiRequest {
   // Copy the fields one by one: spreading `parts` takes 5% of the time of a small write.
-  const { path, query, pretty, gone, url } = parts
+  const { path, query, pretty, gone, url, consul } = parts
   return {
     path,
     query,
     pretty,
     gone,
     url,
+    consul,
     method: exchange.method,
     rest,
     body,
@@ -382,11 +373,19 @@ function requestOf(
   }
 }
 
+const consulOf = (header: string | string[] | undefined): ConsulVersion =>
+  consulVersions[consulVersionName(header?.toString())]
+
+function unknownPath({ consul, path }: ParsedTarget): ApiResponse {
+  const body = consul.unknownPath(path)
+  return body === '' ? empty(404) : text(body, 404)
+}
+
 const streamNotAllowed = text('this endpoint streams its response; request it separately', 400)
 const noEndpoint = { endpoint: undefined, rest: '' }
 
 /** A parsed request target, with the settings in effect when it arrived. */
-interface ParsedTarget extends Pick<ApiRequest, 'path' | 'query' | 'pretty' | 'gone' | 'url'> {
+interface ParsedTarget extends Pick<ApiRequest, 'path' | 'query' | 'pretty' | 'gone' | 'url' | 'consul'> {
   /** Undefined if no route matches. */
   readonly route: Route | undefined
   readonly prepared: Prepared

@@ -21,7 +21,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import type { Caller } from '../../acl/model/access.js'
 import { clientCertificateError } from '../../lib/net/certificates/certificate-errors.js'
-import type { Settings } from '../../config/index.js'
+import { isSecondary, type Settings } from '../../config/index.js'
 import { CertificateReloader } from '../../lib/tls/index.js'
 import { DeduplicatingLog, type Distribution, type LogHub, type Metrics } from '../../lib/telemetry/index.js'
 import { ClientConnections } from './client-connections.js'
@@ -29,12 +29,13 @@ import { Callers, type AccessDeps } from '../access/caller.js'
 import { Revocations } from '../access/revocations.js'
 import type { AclEndpointDeps, Deps, LookUp } from '../deps.js'
 import type { WebUi } from '../web-ui.js'
-import { Endpoints } from './endpoint.js'
+import { Endpoints, type EndpointDeps } from './endpoint.js'
 import type { Forwarding } from '../middleware/forwarding.js'
 import { FastPath } from './fast-path.js'
 import { openListeners, type BoundAddress, type Listener, type ListenerHandlers } from './listeners.js'
 import { ViewReads } from './view-reads.js'
 import { Readiness } from '../middleware/readiness.js'
+import { RequestLimiter } from '../middleware/request-limits.js'
 import { createFilterWork } from '../reads/item-filter.js'
 import { Reads } from '../reads/reads.js'
 import { ResponseCache } from '../reads/response-cache.js'
@@ -188,8 +189,7 @@ class AgentHttpServer implements HttpServer {
     this.#prepared = prepare(settings, this.#deps.log)
     const local = options.forward?.views && new ViewReads(this.#deps, options.forward.views, readsParts)
     const router = new Router([...allRoutes(this.#deps), ...webUiRoutes(this.#deps)])
-    const timed = { ...this.#deps, took: this.#timing() }
-    this.#endpoints = new Endpoints(timed, router, this.#callers, () => this.#prepared, local)
+    this.#endpoints = new Endpoints(this.#endpointDeps(), router, this.#callers, () => this.#prepared, local)
     this.#fastPath = new FastPath({
       cache: this.#cache,
       reader: (headers, isForwarded) => this.#callers.readerWith(headers, isForwarded),
@@ -312,7 +312,10 @@ class AgentHttpServer implements HttpServer {
   #cacheCondition(knownLeader: () => boolean, local: ViewReads | undefined): () => boolean {
     const { log } = this.#deps
     const readiness = new Readiness(this.#deps)
-    const isQuiet = (): boolean => !this.#closing.signal.aborted && !log.takesDebug
+    // Cached responses would bypass the request limits.
+    const isLimited = (): boolean =>
+      local === undefined && this.#prepared.settings.limits.requestLimits.mode !== 'disabled'
+    const isQuiet = (): boolean => !this.#closing.signal.aborted && !log.takesDebug && !isLimited()
     return () => isQuiet() && knownLeader() && local?.current !== false && readiness.now(this.#prepared.settings)
   }
 
@@ -324,6 +327,19 @@ class AgentHttpServer implements HttpServer {
       internal: internalEvents ?? (() => undefined),
       services: () => [...agent.services().values()].map(({ definition: { id, tags } }) => ({ id, tags })),
     })
+  }
+
+  #endpointDeps(): EndpointDeps {
+    const { catalog, forwarding, metrics, settings } = this.#deps
+    const limiter = new RequestLimiter(this.#deps)
+    metrics.counter(
+      'http.rate_limited_requests',
+      'Requests over a rate of limits.request_limits',
+      () => limiter.exceeded,
+    )
+    const isBootstrapped = (): boolean =>
+      forwarding.servers !== undefined || isSecondary(settings()) || !catalog.loaded || catalog.aclBootstrap.has('done')
+    return { ...this.#deps, took: this.#timing(), limiter, isBootstrapped }
   }
 
   #timing(): Distribution {

@@ -22,7 +22,7 @@ const viewsByRoute: Readonly<Record<string, { readonly kind: ExactKind; readonly
   '/v1/catalog/node/*': { kind: 'node-entries', except: [] },
   '/v1/catalog/node-services/*': { kind: 'node-entries', except: [] },
   '/v1/catalog/nodes': { kind: 'nodes', except: ['near'] },
-  '/v1/catalog/services': { kind: 'names', except: ['node-meta'] },
+  '/v1/catalog/services': { kind: 'names', except: ['filter', 'node-meta'] },
 }
 
 interface ViewSelector {

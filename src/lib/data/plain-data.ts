@@ -58,3 +58,11 @@ export function tryParseObject(text: string): Fields | undefined {
 
 /** The objects in an array; none for any other value. */
 export const objectsOf = (value: unknown): readonly Fields[] => (Array.isArray(value) ? value.filter(isObject) : [])
+
+/** Whether a value is what Go encodes for an unset field: null, '', 0, false, [], or an object of such values. */
+export const isZeroValue = (value: unknown): boolean =>
+  Array.isArray(value)
+    ? value.length === 0
+    : isObject(value)
+      ? Object.values(value).every(isZeroValue)
+      : value === null || value === '' || value === 0 || value === false

@@ -16,7 +16,10 @@ interface Query {
   readonly Service: {
     readonly Service: string
     readonly OnlyPassing: boolean
-    readonly Failover: { readonly Datacenters: readonly string[] | null }
+    readonly Failover: {
+      readonly Datacenters: readonly string[] | null
+      readonly Targets?: readonly { readonly Datacenter: string }[]
+    }
   }
 }
 
@@ -50,7 +53,7 @@ export function Queries() {
 function OneQuery({ query: { ID, Name, Template, Service } }: { readonly query: Query }) {
   const { isBusy, failure, run } = useWork()
   const [result, setResult] = useState<Result>()
-  const elsewhere = Service.Failover.Datacenters ?? []
+  const elsewhere = Service.Failover.Targets?.map(({ Datacenter }) => Datacenter) ?? Service.Failover.Datacenters ?? []
   const execute = async (): Promise<void> => {
     setResult(await read<Result>(withQuery(`/v1/query/${encodeURIComponent(ID)}/execute`, { dc: datacenter.value })))
   }

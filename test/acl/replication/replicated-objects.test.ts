@@ -167,7 +167,15 @@ void t.test('the token of a login there lives here, where nobody knows its auth 
   const [{ catalog: from }, { catalog: to }] = await Promise.all([openCatalog(t), openCatalog(t)])
   await addRole(from, 'crew')
   await run(from, setAuthMethod(methodRequest({ tokenLocality: 'global' }), 'first'))
-  const login = { method: 'm', description: '', roles: ['crew'], serviceIdentities: [], nodeIdentities: [] }
+  const login = {
+    method: 'm',
+    description: '',
+    roles: ['crew'],
+    serviceIdentities: [],
+    nodeIdentities: [],
+    policies: [],
+    templatedPolicies: [],
+  }
   const accessor = await run(from, createLoginToken(login, ids(), now))
   t.strictSame(await copy('tokens', from, to), [])
   const token = liveToken(to, accessor, now)

@@ -34,6 +34,8 @@ const login = (catalog: Catalog, method = 'm', given: { roles?: readonly string[
         roles: given.roles ?? [],
         serviceIdentities: given.service === undefined ? [] : [{ service: given.service, datacenters: [] }],
         nodeIdentities: [],
+        policies: [],
+        templatedPolicies: [],
       },
       ids(),
       now,
@@ -59,7 +61,6 @@ void t.test('auth methods', async t => {
     [{ name: 'n', type: 'ldap' }, 'Invalid Auth Method: Type should be one of: [jwt kubernetes]'],
     [{ name: 'n', type: '' }, 'Invalid Auth Method: Type should be one of: [jwt kubernetes]'],
     [{ name: 'n', maxTokenTtl: seconds(30) }, 'MaxTokenTTL 30s cannot be less than 1m0s'],
-    [{ name: 'n', maxTokenTtl: hours(48) }, 'MaxTokenTTL 48h0m0s cannot be more than 24h0m0s'],
     [
       { config: { ...jwtConfig, Nope: 1 } },
       "Invalid Auth Method: error decoding config: 1 error(s) decoding:\n\n* '' has invalid keys: Nope",
@@ -68,7 +69,7 @@ void t.test('auth methods', async t => {
   ]
   for (const [given, text] of cases) await refused(catalog, set(given), text)
   t.match(readAuthMethod(catalog, methodRequest({ type: '' })), { type: 'jwt' }, 'known before it is written')
-  t.equal(await run(catalog, deleteAuthMethod('none')), true)
+  t.equal(await run(catalog, deleteAuthMethod('none')), false)
 })
 
 void t.test('binding rules', async t => {
@@ -84,7 +85,7 @@ void t.test('binding rules', async t => {
     [{ authMethod: 'none' }, 'cannot find auth method with name "none"'],
     [{ bindType: '' }, 'Invalid Binding Rule: no BindType is set'],
     [{ bindName: '' }, 'Invalid Binding Rule: no BindName is set'],
-    [{ bindType: 'policy' }, 'Invalid Binding Rule: unknown BindType "policy"'],
+    [{ bindType: 'key' }, 'Invalid Binding Rule: unknown BindType "key"'],
     [{ bindName: 'No' }, 'Invalid Binding Rule: invalid BindName'],
     [
       { bindName: 'a-${value.nope}' },
@@ -117,7 +118,7 @@ void t.test('binding rules', async t => {
   await run(catalog, deleteAuthMethod('m'))
   t.equal(catalog.bindingRules.get(id), undefined, 'rules go with their method')
   t.equal(catalog.bindingRules.all().length, 1)
-  t.equal(await run(catalog, deleteBindingRule(id)), true)
+  t.equal(await run(catalog, deleteBindingRule(id)), false)
 })
 
 void t.test('names of binding rules are filled in, in small letters', async t => {

@@ -33,7 +33,7 @@ void t.test('policies are created, changed, renamed and deleted', async t => {
   await run(catalog, updatePolicy(policyData({ id, name: 'KV-write' })))
   await addPolicy(catalog, 'kv-read')
   await run(catalog, deletePolicy(id))
-  t.equal(await run(catalog, deletePolicy(id)), true)
+  t.equal(await run(catalog, deletePolicy(id)), false)
   await addPolicy(catalog, 'kv-write')
 })
 
@@ -128,7 +128,7 @@ void t.test('roles are created, changed, renamed and deleted', async t => {
   await refused(catalog, updateRole(roleRequest({ id: absent, name: 'back' })), `cannot find role ${absent}`)
   await refused(catalog, updateRole(roleRequest({ id: 'x', name: 'back' })), 'Role ID invalid UUID')
   await run(catalog, deleteRole(id))
-  t.equal(await run(catalog, deleteRole(randomUUID())), true)
+  t.equal(await run(catalog, deleteRole(randomUUID())), false)
   t.equal(catalog.roles.get(id), undefined)
   await addRole(catalog, 'writers')
 })

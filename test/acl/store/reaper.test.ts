@@ -48,7 +48,7 @@ void t.test('tokens whose auth method is gone are deleted', async t => {
   const clock = new FakeClock()
   const { catalog } = await openCatalog(t, { clock, store: openMemoryStore({ clock }) })
   await run(catalog, setAuthMethod(methodRequest(), 'first'))
-  const request = { method: 'm', description: '', roles: [], nodeIdentities: [] }
+  const request = { method: 'm', description: '', roles: [], nodeIdentities: [], policies: [], templatedPolicies: [] }
   for (let i = 0; i < 80; i++)
     await run(
       catalog,

@@ -135,7 +135,7 @@ const namesOf = ({ policies, roles, authMethods, tokens }: Catalog): string =>
     .sort()
     .join()
 
-const builtin = ['Anonymous Token', 'global-management']
+const builtin = ['Anonymous Token', 'builtin/global-read-only', 'global-management']
 const holding = (...names: readonly string[]): string => [...builtin, ...names].sort().join()
 
 for (const engine of engines(t)) {

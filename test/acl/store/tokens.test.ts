@@ -97,7 +97,6 @@ void t.test('tokens that cannot be created', async t => {
       'Node identity is missing the datacenter field on this token',
     ],
     [{ expirationTtl: minutes(-1) }, "Token Expiration TTL '-1m0s' should be > 0"],
-    [{ expirationTtl: hours(25) }, 'ExpirationTime cannot be more than 24h0m0s in the future (was 25h0m0s)'],
     [{ expirationTtl: seconds(59) }, 'ExpirationTime cannot be less than 1m0s in the future (was 59s)'],
     [
       { expirationTtl: hours(1), expirationTime: now + 3_600_000 },
@@ -171,7 +170,7 @@ void t.test('clones and deletions', async t => {
   await refused(catalog, deleteToken(anonymousAccessor, ''), 'Delete operation not permitted on the anonymous token')
   const { secret: own = '' } = catalog.tokens.get(accessor) ?? {}
   await refused(catalog, deleteToken(accessor, own), "Deletion of the request's authorization token is not permitted")
-  t.equal(await run(catalog, deleteToken(absent, '')), true)
+  t.equal(await run(catalog, deleteToken(absent, '')), false)
   await run(catalog, deleteToken(accessor, 'another'))
   t.equal(catalog.tokens.get(accessor), undefined)
   t.equal(catalog.tokens.withSecret(own), undefined)

@@ -431,6 +431,8 @@ t.test('the node as the catalog shows it', async t => {
     advertiseAddrWan: '2001:db8::1',
     taggedAddresses: { vpn: '10.8.0.1' },
     nodeMeta: { rack: 'r1' },
+    consulVersion: '1.21',
+    version: '',
   }
   t.strictSame(nodeData(settings as unknown as Parameters<typeof nodeData>[0], 'id'), {
     node: 'n1',
@@ -443,6 +445,6 @@ t.test('the node as the catalog shows it', async t => {
       wan_ipv6: '2001:db8::1',
       vpn: '10.8.0.1',
     },
-    meta: { 'rack': 'r1', 'consul-network-segment': '' },
+    meta: { 'rack': 'r1', 'consul-version': '1.21.0', 'consul-network-segment': '' },
   })
 })

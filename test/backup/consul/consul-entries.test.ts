@@ -1,11 +1,12 @@
 import fs from 'node:fs'
 import t, { type Test } from 'tap'
-import { Catalog, type SavedEntry } from '../../../src/catalog/index.js'
+import { Catalog, readOnlyPolicyId, type SavedEntry } from '../../../src/catalog/index.js'
 import { TokenPermissions, updatePolicy } from '../../../src/acl/store/index.js'
 import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
 import { consulEntries, restoreNotes } from '../../../src/backup/consul/index.js'
 import { readArchive, type ConsulRecord } from '../../../src/backup/snapshot/index.js'
 import { openMemoryStore } from '../../../src/store/index.js'
+import { signingKey } from '../../acl/auth/signing.js'
 import { EmptyArray } from '../../support/empty.js'
 import { packMessage } from '../../support/msgpack.js'
 
@@ -147,7 +148,17 @@ void t.test('what other versions add is counted and named, and holds up nothing'
       { type: 99, value: packMessage([1, 'two']) },
       record(27, { Name: 'aws', Type: 'aws-iam' }),
       record(25, { ID: '66896dd3-0b00-6e47-a10c-9eb4e5e172ed', AuthMethod: 'aws', BindType: 'role', BindName: 'x' }),
-      record(7, { ID: '825194d1-7cb5-2005-e6a1-fcbf4b6fbef1', Name: 'q', Service: { Service: 'web', Peer: 'other' } }),
+      record(7, { ID: '825194d1-7cb5-2005-e6a1-fcbf4b6fbef1', Name: 'q', Service: { Service: 'web', Shard: 'other' } }),
+      record(7, {
+        ID: '825194d1-7cb5-2005-e6a1-fcbf4b6fbef2',
+        Name: 'far',
+        Service: { Service: 'web', Peer: 'other' },
+      }),
+      record(7, {
+        ID: '825194d1-7cb5-2005-e6a1-fcbf4b6fbef3',
+        Name: 'over',
+        Service: { Service: 'web', Failover: { Targets: [{ Peer: 'other' }] } },
+      }),
     ],
     terms,
   )
@@ -167,7 +178,8 @@ void t.test('what other versions add is counted and named, and holds up nothing'
     /1 key \(a\): in a namespace/,
     /1 auth method \(aws\): .*Type should be one of/,
     /1 binding rule \(66896dd3[^)]*\): cannot find auth method/,
-    /1 prepared query field \(Service\.Peer\)/,
+    /1 prepared query field \(Service\.Shard\)/,
+    /2 prepared quer\w+ \(far, over\): uses cluster peering/,
   ])
     t.match(notes, part)
 })
@@ -217,4 +229,40 @@ void t.test('rules that Consul stored work, and those that cannot be parsed are 
   const stored = catalog.policies.named('twice')
   if (stored !== undefined) await catalog.execute(updatePolicy({ ...stored, description: 'edited' }))
   t.equal(catalog.policies.named('twice')?.description, 'edited', 'its other fields can be updated')
+})
+
+void t.test('the ACL objects and queries of a current Consul are restored whole', async t => {
+  const id = (n: number): string => `825194d1-7cb5-2005-e6a1-fcbf4b6fbef${n}`
+  const year = 365 * 24 * 3_600_000
+  const template = { TemplateID: id(9), TemplateName: 'builtin/service', TemplateVariables: { name: 'web' } }
+  const Config = { JWTValidationPubKeys: [signingKey('ES256').pem], ClaimMappings: { app: 'app' } }
+  const read = await consulEntries(
+    [
+      record(19, { ID: readOnlyPolicyId, Name: 'builtin/global-read-only', Rules: 'acl = "read"\npeering = "read"' }),
+      record(19, { ID: id(1), Name: 'team/web', Rules: '' }),
+      record(17, { AccessorID: id(2), SecretID: id(3), TemplatedPolicies: [template] }),
+      record(27, { Name: 'ci', Type: 'jwt', MaxTokenTTL: BigInt(year) * 1_000_000n, Config }),
+      record(25, { ID: id(4), AuthMethod: 'ci', BindType: 'policy', BindName: 'team/${value.app}' }),
+      record(25, {
+        ID: id(5),
+        AuthMethod: 'ci',
+        BindType: 'templated-policy',
+        BindName: 'builtin/service',
+        BindVars: { name: '${value.app}' },
+      }),
+      record(7, { ID: id(6), Name: 'q', Service: { Service: 'web', Failover: { Targets: [{ Datacenter: 'dc2' }] } } }),
+    ],
+    terms,
+  )
+  t.strictSame(read.leftOut, [])
+  const catalog = await restored(t, read.entries)
+  t.match(catalog.policies.get(readOnlyPolicyId), { rules: /key_prefix "" {\s+policy = "read"/ })
+  t.equal(catalog.policies.named('team/web')?.id, id(1))
+  t.strictSame(catalog.tokens.get(id(2))?.templatedPolicies, [
+    { template: 'builtin/service', name: 'web', datacenters: [] },
+  ])
+  t.equal(catalog.authMethods.get('ci')?.maxTokenTtl, year)
+  t.match(catalog.bindingRules.get(id(4)), { bindType: 'policy', bindName: 'team/${value.app}' })
+  t.match(catalog.bindingRules.get(id(5)), { bindType: 'templated-policy', bindVars: { name: '${value.app}' } })
+  t.strictSame(catalog.queries.named('q')?.service.failover, { nearestN: 0, datacenters: ['dc2'], asTargets: true })
 })

@@ -239,7 +239,7 @@ t.test("refused services, in Consul's words", async t => {
     [{ Name: 'a', EnableTagOverride: 'yes' }, /EnableTagOverride must be true or false/],
     [{ Name: 'a', Checks: { TTL: '1s' } }, /Checks must be a list/],
     [{ Name: 'a', Checks: [{ TTL: true }] }, /Checks\[0\].TTL must be a duration/],
-    [JSON.parse('{"Name": "a", "__proto__": {}}'), 'Request decode failed: json: unknown field "__proto__"'],
+    [JSON.parse('{"Name": "a", "__proto__": {"a": 1}}'), 'Request decode failed: json: unknown field "__proto__"'],
     [[], /the body must be an object/],
     [null, /the body must be an object/],
     ['x', /the body must be an object/],

@@ -32,6 +32,7 @@ const free = [
   'login',
   'man',
   'ready',
+  'snapshot decode',
   'snapshot inspect',
   'tls ca create',
   'tls cert create',

@@ -86,6 +86,7 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
   'GET /v1/agent/self': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/members': [{ takes: { 'node:read n1': left('[]') }, gives: shows(/n1/) }],
   'GET /v1/agent/host': [{ takes: may('operator:read') }],
+  'GET /v1/agent/version': [{ takes: 'nothing' }],
   'GET /v1/agent/ready': [{ takes: 'nothing' }],
   'GET /v1/agent/services': [{ takes: { 'service:read api': left('{}') }, gives: shows(/api-1/) }],
   'PUT /v1/agent/service/register': [
@@ -159,6 +160,9 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
   // An allowed one would go on for ever.
   'GET /v1/agent/monitor': [{ ask: '/v1/agent/monitor?loglevel=x', takes: may('agent:read n1'), gives: told(400) }],
   'GET /v1/agent/metrics': [{ takes: may('agent:read n1') }],
+  'GET /v1/agent/metrics/stream': [
+    { ask: '/v1/agent/metrics/stream?format=prometheus', takes: may('agent:read n1'), gives: told(400) },
+  ],
   'GET /metrics': [{ takes: may('agent:read n1') }],
 }
 

@@ -40,6 +40,8 @@ async function secondary(t: Test, enableTokenReplication: boolean) {
     roles: ['crew'],
     serviceIdentities: [],
     nodeIdentities: [],
+    policies: [],
+    templatedPolicies: [],
   }
   await run(catalog, createLoginToken(login, login, now))
   const policy = await addPolicy(catalog, 'ops')

@@ -21,6 +21,8 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
   disableHostNodeId: true,
   nodeMeta: { rack: 'r1' },
   locality: { region: '', zone: '' },
+  consulVersion: '1.10',
+  version: '',
   taggedAddresses: {},
   dataDir: '',
   dev: false,
@@ -84,6 +86,7 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
     httpMaxResponseBytes: 268435456,
     httpsHandshakeTimeout: seconds(5),
     rpcHandshakeTimeout: seconds(5),
+    requestLimits: { mode: 'disabled', readRate: -1, writeRate: -1 },
   },
   tls: {
     https: { ...noCertificates, verifyIncoming: false },

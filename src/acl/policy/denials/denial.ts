@@ -78,7 +78,7 @@ export const denied = (
       : remedy(caller, { resource, access, name, isPrefix })
   // ACL administrators get the actual name.
   const missing: MissingPermission = { resource, access, name: nameOf(about), isPrefix }
-  return new AccessDenied(message, { status, hint }, caller, missing)
+  return new AccessDenied(message, { status, hint }, caller, missing, name)
 }
 
 type Requester = Pick<Caller, 'token' | 'authorizer' | 'secret' | 'unresolved'>

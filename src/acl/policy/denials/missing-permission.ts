@@ -1,4 +1,5 @@
-import type { Access, Caller, Resource } from '../../model/access.js'
+import type { LackedPermission } from '../../../consul-version.js'
+import { anonymousAccessor, type Access, type Caller, type Resource } from '../../model/access.js'
 import { MusterError } from '../../../lib/errors.js'
 
 export interface MissingPermission {
@@ -14,15 +15,23 @@ export class AccessDenied extends MusterError {
   readonly lacked: MissingPermission
   /** Accessor ID of the caller's token, or '' if there is none. */
   readonly accessor: string
+  /** What a response may say about the denial. */
+  readonly disclosed: LackedPermission
 
   constructor(
     message: string,
     options: { readonly status: number; readonly hint: string },
-    { token }: Pick<Caller, 'token'>,
+    { token, secret }: Pick<Caller, 'token' | 'secret'>,
     missing: MissingPermission,
+    disclosedName: string | undefined,
   ) {
     super('ACL_DENIED', message, options)
     this.lacked = missing
     this.accessor = token?.accessor ?? ''
+    this.disclosed = {
+      accessor: secret === '' || this.accessor === anonymousAccessor ? undefined : this.accessor,
+      permission: `${missing.resource}:${missing.access}`,
+      name: disclosedName,
+    }
   }
 }

@@ -31,6 +31,7 @@ const maxTokens = 30
 export function readAuthMethod(
   state: Pick<CatalogReads, 'authMethods'>,
   request: AuthMethodRequest,
+  maxTokenLifetime = Infinity,
 ): Omit<AuthMethodData, 'instance'> {
   assertNamed('Auth Method', request.name, request.description)
   const existing = state.authMethods.get(request.name)
@@ -39,7 +40,7 @@ export function readAuthMethod(
     throw invalidAcl('the Type field of an Auth Method is immutable')
   const type = authMethodTypes.find(known => known === written)
   if (type === undefined) throw invalidAcl(`Invalid Auth Method: Type should be one of: [${authMethodTypes.join(' ')}]`)
-  assertMaxTokenTtl(request.maxTokenTtl)
+  assertMaxTokenTtl(request.maxTokenTtl, maxTokenLifetime)
   const { tokenLocality } = request
   if (tokenLocality !== '' && tokenLocality !== 'local' && tokenLocality !== 'global')
     throw invalidAcl("Invalid Auth Method: TokenLocality should be one of 'local' or 'global'")
@@ -73,7 +74,7 @@ export const putAuthMethod =
     })(state)
 
 /** {@link removeAuthMethod} for the API. Also rejects a method declared in a config file. */
-export const deleteAuthMethod = (name: string): Command<true> =>
+export const deleteAuthMethod = (name: string): Command<boolean> =>
   unlessDeclared('auth-method', name, removeAuthMethod(name))
 
 /**
@@ -81,11 +82,11 @@ export const deleteAuthMethod = (name: string): Command<true> =>
  * are left for the reaper.
  */
 export const removeAuthMethod =
-  (name: string): Command<true> =>
+  (name: string): Command<boolean> =>
   state =>
     drafted(draft => {
       const existing = state.authMethods.get(name)
-      if (existing === undefined) return true as const
+      if (existing === undefined) return false
       draft.relyOnKey(aclMethodKey(existing.name), existing.modified)
       draft.delete(aclMethodKey(existing.name))
       // Fail if another server adds a binding rule at the same time: it would refer to a deleted method.
@@ -94,5 +95,5 @@ export const removeAuthMethod =
         if (rule.authMethod === existing.name) draft.delete(aclBindingRuleKey(rule.id))
       const tokens = state.tokens.all().filter(({ login }) => login?.instance === existing.instance)
       for (const token of tokens.slice(0, maxTokens)) removeToken(draft, token)
-      return true as const
+      return true
     })(state)

@@ -1,6 +1,6 @@
 import { sameData } from '../../../lib/data/plain-data.js'
 import { isUuid } from '../../../lib/text/uuid.js'
-import { bindName, readAuthConfig, variablesOf } from '../../policy/index.js'
+import { bindName, bindTypes, readAuthConfig, variablesOf } from '../../policy/index.js'
 import { encodeBindingRule } from '../../../catalog/acl/acl-codec.js'
 import { assertDescription, invalidAcl } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'
@@ -64,18 +64,18 @@ const replaceBindingRule =
     })(state)
 
 /** {@link removeBindingRule} for the API. Also rejects a rule declared in a config file. */
-export const deleteBindingRule = (id: string): Command<true> =>
+export const deleteBindingRule = (id: string): Command<boolean> =>
   unlessDeclared('binding-rule', id, removeBindingRule(id))
 
 export const removeBindingRule =
-  (id: string): Command<true> =>
+  (id: string): Command<boolean> =>
   state =>
     drafted(draft => {
       const existing = state.bindingRules.get(id)
-      if (existing === undefined) return true as const
+      if (existing === undefined) return false
       draft.relyOnKey(aclBindingRuleKey(existing.id), existing.modified)
       draft.delete(aclBindingRuleKey(existing.id))
-      return true as const
+      return true
     })(state)
 
 function putRule(
@@ -102,10 +102,13 @@ function putRule(
 function bindTypeOf({ bindType, bindName: name }: BindingRuleRequest): BindingRuleData['bindType'] {
   if (bindType === '') throw invalidAcl('Invalid Binding Rule: no BindType is set')
   if (name === '') throw invalidAcl('Invalid Binding Rule: no BindName is set')
-  if (bindType !== 'service' && bindType !== 'node' && bindType !== 'role')
-    throw invalidAcl(`Invalid Binding Rule: unknown BindType ${JSON.stringify(bindType)}`)
-  return bindType
+  const known = bindTypes.find(type => type === bindType)
+  if (known === undefined) throw unknownBindType(bindType)
+  return known
 }
+
+export const unknownBindType = (type: string, hint?: string): Error =>
+  invalidAcl(`Invalid Binding Rule: unknown BindType ${JSON.stringify(type)}`, hint)
 
 /** Validates the bind name by interpolating a dummy value for every variable. */
 function assertBindName(data: BindingRuleData, method: AuthMethod): void {

@@ -1,9 +1,9 @@
-import { managementPolicy } from '../../../catalog/acl/management.js'
+import { builtinPolicies } from '../../../catalog/acl/management.js'
 import { invalidAcl, permissionDenied } from '../../../catalog/acl/names.js'
 import { anonymousAccessor } from '../../model/access.js'
 import { anonymousSecret, managementPolicyId, type TokenData } from '../../../catalog/acl/types.js'
 import type { Revision } from '../../../store/index.js'
-import type { Command } from '../../../catalog/api.js'
+import type { CatalogReads, Command } from '../../../catalog/api.js'
 import { noValue } from '../../../catalog/fields.js'
 import { aclBootstrapKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
@@ -43,7 +43,7 @@ export interface AclInitOptions {
 }
 
 /**
- * Run by a new leader to create or repair the built-in ACL objects: the `global-management` policy, the anonymous
+ * Run by a new leader to create or repair the built-in ACL objects: the built-in policies, the anonymous
  * token, and the configured initial management token, which counts as the bootstrap. Returns whether anything was
  * written.
  */
@@ -51,11 +51,7 @@ export const initializeAcls =
   ({ now, initial }: AclInitOptions): Command<boolean> =>
   state =>
     drafted(draft => {
-      const existing = state.policies.get(managementPolicyId)
-      const { rules, datacenters } = managementPolicy
-      if (existing === undefined) policyWrites.put(draft, managementPolicy, undefined)
-      else if (existing.rules !== rules || existing.datacenters.length > 0)
-        policyWrites.put(draft, { ...managementPolicy, ...existing, rules, datacenters }, existing)
+      putBuiltinPolicies(draft, state)
       if (state.tokens.get(anonymousAccessor) === undefined) putToken(draft, anonymousToken(now))
       if (initial !== undefined && state.tokens.withSecret(initial.secret) === undefined) {
         putToken(draft, { ...managementToken(initial, 'Master Token', now), type: 'management' })
@@ -63,6 +59,22 @@ export const initializeAcls =
       }
       return draft.size > 0
     })(state)
+
+/** Adds the built-in policies that a snapshot of an earlier release lacks. Does nothing if it had no ACL objects. */
+export const completeBuiltinPolicies: Command<true> = state =>
+  drafted(draft => {
+    if (state.policies.get(managementPolicyId) !== undefined) putBuiltinPolicies(draft, state)
+    return true as const
+  })(state)
+
+function putBuiltinPolicies(draft: KeyDraft, state: CatalogReads): void {
+  for (const policy of builtinPolicies) {
+    const existing = state.policies.get(policy.id)
+    const { rules, datacenters } = policy
+    if (existing?.rules !== rules || existing.datacenters.length > 0)
+      policyWrites.put(draft, { ...policy, ...existing, rules, datacenters }, existing)
+  }
+}
 
 /** Marks the ACL system as bootstrapped, which prevents another bootstrap. */
 export const closeBootstrap: Command<true> = state =>

@@ -64,7 +64,7 @@ export const declareAccess =
 
 /** Deletes an object that is no longer declared in any file. */
 export const withdrawAccess =
-  (noted: AclOrigin): Command<true> =>
+  (noted: AclOrigin): Command<boolean> =>
   state => {
     const plan = removeCommand(noted)(state)
     if ('refusal' in plan) return plan
@@ -136,8 +136,11 @@ function writeCommand(
       return putAuthMethod(request, randomUUID())
     }
     case 'binding-rule': {
-      const { authMethod, selector, bindType, bindName } = definition
-      return putBindingRule({ id, description, authMethod, selector, bindType, bindName }, assertSelector)
+      const { authMethod, selector, bindType, bindName, bindVars } = definition
+      return putBindingRule(
+        { id, description, authMethod, selector, bindType, bindName, ...(bindVars && { bindVars }) },
+        assertSelector,
+      )
     }
     case 'token': {
       const { local, roles } = definition
@@ -147,7 +150,7 @@ function writeCommand(
   }
 }
 
-function removeCommand({ kind, id }: AclOrigin): Command<true> {
+function removeCommand({ kind, id }: AclOrigin): Command<boolean> {
   switch (kind) {
     case 'policy':
       return removePolicy(id)

@@ -1,8 +1,7 @@
-import type { NodeIdentity, ServiceIdentity } from '../../policy/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { isLive } from '../../../catalog/acl/token-validity.js'
 import { permissionDenied, unknownSecret } from '../../../catalog/acl/names.js'
-import type { TokenData } from '../../../catalog/acl/types.js'
+import type { Grants, TokenData } from '../../../catalog/acl/types.js'
 import type { Command } from '../../../catalog/api.js'
 import { aclMethodKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
@@ -10,13 +9,13 @@ import { resolveIdentities } from './grants.js'
 import { putToken, removeToken, type TokenIds } from './token-writes.js'
 
 /** What the binding rules grant to an identity that an auth method has verified. */
-export interface LoginRequest {
+export interface LoginRequest extends Omit<Grants, 'policies'> {
   readonly method: string
   readonly description: string
   /** Role names. Unknown roles are skipped. */
   readonly roles: readonly string[]
-  readonly serviceIdentities: readonly ServiceIdentity[]
-  readonly nodeIdentities: readonly NodeIdentity[]
+  /** Policy names. Unknown policies are skipped. */
+  readonly policies: readonly string[]
 }
 
 /**
@@ -31,14 +30,16 @@ export const createLoginToken =
       if (method === undefined) throw methodNotFound(request.method)
       draft.relyOnKey(aclMethodKey(method.name), method.modified)
       const roles = request.roles.flatMap(name => state.roles.named(name)?.id ?? [])
-      const { serviceIdentities, nodeIdentities } = request
-      if (roles.length + serviceIdentities.length + nodeIdentities.length === 0) throw permissionDenied()
+      const policies = request.policies.flatMap(name => state.policies.named(name)?.id ?? [])
+      const { serviceIdentities, nodeIdentities, templatedPolicies } = request
+      if ([roles, policies, serviceIdentities, nodeIdentities, templatedPolicies].every(bound => bound.length === 0))
+        throw permissionDenied()
       const local = method.tokenLocality !== 'global'
       const data: TokenData = {
         ...made,
         description: request.description,
-        policies: [],
-        ...resolveIdentities({ serviceIdentities, nodeIdentities, templatedPolicies: [] }, 'token', local),
+        policies: [...new Set(policies)],
+        ...resolveIdentities(request, 'token', local),
         roles: [...new Set(roles)],
         local,
         createTime: now,

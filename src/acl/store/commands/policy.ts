@@ -1,10 +1,11 @@
 import { sameData } from '../../../lib/data/plain-data.js'
 import { isUuid } from '../../../lib/text/uuid.js'
-import { readRules } from '../../policy/index.js'
+import { isBuiltinName, readRules } from '../../policy/index.js'
 import { encodePolicy } from '../../../catalog/acl/acl-codec.js'
 import { assertNamed, invalidAcl } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'
-import { managementPolicyId, type Policy, type PolicyData } from '../../../catalog/acl/types.js'
+import { builtinPolicy } from '../../../catalog/acl/management.js'
+import type { Policy, PolicyData } from '../../../catalog/acl/types.js'
 import type { Command } from '../../../catalog/api.js'
 import { withoutRevisions } from '../../../catalog/fields.js'
 import { aclPolicyKey, aclPolicyNameKey } from '../../../catalog/keys.js'
@@ -17,6 +18,7 @@ export const createPolicy =
   state =>
     drafted(draft => {
       assertNamed('Policy', data.name, data.description)
+      assertNotReserved(data)
       if (state.policies.named(data.name) !== undefined)
         throw invalidAcl(`Invalid Policy: A Policy with Name ${JSON.stringify(data.name)} already exists`)
       readRules(data.rules)
@@ -30,7 +32,7 @@ export const updatePolicy = (data: PolicyData): Command<string> =>
 
 /**
  * Replaces a policy. Writes only if it differs. Rejects like {@link createPolicy}, and also if the policy does not
- * exist or the rules or datacenters of the built-in policy would change.
+ * exist or the rules or datacenters of a built-in policy would change.
  */
 export const replacePolicy =
   (data: PolicyData): Command<string> =>
@@ -43,7 +45,8 @@ export const replacePolicy =
       const holder = state.policies.named(data.name)
       if (holder !== undefined && holder.id !== existing.id)
         throw invalidAcl(`Invalid Policy: A policy with name ${JSON.stringify(data.name)} already exists`)
-      if (existing.id === managementPolicyId) assertStillManages(existing, data)
+      assertNotReserved(data)
+      assertBuiltinIntact(existing, data)
       // Restored rules may be stored in a form that is rejected as new input.
       if (data.rules !== existing.rules) readRules(data.rules)
       const after = { ...data, id: existing.id }
@@ -52,24 +55,31 @@ export const replacePolicy =
     })(state)
 
 /** {@link removePolicy} for the API. Also rejects a policy declared in a config file. */
-export const deletePolicy = (id: string): Command<true> => unlessDeclared('policy', id, removePolicy(id))
+export const deletePolicy = (id: string): Command<boolean> => unlessDeclared('policy', id, removePolicy(id))
 
-/** Deletes a policy if it exists. Remaining links to it have no effect. Rejects the built-in policy. */
+/** Deletes a policy and returns whether it existed. Remaining links to it have no effect. Rejects a built-in policy. */
 export const removePolicy =
-  (id: string): Command<true> =>
+  (id: string): Command<boolean> =>
   state =>
     drafted(draft => {
-      if (id.toLowerCase() === managementPolicyId)
-        throw invalidAcl('Delete operation not permitted on the builtin global-management policy')
+      const builtin = builtinPolicy(id)
+      if (builtin !== undefined)
+        throw invalidAcl(`Delete operation not permitted on the builtin ${builtin.name} policy`)
       const existing = state.policies.get(id)
       if (existing !== undefined) policyWrites.remove(draft, existing)
-      return true as const
+      return existing !== undefined
     })(state)
 
-function assertStillManages(existing: Policy, { datacenters, rules }: PolicyData): void {
+function assertNotReserved({ id, name }: PolicyData): void {
+  if (isBuiltinName(name) && builtinPolicy(id)?.name !== name)
+    throw invalidAcl('Invalid Policy: invalid Name. Names cannot be prefixed with "builtin/"')
+}
+
+function assertBuiltinIntact(existing: Policy, { datacenters, rules }: PolicyData): void {
+  const builtin = builtinPolicy(existing.id)
   const what = datacenters.length > 0 ? 'Datacenters' : rules === existing.rules ? undefined : 'Rules'
-  if (what !== undefined)
-    throw invalidAcl(`Changing the ${what} for the builtin global-management policy is not permitted`)
+  if (builtin !== undefined && what !== undefined)
+    throw invalidAcl(`Changing the ${what} for the builtin ${builtin.name} policy is not permitted`)
 }
 
 /** Writes or removes a policy and its name key, without validation. */

@@ -51,16 +51,16 @@ export const replaceRole =
     })(state)
 
 /** {@link removeRole} for the API. Also rejects a role declared in a config file. */
-export const deleteRole = (id: string): Command<true> => unlessDeclared('role', id, removeRole(id))
+export const deleteRole = (id: string): Command<boolean> => unlessDeclared('role', id, removeRole(id))
 
-/** Deletes a role if it exists. Remaining links to it have no effect. */
+/** Deletes a role and returns whether it existed. Remaining links to it have no effect. */
 export const removeRole =
-  (id: string): Command<true> =>
+  (id: string): Command<boolean> =>
   state =>
     drafted(draft => {
       const existing = state.roles.get(id)
       if (existing !== undefined) roleWrites.remove(draft, existing)
-      return true as const
+      return existing !== undefined
     })(state)
 
 const roleOf = (state: CatalogReads, request: RoleRequest): RoleData => ({

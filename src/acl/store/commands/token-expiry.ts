@@ -1,4 +1,5 @@
-import { maxTokenLifetime, minTokenLifetime } from '../../policy/index.js'
+import { laterVersionHint } from '../../../consul-version.js'
+import { minTokenLifetime } from '../../policy/index.js'
 import { formatDuration, milliseconds, type Duration } from '../../../lib/time/duration.js'
 import { invalidAcl } from '../../../catalog/acl/names.js'
 
@@ -12,7 +13,11 @@ export interface ExpiryRequest {
  * Returns the expiration time of a token created at `now`.
  * @throws MusterError ACL_INVALID with Consul's message
  */
-export function expiryOf({ expirationTtl, expirationTime }: ExpiryRequest, now: number): number | undefined {
+export function expiryOf(
+  { expirationTtl, expirationTime }: ExpiryRequest,
+  now: number,
+  maxLifetime = Infinity,
+): number | undefined {
   const ttl = expirationTtl === undefined || expirationTtl === 0 ? undefined : expirationTtl
   if (ttl !== undefined && ttl < 0) throw invalidAcl(`Token Expiration TTL '${formatDuration(ttl)}' should be > 0`)
   if (ttl !== undefined && expirationTime !== undefined)
@@ -21,19 +26,21 @@ export function expiryOf({ expirationTtl, expirationTime }: ExpiryRequest, now: 
   if (at === undefined) return undefined
   if (at < now) throw invalidAcl('ExpirationTime cannot be before CreateTime')
   const life = milliseconds(at - now)
-  if (life > maxTokenLifetime) throw outOfBounds('more', maxTokenLifetime, life)
+  if (life > maxLifetime) throw outOfBounds('more', milliseconds(maxLifetime), life)
   if (life < minTokenLifetime) throw outOfBounds('less', minTokenLifetime, life)
   return at
 }
 
 /** @throws MusterError ACL_INVALID with Consul's message if an auth method's `MaxTokenTTL` is out of range */
-export function assertMaxTokenTtl(ttl: Duration): void {
+export function assertMaxTokenTtl(ttl: Duration, maxLifetime: number): void {
   const named = `MaxTokenTTL ${formatDuration(ttl)} cannot be`
-  if (ttl > maxTokenLifetime) throw invalidAcl(`${named} more than ${formatDuration(maxTokenLifetime)}`)
+  if (ttl > maxLifetime)
+    throw invalidAcl(`${named} more than ${formatDuration(milliseconds(maxLifetime))}`, laterVersionHint)
   if (ttl !== 0 && ttl < minTokenLifetime) throw invalidAcl(`${named} less than ${formatDuration(minTokenLifetime)}`)
 }
 
 const outOfBounds = (than: 'more' | 'less', bound: Duration, life: Duration): Error =>
   invalidAcl(
     `ExpirationTime cannot be ${than} than ${formatDuration(bound)} in the future (was ${formatDuration(life)})`,
+    than === 'more' ? laterVersionHint : undefined,
   )

@@ -32,12 +32,12 @@ export interface TokenRequest extends GrantsRequest, ExpiryRequest {
  * @param now Unix milliseconds
  */
 export const createToken =
-  (request: TokenRequest, made: TokenIds, now: number): Command<string> =>
+  (request: TokenRequest, made: TokenIds, now: number, maxLifetime = Infinity): Command<string> =>
   state =>
     drafted(draft => {
       if (request.accessor !== '') assertFreeId(state, 'AccessorID', request.accessor)
       if (request.secret !== '') assertFreeId(state, 'SecretID', request.secret)
-      const expirationTime = expiryOf(request, now)
+      const expirationTime = expiryOf(request, now, maxLifetime)
       if (request.authMethod !== '') throw invalidAcl('AuthMethod field is disallowed outside of Login')
       const data: TokenData = {
         accessor: request.accessor === '' ? made.accessor : request.accessor.toLowerCase(),
@@ -103,22 +103,22 @@ export const cloneToken =
     })(state)
 
 /**
- * Deletes a token if it exists. Rejects the anonymous token and the caller's own with ACL_INVALID, and also tokens
- * declared in a config file.
+ * Deletes a token and returns whether it existed. Rejects the anonymous token and the caller's own with
+ * ACL_INVALID, and also tokens declared in a config file.
  * @param ownSecret the caller's secret
  */
-export const deleteToken = (accessor: string, ownSecret: string): Command<true> =>
+export const deleteToken = (accessor: string, ownSecret: string): Command<boolean> =>
   unlessDeclared('token', accessor, state =>
     drafted(draft => {
       if (!isUuid(accessor)) throw invalidAcl('Accessor ID is missing or an invalid UUID')
       if (accessor.toLowerCase() === anonymousAccessor)
         throw invalidAcl('Delete operation not permitted on the anonymous token')
       const existing = state.tokens.get(accessor)
-      if (existing === undefined) return true as const
+      if (existing === undefined) return false
       if (existing.secret === ownSecret)
         throw invalidAcl("Deletion of the request's authorization token is not permitted")
       removeToken(draft, existing)
-      return true as const
+      return true
     })(state),
   )
 
@@ -142,12 +142,12 @@ export const putDeclaredToken =
     })(state)
 
 export const removeDeclaredToken =
-  (accessor: string): Command<true> =>
+  (accessor: string): Command<boolean> =>
   state =>
     drafted(draft => {
       const existing = state.tokens.get(accessor)
       if (existing !== undefined) removeToken(draft, existing)
-      return true as const
+      return existing !== undefined
     })(state)
 
 /**
@@ -169,11 +169,21 @@ export const reapTokens =
  * @throws MusterError ACL_NOT_FOUND (403) if there is none, or ACL_INVALID (500) if the ID is malformed
  */
 export function liveToken(state: Pick<CatalogReads, 'tokens' | 'authMethods'>, accessor: string, now: number): Token {
+  const found = findLiveToken(state, accessor, now)
+  if (found === undefined) throw aclNotFound()
+  return found
+}
+
+/** Like {@link liveToken}, but returns undefined if there is none. */
+export function findLiveToken(
+  state: Pick<CatalogReads, 'tokens' | 'authMethods'>,
+  accessor: string,
+  now: number,
+): Token | undefined {
   const fault = uuidError(accessor)
   if (fault !== undefined) throw invalidAcl(`failed acl token lookup: ${fault}`)
   const found = state.tokens.get(accessor)
-  if (found === undefined || !isLive(state, found, now)) throw aclNotFound()
-  return found
+  return found !== undefined && isLive(state, found, now) ? found : undefined
 }
 
 /** Whether a token has legacy rules, or a legacy type and no policies, roles or identities. */

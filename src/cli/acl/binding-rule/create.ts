@@ -12,7 +12,8 @@ import { wantsJson } from '../../output/format.js'
 
 export const command: Command = {
   usage: 'acl binding-rule create [options]',
-  description: 'Creates a binding rule, which grants a role or identity to clients that log in with an auth method.',
+  description:
+    'Creates a binding rule, which grants a role, policy or identity to clients that log in with an auth method.',
   examples: [
     [
       'muster acl binding-rule create -method ci -bind-type role -bind-name deploy -selector "value.team == ops"',

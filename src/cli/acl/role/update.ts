@@ -4,8 +4,8 @@ import { warnOfDropped } from '../dropped.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { idFlag, objectFlags, stringFlag, boolFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import { linksFromFlags, grantFlags } from '../link-flags.js'
-import { mergedLinks } from '../merge.js'
+import { linksFromFlags, grantFlags, templateUpdateFlags } from '../link-flags.js'
+import { mergedLinks, withTemplateUpdates } from '../merge.js'
 import type { Role } from '../objects.js'
 import { roleLines } from '../format-objects.js'
 import { Client } from '../../api/client.js'
@@ -26,6 +26,7 @@ export const command: Command = {
     stringFlag('description', 'TEXT', 'description of the role'),
     boolFlag('no-merge', 'clear the fields that are not specified'),
     ...grantFlags,
+    ...templateUpdateFlags,
     ...objectFlags,
   ],
   run: async (flags, io) => {
@@ -39,7 +40,8 @@ export const command: Command = {
       const missing = `Role not found with ID ${JSON.stringify(id)}`
       const before = await readObject<Role>(client, `/v1/acl/role/${id}`, missing)
       const [name, description] = [flagValue(flags, 'name'), flagValue(flags, 'description')]
-      const { Roles: _none, ...links } = mergedLinks(before, await linksFromFlags(client, flags, io), () => isMerged)
+      const merged = mergedLinks(before, await linksFromFlags(client, flags, io), () => isMerged)
+      const { Roles: _none, ...links } = await withTemplateUpdates(merged, flags, io)
       const role = await putObject<Role>(client, `/v1/acl/role/${id}`, {
         ID: id,
         Name: name ?? (isMerged ? before.Name : ''),

@@ -1,7 +1,7 @@
 import { flagValue } from '../../../lib/process/flags.js'
 import { readObject } from '../api.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
-import { agentFlags, nameFlag } from '../flags.js'
+import { agentFlags, boolFlag, nameFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
 import type { PolicyTemplate } from '../objects.js'
 import { templateLines } from '../format-objects.js'
@@ -13,7 +13,12 @@ export const command: Command = {
   usage: 'acl templated-policy read [options]',
   description: 'Shows a policy template with its variables and rules.',
   examples: [['muster acl templated-policy read -name builtin/service', 'by name']],
-  flags: [nameFlag('template'), formatFlag, ...agentFlags],
+  flags: [
+    nameFlag('template'),
+    boolFlag('meta', 'also show the JSON schema of the variables'),
+    formatFlag,
+    ...agentFlags,
+  ],
   run: async (flags, io) => {
     const name = flagValue(flags, 'name') ?? ''
     return runWithErrorPrefix(io, `Error reading templated policy ${JSON.stringify(name)}`, async () => {

@@ -1,7 +1,7 @@
 import { flagValue } from '../../../lib/process/flags.js'
 import { fullId, putObject } from '../api.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
-import { idFlag, objectFlags, stringFlag } from '../flags.js'
+import { tokenIdFlag, objectFlags, stringFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
 import type { Token } from '../objects.js'
 import { tokenLines } from '../format-objects.js'
@@ -14,7 +14,7 @@ export const command: Command = {
   description: 'Creates a token with the same permissions as an existing one, and shows it with its secret.',
   examples: [['muster acl token clone -id 4be3 -description "second build server"', 'by ID prefix']],
   flags: [
-    idFlag('token'),
+    tokenIdFlag,
     stringFlag('description', 'TEXT', 'description of the new token (default: that of the original)'),
     ...objectFlags,
   ],

@@ -1,7 +1,7 @@
 import { flagValue } from '../../../lib/process/flags.js'
 import { deleteObject, fullId } from '../api.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
-import { agentFlags, idFlag } from '../flags.js'
+import { agentFlags, tokenIdFlag } from '../flags.js'
 import { Client } from '../../api/client.js'
 import type { Command } from '../../command.js'
 
@@ -9,7 +9,7 @@ export const command: Command = {
   usage: 'acl token delete [options]',
   description: 'Deletes a token. Further requests that use it are denied.',
   examples: [['muster acl token delete -id 4be3', 'by accessor ID prefix']],
-  flags: [idFlag('token'), ...agentFlags],
+  flags: [tokenIdFlag, ...agentFlags],
   run: async (flags, io) => {
     const beginning = flagValue(flags, 'id') ?? ''
     return runWithErrorPrefix(io, `Error deleting token ${JSON.stringify(beginning)}`, async () => {

@@ -5,8 +5,16 @@ import { warnOfDropped } from '../dropped.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { objectFlags, stringFlag, tokenIdFlag, boolFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import { linksFromFlags, grantFlags, linkLists, roleFlags, hasNoLinks, type FlagLinks } from '../link-flags.js'
-import { mergedLinks, type LinkList } from '../merge.js'
+import {
+  linksFromFlags,
+  grantFlags,
+  linkLists,
+  roleFlags,
+  templateUpdateFlags,
+  hasNoLinks,
+  type FlagLinks,
+} from '../link-flags.js'
+import { mergedLinks, withTemplateUpdates, type LinkList } from '../merge.js'
 import type { Token } from '../objects.js'
 import { tokenLines } from '../format-objects.js'
 import { Client } from '../../api/client.js'
@@ -44,6 +52,7 @@ export const command: Command = {
     ...[...grantFlags, ...roleFlags]
       .filter(({ name }) => appendable.includes(name))
       .map(flag => ({ ...flag, name: `append-${flag.name}`, help: `${flag.help}; added to the existing ones` })),
+    ...templateUpdateFlags,
     ...objectFlags,
   ],
   run: async (flags, io) => {
@@ -87,7 +96,7 @@ async function linksAfter(client: Client, before: Token, flags: ParsedFlags, io:
   // As in Consul 1.10, replacing one kind of link drops the other kinds too.
   const replacesAll = flagIsSet(flags, 'no-merge') || (hasNoLinks(appended) && linkLists.some(isReplaced))
   const isKept = (list: LinkList): boolean => isMerged(list) || !(replacesAll || isReplaced(list))
-  return mergedLinks(before, joined(given, appended), isKept)
+  return withTemplateUpdates(mergedLinks(before, joined(given, appended), isKept), flags, io)
 }
 
 const joined = (given: FlagLinks, appended: FlagLinks): FlagLinks => ({

@@ -12,12 +12,14 @@ interface Configuration {
     readonly Leader: boolean
     readonly Voter: boolean
     readonly ProtocolVersion: string
+    readonly LastIndex?: number
   }[]
 }
 
 export const command: Command = {
   usage: 'operator raft list-peers [options]',
-  description: 'Lists the servers in the Raft configuration, showing the leader and the voters.',
+  description:
+    'Lists the servers in the Raft configuration, showing the leader and the voters. If the agent has consul_version 1.21, also shows how far each server is behind the leader.',
   examples: [
     ['muster operator raft list-peers', 'all peers'],
     ['muster operator raft list-peers -stale', 'works even without a leader'],
@@ -27,11 +29,20 @@ export const command: Command = {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)
     const { Servers } = await client.get<Configuration>('/v1/operator/raft/configuration')
+    const hasIndexes = Servers.some(({ LastIndex }) => LastIndex !== undefined)
     if (json) printJson(io, Servers)
     else
       io.out(
         table([
-          ['Node', 'ID', 'Address', 'State', 'Voter', 'RaftProtocol'],
+          [
+            'Node',
+            'ID',
+            'Address',
+            'State',
+            'Voter',
+            'RaftProtocol',
+            ...(hasIndexes ? ['Commit Index', 'Trails Leader By'] : []),
+          ],
           ...Servers.map(server => [
             server.Node,
             server.ID,
@@ -39,9 +50,20 @@ export const command: Command = {
             server.Leader ? 'leader' : 'follower',
             String(server.Voter),
             server.ProtocolVersion,
+            ...(hasIndexes ? [String(server.LastIndex ?? 0), trailing(server, Servers)] : []),
           ]),
         ]),
       )
     return 0
   },
+}
+
+function trailing(
+  { Leader, LastIndex = 0 }: Configuration['Servers'][number],
+  servers: Configuration['Servers'],
+): string {
+  const leader = servers.find(server => server.Leader)
+  if (Leader || leader === undefined) return '-'
+  const commits = Math.max(0, (leader.LastIndex ?? 0) - LastIndex)
+  return `${commits} ${commits === 1 ? 'commit' : 'commits'}`
 }

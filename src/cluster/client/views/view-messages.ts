@@ -1,7 +1,7 @@
 import { exactKinds, viewKinds, type ExactKind, type ViewKind } from '../../../catalog/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { MessageReader } from '../../rpc/index.js'
-import type { ViewRateLimit } from './view-rate-limit.js'
+import type { RateLimit } from '../../../lib/async/token-bucket.js'
 
 export const viewMethods = { stream: 'view/entries', want: 'view/wanted', datacenters: 'view/datacenters' } as const
 
@@ -80,7 +80,7 @@ export interface ViewStreamRequest {
   readonly add: readonly ViewRequest[]
   readonly remove: readonly ViewRequest[]
   /** Per-view rate limit for changes, set when the stream opens. If omitted, each change is sent immediately. */
-  readonly pace?: ViewRateLimit | undefined
+  readonly pace?: RateLimit | undefined
 }
 
 /** Whether views of this kind contain whole entries with their revisions. */
@@ -98,7 +98,7 @@ export function readViewStreamRequest(body: unknown): ViewStreamRequest {
   }
 }
 
-function readRateLimit(pace: MessageReader): ViewRateLimit {
+function readRateLimit(pace: MessageReader): RateLimit {
   const [rate, burst] = [pace.number('rate'), pace.number('burst')]
   if (rate <= 0 || burst < 1) throw malformed('the view rate limit must be greater than 0')
   return { rate, burst }

@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../../lib/async/clock.js'
 import type { RpcSink } from '../../rpc/index.js'
 import type { LiveView } from './live-view.js'
 import { viewKey, type ViewId, type ViewProtocol } from './view-messages.js'
-import { ViewTokenBucket, type ViewRateLimit } from './view-rate-limit.js'
+import { TokenBucket, type RateLimit } from '../../../lib/async/token-bucket.js'
 
 /** Delay in ms before retrying a change whose token could not be resolved. */
 const retryMs = 1000
@@ -22,7 +22,7 @@ interface ViewSubscription {
   /** The view state that the agent has; 0: none. */
   state: number
   /** Set if the stream is rate limited. */
-  readonly allowance: ViewTokenBucket | undefined
+  readonly allowance: TokenBucket | undefined
   /** Pending while a change waits for the rate limit or a retry. */
   later?: Timer | undefined
   /** Stops watching the permissions of the token. */
@@ -34,7 +34,7 @@ export class ViewStream {
   readonly #byName = new Map<string, SharedView>()
   readonly #sink: RpcSink
   readonly #clock: Clock
-  readonly #rateLimit: ViewRateLimit | undefined
+  readonly #rateLimit: RateLimit | undefined
   readonly #protocol: ViewProtocol
   readonly #isStillSeen: (live: SharedView, token: string) => Promise<boolean>
   readonly #waiting = new Set<SharedView>()
@@ -49,7 +49,7 @@ export class ViewStream {
       protocol,
       isStillSeen,
     }: {
-      readonly pace: ViewRateLimit | undefined
+      readonly pace: RateLimit | undefined
       readonly protocol: ViewProtocol
       readonly isStillSeen: (live: SharedView, token: string) => Promise<boolean>
     },
@@ -68,7 +68,7 @@ export class ViewStream {
 
   /** Subscribes to a view. `state` is the state the agent already has; 0: none. */
   follow(live: SharedView, state: number, token: string): void {
-    const allowance = this.#rateLimit && new ViewTokenBucket(this.#rateLimit, this.#clock.monotonic())
+    const allowance = this.#rateLimit && new TokenBucket(this.#rateLimit, this.#clock.monotonic())
     this.views.set(live, { state, allowance, token })
     this.#byName.set(viewKey(live.view.id), live)
   }

@@ -3,7 +3,7 @@ import type { Clock } from '../../../lib/async/clock.js'
 import type { RpcClient } from '../../rpc/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import type { Candidates } from '../upstreams.js'
-import type { ViewRateLimit } from './view-rate-limit.js'
+import type { RateLimit } from '../../../lib/async/token-bucket.js'
 import type { ViewStore } from './view-store.js'
 
 export interface ViewsOptions {
@@ -17,7 +17,7 @@ export interface ViewsOptions {
   readonly clock: Clock
   readonly log: Logger
   /** Returns the per-view rate limit for changes; none if omitted. Called when a stream opens. */
-  readonly pace?: () => ViewRateLimit | undefined
+  readonly pace?: () => RateLimit | undefined
   /** Maximum cached views. Defaults to 16,384. */
   readonly maxViews?: number
   /** Maximum cached views of whole entries, which use more memory. Defaults to 4,096. */

@@ -5,18 +5,21 @@ import {
   deleteBindingRule,
   readAuthMethod,
   setAuthMethod,
+  unknownBindType,
   updateBindingRule,
   type AuthMethodRequest,
 } from '../../../acl/store/index.js'
 import { invalidAcl } from '../../../catalog/index.js'
 import { isSecondary } from '../../../config/index.js'
+import { laterVersionHint } from '../../../consul-version.js'
 import { MusterError } from '../../../lib/errors.js'
 import { compareText } from '../../../lib/text/text-order.js'
 import { assertSelector } from '../../../acl/auth/index.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
+import { absentObject, deletedObject } from '../../response/rejections.js'
 import type { Deps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
-import { absent, builtJson } from '../../reads/reads.js'
+import { builtJson } from '../../reads/reads.js'
 import { required } from '../../reads/selection.js'
 import { readAuthMethodBody, readBindingRule } from '../../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../../route.js'
@@ -124,7 +127,9 @@ function showMethod({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiR
   const name = required(request.rest, noName)
   return reads.unshared(request, catalog.authMethods.topics.one(name), () => {
     const method = catalog.authMethods.get(name)
-    return method === undefined ? absent : builtJson(JSON.stringify(authMethodJson(method, catalog)))
+    return method === undefined
+      ? absentObject(request.consul, 'auth method')
+      : builtJson(JSON.stringify(authMethodJson(method, catalog)))
   })
 }
 
@@ -138,20 +143,20 @@ function namedInPath({ body, rest }: ApiRequest): AuthMethodRequest {
 
 async function setMethod(
   { catalog, settings }: Deps,
-  { logins }: AclCall,
+  { logins, request: { consul } }: AclCall,
   request: AuthMethodRequest,
 ): Promise<ApiResponse> {
   if (request.tokenLocality === 'global' && isSecondary(settings()))
     throw invalidAcl("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter")
-  await logins.assertAnswers(readAuthMethod(catalog, request))
+  await logins.assertAnswers(readAuthMethod(catalog, request, consul.maxTokenLifetime))
   const { result } = await catalog.execute(setAuthMethod(request, randomUUID()))
   const method = catalog.authMethods.get(result)
   if (method === undefined) throw deletedAfterWrite('auth method')
   return json(authMethodJson(method, catalog))
 }
 
-async function removeMethod({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
-  return json((await catalog.execute(deleteAuthMethod(required(rest, noName)))).result)
+async function removeMethod({ catalog }: Deps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
+  return deletedObject(consul, 'auth method', (await catalog.execute(deleteAuthMethod(required(rest, noName)))).result)
 }
 
 function listRules({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
@@ -166,23 +171,31 @@ function showRule({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRes
   const id = required(request.rest, noId)
   return reads.unshared(request, catalog.bindingRules.topics.one(id), () => {
     const rule = catalog.bindingRules.get(id)
-    return rule === undefined ? absent : builtJson(JSON.stringify(bindingRuleJson(rule, catalog)))
+    return rule === undefined
+      ? absentObject(request.consul, 'binding rule')
+      : builtJson(JSON.stringify(bindingRuleJson(rule, catalog)))
   })
 }
 
-async function createRule({ catalog }: Deps, { body }: ApiRequest): Promise<ApiResponse> {
-  const given = readBindingRule(body)
+async function createRule({ catalog }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  const given = ruleIn(request)
   assertSameId(given.id, '')
   const { result } = await catalog.execute(createBindingRule({ ...given, id: randomUUID() }, assertSelector))
   return ruleResponse(catalog, result)
 }
 
-async function updateRule({ catalog }: Deps, { body, rest }: ApiRequest): Promise<ApiResponse> {
-  const id = required(rest, noId)
-  const given = readBindingRule(body)
+async function updateRule({ catalog }: Deps, request: ApiRequest): Promise<ApiResponse> {
+  const id = required(request.rest, noId)
+  const given = ruleIn(request)
   assertSameId(given.id, id)
   const { result } = await catalog.execute(updateBindingRule({ ...given, id }, assertSelector))
   return ruleResponse(catalog, result)
+}
+
+function ruleIn({ body, consul }: ApiRequest): ReturnType<typeof readBindingRule> {
+  const rule = readBindingRule(body)
+  if (consul.unknownBindTypes.includes(rule.bindType)) throw unknownBindType(rule.bindType, laterVersionHint)
+  return rule
 }
 
 function assertSameId(given: string, id: string): void {
@@ -190,8 +203,8 @@ function assertSameId(given: string, id: string): void {
     throw new MusterError('ACL_ID', 'Bad request: BindingRule ID in URL and payload do not match', { status: 400 })
 }
 
-async function removeRule({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
-  return json((await catalog.execute(deleteBindingRule(required(rest, noId)))).result)
+async function removeRule({ catalog }: Deps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
+  return deletedObject(consul, 'binding rule', (await catalog.execute(deleteBindingRule(required(rest, noId)))).result)
 }
 
 function ruleResponse(catalog: Deps['catalog'], id: string): ApiResponse {

@@ -1,9 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { unknownRuleWords } from '../../../acl/policy/index.js'
-import { aclNotFound, type Policy } from '../../../catalog/index.js'
+import { readOnlyPolicyId, type Policy } from '../../../catalog/index.js'
 import { createPolicy, deletePolicy, updatePolicy } from '../../../acl/store/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
+import { absentObject, deletedObject } from '../../response/rejections.js'
 import type { Deps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
 import { builtJson } from '../../reads/reads.js'
@@ -66,7 +67,10 @@ export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
 
 function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
   return reads.unshared(request, catalog.policies.topics.all(), () =>
-    mappedJsonList(catalog.policies.all(), policy => policyStubJson(policy, catalog)),
+    mappedJsonList(
+      catalog.policies.all().filter(({ id }) => id !== readOnlyPolicyId || request.consul.listsReadOnlyPolicy),
+      policy => policyStubJson(policy, catalog),
+    ),
   )
 }
 
@@ -78,7 +82,7 @@ function show(
   const text = required(request.rest, 'Bad request: Missing policy ID')
   return reads.unshared(request, catalog.policies.topics.all(), () => {
     const policy = find(text)
-    if (policy === undefined) throw aclNotFound()
+    if (policy === undefined) return absentObject(request.consul, 'policy')
     return builtJson(JSON.stringify(policyJson(policy, catalog)))
   })
 }
@@ -98,9 +102,9 @@ async function update({ catalog }: Deps, { body, rest }: ApiRequest): Promise<Ap
   return policyResponse(catalog, (await catalog.execute(updatePolicy({ ...given, id }))).result)
 }
 
-async function remove({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: Deps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing policy ID')
-  return json((await catalog.execute(deletePolicy(id))).result)
+  return deletedObject(consul, 'policy', (await catalog.execute(deletePolicy(id))).result)
 }
 
 /** Returns the written policy, with a warning header for unknown keywords in its rules. */

@@ -3,9 +3,10 @@ import { createRole, deleteRole, updateRole } from '../../../acl/store/index.js'
 import type { Role } from '../../../catalog/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
+import { absentObject, deletedObject } from '../../response/rejections.js'
 import type { Deps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
-import { absent, builtJson } from '../../reads/reads.js'
+import { builtJson } from '../../reads/reads.js'
 import { required } from '../../reads/selection.js'
 import { readRole } from '../../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../../route.js'
@@ -78,7 +79,9 @@ function show(
   const text = required(request.rest, 'Bad request: Missing role ID')
   return reads.unshared(request, catalog.roles.topics.all(), () => {
     const role = find(text)
-    return role === undefined ? absent : builtJson(JSON.stringify(roleJson(role, catalog)))
+    return role === undefined
+      ? absentObject(request.consul, 'role')
+      : builtJson(JSON.stringify(roleJson(role, catalog)))
   })
 }
 
@@ -100,9 +103,9 @@ function assertSameId(given: string, id: string): void {
     throw new MusterError('ACL_ID', 'Bad request: Role ID in URL and payload do not match', { status: 400 })
 }
 
-async function remove({ catalog }: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: Deps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing role ID')
-  return json((await catalog.execute(deleteRole(id))).result)
+  return deletedObject(consul, 'role', (await catalog.execute(deleteRole(id))).result)
 }
 
 function roleResponse(catalog: Deps['catalog'], id: string): ApiResponse {

@@ -1,8 +1,16 @@
 import { randomUUID } from 'node:crypto'
-import { cloneToken, createToken, deleteToken, liveToken, updateToken } from '../../../acl/store/index.js'
+import {
+  cloneToken,
+  createToken,
+  deleteToken,
+  findLiveToken,
+  liveToken,
+  updateToken,
+} from '../../../acl/store/index.js'
 import { isLive, type Token } from '../../../catalog/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
+import { absentObject, deletedObject } from '../../response/rejections.js'
 import type { Deps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
 import { builtJson } from '../../reads/reads.js'
@@ -13,6 +21,14 @@ import { policyJson, roleJson, tokenStubJson, tokenJson } from '../../serializer
 import { aclEndpoint, canReadSecrets, type AclCall } from './endpoint.js'
 import { mappedJsonList } from '../../response/body-serializer.js'
 
+const listParameters = {
+  ...waiting,
+  policy: 'Only tokens linked to the policy with this ID.',
+  role: 'Only tokens linked to the role with this ID.',
+  authmethod: 'Only tokens created by a login with this auth method.',
+  servicename: 'Only tokens with this service identity, or with the templated policy `builtin/service` of this name.',
+}
+
 /** `/v1/acl/tokens` and `/v1/acl/token`. */
 export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
   {
@@ -20,12 +36,7 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
     accepts: 'forwarded',
     GET: {
       summary: 'List tokens',
-      parameters: {
-        ...waiting,
-        policy: 'Only tokens linked to the policy with this ID.',
-        role: 'Only tokens linked to the role with this ID.',
-        authmethod: 'Only tokens created by a login with this auth method.',
-      },
+      parameters: listParameters,
       ...aclEndpoint(deps, 'acl:read', call => list(deps, call), 'tokenReads'),
     },
   },
@@ -87,9 +98,16 @@ function list({ catalog, clock, reads }: Deps, call: AclCall): Promise<ApiRespon
   })
 }
 
-/** Returns the predicate for a token list's `policy`, `role` or `authmethod` filter. */
+/** Returns the predicate for a token list's `policy`, `role`, `authmethod` or `servicename` filter. */
 function wantedTokens({ query }: AclCall['request']): (token: Token) => boolean {
   const [policy, role, method] = [query.first('policy'), query.first('role'), query.first('authmethod')]
+  const service = query.first('servicename').toLowerCase()
+  if (service !== '' && policy + role + method !== '')
+    throw new MusterError('ACL_FILTER', 'can only filter by one of policy, role, serviceName, or methodName at a time')
+  if (service !== '')
+    return ({ serviceIdentities, templatedPolicies }) =>
+      serviceIdentities.some(one => one.service === service)
+      || templatedPolicies.some(({ template, name }) => template === 'builtin/service' && name === service)
   if ([policy, role, method].filter(given => given !== '').length > 1)
     throw new MusterError('ACL_FILTER', 'can only filter by one of policy, role, or methodName at a time')
   return ({ policies, roles, login }) =>
@@ -99,7 +117,9 @@ function wantedTokens({ query }: AclCall['request']): (token: Token) => boolean 
 }
 
 async function create({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
-  const { result } = await catalog.execute(createToken(readToken(request.body), newTokenIds(), clock.now()))
+  const { result } = await catalog.execute(
+    createToken(readToken(request.body), newTokenIds(), clock.now(), request.consul.maxTokenLifetime),
+  )
   return tokenResponse(catalog, result)
 }
 
@@ -120,7 +140,7 @@ async function clone({ catalog, clock }: Deps, { request }: AclCall): Promise<Ap
 
 async function remove({ catalog }: Deps, { request, secret }: AclCall): Promise<ApiResponse> {
   const accessor = required(request.rest, 'Bad request: Missing token ID')
-  return json((await catalog.execute(deleteToken(accessor, secret))).result)
+  return deletedObject(request.consul, 'token', (await catalog.execute(deleteToken(accessor, secret))).result)
 }
 
 /** Returns a token that was just written, including its secret. */
@@ -134,7 +154,8 @@ function show(deps: Deps, call: AclCall): Promise<ApiResponse> {
   const { catalog, clock, reads } = deps
   const accessor = required(call.request.rest, 'Bad request: Missing token ID')
   return reads.unshared(call.request, catalog.tokens.topics.one(accessor), caller => {
-    const token = liveToken(catalog, accessor, clock.now())
+    const token = findLiveToken(catalog, accessor, clock.now())
+    if (token === undefined) return absentObject(call.request.consul, 'token')
     return builtJson(JSON.stringify(tokenReadJson(deps, call, token, canReadSecrets({ caller }))))
   })
 }

@@ -3,6 +3,7 @@ import type { RequestNeeds } from '../../access/requirements.js'
 import { MusterError } from '../../../lib/errors.js'
 import { isCheckStatus, type CheckStatus } from '../../../catalog/model/health.js'
 import { empty, type ApiResponse } from '../../response/api-response.js'
+import { rejectUnknownEntry } from '../../response/rejections.js'
 import { decodeBody, object, string } from '../../request/decode.js'
 import type { Deps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
@@ -54,10 +55,11 @@ function update(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
 
 async function reportStatus(
   { agent, settings }: Deps,
-  { rest: id, caller }: ApiRequest,
+  { rest: id, caller, consul }: ApiRequest,
   status: CheckStatus,
   output: string,
 ): Promise<ApiResponse> {
+  rejectUnknownEntry(consul, 'check', id, agent.checks())
   requireCheckWrite(caller, agent, settings().nodeName, id)
   await agent.reportTtl(id, status, output)
   return empty()

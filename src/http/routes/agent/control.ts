@@ -1,4 +1,6 @@
 import { withLegacyFields } from '../../../compat/lower-case-reports.js'
+import { MusterError } from '../../../lib/errors.js'
+import { sameName } from '../../../lib/text/same-name.js'
 import { decodeBody, object, string } from '../../request/decode.js'
 import { decodedAs } from '../../request/json-body.js'
 import { empty, json, text, type ApiResponse } from '../../response/api-response.js'
@@ -62,7 +64,10 @@ const membershipRoutes = (deps: Deps): readonly Route[] => [
     accepts: 'local',
     PUT: {
       summary: 'Force a failed member to leave',
-      parameters: { prune: 'Also remove the member from the list, instead of showing it as `left`.' },
+      parameters: {
+        prune: 'Also remove the member from the list, instead of showing it as `left`.',
+        wan: 'Look only among the WAN members, which are named `node.datacenter`.',
+      },
       needs: { resource: 'operator', access: 'write' },
       shows: 'nothing secret',
       answer: request => forceLeave(deps, request),
@@ -119,7 +124,13 @@ async function join({ membership }: Deps, { rest, query }: ApiRequest): Promise<
 }
 
 async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequest): Promise<ApiResponse> {
-  await membership.forceLeave(required(rest, 'Missing node name'), query.has('prune'), caller.secret)
+  const name = required(rest, 'Missing node name')
+  if (query.has('wan') && !membership.wanMembers().some(member => sameName(member.name, name))) {
+    throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `agent: No node found with name '${name}'`, {
+      hint: 'send the request to a server; `muster members -wan` lists the names of the WAN members',
+    })
+  }
+  await membership.forceLeave(name, query.has('prune'), caller.secret)
   return empty()
 }
 

@@ -1,4 +1,7 @@
-import type { InfoGauge } from '../../../lib/telemetry/index.js'
+import type { Writable } from 'node:stream'
+import type { EndSignal } from '../../../lib/async/end-signal.js'
+import { pause } from '../../../lib/async/pause.js'
+import { intervalMilliseconds, type InfoGauge } from '../../../lib/telemetry/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { visibleDenials } from '../../access/sync-denials.js'
 import { json, text, type ApiResponse } from '../../response/api-response.js'
@@ -25,6 +28,19 @@ export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
     },
   },
   {
+    path: '/v1/agent/metrics/stream',
+    accepts: 'local',
+    whileNotReady: true,
+    GET: {
+      summary: 'Stream metrics',
+      details:
+        'Sends one JSON object every ten seconds, until the client disconnects or its token loses the permission.',
+      needs: agentRead(deps),
+      shows: 'nothing secret',
+      answer: request => metricsStream(deps, request),
+    },
+  },
+  {
     path: '/metrics',
     accepts: 'local',
     whileNotReady: true,
@@ -36,6 +52,31 @@ export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
     },
   },
 ]
+
+function metricsStream(deps: Deps, request: ApiRequest): ApiResponse {
+  if (request.query.first('format') === 'prometheus')
+    return text('the stream is JSON only; scrape /metrics instead', 400)
+  return {
+    kind: 'stream',
+    type: 'application/json',
+    headers: [],
+    start: sink => {
+      void deps.revocations.during(request, ended => streamMetrics(deps, request, sink, ended))
+    },
+  }
+}
+
+/** Skips the intervals in which the client has not yet read the previous one. */
+async function streamMetrics(deps: Deps, request: ApiRequest, sink: Writable, ended: EndSignal): Promise<void> {
+  void deps.revocations.keepFresh(request.caller, ended)
+  for (;;) {
+    await pause(deps.clock, intervalMilliseconds, ended)
+    const report = await deps.metrics.json([deniedGauge(deps, request)])
+    if (ended.aborted) break
+    if (!sink.writableNeedDrain) sink.write(`${JSON.stringify(report)}\n`)
+  }
+  sink.end()
+}
 
 const metricsOf = async (deps: Deps, request: ApiRequest): Promise<ApiResponse> =>
   wantsPrometheus(request) ? prometheus(deps, request) : json(await deps.metrics.json([deniedGauge(deps, request)]))

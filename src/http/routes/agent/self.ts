@@ -2,6 +2,8 @@ import { ResultFilter } from '../../../acl/policy/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { Deps } from '../../deps.js'
+import { filter } from '../../parameters.js'
+import { itemFilter } from '../../reads/item-filter.js'
 import { ChangeCount } from '../../reads/change-count.js'
 import { builtJson } from '../../reads/reads.js'
 import type { ApiRequest, Handler, Route } from '../../route.js'
@@ -10,14 +12,15 @@ import { hostReport } from '../../serializers/host-report.js'
 import { isReadinessLevel, readinessLevels, readyAt } from '../../../agent/index.js'
 import { isSingleServer } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
-import { apiVersion, version } from '../../../version.js'
+import { buildDate, consulVersions, nodeMetaOf } from '../../../consul-version.js'
+import { version } from '../../../version.js'
 import { aclFilterHeaders } from '../../reads/acl-filter-headers.js'
 import { memberJson, unheardJson } from '../../serializers/agent-json.js'
 import { coordinateJson } from '../../serializers/coordinate-json.js'
 import { debugConfigJson } from '../../serializers/debug-config-json.js'
 import { restartsJson } from '../../serializers/reload-json.js'
 
-/** `/v1/agent/self`, `members`, `host` and `ready`. */
+/** `/v1/agent/self`, `members`, `host`, `ready` and `version`. */
 export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/self',
@@ -37,6 +40,7 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'List the members of the cluster',
       parameters: {
+        ...filter,
         wan: 'Any non-empty value lists the servers of all datacenters.',
         segment: 'Consul Enterprise only: any value other than `_all` is rejected.',
       },
@@ -72,7 +76,21 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
       answer: request => ready(deps, request),
     },
   },
+  versionRoute,
 ]
+
+const versionRoute: Route = {
+  path: '/v1/agent/version',
+  accepts: 'local',
+  whileNotReady: true,
+  GET: {
+    summary: 'Show the version',
+    details: "`HumanVersion` is the Consul version that the agent reports, and `SHA` is muster's version.",
+    needs: 'nothing',
+    shows: 'nothing secret',
+    answer: ({ consul }) => json({ SHA: version, BuildDate: buildDate, HumanVersion: consul.reported, FIPS: '' }),
+  },
+}
 
 /** Nanoseconds per millisecond. */
 const nanoseconds = 1e6
@@ -101,6 +119,7 @@ function cachedSelf(deps: Deps): Handler {
 /** Consul's client and Prometheus decode this as a map of objects, so every top-level value must be an object. */
 async function self({ settings, agent, membership, places, clock }: Deps) {
   const now = settings()
+  const consul = consulVersions[now.consulVersion]
   const member = membership.members().find(({ name }) => name === now.nodeName)
   return {
     Config: {
@@ -108,9 +127,9 @@ async function self({ settings, agent, membership, places, clock }: Deps) {
       PrimaryDatacenter: now.primaryDatacenter,
       NodeName: now.nodeName,
       NodeID: agent.nodeId,
-      Revision: '',
+      ...consul.build,
       Server: now.server,
-      Version: apiVersion,
+      Version: consul.reported,
       MusterVersion: version,
       // In nanoseconds. Patroni reads this for the shortest TTL that it may request.
       SessionTTLMin: Math.round(now.sessionTtlMin * nanoseconds),
@@ -118,15 +137,18 @@ async function self({ settings, agent, membership, places, clock }: Deps) {
     },
     DebugConfig: debugConfigJson(now, agent.nodeId),
     Coord: places?.own === undefined ? null : coordinateJson(places.own),
-    Member: member === undefined ? null : memberJson(member),
+    Member: member === undefined ? null : memberJson(member, consul),
     Stats: await agentStats({ settings: now, agent, membership, uptime: clock.monotonic() }),
-    Meta: now.nodeMeta,
+    Meta: nodeMetaOf(now),
     // Service mesh tools read this for the supported proxies, of which there are none.
     xDS: { SupportedProxies: {} },
   }
 }
 
-function members({ membership, standing }: Deps, { query, caller, shows }: ApiRequest): ApiResponse {
+async function members(
+  { membership, standing, filterWork }: Deps,
+  { query, caller, shows, gone, consul }: ApiRequest,
+): Promise<ApiResponse> {
   const aclFilter = ResultFilter.of(caller, shows)
   const wan = query.first('wan') !== ''
   const segment = query.first('segment')
@@ -136,12 +158,21 @@ function members({ membership, standing }: Deps, { query, caller, shows }: ApiRe
     throw new MusterError('HTTP_PARAMETER', `segment "${segment}" not found: there are no network segments`, {
       status: 400,
     })
+  const selection = itemFilter(query, 'member', filterWork)
   const unheard = standing.unheard()
-  const shown = wan
-    ? aclFilter.of(membership.wanMembers(), one => aclFilter.sees('node', nodeOfWanMember(one.name))).map(memberJson)
+  const visible = wan
+    ? aclFilter
+        .of(membership.wanMembers(), one => aclFilter.sees('node', nodeOfWanMember(one.name)))
+        .map(member => memberJson(member, consul))
     : aclFilter
         .of(membership.members(), ({ name }) => aclFilter.sees('node', name))
-        .map(member => ({ ...memberJson(member), ...(unheard !== undefined && unheardJson(member, unheard)) }))
+        .map(member => ({ ...memberJson(member, consul), ...(unheard !== undefined && unheardJson(member, unheard)) }))
+  const shown =
+    (await selection?.keep(
+      visible,
+      one => one,
+      () => !gone().aborted,
+    )) ?? visible
   return json(shown, 200, aclFilterHeaders({ leftOut: aclFilter.leftOut, isEmpty: shown.length === 0 }, caller, shows))
 }
 

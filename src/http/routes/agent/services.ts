@@ -19,6 +19,7 @@ import type { Deps } from '../../deps.js'
 import { filter } from '../../parameters.js'
 import { itemFilter, buildFiltered, type ItemFilter } from '../../reads/item-filter.js'
 import { parseJson } from '../../request/json-body.js'
+import { rejectUnknownEntry } from '../../response/rejections.js'
 import type { Source } from '../../response/prepared-body.js'
 import { readWait } from '../../reads/read-options.js'
 import { checkWarnings, serviceWarnings, warningHeader } from '../../middleware/registration-warnings.js'
@@ -282,8 +283,9 @@ async function register({ agent, catalog, settings }: Deps, request: ApiRequest)
   return empty(200, warningHeader(serviceWarnings(definition, agent.checks())))
 }
 
-async function deregister({ agent }: Deps, { rest: id, caller }: ApiRequest): Promise<ApiResponse> {
+async function deregister({ agent }: Deps, { rest: id, caller, consul }: ApiRequest): Promise<ApiResponse> {
   if (id === '') throw new MusterError('HTTP_MISSING', 'ServiceID missing', { status: 500 })
+  rejectUnknownEntry(consul, 'service', id, agent.services())
   const found = agent.services().get(id)
   requireServiceWriteById(caller, agent, id)
   await agent.deregisterService(id)
@@ -304,6 +306,8 @@ async function registerCheck({ agent, catalog, settings }: Deps, request: ApiReq
   const { body, query, caller, header } = request
   const definition = checkFromApi(parseJson(body), settings(), secretOf(query, header))
   const { nodeName } = settings()
+  if (definition.serviceId !== '')
+    rejectUnknownEntry(request.consul, 'service of a check', definition.serviceId, agent.services())
   requireCheckOwnerWrite(caller, agent, nodeName, definition.serviceId)
   if (agent.checks().has(definition.id)) requireCheckWrite(caller, agent, nodeName, definition.id)
   requireAliasTargetRead(caller, definition, { agent, catalog, nodeName })
@@ -311,8 +315,12 @@ async function registerCheck({ agent, catalog, settings }: Deps, request: ApiReq
   return empty(200, warningHeader(checkWarnings(definition, agent.checks())))
 }
 
-async function deregisterCheck({ agent, settings }: Deps, { rest: id, caller }: ApiRequest): Promise<ApiResponse> {
+async function deregisterCheck(
+  { agent, settings }: Deps,
+  { rest: id, caller, consul }: ApiRequest,
+): Promise<ApiResponse> {
   if (id === '') throw new MusterError('HTTP_MISSING', 'CheckID missing', { status: 500 })
+  rejectUnknownEntry(consul, 'check', id, agent.checks())
   requireCheckWrite(caller, agent, settings().nodeName, id)
   await agent.deregisterCheck(id)
   return empty()
@@ -325,15 +333,19 @@ function serviceId({ rest }: ApiRequest): string {
 
 async function setMaintenance(
   { agent }: Deps,
-  { query, caller }: ApiRequest,
+  { query, caller, consul }: ApiRequest,
   id: string | undefined,
 ): Promise<ApiResponse> {
-  if (id !== undefined) requireServiceWriteById(caller, agent, id)
+  if (id !== undefined && !caller.unrestricted) {
+    rejectUnknownEntry(consul, 'service', id, agent.services())
+    requireServiceWriteById(caller, agent, id)
+  }
   const word = query.first('enable')
   if (!query.has('enable')) throw new MusterError('HTTP_MISSING', 'Missing value for enable', { status: 400 })
   const enable = parseBool(word)
   if (enable === undefined)
     throw new MusterError('HTTP_PARAMETER', `Invalid value for enable: "${word}"`, { status: 400 })
   if (await agent.setMaintenance(id, enable, query.first('reason'))) return empty()
+  rejectUnknownEntry(consul, 'service', id ?? '', agent.services())
   return text(`No service registered with ID "${id ?? ''}"`, 404)
 }

@@ -56,9 +56,13 @@ export function operatorOf({ operator }: Membership): ClusterOperator {
   return operator
 }
 
-async function configuration({ membership, settings }: Deps, { query, header }: ApiRequest): Promise<ApiResponse> {
+async function configuration(
+  { membership, settings }: Deps,
+  { query, header, consul }: ApiRequest,
+): Promise<ApiResponse> {
   const { consistency } = readOptions(query, header('cache-control'), settings())
   const { index, servers } = await operatorOf(membership).raft({ stale: consistency === 'stale' })
+  const indexes = consul.hasRaftIndexes ? await lastIndexes(membership) : undefined
   return json({
     Servers: servers.map(({ id, node, address, leader, voter }) => ({
       ID: id,
@@ -67,9 +71,16 @@ async function configuration({ membership, settings }: Deps, { query, header }: 
       Leader: leader,
       ProtocolVersion: raftProtocol,
       Voter: voter,
+      ...(indexes && { LastIndex: indexes.get(id) ?? 0 }),
     })),
     Index: index,
   })
+}
+
+/** Returns each server's last Raft index by ID. Only the leader knows them, so there are none without one. */
+async function lastIndexes(membership: Membership): Promise<ReadonlyMap<string, number>> {
+  const { servers } = membership.leader() === '' ? { servers: [] } : await operatorOf(membership).health()
+  return new Map(servers.map(({ id, lastIndex }) => [id, lastIndex]))
 }
 
 /** The Raft protocol version of Consul servers since 1.0, which Consul clients print. */

@@ -1,26 +1,46 @@
-import type { CatalogReads } from '../../../catalog/index.js'
+import { tokenForHeader, tokenHeader } from '../../../acl/model/token-header.js'
+import { anonymousSecret, type CatalogReads } from '../../../catalog/index.js'
+import { fieldsOf, tryParseObject, type Fields } from '../../../lib/data/plain-data.js'
+import { MusterError } from '../../../lib/errors.js'
 import type { Deps } from '../../deps.js'
 import { freshness } from '../../parameters.js'
 import { freshRead } from '../../reads/fresh-read.js'
-import type { Route } from '../../route.js'
+import type { ApiRequest, Route } from '../../route.js'
 
-/** `/v1/operator/usage`: counts of what is registered in this datacenter, in the format of Consul 1.14 and later. */
+/** `/v1/operator/usage`: counts of what is registered in a datacenter, in the format of Consul 1.14 and later. */
 export const operatorUsageRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/operator/usage',
     accepts: 'forwarded',
     GET: {
       summary: 'Count nodes and services and their instances',
-      parameters: freshness,
+      parameters: { ...freshness, global: 'Count in every known datacenter.' },
       needs: { resource: 'operator', access: 'read' },
       shows: 'nothing secret',
       answer: request =>
-        freshRead(deps, request, () => ({
-          members: `"Usage":${JSON.stringify({ [deps.settings().datacenter]: usage(deps.catalog) })}`,
+        freshRead(deps, request, async () => ({
+          members: `"Usage":${JSON.stringify({ ...(await remoteUsage(deps, request)), [deps.settings().datacenter]: usage(deps.catalog) })}`,
         })),
     },
   },
 ]
+
+/** Returns the counts of the other datacenters if the request has `?global`. Fails if one of them fails. */
+async function remoteUsage(
+  { membership, settings, ask, closing }: Deps,
+  { query, caller }: ApiRequest,
+): Promise<Fields> {
+  if (!query.flag('global', 'Invalid value for ?global')) return {}
+  const headers = [tokenHeader, tokenForHeader(caller.secret || anonymousSecret)]
+  const others = membership.datacenters().filter(name => name !== settings().datacenter)
+  const counts = others.map(async name => {
+    const target = `/v1/operator/usage?dc=${encodeURIComponent(name)}`
+    const { status, body } = await ask({ method: 'GET', target, headers }, closing)
+    if (status !== 200) throw new MusterError('HTTP_DATACENTER', `datacenter ${name}: ${body}`, { status })
+    return Object.entries(fieldsOf(tryParseObject(body)?.Usage))
+  })
+  return Object.fromEntries((await Promise.all(counts)).flat())
+}
 
 /**
  * Without a service mesh, every instance is an ordinary service. As in Consul, the `consul` service is not billable.

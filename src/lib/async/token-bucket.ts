@@ -1,17 +1,16 @@
-/** Rate limit for one view's changes: `rate` per second, with bursts of up to `burst`. */
-export interface ViewRateLimit {
+/** `rate` events per second, with bursts of up to `burst`. */
+export interface RateLimit {
   readonly rate: number
   readonly burst: number
 }
 
-/** Token bucket for one view's changes. */
-export class ViewTokenBucket {
-  readonly #limit: ViewRateLimit
+export class TokenBucket {
+  readonly #limit: RateLimit
   #left: number
   #at: number
 
   /** @param now in milliseconds, like all times in this class */
-  constructor(pace: ViewRateLimit, now: number) {
+  constructor(pace: RateLimit, now: number) {
     this.#limit = pace
     this.#left = pace.burst
     this.#at = now

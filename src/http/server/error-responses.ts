@@ -1,0 +1,52 @@
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import type { Callers } from '../access/caller.js'
+import type { Deps } from '../deps.js'
+import { hintHeaders, text, type ApiResponse } from '../response/api-response.js'
+import { rejectionOf } from '../response/rejections.js'
+import type { ApiRequest, Route } from '../route.js'
+import { RequestFailureLog } from './failure-log.js'
+import { redactPathSecret } from './request-log.js'
+
+export interface ErrorResponseDeps extends Pick<Deps, 'log' | 'clock'> {
+  /** False only if this agent knows that the ACL system has not been bootstrapped. */
+  readonly isBootstrapped: () => boolean
+}
+
+interface FailedRequest extends Pick<ApiRequest, 'path' | 'consul'> {
+  readonly route: Route | undefined
+}
+
+/** Converts thrown errors to responses. Logs 5xx errors, without the query string because it may contain a token. */
+export class ErrorResponses {
+  readonly #deps: ErrorResponseDeps
+  readonly #callers: Callers
+  readonly #failureLog: RequestFailureLog
+
+  constructor(deps: ErrorResponseDeps, callers: Callers) {
+    this.#deps = deps
+    this.#callers = callers
+    this.#failureLog = new RequestFailureLog(deps.log, deps.clock)
+  }
+
+  /** The body is the single line that Consul would send, since clients compare it; the hint goes in a header. */
+  of(method: string, error: unknown, { path, route, consul }: FailedRequest): ApiResponse {
+    const shown = (text: string): string => redactPathSecret(text, path, route)
+    const fields = {
+      method,
+      path: shown(path),
+      error: shown(errorMessage(error)),
+      ...(error instanceof MusterError && error.hint !== undefined && { hint: shown(error.hint) }),
+    }
+    if (!(error instanceof MusterError)) {
+      this.#deps.log.error('a request failed unexpectedly', {
+        ...fields,
+        stack: error instanceof Error ? error.stack : undefined,
+      })
+      return text(`internal error: ${errorMessage(error)}`, 500)
+    }
+    this.#callers.failed(error, { method, path: fields.path })
+    const { status, message } = rejectionOf(error, consul, this.#deps.isBootstrapped)
+    if (status >= 500) this.#failureLog.warn(error.code, { ...fields, status })
+    return text(message, status, [...(status === 503 ? ['Retry-After', '1'] : []), ...hintHeaders(error.hint)])
+  }
+}

@@ -1,0 +1,41 @@
+import t from 'tap'
+import { findings, openConf } from './support.js'
+
+void t.test('the keys of current Consul releases are accepted, and those with an effect are resolved', async t => {
+  const rule = { name: 'r', auth_method: 'm', bind_type: 'templated-policy', bind_name: 'builtin/service' }
+  const load = openConf(t, {
+    'agent.json': {
+      consul_version: '1.21',
+      disable_kv_key_validation: true,
+      performance: { enable_xds_load_balancing: false },
+      limits: { request_limits: { mode: 'enforcing', read_rate: 100, write_rate: 0.5 } },
+      watches: [{ type: 'nodes', filter: 'Meta.rack == r1', args: ['true'] }],
+      acl: {
+        enabled: true,
+        declared: {
+          policies: [{ name: 'team/web', rules: '' }],
+          roles: [{ name: 'audit', policies: ['builtin/global-read-only', 'team/web'] }],
+          auth_methods: [{ name: 'm', type: 'jwt', max_token_ttl: '720h', config: { JWKSURL: 'http://127.0.0.1:1' } }],
+          binding_rules: [{ ...rule, bind_vars: { name: 'web' } }],
+        },
+      },
+    },
+  }).source.load()
+  t.strictSame(
+    load.diagnostics.filter(({ severity }) => severity === 'error'),
+    [],
+  )
+  t.match(load.settings, {
+    consulVersion: '1.21',
+    limits: { requestLimits: { mode: 'enforcing', readRate: 100, writeRate: 0.5 } },
+  })
+  t.match(JSON.stringify([...load.declared.access.values()]), '"bindVars":{"name":"web"}')
+})
+
+void t.test('an unknown version is an error, and an unknown mode of the request limits a warning', async t => {
+  const found = (content: object) => openConf(t, { 'agent.json': content }).source.load()
+  t.match(found({ consul_version: '1.15' }).diagnostics, [{ severity: 'error', message: /consul_version/ }])
+  const load = found({ limits: { request_limits: { mode: 'strict' } } })
+  t.match(load.diagnostics, [{ severity: 'warning' }], findings(load).join())
+  t.match(load.settings, { consulVersion: '1.10', limits: { requestLimits: { mode: 'disabled' } } })
+})

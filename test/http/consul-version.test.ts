@@ -1,0 +1,175 @@
+import t from 'tap'
+import { consulVersionNames } from '../../src/consul-version.js'
+import { signingKey } from '../acl/auth/signing.js'
+import { master, serveAcl } from './acl/served.js'
+import type { Reply } from './support/ask.js'
+import { OperatorTwin } from './support/operator-twin.js'
+import { serve } from './support/serve.js'
+import { client, server } from './support/server-and-client.js'
+
+const shown = ({ status, body }: Reply): string => `${status} ${body}`.trim()
+const absent = '11111111-2222-4333-8444-555555555555'
+const unknown = (kind: string): string =>
+  `404 Unknown ${kind} ID "x". Ensure that the ${kind} ID is passed, not the ${kind} name.`
+const reads = (count: number) => Array.from({ length: count }, () => ({ KV: { Verb: 'get-tree', Key: 'k' } }))
+const method = { Name: 'm', Type: 'jwt', Config: { JWTValidationPubKeys: [signingKey('ES256').pem] } }
+
+/** A request, and how its response begins under each version. */
+type Row = readonly [request: string, v110: string, v121: string, body?: unknown]
+
+const rows: readonly Row[] = [
+  ['PUT /v1/agent/service/deregister/x', '500 Unknown service "x"', unknown('service')],
+  ['PUT /v1/agent/service/maintenance/x?enable=true', '500 Unknown service "x"', unknown('service')],
+  ...['deregister', 'pass', 'warn', 'fail'].map((verb): Row => [
+    `PUT /v1/agent/check/${verb}/x`,
+    '500 Unknown check "x"',
+    unknown('check'),
+  ]),
+  ['PUT /v1/agent/check/update/x', '500 Unknown check "x"', unknown('check'), { Status: 'passing' }],
+  ...[absent, 'name/x'].map((id): Row => [
+    `GET /v1/acl/policy/${id}`,
+    '403 ACL not found',
+    '404 Requested policy does not exist: ACL not found',
+  ]),
+  [`GET /v1/acl/token/${absent}`, '403 ACL not found', '403 token does not exist: ACL not found'],
+  ...['role', 'binding rule', 'auth method'].map((kind): Row => [
+    `GET /v1/acl/${kind.replace(' ', '-')}/${absent}`,
+    '404',
+    `404 Requested ${kind} does not exist: ACL not found`,
+  ]),
+  ...['token', 'policy', 'role', 'binding rule', 'auth method'].map((kind): Row => [
+    `DELETE /v1/acl/${kind.replace(' ', '-')}/${absent}`,
+    '200 true',
+    `404 Cannot find ${kind} to delete`,
+  ]),
+  [
+    'PUT /v1/catalog/register',
+    '500 Must provide service name',
+    '500 Must provide service name (Service.Service)',
+    { Node: 'a', Address: 'a', Service: {} },
+  ],
+  [
+    'GET /v1/acl/tokens?policy=a&role=b',
+    '500 can only filter by one of policy, role, or',
+    '500 can only filter by one of policy, role, serviceName,',
+  ],
+  ['GET /v1/nope', '404', '404 Invalid URL path: not a recognized HTTP API endpoint'],
+  ['GET /nope', '404', '404 Invalid URL path: if attempting'],
+  ['PUT /v1/txn', '413 Transaction contains too many operations (128 > 64)', '200', reads(128)],
+  ['PUT /v1/txn', '413', '413 Transaction contains too many operations (129 > 128)', reads(129)],
+  ['PUT /v1/acl/token', '500 ExpirationTime cannot be more than 24h0m0s', '200', { ExpirationTTL: '87600h' }],
+  ['PUT /v1/acl/token', '400', '400', { ExpirationTTL: 1e300 }],
+  [
+    'PUT /v1/acl/auth-method',
+    '500 MaxTokenTTL 48h0m0s cannot be more than 24h0m0s',
+    '200',
+    { ...method, MaxTokenTTL: '48h' },
+  ],
+  [
+    'PUT /v1/acl/binding-rule',
+    '500 Invalid Binding Rule: unknown BindType "policy"',
+    '200',
+    { AuthMethod: 'm', BindType: 'policy', BindName: 'p' },
+  ],
+]
+
+for (const [column, consulVersion] of consulVersionNames.entries())
+  void t.test(`statuses and messages of ${consulVersion}`, async t => {
+    const { call } = await serveAcl(t, { consulVersion })
+    for (const [request, v110, v121, body] of rows) {
+      const [method = '', path = ''] = request.split(' ')
+      const expected = column === 0 ? v110 : v121
+      t.equal(shown(await call(method, path, body)).slice(0, expected.length), expected, request)
+    }
+  })
+
+void t.test('without ACLs, 1.21 also rejects unknown IDs', async t => {
+  const { put } = await serve(t, { consulVersion: '1.21' })
+  t.equal(shown(await put('/v1/agent/service/deregister/x')), unknown('service'))
+  t.equal(shown(await put('/v1/agent/service/maintenance/x?enable=true')), unknown('service'))
+  t.equal(shown(await put('/v1/agent/check/deregister/x')), unknown('check'))
+  t.equal(
+    shown(await put('/v1/agent/check/register', { Name: 'c', TTL: '1m', ServiceID: 'x' })),
+    '404 ServiceID "x" does not exist',
+  )
+})
+
+void t.test('a denial of 1.21 names the missing permission, but no name that the token may not see', async t => {
+  const { call, ok } = await serveAcl(t, { consulVersion: '1.21' })
+  const { AccessorID, SecretID } = await ok('PUT', '/v1/acl/token', {})
+  const lacks = `Permission denied: token with AccessorID '${AccessorID}' lacks permission`
+  t.equal(shown(await call('PUT', '/v1/kv/a', '', SecretID)), `403 ${lacks} 'key:write' on "a"`)
+  t.equal(shown(await call('GET', '/v1/operator/keyring', undefined, SecretID)), `403 ${lacks} 'keyring:read'`)
+  t.equal(
+    shown(await call('GET', '/v1/acl/tokens', undefined, '')),
+    "403 Permission denied: anonymous token lacks permission 'acl:read'. The anonymous token is used implicitly when a request does not specify a token.",
+  )
+  await call('PUT', '/v1/agent/service/register', { ID: 'one', Name: 'secret' })
+  await ok('PUT', '/v1/catalog/register', { Node: 'a', Address: 'a', Service: { ID: 'one', Service: 'secret' } })
+  t.equal(
+    shown(await call('PUT', '/v1/agent/service/deregister/one', undefined, SecretID)),
+    `403 ${lacks} 'service:write'`,
+  )
+  const operations = [
+    { KV: { Verb: 'set', Key: 'a' } },
+    { Service: { Verb: 'delete', Node: 'a', Service: { ID: 'one' } } },
+  ]
+  t.strictSame((await call('PUT', '/v1/txn', operations, SecretID)).json(), {
+    Results: null,
+    Errors: [
+      { OpIndex: 0, What: `${lacks} 'key:write' on "a"` },
+      { OpIndex: 1, What: `${lacks} 'service:write'` },
+    ],
+  })
+})
+
+void t.test('1.21 reports that the ACL system is not bootstrapped yet', async t => {
+  const { call, ok } = await serveAcl(t, { consulVersion: '1.21' }, false)
+  t.match(shown(await call('GET', '/v1/acl/tokens')), /^403 ACL system must be bootstrapped .*: ACL not found$/)
+  await ok('PUT', '/v1/acl/bootstrap', undefined, '')
+  t.equal(shown(await call('GET', '/v1/acl/tokens', undefined, master)), '403 ACL not found')
+})
+
+void t.test('the reported version', async t => {
+  const [old, current] = [await serve(t), await serve(t, { consulVersion: '1.21' })]
+  for (const { membership } of [old, current]) {
+    membership.operator = new OperatorTwin()
+    membership.list = membership.list.map(member => ({ ...member, tags: { build: '1.10.0:0.2.0' } }))
+  }
+  t.matchStrict((await old.get('/v1/agent/self')).json(), {
+    Config: { Version: '1.10.0', Revision: /^$/, BuildDate: undefined },
+    Meta: { 'consul-version': undefined },
+  })
+  t.match((await current.get('/v1/agent/self')).json(), {
+    Config: { Version: '1.21.0', Revision: /\d/, BuildDate: /^\d{4}-.*Z$/ },
+    DebugConfig: { Version: '1.21.0' },
+    Member: { Tags: { build: /^1\.21\.0:/ } },
+    Meta: { 'rack': 'r1', 'consul-version': '1.21.0' },
+  })
+  t.match((await current.get('/v1/agent/members')).json(), [{ Tags: { build: /^1\.21\.0:/ } }])
+  t.match((await old.get('/v1/agent/version')).json(), {
+    HumanVersion: '1.10.0',
+    SHA: String,
+    BuildDate: String,
+    FIPS: String,
+  })
+  t.match((await current.get('/v1/agent/version')).json(), { HumanVersion: '1.21.0' })
+  t.notMatch((await old.get('/v1/operator/raft/configuration')).body, 'LastIndex')
+  t.match((await current.get('/v1/operator/raft/configuration')).body, /"LastIndex":[1-9]/)
+  const harness = await serve(t, { consulVersion: '1.21', version: '9.9.9' })
+  t.match((await harness.get('/v1/agent/self')).json(), { Meta: { 'consul-version': '9.9.9' } })
+})
+
+void t.test('the version of the agent that receives a request applies, whatever the client claims', async t => {
+  const upstream = await server(t)
+  const [old, current] = [
+    await client(t, [upstream.address]),
+    await client(t, [upstream.address], { consulVersion: '1.21' }),
+  ]
+  const headers = { 'muster-consul-version': '1.21' }
+  const statuses = () =>
+    Promise.all([upstream, old, current].map(async ({ put }) => (await put('/v1/txn', reads(100), { headers })).status))
+  t.strictSame(await statuses(), [413, 413, 200])
+  upstream.server.update({ ...upstream.settings, consulVersion: '1.21' })
+  t.strictSame(await statuses(), [200, 413, 200])
+})

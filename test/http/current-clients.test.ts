@@ -1,0 +1,210 @@
+import t from 'tap'
+import { FakeClock } from '../support/fake-clock.js'
+import { until } from '../support/until.js'
+import { serveAcl } from './acl/served.js'
+import { block, indexOf } from './support/block.js'
+import { OperatorTwin } from './support/operator-twin.js'
+import { serve, type Served } from './support/serve.js'
+import { client, server } from './support/server-and-client.js'
+
+// What Consul added after 1.10, and muster serves under either consul_version.
+
+const instance = (Node: string, Service: string, Tags: readonly string[], env: string) => ({
+  Node,
+  Address: '192.0.2.1',
+  NodeMeta: { rack: Node },
+  Service: { Service, Tags, Meta: { env } },
+})
+
+const filtered = (path: string, expression: string): string => `${path}?filter=${encodeURIComponent(expression)}`
+
+void t.test('the list of services is gathered from the instances that match a filter', async t => {
+  const upstream = await server(t)
+  for (const one of [
+    instance('a', 'web', ['x'], 'prod'),
+    instance('b', 'web', ['y'], 'test'),
+    instance('b', 'db', [], 'prod'),
+  ])
+    await upstream.put('/v1/catalog/register', one)
+  const agent = await client(t, [upstream.address])
+  const path = filtered('/v1/catalog/services', 'ServiceMeta.env == prod')
+  for (const [target, expected] of [
+    [path, { web: ['x'], db: [] }],
+    [`${path}&stale`, { web: ['x'], db: [] }],
+    [`${path}&node-meta=rack:b`, { db: [] }],
+    [filtered('/v1/catalog/services', 'NodeMeta.rack == b and y in ServiceTags'), { web: ['y'] }],
+    [filtered('/v1/catalog/services', 'ServiceName == none'), {}],
+  ] as const)
+    t.strictSame((await agent.get(target)).json(), expected, target)
+  const { reply } = await block(upstream, `${path}&index=${indexOf(await upstream.get(path))}`)
+  await upstream.put('/v1/catalog/register', instance('c', 'other', [], 'test'))
+  await upstream.put('/v1/catalog/register', instance('b', 'web', ['y'], 'prod'))
+  t.strictSame(
+    (await reply).json(),
+    { web: ['x', 'y'], db: [] },
+    'a blocking query wakes when an instance starts to match',
+  )
+})
+
+void t.test('members can be filtered, and a forced leave can be limited to the WAN', async t => {
+  const { get, put, membership } = await serve(t)
+  const names = async (target: string) => ((await get(target)).json() as { Name: string }[]).map(({ Name }) => Name)
+  t.strictSame(await names(filtered('/v1/agent/members', 'Tags["dc"] == dc1 and Status == 1')), ['n1'])
+  t.strictSame(await names(filtered('/v1/agent/members', 'Name != n1')), [])
+  t.strictSame(await names(`${filtered('/v1/agent/members', 'Name != n1')}&wan=1`), ['n1.dc1'])
+  t.match(await put('/v1/agent/force-leave/n1?wan=1'), { status: 500, body: "No node found with name 'n1'" })
+  t.match(await put('/v1/agent/force-leave/n1.dc1?wan=1'), { status: 200 })
+  t.strictSame(membership.told, ['force-leave n1.dc1'])
+})
+
+void t.test('tokens can be listed by service', async t => {
+  const { ok, call } = await serveAcl(t)
+  const templated = (TemplateName: string) => ({
+    TemplatedPolicies: [{ TemplateName, TemplateVariables: { Name: 'web' } }],
+  })
+  for (const [Description, grants] of Object.entries({
+    identity: { ServiceIdentities: [{ ServiceName: 'web' }] },
+    template: templated('builtin/service'),
+    node: templated('builtin/node'),
+    other: { ServiceIdentities: [{ ServiceName: 'web2' }] },
+  }))
+    await ok('PUT', '/v1/acl/token', { Description, ...grants })
+  const found = await ok<{ Description: string }[]>('GET', '/v1/acl/tokens?servicename=web')
+  t.strictSame(found.map(({ Description }) => Description).sort(), ['identity', 'template'])
+  t.match(await call('GET', '/v1/acl/tokens?servicename=web&authmethod=m'), {
+    status: 500,
+    body: 'can only filter by one of',
+  })
+})
+
+void t.test('an unknown field is ignored if it is empty, and rejected otherwise', async t => {
+  const { call, membership } = await serveAcl(t)
+  membership.operator = new OperatorTwin()
+  let n = 0
+  const bodies: readonly (readonly [string, string, (more: object) => unknown])[] = [
+    ['PUT', '/v1/catalog/register', more => ({ Node: 'a', Address: 'a', Service: { Service: 's', ...more }, ...more })],
+    ['PUT', '/v1/catalog/deregister', more => ({ Node: 'a', ...more })],
+    ['PUT', '/v1/agent/service/register', more => ({ Name: 'web', Check: { TTL: '1m', ...more }, ...more })],
+    ['PUT', '/v1/agent/check/register', more => ({ Name: 'c', TTL: '1m', ...more })],
+    ['PUT', '/v1/txn', more => [{ KV: { Verb: 'set', Key: 'k', ...more }, ...more }]],
+    ['POST', '/v1/query', more => ({ Name: `q${n++}`, Service: { Service: 's', Failover: more, ...more } })],
+    ['PUT', '/v1/acl/token', more => more],
+    ['PUT', '/v1/acl/policy', more => ({ Name: `p${n++}`, ...more })],
+    ['PUT', '/v1/operator/autopilot/configuration', more => more],
+  ]
+  for (const [method, path, body] of bodies) {
+    const empty = { A: null, B: '', C: [], D: {}, E: 0, F: false, G: { H: '' }, Namespace: '', Partition: '' }
+    t.match(await call(method, path, body(empty)), { status: 200 }, path)
+    for (const value of ['x', [null], { H: 1 }, true])
+      t.match(await call(method, path, body({ Next: value })), { status: 400, body: 'unknown field "Next"' }, path)
+  }
+})
+
+void t.test('a prepared query takes its failover datacenters as targets', async t => {
+  const asked: string[] = []
+  const others = {
+    nearest: () => ['dc2', 'dc3'],
+    remote: (datacenter: string) => Promise.resolve(asked.push(datacenter) > 0 ? [] : undefined),
+  }
+  const { get } = await serve(t, {}, { others })
+  const create = (Name: string, Failover: object) =>
+    get('/v1/query', { method: 'POST', body: { Name, Service: { Service: 'web', Failover } } })
+  const Targets = [
+    { Peer: '', Datacenter: 'dc3' },
+    { Peer: '', Datacenter: 'dc2' },
+  ]
+  t.match(await create('plain', { NearestN: 0, Datacenters: null, Targets: null }), { status: 200 })
+  const { ID } = (await create('q', { Targets })).json() as { ID: string }
+  t.match((await get(`/v1/query/${ID}`)).json(), [{ Service: { Failover: { Datacenters: null, Targets } } }])
+  t.match((await get('/v1/query/q/execute')).json(), { Failovers: 2 })
+  t.strictSame(asked, ['dc3', 'dc2'])
+  for (const more of [{ NearestN: 1 }, { Datacenters: ['dc2'] }])
+    t.match(await create('both', { Targets, ...more }), {
+      status: 500,
+      body: 'Targets cannot be populated with NearestN or Datacenters',
+    })
+  t.match(await create('peer', { Targets: [{ Peer: 'other' }] }), { status: 400, body: '"Peer"' })
+})
+
+void t.test('get-or-empty returns an absent key without a value', async t => {
+  const { put } = await serve(t)
+  await put('/v1/kv/there', 'x')
+  const reply = await put(
+    '/v1/txn',
+    ['there', 'absent'].map(Key => ({ KV: { Verb: 'get-or-empty', Key, Value: 'eQ==' } })),
+  )
+  t.matchStrict(reply.json(), {
+    Results: [{ KV: { Key: 'there', Value: 'eA==' } }, { KV: { Key: 'absent', Value: null, ModifyIndex: 0 } }],
+    Errors: null,
+  })
+})
+
+void t.test('a session check follows the sessions of its name', async t => {
+  const { get, put }: Served = await serve(t)
+  const check = (CheckID: string, SessionName: string) => ({ CheckID, Type: 'session', Definition: { SessionName } })
+  const Checks = [check('lead', 'leader'), check('other', 'other'), { CheckID: 'up', Status: 'passing' }]
+  const register = (more: object) => put('/v1/catalog/register', { Node: 'a', Address: '192.0.2.1', ...more })
+  const create = async (): Promise<string> =>
+    (
+      (await put('/v1/session/create', { Node: 'a', Name: 'leader', NodeChecks: ['lead', 'up'] })).json() as {
+        ID: string
+      }
+    ).ID
+  const states = async () =>
+    ((await get('/v1/health/node/a')).json() as Record<string, string>[]).map(one =>
+      `${one.CheckID} ${one.Status} ${one.Output}`.trim(),
+    )
+  await register({ Checks })
+  const first = await create()
+  t.strictSame(await states(), [`lead passing Session '${first}' in force`, 'other critical', 'up passing'])
+  await put(`/v1/session/destroy/${first}`)
+  t.strictSame(await states(), [`lead critical Session '${first}' is invalid`, 'other critical', 'up passing'])
+  const second = await create()
+  await register({ Check: { CheckID: 'up', Status: 'critical' } })
+  t.match(await states(), [`lead critical Session '${second}' is invalid`], 'when another check ends the session')
+  await register({ Checks })
+  await create()
+  await put('/v1/catalog/deregister', { Node: 'a', CheckID: 'lead' })
+  t.strictSame(
+    await states(),
+    ['other critical', 'up passing'],
+    'ending its session does not bring a deleted check back',
+  )
+  t.strictSame((await get('/v1/session/list')).json(), [])
+  await register({ Checks })
+  await create()
+  t.match(await put('/v1/catalog/deregister', { Node: 'a' }), { status: 200 })
+  t.strictSame((await get('/v1/health/state/any')).json(), [])
+})
+
+void t.test('the metrics stream responds at once and sends an object for each interval', async t => {
+  const clock = new FakeClock()
+  const { port, metrics } = await serve(t, {}, { clock })
+  let reports = 0
+  metrics.json = () => Promise.resolve({ Report: ++reports })
+  const response = await fetch(`http://127.0.0.1:${port}/v1/agent/metrics/stream`)
+  const reader = response.body?.getReader()
+  for (const Report of [1, 2]) {
+    await clock.advance(10_000)
+    t.strictSame(JSON.parse(Buffer.from((await reader?.read())?.value as Uint8Array).toString()), { Report })
+  }
+  const waiting = clock.pending
+  await reader?.cancel()
+  await until('the stream has stopped', () => clock.pending < waiting)
+})
+
+void t.test('usage is counted in every datacenter on request', async t => {
+  const targets: string[] = []
+  const remote = {
+    proxy: () => Promise.resolve(false),
+    ask: ({ target }: { readonly target: string }) => {
+      targets.push(target)
+      return Promise.resolve({ status: 200, index: '', body: '{"Usage":{"dc2":{"Nodes":7}}}' })
+    },
+  }
+  const { get, membership } = await serve(t, {}, { forward: { datacenter: () => remote } })
+  membership.datacenters = () => ['dc1', 'dc2']
+  t.match((await get('/v1/operator/usage')).json(), { Usage: { dc1: { Nodes: 0 }, dc2: undefined } })
+  t.match((await get('/v1/operator/usage?global=true')).json(), { Usage: { dc1: { Nodes: 0 }, dc2: { Nodes: 7 } } })
+  t.strictSame(targets, ['/v1/operator/usage?dc=dc2'])
+})
