@@ -1,8 +1,11 @@
 import { spawn } from 'node:child_process'
+import { randomBytes, randomUUID } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
+import { consulVersionNames, consulVersions } from '../../src/consul-version.js'
+import { newCluster } from '../support/cluster.js'
+import type { ClusterAgent } from '../support/cluster-agent.js'
 import { folderWith } from '../support/conda.js'
 import { loopbackAddress } from '../support/loopback-address.js'
 import { run, type Outcome } from '../support/run.js'
@@ -10,7 +13,8 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { startWebServer } from '../support/web-server.js'
 
-// Programs that were written for Consul, as their makers release them, with nothing but the agent's address.
+// Programs that were written for Consul, as their makers release them, with nothing but a client agent's address and a
+// token. Their update checks and cloud fingerprinters are off, so they contact nothing else.
 
 interface Program {
   readonly place: string
@@ -18,12 +22,18 @@ interface Program {
   kill(): Promise<void>
 }
 
+const offline = { CHECKPOINT_DISABLE: '1' }
+
 /** Starts a program in a folder of its own; the test's end kills it. */
 function start(t: Test, program: string, args: readonly string[], files: Readonly<Record<string, unknown>>): Program {
   const place = temporaryDirectory(t)
   // YAML and HCL take JSON.
   for (const [name, content] of Object.entries(files)) fs.writeFileSync(path.join(place, name), JSON.stringify(content))
-  const child = spawn(program, args, { cwd: place, stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn(program, args, {
+    cwd: place,
+    env: { ...process.env, ...offline },
+    stdio: ['ignore', 'pipe', 'pipe'],
+  })
   const ended = new Promise<void>(resolve => {
     child.once('exit', () => {
       resolve()
@@ -42,46 +52,62 @@ function start(t: Test, program: string, args: readonly string[], files: Readonl
   return { place, output: () => output, kill }
 }
 
-const address = ({ http }: AgentProcess): string => `127.0.0.1:${http}`
-const names = async (agent: AgentProcess): Promise<readonly string[]> =>
-  Object.keys((await (await agent.api('/v1/catalog/services')).json()) as object)
-const put = (agent: AgentProcess, key: string, body: string): Promise<Response> =>
-  agent.api(`/v1/kv/${key}`, { method: 'PUT', body })
+const management = randomUUID()
+const address = (agent: ClusterAgent): string => `${agent.address}:8500`
+
+async function call<Body>(
+  agent: ClusterAgent,
+  path: string,
+  body?: unknown,
+  token: string = management,
+): Promise<Body> {
+  const response = await agent.api(path, {
+    headers: { 'X-Consul-Token': token },
+    ...(body !== undefined && { method: 'PUT', body: typeof body === 'string' ? body : JSON.stringify(body) }),
+  })
+  if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`)
+  return (await response.json()) as Body
+}
+
+const names = async (agent: ClusterAgent): Promise<readonly string[]> =>
+  Object.keys(await call(agent, '/v1/catalog/services'))
+const put = (agent: ClusterAgent, key: string, body: string): Promise<unknown> => call(agent, `/v1/kv/${key}`, body)
+const tokenWith = async (agent: ClusterAgent, grants: object): Promise<string> =>
+  (await call<{ readonly SecretID: string }>(agent, '/v1/acl/token', grants)).SecretID
 
 const traefik = await folderWith('traefik', ['traefik'])
-void t.test('Traefik routes by tags and by keys, and follows both', { skip: traefik === undefined }, async t => {
+async function traefikCase(t: Test, agent: ClusterAgent): Promise<void> {
   const [one, other] = [await startWebServer(t), await startWebServer(t)]
   other.body = 'other'
   // It hears of names and tags that change, and looks at all else then.
   const web = (port: number) => ({ service: { name: 'web', port, tags: ['traefik.enable=true', `at-${port}`] } })
-  const agent = await startAgent(t, { dev: true, conf: { 'web.json': web(one.port) } })
+  agent.write('web.json', web(one.port))
+  const token = await tokenWith(agent, { Policies: [{ Name: 'builtin/global-read-only' }] })
   const host = await loopbackAddress()
-  const endpoint = { address: address(agent), scheme: 'http' }
+  const endpoint = { address: address(agent), scheme: 'http', token }
   start(t, `${traefik}/traefik`, ['--configFile=traefik.yml'], {
     'traefik.yml': {
+      global: { checkNewVersion: false, sendAnonymousUsage: false },
       entryPoints: { web: { address: `${host}:80` } },
       providers: {
         consulCatalog: { watch: true, exposedByDefault: false, defaultRule: 'Host(`web.test`)', endpoint },
-        consul: { rootKey: 'traefik', endpoints: [address(agent)] },
+        consul: { rootKey: 'traefik', endpoints: [address(agent)], token },
       },
     },
   })
   const asked = async (name: string): Promise<string> =>
     (await run('curl', ['-s', '--noproxy', '*', '-H', `Host: ${name}`, `http://${host}`])).out
   await until('a declared service is reached', async () => (await asked('web.test')) === 'ok')
-  writeConf(path.join(agent.conf, 'web.json'), web(other.port))
+  agent.write('web.json', web(other.port))
   await until('it has moved', async () => (await asked('web.test')) === 'other')
   await put(agent, 'traefik/http/routers/r/rule', 'Host(`kv.test`)')
   await put(agent, 'traefik/http/routers/r/service', 's')
   await put(agent, 'traefik/http/services/s/loadbalancer/servers/0/url', `http://127.0.0.1:${one.port}`)
   await until('a route of the key-value store leads there', async () => (await asked('kv.test')) === 'ok')
-})
+}
 
 const vault = await folderWith('vault', ['vault'])
-void t.test('Vault keeps its secrets here, elects its active node, and makes tokens', { skip: !vault }, async t => {
-  const management = '11111111-1111-4111-8111-111111111111'
-  const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: management, agent: management } }
-  const agent = await startAgent(t, { dev: true, conf: { 'acl.json': { acl } } })
+async function vaultCase(t: Test, agent: ClusterAgent): Promise<void> {
   const storage = { address: address(agent), path: 'vault/', token: management }
   const servers = await Promise.all(
     [0, 1].map(async () => {
@@ -101,7 +127,7 @@ void t.test('Vault keeps its secrets here, elects its active node, and makes tok
   const [first, second] = servers as [(typeof servers)[0], (typeof servers)[0]]
   let token = ''
   const command = (url: string, ...args: string[]): Promise<Outcome> =>
-    run(`${vault}/vault`, args, { env: { VAULT_ADDR: url, VAULT_TOKEN: token } })
+    run(`${vault}/vault`, args, { env: { ...offline, VAULT_ADDR: url, VAULT_TOKEN: token } })
   const init = ['operator', 'init', '-key-shares=1', '-key-threshold=1', '-format=json']
   const { out } = await until('it is initialised', async () => {
     const outcome = await command(first.url, ...init)
@@ -124,47 +150,31 @@ void t.test('Vault keeps its secrets here, elects its active node, and makes tok
   )
   t.match(await command(first.url, 'write', 'consul/roles/all', 'consul_policies=global-management'), { code: 0 })
   const lent = await command(first.url, 'read', '-field=token', 'consul/creds/all')
-  const self = await agent.api('/v1/acl/token/self', { headers: { 'X-Consul-Token': lent.out } })
-  t.match(await self.json(), { Policies: [{ Name: 'global-management' }] })
+  const self = (): Promise<unknown> => call(agent, '/v1/acl/token/self', undefined, lent.out)
+  t.match(await self(), { Policies: [{ Name: 'global-management' }] })
+  t.match(await command(first.url, 'lease', 'revoke', '-sync', '-prefix', 'consul/creds'), { code: 0 })
+  await t.rejects(self(), /403 ACL not found/)
   await first.kill()
   await until('the second is active', () => active(second.url))
   t.match(await command(second.url, 'kv', 'get', '-field=b', 'kv/a'), { out: /^c/ })
-})
+}
 
 const nomad = await folderWith('nomad', ['nomad'])
 /** Nomad asks the clouds whether it runs in one, and does not start where `AWS_CA_BUNDLE` is set. */
-const withoutClouds = { 'fingerprint.denylist': 'env_aws,env_gce,env_azure,env_digitalocean' }
-const skipNomad = (nomad === undefined || process.getuid?.() !== 0) && 'it takes Nomad, and root'
-void t.test(
-  'Nomad registers its jobs with checks, deploys by them, and fills templates',
-  { skip: skipNomad },
-  async t => {
-    const agent = await startAgent(t, { dev: true, conf: { 'db.json': { service: { name: 'db', port: 5432 } } } })
-    await put(agent, 'greeting', 'hello')
-    const host = await loopbackAddress()
-    const data = temporaryDirectory(t)
-    const agentOfNomad = start(t, `${nomad}/nomad`, ['agent', '-config=nomad.json'], {
-      'nomad.json': {
-        data_dir: data,
-        bind_addr: host,
-        advertise: { http: host, rpc: host, serf: host },
-        server: { enabled: true, bootstrap_expect: 1 },
-        client: { enabled: true, servers: [`${host}:4647`], network_interface: 'lo', options: withoutClouds },
-        plugin: [{ raw_exec: { config: { enabled: true } } }],
-        consul: { address: address(agent) },
-      },
-    })
-    const program =
-      'require("http").createServer((_, r) => r.end(require("fs").readFileSync("local/said"))).listen(process.env.NOMAD_PORT_http)'
-    const check = (type: string) => `check {
+const nomadOptions = {
+  'fingerprint.denylist': 'env_aws,env_gce,env_azure,env_digitalocean',
+  'driver.allowlist': 'raw_exec',
+}
+
+const helloProgram =
+  'require("http").createServer((_, r) => r.end(require("fs").readFileSync("local/said"))).listen(process.env.NOMAD_PORT_http)'
+const nomadCheck = (type: string): string => `check {
         type = "${type}"
         ${type === 'http' ? 'path = "/"' : ''}
         interval = "1s"
         timeout = "1s"
       }`
-    fs.writeFileSync(
-      path.join(agentOfNomad.place, 'job.hcl'),
-      `job "hello" {
+const helloJob = `job "hello" {
   datacenters = ["dc1"]
   group "hello" {
     network {
@@ -173,17 +183,18 @@ void t.test(
     service {
       name = "hello"
       port = "http"
-      ${check('http')}
-      ${check('tcp')}
+      ${nomadCheck('http')}
+      ${nomadCheck('tcp')}
     }
     update {
       min_healthy_time = "1s"
     }
     task "web" {
       driver = "raw_exec"
+      consul {}
       config {
         command = "${process.execPath}"
-        args = ["-e", ${JSON.stringify(program)}]
+        args = ["-e", ${JSON.stringify(helloProgram)}]
       }
       template {
         destination = "local/said"
@@ -192,26 +203,90 @@ void t.test(
     }
   }
 }
-`,
+`
+
+async function nomadCase(t: Test, agent: ClusterAgent, reported: string): Promise<void> {
+  agent.write('db.json', { service: { name: 'db', port: 5432 } })
+  await put(agent, 'greeting', 'hello')
+  const host = await loopbackAddress()
+  const data = temporaryDirectory(t)
+  const identity = { aud: ['consul.io'], ttl: '1h' }
+  const TemplatedPolicies = [{ TemplateName: 'builtin/nomad-server' }, { TemplateName: 'builtin/nomad-client' }]
+  const token = await tokenWith(agent, { TemplatedPolicies })
+  const agentOfNomad = start(t, `${nomad}/nomad`, ['agent', '-config=nomad.json'], {
+    'nomad.json': {
+      data_dir: data,
+      bind_addr: host,
+      disable_update_check: true,
+      advertise: { http: host, rpc: host, serf: host },
+      server: { enabled: true, bootstrap_expect: 1 },
+      client: { enabled: true, servers: [`${host}:4647`], network_interface: 'lo', options: nomadOptions },
+      plugin: [{ raw_exec: { config: { enabled: true } } }],
+      consul: { address: address(agent), token, service_identity: identity, task_identity: identity },
+    },
+  })
+  fs.writeFileSync(path.join(agentOfNomad.place, 'job.hcl'), helloJob)
+  const env = {
+    ...offline,
+    NOMAD_ADDR: `http://${host}:4646`,
+    CONSUL_HTTP_ADDR: address(agent),
+    CONSUL_HTTP_TOKEN: management,
+  }
+  const command = (...args: string[]): Promise<Outcome> => run(`${nomad}/nomad`, args, { cwd: agentOfNomad.place, env })
+  await until('a node is ready', async () => (await command('node', 'status')).out.includes('ready'))
+  t.match((await command('node', 'status', '-self', '-verbose')).out, new RegExp(`consul.version += ${reported}`))
+  const setup = await command('setup', 'consul', '-y', `-jwks-url=http://${host}:4646/.well-known/jwks.json`)
+  t.equal(setup.code, 0, setup.out + setup.err)
+  // It waits until the deployment is healthy, as the checks say.
+  const job = await command('job', 'run', 'job.hcl')
+  t.match(job, { code: 0, out: /successful/ }, job.out + job.err)
+  const logins = () => call<readonly object[]>(agent, '/v1/acl/tokens?authmethod=nomad-workloads')
+  t.equal((await logins()).length, 2, 'the service and the task have logged in with their identities')
+  t.match(await call(agent, '/v1/acl/tokens?servicename=hello'), [{ AuthMethod: 'nomad-workloads' }])
+  const [instance] = await call<{ readonly Service: { readonly Address: string; readonly Port: number } }[]>(
+    agent,
+    '/v1/health/service/hello?passing',
+  )
+  const { Address = '', Port = 0 } = instance?.Service ?? {}
+  t.equal(await (await fetch(`http://${Address}:${Port}`)).text(), 'hello 5432')
+  t.notMatch(agentOfNomad.output(), /Consul does NOT support/, 'it takes the agent for a Consul of today')
+  t.match(await command('job', 'stop', '-purge', 'hello'), { code: 0 })
+  await until('its service is gone', async () => !(await names(agent)).includes('hello'))
+  await until('it has cleaned up', async () => {
+    await command('system', 'gc')
+    return !fs.readFileSync('/proc/mounts', 'utf8').includes(data) && (await logins()).length === 0
+  })
+}
+
+/** Starts three servers and a client agent with ACLs and encryption, and returns the client agent. */
+async function securedClient(t: Test, version: string): Promise<ClusterAgent> {
+  const tokens = { initial_management: management, agent: management, config_file_service_registration: management }
+  const acl = { enabled: true, default_policy: 'deny', tokens }
+  const conf = { 'agent.json': { consul_version: version, encrypt: randomBytes(32).toString('base64'), acl } }
+  const cluster = newCluster(t)
+  for (const name of ['s1', 's2', 's3']) await cluster.add({ name, role: 'server', expect: 3, conf })
+  const client = await cluster.add({ name: 'c1', role: 'client', conf })
+  for (const agent of cluster.agents)
+    agent.flags = [...cluster.servers.map(({ address }) => `-retry-join=${address}`), '-retry-interval=1s']
+  await Promise.all(cluster.agents.map(agent => agent.start()))
+  await until('all nodes are registered', async () => (await call<unknown[]>(client, '/v1/catalog/nodes')).length === 4)
+  return client
+}
+
+const skipNomad = (nomad === undefined || process.getuid?.() !== 0) && 'it takes Nomad, and root'
+
+for (const version of consulVersionNames)
+  void t.test(`through a client agent of a secured cluster, with consul_version ${version}`, async t => {
+    const agent = await securedClient(t, version)
+    await t.test('Traefik routes by tags and by keys, and follows both', { skip: traefik === undefined }, t =>
+      traefikCase(t, agent),
     )
-    const command = (...args: string[]): Promise<Outcome> =>
-      run(`${nomad}/nomad`, args, { cwd: agentOfNomad.place, env: { NOMAD_ADDR: `http://${host}:4646` } })
-    await until('a node is ready', async () => (await command('node', 'status')).out.includes('ready'))
-    // It waits until the deployment is healthy, as the checks say.
-    const job = await command('job', 'run', 'job.hcl')
-    t.match(job, { code: 0, out: /successful/ }, job.out + job.err)
-    const found = await agent.api('/v1/health/service/hello?passing')
-    const [instance] = (await found.json()) as {
-      readonly Service: { readonly Address: string; readonly Port: number }
-    }[]
-    const { Address = '', Port = 0 } = instance?.Service ?? {}
-    t.equal(await (await fetch(`http://${Address}:${Port}`)).text(), 'hello 5432')
-    t.notMatch(agentOfNomad.output(), /Consul does NOT support/, 'it takes the agent for a Consul of today')
-    t.match(await command('job', 'stop', '-purge', 'hello'), { code: 0 })
-    await until('its service is gone', async () => !(await names(agent)).includes('hello'))
-    await until('it has cleaned up', async () => {
-      await command('system', 'gc')
-      return !fs.readFileSync('/proc/mounts', 'utf8').includes(data)
-    })
-  },
-)
+    await t.test(
+      'Vault stores its secrets, elects its active node, and issues tokens',
+      { skip: vault === undefined },
+      t => vaultCase(t, agent),
+    )
+    await t.test('Nomad runs a job with workload identities, checks and a template', { skip: skipNomad }, t =>
+      nomadCase(t, agent, consulVersions[version].reported),
+    )
+  })
