@@ -50,6 +50,8 @@ export interface ConsulVersion {
   readonly denial: (lacked: LackedPermission) => Rejection | undefined
   /** The error for an unknown token before the ACL system is bootstrapped. */
   readonly tokenBeforeBootstrap: string
+  /** The answer to a reverse lookup of an unknown address, if there are no recursors. */
+  readonly unknownAddress: 'SERVFAIL' | 'NXDOMAIN'
   /** Error messages of this version, by their wording in 1.10. */
   readonly reworded: ReadonlyMap<string, string>
 }
@@ -107,6 +109,7 @@ const table: { readonly [Row in keyof ConsulVersion]: readonly [v110: ConsulVers
       'ACL not found',
       'ACL system must be bootstrapped before making any requests that require authorization: ACL not found',
     ],
+    unknownAddress: ['SERVFAIL', 'NXDOMAIN'],
     reworded: [
       new Map(),
       new Map([

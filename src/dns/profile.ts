@@ -1,6 +1,7 @@
 import type { Settings } from '../config/index.js'
 import type { TruncationSettings } from './wire/truncate.js'
 import type { Zones } from './names.js'
+import { consulVersions, type ConsulVersion } from '../consul-version.js'
 
 /**
  * The settings that answers depend on, preprocessed: TTLs in whole seconds and service TTLs sorted. Rebuilt when the
@@ -15,6 +16,7 @@ export interface Profile extends Zones, TruncationSettings {
   readonly aRecordLimit: number
   readonly additionalNodeMeta: boolean
   readonly translateWanAddresses: boolean
+  readonly unknownAddress: ConsulVersion['unknownAddress']
   readonly soa: Settings['dns']['soa']
 }
 
@@ -30,6 +32,7 @@ export function profileOf(settings: Settings): Profile {
     aRecordLimit: Math.max(0, dns.aRecordLimit),
     additionalNodeMeta: dns.enableAdditionalNodeMetaTxt,
     translateWanAddresses: settings.translateWanAddrs,
+    unknownAddress: consulVersions[settings.consulVersion].unknownAddress,
     soa: dns.soa,
     udpAnswerLimit: dns.udpAnswerLimit,
     udpAnswerSize: dns.udpAnswerSize,

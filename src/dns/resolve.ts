@@ -73,13 +73,18 @@ function answer(gathering: LookupContext, ask: ZoneQuestion, named: NamedQuestio
     case 'transfer':
       return answerSet(gathering, { rcode: rcode.NOTIMP })
     case 'reverse':
-      return answerReverse(gathering, ask, named.address) ?? 'nameless'
+      return answerReverse(gathering, ask, named.address) ?? unknownAddress(gathering, ask)
     case 'unknown':
       return noSuchName(gathering, ask)
     case 'outside':
       return 'outside'
   }
 }
+
+const unknownAddress = (gathering: LookupContext, ask: ZoneQuestion): Resolution =>
+  !gathering.profile.recursionAvailable && gathering.profile.unknownAddress === 'NXDOMAIN'
+    ? noSuchName(gathering, ask)
+    : 'nameless'
 
 /** Resolves `NAME` or `_NAME._PROTOCOL`. A template may match the second form as it is, and then takes precedence. */
 function resolveQuery(gathering: LookupContext, name: string): ResolvedQuery | undefined {

@@ -73,6 +73,8 @@ void t.test('names for addresses', async t => {
     / PTR n\.node\.dc1\.consul$/,
   ])
   t.match(await dns.ask({ name: reverse('10.0.0.2'), type: 'PTR' }), { rcode: 'SERVFAIL', ra: true, aa: false })
+  const current = await startDns(t, { settings: { consulVersion: '1.21' } })
+  t.match(await current.ask({ name: reverse('10.0.0.2'), type: 'PTR' }), { rcode: 'NXDOMAIN', authorities: [/ SOA /] })
   await dns.register({ node: 'late', address: '10.0.0.2' })
   t.match(await dns.ask({ name: reverse('10.0.0.2'), type: 'PTR' }), { rcode: 'NOERROR', aa: true, answers: [/late/] })
 })

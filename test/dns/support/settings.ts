@@ -12,13 +12,22 @@ export function dnsSettings(changes: DnsChanges = {}): Settings {
   const zero = seconds(0)
   const settings: Pick<
     Settings,
-    'datacenter' | 'domain' | 'altDomain' | 'addresses' | 'ports' | 'recursors' | 'translateWanAddrs' | 'dns'
+    | 'datacenter'
+    | 'domain'
+    | 'altDomain'
+    | 'addresses'
+    | 'ports'
+    | 'recursors'
+    | 'translateWanAddrs'
+    | 'consulVersion'
+    | 'dns'
   > = {
     datacenter: 'dc1',
     domain: 'consul',
     altDomain: '',
     recursors: [],
     translateWanAddrs: false,
+    consulVersion: '1.10',
     addresses: { dns: ['127.0.0.1'], http: [], https: [] },
     ports: { dns: 0, http: -1, https: -1, server: -1, serfLan: -1, serfWan: -1, grpc: -1 },
     dns: {
