@@ -121,7 +121,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   const agent = (running = createAgent(context))
   config.knownServices(() => agent.services().keys())
   const servers = createServers(context, agent, openHttpAcl(role, deps))
-  calls.server.serveApi(servers.http.serve, servers.http.read)
+  calls.server.serveApi(servers.http.serve, servers.http.serveBatched)
   propagateSettings(agent, servers, deps, options)
   await startComponents(context, agent, servers, opened)
   opened.add('requests forwarded by agents', () => calls.server.retire())

@@ -21,7 +21,7 @@ async function server(
 ): Promise<Served & { readonly address: string; readonly stop: () => Promise<void> }> {
   const served = await serve(t, parts, options)
   const rpc = testRpcServer()
-  rpc.serveApi(served.server.serve, served.server.read)
+  rpc.serveApi(served.server.serve, served.server.serveBatched)
   await rpc.start()
   t.teardown(() => rpc.close())
   return { ...served, address: `127.0.0.1:${rpc.ports.lan}`, stop: () => rpc.close() }
@@ -87,6 +87,23 @@ void t.test("who asks is told along: sessions are of the client's node, and near
   t.match((await s1.get('/v1/session/list', { headers: { 'muster-agent': 'c1' } })).json(), [{ Node: 'c1' }])
   const forged = await s1.put('/v1/session/create', '{"Checks":[]}', { headers: { 'muster-agent': 'c1' } })
   t.ok(forged.status >= 400, 'a stranger cannot speak for an agent: n1 is no node')
+})
+
+void t.test('a batched write follows the rules of a single one', async t => {
+  const s1 = await server(t, { limits: { ...settingsWith().limits, kvMaxValueSize: 4 } })
+  const batch = [
+    ['/v1/kv/a?flags=7', [], 'PUT', btoa('abcd')],
+    ['/v1/kv/b', [], 'PUT', btoa('abcde')],
+    ['/v1/agent/leave', [], 'PUT', ''],
+  ]
+  const port = Number(s1.address.split(':')[1])
+  const { body } = await ask(port, '/rpc/writes', {
+    method: 'POST',
+    body: batch,
+    headers: { 'muster-protocol': '1-1' },
+  })
+  for (const [at, status] of [200, 413, 403].entries()) t.match(body, `{"at":${at},"status":${status},`)
+  t.match((await s1.get('/v1/kv/?recurse')).json(), [{ Key: 'a', Flags: 7, Value: btoa('abcd') }])
 })
 
 void t.test('guards are those of every agent that a request passes', async t => {

@@ -2,10 +2,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
-import { ReadBatcher } from './read-batcher.js'
+import { RequestBatcher } from './request-batcher.js'
 import { laneOf, Pools, type Exchange, type RequestKind, type PoolsDeps, type InFlightRequest } from './pools.js'
 import { checkProtocol, decodeError, headers, methodPath, protocolRange } from './protocol.js'
-import { hasBody, proxy } from './proxy.js'
+import { proxy } from './proxy.js'
 import { readLines } from './read-lines.js'
 import type { InternalResponse, CallOptions, InternalRequest, ProxyOptions, RpcClient } from './types.js'
 import { unreachable } from './unreachable.js'
@@ -48,8 +48,8 @@ interface BufferedResponse {
 
 class PooledRpcClient implements RpcClient {
   readonly #pools: Pools
-  readonly #batcher: ReadBatcher
-  #batchableReads = 0
+  readonly #reads: RequestBatcher
+  readonly #writes: RequestBatcher
   readonly #clock: Clock
   readonly #prove: RpcClientOptions['prove']
 
@@ -57,7 +57,8 @@ class PooledRpcClient implements RpcClient {
     this.#clock = parts.clock
     this.#prove = prove
     this.#pools = new Pools(parts)
-    this.#batcher = new ReadBatcher(this.#pools, parts.clock)
+    this.#reads = new RequestBatcher(this.#pools, parts.clock, 'reads')
+    this.#writes = new RequestBatcher(this.#pools, parts.clock, 'writes')
   }
 
   async call(
@@ -81,23 +82,15 @@ class PooledRpcClient implements RpcClient {
     return response.body === '' ? undefined : (JSON.parse(response.body) as unknown)
   }
 
-  async proxy(
+  proxy(
     address: string,
     request: IncomingMessage,
     response: ServerResponse,
     options: ProxyOptions = {},
   ): Promise<boolean> {
-    if (options.isQuick !== true || hasBody(request)) return proxy(this.#pools, address, request, response, options)
-    // With no other read in flight there is nothing to batch with, and direct forwarding is cheaper.
-    const hasCompany = this.#batchableReads > 0
-    this.#batchableReads++
-    try {
-      const outcome = hasCompany ? await this.#batcher.send(address, request, response, options) : 'alone'
-      if (outcome !== 'alone') return outcome === 'answered'
-      return await proxy(this.#pools, address, request, response, options)
-    } finally {
-      this.#batchableReads--
-    }
+    const alone = (): Promise<boolean> => proxy(this.#pools, address, request, response, options)
+    if (options.mayBatch !== true) return alone()
+    return (request.method === 'GET' ? this.#reads : this.#writes).send(address, request, response, options, alone)
   }
 
   async ask(

@@ -53,10 +53,10 @@ export function endToEnd(raw: readonly string[], replaced: readonly string[] = [
 }
 
 /**
- * Like {@link forwardedHeaders}, for a batched read: names are unique and lowercase, and per-request transport headers
+ * Like {@link forwardedHeaders}, for a batched request: names are unique and lowercase, and transport headers
  * are omitted.
  */
-export function batchedReadHeaders(request: IncomingMessage, own: readonly string[]): string[] {
+export function batchedHeaders(request: IncomingMessage, own: readonly string[]): string[] {
   const flat: string[] = []
   for (const [name, value = ''] of Object.entries(request.headers))
     if (name !== forwardedFor) flat.push(name, typeof value === 'string' ? value : value.join(', '))

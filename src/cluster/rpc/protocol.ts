@@ -25,10 +25,10 @@ export const headers = {
 /** This agent's value for {@link headers.protocol}. */
 export const protocolRange = `${supported.lowest}-${supported.highest}`
 
-/** Paths for RPCs (`POST /rpc/<area>/<verb>`), the liveness ping (204) and batched API reads. */
+/** Paths for RPCs (`POST /rpc/<area>/<verb>`), the liveness ping (204) and batched API requests. */
 export const methodPath = '/rpc/'
 export const pingPath = '/rpc/ping'
-export const readBatchPath = '/rpc/reads'
+export const batchPaths = { reads: '/rpc/reads', writes: '/rpc/writes' } as const
 
 /**
  * A request may pass through a client agent, a server, a server of another datacenter and the agent that owns the node.

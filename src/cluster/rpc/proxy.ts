@@ -71,7 +71,7 @@ export function proxy(
   })
 }
 
-export const hasBody = (request: IncomingMessage): boolean =>
+const hasBody = (request: IncomingMessage): boolean =>
   request.headers['transfer-encoding'] !== undefined || Number(request.headers['content-length'] ?? 0) > 0
 
 /** Maximum body bytes buffered for a retry at another agent. */
@@ -175,7 +175,7 @@ class Relay implements Exchange {
   }
 }
 
-function respondConnectionLost(response: ServerResponse, address: string): void {
+export function respondConnectionLost(response: ServerResponse, address: string): void {
   const text = `lost the connection to server ${address} before it responded\nthe request may or may not have been applied; check before retrying`
   response.writeHead(500, { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': Buffer.byteLength(text) })
   response.end(text)

@@ -9,7 +9,7 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { networks } from '../../lib/net/networks.js'
 import { pause } from '../../lib/async/pause.js'
 import { DeduplicatingLog, type Logger, type Metrics } from '../../lib/telemetry/index.js'
-import { serveReadBatch } from './serve-read-batch.js'
+import { serveBatch } from './serve-batch.js'
 import { cannotListen } from './cannot-listen.js'
 import { ConnectionLimit } from './connection-limit.js'
 import { Diversion, redirectElsewhere } from './diversion.js'
@@ -17,7 +17,7 @@ import { PeerAcceptor, type PeerAcceptorDeps } from './peer-acceptor.js'
 import {
   checkProtocol,
   encodeError,
-  readBatchPath,
+  batchPaths,
   headers,
   methodPath,
   maxHops,
@@ -28,7 +28,7 @@ import { readJson } from './read-json.js'
 import { peerMayCall, noCertificateError, serversOnlyError } from './peer-access.js'
 import type {
   ApiListener,
-  ApiReader,
+  BatchHandler,
   RpcAuthorizer,
   RpcRequirements,
   Failover,
@@ -98,7 +98,7 @@ class ClusterPort implements RpcServer {
   readonly #open = new Map<RpcPort, { readonly server: Server; readonly entrance: PeerAcceptor | undefined }>()
   readonly #refusals: DeduplicatingLog
   #ports = { lan: 0, wan: 0 }
-  #api: { readonly listener: ApiListener; readonly reader: ApiReader } | undefined
+  #api: { readonly listener: ApiListener; readonly batchHandler: BatchHandler } | undefined
   #calls = 0
   /** In-flight API requests that may write. */
   readonly #changes = new Set<ServerResponse>()
@@ -126,8 +126,8 @@ class ClusterPort implements RpcServer {
     this.#register(method, { terms, handler: undefined, stream })
   }
 
-  serveApi(listener: ApiListener, reader: ApiReader = () => undefined): void {
-    this.#api = { listener, reader }
+  serveApi(listener: ApiListener, batchHandler: BatchHandler = () => undefined): void {
+    this.#api = { listener, batchHandler }
   }
 
   divertBy(failover: Failover): void {
@@ -258,7 +258,7 @@ class ClusterPort implements RpcServer {
 
   #receive(which: RpcPort, request: IncomingMessage, response: ServerResponse): void {
     const path = request.url ?? '/'
-    const isForApi = path.startsWith('/v1/') || path === readBatchPath
+    const isForApi = path.startsWith('/v1/') || isBatch(path)
     response.setHeader(headers.protocol, protocolRange)
     try {
       checkProtocol(
@@ -287,16 +287,16 @@ class ClusterPort implements RpcServer {
         hint: 'two agents each treat the other as a server',
       })
     }
-    const isWrite = request.method !== 'GET' && request.url !== readBatchPath
+    const isWrite = request.method !== 'GET' && request.url !== batchPaths.reads
     if (isWrite) {
       this.#changes.add(response)
       response.once('close', () => this.#changes.delete(response))
     }
-    const { listener, reader } = this.#api
+    const { listener, batchHandler } = this.#api
     const serve = (): void => {
-      if (request.url !== readBatchPath) listener(request, response, which)
+      if (!isBatch(request.url)) listener(request, response, which)
       else
-        serveReadBatch(request, response, reader, which).catch((error: unknown) => {
+        serveBatch(request, response, batchHandler, which).catch((error: unknown) => {
           respondTextError(response, error)
         })
     }
@@ -357,6 +357,8 @@ class ClusterPort implements RpcServer {
     }
   }
 }
+
+const isBatch = (path: string | undefined): boolean => path === batchPaths.reads || path === batchPaths.writes
 
 const headerOf = (request: IncomingMessage, name: string): string => request.headers[name]?.toString() ?? ''
 

@@ -72,13 +72,15 @@ export type RpcPort = 'lan' | 'wan'
  */
 export type ApiListener = (request: IncomingMessage, response: ServerResponse, port: RpcPort) => void
 
-/** One read of a forwarded batch. `headers` is a flat list of lowercase names and values. */
-export interface BatchedRead {
+/** One request of a forwarded batch. `headers` is a flat list of lowercase names and values. */
+export interface BatchedRequest {
+  readonly method: string
+  readonly body: Buffer
   readonly target: string
   readonly headers: readonly string[]
 }
 
-/** The sender of a batch: the port it called, its address and the response shared by all its reads. */
+/** The sender of a batch: the port it called, its address and the response shared by all its requests. */
 export interface BatchSource {
   readonly port: RpcPort
   readonly address: string | undefined
@@ -93,11 +95,11 @@ export interface CompleteResponse {
 }
 
 /**
- * Handles a batched read as {@link ApiListener} would. Returns undefined if the read must be resent separately because
- * it streams or needs further forwarding.
+ * Handles a batched request as {@link ApiListener} would. Returns undefined if it must be resent separately, for
+ * example because it needs further forwarding. A write must then have had no effect.
  */
-export type ApiReader = (
-  read: BatchedRead,
+export type BatchHandler = (
+  request: BatchedRequest,
   from: BatchSource,
 ) => CompleteResponse | undefined | Promise<CompleteResponse | undefined>
 
@@ -127,10 +129,10 @@ export interface RpcServer {
    */
   handleStream(method: string, requirements: RpcRequirements, handler: RpcStreamHandler): void
   /**
-   * Passes requests under /v1/ on either port to `listener`, unread; the listener decides what is allowed. `reader`
-   * handles batched reads; without it they are resent one by one.
+   * Passes requests under /v1/ on either port to `listener`, unread; the listener decides what is allowed.
+   * `batchHandler` handles batched requests; without it they are resent one by one.
    */
-  serveApi(listener: ApiListener, reader?: ApiReader): void
+  serveApi(listener: ApiListener, batchHandler?: BatchHandler): void
   /** Rejects forwarded requests and `anyServer` calls while the failover is active. */
   divertBy(failover: Failover): void
   /**
@@ -163,11 +165,11 @@ export interface CallOptions {
 
 /**
  * Options for forwarding an API request. `target` replaces the original target, and `body` is a body that was already
- * read. Headers are flat lists of names and values, added to the request and prepended to the response. `isQuick` marks
- * a non-blocking read that may be batched.
+ * read. Headers are flat lists of names and values, added to the request and prepended to the response. `mayBatch`
+ * marks a non-blocking request with a small response.
  */
 export interface ProxyOptions {
-  readonly isQuick?: boolean
+  readonly mayBatch?: boolean
   readonly target?: string
   readonly body?: Buffer
   readonly requestHeaders?: readonly string[]

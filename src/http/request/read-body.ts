@@ -74,7 +74,7 @@ export async function* readBodyChunks(request: IncomingMessage, limit: number): 
 
 const incomplete = (): MusterError => aborted('the client disconnected before its request was complete')
 
-const tooLarge = (size: number, limit: number): MusterError =>
+export const tooLarge = (size: number, limit: number): MusterError =>
   new MusterError('HTTP_TOO_LARGE', `Request body(${size} bytes) too large, max size: ${limit} bytes.`, {
     status: 413,
     hint: 'limits.kv_max_value_size and limits.txn_max_req_len set this for keys and transactions; other routes have fixed limits',

@@ -3,11 +3,10 @@ import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
 import { unrestrictedCaller, checkAccessRequirements } from '../../acl/policy/index.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { consulVersionName, consulVersions, type ConsulVersion } from '../../consul-version.js'
-import { errorMessage } from '../../lib/errors.js'
 import type {
   InternalResponse,
   BatchSource,
-  BatchedRead,
+  BatchedRequest,
   InternalRequest,
   RpcPort,
   CompleteResponse,
@@ -26,7 +25,7 @@ import {
   consulVersionHeader,
   homeDestination,
   destination,
-  isBatchableRead,
+  isBatchable,
   notForwardableError,
   forwardedTarget,
   type Destination,
@@ -54,9 +53,11 @@ import {
 import type { Router } from './router.js'
 import { finalizeResponse, flatten, send, type FlatResponse, type SendOptions } from './send.js'
 import { rejectForeignScope, rejectTenancy } from '../middleware/tenancy.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
 
 /** A larger body would not fit in a batch even when compressed, so it is not worth compressing. */
 const maxBatchedBytes = 1024 * 1024
+const notBatchable = new MusterError('HTTP_TOO_LARGE', 'the response does not fit in a batch')
 
 export interface EndpointDeps extends ErrorResponseDeps, Pick<Deps, 'closing' | 'forwarding' | 'unread'> {
   readonly agent: Pick<Deps['agent'], 'readiness'>
@@ -132,28 +133,29 @@ export class Endpoints {
     }
   }
 
-  /** Handles one read of a forwarded batch. Returns undefined if it must be resent as a separate request. */
-  async read(read: BatchedRead, from: BatchSource): Promise<CompleteResponse | undefined> {
+  /** Handles one request of a forwarded batch. See `BatchHandler`. */
+  async batched(request: BatchedRequest, from: BatchSource): Promise<CompleteResponse | undefined> {
     // Request logging needs the request's own connection.
     if (this.#deps.log.takesDebug) return undefined
     const began = this.#deps.clock.monotonic()
     const requested = this.#parseTarget(
-      read.target,
+      request.target,
       this.#disconnects.of(from.response),
-      consulOf(headerValue(read.headers, consulVersionHeader)),
+      consulOf(headerValue(request.headers, consulVersionHeader)),
     )
     if (requested.atOnce !== undefined) return undefined
-    const exchange = batchedExchange(read, from)
+    const exchange = batchedExchange(request, from)
     let response: ApiResponse | undefined
     try {
       response = await this.#dispatch(exchange, requested)
     } catch (error) {
-      if (isAborted(error)) return undefined
-      response = this.#errors.of('GET', error, requested)
+      if (isAborted(error)) throw error
+      response = this.#errors.of(request.method, error, requested)
     }
-    if (response === undefined || response.kind === 'stream') return undefined
+    if (response === undefined) return undefined
+    if (response.kind === 'stream') throw notBatchable
     const flat = flatten(response, requested.pretty)
-    if (flat.bytes.length > maxBatchedBytes) return undefined
+    if (flat.bytes.length > maxBatchedBytes) throw notBatchable
     const whole = finalizeResponse(response, flat, [], acceptsGzip(exchange.header('accept-encoding')))
     this.#observeDuration(began)
     return whole
@@ -320,10 +322,9 @@ export class Endpoints {
     const first = exchange.served === undefined
     const own = first ? this.#callers.defaultToken : ''
     const token = own !== '' && secretOf(query, exchange.header) === '' ? own : ''
-    const quick = first && exchange.method === 'GET' && isBatchableRead(parts)
     const response = await exchange.forward(upstreams, {
       target: forwardedTarget(url, settings, !first, home),
-      isQuick: quick,
+      mayBatch: first && isBatchable(exchange.method, parts),
       requestHeaders: [
         ...(first ? [agentHeader, headerText(settings.nodeName), consulVersionHeader, settings.consulVersion] : []),
         ...(token === '' ? [] : [tokenHeader, tokenForHeader(token)]),

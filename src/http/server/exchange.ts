@@ -1,11 +1,11 @@
 import { takeBufferedBody } from '../../lib/http/buffered-body.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
-import type { BatchSource, BatchedRead, InternalRequest, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
+import type { BatchSource, BatchedRequest, InternalRequest, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { hintHeaders, text, type ApiResponse } from '../response/api-response.js'
 import { agentHeader, type ResolvedProxyOptions } from '../middleware/forwarding.js'
-import { readBody, readBodyChunks } from '../request/read-body.js'
+import { readBody, readBodyChunks, tooLarge } from '../request/read-body.js'
 import { headerValue } from '../header-list.js'
 
 /** Abstracts the source of a request: a socket or this process. */
@@ -65,14 +65,17 @@ export function exchangeOf(
 
 export const noBody = Buffer.alloc(0)
 
-/** Wraps one read of a forwarded batch. A read that needs further forwarding must be resent separately. */
-export const batchedExchange = ({ headers }: BatchedRead, { port, address }: BatchSource): Exchange => ({
-  method: 'GET',
+/** Wraps one request of a forwarded batch. One that needs further forwarding must be resent separately. */
+export const batchedExchange = (
+  { method, headers, body }: BatchedRequest,
+  { port, address }: BatchSource,
+): Exchange => ({
+  method,
   served: port,
   client: address,
   header: name => headerValue(headers, name),
-  body: () => Promise.resolve(noBody),
-  upload: () => Readable.from([]),
+  body: limit => (body.length > limit ? Promise.reject(tooLarge(body.length, limit)) : Promise.resolve(body)),
+  upload: () => Readable.from([body]),
   forward: () => Promise.resolve(undefined),
 })
 

@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import type { BatchedRead, RpcPort, CompleteResponse } from '../../cluster/rpc/index.js'
+import type { BatchedRequest, RpcPort, CompleteResponse } from '../../cluster/rpc/index.js'
 import type { HeaderList } from '../header-list.js'
 import { acceptsGzip } from '../response/prepared-body.js'
 import type { CachedResponse, ResponseCache } from '../reads/response-cache.js'
@@ -49,10 +49,10 @@ export class FastPath {
     this.#enqueue(request, response, port)
   }
 
-  /** Returns the cached response to one read of a forwarded batch, without the common headers. */
-  kept({ target, headers }: BatchedRead, port: RpcPort): CompleteResponse | undefined {
+  /** Returns the cached response to one request of a forwarded batch, without the common headers. */
+  cached({ method, target, headers }: BatchedRequest, port: RpcPort): CompleteResponse | undefined {
     this.all++
-    const found = this.#lookup(target, headers, port)
+    const found = method === 'GET' ? this.#lookup(target, headers, port) : undefined
     if (found !== undefined) this.fast++
     return found
   }

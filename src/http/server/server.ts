@@ -16,7 +16,7 @@ import {
   type ReadinessSource,
   type KeyringOperator,
 } from '../../cluster/index.js'
-import type { InternalResponse, ApiListener, ApiReader } from '../../cluster/rpc/index.js'
+import type { InternalResponse, ApiListener, BatchHandler } from '../../cluster/rpc/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import type { Caller } from '../../acl/model/access.js'
@@ -109,8 +109,8 @@ export interface HttpServer {
    * 403 before reading the body. Enforces `block_endpoints`, and `allow_write_http_from` against the agent's address.
    */
   readonly serve: ApiListener
-  /** Like `serve`, for batched reads. */
-  readonly read: ApiReader
+  /** Like `serve`, for batched requests. */
+  readonly serveBatched: BatchHandler
   /** Runs an in-process GET through the regular endpoints, without a socket. Rejects when `signal` is aborted. */
   get(path: string, signal: AbortSignal): Promise<InternalResponse>
   /**
@@ -245,7 +245,8 @@ class AgentHttpServer implements HttpServer {
     this.#fastPath.serve(request, response, port)
   }
 
-  readonly read: ApiReader = (read, from) => this.#fastPath.kept(read, from.port) ?? this.#endpoints.read(read, from)
+  readonly serveBatched: BatchHandler = (request, from) =>
+    this.#fastPath.cached(request, from.port) ?? this.#endpoints.batched(request, from)
 
   update(settings: Settings): void {
     this.#prepared = prepare(settings, this.#deps.log)

@@ -2,16 +2,18 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { systemClock } from '../../../src/lib/async/clock.js'
-import { encodePart, PartReader } from '../../../src/cluster/rpc/read-batch-format.js'
+import { takeBufferedBody } from '../../../src/lib/http/buffered-body.js'
+import { encodePart, PartReader } from '../../../src/cluster/rpc/batch-format.js'
 import {
   createRpcClient,
-  type ApiReader,
+  type BatchHandler,
   type RpcServer,
   type CompleteResponse,
 } from '../../../src/cluster/rpc/index.js'
 import { ask, type AskOptions } from '../../http/support/ask.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
+import { listening } from '../../support/listening.js'
 
 interface Server {
   readonly port: RpcServer
@@ -24,7 +26,7 @@ interface Server {
 const first = '/v1/kv/first'
 
 /** A server that answers what comes by itself with `alone`. */
-async function open(t: Test, reader: ApiReader): Promise<Server> {
+async function open(t: Test, reader: BatchHandler): Promise<Server> {
   const port = testRpcServer()
   const alone: string[] = []
   port.serveApi((request, response) => {
@@ -45,15 +47,20 @@ async function openAgent(t: Test, address: string): Promise<Get> {
   let arrived: { readonly target: string; readonly forward: () => void }[] = []
   const agent = http.createServer((request, response) => {
     const forward = (): void => {
-      const options = { isQuick: true, requestHeaders: ['muster-agent', 'c1'], responseHeaders: ['X-Agent', 'c1'] }
-      void client.proxy(address, request, response, options).then(isDone => {
+      const options = { mayBatch: true, requestHeaders: ['muster-agent', 'c1'], responseHeaders: ['X-Agent', 'c1'] }
+      const body = takeBufferedBody(request)
+      void client.proxy(address, request, response, { ...options, ...(body && { body }) }).then(isDone => {
         if (!isDone) response.writeHead(502).end()
       })
     }
     arrived.push({ target: request.url ?? '', forward })
     if (arrived.length < awaited) return
-    for (const one of arrived.sort((a, b) => Number(b.target === first) - Number(a.target === first))) one.forward()
+    const all = arrived.sort((a, b) => Number(b.target === first) - Number(a.target === first))
     arrived = []
+    // By then the body of the last request is buffered too.
+    setImmediate(() => {
+      for (const one of all) one.forward()
+    })
   })
   await new Promise<void>(resolve => agent.listen(0, '127.0.0.1', resolve))
   t.teardown(() => {
@@ -64,7 +71,7 @@ async function openAgent(t: Test, address: string): Promise<Get> {
   const { port } = agent.address() as AddressInfo
   return (targets, options) => {
     awaited = targets.length + 1
-    ask(port, first).catch(() => undefined)
+    ask(port, first, { method: options?.method ?? 'GET' }).catch(() => undefined)
     return targets.map(async target => {
       const { status, headers, bytes } = await ask(port, target, options)
       return [status, headers['x-agent'], headers['x-index'], bytes.toString('latin1')].join(' ')
@@ -186,6 +193,77 @@ void t.test('when the server breaks off, whole answers are given, and the rest m
   t.strictSame(alone, [])
 })
 
+void t.test('writes travel together with their method and bytes, unless they are large', async t => {
+  const batches = new Set<http.ServerResponse>()
+  const { address, alone } = await open(t, ({ method, target, body }, { response }) => {
+    batches.add(response)
+    return answer(`${method} ${target} ${body.toString('hex')}`)
+  })
+  const send = await openAgent(t, address)
+  const targets = ['/v1/kv/a', '/v1/kv/b']
+  const put = { method: 'PUT', body: '\u0000\u00ff"' }
+  t.strictSame(await Promise.all(send(targets, put)), [
+    '200 c1 7 PUT /v1/kv/a 00c3bf22',
+    '200 c1 7 PUT /v1/kv/b 00c3bf22',
+  ])
+  t.strictSame(await Promise.all(send(targets, { method: 'DELETE' })), [
+    '200 c1 7 DELETE /v1/kv/a ',
+    '200 c1 7 DELETE /v1/kv/b ',
+  ])
+  t.equal(batches.size, 2)
+  await Promise.all(send(targets, { method: 'PUT', body: 'x'.repeat(4097) }))
+  t.strictSame(alone.sort(), targets)
+})
+
+void t.test('a write that may have run is never sent again', async t => {
+  const { address, alone } = await open(t, ({ target }, { response }) => {
+    const [, , , name] = target.split('/')
+    if (name === 'large') return answer('x'.repeat(20_000))
+    if (name === 'failing') return Promise.reject(new Error('it failed'))
+    if (name === 'invalid') return { ...answer('a'), status: 99 }
+    if (name === 'not-run') return undefined
+    setImmediate(() => (name === 'cut' ? response.destroy() : response.end()))
+    return new Promise(() => undefined)
+  })
+  const send = await openAgent(t, address)
+  const put = (...names: string[]): Promise<string[]> =>
+    Promise.all(
+      send(
+        names.map(name => `/v1/kv/${name}`),
+        { method: 'PUT', body: 'v' },
+      ),
+    )
+  const unknown = /^500 .*may or may not have been applied/s
+  t.match(await put('large', 'failing', 'invalid', 'not-run'), [/^200 c1 7 x{20000}$/, unknown, unknown, /alone$/])
+  t.match(await put('cut/1', 'cut/2'), [unknown, unknown])
+  t.match(await put('ended/1', 'ended/2'), [unknown, unknown])
+  t.strictSame(alone, ['/v1/kv/not-run'])
+})
+
+void t.test('writes that no server has received may go to another one', async t => {
+  const { address, port } = await open(t, () => answer('late'))
+  const put = { method: 'PUT', body: 'v' }
+  await port.retire()
+  t.strictSame(await Promise.all((await openAgent(t, address))(['/v1/kv/a', '/v1/kv/b'], put)), ['502   ', '502   '])
+  await port.close()
+  t.strictSame(await Promise.all((await openAgent(t, address))(['/v1/kv/a', '/v1/kv/b'], put)), ['502   ', '502   '])
+})
+
+void t.test('a server of an earlier release gets writes one by one', async t => {
+  const seen: string[] = []
+  const earlier = http.createServer(({ url = '' }, response) => {
+    if (url !== first) seen.push(url)
+    response.writeHead(url.startsWith('/rpc/') ? 404 : 200).end('true')
+  })
+  const send = await openAgent(t, `127.0.0.1:${await listening(t, earlier)}`)
+  for (let round = 0; round < 2; round++)
+    t.strictSame(await Promise.all(send(['/v1/kv/a', '/v1/kv/a'], { method: 'PUT', body: 'v' })), [
+      '200 c1  true',
+      '200 c1  true',
+    ])
+  t.strictSame(seen, ['/rpc/writes', '/v1/kv/a', '/v1/kv/a', '/v1/kv/a', '/v1/kv/a'])
+})
+
 void t.test('once all clients have gone, the server hears of it', async t => {
   const [come, closed]: [string[], string[]] = [[], []]
   const { address } = await open(t, ({ target }, { response }) => {
@@ -250,7 +328,15 @@ void t.test('answers are read however their bytes come, and nothing else is take
   const { address } = await open(t, () => answer('one'))
   const port = Number(address.split(':')[1])
   const tooMany = Array.from({ length: 65 }, () => ['/v1/kv/a', []])
-  for (const body of [{}, [1], [['/v1/kv/a']], [['/v1/kv/a', [1]]], [[1, []]], tooMany]) {
+  for (const body of [
+    {},
+    [1],
+    [['/v1/kv/a']],
+    [['/v1/kv/a', [1]]],
+    [[1, []]],
+    [['/v1/kv/a', [], 'PUT', '']],
+    tooMany,
+  ]) {
     const refused = await ask(port, '/rpc/reads', { method: 'POST', body, headers: { 'muster-protocol': '1-1' } })
     t.equal(refused.status, 400, JSON.stringify(body).slice(0, 50))
   }

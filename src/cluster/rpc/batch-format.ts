@@ -1,21 +1,22 @@
 import { MusterError } from '../../lib/errors.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
-import type { BatchedRead, CompleteResponse } from './types.js'
+import type { BatchedRequest, CompleteResponse } from './types.js'
 
 /*
- * Wire format for batched reads. The request is JSON: `[[target, headers], ...]`. Responses arrive in parts as they
- * become ready. A part is one line of JSON, `[{"at", "status", "headers", "length"}, ...]`, followed by the bodies.
- * `at` is the index of the read in the request; an entry with only `at` means that the read must be resent separately.
+ * Wire format for batches. The request is JSON: `[[target, headers], ...]` for reads, and
+ * `[[target, headers, method, body in base64], ...]` for writes. Responses arrive in parts as they become ready. A part
+ * is one line of JSON, `[{"at", "status", "headers", "length"}, ...]`, followed by the bodies. `at` is the index in the
+ * request; an entry with only `at` means that the request had no effect and must be resent separately.
  */
 
-/** Receives one response; undefined means that the read must be resent separately. */
+/** Receives one response; undefined means that the request must be resent separately. */
 export type BatchResponseHandler = (at: number, response: CompleteResponse | undefined) => void
 
 /**
- * Maximum reads per batch. Larger batches gain nothing and lose more on failure. All reads of a batch start in one
+ * Maximum requests per batch. Larger batches gain nothing and lose more on failure. All requests start in one
  * event loop turn, so thousands would block other clients.
  */
-export const maxReads = 64
+export const maxBatchSize = 64
 
 const lineBreak = 0x0a
 /** Maximum bytes for a part's header line and for one response; far above legitimate sizes. */
@@ -30,19 +31,25 @@ const malformed = (what: string): MusterError =>
 const isStringArray = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every(one => typeof one === 'string')
 
-export const encodeReads = (reads: readonly BatchedRead[]): string =>
-  JSON.stringify(reads.map(({ target, headers }) => [target, headers]))
+export const encodeBatch = (requests: readonly BatchedRequest[]): string =>
+  JSON.stringify(
+    requests.map(({ target, headers, method, body }) =>
+      method === 'GET' ? [target, headers] : [target, headers, method, body.toString('base64')],
+    ),
+  )
 
 /**
  * Decodes a batch request.
  * @throws MusterError CLUSTER_MESSAGE (400)
  */
-export function decodeReads(body: unknown): readonly BatchedRead[] {
-  if (!Array.isArray(body) || body.length > maxReads) throw malformed('the list of reads')
-  return body.map((one: unknown) => {
-    const [target, headers] = Array.isArray(one) ? (one as readonly unknown[]) : []
-    if (typeof target !== 'string' || !isStringArray(headers)) throw malformed('one of the reads')
-    return { target, headers }
+export function decodeBatch(batch: unknown, methods: readonly string[]): readonly BatchedRequest[] {
+  if (!Array.isArray(batch) || batch.length > maxBatchSize) throw malformed('the batch')
+  return batch.map((one: unknown) => {
+    const [target, headers, given = 'GET', body = ''] = Array.isArray(one) ? (one as readonly unknown[]) : []
+    const method = methods.find(allowed => allowed === given)
+    if (typeof target !== 'string' || !isStringArray(headers) || method === undefined || typeof body !== 'string')
+      throw malformed('a request in the batch')
+    return { target, headers, method, body: body === '' ? nothing : Buffer.from(body, 'base64') }
   })
 }
 
@@ -58,7 +65,7 @@ const nothing = Buffer.alloc(0)
 
 interface Head {
   readonly at: number
-  /** Undefined if the read must be resent separately. */
+  /** Undefined if the request must be resent separately. */
   readonly given: Pick<CompleteResponse, 'status' | 'headers'> | undefined
   readonly length: number
 }

@@ -1,0 +1,85 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { decodeBatch, encodePart } from './batch-format.js'
+import { batchPaths } from './protocol.js'
+import { readJson } from './read-json.js'
+import type { BatchedRequest, BatchHandler, RpcPort, CompleteResponse } from './types.js'
+
+/** Maximum size of a batch request, in bytes. */
+const bodyLimit = 1024 * 1024
+/** Larger responses to reads gain little from batching and would delay the others. */
+const maxBatchedResponseBytes = 16 * 1024
+
+const failure = Buffer.from('internal error; the request may or may not have been applied')
+const unknownOutcome: CompleteResponse = {
+  status: 500,
+  headers: ['Content-Length', String(failure.length)],
+  bytes: failure,
+}
+
+/**
+ * Serves a batch of forwarded requests. Responses that are ready in the same event loop turn share one write; none
+ * waits for a slower one.
+ * @throws MusterError for a malformed batch, before any of it has run
+ */
+export async function serveBatch(
+  request: IncomingMessage,
+  response: ServerResponse,
+  handler: BatchHandler,
+  port: RpcPort,
+): Promise<void> {
+  const isRead = request.url === batchPaths.reads
+  const batch = decodeBatch(await readJson(request, bodyLimit), isRead ? ['GET'] : ['PUT', 'DELETE'])
+  const writer = new BatchWriter(response, batch.length)
+  const source = { port, address: request.socket.remoteAddress, response }
+  const serve = async (one: BatchedRequest, at: number): Promise<void> => {
+    let found: CompleteResponse | undefined
+    try {
+      const result = handler(one, source)
+      found = result instanceof Promise ? await result : result
+    } catch {
+      // The error recurs when a read is resent separately, and is reported then. A write must not run twice.
+      found = isRead ? undefined : unknownOutcome
+    }
+    writer.add(at, isRead && (found?.bytes.length ?? 0) > maxBatchedResponseBytes ? undefined : found)
+  }
+  for (const [at, one] of batch.entries()) void serve(one, at)
+}
+
+/** Coalesces responses into as few writes as possible without delaying any. */
+class BatchWriter {
+  readonly #response: ServerResponse
+  #ready = new Map<number, CompleteResponse | undefined>()
+  #missing: number
+  #isScheduled = false
+
+  constructor(response: ServerResponse, count: number) {
+    this.#response = response
+    this.#missing = count
+    if (count === 0) response.end()
+  }
+
+  add(at: number, response: CompleteResponse | undefined): void {
+    this.#ready.set(at, response)
+    this.#missing--
+    if (this.#missing === 0) this.#write()
+    else if (!this.#isScheduled) {
+      this.#isScheduled = true
+      setImmediate(() => {
+        this.#isScheduled = false
+        if (this.#ready.size > 0) this.#write()
+      })
+    }
+  }
+
+  #write(): void {
+    const part = encodePart(this.#ready)
+    this.#ready = new Map()
+    if (this.#response.destroyed) return
+    if (this.#missing > 0) {
+      this.#response.write(part)
+      return
+    }
+    if (!this.#response.headersSent) this.#response.setHeader('content-length', part.length)
+    this.#response.end(part)
+  }
+}
