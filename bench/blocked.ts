@@ -39,14 +39,14 @@ export async function run(): Promise<void> {
     )
     clients.close()
     row(
-      'http',
-      `${count.toLocaleString('en')} blocked on one key: half have the write`,
+      'blocked',
+      `${count.toLocaleString('en')} blocking queries on one key: a write reaches half`,
       ms(quantiles(ours).median),
       `bare node:http ${ms(quantiles(bare).median)}`,
     )
     row(
-      'http',
-      `${count.toLocaleString('en')} blocked on one key: the last has it`,
+      'blocked',
+      `${count.toLocaleString('en')} blocking queries on one key: a write reaches all`,
       ms(Math.max(...ours)),
       `bare node:http ${ms(Math.max(...bare))}`,
     )

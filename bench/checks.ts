@@ -30,13 +30,13 @@ export async function run(): Promise<void> {
       'checks',
       `resident memory, ${services} services, tcp and ttl check each`,
       `${ours.megabytes.toFixed(0)} MB`,
-      `after ${seconds} s of both`,
+      `after ${seconds} s`,
     )
     row(
       'checks',
-      `CPU of that, ${services / 10} connections a second`,
+      `CPU for their ${services / 10} connections per second`,
       percent(ours.cpu),
-      `of a core; the same connections made by bare node: ${percent(bare)}`,
+      `of a core; net.connect at the same rate: ${percent(bare)}`,
     )
   } finally {
     for (const server of servers) server.close()

@@ -1,59 +1,24 @@
 import { Cluster, populate } from '../test/support/cluster.js'
 import type { ClusterAgent } from '../test/support/cluster-agent.js'
 import { connect } from './support/agent.js'
-import { bareEtcd } from './support/bare-etcd.js'
 import { quantiles, row } from './support/row.js'
 import { timeUntil } from './support/until.js'
-import { hasWrk, ms, perSecond, puts, rate } from './support/wrk.js'
+import { ms } from './support/wrk.js'
 
 const services = 5000
 const drops = 50
 const deaths = 5
 
-/**
- * Measures writes, reads, leader failover, bulk registration and a new file on three servers and two client agents.
- * Throughput figures require `wrk`.
- */
+/** Measures a new file, bulk registration and leader failover on three servers and two client agents. */
 export async function run(): Promise<void> {
-  const bare = await bareEtcd(64, 4000)
   const cluster = new Cluster()
   try {
     await populate(cluster, { servers: 3, clients: 2, flags: ['-log-level=warn'] })
-    if (hasWrk()) await rates(cluster, bare)
-    else row('cluster', 'rates skipped', '', 'wrk is not installed (Debian: apt install wrk)')
     await files(cluster)
     await failover(cluster)
   } finally {
     await cluster.close()
   }
-}
-
-async function rates(cluster: Cluster, bare: { readonly single: number; readonly nested: number }): Promise<void> {
-  const leader = await cluster.leader()
-  const follower = cluster.servers.find(server => server !== leader)
-  const [client] = cluster.clients
-  if (follower === undefined || client === undefined) throw new Error('no agents')
-  const limit = `bare etcd of three: ${rate(bare.nested)} nested, ${rate(bare.single)} single`
-  row(
-    'cluster',
-    'PUT kv through a follower, 64 connections',
-    rate(perSecond({ url: follower.url, lua: puts })),
-    `${limit}; goal >= 13,000/s`,
-  )
-  row('cluster', 'PUT kv through a client agent', rate(perSecond({ url: client.url, lua: puts })), '')
-  row(
-    'cluster',
-    'GET kv through a follower',
-    rate(perSecond({ url: `${follower.url}/v1/kv/bench/7` })),
-    'each behind a barrier that is shared',
-  )
-  row(
-    'cluster',
-    'GET kv ?stale through a follower',
-    rate(perSecond({ url: `${follower.url}/v1/kv/bench/7?stale` })),
-    'goal >= 40,000/s',
-  )
-  row('cluster', 'GET kv through a client agent', rate(perSecond({ url: `${client.url}/v1/kv/bench/7` })), '')
 }
 
 /** Measures how fast a client agent's files become visible on other nodes. */
@@ -63,7 +28,7 @@ async function files(cluster: Cluster): Promise<void> {
   if (client === undefined || other === undefined || server === undefined) throw new Error('no agents')
   for (const [where, agent] of [
     ['a server', server],
-    ['another client', other],
+    ['another client agent', other],
   ] as const) {
     const dns = await connect(8600, agent.address)
     // Query the name once, so that the client agent creates a view for it.
@@ -76,7 +41,7 @@ async function files(cluster: Cluster): Promise<void> {
     const { median, p99 } = quantiles(times)
     row(
       'cluster',
-      `file dropped on a client until DNS of ${where} answers`,
+      `file added on a client agent until DNS on ${where} answers`,
       ms(median),
       `99%: ${ms(p99)}; goal <= 150 ms`,
     )
@@ -91,7 +56,7 @@ async function files(cluster: Cluster): Promise<void> {
   })
   row(
     'cluster',
-    `${services.toLocaleString('en')} services with checks of one client until all are in the catalog`,
+    `${services.toLocaleString('en')} services with checks on one client agent until all are in the catalog`,
     ms(
       await timeUntil(
         async () =>

@@ -41,7 +41,7 @@ export async function run(size?: number): Promise<void> {
       dns.close()
       const { median, p99 } = quantiles(times)
       const beside = `99%: ${p99.toFixed(1)} ms; agent start until all are in DNS: ${startup.toFixed(0)} ms`
-      row('docker', `start event to DNS answer, ${count} containers`, `${median.toFixed(1)} ms`, beside)
+      row('containers', `start event to DNS answer, ${count} containers`, `${median.toFixed(1)} ms`, beside)
     } finally {
       agent.kill('SIGKILL')
       await Promise.all([exited, engine.close()])

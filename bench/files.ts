@@ -30,7 +30,7 @@ const declaration = (name: string, port: number): string =>
 function measureCommands(conf: string): void {
   const bare = timed(() => spawnSync(process.execPath, ['-e', '0']))
   row(
-    'cli',
+    'files',
     'muster version',
     ms(timed(() => spawnSync(process.execPath, [program, 'version']))),
     `bare node ${ms(bare)}; goal <= 150 ms`,
@@ -84,7 +84,7 @@ async function measureAgent(directory: string, conf: string): Promise<void> {
     const dropped = await measureEdits(dns, conf, i => ({ file: `new-${i}.json`, name: `new-${i}`, port: 1 }))
     row(
       'files',
-      `file dropped until DNS answers (${edits} times)`,
+      `file added until DNS answers (${edits} times)`,
       ms(dropped.median),
       `99%: ${ms(dropped.p99)}; goal <= 50 ms`,
     )
@@ -97,9 +97,9 @@ async function measureAgent(directory: string, conf: string): Promise<void> {
     )
     row(
       'files',
-      `resident memory after ${2 * edits} edits, ${edits} services more`,
+      `resident memory after those ${2 * edits} changes`,
       `${(resident(agent) / 1024).toFixed(0)} MB`,
-      'without a pause for garbage',
+      'before garbage collection',
     )
     dns.close()
   } finally {

@@ -17,7 +17,7 @@ const cases = [
 
 /** Measures event loop stalls while the agent evaluates expensive filters, against an idle agent. */
 export async function run(): Promise<void> {
-  const child = spawn(process.execPath, [builtProgram('bench/support/http-server'), 'texts'], {
+  const child = spawn(process.execPath, [builtProgram('bench/support/http-server')], {
     stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
   })
   try {

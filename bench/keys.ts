@@ -12,32 +12,32 @@ export async function run(): Promise<void> {
   await withLoneAgent({}, async agent => {
     const before = residentMegabytes(agent.pid ?? 0)
     const written = await timed(() => write(agent))
-    row('kv', `${count.toLocaleString('en')} keys in transactions of 64`, ms(written), '')
+    row('keys', `writing ${count.toLocaleString('en')} keys in transactions of 64`, ms(written), '')
     await agent.stop()
     const begun = performance.now()
     await agent.start()
     await timeUntil(async () => (await agent.api(`/v1/kv/${key(count - 1)}`)).status === 200)
-    row('kv', 'start with them until the last is answered', ms(performance.now() - begun), 'goal <= 2000 ms')
+    row('keys', 'restart until the last key is served', ms(performance.now() - begun), 'goal <= 2000 ms')
     row(
-      'kv',
-      'resident memory after it',
+      'keys',
+      'resident memory after the restart',
       `${residentMegabytes(agent.pid ?? 0).toFixed(0)} MB`,
       `without them ${before.toFixed(0)} MB`,
     )
     for (const [what, target] of [
-      ['all as one list (?recurse)', '/v1/kv/?recurse'],
-      ['all names (?keys)', '/v1/kv/?keys'],
-      ['names up to a separator', '/v1/kv/bench/?keys&separator=/'],
-      ['a folder of 100', `/v1/kv/${key(0).replace(/[^/]*$/, '')}?recurse`],
+      ['reading all entries (?recurse)', '/v1/kv/?recurse'],
+      ['listing all keys (?keys)', '/v1/kv/?keys'],
+      ['listing keys up to a separator', '/v1/kv/bench/?keys&separator=/'],
+      ['reading a prefix of 100', `/v1/kv/${key(0).replace(/[^/]*$/, '')}?recurse`],
     ] as const) {
       const times: number[] = []
       for (let i = 0; i < 5; i++) times.push(await timed(async () => (await agent.api(target)).arrayBuffer()))
-      row('kv', what, ms(times.sort((a, b) => a - b)[2] ?? Number.NaN), '')
+      row('keys', what, ms(times.sort((a, b) => a - b)[2] ?? Number.NaN), '')
     }
     const put = await timed(async () => {
       for (let i = 0; i < 200; i++) await agent.put(`/v1/kv/${key(i)}`, 'new')
     })
-    row('kv', 'one put after the other among them', ms(put / 200), '')
+    row('keys', 'one PUT among them', ms(put / 200), '')
   })
 }
 

@@ -1,37 +1,28 @@
-import { besideBareKv, withBareKv } from './support/beside-bare-kv.js'
-import { withLoneAgent } from './support/lone-agent.js'
-import { row } from './support/row.js'
-import { hasWrk, puts } from './support/wrk.js'
+import { withBaselines } from './support/baselines.js'
+import { compare, withSides, wrk } from './support/compare.js'
+import { residentMegabytes } from './support/memory.js'
+import { comparisonRow } from './support/row.js'
+import { puts } from './support/wrk.js'
 
-/**
- * Measures durable KV puts and gets on one server with 64 connections, against a bare node:http server on LMDB.
- * Requires `wrk`.
- */
-export async function run(): Promise<void> {
-  if (!hasWrk()) {
-    row('kv', 'skipped', '', 'wrk is not installed (Debian: apt install wrk)')
-    return
-  }
-  await withLoneAgent({}, async agent => {
-    await withBareKv(bare => {
-      for (const { what, target, lua, goal } of cases) {
-        const { ours, beside } = besideBareKv(agent.url + target, bare + target, lua)
-        row('kv', what, ours, `${beside}; goal >= ${goal}`)
+/** Measures durable KV writes and reads on a single server, against node:http on LMDB, and the memory after them. */
+export const run = (): Promise<void> =>
+  withSides('single', sides =>
+    withBaselines(async baselines => {
+      const bare = `http://127.0.0.1:${await baselines.start('bare-kv', baselines.directory)}`
+      for (const [what, target, script] of [
+        ['PUT /v1/kv', '', { lua: puts }],
+        ['GET /v1/kv', '/v1/kv/bench/7', {}],
+      ] as const) {
+        const load = (url: string) => wrk({ url: url + target, ...script })
+        compare(`single server: ${what}`, sides, ({ server }) => load(server.url), [load(bare)])
       }
-      return Promise.resolve()
-    })
-  })
-}
-
-interface Case {
-  readonly what: string
-  readonly target: string
-  readonly lua?: string
-  readonly goal: string
-}
-
-const cases: readonly Case[] = [
-  { what: 'PUT, one durable server, 64 connections', target: '', lua: puts, goal: '25,000/s' },
-  { what: 'GET, 64 connections', target: '/v1/kv/bench/7', goal: '40,000/s' },
-  { what: 'GET ?stale, 64 connections', target: '/v1/kv/bench/7?stale', goal: '40,000/s' },
-]
+      const ours = residentMegabytes(sides.ours.server.pid)
+      const peer = sides.peer && residentMegabytes(sides.peer.server.pid)
+      comparisonRow({
+        what: 'single server: resident memory after the KV load',
+        unit: ' MB',
+        ours,
+        ...(peer !== undefined && { peer: { value: peer, ratios: [ours / peer] } }),
+      })
+    }),
+  )

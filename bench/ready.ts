@@ -38,8 +38,8 @@ export async function run(): Promise<void> {
   spawnSync(process.execPath, ['-e', '0'])
   const { median, p99 } = quantiles(times)
   row(
-    'start',
-    `agent -dev until ready (${rounds} times, no failure)`,
+    'ready',
+    `agent -dev until ready (${rounds} times)`,
     `${median.toFixed(0)} ms`,
     `99%: ${p99.toFixed(0)} ms; bare node ${(performance.now() - bare).toFixed(0)} ms; goal <= 1000 ms`,
   )

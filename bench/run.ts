@@ -1,6 +1,9 @@
 // npm run bench [-- NAME...] runs all benchmarks or the named ones. Each prints muster's result next to a baseline from
 // the same run. `scale=600` runs `scale` with a size of 600.
-import os from 'node:os'
+//   --peer PATH   also runs the comparable rows against a Consul binary, or the muster.js of another build
+//   --write       runs the published benchmarks and generates docs/benchmarks.md; requires --peer
+import { machine, prepareReport, published } from './report/write.js'
+import { options } from './support/options.js'
 
 interface Bench {
   /** @param size overrides the default size, for benchmarks that have one */
@@ -20,6 +23,7 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   hostile: () => import('./hostile.js'),
   blocked: () => import('./blocked.js'),
   kv: () => import('./kv.js'),
+  cold: () => import('./cold.js'),
   acl: () => import('./acl.js'),
   keys: () => import('./keys.js'),
   watchers: () => import('./watchers.js'),
@@ -33,7 +37,7 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
 }
 
 const asked = new Map(
-  process.argv.slice(2).map(word => {
+  (options.write ? published : options.names).map(word => {
     const [name = '', size] = word.split('=')
     return [name, size === undefined ? undefined : Number(size)]
   }),
@@ -43,7 +47,12 @@ if (unknown.length > 0) {
   console.error(`no such benchmark: ${unknown.join(', ')}; there are ${Object.keys(benches).join(', ')}`)
   process.exit(1)
 }
-console.log(`${os.availableParallelism()} cores, ${os.cpus()[0]?.model ?? 'unknown'}, Node.js ${process.version}\n`)
-for (const [name, load] of Object.entries(benches)) {
-  if (asked.size === 0 || asked.has(name)) await (await load()).run(asked.get(name))
+if (options.write && (options.peer === undefined || options.names.length > 0)) {
+  console.error('--write requires --peer, and takes no names')
+  process.exit(1)
 }
+const writeReport = options.write && options.peer !== undefined ? prepareReport(options.peer) : undefined
+console.log(`${machine()}\n`)
+for (const name of asked.size === 0 ? Object.keys(benches) : asked.keys())
+  await (await benches[name]?.())?.run(asked.get(name))
+writeReport?.()

@@ -1,9 +1,8 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import { builtProgram } from '../test/support/built-program.js'
 import { Cluster, populate } from '../test/support/cluster.js'
-import type { ClusterAgent } from '../test/support/cluster-agent.js'
 import { cpuSeconds, residentMegabytes } from './support/memory.js'
-import { row } from './support/row.js'
+import { quantiles, results, row } from './support/row.js'
 import { timeUntil } from './support/until.js'
 import { ms } from './support/wrk.js'
 
@@ -30,19 +29,26 @@ export async function run(agents = 2000): Promise<void> {
   await withCrowd('shared', crowd => converge(crowd, agents, dying))
   await withCrowd('own', async crowd => {
     const { cluster, children } = crowd
+    const baseMegabytes = megabytesOf(cluster)
     await converge(crowd, agents, dying)
-    await new Promise(resolve => setTimeout(resolve, 10_000))
-    await rest(cluster, 'from 10 to 30 s later', 20)
-    // Every periodic task runs at least once a minute.
-    await rest(cluster, 'in the minute after that', 60)
+    await new Promise(resolve => setTimeout(resolve, 20_000))
+    const cpu = await idleCpu(cluster)
+    const members = await (await cluster.leader()).api('/v1/agent/members')
+    Object.assign(results.costs, {
+      agents,
+      baseMegabytes,
+      agentMegabytes: (megabytesOf(cluster) - baseMegabytes) / agents,
+      agentCpu: cpu / agents,
+      memberBytes: (await members.text()).length / agents,
+    })
     const died = performance.now()
     children[0]?.kill('SIGKILL')
     await timeUntil(async () => (await passing(cluster)) === agents - dying, 100)
     row(
       'scale',
-      `${dying} agents die at once, until none is answered any more`,
+      `${dying} agents killed at once, until queries omit them all`,
       ms(performance.now() - died),
-      'their connections end with them, long before their leases would',
+      'detected by their closed connections, before their leases expire',
     )
   })
 }
@@ -71,17 +77,17 @@ async function converge(crowd: Crowd, agents: number, dying: number): Promise<vo
   await timeUntil(async () => (await passing(cluster)) === agents, 200)
   row(
     'scale',
-    `${agents.toLocaleString('en')} agents with ${services} services each, until all are seen`,
+    `${agents.toLocaleString('en')} agents with ${services} services each, until all are in the catalog`,
     ms(performance.now() - begun),
-    `${connections} connections; started in turn, ${processes + 1} processes on the servers' machine`,
+    connections === 'own' ? 'each with its own connections' : 'sharing a few connections, without events',
   )
   const seconds = (pids: readonly (number | undefined)[]): string =>
     pids.reduce<number>((sum, pid) => sum + cpuSeconds(pid ?? 0), 0).toFixed(1)
   row(
     'scale',
-    'CPU time of that: servers and their etcds',
+    'CPU time of the servers and etcd for that',
     `${seconds(cluster.servers.flatMap(one => [one.pid, ...one.etcd]))} s`,
-    `the agents ${seconds(children.map(({ pid }) => pid))} s: together at least so long on one core`,
+    `simulated agents: ${seconds(children.map(({ pid }) => pid))} s`,
   )
 }
 
@@ -91,21 +97,22 @@ async function passing({ servers: [server] }: Cluster): Promise<number> {
   return (await server.get<unknown[]>('/v1/health/service/light-0?passing')).length
 }
 
-/** Measures the resource usage of the servers and their etcd processes while idle. */
-async function rest(cluster: Cluster, when: string, seconds: number): Promise<void> {
-  const pidsOf = (server: ClusterAgent): number[] => [server.pid ?? 0, ...server.etcd]
-  const cpu = (): number[][] => cluster.servers.map(server => pidsOf(server).map(cpuSeconds))
-  const before = cpu()
-  await new Promise(resolve => setTimeout(resolve, seconds * 1000))
-  const after = cpu()
-  for (const [at, server] of cluster.servers.entries()) {
-    const [agent = 0, etcd = 0] = (after[at] ?? []).map(
-      (value, i) => (100 * (value - (before[at]?.[i] ?? 0))) / seconds,
-    )
-    const [agentMemory = 0, etcdMemory = 0] = pidsOf(server).map(residentMegabytes)
-    row('scale', `${server.name} ${when}, CPU`, `${agent.toFixed(1)}% of a core`, `etcd ${etcd.toFixed(0)}%`)
-    row('scale', `${server.name} ${when}, memory`, `${agentMemory.toFixed(0)} MB`, `etcd ${etcdMemory.toFixed(0)} MB`)
-  }
+/** The median of the servers' resident memory, each with its etcd. */
+const megabytesOf = ({ servers }: Cluster): number =>
+  quantiles(servers.map(({ pid = 0, etcd }) => [pid, ...etcd].reduce((sum, one) => sum + residentMegabytes(one), 0)))
+    .median
+
+/** Every periodic task runs at least once in this time. */
+const idleSeconds = 60
+
+/** Returns the share of a core that the busiest server's process uses while nothing changes. */
+async function idleCpu({ servers }: Cluster): Promise<number> {
+  const used = (): number[] => servers.map(({ pid = 0 }) => cpuSeconds(pid))
+  const before = used()
+  await new Promise(resolve => setTimeout(resolve, idleSeconds * 1000))
+  const share = Math.max(...used().map((seconds, at) => seconds - (before[at] ?? 0))) / idleSeconds
+  row('scale', 'CPU of the busiest server while they are idle', `${(100 * share).toFixed(1)}% of a core`, 'goal <= 5%')
+  return share
 }
 
 /** Resolves when all agents of the process are in the catalog. */

@@ -1,7 +1,8 @@
 import { Cluster, populate } from '../test/support/cluster.js'
-import { quantiles, row } from './support/row.js'
+import { quantiles, results, row } from './support/row.js'
 import { WatchingClients } from './support/watching-clients.js'
 import { ms } from './support/wrk.js'
+import { cpuSeconds, residentMegabytes } from './support/memory.js'
 
 const count = 2000
 const changes = 20
@@ -19,6 +20,9 @@ export async function run(): Promise<void> {
     const [first] = cluster.servers
     if (first === undefined) throw new Error('no server')
     await first.put('/v1/agent/service/register', { Name: 'watched', Port: 1 })
+    const total = (measure: (pid: number) => number): number =>
+      cluster.servers.reduce((sum, { pid = 0 }) => sum + measure(pid), 0)
+    const megabytes = total(residentMegabytes)
     let told = (_port: number): void => undefined
     clients = await WatchingClients.open(
       cluster.servers.map(({ address }) => address),
@@ -28,6 +32,7 @@ export async function run(): Promise<void> {
         told(Number(/"Port":\s*(\d+)/.exec(body)?.[1] ?? 0))
       },
     )
+    const cpu = total(cpuSeconds)
     const last: number[] = []
     for (let port = 2; port < 2 + changes; port++) {
       // There is no signal that the servers have read all requests. A watcher that is not yet blocking would count as
@@ -44,12 +49,14 @@ export async function run(): Promise<void> {
       await all
       last.push(performance.now() - begun)
     }
+    results.costs.watchMegabytes = (total(residentMegabytes) - megabytes) / count
+    results.costs.deliverySeconds = (total(cpuSeconds) - cpu) / (count * changes)
     const { median } = quantiles(last)
     row(
-      'http',
+      'watchers',
       `${count.toLocaleString('en')} watchers, three servers: a change reaches all`,
       ms(median),
-      `slowest of ${changes}: ${ms(Math.max(...last))}, ${clients.errors} errors; goal <= 100 ms, none`,
+      `slowest of ${changes}: ${ms(Math.max(...last))}, ${clients.errors} errors; goal <= 100 ms`,
     )
   } finally {
     clients?.close()

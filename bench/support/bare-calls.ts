@@ -1,11 +1,10 @@
-// Baseline etcd client: concurrent linearizable gets or puts over one node:http2 session. Prints the responses per
-// second.
-//   node bare-calls.js get|put SOCKET CALLERS MILLISECONDS
+// Baseline etcd client: sequential transactions with one put for each caller. Prints the puts per second.
+//   node bare-calls.js SOCKET CALLERS MILLISECONDS
 import http2 from 'node:http2'
 import net from 'node:net'
 import { methods } from '../../src/store/etcd/client/protocol/methods.js'
 
-const [kind = 'get', socket = '', callers = '1', milliseconds = '1000'] = process.argv.slice(2)
+const [socket = '', callers = '1', milliseconds = '1000'] = process.argv.slice(2)
 
 const session = http2.connect('http://localhost', { createConnection: () => net.connect(socket) })
 const value = Buffer.alloc(200, 'v')
@@ -17,12 +16,13 @@ function framed(message: Buffer): Buffer {
   return Buffer.concat([head, message])
 }
 
-const read = framed(methods.range.encode({ key: Buffer.from('bare/0') }))
-const write = (caller: number, number: number): Buffer =>
+const write = (number: number): Buffer =>
   framed(
     methods.txn.encode({
       compare: [],
-      success: [{ requestPut: { key: Buffer.from(`bare/${caller}/${number % 200}`), value } }],
+      success: Array.from({ length: Number(callers) }, (_, caller) => ({
+        requestPut: { key: Buffer.from(`bare/${caller}/${number % 200}`), value },
+      })),
     }),
   )
 
@@ -43,19 +43,9 @@ const call = (path: string, message: Buffer): Promise<void> =>
     stream.end(message)
   })
 
-const once = (caller: number, number: number): Promise<void> =>
-  kind === 'get' ? call(methods.range.path, read) : call(methods.txn.path, write(caller, number))
-
 const begun = performance.now()
 const end = begun + Number(milliseconds)
 let count = 0
-await Promise.all(
-  Array.from({ length: Number(callers) }, async (_, caller) => {
-    for (let number = 0; performance.now() < end; number++) {
-      await once(caller, number)
-      count++
-    }
-  }),
-)
-console.log((count * 1000) / (performance.now() - begun))
+for (; performance.now() < end; count++) await call(methods.txn.path, write(count))
+console.log((count * Number(callers) * 1000) / (performance.now() - begun))
 session.close()

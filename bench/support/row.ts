@@ -1,6 +1,58 @@
+import type { Costs } from '../report/sizing.js'
+
+export interface Row {
+  readonly area: string
+  readonly what: string
+  readonly ours: string
+  readonly beside: string
+}
+
+/** The same work done by muster, the peer and plain Node.js. */
+export interface Comparison {
+  readonly what: string
+  readonly unit: '/s' | ' MB'
+  readonly ours: number
+  /** CPU time per request of all muster and etcd processes. */
+  readonly cpuMicros?: number
+  /** `ratios` has muster's value divided by the peer's, for each round. */
+  readonly peer?: { readonly value: number; readonly ratios: readonly number[] }
+  readonly bare?: number
+}
+
+/** Everything that this run has printed. */
+export const results = { rows: [] as Row[], comparisons: [] as Comparison[], costs: {} as Partial<Costs> }
+
+function print({ area, what, ours, beside }: Row): void {
+  console.log(`${area.padEnd(10)} ${what.padEnd(56)} ${ours.padStart(12)}   ${beside}`)
+}
+
 /** Prints one result row: the measurement, muster's value, and the baseline or target. */
 export function row(area: string, what: string, ours: string, beside: string): void {
-  console.log(`${area.padEnd(6)} ${what.padEnd(46)} ${ours.padStart(16)}   ${beside}`)
+  results.rows.push({ area, what, ours, beside })
+  print({ area, what, ours, beside })
+}
+
+export function comparisonRow(comparison: Comparison): void {
+  results.comparisons.push(comparison)
+  const { what, ours, peer, ratio, range, bare, share, cpu } = cellsOf(comparison)
+  const beside = [peer && `peer ${peer}, ${ratio}x (${range})`, bare && `bare ${bare} (${share})`, cpu && `CPU ${cpu}`]
+  print({ area: '', what, ours, beside: beside.filter(Boolean).join('; ') })
+}
+
+/** Formats a comparison. What was not measured is ''. */
+export function cellsOf({ what, unit, ours, cpuMicros, peer, bare }: Comparison) {
+  const amount = (value: number): string => `${Number(value.toPrecision(3)).toLocaleString('en')}${unit}`
+  const times = (ratio: number): string => ratio.toFixed(ratio < 2 ? 2 : 1)
+  return {
+    what,
+    ours: amount(ours),
+    peer: peer === undefined ? '' : amount(peer.value),
+    ratio: peer === undefined ? '' : times(quantiles(peer.ratios).median),
+    range: peer === undefined ? '' : `${times(Math.min(...peer.ratios))} to ${times(Math.max(...peer.ratios))}`,
+    bare: bare === undefined ? '' : amount(bare),
+    share: bare === undefined ? '' : `${Math.round((100 * ours) / bare)}%`,
+    cpu: cpuMicros === undefined ? '' : `${Math.round(cpuMicros).toLocaleString('en')} µs`,
+  }
 }
 
 /** Returns the median and the 99th percentile. */

@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
@@ -8,7 +9,7 @@ export const hasWrk = (): boolean => spawnSync('wrk', ['-v']).error === undefine
 
 /**
  * Options for `wrk`. Defaults: 64 connections for 5 s, after a `warmUp` of 1 s. `lua` is a script that can set the
- * method, body and path. `token` is sent with each request.
+ * method, body and path; its variable `run` differs each time. `token` is sent with each request.
  */
 export interface Load {
   readonly url: string
@@ -24,8 +25,11 @@ export interface Load {
 /** Returns requests per second. @throws Error if any response is not 2xx */
 export function perSecond({ url, connections = 64, seconds = 5, warmUp = 1, lua, token, core }: Load): number {
   const script = path.join(os.tmpdir(), `muster-bench-${process.pid}.lua`)
-  if (lua !== undefined) fs.writeFileSync(script, lua)
   const [program = '', ...pinned] = core === undefined ? ['wrk'] : ['taskset', '-c', String(core), 'wrk']
+  const load = (duration: number): string => {
+    if (lua !== undefined) fs.writeFileSync(script, `local run = "${randomUUID().slice(0, 8)}"\n${lua}`)
+    return spawnSync(program, args(duration), { encoding: 'utf8' }).stdout
+  }
   const args = (duration: number): string[] => [
     ...pinned,
     '-t1',
@@ -36,8 +40,8 @@ export function perSecond({ url, connections = 64, seconds = 5, warmUp = 1, lua,
     url,
   ]
   try {
-    if (warmUp > 0) spawnSync(program, args(warmUp))
-    const { stdout } = spawnSync(program, args(seconds), { encoding: 'utf8' })
+    if (warmUp > 0) load(warmUp)
+    const stdout = load(seconds)
     const rate = Number(/Requests\/sec:\s+([\d.]+)/.exec(stdout)?.[1] ?? Number.NaN)
     if (Number.isNaN(rate) || stdout.includes('Non-2xx')) throw new Error(`wrk gave no clean figure:\n${stdout}`)
     return rate
@@ -52,12 +56,10 @@ export function perSecond({ url, connections = 64, seconds = 5, warmUp = 1, lua,
  */
 export const puts = `
 wrk.method = "PUT"
-math.randomseed(os.time())
-local run = math.random(999999)
 local count = 0
 request = function()
   count = count + 1
-  return wrk.format(nil, "/v1/kv/bench/" .. (count % 1000), nil, string.format("%06d%010d", run, count) .. string.rep("v", 184))
+  return wrk.format(nil, "/v1/kv/bench/" .. (count % 1000), nil, string.format("%s%08d", run, count) .. string.rep("v", 184))
 end
 `
 

@@ -1,0 +1,44 @@
+import { execFileSync } from 'node:child_process'
+import fs from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import { commandOf } from '../support/deployment.js'
+import { cellsOf, results } from '../support/row.js'
+import { ratioChart } from './chart.js'
+import { benchmarkPage, withHeadlines } from './page.js'
+import type { Costs } from './sizing.js'
+
+/** The benchmarks that the page needs, in its order. */
+export const published = [
+  ...['dns', 'http', 'kv', 'agent', 'cold', 'client'],
+  ...['ready', 'files', 'checks', 'containers', 'blocked', 'keys', 'watchers', 'cluster', 'scale'],
+]
+
+const firstLine = (command: string, ...args: readonly string[]): string =>
+  execFileSync(command, args, { encoding: 'utf8', env: { ...process.env, CHECKPOINT_DISABLE: '1' } }).split('\n')[0]
+  ?? ''
+
+export const machine = (): string =>
+  `${os.availableParallelism()} cores, ${os.cpus()[0]?.model ?? 'unknown CPU'}, Node.js ${process.version}`
+
+/**
+ * Returns a function that writes the results of the run to docs/benchmarks.md, its chart and the README.
+ * @throws Error if the sources differ from the commit that the page would name
+ */
+export function prepareReport(program: string): () => void {
+  if (firstLine('git', 'status', '--porcelain', 'src', 'bench') !== '') throw new Error('commit src and bench first')
+  const peer = firstLine(...commandOf(program), 'version')
+  const about = {
+    peer,
+    command: `npm run bench -- --peer /path/to/${path.basename(program)} --write`,
+    commit: firstLine('git', 'rev-parse', '--short=8', 'HEAD'),
+    machine: `${machine()}, etcd ${firstLine('etcd', '--version').replace(/.* /, '')}`,
+  }
+  return () => {
+    const run = { ...about, ...results, costs: results.costs as Costs }
+    const rates = results.comparisons.filter(({ unit }) => unit === '/s').map(cellsOf)
+    fs.writeFileSync('docs/benchmarks.md', benchmarkPage(run))
+    fs.writeFileSync('docs/benchmarks.svg', ratioChart(`Requests per second of muster, relative to ${peer}`, rates))
+    fs.writeFileSync('README.md', withHeadlines(fs.readFileSync('README.md', 'utf8'), run))
+  }
+}

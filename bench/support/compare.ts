@@ -1,0 +1,72 @@
+import { program } from '../../test/support/agent-process.js'
+import { deploy, type Deployment, type Shape } from './deployment.js'
+import { options } from './options.js'
+import { comparisonRow, quantiles, row } from './row.js'
+import { hasWrk, perSecond, type Load } from './wrk.js'
+
+/** Short rounds in turn: a shared machine's speed changes within seconds, so only adjacent rounds are comparable. */
+const rounds = 7
+/** Seconds of load before the first round, during which V8 optimizes hot code. */
+const warmUp = 2
+
+/** Applies a load for a number of seconds and returns the responses per second. */
+export type Probe = (seconds: number) => number
+
+export const wrk =
+  (load: Load): Probe =>
+  seconds =>
+    perSecond({ ...load, seconds, warmUp: 0 })
+
+/** muster, and the program given with `--peer`. */
+export interface Sides {
+  readonly ours: Deployment
+  readonly peer: Deployment | undefined
+}
+
+/** Runs `work` with a deployment of each program. Skips it without `wrk`. */
+export async function withSides(shape: Shape, work: (sides: Sides) => Promise<void>, settings?: object): Promise<void> {
+  if (!hasWrk()) {
+    row(shape, 'skipped', '', 'wrk is not installed (Debian: apt install wrk)')
+    return
+  }
+  const ours = await deploy(program, shape, settings)
+  let peer: Deployment | undefined
+  try {
+    if (options.peer !== undefined) peer = await deploy(options.peer, shape, settings)
+    await work({ ours, peer })
+  } finally {
+    await Promise.all([ours.close(), peer?.close()])
+  }
+}
+
+export const median = (values: readonly number[]): number => quantiles(values).median
+
+/**
+ * Applies the same load to muster, the peer and the baseline in turn, and reports the medians. Returns muster's rate.
+ * @param bare the steps of the same work without muster; in series, their times add up
+ */
+export function compare(
+  what: string,
+  { ours, peer }: Sides,
+  probeOf: (deployment: Deployment) => Probe,
+  bare: readonly Probe[] = [],
+): number {
+  const [own, other] = [probeOf(ours), peer && probeOf(peer)]
+  for (const probe of [own, other, ...bare]) probe?.(warmUp)
+  const measured = Array.from({ length: rounds }, () => {
+    const cpu = ours.cpuSeconds()
+    const rate = own(1)
+    const micros = ((ours.cpuSeconds() - cpu) * 1e6) / rate
+    return { rate, micros, peer: other?.(1) ?? 0, bare: 1 / bare.reduce((sum, step) => sum + 1 / step(1), 0) }
+  })
+  const middle = (key: keyof (typeof measured)[number]): number => median(measured.map(one => one[key]))
+  comparisonRow({
+    what,
+    unit: '/s',
+    ours: middle('rate'),
+    cpuMicros: middle('micros'),
+    ...(peer !== undefined && { peer: { value: middle('peer'), ratios: measured.map(one => one.rate / one.peer) } }),
+    ...(bare.length > 0 && { bare: middle('bare') }),
+  })
+  return middle('rate')
+}

@@ -1,0 +1,15 @@
+import path from 'node:path'
+import { parseArgs } from 'node:util'
+
+const { values, positionals } = parseArgs({
+  options: { peer: { type: 'string' }, write: { type: 'boolean', default: false } },
+  allowPositionals: true,
+})
+
+/** The command line of `npm run bench`. */
+export const options = {
+  /** A Consul binary, or the `muster.js` of another build. */
+  peer: values.peer === undefined ? undefined : path.resolve(values.peer),
+  write: values.write,
+  names: positionals,
+}

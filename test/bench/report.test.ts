@@ -1,0 +1,36 @@
+import t from 'tap'
+import { ratioChart } from '../../bench/report/chart.js'
+import { sizingSection } from '../../bench/report/sizing.js'
+import { cellsOf } from '../../bench/support/row.js'
+
+t.test('the ratio is the median of the rounds, not the quotient of the medians', async t => {
+  t.hasStrict(
+    cellsOf({ what: 'a', unit: '/s', ours: 12_345, peer: { value: 10_000, ratios: [3, 0.5, 1.5] }, bare: 24_690 }),
+    {
+      ours: '12,300/s',
+      ratio: '1.50',
+      range: '0.50 to 3.0',
+      share: '50%',
+    },
+  )
+})
+
+t.test('a bar starts at 1, and half is as long as twice', async t => {
+  const svg = ratioChart('a & b', [
+    { what: '<', ratio: '0.5' },
+    { what: 'b', ratio: '2' },
+  ])
+  const [half, twice] = [...svg.matchAll(/<rect x="(\d+)" y="\d+" width="(\d+)"/g)].map(([, x, width]) => [
+    Number(x),
+    Number(width),
+  ])
+  t.strictSame(twice, [(half?.[0] ?? 0) + (half?.[1] ?? 0), half?.[1]])
+  t.match(svg, /a &amp; b.*>&lt;</s)
+})
+
+t.test('the first limit is the resource with the largest share', async t => {
+  const costs = { agents: 2000, baseMegabytes: 410, agentMegabytes: 0, agentCpu: 0, memberBytes: 300 }
+  const section = sizingSection({ ...costs, watchMegabytes: 0, deliverySeconds: 0, writeRate: 1e4 })
+  t.match(section, '| Member lists during churn | 1 MB/s | 10 MB/s | 1,000 MB/s |')
+  t.match(section, /First limit\*\* \| Memory with etcd: 10% .* \| Member lists during churn: 800% /)
+})
