@@ -33,15 +33,19 @@ export class UnreadResponses {
   }
 
   /**
-   * Counts a response from before it is written until it closes. If nothing else is held, any size is admitted, since
-   * it could otherwise never be read.
+   * Whether a response is within the limit. If nothing else is held, any size is, since it could otherwise never be
+   * read.
    * @param content identifies content that several responses share
-   * @returns false if the limit would be exceeded
    */
-  admit(response: ServerResponse, content: object, size: number): boolean {
-    if (size <= this.#limits.small || response.destroyed) return true
+  fits(content: object, size: number): boolean {
+    if (size <= this.#limits.small || this.#bytes === 0) return true
+    return this.#held.has(content) || this.#bytes + size <= this.#limits.bytes
+  }
+
+  /** Counts a response until it closes, unless it has ended and the kernel already has all of it. */
+  hold(response: ServerResponse, content: object, size: number): void {
+    if (size <= this.#limits.small || response.destroyed || response.writableFinished) return
     const held = this.#held.get(content) ?? { size, readers: 0 }
-    if (held.readers === 0 && this.#bytes > 0 && this.#bytes + size > this.#limits.bytes) return false
     if (held.readers++ === 0) {
       this.#held.set(content, held)
       this.#bytes += size
@@ -55,7 +59,6 @@ export class UnreadResponses {
     response.prependOnceListener('finish', () => {
       response.socket?.setTimeout(0)
     })
-    return true
   }
 
   #release(content: object, held: Held): void {

@@ -70,8 +70,11 @@ export class FastPath {
     const found = this.#lookup(request.url ?? '', request.rawHeaders, port)
     if (found === undefined) return false
     // If there is no buffer space for the response, let the slow path reject the request.
-    if (!this.#deps.unread.admit(response, found.body, found.body.built.bytes.length)) return false
+    const { unread } = this.#deps
+    const size = found.body.built.bytes.length
+    if (!unread.fits(found.body, size)) return false
     writeWhole(response, found.status, found.headers, found.bytes)
+    unread.hold(response, found.body, size)
     return true
   }
 

@@ -37,16 +37,17 @@ export function send(
     return undefined
   }
   const flat = flatten(answer, options.pretty)
-  const room = options.unread.admit(response, answer.kind === 'prepared' ? answer.body : flat.bytes, flat.bytes.length)
-  const whole = room
+  const content = answer.kind === 'prepared' ? answer.body : flat.bytes
+  const fits = options.unread.fits(content, flat.bytes.length)
+  const whole = fits
     ? finalizeResponse(answer, flat, common, takesGzip)
     : finalizeResponse(bufferFullResponse, flatten(bufferFullResponse, false), common, false)
-  if (whole instanceof Promise)
-    return whole.then(packed => {
-      writeIfOpen(response, packed)
-    })
-  writeIfOpen(response, whole)
-  return undefined
+  if (!(whole instanceof Promise)) writeIfOpen(response, whole)
+  if (fits) options.unread.hold(response, content, flat.bytes.length)
+  if (!(whole instanceof Promise)) return undefined
+  return whole.then(packed => {
+    writeIfOpen(response, packed)
+  })
 }
 
 function writeIfOpen(response: ServerResponse, { status, headers, bytes }: CompleteResponse): void {
