@@ -18,15 +18,21 @@ export const seed = Number(process.env.HISTORY_SEED ?? Date.now() % 1_000_000)
 export const usualSeconds = Number(process.env.HISTORY_SECONDS ?? 20)
 
 /**
- * Clients of three servers read and write for some seconds while these are harmed in all kinds of ways, and what they
- * saw has to be linearizable. `conf`: files of the servers.
+ * Programs read and write through three servers and a client agent while the servers fail in various ways. What they
+ * saw must be linearizable. `conf` has the config files of all agents.
  */
 export async function tellOneStory(
   t: Test,
   { seconds, conf = {} }: { readonly seconds: number; readonly conf?: Readonly<Record<string, unknown>> },
 ): Promise<void> {
-  const network = await startNetwork(t, 3)
-  const cluster = await startCluster(t, { servers: 3, places: network.hosts, flags: ['-log-level=debug'], conf })
+  const network = await startNetwork(t, 4)
+  const cluster = await startCluster(t, {
+    servers: 3,
+    clients: 1,
+    places: network.hosts,
+    flags: ['-log-level=debug'],
+    conf,
+  })
   const [first] = cluster.servers
   if (first === undefined) throw new Error('no server')
   await until(`the node of ${first.name} is there for sessions`, async () =>
@@ -62,6 +68,10 @@ export async function tellOneStory(
   await Promise.all([
     ...Array.from({ length: 9 }, (_, number) =>
       work(`c${number}`, cluster.servers[number % 3]?.address ?? '', plan, recording),
+    ),
+    // Enough of them for the client agent to forward their reads and writes in batches.
+    ...Array.from({ length: 6 }, (_, number) =>
+      work(`app${number}`, cluster.clients[0]?.address ?? '', plan, recording),
     ),
     ...cluster.servers.map((server, number) => workStale(`old${number}`, server.address, plan, recording)),
   ])

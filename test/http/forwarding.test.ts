@@ -90,7 +90,7 @@ void t.test("who asks is told along: sessions are of the client's node, and near
 })
 
 void t.test('a batched write follows the rules of a single one', async t => {
-  const s1 = await server(t, { limits: { ...settingsWith().limits, kvMaxValueSize: 4 } })
+  const s1 = await server(t, { limits: { ...settingsWith().limits, kvMaxValueSize: 4 } }, { debug: true })
   const batch = [
     ['/v1/kv/a?flags=7', [], 'PUT', btoa('abcd')],
     ['/v1/kv/b', [], 'PUT', btoa('abcde')],
@@ -103,6 +103,7 @@ void t.test('a batched write follows the rules of a single one', async t => {
     headers: { 'muster-protocol': '1-1' },
   })
   for (const [at, status] of [200, 413, 403].entries()) t.match(body, `{"at":${at},"status":${status},`)
+  t.match(JSON.stringify(s1.logs), /"url":"\/v1\/kv\/b","from":"127.0.0.1:\d+","status":413/)
   t.match((await s1.get('/v1/kv/?recurse')).json(), [{ Key: 'a', Flags: 7, Value: btoa('abcd') }])
 })
 

@@ -38,7 +38,7 @@ import { Readiness } from '../middleware/readiness.js'
 import type { RequestLimiter } from '../middleware/request-limits.js'
 import { ErrorResponses, type ErrorResponseDeps } from './error-responses.js'
 import type { ViewReads } from './view-reads.js'
-import { logRequest } from './request-log.js'
+import { beginRequestLog, logRequest } from './request-log.js'
 import {
   defaultBodyLimit,
   allowHeader,
@@ -135,8 +135,6 @@ export class Endpoints {
 
   /** Handles one request of a forwarded batch. See `BatchHandler`. */
   async batched(request: BatchedRequest, from: BatchSource): Promise<CompleteResponse | undefined> {
-    // Request logging needs the request's own connection.
-    if (this.#deps.log.takesDebug) return undefined
     const began = this.#deps.clock.monotonic()
     const requested = this.#parseTarget(
       request.target,
@@ -144,6 +142,9 @@ export class Endpoints {
       consulOf(headerValue(request.headers, consulVersionHeader)),
     )
     if (requested.atOnce !== undefined) return undefined
+    const finishLog = this.#deps.log.takesDebug
+      ? beginRequestLog(request, from.response.req.socket, this.#deps, requested.route)
+      : undefined
     const exchange = batchedExchange(request, from)
     let response: ApiResponse | undefined
     try {
@@ -158,6 +159,7 @@ export class Endpoints {
     if (flat.bytes.length > maxBatchedBytes) throw notBatchable
     const whole = finalizeResponse(response, flat, [], acceptsGzip(exchange.header('accept-encoding')))
     this.#observeDuration(began)
+    finishLog?.(flat.status)
     return whole
   }
 

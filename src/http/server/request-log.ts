@@ -1,33 +1,47 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { Query } from '../request/query.js'
 import type { Route } from '../route.js'
 
+interface RequestLogDeps {
+  readonly clock: Clock
+  readonly log: Logger
+}
+
 /**
- * Logs a finished request at debug level with Consul's field names, which log tools expect. Latency is in seconds and
- * includes blocking time. The status is present only if a response was started.
+ * Returns a function that logs the request as finished, at debug level with Consul's field names, which log tools
+ * expect. Latency is in seconds and includes blocking time. The status is present only if a response was started.
  */
-export function logRequest(
-  request: IncomingMessage,
-  response: ServerResponse,
-  { clock, log }: { readonly clock: Clock; readonly log: Logger },
+export function beginRequestLog(
+  { method, target }: { readonly method: string | undefined; readonly target: string },
+  { remoteAddress, remotePort }: Socket,
+  { clock, log }: RequestLogDeps,
   route: Route | undefined,
-): void {
+): (status: number | undefined) => void {
   const began = clock.monotonic()
-  const {
-    method,
-    socket: { remoteAddress, remotePort },
-  } = request
-  const from = remoteAddress === undefined ? 'a unix socket' : `${remoteAddress}:${remotePort}`
-  response.once('close', () => {
+  return status => {
     log.debug('Request finished', {
       method,
-      url: withoutToken(route?.secretRest === true ? `${route.path.slice(0, -1)}<hidden>` : (request.url ?? '')),
-      from,
-      ...(response.headersSent && { status: response.statusCode }),
+      url: withoutToken(route?.secretRest === true ? `${route.path.slice(0, -1)}<hidden>` : target),
+      from: remoteAddress === undefined ? 'a unix socket' : `${remoteAddress}:${remotePort}`,
+      ...(status !== undefined && { status }),
       latency: Math.round((clock.monotonic() - began) * 1000) / 1e6,
     })
+  }
+}
+
+/** Logs a request when its response closes. */
+export function logRequest(
+  { method, url: target = '', socket }: IncomingMessage,
+  response: ServerResponse,
+  deps: RequestLogDeps,
+  route: Route | undefined,
+): void {
+  const finish = beginRequestLog({ method, target }, socket, deps, route)
+  response.once('close', () => {
+    finish(response.headersSent ? response.statusCode : undefined)
   })
 }
 
