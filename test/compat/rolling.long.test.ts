@@ -32,6 +32,31 @@ async function cluster(t: Test, { hasAcls }: Release): Promise<readonly ReleaseA
   return agents
 }
 
+/** A service with keys that no release had. Its checks ask the agent's own HTTP port. */
+const withNewKeys = ({ host }: ReleaseAgent) => ({
+  name: 'modern',
+  ports: [
+    { name: 'http', port: 80, default: true },
+    { name: 'metrics', port: 90 },
+  ],
+  priority: 2,
+  locality: { region: 'eu' },
+  check: { http: `http://${host}:8500/v1/absent`, interval: '1s', expect: { status: [404] } },
+  tags_from_checks: { primary: { tcp: `${host}:8500`, interval: '1s' } },
+})
+
+/** Concurrent writes, which a current client agent forwards in batches. */
+async function writeConcurrently(t: Test, agent: ReleaseAgent): Promise<void> {
+  const keys = Array.from({ length: 30 }, (_, at) => `/v1/kv/concurrent/${at}`)
+  const created = await Promise.all(keys.map(key => agent.json('PUT', `${key}?cas=0`, 'v')))
+  t.strictSame(
+    created,
+    keys.map(() => true),
+    `each write through ${agent.name} runs once`,
+  )
+  await Promise.all(keys.map(key => agent.json('DELETE', key)))
+}
+
 for (const release of releases) {
   t.test(`a cluster of ${release.commit} is upgraded one agent at a time`, { timeout: 900_000 }, async t => {
     const old = await buildRelease(release)
@@ -69,6 +94,12 @@ for (const release of releases) {
         }
         await untilWhole(`${agent.name} has the catalog`, catalog, () => readCatalog(agent))
       }
+      early.writeConf('modern.json', { service: withNewKeys(early) })
+      for (const reader of agents)
+        await until(`${reader.name} has the default port and the tag`, async () =>
+          isDeepStrictEqual(await reader.ports('primary.modern.service.consul'), [80]),
+        )
+      for (const agent of [early, late]) await writeConcurrently(t, agent)
       await untilWhole('local entries are whole', locals, () => Promise.all([readAgent(s1), readAgent(late)]))
       for (const [cli, command] of [old, program].flatMap(cli =>
         ['reload', 'plan', 'services'].map(one => [cli, one] as const),
@@ -79,6 +110,9 @@ for (const release of releases) {
           `${command} of ${cli === old ? release.commit : 'today'}`,
         )
     }
+    await until('the catalog has the named port', async () =>
+      isDeepStrictEqual(await late.ports('_metrics._tcp.modern.service.consul'), [90]),
+    )
     if (release.hasAcls)
       await until('the cluster has the read-only policy', () =>
         late.json('GET', '/v1/acl/policy/name/builtin/global-read-only'),
