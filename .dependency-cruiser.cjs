@@ -24,6 +24,7 @@ const modules = {
     'consumers/model',
     'backup/consul',
     'backup/snapshot',
+    'checks',
     'config',
     'acl/policy',
     'store/etcd/supervisor',

@@ -19,8 +19,10 @@ const isRules = (text: string): boolean => /^\w+ .*policy = /m.test(text)
 const configuration =
   (format: 'json' | 'hcl'): Judge =>
   ({ text }, where) =>
-    validateText(where, text, format)
-      .diagnostics.filter(({ code }) => !['scripts-disabled', 'missing-file'].includes(code))
+    validateText(where, text, format, text.includes('-config-expand-env') ? { expandFrom: {} } : {})
+      .diagnostics.filter(
+        ({ code }) => !['scripts-disabled', 'missing-file', 'missing-variable', 'unreadable-reference'].includes(code),
+      )
       .map(({ message }) => message)
 
 const rules: Judge = ({ text }) => {

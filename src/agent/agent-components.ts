@@ -89,7 +89,9 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
       aliases,
       concurrency: checkConcurrency,
       reports: {
-        report,
+        report: (id, status, output) => {
+          report(id, status, deps.initial.load.secrets.mask(output))
+        },
         reap: (serviceId, checkId) => {
           reapService({ local, registrations, log }, serviceId, checkId)
         },

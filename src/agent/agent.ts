@@ -68,6 +68,9 @@ export class Agent implements AgentApi {
   get reloads(): readonly ReloadSummary[] {
     return this.#components.reloader.recent
   }
+  get expansion(): AgentApi['expansion'] {
+    return this.#components.reloader.load
+  }
   get configPaths(): readonly string[] {
     return this.#deps.configPaths
   }

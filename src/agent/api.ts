@@ -3,6 +3,7 @@ import type { EndSignal } from '../lib/async/end-signal.js'
 import type { CheckStatus } from '../catalog/model/health.js'
 import type {
   CheckDefinition,
+  ConfigLoad,
   Declared,
   DeclaredChange,
   Diagnostic,
@@ -157,6 +158,8 @@ export interface AgentApi extends LocalReads {
   /** Recent reloads including the initial load, newest first. */
   readonly reloads: readonly ReloadSummary[]
   readonly configPaths: readonly string[]
+  /** Whether references in config files are expanded, and the secrets that they have yielded. */
+  readonly expansion: Pick<ConfigLoad, 'expandsEnv' | 'secrets'>
   readiness(): Readiness
   syncDenials(): readonly SyncDenial[]
   /** The enabled sources that read from another program. */

@@ -9,6 +9,11 @@ export const commands: readonly CommandEntry[] = [
     load: () => import('./config/validate.js'),
   },
   {
+    name: 'check',
+    summary: 'Run the checks in configuration files once, without an agent',
+    load: () => import('./config/check.js'),
+  },
+  {
     name: 'check-config',
     summary: 'Report how muster handles each key in Consul configuration files',
     load: () => import('./config/check-config.js'),
@@ -61,6 +66,7 @@ export const commands: readonly CommandEntry[] = [
     summary: 'List checks with their status, age and output, worst first',
     load: () => import('./services/checks.js'),
   },
+  { name: 'explain', summary: 'Explain why a service is or is not in DNS', load: () => import('./explain/command.js') },
   {
     name: 'catalog datacenters',
     summary: 'List the known datacenters',

@@ -1,4 +1,5 @@
 import type { FlagSpec, ParsedFlags } from '../lib/process/flags.js'
+import { expandEnvFlag } from './read/expand.js'
 
 /**
  * A flag of `muster agent`. `key` is the setting it controls. List flags are merged before the config files, all others
@@ -109,6 +110,7 @@ export const agentFlags: readonly AgentFlag[] = [
     placeholder: 'json|hcl',
     help: 'Parse all config files in this format, regardless of extension',
   },
+  expandEnvFlag,
   {
     name: 'hcl',
     type: 'string',

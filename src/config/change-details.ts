@@ -1,5 +1,6 @@
 import type { NamedPort } from '../catalog/model/ports.js'
 import { defaultPriority } from '../catalog/model/service-options.js'
+import type { SecretValues } from '../lib/text/secret-values.js'
 import type { CheckDefinition, DeclaredChange, ServiceDefinition } from './types.js'
 import { formatDuration, milliseconds } from '../lib/time/duration.js'
 import { allChecks } from './complete/index.js'
@@ -38,12 +39,13 @@ function valuesOf(change: DeclaredChange): readonly [before: Values, after: Valu
 }
 
 /** Describes what a change does to those keys, for `plan` and `reload`: `priority: 1 -> 2`. */
-export function changeDetails(change: DeclaredChange): readonly string[] {
+export function changeDetails(change: DeclaredChange, secrets: SecretValues): readonly string[] {
   const [previous, next] = valuesOf(change)
   const [before, after] = [new Map(previous), new Map(next)]
   return [...new Set([...before.keys(), ...after.keys()])].flatMap(key => {
     const [old = 'none', value = 'none'] = [before.get(key), after.get(key)]
     if (old === value) return []
-    return change.op === 'add' ? `${key}: ${value}` : `${key}: ${old} -> ${value}`
+    const [name, from, to] = [secrets.mask(key), secrets.mask(old), secrets.mask(value)]
+    return change.op === 'add' ? `${name}: ${to}` : `${name}: ${from} -> ${to}`
   })
 }

@@ -1,4 +1,5 @@
 import { grouped } from '../lib/data/grouped.js'
+import type { SecretValues } from '../lib/text/secret-values.js'
 import { subjectsOf, type FileSubject } from './file-subjects.js'
 import { capped } from './read/diagnostic-limit.js'
 import { diagnosticIn, type Content } from './read/content.js'
@@ -27,12 +28,16 @@ export interface LoadedFile {
   readonly subjects: readonly FileSubject[]
 }
 
+interface Surroundings extends Pick<Environment, 'kindOf'> {
+  readonly secrets: SecretValues
+}
+
 /** Reports the outcome for each file and collects all diagnostics, deduplicated and sorted by file and line. */
 export function reportFiles(
   choices: readonly Choice[],
   limits: EntryLimits,
   others: readonly Diagnostic[],
-  kindOf: Environment['kindOf'],
+  { kindOf, secrets }: Surroundings,
 ): { reports: readonly LoadedFile[]; diagnostics: readonly Diagnostic[] } {
   const byFile = grouped(others, diagnostic => diagnostic.at?.file)
   const own = new Set<string | undefined>()
@@ -41,12 +46,12 @@ export function reportFiles(
     const { path } = choice.file
     const about = byFile.get(path)
     if (about !== undefined) own.add(path)
-    const report = fileReport(choice, limits, about ?? nothing, kindOf)
+    const report = fileReport(choice, limits, about ?? nothing, { kindOf, secrets })
     for (const diagnostic of report.diagnostics) inFiles.push(diagnostic)
     return report
   })
   const rest = others.filter(diagnostic => !own.has(diagnostic.at?.file))
-  return { reports, diagnostics: [...maskDiagnostics(deduplicate(rest), []), ...inFiles] }
+  return { reports, diagnostics: [...maskDiagnostics(deduplicate(rest), [], secrets), ...inFiles] }
 }
 
 const nothing: readonly Diagnostic[] = []
@@ -55,7 +60,7 @@ function fileReport(
   choice: Choice,
   limits: EntryLimits,
   others: readonly Diagnostic[],
-  kindOf: Environment['kindOf'],
+  { kindOf, secrets }: Surroundings,
 ): LoadedFile {
   const { file, content } = choice
   const { candidate, newest, path, hash } = file
@@ -75,7 +80,7 @@ function fileReport(
       }),
     )
   const found = capped(path, deduplicate([...newest.diagnostics, ...entries.diagnostics, ...missing, ...others]))
-  const diagnostics = maskDiagnostics(found, [newest.text, (content ?? candidate).text])
+  const diagnostics = maskDiagnostics(found, [newest.text, (content ?? candidate).text], secrets)
   const wrong =
     content !== candidate
     || (newest.blank && content !== newest)

@@ -1,9 +1,11 @@
 import fs from 'node:fs'
 import { isDeepStrictEqual } from 'node:util'
 import { flagIsSet, type ParsedFlags } from '../lib/process/flags.js'
+import { SecretValues } from '../lib/text/secret-values.js'
 import { aliasCycleWarnings } from './combine/alias-cycles.js'
 import type { Rules } from './combine/combine.js'
 import type { Content } from './read/content.js'
+import type { Variables } from './read/expand.js'
 import type { EntryLimits } from './complete/entries.js'
 import { FileSet, type WatchTargets } from './fallback/file-set.js'
 import { devSettings, flagSettings, type FlagSettings } from './read/flag-settings.js'
@@ -39,6 +41,8 @@ export interface SourceInput {
   readonly format?: ConfigFormat
   /** These are only some of the agent's files, so anything the others could supply is a warning instead of an error. */
   readonly partial?: boolean
+  /** The variables for references such as `${NAME}`. If omitted, nothing is expanded. */
+  readonly expandFrom?: Variables
   readonly flags: ParsedFlags
   readonly hostname: string
   /**
@@ -73,6 +77,9 @@ export interface ConfigLoad {
   readonly waiting: readonly { readonly path: string; readonly at: number }[]
   /** Returns the position that sets a dotted key in `settings`; undefined for defaults and flags. */
   readonly settingOrigin: (key: string) => Origin | undefined
+  readonly expandsEnv: boolean
+  /** The secrets that references have yielded; the same object for all loads. Diagnostics are already masked. */
+  readonly secrets: SecretValues
   /** The configured settings are invalid, and none of them were applied. */
   readonly settingsRefused: boolean
   /**
@@ -115,6 +122,7 @@ export class ConfigSource {
   readonly #files: FileSet
   readonly #fragments: readonly TrackedFile[]
   readonly #restart: boolean
+  readonly #secrets = new SecretValues()
   #attempt: SettingsState | undefined
   #running: RunningSettings | undefined
   #combined: Combination | undefined
@@ -129,7 +137,8 @@ export class ConfigSource {
     this.#restart = stored.size > 0
     this.#paths = new Set(stored.keys())
     this.#flags = flagSettings(input.flags)
-    this.#files = new FileSet(input.paths, input.format, stored)
+    const expansion = input.expandFrom && { env: input.expandFrom, secrets: this.#secrets }
+    this.#files = new FileSet(input.paths, input.format, stored, expansion)
     const { history } = input
     this.#environment = {
       hostname: input.hostname,
@@ -140,7 +149,7 @@ export class ConfigSource {
       ...(history !== undefined && { history: memoize(history) }),
     }
     this.#fragments = (input.flags.values.get('hcl') ?? []).map((text, i) => {
-      const file = new TrackedFile(i === 0 ? '-hcl' : `-hcl[${i + 1}]`, 'hcl', undefined)
+      const file = new TrackedFile(i === 0 ? '-hcl' : `-hcl[${i + 1}]`, 'hcl', undefined, expansion)
       file.update(Buffer.from(text))
       return file
     })
@@ -175,6 +184,7 @@ export class ConfigSource {
   #evaluate(changed: ReadonlySet<string> | undefined, timing: LoadTiming): Evaluation {
     const skipped = this.#files.refresh(changed, timing)
     const files = [...this.#files.files, ...this.#fragments]
+    if (changed === undefined) for (const file of files) file.refreshReferences()
     for (const file of files) file.decide(timing, anyLimits)
     const limits = { checkOutputMaxSize: this.#outputLimit(files) }
     const choices = firstChoices(files, limits, this.#choices)
@@ -202,7 +212,7 @@ export class ConfigSource {
         ...faults,
         ...aliasCycleWarnings(combined.declared),
       ],
-      kindOf,
+      { kindOf, secrets: this.#secrets },
     )
     const mayStart =
       settings !== undefined
@@ -218,6 +228,8 @@ export class ConfigSource {
         declared: { ...combined.declared, access: settled.running?.access ?? new Map() },
         files: reports,
         diagnostics,
+        expandsEnv: this.#input.expandFrom !== undefined,
+        secrets: this.#secrets,
         settingsRefused: settled.refused,
         mayStart,
         waiting: files.flatMap(({ path, settledAt }) => (settledAt === undefined ? [] : { path, at: settledAt })),

@@ -1,4 +1,5 @@
 import fs from 'node:fs'
+import { SecretValues } from '../lib/text/secret-values.js'
 import { aliasCycleWarnings } from './combine/alias-cycles.js'
 import { capped } from './read/diagnostic-limit.js'
 import { combine } from './combine/combine.js'
@@ -8,7 +9,7 @@ import { contributionOf } from './combine/contribution.js'
 import { entriesOf } from './complete/entries.js'
 import { merge } from './combine/merge.js'
 import { resolve } from './resolve/index.js'
-import { ConfigSource } from './source.js'
+import { ConfigSource, type ConfigLoad, type SourceInput } from './source.js'
 import type { ConfigFormat } from './read/syntax/index.js'
 import { tlsFileFindings } from './tls-file-findings.js'
 import type { Diagnostic } from './types.js'
@@ -26,27 +27,35 @@ export interface Validation {
 /** `validate` runs no checks, so it uses the default output limit. */
 const limits = { checkOutputMaxSize: 4096 }
 
+export interface LoadOptions extends Pick<SourceInput, 'format' | 'expandFrom'> {
+  /** Accept script checks whatever the settings say. */
+  readonly allowScripts?: boolean
+}
+
 /**
- * Judges configuration files and folders as an agent would at its start, and everything in one pass. Asks neither the
- * network nor the data folder, but loads the TLS files. Files alone, without a folder, may be a part of
- * what an agent reads: there it is a warning when something is missed that others may bring.
+ * Loads files and directories as an agent would at its start, without the network or a data directory. Files without a
+ * directory may be only a part of what an agent reads, so anything that others could supply is only a warning.
  */
-export function validatePaths(paths: readonly string[], options: { readonly format?: ConfigFormat } = {}): Validation {
-  const forgetful = { all: () => [], set: () => undefined }
-  const partial = paths.every(path => fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true)
-  const source = new ConfigSource({
+export function loadOnce(paths: readonly string[], { allowScripts = false, ...options }: LoadOptions = {}): ConfigLoad {
+  return new ConfigSource({
     paths,
-    partial,
+    partial: paths.every(path => fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true),
     ...options,
-    flags: { values: new Map(), positional: [] },
+    flags: { values: new Map(allowScripts ? [['enable-local-script-checks', ['true']]] : []), positional: [] },
     hostname: 'localhost',
-    lastGood: forgetful,
-  })
-  const { files, diagnostics, settings, settingOrigin } = source.load()
+    lastGood: { all: () => [], set: () => undefined },
+  }).load()
+}
+
+/** Reports all problems of {@link loadOnce} in one pass, and also loads the TLS files. */
+export function validatePaths(paths: readonly string[], options: LoadOptions = {}): Validation {
+  const { files, diagnostics, settings, settingOrigin, secrets } = loadOnce(paths, options)
   return {
     diagnostics: [
       ...diagnostics,
-      ...(settings === undefined ? [] : tlsFileFindings(settings, settingOrigin, diagnostics)),
+      ...(settings === undefined
+        ? []
+        : maskDiagnostics(tlsFileFindings(settings, settingOrigin, diagnostics), [], secrets)),
     ],
     files: files.map(file => file.path),
     services: sum(files.map(file => file.services)),
@@ -55,8 +64,14 @@ export function validatePaths(paths: readonly string[], options: { readonly form
 }
 
 /** Validates a string as a single config file. Messages use `name` as the file name. */
-export function validateText(name: string, text: string, format: ConfigFormat): Validation {
-  const content = readContent(name, text, format)
+export function validateText(
+  name: string,
+  text: string,
+  format: ConfigFormat,
+  { expandFrom }: Pick<LoadOptions, 'expandFrom'> = {},
+): Validation {
+  const secrets = new SecretValues()
+  const content = readContent(name, text, format, expandFrom && { env: expandFrom, secrets })
   const entries = entriesOf(content, limits)
   const merged = merge([{ value: content.settings ?? {}, place: (path, what) => content.place(path, what) }])
   const { settings, diagnostics } = resolve(merged, {
@@ -83,7 +98,7 @@ export function validateText(name: string, text: string, format: ConfigFormat): 
   ]
   const inServices = entries.services.map(({ declared }) => declared.definition.checks.length)
   return {
-    diagnostics: maskDiagnostics(capped(name, all), [text]),
+    diagnostics: maskDiagnostics(capped(name, all), [text], secrets),
     files: [name],
     services: entries.services.length,
     checks: entries.checks.length + sum(inServices),

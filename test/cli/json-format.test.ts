@@ -37,6 +37,8 @@ t.test('every command that shows something prints JSON for programs, and nothing
   /** What some of them need beside the address of an agent. */
   const needed: Readonly<Record<string, readonly string[]>> = {
     'validate': [agent.conf],
+    'check': [agent.conf],
+    'explain': ['web'],
     'check-config': [agent.conf],
     'keyring': ['-list'],
     'kv get': ['-recurse'],

@@ -14,6 +14,7 @@ export const ownEndpoints = [
   '/v1/agent/config/settings',
   '/v1/agent/stream',
   '/v1/agent/plan',
+  '/v1/agent/dns',
   '/v1/agent/sources',
   '/v1/agent/sync',
   '/v1/agent/check/history/*',
@@ -100,7 +101,9 @@ export const ownCommands = [
   'acl agent-tokens',
   'acl explain',
   'acl missing',
+  'check',
   'doctor',
+  'explain',
   'completion',
   'man',
 ]

@@ -1,7 +1,7 @@
 import type { CheckTls } from '../../checks/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import type { MusterError } from '../../lib/errors.js'
-import { tlsVersions, type TlsSettings } from '../../lib/net/certificates/tls-settings.js'
+import { noTlsFiles, type TlsSettings } from '../../lib/net/certificates/tls-settings.js'
 import type { Diagnostic, Origin, Settings } from '../../config/index.js'
 import type { Metrics } from '../../lib/telemetry/index.js'
 import { tlsFileErrorCodes, CertificateReloader } from '../../lib/tls/index.js'
@@ -23,15 +23,6 @@ interface Expiry {
   readonly message: string
 }
 
-const noFiles: TlsSettings = {
-  caFile: '',
-  caPath: '',
-  certFile: '',
-  keyFile: '',
-  tlsMinVersion: tlsVersions.tls12,
-  tlsCipherSuites: [],
-}
-
 export interface CertificateDeps {
   readonly clock: Clock
   readonly metrics: Metrics
@@ -47,7 +38,7 @@ export class AgentCertificates {
   readonly https: CertificateReloader
   readonly internalRpc: CertificateReloader
   /** No client certificate, and the system CAs. */
-  readonly #systemDefaults = new CertificateReloader(noFiles)
+  readonly #systemDefaults = new CertificateReloader(noTlsFiles)
   #settings: Settings['tls']
   readonly #deps: CertificateDeps
   /** The problems found by the last poll, and those that {@link update} last reported. */

@@ -6,6 +6,7 @@ import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.
 import {
   configPaths,
   ConfigSource,
+  expandEnvFlag,
   machineInterfaces,
   type AgentHistory,
   type ConfigFormat,
@@ -54,6 +55,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
       knownServices: () => known(),
       history,
       ...(format !== undefined && { format }),
+      ...(flagIsSet(flags, expandEnvFlag.name) && { expandFrom: process.env }),
     })
   let late = new BufferedLastGood([])
   let source = open(late)

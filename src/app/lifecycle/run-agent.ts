@@ -120,7 +120,7 @@ function tryConfig(flags: ParsedFlags, early: EarlyLog, io: DaemonIo): StartConf
 
 function tryLog(config: StartConfig, stream: BufferedOutput, io: DaemonIo): LogHub | undefined {
   try {
-    return openLog(config.settings, stream, io)
+    return openLog(config, stream, io)
   } catch (error) {
     void config.persistence.discard()
     printError(error, io)
@@ -133,13 +133,14 @@ function printError(error: unknown, io: DaemonIo): void {
   if (error instanceof MusterError && error.hint !== undefined) io.err(`    ${error.hint}\n`)
 }
 
-function openLog(settings: Settings, stream: BufferedOutput, io: DaemonIo): LogHub {
+function openLog({ settings, initial }: StartConfig, stream: BufferedOutput, io: DaemonIo): LogHub {
   const { level, json, file, rotateBytes, rotateDuration, rotateMaxFiles } = settings.log
   return createLogHub({
     level,
     json,
     stream,
     colors: io.color && !json,
+    secrets: initial.load.secrets,
     clock: systemClock,
     ...(file !== '' && { file: { path: file, rotateBytes, rotateDuration, rotateMaxFiles } }),
   })

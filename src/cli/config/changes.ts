@@ -32,6 +32,7 @@ export interface ChangeReport {
   readonly Settings: readonly string[]
   readonly NeedsRestart: readonly RestartRow[]
   readonly Diagnostics: readonly DiagnosticRow[]
+  readonly ExpandsEnv?: boolean
   /** Duration in milliseconds. Only set for reloads. */
   readonly Took?: number
 }

@@ -1,10 +1,19 @@
 import { fromAnyRelease } from '../../compat/lower-case-reports.js'
+import { MusterError } from '../../lib/errors.js'
+import { flagIsSet, type FlagSpec } from '../../lib/process/flags.js'
 import { changeLines, changeSummary, type ChangeReport } from './changes.js'
 import { Client } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { Command } from '../command.js'
 import { getMusterOnly } from '../api/consul-agent.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
+
+/** The agent reads the files, with its own flags and environment. */
+const expandFlag: FlagSpec = {
+  name: 'config-expand-env',
+  type: 'bool',
+  help: 'fail unless the agent replaces references such as ${NAME}, which it does with its own environment',
+}
 
 export const command: Command = {
   usage: 'plan [options]',
@@ -19,11 +28,19 @@ export const command: Command = {
     ['muster plan', 'preview a reload on an agent that runs with -auto-reload-config=false'],
     ['muster plan -format=json', 'for scripts'],
   ],
-  flags: [formatFlag, ...clientFlags],
+  flags: [formatFlag, expandFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)
     const report = fromAnyRelease(await getMusterOnly<ChangeReport>(client, '/v1/agent/plan', 'reload plan'))
+    if (flagIsSet(flags, expandFlag.name) && report.ExpandsEnv !== true)
+      throw new MusterError(
+        'CLI_NOT_EXPANDED',
+        'the agent runs without -config-expand-env, so a reload would not replace references',
+        {
+          hint: 'restart the agent with that flag; "muster validate -config-expand-env" checks the files without it',
+        },
+      )
     if (json) printJson(io, report)
     else {
       for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)

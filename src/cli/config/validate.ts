@@ -3,6 +3,7 @@ import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import {
+  expandEnvFlag,
   report,
   reporters,
   validatePaths,
@@ -13,6 +14,7 @@ import {
 } from '../../config/index.js'
 import type { Command } from '../command.js'
 import type { Io } from '../output/io.js'
+import { expansionOf } from './expansion.js'
 import { count } from '../../lib/text/count.js'
 
 /** Maximum bytes read from stdin, the same as for a file. Guards against an endless stream. */
@@ -45,6 +47,7 @@ export const command: Command = {
       placeholder: Object.keys(reporters).join('|'),
       help: 'output format for diagnostics (default text)',
     },
+    expandEnvFlag,
     { name: 'quiet', type: 'bool', help: 'print nothing if everything is valid' },
     { name: 'strict', type: 'bool', help: 'exit with 1 on warnings, too' },
     { name: 'stdin', type: 'bool', help: 'read standard input; same as the argument -' },
@@ -95,10 +98,10 @@ async function validateInput(
     if (paths.some(path => path !== '-'))
       throw new MusterError('USAGE', 'standard input and paths cannot be checked in one run')
     const stdin = await readAll(io)
-    return { validation: validateText(stdinName, stdin, format ?? 'json'), stdin }
+    return { validation: validateText(stdinName, stdin, format ?? 'json', expansionOf(flags, io)), stdin }
   }
   if (paths.length === 0) throw new MusterError('USAGE', 'Must specify at least one config file or directory')
-  return { validation: validatePaths(paths, format === undefined ? {} : { format }) }
+  return { validation: validatePaths(paths, { ...(format !== undefined && { format }), ...expansionOf(flags, io) }) }
 }
 
 async function readAll(io: Io): Promise<string> {

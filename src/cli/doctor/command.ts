@@ -1,5 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
+import { expandEnvFlag } from '../../config/index.js'
+import { expansionOf } from '../config/expansion.js'
 import { Client } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { Command } from '../command.js'
@@ -46,13 +48,16 @@ export const command: Command = {
     ['muster doctor ./conf', 'for an agent that was started manually'],
   ],
   interspersed: true,
-  flags: [formatFlag, ...clientFlags],
+  flags: [formatFlag, expandEnvFlag, ...clientFlags],
   async run(flags, io) {
     const asJson = wantsJson(flags)
     const client = await Client.connect(flags, io)
     const paths =
       flags.positional.length > 0 ? flags.positional : fs.existsSync(defaultConfigDir) ? [defaultConfigDir] : []
-    const { settings, finding } = examineConfiguration(paths.map(one => path.resolve(io.cwd, one)))
+    const { settings, finding } = examineConfiguration(
+      paths.map(one => path.resolve(io.cwd, one)),
+      expansionOf(flags, io),
+    )
     const agent = await probeAgent(client)
     const findings = [finding, ...(agent.finding === undefined ? [] : [agent.finding])]
     if (settings !== undefined)

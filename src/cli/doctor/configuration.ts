@@ -1,14 +1,18 @@
 import { hostname } from 'node:os'
-import { ConfigSource, machineInterfaces, type Settings } from '../../config/index.js'
+import { ConfigSource, machineInterfaces, type Settings, type SourceInput } from '../../config/index.js'
 import type { DoctorResult } from './types.js'
 
 /** Loads the files as an agent would at startup. Returns the settings and a summary of the diagnostics. */
-export function examineConfiguration(paths: readonly string[]): {
+export function examineConfiguration(
+  paths: readonly string[],
+  options: Pick<SourceInput, 'expandFrom'>,
+): {
   readonly settings: Settings | undefined
   readonly finding: DoctorResult
 } {
   const { settings, files, diagnostics } = new ConfigSource({
     paths,
+    ...options,
     flags: { values: new Map(), positional: [] },
     hostname: hostname(),
     interfaces: machineInterfaces,
@@ -22,7 +26,9 @@ export function examineConfiguration(paths: readonly string[]): {
     topic: 'configuration',
     state: errors > 0 ? 'bad' : warnings > 0 ? 'warning' : 'good',
     found: diagnostics.length === 0 ? where : `${errors} errors and ${warnings} warnings in ${where}`,
-    ...(diagnostics.length > 0 && { remedy: `"muster validate ${paths.join(' ')}" shows each with its position` }),
+    ...(diagnostics.length > 0 && {
+      remedy: `"muster validate ${options.expandFrom ? '-config-expand-env ' : ''}${paths.join(' ')}" shows each with its position`,
+    }),
   }
   return { settings, finding }
 }

@@ -1,5 +1,6 @@
 import path from 'node:path'
 import { emptyFolderAt, listPath, replacedAt, skippedAt, withName, type Listing } from '../read/listing.js'
+import type { Expansion } from '../read/expand.js'
 import type { ConfigFormat } from '../read/syntax/index.js'
 import { TrackedFile, type LoadTiming } from './tracked-file.js'
 import type { Diagnostic } from '../types.js'
@@ -22,6 +23,7 @@ export class FileSet {
   readonly #roots: readonly Root[]
   readonly #format: ConfigFormat | undefined
   readonly #stored: Map<string, string>
+  readonly #expansion: Expansion | undefined
   #skipped: ReadonlyMap<string, Diagnostic> = new Map()
   #tracked = new Map<string, TrackedFile>()
   #rootOf = new Map<string, Root>()
@@ -29,7 +31,13 @@ export class FileSet {
   #listed = false
 
   /** `stored` holds the file contents persisted by a previous process, by path. */
-  constructor(paths: readonly string[], format: ConfigFormat | undefined, stored: ReadonlyMap<string, string>) {
+  constructor(
+    paths: readonly string[],
+    format: ConfigFormat | undefined,
+    stored: ReadonlyMap<string, string>,
+    expansion?: Expansion,
+  ) {
+    this.#expansion = expansion
     this.#roots = paths.map(given => ({
       given,
       resolved: path.resolve(given),
@@ -154,7 +162,7 @@ export class FileSet {
           if (seen.has(resolved)) continue
           seen.add(resolved)
         }
-        const known = this.#tracked.get(file) ?? new TrackedFile(file, format, this.#stored.get(file))
+        const known = this.#tracked.get(file) ?? new TrackedFile(file, format, this.#stored.get(file), this.#expansion)
         tracked.set(file, known)
         rootOf.set(file, root)
         files.push(known)

@@ -1,6 +1,8 @@
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import { errorCode } from '../../lib/errors.js'
+import { sameData } from '../../lib/data/plain-data.js'
+import { readReferenced, type Expansion } from '../read/expand.js'
 import { readContent, unreadable, type Content } from '../read/content.js'
 import { contributionOf, type Contribution } from '../combine/contribution.js'
 import { entriesOf, type EntryLimits } from '../complete/entries.js'
@@ -39,6 +41,7 @@ export class TrackedFile {
   candidate: Content
   /** The content that the latest load applied. */
   running: Content | undefined
+  readonly #expansion: Expansion | undefined
   #signature: string | undefined
   /** Whether no timed load has seen the newest content yet. */
   #fresh = false
@@ -50,7 +53,8 @@ export class TrackedFile {
   #contributions: { readonly max: number; readonly contribution: Contribution }[] = []
 
   /** `stored` is the content that a previous process last applied. */
-  constructor(path: string, format: ConfigFormat, stored: string | undefined) {
+  constructor(path: string, format: ConfigFormat, stored: string | undefined, expansion?: Expansion) {
+    this.#expansion = expansion
     this.path = path
     this.format = format
     this.#stored = stored
@@ -94,9 +98,18 @@ export class TrackedFile {
     if (hash === this.hash) return
     this.hash = hash
     const decoded = decodeFile(this.path, bytes)
-    this.#take(
-      decoded.ok ? readContent(this.path, decoded.text, this.format) : unreadable(this.path, '', decoded.diagnostics),
-    )
+    this.#take(decoded.ok ? this.#read(decoded.text) : unreadable(this.path, '', decoded.diagnostics))
+  }
+
+  /** Expands the newest content again if a file that it references has changed. */
+  refreshReferences(): void {
+    const { referenced, text } = this.newest
+    if (referenced && [...referenced].some(([file, read]) => !sameData(read, readReferenced(file))))
+      this.#take(this.#read(text))
+  }
+
+  #read(text: string): Content {
+    return readContent(this.path, text, this.format, this.#expansion)
   }
 
   /**
@@ -144,8 +157,7 @@ export class TrackedFile {
   get fallback(): Content | undefined {
     if (this.running !== undefined) return this.running
     if (this.#stored === undefined) return undefined
-    return (this.#storedContent ??=
-      this.#stored === this.newest.text ? this.newest : readContent(this.path, this.#stored, this.format))
+    return (this.#storedContent ??= this.#stored === this.newest.text ? this.newest : this.#read(this.#stored))
   }
 
   /** Whether this text is the file's persisted content. */

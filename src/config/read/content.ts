@@ -1,6 +1,7 @@
 import type { WrittenConfig } from '../../generated/types.js'
 import { isBlankText } from './blank-text.js'
 import { firstOf, omittedSummary } from './diagnostic-limit.js'
+import { expand, withFlagHint, type Expanded, type Expansion } from './expand.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { keyNotes } from './key-notes.js'
 import { declaringKeys, dotted, listKeys, partOf, type Path } from './keys.js'
@@ -47,6 +48,8 @@ export interface Content {
   readonly settings: Readonly<Record<string, unknown>> | undefined
   /** Files that it references. */
   readonly named: readonly { readonly path: Path; readonly file: string }[]
+  /** The files that `${file:PATH}` has read; undefined without any. */
+  readonly referenced?: Expanded['files'] | undefined
   /** Positions of its services, checks and watches, in the order of {@link listedEntries}. */
   readonly origins: readonly Origin[]
   /** Returns the position of the key or value at a normalized path. */
@@ -59,17 +62,23 @@ const nothing: readonly never[] = Object.freeze([])
 const noneFaulty: ReadonlySet<string> = new Set()
 const orNothing = <Item>(list: readonly Item[]): readonly Item[] => (list.length === 0 ? nothing : list)
 
-/** Parses a file, normalizes its keys and validates it. Never throws. */
-export function readContent(file: string, text: string, format: ConfigFormat): Content {
+/** Parses a file, normalizes its keys, expands its references if asked to, and validates it. Never throws. */
+export function readContent(file: string, text: string, format: ConfigFormat, expansion?: Expansion): Content {
   const parsed = parseDocument(file, text, format, listKeys)
   if (!parsed.ok) return unreadable(file, text, parsed.diagnostics)
   const { document } = parsed
-  const { value, findings: spelling, made, written: spelled } = normalize(document.value)
+  const { value: normalized, findings: misspelled, made, written: spelled } = normalize(document.value)
+  const { value = normalized, findings: unresolved = nothing, files } = expansion ? expand(normalized, expansion) : {}
+  const spelling = [...unresolved, ...misspelled]
   const notes = keyNotes(value, made)
   const schema = schemaDiagnostics(value)
   const rules = schema.findings.length > 0 ? misplacedRules(file, text) : undefined
   if (rules !== undefined) return unreadable(file, text, [rules])
-  const { shown: findings, hidden } = firstOf([...schema.findings, ...spelling, ...notes.findings])
+  // A value whose reference failed is reported once.
+  const invalid = schema.findings
+    .filter(({ path }) => !unresolved.some(one => dotted(one.path) === dotted(path)))
+    .map(finding => (expansion ? finding : withFlagHint(finding, value)))
+  const { shown: findings, hidden } = firstOf([...invalid, ...spelling, ...notes.findings])
   const faulty = new Set([
     ...schema.faulty,
     ...spelling.filter(({ severity }) => severity === 'error').map(({ path }) => partOf(path)),
@@ -94,6 +103,7 @@ export function readContent(file: string, text: string, format: ConfigFormat): C
     faulty: faulty.size === 0 ? noneFaulty : faulty,
     diagnostics: orNothing(diagnostics),
     named: orNothing(notes.files),
+    referenced: files?.size === 0 ? undefined : files,
     written: value,
     settings: settingsOf(value, faulty),
     origins: listedEntries(value).map(({ path }) => places.place(path)),
@@ -112,7 +122,7 @@ const emptyAt = (file: string, text: string): Diagnostic => ({
 type Locator = Pick<Content, 'place' | 'name'>
 type ParsedContentFields = Pick<
   Content,
-  'file' | 'blank' | 'text' | 'faulty' | 'diagnostics' | 'named' | 'written' | 'settings' | 'origins'
+  'file' | 'blank' | 'text' | 'faulty' | 'diagnostics' | 'named' | 'referenced' | 'written' | 'settings' | 'origins'
 > & { readonly format: ConfigFormat; readonly spelled: (path: Path) => Path }
 
 const recent = new RecentDocuments<Content>()
@@ -131,6 +141,7 @@ class ParsedContent implements Content {
   readonly written: WrittenConfig
   readonly settings: Content['settings']
   readonly named: Content['named']
+  readonly referenced: Content['referenced']
   readonly origins: readonly Origin[]
   readonly #format: ConfigFormat
   readonly #spelled: (path: Path) => Path
@@ -145,6 +156,7 @@ class ParsedContent implements Content {
     this.written = parts.written
     this.settings = parts.settings
     this.named = parts.named
+    this.referenced = parts.referenced
     this.origins = parts.origins
     this.#format = parts.format
     this.#spelled = parts.spelled

@@ -1,5 +1,7 @@
 import { withoutRequestSecrets } from '../../lib/text/secret-words.js'
 import { LineMap } from '../../lib/syntax/line-map.js'
+import type { SecretValues } from '../../lib/text/secret-values.js'
+import { referenceCodes } from './expand.js'
 import type { Diagnostic } from '../types.js'
 import { secretsIn } from '../../lib/syntax/secret-spans.js'
 
@@ -14,21 +16,29 @@ const shortestPart = 5
 /**
  * Masks the secrets that diagnostics quote. Every diagnostic passes through here before it is logged or reported.
  * @param sources the versions of the file that the positions may refer to; none for diagnostics about flags
+ * @param expanded the secrets that references have yielded
  */
-export function maskDiagnostics(diagnostics: readonly Diagnostic[], sources: readonly string[]): readonly Diagnostic[] {
+export function maskDiagnostics(
+  diagnostics: readonly Diagnostic[],
+  sources: readonly string[],
+  expanded?: SecretValues,
+): readonly Diagnostic[] {
   const files = [...new Set(sources)].map(text => ({ text, lines: new LineMap(text) }))
   return diagnostics.map(diagnostic => {
     const { at, code, key, message, hint } = diagnostic
-    const secrets = files.flatMap(({ text, lines }) => {
+    if (referenceCodes.has(code)) return diagnostic
+    const written = files.flatMap(({ text, lines }) => {
       const offset = at === undefined ? 0 : lines.offset(at)
       // In a file that does not parse, the key of a UUID may be unrecognizable.
       return secretsIn(text.slice(Math.max(offset - reach, 0), offset + reach), { uuids: code === 'syntax' })
     })
+    const secrets = [...written, ...(expanded?.forms ?? [])]
+    const mask = (text: string): string => maskParts(withoutRequestSecrets(expanded?.mask(text) ?? text), secrets)
     return {
       ...diagnostic,
-      ...(key !== undefined && { key: maskParts(key, secrets) }),
-      message: maskParts(withoutRequestSecrets(message), secrets),
-      ...(hint !== undefined && { hint: maskParts(withoutRequestSecrets(hint), secrets) }),
+      ...(key !== undefined && { key: maskParts(key, written) }),
+      message: mask(message),
+      ...(hint !== undefined && { hint: mask(hint) }),
     }
   })
 }

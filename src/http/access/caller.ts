@@ -21,6 +21,7 @@ export interface AccessDeps {
   readonly tokens: {
     /** Used for requests that carry no token. */
     readonly default: string
+    readonly dns: string
     /** Grants access to this agent only, even while tokens cannot be resolved. */
     readonly agentRecovery: string
     /** `keep` persists the token, unless the settings decide that. Returns whether it was persisted. */
@@ -134,6 +135,11 @@ export class Callers {
    */
   holderOf(secret: string): Caller | Promise<Caller> {
     return this.of(secret, true)
+  }
+
+  /** The token that filters DNS answers; '' if unset. */
+  get dnsToken(): string {
+    return this.#deps?.tokens.dns ?? ''
   }
 
   /** The token added to a forwarded request that has none; '' if unset. */

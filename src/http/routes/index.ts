@@ -11,6 +11,7 @@ import { agentMonitorRoutes } from './agent/monitor.js'
 import { agentSelfRoutes } from './agent/self.js'
 import { agentServicesRoutes } from './agent/services.js'
 import { agentStreamRoutes } from './agent/stream.js'
+import { agentDnsRoutes } from './agent/dns.js'
 import { agentSourcesRoutes } from './agent/sources.js'
 import { agentSyncRoutes } from './agent/sync.js'
 import { catalogRoutes } from './catalog.js'
@@ -40,6 +41,7 @@ const areas: readonly ((deps: Deps) => readonly Route[])[] = [
   agentCheckHistoryRoutes,
   agentSyncRoutes,
   agentSourcesRoutes,
+  agentDnsRoutes,
   agentHealthRoutes,
   agentControlRoutes,
   agentConfigRoutes,

@@ -1,6 +1,7 @@
 import { checkTimes, originText, type LocalCheck, type LocalService } from '../../agent/index.js'
 import type { MemberStatus } from '../../catalog/index.js'
 import type { Member, LostContact } from '../../cluster/index.js'
+import type { SecretValues } from '../../lib/text/secret-values.js'
 import { checkJson, proxyJson, statusSinceJson, taggedAddresses } from './catalog-json.js'
 import type { ConsulVersion } from '../../consul-version.js'
 import { serviceOptionsJson } from '../../catalog/model/service-options.js'
@@ -39,9 +40,9 @@ export const agentServiceJson = ({ definition, origin, tagStatuses }: LocalServi
  * A local check. Its indexes are 0 because they belong to the catalog. Its definition is omitted because other agents
  * have no use for it.
  */
-export const agentCheckJson = (check: LocalCheck, node: string) => ({
+export const agentCheckJson = (check: LocalCheck, node: string, secrets: SecretValues) => ({
   ...checkJson({ ...check, ...checkTimes(check), node, definition: {}, created: 0, modified: 0 }),
-  ...(check.definition?.written.Expect !== undefined && { Expect: check.definition.written.Expect }),
+  ...(check.definition?.written.Expect !== undefined && { Expect: secrets.maskAll(check.definition.written.Expect) }),
   Origin: originText(check.origin),
 })
 

@@ -1,4 +1,5 @@
-import type { PlanReport, ReloadReport, ReloadSummary } from '../../agent/index.js'
+import type { SecretValues } from '../../lib/text/secret-values.js'
+import type { AgentApi, PlanReport, ReloadReport, ReloadSummary } from '../../agent/index.js'
 import {
   changeDetails,
   diagnosticFields,
@@ -31,13 +32,13 @@ const diagnosticJson = (diagnostic: Diagnostic) => ({
  * Identifies a change by ID and position. The definitions may contain tokens and are available from
  * `/v1/agent/services`.
  */
-const changeJson = (change: DeclaredChange) => {
+const changeJson = (change: DeclaredChange, secrets: SecretValues) => {
   const { origin } = change.op === 'remove' ? change.before : change.declared
-  const details = changeDetails(change)
+  const details = changeDetails(change, secrets)
   return {
     Op: change.op,
     Kind: change.kind,
-    ID: change.id,
+    ID: secrets.mask(change.id),
     Origin: `${origin.file}:${origin.line}`,
     ...(details.length > 0 && { Details: details }),
   }
@@ -51,9 +52,10 @@ const restartJson = ({ key, running, written, at }: NeedsRestart) => ({
 })
 
 /** The response of `/v1/agent/plan`. */
-export const planJson = (report: PlanReport) => ({
+export const planJson = (report: PlanReport, { secrets, expandsEnv }: AgentApi['expansion']) => ({
   Outcome: 'planned' as const,
-  Changes: report.changes.map(changeJson),
+  ...(expandsEnv && { ExpandsEnv: true }),
+  Changes: report.changes.map(change => changeJson(change, secrets)),
   Settings: report.settings,
   NeedsRestart: report.needsRestart.map(restartJson),
   Diagnostics: report.diagnostics.map(diagnosticJson),
@@ -63,8 +65,8 @@ const sinceJson = ({ since }: { readonly since?: number }) =>
   since === undefined ? {} : { Since: new Date(since).toISOString() }
 
 /** The response of `/v1/agent/reload?format=json`. */
-export const reloadJson = (report: ReloadReport) => ({
-  ...planJson(report),
+export const reloadJson = (report: ReloadReport, expansion: AgentApi['expansion']) => ({
+  ...planJson(report, expansion),
   NeedsRestart: report.needsRestart.map(one => ({ ...restartJson(one), ...sinceJson(one) })),
   Diagnostics: report.diagnostics.map(one => ({ ...diagnosticJson(one), ...sinceJson(one) })),
   Outcome: report.outcome,

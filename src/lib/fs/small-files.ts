@@ -13,7 +13,7 @@ const maxFileBytes = 256 * 1024 * 1024
  * because a pipe would block forever.
  * @throws MusterError NOT_A_FILE, or the system error
  */
-export function readSmallFile(file: string): string | undefined {
+export function readSmallFile(file: string, maxBytes = maxFileBytes): string | undefined {
   let descriptor: number
   try {
     // Non-blocking, since opening a pipe would wait for a writer.
@@ -27,7 +27,7 @@ export function readSmallFile(file: string): string | undefined {
   try {
     const stats = fstatSync(descriptor)
     if (!stats.isFile()) throw notAFile(file, kindOf(stats))
-    if (stats.size > maxFileBytes) throw notAFile(file, `a file of ${stats.size} bytes`)
+    if (stats.size > maxBytes) throw notAFile(file, `a file of ${stats.size} bytes`)
     return readFileSync(descriptor, 'utf8')
   } finally {
     closeSync(descriptor)

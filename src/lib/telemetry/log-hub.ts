@@ -2,6 +2,8 @@ import { pino } from 'pino'
 import type { Clock } from '../async/clock.js'
 import { formatText, levelOf, severity, type LogRecord } from './log-format.js'
 import { LogFile, type LogFileOptions } from './log-file.js'
+import { fieldsOf } from '../data/plain-data.js'
+import type { SecretValues } from '../text/secret-values.js'
 import { cleanFields, scrub } from './redact.js'
 import type { Logger, LogHub, LogLevel, LogLine } from './types.js'
 
@@ -57,6 +59,8 @@ export interface LogHubOptions {
   readonly stream: NodeJS.WritableStream
   readonly colors: boolean
   readonly file?: LogFileOptions
+  /** Masked in messages and fields. */
+  readonly secrets?: SecretValues
   readonly clock: Clock
 }
 
@@ -100,7 +104,7 @@ class Hub implements LogHub {
         },
       },
     )
-    this.root = new ComponentLogger(this.#pino, undefined)
+    this.root = new ComponentLogger(this.#pino, undefined, options.secrets)
   }
 
   setLevel(level: LogLevel): void {
@@ -174,8 +178,10 @@ const line = (record: LogRecord, json = JSON.stringify(record)): LogLine => ({
 class ComponentLogger implements Logger {
   readonly #pino: pino.Logger
   readonly #component: string | undefined
+  readonly #secrets: SecretValues | undefined
 
-  constructor(logger: pino.Logger, part: string | undefined) {
+  constructor(logger: pino.Logger, part: string | undefined, secrets: SecretValues | undefined) {
+    this.#secrets = secrets
     this.#pino = logger
     this.#component = part
   }
@@ -201,12 +207,20 @@ class ComponentLogger implements Logger {
   }
 
   child(part: string): Logger {
-    return new ComponentLogger(this.#pino, this.#component === undefined ? part : `${this.#component}.${part}`)
+    return new ComponentLogger(
+      this.#pino,
+      this.#component === undefined ? part : `${this.#component}.${part}`,
+      this.#secrets,
+    )
   }
 
   #log(level: LogLevel, message: string, fields: Readonly<Record<string, unknown>> | undefined): void {
     if (!this.#pino.isLevelEnabled(level)) return
-    const clean = fields === undefined ? {} : cleanFields(fields)
-    this.#pino[level](this.#component === undefined ? clean : { '@module': this.#component, ...clean }, scrub(message))
+    const cleaned = fields === undefined ? {} : cleanFields(fields)
+    const clean = fieldsOf(this.#secrets?.maskAll(cleaned) ?? cleaned)
+    this.#pino[level](
+      this.#component === undefined ? clean : { '@module': this.#component, ...clean },
+      scrub(this.#secrets?.mask(message) ?? message),
+    )
   }
 }

@@ -1,3 +1,4 @@
+import { SecretValues } from '../../../src/lib/text/secret-values.js'
 import { createHash } from 'node:crypto'
 import { apiOrigin } from '../../../src/agent/sources/api/kind.js'
 import { fileKind } from '../../../src/agent/sources/files/kind.js'
@@ -42,6 +43,7 @@ export class AgentTwin implements AgentApi {
   }
   readonly reloads = []
   readonly history = new Map<string, readonly StatusChange[]>()
+  readonly expansion = { expandsEnv: false, secrets: new SecretValues() }
   sources(): readonly never[] {
     return []
   }

@@ -274,7 +274,14 @@ export class Reloader {
 
   #step(load: ConfigLoad): SettingsUpdate {
     if (load.settings === undefined || load.settings === this.#compared) return unchanged(this.#settings)
-    return applyLiveSettings(this.#settings, load.settings, key => load.settingOrigin(key))
+    const step = applyLiveSettings(this.#settings, load.settings, key => load.settingOrigin(key))
+    const masked = (value: unknown): unknown => load.secrets.maskAll(value, { numbers: true })
+    const needsRestart = step.needsRestart.map(one => ({
+      ...one,
+      running: masked(one.running),
+      written: masked(one.written),
+    }))
+    return { ...step, needsRestart }
   }
 
   #report(
@@ -287,7 +294,10 @@ export class Reloader {
     step: SettingsUpdate,
     further: readonly Diagnostic[] = [],
   ): ReloadReport {
-    const diagnostics = [...load.diagnostics, ...further]
+    const diagnostics = [
+      ...load.diagnostics,
+      ...further.map(one => ({ ...one, message: load.secrets.mask(one.message) })),
+    ]
     const failed = diagnostics.some(({ severity }) => severity === 'error')
     return {
       number,

@@ -55,18 +55,21 @@ function configuration({ agent, settings }: Deps, filter: ConfigFilter) {
   const report = {
     Paths: agent.configPaths,
     Files: filter.files(agent.files).map(configFileJson),
-    LastReload: reloadJson(filter.reload(agent.lastReload)),
+    LastReload: reloadJson(filter.reload(agent.lastReload), agent.expansion),
     Reloads: agent.reloads.map(reloadSummaryJson),
-    Settings: Object.fromEntries(settingParts(shown).map(({ key, value }) => [key, value ?? null])),
+    Settings: Object.fromEntries(settingParts(shown).map(({ key, value }) => [key, masked(agent, value)])),
   }
-  return withLegacyFields(report, { settings: nestedSettings(shown) })
+  return withLegacyFields(report, { settings: masked(agent, nestedSettings(shown)) })
 }
+
+const masked = ({ expansion }: Deps['agent'], value: unknown): unknown =>
+  expansion.secrets.maskAll(value ?? null, { numbers: true })
 
 /** Returns each setting's config key, value and file position. The position is '' for defaults and flags. */
 const settingsInEffect = ({ agent, settings }: Deps) =>
   settingParts(withoutSecrets(settings())).map(({ key, value }) => {
     const at = agent.settingOrigin(key)
-    return { Key: key, Value: value ?? null, Origin: at === undefined ? '' : formatOriginPosition(at) }
+    return { Key: key, Value: masked(agent, value), Origin: at === undefined ? '' : formatOriginPosition(at) }
   })
 
 /** Serves only the agent's config files: agent:read must not grant access to the rest of the disk. */

@@ -96,11 +96,16 @@ const settingsRoutes = (deps: Deps): readonly Route[] => [
     accepts: 'local',
     GET: {
       summary: 'Show what a reload would change',
-      details: 'The lower-case fields are deprecated duplicates of the capitalized ones.',
+      details:
+        '`ExpandsEnv` is true if the agent runs with `-config-expand-env`. The lower-case fields are deprecated duplicates of the capitalized ones.',
       needs: agentRead(deps),
       shows: 'nothing secret',
       answer: async ({ caller }) =>
-        json(withLegacyFields(planJson(new ConfigFilter(caller, deps.agent).plan(await deps.agent.plan())))),
+        json(
+          withLegacyFields(
+            planJson(new ConfigFilter(caller, deps.agent).plan(await deps.agent.plan()), deps.agent.expansion),
+          ),
+        ),
     },
   },
   {
@@ -141,7 +146,7 @@ async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequ
 async function reload({ agent }: Deps, { query, caller }: ApiRequest): Promise<ApiResponse> {
   const report = new ConfigFilter(caller, agent).reload(await agent.reload('api'))
   const status = report.outcome === 'applied' ? 200 : 500
-  if (query.first('format') === 'json') return json(withLegacyFields(reloadJson(report)), status)
+  if (query.first('format') === 'json') return json(withLegacyFields(reloadJson(report, agent.expansion)), status)
   return status === 200 ? empty() : text(report.diagnostics.map(one => `${diagnosticText(one)}\n`).join(''), 500)
 }
 

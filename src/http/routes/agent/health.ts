@@ -92,7 +92,7 @@ function health({ agent, settings }: Deps, service: LocalService) {
     view: {
       AggregatedStatus: status,
       Service: agentServiceJson(service, datacenter),
-      Checks: checks.map(check => agentCheckJson(check, nodeName)),
+      Checks: checks.map(check => agentCheckJson(check, nodeName, agent.expansion.secrets)),
     },
   }
 }

@@ -135,7 +135,7 @@ async function self({ settings, agent, membership, places, clock }: Deps) {
       SessionTTLMin: Math.round(now.sessionTtlMin * nanoseconds),
       NeedsRestart: restartsJson(agent.lastReload.needsRestart),
     },
-    DebugConfig: debugConfigJson(now, agent.nodeId),
+    DebugConfig: agent.expansion.secrets.maskAll(debugConfigJson(now, agent.nodeId)),
     Coord: places?.own === undefined ? null : coordinateJson(places.own),
     Member: member === undefined ? null : memberJson(member, consul),
     Stats: await agentStats({ settings: now, agent, membership, uptime: clock.monotonic() }),

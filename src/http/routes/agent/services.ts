@@ -179,7 +179,7 @@ function checks({ agent, reads, settings, filterWork }: Deps, request: ApiReques
   return listEntries(reads, request, {
     entries: agent.checks(),
     filter: itemFilter(request.query, 'check', filterWork),
-    view: one => agentCheckJson(one, nodeName),
+    view: one => agentCheckJson(one, nodeName, agent.expansion.secrets),
     isSeen: ({ serviceId: id }, aclFilter) =>
       id === '' ? aclFilter.sees('node', nodeName) : aclFilter.sees('service', ofService(id)),
   })

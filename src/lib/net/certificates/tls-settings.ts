@@ -49,3 +49,13 @@ export const cipherSuites: Readonly<Record<string, string>> = {
   TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384: 'ECDHE-ECDSA-AES256-GCM-SHA384',
   TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256: 'ECDHE-ECDSA-CHACHA20-POLY1305',
 }
+
+/** No certificate, and the system's CAs. */
+export const noTlsFiles: TlsSettings = {
+  caFile: '',
+  caPath: '',
+  certFile: '',
+  keyFile: '',
+  tlsMinVersion: tlsVersions.tls12,
+  tlsCipherSuites: [],
+}

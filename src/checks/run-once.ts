@@ -1,0 +1,33 @@
+import type { CheckDefinition, Settings } from '../config/index.js'
+import { End, type EndSignal } from '../lib/async/end-signal.js'
+import { errorMessage } from '../lib/errors.js'
+import { noTlsFiles } from '../lib/net/certificates/tls-settings.js'
+import { CertificateReloader } from '../lib/tls/index.js'
+import { runPolledCheck } from './runners.js'
+import type { CheckResult, CheckTls } from './types.js'
+
+/**
+ * Returns a function that runs a check once, as an agent with these settings would, but without thresholds. It resolves
+ * with undefined for a check that does not poll, and after `interrupted`.
+ * @throws MusterError if checks use the agent's TLS files and one is unusable
+ */
+export function runOnce(
+  { enableAgentTlsForChecks: usesAgentTls, internalRpc, serverName }: Settings['tls'],
+  interrupted: EndSignal,
+): (check: CheckDefinition) => Promise<CheckResult | undefined> {
+  const certificates = new CertificateReloader(usesAgentTls ? internalRpc : noTlsFiles)
+  const tls: CheckTls = { context: () => certificates.context, serverName: () => (usesAgentTls ? serverName : '') }
+  // An AbortSignal warns of more than ten listeners.
+  const signal = new End()
+  interrupted.addEventListener('abort', () => {
+    signal.abort()
+  })
+  return async ({ kind, outputMaxSize }) => {
+    if (!('interval' in kind) || interrupted.aborted) return undefined
+    try {
+      return await runPolledCheck(kind, { signal, outputMaxSize, tls })
+    } catch (error) {
+      return { status: 'critical', output: `the check could not be run: ${errorMessage(error)}` }
+    }
+  }
+}

@@ -1,0 +1,133 @@
+import path from 'node:path'
+import { runOnce } from '../../checks/index.js'
+import {
+  expandEnvFlag,
+  loadOnce,
+  report,
+  type CheckDefinition,
+  type Declared,
+  type Origin,
+} from '../../config/index.js'
+import { mapConcurrently } from '../../lib/async/map-concurrently.js'
+import { MusterError } from '../../lib/errors.js'
+import { tryReadFile } from '../../lib/fs/try-read-file.js'
+import { count } from '../../lib/text/count.js'
+import { formatDuration, milliseconds } from '../../lib/time/duration.js'
+import type { Command } from '../command.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import type { Io } from '../output/io.js'
+import { statusLayout, table } from '../output/table.js'
+import { expansionOf } from './expansion.js'
+
+const concurrency = 32
+/** A status's index is its exit code. */
+const statuses = ['passing', 'warning', 'critical'] as const
+const maxReasonLength = 200
+
+interface Result {
+  readonly CheckID: string
+  readonly Name: string
+  readonly ServiceID: string
+  /** Set for a check in `tags_from_checks`. */
+  readonly Tag?: string
+  readonly Type: string
+  readonly Origin: string
+  readonly Status: (typeof statuses)[number] | 'skipped'
+  /** In milliseconds. */
+  readonly Took: number
+  readonly Output: string
+}
+
+export const command: Command = {
+  usage: 'check [options] PATH...',
+  description:
+    'Runs the checks in configuration files or directories once, without an agent, and prints the status, time and reason of each. Script checks run too, as the current user. TTL and alias checks are skipped, and the checks in tags_from_checks do not affect the exit code.',
+  exits: [
+    [0, 'all checks pass'],
+    [1, 'the worst status is warning, or the command line is wrong'],
+    [2, 'a check is critical, or the files have errors'],
+  ],
+  examples: [
+    ['muster check conf/web.json', 'while writing a check'],
+    ['muster check -format=json ./conf', 'in CI, with the full output of each check'],
+  ],
+  interspersed: true,
+  flags: [formatFlag, expandEnvFlag],
+  async run(flags, io) {
+    const json = wantsJson(flags)
+    if (flags.positional.length === 0)
+      throw new MusterError('USAGE', 'Must specify at least one config file or directory', {
+        hint: '"muster checks" lists the checks of a running cluster',
+      })
+    const paths = flags.positional.map(one => (io.cwd === process.cwd() ? one : path.resolve(io.cwd, one)))
+    const { settings, declared, diagnostics, files, secrets } = loadOnce(paths, {
+      ...expansionOf(flags, io),
+      allowScripts: true,
+    })
+    if (diagnostics.length > 0)
+      io.err(report('text', { diagnostics, files: files.map(file => file.path), sourceOf: tryReadFile }))
+    if (settings === undefined || diagnostics.some(({ severity }) => severity === 'error')) return 2
+    const run = runOnce(settings.tls, io.interrupted)
+    const results = await mapConcurrently(
+      checksIn(declared),
+      concurrency,
+      async ({ check, origin, tag }): Promise<Result> => {
+        const began = performance.now()
+        const result = await run(check)
+        return {
+          CheckID: secrets.mask(check.id),
+          Name: secrets.mask(check.name),
+          ServiceID: secrets.mask(check.serviceId),
+          ...(tag !== undefined && { Tag: tag }),
+          Type: check.kind.type,
+          Origin: `${origin.file}:${origin.line}`,
+          Status: result?.status ?? 'skipped',
+          Took: Math.round(performance.now() - began),
+          Output: secrets.mask(result?.output ?? `${check.kind.type} checks need an agent`),
+        }
+      },
+    )
+    if (io.interrupted.aborted) throw new MusterError('CLI_INTERRUPTED', 'interrupted before all checks had run')
+    if (json) printJson(io, results)
+    else print(results, io)
+    return Math.max(
+      0,
+      statuses.findLastIndex(status => results.some(one => one.Tag === undefined && one.Status === status)),
+    )
+  },
+}
+
+function checksIn({ services, checks }: Declared): readonly { check: CheckDefinition; origin: Origin; tag?: string }[] {
+  return [
+    ...[...services.values()].flatMap(({ definition, origin }) => [
+      ...definition.checks.map(check => ({ check, origin })),
+      ...(definition.tagChecks ?? []).map(({ tag, check }) => ({ check, origin, tag })),
+    ]),
+    ...[...checks.values()].map(({ definition, origin }) => ({ check: definition, origin })),
+  ]
+}
+
+function print(results: readonly Result[], io: Io): void {
+  if (results.length === 0) {
+    io.err('The files declare no checks.\n')
+    return
+  }
+  const rows = results.map(({ Status, ServiceID, CheckID, Tag, Took, Output }) => {
+    const reason = Output.replace(/\s+/g, ' ').trim()
+    return [
+      Status,
+      ServiceID || '-',
+      Tag === undefined ? CheckID : `tag ${Tag}`,
+      Status === 'skipped' ? '-' : formatDuration(milliseconds(Took)),
+      reason.length > maxReasonLength ? `${reason.slice(0, maxReasonLength)}…` : reason || '-',
+    ]
+  })
+  io.out(table([['Status', 'Service', 'Check', 'Time', 'Reason'], ...rows], statusLayout(io, 0)))
+  const counted = results.filter(({ Tag }) => Tag === undefined)
+  const totals = [...statuses, 'skipped'].flatMap(status => {
+    const found = counted.filter(({ Status }) => Status === status).length
+    return found === 0 ? [] : `${found} ${status}`
+  })
+  const tags = results.length - counted.length
+  io.out(`${[...totals, ...(tags === 0 ? [] : [`${count(tags, 'tag check')} not counted`])].join(', ')}\n`)
+}

@@ -1,0 +1,49 @@
+import { MusterError } from '../../../lib/errors.js'
+import { agentRead } from '../../access/agent-requirements.js'
+import { json, type ApiResponse } from '../../response/api-response.js'
+import type { Deps } from '../../deps.js'
+import type { ApiRequest, Route } from '../../route.js'
+
+/** `/v1/agent/dns`: what decides this agent's DNS answers, apart from the catalog. */
+export const agentDnsRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/agent/dns',
+    accepts: 'local',
+    GET: {
+      summary: 'Show what DNS may answer',
+      details:
+        'With ACLs, `Token` describes the DNS token: whether it is `Valid`, its `AccessorID`, and which of the given names it may not read, as `DeniedServices` and `DeniedNodes`.',
+      parameters: {
+        services: 'A service name to check the DNS token against. Repeatable.',
+        nodes: 'A node name to check the DNS token against. Repeatable.',
+      },
+      needs: agentRead(deps),
+      shows: 'nothing secret',
+      answer: request => describeDns(deps, request),
+    },
+  },
+]
+
+async function describeDns({ settings, callers, lookUp }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
+  const { nodeName, domain, dns } = settings()
+  const shown = { Node: nodeName, Enabled: lookUp !== undefined, Domain: domain, OnlyPassing: dns.onlyPassing }
+  if (!callers.enforced) return json(shown)
+  try {
+    const { token, authorizer } = await callers.holderOf(callers.dnsToken)
+    const denied = (resource: 'service' | 'node', names: readonly string[]) =>
+      names.filter(name => !authorizer.allows(resource, 'read', name))
+    const AccessorID = token?.accessor ?? ''
+    return json({
+      ...shown,
+      Token: {
+        Valid: true,
+        AccessorID,
+        DeniedServices: denied('service', query.all('services')),
+        DeniedNodes: denied('node', query.all('nodes')),
+      },
+    })
+  } catch (error) {
+    if (!(error instanceof MusterError && error.code.startsWith('ACL_'))) throw error
+    return json({ ...shown, Token: { Valid: false, AccessorID: '', DeniedServices: [], DeniedNodes: [] } })
+  }
+}

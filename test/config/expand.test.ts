@@ -1,0 +1,138 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import fc from 'fast-check'
+import t from 'tap'
+import { validateText } from '../../src/config/index.js'
+import { readContent } from '../../src/config/read/content.js'
+import { SecretValues } from '../../src/lib/text/secret-values.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
+import { findings, openConf, states } from './support.js'
+
+const env = { NAME: 'web', EMPTY: '', PORT: '8080', YES: 'true', INNER: '${NAME}$$' }
+const read = (service: object, variables: Record<string, string> = env) =>
+  readContent('f', JSON.stringify({ service: { name: 'x', ...service } }), 'json', {
+    env: variables,
+    secrets: new SecretValues(),
+  })
+
+t.test('references in strings', async t => {
+  const folder = temporaryDirectory(t)
+  fs.writeFileSync(`${folder}/lines`, 'a\nb\r\n')
+  const cases = {
+    '${NAME}': 'web',
+    'a-${NAME}-${PORT}': 'a-web-8080',
+    '${EMPTY}': '',
+    '${EMPTY:-x}${UNSET:-y:-z}${NAME:-w}${UNSET:-}': 'xy:-zweb',
+    '$$ $${NAME} $$${NAME} $NAME $': '$ ${NAME} $web $NAME $',
+    '${INNER}': '${NAME}$$',
+    '${constructor:-own}': 'own',
+    [`<\${file:${folder}/lines}>`]: '<a\nb>',
+    [`\${file:${folder}/none:-x}`]: 'x',
+  }
+  for (const [text, wanted] of Object.entries(cases))
+    t.strictSame(read({ tags: [text] }).written.service?.tags, [wanted], text)
+  t.hasStrict(read({ Port: '${PORT}', id: '${PORT}', enable_tag_override: '${YES}', meta: { '${NAME}': '${NAME}' } }), {
+    ok: true,
+    written: { service: { port: 8080, id: '8080', enable_tag_override: true, meta: { '${NAME}': 'web' } } },
+  })
+  const hcl = readContent('f', 'service { name = "${NAME}" port = "${NO:-81}" tags = ["$${x}"] }', 'hcl', {
+    env,
+    secrets: new SecretValues(),
+  })
+  t.strictSame(hcl.written, { service: { name: 'web', port: 81, tags: ['${x}'] } })
+})
+
+t.test('a value never changes the structure', async t => {
+  const pieces = fc.constantFrom('"', "'", '}', ']', ',', '\n', '\\', '${A}', '$$', '$&', 'port: 1', '//', '\ud800')
+  const property = fc.property(fc.array(pieces), list => {
+    const A = list.join('')
+    const { service } = read({ tags: ['${A}'], token: '${A}' }, { A }).written
+    return JSON.stringify(service) === JSON.stringify({ name: 'x', tags: [A], token: A })
+  })
+  t.doesNotThrow(() => {
+    fc.assert(property)
+  })
+})
+
+t.test('a reference that fails is one error with its position', async t => {
+  const folder = temporaryDirectory(t)
+  fs.writeFileSync(`${folder}/large`, 'x'.repeat(65_537))
+  fs.writeFileSync(`${folder}/fits`, 'x'.repeat(65_536))
+  const cases: readonly (readonly [string, string, RegExp])[] = [
+    ['port', '${UNSET}', /variable "UNSET" is not set/],
+    ['token', '${SHOP_TOKEN}', /variable "SHOP_TOKEN" is not set/],
+    ['port', '${NAME}', /"web"/],
+    ['port', '80${EMPTY}', /"80"/],
+    ['tags', '${NAME}', /list/],
+    ...['${', '${NAME', '${}', '${a.b}', '${A:-${NAME}}', '${file:}'].map(
+      text => ['id', text, /a reference must be/] as const,
+    ),
+    ['id', `\${file:${folder}/none}`, /no such file/],
+    ['id', `\${file:${folder}:-x}`, /not a regular file/],
+    ['id', `\${file:${folder}/large}`, /at most 65536 bytes/],
+    ['id', `\${file:${folder}/fits}`.repeat(257), /more than 16777216 characters/],
+  ]
+  for (const [key, text, message] of cases) {
+    const file = `{ service: { name: "x",\n  ${key}:\n    "${text}" } }`
+    const { diagnostics } = validateText('f', file, 'json', { expandFrom: env })
+    t.equal(diagnostics.length, 1, text.slice(0, 80))
+    t.match(diagnostics[0], { severity: 'error', at: { line: 3, column: 5 }, message })
+  }
+})
+
+t.test('without the flag, a reference is text', async t => {
+  t.strictSame(readContent('f', '{ service: { name: "${A}$$" } }', 'json').written, { service: { name: '${A}$$' } })
+  t.match(validateText('f', '{ ports: { dns: "${A}" } }', 'json').diagnostics, [{ hint: /-config-expand-env/ }])
+})
+
+t.test('diagnostics quote no secret', async t => {
+  const file = path.join(temporaryDirectory(t), 'secret')
+  const value = `\${file:${file}}`
+  const configs = [
+    { service: { name: 'x', port: value } },
+    { service: { name: 'x', check: { http: value, interval: '1s' } } },
+    { service: { name: 'x', check: { ttl: value } } },
+    { log_level: value },
+    { bind_addr: value },
+    { services: [{ name: value }, { name: value }] },
+    { encrypt: '${KEY}', service: { name: 'x', port: '${KEY}' } },
+  ]
+  for (const secret of ['opensesame', `Open"Sesame/${'0123456789'.repeat(60)}`, 'zq'])
+    for (const config of configs) {
+      fs.writeFileSync(file, `${secret}\n`)
+      const { diagnostics } = openConf(t, { 'a.json': config }, [], { expandFrom: { KEY: secret } }).source.load()
+      const said = diagnostics.map(({ message, hint = '' }) => `${message} ${hint}`).join('\n')
+      if (secret !== 'zq') t.not(said, '')
+      t.notMatch(said, /sesame|23456|"zq"/i)
+    }
+})
+
+t.test('a reload reads referenced files again, and only references are remembered', async t => {
+  const file = path.join(temporaryDirectory(t), 'secret')
+  fs.writeFileSync(file, 'first')
+  const conf = openConf(t, { 'a.json': { service: { name: 'a', token: `\${file:${file}}` } } }, [], { expandFrom: {} })
+  const service = (load = conf.source.load()) => load.declared.services.get('a')
+  const first = service()
+  t.equal(service(), first, 'an unchanged entry is the same object')
+  fs.writeFileSync(file, 'second')
+  t.equal(service(conf.source.preview())?.definition.token, 'second')
+  t.equal(service()?.definition.token, 'second')
+  fs.rmSync(file)
+  const broken = conf.source.load()
+  t.strictSame([states(broken), service(broken)?.definition.token], [['a.json last-good'], 'second'])
+  t.match(findings(broken), [/a\.json:1:\d+ error unreadable-reference/])
+  t.equal(broken.secrets.mask('first, second'), '<hidden>, <hidden>')
+  t.notMatch([...conf.remembered.values()].join(), /first|second/)
+  fs.writeFileSync(file, 'third')
+  t.strictSame(states(conf.source.load()), ['a.json applied'])
+  conf.write('a.json', '{')
+  t.equal(service(conf.restart().load())?.definition.token, 'third', 'the last good version is expanded too')
+})
+
+t.test('masking', async t => {
+  const secrets = new SecretValues()
+  for (const value of ['a b/"C"', 'hidden', 'hidden-too', '81', ' ']) secrets.add(value)
+  t.equal(secrets.mask('?a%20b/%22C%22 a b/\\"C\\" hidden-too hidden 81'), '?<hidden> <hidden> <hidden> <hidden> 81')
+  t.strictSame(secrets.maskAll({ hidden: ['81', 81, null] }), { hidden: ['<hidden>', 81, null] })
+  t.strictSame(secrets.maskAll([81, 82], { numbers: true }), ['<hidden>', 82])
+})
