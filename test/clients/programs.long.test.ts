@@ -80,7 +80,9 @@ async function traefikCase(t: Test, agent: ClusterAgent): Promise<void> {
   const [one, other] = [await startWebServer(t), await startWebServer(t)]
   other.body = 'other'
   // It hears of names and tags that change, and looks at all else then.
-  const web = (port: number) => ({ service: { name: 'web', port, tags: ['traefik.enable=true', `at-${port}`] } })
+  const web = (port: number) => ({
+    service: { name: 'web', address: '127.0.0.1', port, tags: ['traefik.enable=true', `at-${port}`] },
+  })
   agent.write('web.json', web(one.port))
   const token = await tokenWith(agent, { Policies: [{ Name: 'builtin/global-read-only' }] })
   const host = await loopbackAddress()
