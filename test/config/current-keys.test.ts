@@ -20,7 +20,7 @@ void t.test('the keys of current Consul releases are accepted, and those with an
         },
       },
     },
-  }).source.load()
+  }, ['-grpc-tls-port=8503']).source.load()
   t.strictSame(
     load.diagnostics.filter(({ severity }) => severity === 'error'),
     [],

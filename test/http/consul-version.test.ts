@@ -1,4 +1,7 @@
 import t from 'tap'
+import { upstreams } from '../../src/cluster/index.js'
+import { createRpcClient } from '../../src/cluster/rpc/index.js'
+import { systemClock } from '../../src/lib/async/clock.js'
 import { consulVersionNames } from '../../src/consul-version.js'
 import { signingKey } from '../acl/auth/signing.js'
 import { master, serveAcl } from './acl/served.js'
@@ -172,4 +175,18 @@ void t.test('the version of the agent that receives a request applies, whatever 
   t.strictSame(await statuses(), [413, 413, 200])
   upstream.server.update({ ...upstream.settings, consulVersion: '1.21' })
   t.strictSame(await statuses(), [200, 413, 200])
+})
+
+void t.test('the version also reaches another datacenter, through a server with another one', async t => {
+  const remote = await server(t, 0, {}, { datacenter: 'dc2' })
+  const rpc = createRpcClient({ clock: systemClock })
+  t.teardown(() => {
+    rpc.close()
+  })
+  const route = upstreams(rpc, { addresses: () => [remote.address] })
+  const local = await server(t, 0, { forward: { datacenter: () => route } })
+  const current = await client(t, [local.address], { consulVersion: '1.21' })
+  t.equal((await local.put('/v1/txn?dc=dc2', reads(100))).status, 413)
+  t.equal((await current.put('/v1/txn?dc=dc2', reads(100))).status, 200)
+  t.equal(remote.asked().length, 2)
 })
