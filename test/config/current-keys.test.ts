@@ -3,24 +3,30 @@ import { findings, openConf } from './support.js'
 
 void t.test('the keys of current Consul releases are accepted, and those with an effect are resolved', async t => {
   const rule = { name: 'r', auth_method: 'm', bind_type: 'templated-policy', bind_name: 'builtin/service' }
-  const load = openConf(t, {
-    'agent.json': {
-      consul_version: '1.21',
-      disable_kv_key_validation: true,
-      performance: { enable_xds_load_balancing: false },
-      limits: { request_limits: { mode: 'enforcing', read_rate: 100, write_rate: 0.5 } },
-      watches: [{ type: 'nodes', filter: 'Meta.rack == r1', args: ['true'] }],
-      acl: {
-        enabled: true,
-        declared: {
-          policies: [{ name: 'team/web', rules: '' }],
-          roles: [{ name: 'audit', policies: ['builtin/global-read-only', 'team/web'] }],
-          auth_methods: [{ name: 'm', type: 'jwt', max_token_ttl: '720h', config: { JWKSURL: 'http://127.0.0.1:1' } }],
-          binding_rules: [{ ...rule, bind_vars: { name: 'web' } }],
+  const load = openConf(
+    t,
+    {
+      'agent.json': {
+        consul_version: '1.21',
+        disable_kv_key_validation: true,
+        performance: { enable_xds_load_balancing: false },
+        limits: { request_limits: { mode: 'enforcing', read_rate: 100, write_rate: 0.5 } },
+        watches: [{ type: 'nodes', filter: 'Meta.rack == r1', args: ['true'] }],
+        acl: {
+          enabled: true,
+          declared: {
+            policies: [{ name: 'team/web', rules: '' }],
+            roles: [{ name: 'audit', policies: ['builtin/global-read-only', 'team/web'] }],
+            auth_methods: [
+              { name: 'm', type: 'jwt', max_token_ttl: '720h', config: { JWKSURL: 'http://127.0.0.1:1' } },
+            ],
+            binding_rules: [{ ...rule, bind_vars: { name: 'web' } }],
+          },
         },
       },
     },
-  }, ['-grpc-tls-port=8503']).source.load()
+    ['-grpc-tls-port=8503'],
+  ).source.load()
   t.strictSame(
     load.diagnostics.filter(({ severity }) => severity === 'error'),
     [],

@@ -67,7 +67,7 @@ void t.test('what a Consul has is imported, once, and goes back', { skip }, asyn
   const args = ['import', `-from=${consul.address}`, `-from-token=${consulToken}`]
   const first = await run(args)
   t.match(first, { code: 0, out: /policies: 1 added.*\nroles: 1 added[^]*keys: 3 added/ }, first.err)
-  for (const left of [/1 token .*: legacy/, /1 node \(old-1\): of an agent/, /1 intention \(a -> b allow\)/])
+  for (const left of [/1 token .*: legacy/, /1 node \(old-1\): managed by an agent/, /1 intention \(a -> b allow\)/])
     t.match(first.err, left)
   t.match(await run(args), { code: 0, out: /^([a-z ]+: 0 added, 0 replaced, \d+ the same\n)+$/ })
   const asApp = { env: { CONSUL_HTTP_TOKEN: appToken } }

@@ -39,13 +39,17 @@ t.test('the Debian package', async t => {
   t.equal(await machine.get('systemd-analyze verify muster.service 2>&1'), '')
   t.equal(await machine.get('ps -o user= -C MainThread || stat -c %U /proc/$(pidof node)'), 'muster')
   await machine.get('muster kv put greeting hello')
+  const nodes = (): Promise<string> => machine.get('muster catalog nodes -detailed')
+  if (former === undefined) t.match(await nodes(), /consul-version=1\.21/, 'a first installation selects Consul 1.21')
 
   await t.test('an upgrade keeps data and settings', async t => {
     machine.write('/etc/muster/00-agent.json5', '{ data_dir: "/var/lib/muster", node_name: "mine" }')
+    await machine.get('rm -f /etc/muster/0-consul-version.json5')
     await machine.get(`dpkg --install --force-confold ${deb}`)
     await machine.get('muster ready -wait=60s')
     t.equal(await machine.get('muster kv get greeting'), 'hello')
     t.match(await machine.get('muster members'), /^mine /m)
+    t.notMatch(await machine.get('ls /etc/muster'), /consul-version/, 'an upgrade does not')
     t.equal(
       await machine.get('stat -c %U:%G:%a /etc/muster /etc/muster/00-agent.json5'),
       'root:muster:750\nroot:muster:640',

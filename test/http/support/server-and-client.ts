@@ -17,7 +17,12 @@ export interface TestServer extends Served {
 }
 
 /** A server whose cluster port has views and takes requests for its API. It keeps its port while it is stopped. */
-export async function server(t: Test, at = 0, options: Parameters<typeof serve>[2] = {}, parts: Partial<Settings> = {}): Promise<TestServer> {
+export async function server(
+  t: Test,
+  at = 0,
+  options: Parameters<typeof serve>[2] = {},
+  parts: Partial<Settings> = {},
+): Promise<TestServer> {
   const served = await serve(t, parts, options)
   const hub = new ViewHub({ catalog: served.catalog, clock: systemClock })
   const asked: string[] = []
