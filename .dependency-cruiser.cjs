@@ -21,6 +21,7 @@ const modules = {
   'cli': [
     'app',
     'consumers/watch',
+    'consumers/template',
     'consumers/model',
     'backup/consul',
     'backup/snapshot',
@@ -36,6 +37,7 @@ const modules = {
       'dns',
       'consumers/watch',
       'consumers/exec',
+      'consumers/template',
       'backup/consul',
       'agent',
       'cluster',
@@ -46,10 +48,11 @@ const modules = {
   ],
   'http': [
     ...['backup/consul', 'backup/snapshot', 'agent', 'cluster', 'cluster/rpc', 'checks/schema', 'config'],
-    ...['acl/auth', 'acl/replication', ...catalogWithAcls, 'lib/tls', 'lib/filter'],
+    ...['acl/auth', 'acl/replication', ...catalogWithAcls, 'lib/tls', 'lib/filter', 'consumers/model'],
   ],
   'dns': ['config', ...catalogWithAcls],
   'consumers/watch': ['consumers/model', 'config'],
+  'consumers/template': ['consumers/model', 'consumers/watch', 'config', 'lib/go-template'],
   'consumers/exec': ['consumers/model', 'catalog'],
   'consumers/model': [],
   'backup/consul': ['backup/snapshot', 'acl/auth', 'acl/replication', ...catalogWithAcls, 'store'],

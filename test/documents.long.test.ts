@@ -1,6 +1,7 @@
-// @requires root ip bash coreutils curl dig etcd openssl pgrep
+// @requires root ip bash coreutils curl dig etcd haproxy openssl pgrep python3
 import t from 'tap'
 import { tutorials } from './support/documents.js'
 import { runTutorial } from './support/shell-document.js'
 
 t.test('the cluster tutorial works as documented', t => runTutorial(t, tutorials.cluster))
+t.test('the load balancer tutorial works as documented', t => runTutorial(t, tutorials.loadBalancer))

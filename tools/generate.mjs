@@ -22,6 +22,7 @@ const parts = {
   'service.schema.json': 'validateService',
   'check.schema.json': 'validateCheck',
   'watch.schema.json': 'validateWatch',
+  'template.schema.json': 'validateTemplate',
 }
 
 /**
@@ -214,11 +215,14 @@ function keys(schemas) {
     'service.schema.json': 'serviceKeys',
     'check.schema.json': 'checkKeys',
     'watch.schema.json': 'watchKeys',
+    'template.schema.json': 'templateKeys',
   }
-  const constants = ['check.schema.json', 'service.schema.json', 'watch.schema.json', 'agent.schema.json'].map(
-    file =>
-      `export const ${names[file]}: KeyNode = ${source(keyNode(schemas[file], schemas[file]['x-noun']), names)}\n`,
-  )
+  const constants = ['check', 'service', 'watch', 'template', 'agent']
+    .map(part => `${part}.schema.json`)
+    .map(
+      file =>
+        `export const ${names[file]}: KeyNode = ${source(keyNode(schemas[file], schemas[file]['x-noun']), names)}\n`,
+    )
   return `// Generated from schemas/ by tools/generate.mjs.
 /** Schema information about one key. */
 export interface KeyNode {

@@ -49,7 +49,7 @@ export async function referencePages(sources) {
     commands.map(async ({ name, summary, load }) => ({ name, summary, command: (await load()).command })),
   )
   const schemas = Object.fromEntries(
-    ['agent', 'service', 'check', 'watch'].map(part => [part, readJson(`schemas/${part}.schema.json`)]),
+    ['agent', 'service', 'check', 'watch', 'template'].map(part => [part, readJson(`schemas/${part}.schema.json`)]),
   )
   const routes = allRoutes(anything)
   return {

@@ -15,7 +15,6 @@ import type {
   AgentApi,
   LocalCheck,
   LocalService,
-  PlanReport,
   Readiness,
   ReloadReport,
   ReloadSummary,
@@ -181,7 +180,7 @@ export class Agent implements AgentApi {
     return report
   }
 
-  plan(): Promise<PlanReport> {
+  plan(): ReturnType<AgentApi['plan']> {
     return this.#components.reloader.plan()
   }
 

@@ -31,6 +31,7 @@ import { openHttpAcl } from './acl/http-acl.js'
 import type { StartConfig } from './lifecycle/read-config.js'
 import type { Role, RoleDeps } from './roles/role.js'
 import { externalKind } from './roles/external-etcd-server.js'
+import { DeclaredTemplates } from './declared-templates.js'
 import { withAgentToken } from './local-api.js'
 import { openSingleServerStore, singleServerKind } from './roles/single-server.js'
 import { raftKind } from './roles/raft-server.js'
@@ -185,6 +186,7 @@ interface Servers {
   readonly http: HttpServer
   /** Runs remote exec jobs; undefined if remote exec is disabled. */
   readonly remoteExec: RemoteExec | undefined
+  readonly templates: DeclaredTemplates
 }
 
 function openCertificates(
@@ -246,7 +248,8 @@ function createServers(
     random,
     ...role.dns,
   })
-  const http = createHttpServer({
+  const templates = new DeclaredTemplates({ agent, api: () => http, clock, log: log.child('template'), metrics })
+  const http: HttpServer = createHttpServer({
     ...role,
     ...access,
     settings,
@@ -258,6 +261,7 @@ function createServers(
     metrics,
     clock,
     random,
+    templates,
     page: openWebUi(settings),
     lookUp: settings.ports.dns < 0 ? undefined : (name, type) => lookUp(dns, name, type),
     internalEvents: event => {
@@ -267,17 +271,17 @@ function createServers(
   const remoteExec = settings.cluster.disableRemoteExec
     ? undefined
     : new RemoteExec({ api: withAgentToken(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
-  return { dns, http, remoteExec }
+  return { dns, http, remoteExec, templates }
 }
 
 /**
  * Starts the components. DNS and HTTP start before the role, so that they respond while it joins the cluster. Watches
- * start last because they use the HTTP API.
+ * and templates start last because they use the HTTP API.
  */
 async function startComponents(
   { options, nodeId, role, membership, metrics }: Context,
   agent: Agent,
-  { dns, http, remoteExec }: Servers,
+  { dns, http, remoteExec, templates }: Servers,
   opened: Closers,
 ): Promise<void> {
   const { config, logs, clock } = options
@@ -300,6 +304,8 @@ async function startComponents(
   opened.add('watches', () => watches.close())
   if (remoteExec !== undefined) opened.add('jobs of other agents', () => remoteExec.close())
   runDeclaredWatches(agent, watches, log.child('watch'))
+  opened.add('templates', () => templates.close())
+  await templates.start()
 }
 
 async function openRole(deps: RoleDeps, own: Awaited<ReturnType<typeof singleServerKind>> | undefined): Promise<Role> {

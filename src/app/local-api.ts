@@ -5,12 +5,12 @@ type LocalApi = Pick<HttpServer, 'get' | 'put'>
 
 /** Wraps the local HTTP API for remote exec jobs. Requests use the agent token, since a job carries none. */
 export function withAgentToken(api: LocalApi, tokens: Pick<AgentTokens, 'agent'>): LocalApi {
-  const signed = (path: string): string => {
-    const { agent } = tokens
-    return agent === '' ? path : `${path}${path.includes('?') ? '&' : '?'}token=${encodeURIComponent(agent)}`
-  }
   return {
-    get: (path, signal) => api.get(signed(path), signal),
-    put: (path, body, signal) => api.put(signed(path), body, signal),
+    get: (path, signal) => api.get(withToken(path, tokens.agent), signal),
+    put: (path, body, signal) => api.put(withToken(path, tokens.agent), body, signal),
   }
 }
+
+/** Adds a token to an in-process request, unless it is ''. */
+export const withToken = (path: string, token: string): string =>
+  token === '' ? path : `${path}${path.includes('?') ? '&' : '?'}token=${encodeURIComponent(token)}`

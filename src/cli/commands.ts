@@ -100,6 +100,12 @@ export const commands: readonly CommandEntry[] = [
     summary: 'Watch for changes and print them or run a handler',
     load: () => import('./watch/watch.js'),
   },
+  { name: 'template', summary: 'Render templates and keep the files current', load: () => import('./template/run.js') },
+  {
+    name: 'template status',
+    summary: "Show the status of the agent's templates",
+    load: () => import('./template/status.js'),
+  },
   { name: 'lock', summary: 'Run a program while holding a lock', load: () => import('./lock/command.js') },
   { name: 'exec', summary: 'Run a command on remote nodes', load: () => import('./exec/command.js') },
   {

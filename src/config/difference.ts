@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Declared, DeclaredChange, DeclaredCheck, DeclaredService } from './types.js'
 
-type Comparable = Pick<Declared, 'services' | 'checks'> & Partial<Pick<Declared, 'access'>>
+type Comparable = Pick<Declared, 'services' | 'checks'> & Partial<Pick<Declared, 'access' | 'templates'>>
 
-const noAcls: Declared['access'] = new Map()
+const none: ReadonlyMap<string, never> = new Map<string, never>()
 
 /** Callbacks for each unchanged entry, services first. */
 export interface SameEntries {
@@ -44,7 +44,23 @@ export function difference(before: Comparable, after: Comparable, unchanged?: Sa
       else unchanged?.check(declared, id)
     })
   }
-  return [...changes, ...aclDifference(before.access ?? noAcls, after.access ?? noAcls)]
+  return [
+    ...changes,
+    ...templateDifference(before.templates ?? none, after.templates ?? none),
+    ...aclDifference(before.access ?? none, after.access ?? none),
+  ]
+}
+
+function templateDifference(before: Declared['templates'], after: Declared['templates']): readonly DeclaredChange[] {
+  const changes: DeclaredChange[] = []
+  if (before === after) return changes
+  for (const [id, old] of before) if (!after.has(id)) changes.push({ kind: 'template', op: 'remove', id, before: old })
+  for (const [id, declared] of after) {
+    const old = before.get(id)
+    if (old === undefined) changes.push({ kind: 'template', op: 'add', id, declared })
+    else if (!same(old, declared)) changes.push({ kind: 'template', op: 'change', id, declared, before: old })
+  }
+  return changes
 }
 
 /** Diffs ACL objects. Their order does not matter, since they refer to each other by name. */

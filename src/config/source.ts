@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { flagIsSet, type ParsedFlags } from '../lib/process/flags.js'
 import { SecretValues } from '../lib/text/secret-values.js'
 import { aliasCycleWarnings } from './combine/alias-cycles.js'
-import type { Rules } from './combine/combine.js'
+import type { ClaimKind, Rules } from './combine/combine.js'
 import type { Content } from './read/content.js'
 import type { Variables } from './read/expand.js'
 import type { EntryLimits } from './complete/entries.js'
@@ -314,7 +314,7 @@ export class ConfigSource {
   #rules(scriptsAllowed: boolean, files: readonly TrackedFile[]): Rules {
     const before = this.#combined
     const remembered = new Map<string, RememberedIds>()
-    const remembers = (path: string, kind: 'service' | 'check', id: string): boolean => {
+    const remembers = (path: string, kind: ClaimKind, id: string): boolean => {
       const ids = remembered.get(path) ?? rememberedIds(files.find(file => file.path === path))
       remembered.set(path, ids)
       return ids[kind].has(id)
@@ -326,7 +326,7 @@ export class ConfigSource {
       known: () => (known ??= new Set(this.#input.knownServices?.() ?? [])),
       owner: (kind, id, candidates) => {
         if (before !== undefined)
-          return kind === 'service' ? before.declared.services.get(id)?.origin.file : before.checkFile(id)
+          return kind === 'check' ? before.checkFile(id) : before.declared[`${kind}s`].get(id)?.origin.file
         const having = candidates.filter(path => remembers(path, kind, id))
         return having.length === 1 ? having[0] : undefined
       },
@@ -351,17 +351,18 @@ export class ConfigSource {
   }
 }
 
-type RememberedIds = Readonly<Record<'service' | 'check', ReadonlySet<string>>>
+type RememberedIds = Readonly<Record<ClaimKind, ReadonlySet<string>>>
 
-const noIds: RememberedIds = { service: new Set(), check: new Set() }
+const noIds: RememberedIds = { service: new Set(), check: new Set(), template: new Set() }
 
 /** Returns the IDs in a file's last valid content. */
 function rememberedIds(file: TrackedFile | undefined): RememberedIds {
   const fallback = file?.fallback
   if (file === undefined || fallback?.ok !== true) return noIds
-  const { services, checks } = file.contribution(fallback, anyLimits)
+  const { services, checks, templates } = file.contribution(fallback, anyLimits)
   return {
     service: new Set(services.map(({ claim }) => claim.id)),
+    template: new Set(templates.map(({ claim }) => claim.id)),
     check: new Set([
       ...checks.map(({ claim }) => claim.id),
       ...services.flatMap(service => service.checks.map(({ id }) => id)),

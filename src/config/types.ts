@@ -101,6 +101,42 @@ export interface DeclaredWatch {
   readonly origin: Origin
 }
 
+/** In milliseconds. */
+export interface TemplateWait {
+  readonly min: number
+  readonly max: number
+}
+
+/** A template with defaults applied and paths made absolute. Empty strings and lists mean "not set". */
+export interface TemplateDefinition {
+  readonly source: string
+  readonly contents: string
+  readonly destination: string
+  readonly createsDirectories: boolean
+  readonly mode: number | undefined
+  readonly user: string
+  readonly group: string
+  readonly backup: boolean
+  /** A program and its arguments, in which `checkedFile` stands for the new file. */
+  readonly check: readonly string[]
+  readonly command: readonly string[]
+  /** In milliseconds. */
+  readonly commandTimeout: number
+  readonly wait: TemplateWait | undefined
+  readonly token: string
+  readonly leftDelimiter: string
+  readonly rightDelimiter: string
+  readonly errorOnMissingKey: boolean
+  readonly errorFatal: boolean | undefined
+  readonly functionDenylist: readonly string[]
+  readonly sandboxPath: string
+}
+
+export interface DeclaredTemplate {
+  readonly definition: TemplateDefinition
+  readonly origin: Origin
+}
+
 export interface DeclaredAccessEntry {
   readonly definition: DeclaredAccess
   readonly origin: Origin
@@ -117,6 +153,8 @@ export interface DeclaredEntries {
   readonly services: ReadonlyMap<string, DeclaredService>
   readonly checks: ReadonlyMap<string, DeclaredCheck>
   readonly watches: readonly DeclaredWatch[]
+  /** By destination. */
+  readonly templates: ReadonlyMap<string, DeclaredTemplate>
 }
 
 /** One difference between two {@link Declared}, as `muster plan` prints it and a reload applies it. */
@@ -137,6 +175,14 @@ export type DeclaredChange =
       readonly before?: DeclaredCheck
     }
   | { readonly kind: 'check'; readonly op: 'remove'; readonly id: string; readonly before: DeclaredCheck }
+  | {
+      readonly kind: 'template'
+      readonly op: 'add' | 'change'
+      readonly id: string
+      readonly declared: DeclaredTemplate
+      readonly before?: DeclaredTemplate
+    }
+  | { readonly kind: 'template'; readonly op: 'remove'; readonly id: string; readonly before: DeclaredTemplate }
   | {
       readonly kind: AccessKind
       readonly op: 'add' | 'change'

@@ -12,7 +12,7 @@ import { resolve } from './resolve/index.js'
 import { ConfigSource, type ConfigLoad, type SourceInput } from './source.js'
 import type { ConfigFormat } from './read/syntax/index.js'
 import { tlsFileFindings } from './tls-file-findings.js'
-import type { Diagnostic } from './types.js'
+import type { DeclaredTemplate, Diagnostic } from './types.js'
 
 /** The result of `muster validate`. The config is valid if no diagnostic is an error. */
 export interface Validation {
@@ -22,6 +22,8 @@ export interface Validation {
   /** Number of declared services and checks. `checks` includes service checks. */
   readonly services: number
   readonly checks: number
+  /** Their text is not validated here. */
+  readonly templates: readonly DeclaredTemplate[]
 }
 
 /** `validate` runs no checks, so it uses the default output limit. */
@@ -49,7 +51,7 @@ export function loadOnce(paths: readonly string[], { allowScripts = false, ...op
 
 /** Reports all problems of {@link loadOnce} in one pass, and also loads the TLS files. */
 export function validatePaths(paths: readonly string[], options: LoadOptions = {}): Validation {
-  const { files, diagnostics, settings, settingOrigin, secrets } = loadOnce(paths, options)
+  const { files, diagnostics, settings, settingOrigin, secrets, declared } = loadOnce(paths, options)
   return {
     diagnostics: [
       ...diagnostics,
@@ -60,6 +62,7 @@ export function validatePaths(paths: readonly string[], options: LoadOptions = {
     files: files.map(file => file.path),
     services: sum(files.map(file => file.services)),
     checks: sum(files.map(file => file.checks)),
+    templates: [...declared.templates.values()],
   }
 }
 
@@ -102,6 +105,7 @@ export function validateText(
     files: [name],
     services: entries.services.length,
     checks: entries.checks.length + sum(inServices),
+    templates: [...declared.templates.values()],
   }
 }
 

@@ -10,7 +10,8 @@ import type {
   ReadinessSource,
 } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
-import type { Settings } from '../config/index.js'
+import type { DeclaredTemplate, Diagnostic, Settings } from '../config/index.js'
+import type { TemplatePreview, TemplateStatus } from '../consumers/model/templates.js'
 import type { Logins } from '../acl/auth/index.js'
 import type { InternalResponse, InternalRequest } from '../cluster/rpc/index.js'
 import type { Logger, LogHub, Metrics } from '../lib/telemetry/index.js'
@@ -47,6 +48,15 @@ export interface DnsAnswer {
 
 /** Queries this agent's DNS server in process. `type` is `A`, `AAAA`, `SRV`, `TXT` or `ANY`. */
 export type LookUp = (name: string, type: string) => Promise<DnsAnswer>
+
+/** The agent's templates. */
+export interface TemplateReports {
+  statuses(): readonly TemplateStatus[]
+  /** Validates templates, and renders those that differ from the running ones without writing them. */
+  plan(
+    wanted: ReadonlyMap<string, DeclaredTemplate>,
+  ): Promise<{ readonly previews: readonly TemplatePreview[]; readonly diagnostics: readonly Diagnostic[] }>
+}
 
 /** Dependencies of endpoints that only read the catalog, which may be a view. */
 export interface ReadDeps extends Pick<Deps, 'settings' | 'reads' | 'filterWork' | 'fragments' | 'remoteFragments'> {
@@ -92,6 +102,7 @@ export interface Deps {
   readonly ask: (request: InternalRequest, signal: AbortSignal) => Promise<InternalResponse>
   /** Undefined if DNS is disabled. */
   readonly lookUp: LookUp | undefined
+  readonly templates?: TemplateReports | undefined
   /** The web UI; undefined if it is disabled. */
   readonly page: WebUi | undefined
   /** Aborted when the server closes, to end all waits. */

@@ -15,7 +15,7 @@ const withLegacyFields = ['validate', 'plan', 'reload']
 
 /** What has no `-format=json`, since it shows no data, or nothing else than JSON. */
 const without: Readonly<Record<string, readonly string[]>> = {
-  'it runs until it is stopped, or runs programs': ['agent', 'exec', 'lock', 'monitor'],
+  'it runs until it is stopped, or runs programs': ['agent', 'exec', 'lock', 'monitor', 'template'],
   'it prints JSON always': ['kv export', 'watch'],
   'it prints one word, or a text for another program': ['keygen', 'acl translate-rules', 'completion', 'man'],
   'it prints only JSON': ['snapshot decode'],

@@ -57,6 +57,7 @@ const declared = (
     ]),
   ),
   watches: [],
+  templates: new Map(),
   access: new Map(),
 })
 

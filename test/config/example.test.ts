@@ -12,7 +12,7 @@ t.test('the example configuration is without a finding', t => {
 })
 
 t.test('the schemas it names are there', t => {
-  for (const name of fs.readdirSync('conf.example')) {
+  for (const name of fs.readdirSync('conf.example').filter(name => name !== 'templates')) {
     const reference = /\$schema"?: ['"]([^'"]+)['"]/.exec(fs.readFileSync(path.join('conf.example', name), 'utf8'))?.[1]
     if (reference !== undefined) t.ok(fs.existsSync(path.join('conf.example', reference)), `${name}: ${reference}`)
   }

@@ -254,7 +254,8 @@ t.test('every key of the schemas that claims an effect is part of the settings',
     })
   const { service: _service, check: _check, ...settings } = configKeys.keys ?? {}
   for (const key of leaves({ ...configKeys, keys: settings }, '')) {
-    const declares = ['$schema', 'services', 'checks', 'watches'].includes(key) || key.startsWith('acl.declared.')
+    const declares =
+      ['$schema', 'services', 'checks', 'watches', 'templates'].includes(key) || key.startsWith('acl.declared.')
     if (declares || indirect.has(key)) continue
     t.ok(isPart(key), key)
   }

@@ -36,7 +36,13 @@ function properties(schema: Schema, path: string): [string, Schema, Schema][] {
   })
 }
 
-t.strictSame(files, ['agent.schema.json', 'check.schema.json', 'service.schema.json', 'watch.schema.json'])
+t.strictSame(files, [
+  'agent.schema.json',
+  'check.schema.json',
+  'service.schema.json',
+  'template.schema.json',
+  'watch.schema.json',
+])
 
 t.test('the schema of a check is what the kinds of checks say', async t => {
   const { checkSchemaText } = (await import(pathToFileURL(path.resolve('tools/generate.mjs')).href)) as {
@@ -76,7 +82,7 @@ t.test('every setting says whether a reload applies it', t => {
   for (const [key, property] of properties(schemas['agent.schema.json'] ?? {}, '')) {
     if (property.properties !== undefined || property.$ref !== undefined || property['x-alias-of'] !== undefined)
       continue
-    if (['$schema', 'services', 'checks', 'watches'].includes(key)) continue
+    if (['$schema', 'services', 'checks', 'watches', 'templates'].includes(key)) continue
     t.match(property['x-reload'], /^(live|restart)$/, key)
   }
   t.end()

@@ -13,6 +13,7 @@ export const documents: readonly { readonly name: string; readonly text: string 
 /** The sections of the manual that the tests run from top to bottom, as file and heading. */
 export const tutorials = {
   firstService: ['docs/getting-started.md', 'Run your first service'],
+  loadBalancer: ['docs/templates.md', 'A load balancer in five minutes'],
   cluster: ['docs/clusters.md', 'Try a cluster on one machine'],
   secureCluster: ['docs/security.md', 'Set up a secure cluster'],
   acls: ['docs/security.md', 'ACLs'],

@@ -75,6 +75,10 @@ export function declarationsPage({ schemas, checkKinds, entryKeys, runKeys }) {
     '## A watch',
     schemas.watch.examples.map(example => fenced('json5', json5({ watches: [example] }))),
     keyTable(schemas.watch.properties),
+    '## A template',
+    'See [Rendered files](../templates.md). Relative paths start at the working directory.',
+    schemas.template.examples.map(example => fenced('json5', json5({ templates: [example] }))),
+    keyTable(schemas.template.properties),
   )
 }
 
@@ -115,6 +119,7 @@ const references = {
   'service.schema.json': `[service](declarations.md#a-service)`,
   'check.schema.json': `[check](declarations.md#a-check)`,
   'watch.schema.json': `[watch](declarations.md#a-watch)`,
+  'template.schema.json': `[template](declarations.md#a-template)`,
 }
 
 /** Describes the values that a key accepts. */

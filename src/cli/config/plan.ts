@@ -15,10 +15,23 @@ const expandFlag: FlagSpec = {
   help: 'fail unless the agent replaces references such as ${NAME}, which it does with its own environment',
 }
 
+interface TemplatePreview {
+  readonly Destination: string
+  readonly Origin: string
+  readonly Diff: string
+  readonly Error: string
+  readonly Warning: string
+}
+
+interface PlanReport extends ChangeReport {
+  /** Absent in the response of an earlier release. */
+  readonly Templates?: readonly TemplatePreview[]
+}
+
 export const command: Command = {
   usage: 'plan [options]',
   description:
-    'Shows what a reload would change, without applying it: + added, ~ changed, - removed, each with the file and line that declares it.',
+    'Shows what a reload would change, without applying it: + added, ~ changed, - removed, each with the file and line that declares it. For a template, also shows the diff of its output.',
   exits: [
     [0, 'no changes'],
     [1, 'the files have errors, or the request to the agent failed'],
@@ -32,7 +45,9 @@ export const command: Command = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)
-    const report = fromAnyRelease(await getMusterOnly<ChangeReport>(client, '/v1/agent/plan', 'reload plan'))
+    const report = withEditedSources(
+      fromAnyRelease(await getMusterOnly<PlanReport>(client, '/v1/agent/plan', 'reload plan')),
+    )
     if (flagIsSet(flags, expandFlag.name) && report.ExpandsEnv !== true)
       throw new MusterError(
         'CLI_NOT_EXPANDED',
@@ -45,12 +60,28 @@ export const command: Command = {
     else {
       for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
       io.out(changeLines(report, io.color))
+      for (const preview of report.Templates ?? []) io.out(previewLines(preview))
       io.out(isEmpty(report) ? 'No changes.\n' : `Plan: ${changeSummary(report)}\n`)
     }
     if (report.Diagnostics.some(({ Severity }) => Severity === 'error')) return 1
+    if (report.Templates?.some(preview => preview.Error !== '') === true) return 1
     return isEmpty(report) ? 0 : 2
   },
 }
 
 const isEmpty = ({ Changes, Settings, NeedsRestart }: ChangeReport): boolean =>
   Changes.length === 0 && Settings.length === 0 && NeedsRestart.length === 0
+
+/** Adds a change for each template whose source differs while its declaration does not. */
+function withEditedSources(report: PlanReport): PlanReport {
+  const listed = new Set(report.Changes.filter(({ Kind }) => Kind === 'template').map(({ ID }) => ID))
+  const edited = (report.Templates ?? [])
+    .filter(({ Destination }) => !listed.has(Destination))
+    .map(({ Destination, Origin }) => ({ Op: 'change', Kind: 'template', ID: Destination, Origin }) as const)
+  return { ...report, Changes: [...report.Changes, ...edited] }
+}
+
+function previewLines({ Destination, Diff, Error, Warning }: TemplatePreview): string {
+  if (Error + Warning !== '') return `\n${Destination} would not be written: ${Error}${Warning}\n\n`
+  return Diff === '' ? '' : `\n--- ${Destination}\n+++ ${Destination}\n${Diff}\n`
+}

@@ -62,7 +62,8 @@ export const command: Command = {
     if (format !== undefined && format !== 'json' && format !== 'hcl')
       throw new MusterError('USAGE', `-config-format: "${format}" is not known`, { hint: 'json and hcl are allowed' })
     const { validation, stdin } = await validateInput(flags, io, format)
-    const { diagnostics, files } = validation
+    const { files, templates } = validation
+    const diagnostics = [...validation.diagnostics, ...(await compileAll(templates))]
     const valid =
       diagnostics.every(({ severity }) => severity !== 'error')
       && !(flagIsSet(flags, 'strict') && diagnostics.length > 0)
@@ -77,11 +78,17 @@ export const command: Command = {
     }
     if (form === 'text' && valid && !flagIsSet(flags, 'quiet')) {
       io.out(
-        `Configuration is valid! ${count(files.length, 'file')}, ${count(validation.services, 'service')}, ${count(validation.checks, 'check')}.\n`,
+        `Configuration is valid! ${count(files.length, 'file')}, ${count(validation.services, 'service')}, ${count(validation.checks, 'check')}${templates.length === 0 ? '' : `, ${count(templates.length, 'template')}`}.\n`,
       )
     }
     return valid ? 0 : 1
   },
+}
+
+async function compileAll(templates: Validation['templates']): Promise<Validation['diagnostics']> {
+  if (templates.length === 0) return []
+  const { templateDiagnostics } = await import('../../consumers/template/index.js')
+  return templates.flatMap(templateDiagnostics)
 }
 
 const stdinName = '<stdin>'

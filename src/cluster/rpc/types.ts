@@ -196,6 +196,8 @@ export interface InternalResponse {
   readonly index: string
   readonly body: string
   readonly hint?: string
+  /** Whether ACLs removed entries from the result. */
+  readonly isFiltered?: true
 }
 
 /**

@@ -2,7 +2,17 @@ import { nearest } from '../../lib/text/nearest.js'
 import { omittedSummary, maxShown } from '../read/diagnostic-limit.js'
 import type { Claim, Contribution } from './contribution.js'
 import { quote } from '../read/key-diagnostic.js'
-import type { DeclaredCheck, DeclaredEntries, DeclaredService, DeclaredWatch, Diagnostic } from '../types.js'
+import type {
+  DeclaredCheck,
+  DeclaredEntries,
+  DeclaredService,
+  DeclaredTemplate,
+  DeclaredWatch,
+  Diagnostic,
+} from '../types.js'
+
+/** The declarations whose IDs must be unique. */
+export type ClaimKind = 'service' | 'check' | 'template'
 
 /** External context for validating declarations. */
 export interface Rules {
@@ -15,7 +25,7 @@ export interface Rules {
   /** IDs of services that exist without being declared in a file. */
   readonly known: () => ReadonlySet<string>
   /** Returns which of two files declared an ID first, if known. */
-  readonly owner: (kind: 'service' | 'check', id: string, files: readonly [string, string]) => string | undefined
+  readonly owner: (kind: ClaimKind, id: string, files: readonly [string, string]) => string | undefined
 }
 
 /** A problem that appears only when a file is combined with the others. */
@@ -41,9 +51,9 @@ export function combine(contributions: readonly Contribution[], rules: Rules): C
   const combiner = new Combiner(rules)
   for (const contribution of contributions) combiner.addServices(contribution)
   for (const contribution of contributions) combiner.addChecks(contribution)
-  const { services, checks, watches, checkClaims } = combiner
+  const { services, checks, watches, templates, checkClaims } = combiner
   const faults = combiner.faults()
-  return { declared: { services, checks, watches }, faults, checkFile: fileOf(checkClaims) }
+  return { declared: { services, checks, watches, templates }, faults, checkFile: fileOf(checkClaims) }
 }
 
 /** The closure retains only names, because it outlives the file contents. */
@@ -70,6 +80,8 @@ class Combiner {
   readonly services = new Map<string, DeclaredService>()
   readonly checks = new Map<string, DeclaredCheck>()
   readonly watches: DeclaredWatch[] = []
+  readonly templates = new Map<string, DeclaredTemplate>()
+  readonly #templateClaims = new Map<string, Claim>()
   readonly checkClaims = new Map<string, Claim>()
   readonly #serviceClaims = new Map<string, Claim>()
   readonly #rules: Rules
@@ -88,6 +100,8 @@ class Combiner {
       }
     }
     for (const watch of contribution.entries.watches) this.watches.push(watch)
+    for (const { declared, claim } of contribution.templates)
+      if (this.#claim('template', this.#templateClaims, claim)) this.templates.set(claim.id, declared)
   }
 
   addChecks(contribution: Contribution): void {
@@ -136,7 +150,7 @@ class Combiner {
   }
 
   /** Returns false if the ID belongs to an earlier entry. */
-  #claim(kind: 'service' | 'check', claims: Map<string, Claim>, claim: Claim): boolean {
+  #claim(kind: ClaimKind, claims: Map<string, Claim>, claim: Claim): boolean {
     const { id } = claim
     const before = claims.get(id)
     if (before === undefined) {
@@ -184,7 +198,7 @@ function scriptsDisabled({ contribution: { content }, path }: Claim): Diagnostic
   }
 }
 
-function duplicate(kind: 'service' | 'check', fault: Claim, owner: Claim): Diagnostic {
+function duplicate(kind: ClaimKind, fault: Claim, owner: Claim): Diagnostic {
   const at = fault.contribution.content.place(fault.path)
   const other = owner.contribution.content.place(owner.path)
   return {
@@ -193,11 +207,11 @@ function duplicate(kind: 'service' | 'check', fault: Claim, owner: Claim): Diagn
     at,
     other,
     key: fault.contribution.content.name(fault.path),
-    message: `the ${kind} id ${quote(fault.id)} is declared twice: at ${other.file}:${other.line}:${other.column} and at ${at.file}:${at.line}:${at.column}`,
+    message: `the ${kind} ${kind === 'template' ? 'destination' : 'id'} ${quote(fault.id)} is declared twice: at ${other.file}:${other.line}:${other.column} and at ${at.file}:${at.line}:${at.column}`,
     hint:
       kind === 'service'
         ? 'give one of them another "id"; both may keep their "name"'
-        : 'give one of them another "id"',
+        : `give one of them another "${kind === 'template' ? 'destination' : 'id'}"`,
   }
 }
 

@@ -2,7 +2,7 @@ import { startsProgram } from '../../checks/schema/index.js'
 import type { Content } from '../read/content.js'
 import type { Entries } from '../complete/entries.js'
 import type { Path } from '../read/keys.js'
-import type { DeclaredCheck, DeclaredService } from '../types.js'
+import type { DeclaredCheck, DeclaredService, DeclaredTemplate } from '../types.js'
 import { allChecks } from '../complete/index.js'
 
 /** An ID that a file declares, and its path in the file. */
@@ -22,7 +22,7 @@ export interface Claim {
 export interface Contribution {
   readonly file: string
   readonly content: Content
-  /** Everything other than services and checks. */
+  /** Everything that has no ID. */
   readonly entries: Pick<Entries, 'ok' | 'watches' | 'diagnostics'>
   readonly services: readonly {
     readonly declared: DeclaredService
@@ -30,6 +30,8 @@ export interface Contribution {
     readonly checks: readonly Claim[]
   }[]
   readonly checks: readonly { readonly declared: DeclaredCheck; readonly claim: Claim }[]
+  /** A template's ID is its destination. */
+  readonly templates: readonly { readonly declared: DeclaredTemplate; readonly claim: Claim }[]
 }
 
 /** Lists the IDs that a file's declarations claim. */
@@ -42,6 +44,7 @@ export function contributionOf(file: string, content: Content, entries: Entries)
     entries: quiet ? noEntries : { ok, watches, diagnostics },
     services: nothing,
     checks: nothing,
+    templates: nothing,
   }
   // `map` instead of `push`: growing arrays reserve spare capacity, which adds up over thousands of files.
   if (entries.services.length > 0) {
@@ -66,6 +69,12 @@ export function contributionOf(file: string, content: Content, entries: Entries)
       const { id, kind } = declared.definition
       return { declared, claim: { contribution, id, path, serviceId: '', script: startsProgram(kind.type) } }
     })
+  }
+  if (entries.templates.length > 0) {
+    contribution.templates = entries.templates.map(({ declared, path }) => ({
+      declared,
+      claim: { contribution, id: declared.definition.destination, path, serviceId: '', script: false },
+    }))
   }
   return contribution
 }

@@ -105,6 +105,7 @@ export function recombine(
       services: ReplacedMap.of(declared.services, services),
       checks: declared.checks,
       watches: declared.watches,
+      templates: declared.templates,
     },
     faults,
     checkFile,
@@ -121,11 +122,12 @@ function dependsOnOthers({ services, checks }: DeclaredEntries): boolean {
 }
 
 /**
- * Whether two versions of a file claim the same IDs in the same order, and neither has watches, top-level checks or
- * scripts, which need further validation.
+ * Whether two versions of a file claim the same IDs in the same order, and neither has watches, templates, top-level
+ * checks or scripts, which need further validation.
  */
 function claimTheSame(a: Contribution, b: Contribution): boolean {
   if (a.file !== b.file || a.entries.watches.length + b.entries.watches.length > 0) return false
+  if (a.templates.length + b.templates.length > 0) return false
   if (a.checks.length + b.checks.length > 0 || a.services.length !== b.services.length) return false
   return a.services.every((service, i) => {
     const other = b.services[i]

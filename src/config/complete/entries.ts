@@ -1,11 +1,13 @@
-import type { WrittenConfig } from '../../generated/types.js'
+import type { WrittenConfig, WrittenTemplate } from '../../generated/types.js'
 import { firstOf, omittedSummary } from '../read/diagnostic-limit.js'
 import { diagnosticIn, type Content } from '../read/content.js'
 import { completeCheck, completeService, type Problem, type WrittenCheck, type WrittenService } from './index.js'
 import type { KeyDiagnostic } from '../read/key-diagnostic.js'
+import { withoutEffect } from '../read/key-notes.js'
 import { partOf, type Path } from '../read/keys.js'
 import { listedEntries } from '../read/listed-entries.js'
-import type { DeclaredCheck, DeclaredService, DeclaredWatch, Diagnostic } from '../types.js'
+import type { DeclaredCheck, DeclaredService, DeclaredTemplate, DeclaredWatch, Diagnostic } from '../types.js'
+import { completeTemplate } from './complete-template.js'
 import { validateWatch } from './validate-watch.js'
 
 export interface EntryLimits {
@@ -18,6 +20,7 @@ export interface Entries {
   readonly services: readonly { readonly declared: DeclaredService; readonly path: Path }[]
   readonly checks: readonly { readonly declared: DeclaredCheck; readonly path: Path }[]
   readonly watches: readonly DeclaredWatch[]
+  readonly templates: readonly { readonly declared: DeclaredTemplate; readonly path: Path }[]
   readonly diagnostics: readonly Diagnostic[]
 }
 
@@ -31,6 +34,7 @@ export function entriesOf(content: Content, limits: EntryLimits): Entries {
   const services: Entries['services'][number][] = []
   const checks: Entries['checks'][number][] = []
   const watches: DeclaredWatch[] = []
+  const templates: Entries['templates'][number][] = []
   listedEntries(written).forEach(({ kind, path, item }, i) => {
     const origin = origins[i] ?? content.place(path)
     if (content.faulty.has(partOf(path))) return
@@ -38,6 +42,12 @@ export function entriesOf(content: Content, limits: EntryLimits): Entries {
       for (const finding of validateWatch(item as NonNullable<WrittenConfig['watches']>[number], path))
         findings.push(finding)
       watches.push({ written: item as Readonly<Record<string, unknown>>, origin })
+    } else if (kind === 'template') {
+      const { definition, problems } = completeTemplate(item as WrittenTemplate)
+      for (const problem of problems) findings.push(fromProblem(problem, path))
+      if (definition?.errorFatal === true)
+        findings.push(withoutEffect([...path, 'error_fatal'], 'a template never stops the agent'))
+      if (definition !== undefined) templates.push({ declared: { definition, origin }, path })
     } else if (kind === 'service') {
       const { definition, problems } = completeService(item as WrittenService, limits)
       for (const problem of problems) findings.push(fromProblem(problem, path))
@@ -50,7 +60,14 @@ export function entriesOf(content: Content, limits: EntryLimits): Entries {
   })
   const { shown, hidden } = firstOf(findings)
   const diagnostics = [...shown.map(finding => diagnosticIn(content, finding)), ...omittedSummary(content.file, hidden)]
-  return { ok: !findings.some(finding => finding.severity === 'error'), services, checks, watches, diagnostics }
+  return {
+    ok: !findings.some(finding => finding.severity === 'error'),
+    services,
+    checks,
+    watches,
+    templates,
+    diagnostics,
+  }
 }
 
 const fromProblem = ({ path, severity, code, message, hint }: Problem, holder: Path): KeyDiagnostic => ({

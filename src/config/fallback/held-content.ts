@@ -70,6 +70,7 @@ export function heldContribution(content: HeldContent, now: Contribution, before
     ...now.services.flatMap(service => service.checks.map(({ id }) => id)),
   ])
   const watches = new Set(now.entries.watches.map(({ written }) => JSON.stringify(written)))
+  const templates = new Set(now.templates.map(({ claim }) => claim.id))
   return {
     file: now.file,
     content,
@@ -96,19 +97,27 @@ export function heldContribution(content: HeldContent, now: Contribution, before
         .filter(({ claim }) => !checks.has(claim.id))
         .map(({ declared, claim }) => ({ declared, claim: { ...claim, held: true } })),
     ],
+    templates: [
+      ...now.templates,
+      ...before.templates
+        .filter(({ claim }) => !templates.has(claim.id))
+        .map(({ declared, claim }) => ({ declared, claim: { ...claim, held: true } })),
+    ],
   }
 }
 
 /** Whether `now` lacks any entry or setting that `before` has. */
 export function removesAnything(now: Contribution, before: Contribution): boolean {
-  const ids = (list: Contribution['services'] | Contribution['checks']): ReadonlySet<string> =>
+  const ids = (list: Contribution['services' | 'checks' | 'templates']): ReadonlySet<string> =>
     new Set(list.map(({ claim }) => claim.id))
   const services = ids(now.services)
   const checks = ids(now.checks)
+  const templates = ids(now.templates)
   const watches = new Set(now.entries.watches.map(({ written }) => JSON.stringify(written)))
   return (
     before.services.some(({ claim }) => !services.has(claim.id))
     || before.checks.some(({ claim }) => !checks.has(claim.id))
+    || before.templates.some(({ claim }) => !templates.has(claim.id))
     || before.entries.watches.some(({ written }) => !watches.has(JSON.stringify(written)))
     || lacks(now.content.settings ?? {}, before.content.settings ?? {})
   )

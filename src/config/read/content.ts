@@ -50,7 +50,7 @@ export interface Content {
   readonly named: readonly { readonly path: Path; readonly file: string }[]
   /** The files that `${file:PATH}` has read; undefined without any. */
   readonly referenced?: Expanded['files'] | undefined
-  /** Positions of its services, checks and watches, in the order of {@link listedEntries}. */
+  /** Positions of its declarations, in the order of {@link listedEntries}. */
   readonly origins: readonly Origin[]
   /** Returns the position of the key or value at a normalized path. */
   place(path: Path, what?: 'key' | 'value'): Origin

@@ -11,6 +11,7 @@ export const declaringKeys: ReadonlySet<string> = new Set([
   'check',
   'checks',
   'watches',
+  'templates',
   '$schema',
 ])
 
@@ -46,7 +47,7 @@ export const listKeys: ListKeys = path => {
 
 /** Returns the declaration or setting that contains a path: `services/3`, `check`, `dns_config`. */
 export const partOf = ([first, second]: Path): string =>
-  second !== undefined && (first === 'services' || first === 'checks' || first === 'watches')
+  second !== undefined && (first === 'services' || first === 'checks' || first === 'watches' || first === 'templates')
     ? `${first}/${second}`
     : String(first)
 

@@ -2,7 +2,7 @@ import type { WrittenConfig } from '../../generated/types.js'
 import type { Path } from './keys.js'
 
 export interface ListedEntry {
-  readonly kind: 'service' | 'check' | 'watch'
+  readonly kind: 'service' | 'check' | 'watch' | 'template'
   readonly path: Path
   readonly item: unknown
 }
@@ -11,17 +11,18 @@ const servicePath: Path = Object.freeze(['service'])
 const checkPath: Path = Object.freeze(['check'])
 
 /**
- * Lists a file's services, checks and watches, in that order. Entries of `services` and `checks` come before `service`
- * and `check`.
+ * Lists a file's services, checks, watches and templates, in that order. Entries of `services` and `checks` come
+ * before `service` and `check`.
  */
 export function listedEntries(written: WrittenConfig): readonly ListedEntry[] {
-  const { service, services, check, checks, watches } = written as Readonly<Record<string, unknown>>
+  const { service, services, check, checks, watches, templates } = written as Readonly<Record<string, unknown>>
   return [
     ...ofList('service', 'services', services),
     ...ofSingle('service', servicePath, service),
     ...ofList('check', 'checks', checks),
     ...ofSingle('check', checkPath, check),
     ...ofList('watch', 'watches', watches),
+    ...ofList('template', 'templates', templates),
   ]
 }
 

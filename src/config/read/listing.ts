@@ -189,10 +189,11 @@ export const tooLargeAt = (file: string, size: number, limit: number): Diagnosti
   hint: 'split it into several files',
 })
 
-/** Returns the warning for a skipped directory entry, or undefined if it does not exist anymore. */
+/** Returns the warning for a skipped directory entry, or undefined if it needs none. */
 export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagnostic | undefined {
   const found = fs.lstatSync(file, { throwIfNoEntry: false })
-  if (found === undefined) return undefined
+  // The sources of templates may be kept next to their declarations.
+  if (found === undefined || /\.(ctmpl|tmpl|tpl)$/.test(file)) return undefined
   const finding = (reason: string, hint: string): Diagnostic => ({
     severity: 'warning',
     code: 'skipped-file',

@@ -1,4 +1,5 @@
 import { configKeys, type KeyNode } from '../../generated/keys.js'
+import { isObject } from '../../lib/data/plain-data.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { noEffectReason, withoutEffect } from './key-notes.js'
 import { dotted, findKey, type Path } from './keys.js'
@@ -129,7 +130,10 @@ function walkObject(
       copy[found.name] = value[key]
       walk.renamed.set(join(here), writtenHere)
     }
-    const next = walkValue(value[key], found.node, here, writtenHere, walk)
+    // JSON may write a single template without the list, like `service`.
+    const isSingle = found.node.aliasOf === 'templates' && isObject(value[key])
+    if (isSingle) walk.renamed.set(join(['templates', 0]), writtenHere)
+    const next = walkValue(isSingle ? [value[key]] : value[key], found.node, here, writtenHere, walk)
     if (next !== value[key]) (copy ??= { ...value })[found.name] = next
     const { aliasOf } = found.node
     if (aliasOf !== undefined) {

@@ -27,6 +27,10 @@ interface LiveQueryDeps {
   /** Called before a failed query is retried, with the number of consecutive failures. Throw to end the results. */
   readonly onError: (error: unknown, failures: number) => void
   readonly onResponse?: () => void
+  /** Returns the milliseconds before a retry, instead of the schedule of watches. */
+  readonly retryDelay?: (failures: number) => number
+  /** Milliseconds between requests to an endpoint that does not block. Default: 1000. */
+  readonly pollInterval?: number
 }
 
 /** What a query blocks on: the index or the content hash of the last response. */
@@ -38,7 +42,7 @@ const retry = { base: 5000, max: 180_000 }
 /** Follows a query with blocking requests to the HTTP API. */
 export const liveQuery = (query: WatchQuery, deps: LiveQueryDeps): LiveQuery<QueryResult> => ({
   async *results(signal) {
-    const pacer = new PollPacer(deps.clock)
+    const pacer = new PollPacer(deps.clock, deps.pollInterval)
     const isAborted = (): boolean => signal.aborted
     let position: Position | undefined
     let previous: string | undefined
@@ -51,7 +55,7 @@ export const liveQuery = (query: WatchQuery, deps: LiveQueryDeps): LiveQuery<Que
         if (isAborted()) return
         deps.onError(error, ++failures)
         position = undefined
-        await pause(deps.clock, Math.min(retry.base * failures ** 2, retry.max), signal)
+        await pause(deps.clock, deps.retryDelay?.(failures) ?? Math.min(retry.base * failures ** 2, retry.max), signal)
         continue
       }
       failures = 0

@@ -84,7 +84,7 @@ function subjectsOfChange(change: DeclaredChange): readonly FileSubject[] {
     return versionsOf(change).map(({ definition: { name } }) => ({ kind: 'service', name }))
   if (change.kind === 'check')
     return versionsOf(change).map(({ definition: { serviceId } }) => ({ kind: 'check', serviceId }))
-  return [{ kind: 'acl' }]
+  return change.kind === 'template' ? [] : [{ kind: 'acl' }]
 }
 
 const versionsOf = <Entry>(change: { readonly before?: Entry; readonly declared?: Entry }): readonly Entry[] =>

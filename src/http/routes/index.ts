@@ -14,6 +14,7 @@ import { agentStreamRoutes } from './agent/stream.js'
 import { agentDnsRoutes } from './agent/dns.js'
 import { agentSourcesRoutes } from './agent/sources.js'
 import { agentSyncRoutes } from './agent/sync.js'
+import { agentTemplateRoutes } from './agent/templates.js'
 import { catalogRoutes } from './catalog.js'
 import { catalogWriteRoutes } from './catalog-writes.js'
 import { coordinateRoutes } from './coordinate.js'
@@ -48,6 +49,7 @@ const areas: readonly ((deps: Deps) => readonly Route[])[] = [
   agentMonitorRoutes,
   agentMetricsRoutes,
   agentStreamRoutes,
+  agentTemplateRoutes,
   catalogRoutes,
   catalogWriteRoutes,
   coordinateRoutes,

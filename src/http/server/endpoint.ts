@@ -188,6 +188,7 @@ export class Endpoints {
       index: headerValue(headers, 'X-Consul-Index') ?? '',
       body: bytes.toString(),
       ...(hint !== undefined && { hint }),
+      ...(headerValue(headers, 'X-Consul-Results-Filtered-By-ACLs') === 'true' && { isFiltered: true }),
     }
   }
 

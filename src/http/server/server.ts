@@ -27,7 +27,7 @@ import { DeduplicatingLog, type Distribution, type LogHub, type Metrics } from '
 import { ClientConnections } from './client-connections.js'
 import { Callers, type AccessDeps } from '../access/caller.js'
 import { Revocations } from '../access/revocations.js'
-import type { AclEndpointDeps, Deps, LookUp } from '../deps.js'
+import type { AclEndpointDeps, Deps, LookUp, TemplateReports } from '../deps.js'
 import type { WebUi } from '../web-ui.js'
 import { Endpoints, type EndpointDeps } from './endpoint.js'
 import type { Forwarding } from '../middleware/forwarding.js'
@@ -88,6 +88,7 @@ export interface HttpServerOptions {
   readonly certificates?: CertificateReloader | undefined
   /** Queries this agent's DNS server; absent if DNS is disabled. */
   readonly lookUp?: LookUp | undefined
+  readonly templates?: TemplateReports | undefined
   /** The web UI; absent if it is disabled. */
   readonly page?: WebUi | undefined
   /** Overrides the default limits on large responses that clients have not read yet. */
@@ -185,6 +186,7 @@ class AgentHttpServer implements HttpServer {
       ask: (request, signal) => this.#endpoints.local(request, signal),
       lookUp: options.lookUp,
       page: options.page,
+      templates: options.templates,
     }
     this.#prepared = prepare(settings, this.#deps.log)
     const local = options.forward?.views && new ViewReads(this.#deps, options.forward.views, readsParts)

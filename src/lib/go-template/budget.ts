@@ -1,13 +1,13 @@
 import { fail } from './errors.js'
 
 /** Steps in one execution. A step takes about 0.1 microseconds. */
-export const maxSteps = 20_000_000
+const maxSteps = 20_000_000
 /** Steps in one action. This bounds the time for which an execution blocks, since it pauses only between actions. */
-export const maxActionSteps = 2_000_000
+const maxActionSteps = 2_000_000
 /** Size of the output and of any string. */
 export const maxStringBytes = 16 * 1024 * 1024
 /** Nesting of blocks, template calls and values during an execution. */
-export const maxDepth = 300
+const maxDepth = 300
 
 /** Steps between two pauses. */
 const sliceSteps = 50_000
@@ -27,7 +27,7 @@ export class Budget {
       fail(`one action takes more than ${maxActionSteps} steps`, 'split the work among several actions')
   }
 
-  /** Accounts for reading or building a string. Call it before allocating one that may be much larger than its input. */
+  /** Accounts for reading or building a string. Call it before allocating one that may be huge. */
   spendBytes(length: number): void {
     checkSize(length)
     this.spend(Math.floor(length / bytesPerStep))

@@ -1,9 +1,9 @@
 import { fail } from './errors.js'
 import { escapeHtml, escapeJs, escapeQuery } from './escape.js'
 import { printed, sprint, sprintln } from './format.js'
-import { anInt, anyValue, aString, fixed, variadic, wrongType, type Functions } from './functions.js'
+import { anInt, anyValue, aString, fixed, variadic, wrongType } from './functions.js'
 import { sprintf } from './printf.js'
-import { Dict, Int, int, isNil, isTrue, List, Struct, typeOf, type Value } from './values.js'
+import { Dict, Int, int, isNil, isTrue, List, Struct, typeOf, type Functions, type Value } from './values.js'
 
 /** Functions that the evaluator implements itself, because they do not evaluate all their arguments. */
 export const shortCircuiting: readonly string[] = ['and', 'or']

@@ -1,7 +1,17 @@
 import { fail, quoted, suggest, TemplateError, type Source } from './errors.js'
-import { checkCount, type Call, type Functions, type TemplateFunction } from './functions.js'
+import { checkCount } from './functions.js'
 import type { Command, Operand, Pipeline } from './nodes.js'
-import { Dict, isTrue, List, Struct, typeOf, type Value } from './values.js'
+import {
+  Dict,
+  isTrue,
+  List,
+  Struct,
+  typeOf,
+  type Call,
+  type Functions,
+  type TemplateFunction,
+  type Value,
+} from './values.js'
 
 /** The variables of one template invocation, by slot. */
 export type Variables = Value[]

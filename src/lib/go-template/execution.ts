@@ -3,9 +3,8 @@ import { toText } from './bytes.js'
 import { fail, quoted, suggest, TemplateError, type Source } from './errors.js'
 import { Evaluator, type Variables } from './evaluator.js'
 import { printed } from './format.js'
-import type { Functions } from './functions.js'
 import type { Body, Node, Tree } from './nodes.js'
-import { Dict, Int, int, isNil, isTrue, List, typeOf, type Value } from './values.js'
+import { Dict, Int, int, isNil, isTrue, List, typeOf, type Functions, type Value } from './values.js'
 
 export interface ExecuteOptions<Context> {
   /** Passed to the functions. */
@@ -134,7 +133,8 @@ export class Execution<Context> {
       if (second !== undefined) variables[second] = element
       if ((yield* this.#body(body, element, variables)) === 'break') break
     }
-    return isEmpty ? yield* this.#body(otherwise, dot, variables) : undefined
+    // In Go, a break in the else branch ends this range, but a continue applies to the enclosing one.
+    return isEmpty && (yield* this.#body(otherwise, dot, variables)) === 'continue' ? 'continue' : undefined
   }
 }
 

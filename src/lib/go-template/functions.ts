@@ -1,19 +1,5 @@
-import type { Budget } from './budget.js'
 import { fail } from './errors.js'
-import { Dict, Int, List, typeOf, type Value } from './values.js'
-
-/** What a function can use besides its arguments. */
-export interface Call<Context = unknown> {
-  readonly budget: Budget
-  readonly context: Context
-  /** Returns the output of a template that was declared with `define`. */
-  readonly include: (name: string, dot: Value) => string
-}
-
-/** @throws TemplateError */
-export type TemplateFunction<Context = unknown> = (call: Call<Context>, args: readonly Value[]) => Value
-
-export type Functions<Context = unknown> = Readonly<Record<string, TemplateFunction<Context>>>
+import { Dict, Int, List, typeOf, type Call, type TemplateFunction, type Value } from './values.js'
 
 /** Converts an argument. @throws TemplateError if it has another type */
 export type Parameter<Type> = (value: Value) => Type

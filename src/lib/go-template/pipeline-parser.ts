@@ -5,7 +5,7 @@ import type { Command, Operand, Pipeline, Term } from './nodes.js'
 import type { Value } from './values.js'
 
 /** Nesting of blocks and parentheses in the source. */
-export const maxNesting = 100
+const maxNesting = 100
 
 const constants = new Map<string, Value>([
   ['true', true],

@@ -2,8 +2,8 @@ import { builtins, shortCircuiting } from './builtins.js'
 import { toBytes } from './bytes.js'
 import { fail, quoted, suggest, TemplateError, type Source } from './errors.js'
 import { Execution, type ExecuteOptions, type Steps } from './execution.js'
-import type { Functions } from './functions.js'
 import { parse } from './parser.js'
+import type { Functions } from './values.js'
 
 export const maxSourceBytes = 1024 * 1024
 

@@ -1,11 +1,23 @@
 import type { Budget } from './budget.js'
-import type { Functions } from './functions.js'
 
 /**
  * A Go value. Strings are byte strings (see bytes.ts) and numbers are float64. `null` is a nil interface inside a map
  * or list. `undefined` is the absence of a value, which unlike nil has any field.
  */
 export type Value = undefined | null | boolean | number | string | Int | List | Dict | Struct
+
+/** What a function can use besides its arguments. */
+export interface Call<Context = unknown> {
+  readonly budget: Budget
+  readonly context: Context
+  /** Returns the output of a template that was declared with `define`. */
+  readonly include: (name: string, dot: Value) => string
+}
+
+/** @throws TemplateError */
+export type TemplateFunction<Context = unknown> = (call: Call<Context>, args: readonly Value[]) => Value
+
+export type Functions<Context = unknown> = Readonly<Record<string, TemplateFunction<Context>>>
 
 export class Int {
   constructor(

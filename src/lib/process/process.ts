@@ -1,3 +1,4 @@
+import { Socket } from 'node:net'
 import type { EndSignal } from '../async/end-signal.js'
 import { spawn, type ChildProcess } from './spawn.js'
 import { TailBuffer } from './tail-buffer.js'
@@ -23,7 +24,12 @@ export interface ProcessLimits {
   readonly input?: string
   /** Defaults to this process's environment. */
   readonly env?: NodeJS.ProcessEnv
+  /** Finish when the process exits, and let its background children live even if they hold its output pipes. */
+  readonly leavesChildren?: boolean
 }
+
+/** With `leavesChildren`, how long after the exit output is still awaited, in milliseconds. */
+const drainMs = 100
 
 /**
  * Runs an executable without a shell, in its own process group. On timeout or abort, sends SIGKILL to the whole group
@@ -59,14 +65,23 @@ export async function runProcess(args: readonly string[], limits: ProcessLimits)
   // The process may exit without reading its input.
   child.stdin?.on('error', () => undefined)
   child.stdin?.end(input)
+  let drain: NodeJS.Timeout | undefined
   const ended = await withDeadline<ProcessEnd['how']>(limits.signal, limits.timeout, done => {
     child.once('error', error => {
       if (child.pid === undefined) done({ type: 'no-start', error })
     })
-    child.once('close', (code, signal) => {
+    const end = (code: number | null, signal: string | null): void => {
       done(code === null ? { type: 'signal', signal: signal ?? 'unknown' } : { type: 'exit', code })
-    })
-    return () => undefined
+    }
+    child.once('close', end)
+    if (limits.leavesChildren === true)
+      child.once('exit', (code, signal) => {
+        for (const pipe of [child.stdout, child.stderr]) if (pipe instanceof Socket) pipe.unref()
+        drain = setTimeout(end, drainMs, code, signal)
+      })
+    return () => {
+      clearTimeout(drain)
+    }
   })
   if (typeof ended !== 'string') return { output, how: ended }
   killGroup(child)

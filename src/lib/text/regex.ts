@@ -1,10 +1,19 @@
 import { RE2JS } from 're2js'
 
+export interface RegexMatch {
+  readonly start: number
+  readonly end: number
+  /** Returns a group by name or number; '' if it does not exist or did not match. */
+  readonly group: (name: string) => string
+}
+
 export interface Regex {
   /** Whether the string contains a match. */
   test(text: string): boolean
   /** Returns the first match followed by its groups ('' for an unmatched group), or undefined if nothing matches. */
   captures(text: string): readonly string[] | undefined
+  /** Yields the matches that Go's ReplaceAll replaces. Each is valid until the next is requested. */
+  matches(text: string): Iterable<RegexMatch>
   /**
    * Worst-case cost of matching a string of this length, in units of at most about a microsecond. The typical cost is
    * far lower.
@@ -43,7 +52,24 @@ export function compileRegex(source: string): Regex {
         ? Array.from({ length: compiled.groupCount() + 1 }, (_, group) => matcher.group(group) ?? '')
         : undefined
     },
+    matches: text => matchesIn(compiled, text),
     cost: length => (length + 1) * perCharacter,
+  }
+}
+
+function* matchesIn(compiled: RE2JS, text: string): Iterable<RegexMatch> {
+  const matcher = compiled.matcher(text)
+  const names = compiled.namedGroups()
+  const group = (name: string): string => {
+    const number = /^(?:0|[1-9]\d*)$/.test(name) ? Number(name) : Object.hasOwn(names, name) ? names[name] : undefined
+    return number === undefined || number > compiled.groupCount() ? '' : (matcher.group(number) ?? '')
+  }
+  for (let from = 0, previousEnd = -1; from <= text.length && matcher.find(from);) {
+    const [start, end] = [matcher.start(), matcher.end()]
+    // An empty match directly after another match does not count.
+    if (end > previousEnd) yield { start, end, group }
+    previousEnd = end
+    from = end > start ? end : end + ((text.codePointAt(end) ?? 0) > 0xffff ? 2 : 1)
   }
 }
 

@@ -16,6 +16,7 @@ const declared = (
   services: new Map(services.map(([definition, origin]) => [definition.id, { definition, origin }])),
   checks: new Map(checks.map(([definition, origin]) => [definition.id, { definition, origin }])),
   watches: [],
+  templates: new Map(),
   access: new Map(),
 })
 

@@ -42,6 +42,8 @@ const free = [
 
 const ofAgents: Readonly<Record<string, Expected>> = {
   'plan': [[], [agentRead]],
+  'template status': [[], [agentRead]],
+  'template': [['-once', '-dry', '-template', 'test/fixtures/key.ctmpl'], ['key:read app/key']],
   'reload': [[], ['agent:write n1']],
   'members': [[], ['node:read n1'], /n1/],
   'info': [[], [agentRead]],

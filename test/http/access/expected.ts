@@ -146,6 +146,7 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
   'PUT /v1/agent/force-leave/*': [{ ask: '/v1/agent/force-leave/box', takes: may('operator:write') }],
   'PUT /v1/agent/reload': [{ takes: may('agent:write n1') }],
   'GET /v1/agent/plan': [{ takes: may('agent:read n1') }],
+  'GET /v1/agent/templates': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/dns': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/sources': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/config': [{ takes: may('agent:read n1') }],

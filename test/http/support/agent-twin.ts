@@ -6,7 +6,6 @@ import type {
   AgentApi,
   LocalCheck,
   LocalService,
-  PlanReport,
   StatusChange,
   Readiness,
   ReloadReport,
@@ -24,7 +23,13 @@ import type { CheckDefinition, Declared, LoadedFile, Settings } from '../../../s
 /** An agent in memory that keeps what it is told and pushes it nowhere. Tests reach into its maps. */
 export class AgentTwin implements AgentApi {
   readonly nodeId = '0d7b4d0a-6f0e-4f9b-9f0a-6d1f5a3c2b10'
-  readonly declared: Declared = { services: new Map(), checks: new Map(), watches: [], access: new Map() }
+  readonly declared: Declared = {
+    services: new Map(),
+    checks: new Map(),
+    watches: [],
+    templates: new Map(),
+    access: new Map(),
+  }
   files: readonly LoadedFile[] = []
   readonly configPaths = ['conf']
   readonly told: string[] = []
@@ -176,8 +181,8 @@ export class AgentTwin implements AgentApi {
     return Promise.resolve(this.next)
   }
 
-  plan(): Promise<PlanReport> {
-    return Promise.resolve(this.next)
+  plan(): ReturnType<AgentApi['plan']> {
+    return Promise.resolve({ ...this.next, templates: new Map() })
   }
   onSettings(): void {
     this.told.push('onSettings')

@@ -4,7 +4,7 @@ import { deferred, type Deferred } from '../../../lib/async/deferred.js'
 import { errorMessage } from '../../../lib/errors.js'
 import type { ConfigLoad, DeclaredChange, Diagnostic, LoadedFile, Origin, Settings } from '../../../config/index.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
-import type { PlanReport, ReloadReport, ReloadSummary } from '../../api.js'
+import type { AgentApi, ReloadReport, ReloadSummary } from '../../api.js'
 import { compareDeclared } from '../compare-declared.js'
 import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
 import type { LocalState } from '../../local-state.js'
@@ -168,7 +168,7 @@ export class Reloader {
   }
 
   /** Returns what a reload would change, without applying it. */
-  async plan(): Promise<PlanReport> {
+  async plan(): ReturnType<AgentApi['plan']> {
     await this.#working
     const load = this.#deps.source.preview()
     const { live, needsRestart } = this.#step(load)
@@ -180,7 +180,14 @@ export class Reloader {
       () => true,
     )
     const { diagnostics, files } = load
-    return { changes: [...changes, ...missing], settings: live, needsRestart, diagnostics, files }
+    return {
+      changes: [...changes, ...missing],
+      settings: live,
+      needsRestart,
+      diagnostics,
+      files,
+      templates: load.declared.templates,
+    }
   }
 
   /** Stops starting reloads and resolves when the current one has finished. */

@@ -9,6 +9,7 @@ import { aclDisabled } from '../../access/acl-disabled.js'
 import type { AgentToken } from '../../../config/index.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { diagnosticText, planJson, reloadJson } from '../../serializers/reload-json.js'
+import { revealTo, templatePreviewJson } from '../../serializers/template-json.js'
 import { agentRead, agentWrite } from '../../access/agent-requirements.js'
 import { ConfigFilter } from '../../access/config-filter.js'
 import { required } from '../../reads/selection.js'
@@ -97,15 +98,10 @@ const settingsRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'Show what a reload would change',
       details:
-        '`ExpandsEnv` is true if the agent runs with `-config-expand-env`. The lower-case fields are deprecated duplicates of the capitalized ones.',
+        '`ExpandsEnv` is true if the agent runs with `-config-expand-env`. `Templates` lists the new and changed templates, each with the `Diff` of its file. The lower-case fields are deprecated duplicates of the capitalized ones.',
       needs: agentRead(deps),
       shows: 'nothing secret',
-      answer: async ({ caller }) =>
-        json(
-          withLegacyFields(
-            planJson(new ConfigFilter(caller, deps.agent).plan(await deps.agent.plan()), deps.agent.expansion),
-          ),
-        ),
+      answer: request => plan(deps, request),
     },
   },
   {
@@ -137,6 +133,20 @@ async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequ
   }
   await membership.forceLeave(name, query.has('prune'), caller.secret)
   return empty()
+}
+
+async function plan({ agent, templates }: Deps, { caller }: ApiRequest): Promise<ApiResponse> {
+  const planned = await agent.plan()
+  const { previews = [], diagnostics = [] } = (await templates?.plan(planned.templates)) ?? {}
+  const report = new ConfigFilter(caller, agent).plan({
+    ...planned,
+    diagnostics: [...planned.diagnostics, ...diagnostics],
+  })
+  const reveal = revealTo(caller)
+  return json({
+    ...withLegacyFields(planJson(report, agent.expansion)),
+    Templates: previews.map(one => templatePreviewJson(one, reveal)),
+  })
 }
 
 /**

@@ -1,0 +1,114 @@
+import type { Agent } from '../agent/index.js'
+import type { Templates } from '../consumers/template/index.js'
+import type { HttpServer } from '../http/index.js'
+import type { Clock } from '../lib/async/clock.js'
+import { errorMessage } from '../lib/errors.js'
+import type { Logger, Metrics } from '../lib/telemetry/index.js'
+import type { DeclaredTemplate } from '../config/index.js'
+import { withToken } from './local-api.js'
+
+interface Deps {
+  readonly agent: Agent
+  readonly api: () => Pick<HttpServer, 'get'>
+  readonly clock: Clock
+  readonly log: Logger
+  readonly metrics: Metrics
+}
+
+/** Runs the templates that the configuration declares. Their code is loaded with the first one. */
+export class DeclaredTemplates {
+  readonly #deps: Deps
+  readonly #counts = { write: 0, error: 0, status: 0 }
+  #loading: Promise<Templates> | undefined
+  #templates: Templates | undefined
+  #isClosed = false
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+    this.#registerMetrics()
+  }
+
+  /** Starts the declared templates and updates them on each reload. */
+  async start(): Promise<void> {
+    const { agent, log } = this.#deps
+    agent.onReload(({ cause }) => {
+      this.#update(cause !== 'file').catch((error: unknown) => {
+        log.error('failed to update the templates', { error: errorMessage(error) })
+      })
+    })
+    await this.#update(false)
+  }
+
+  statuses(): ReturnType<Templates['statuses']> {
+    return this.#templates?.statuses() ?? []
+  }
+
+  async plan(wanted: ReadonlyMap<string, DeclaredTemplate>): ReturnType<Templates['plan']> {
+    return wanted.size === 0 ? { previews: [], diagnostics: [] } : (await this.#load()).plan(wanted)
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#templates?.close()
+  }
+
+  async #update(readsSources: boolean): Promise<void> {
+    const { agent } = this.#deps
+    const templates = this.#templates ?? (agent.declared.templates.size === 0 ? undefined : await this.#load())
+    if (this.#isClosed) return
+    if (readsSources) templates?.readSources()
+    templates?.update(agent.declared.templates)
+  }
+
+  #load(): Promise<Templates> {
+    const { agent, api, clock, log } = this.#deps
+    return (this.#loading ??= import('../consumers/template/index.js').then(
+      ({ Templates }) =>
+        (this.#templates = new Templates({
+          api: (path, token, signal) => api().get(withToken(path, token), signal),
+          clock,
+          log,
+          env: process.env,
+          nodeName: agent.settings.nodeName,
+          watchesSources: agent.settings.autoReloadConfig,
+          onEvent: event => this.#counts[event]++,
+        })),
+    ))
+  }
+
+  #registerMetrics(): void {
+    const { metrics } = this.#deps
+    metrics.counter('template.writes', 'Files that templates have replaced', () => this.#counts.write)
+    metrics.counter(
+      'template.errors',
+      'Failed renders, checks, writes and commands of templates',
+      () => this.#counts.error,
+    )
+    metrics.gauge('template.queries', 'Distinct queries that templates follow', () => this.#templates?.queries ?? 0)
+    const each = (
+      name: string,
+      help: string,
+      value: (status: ReturnType<Templates['statuses']>[number]) => number | boolean,
+    ): void => {
+      const read = () => Object.fromEntries(this.statuses().map(status => [status.destination, Number(value(status))]))
+      metrics.gauges(`template.${name}`, help, { label: 'destination', read })
+    }
+    each(
+      'failing',
+      '1 while the template, one of its queries, its check or its command fails',
+      ({ state }) => state === 'failed',
+    )
+    each('waiting', '1 while the template waits for a missing key', ({ waitingFor }) => waitingFor.length > 0)
+    each('command_pending', '1 until the command has succeeded for the current file', status => status.isCommandPending)
+    each(
+      'last_render_timestamp_seconds',
+      'When the file was last current; 0 if never',
+      ({ lastRender = 0 }) => lastRender / 1000,
+    )
+    each(
+      'last_error_timestamp_seconds',
+      'When the template last failed; 0 if never',
+      ({ lastError }) => (lastError?.at ?? 0) / 1000,
+    )
+  }
+}

@@ -1,0 +1,116 @@
+import path from 'node:path'
+import type { WrittenTemplate } from '../../generated/types.js'
+import { checkedFile } from '../../consumers/model/templates.js'
+import { isNonEmpty } from '../../lib/data/non-empty.js'
+import { parseDuration } from '../../lib/time/duration.js'
+import { quote } from '../read/key-diagnostic.js'
+import type { TemplateDefinition, TemplateWait } from '../types.js'
+import { Problems, type Problem } from './problem.js'
+
+/** Applies the defaults to a template that passed the schema. Does not read its source. */
+export function completeTemplate(written: WrittenTemplate): {
+  readonly definition: TemplateDefinition | undefined
+  readonly problems: readonly Problem[]
+} {
+  const problems = new Problems()
+  const { exec = {}, contents = '' } = written
+  if (isNonEmpty(written.source) === (contents !== ''))
+    problems.error([], 'bad-source', 'a template needs either "source" or "contents"', 'specify one of them')
+  if (written.command !== undefined && exec.command !== undefined)
+    problems.error(['command'], 'not-allowed', '"command" and "exec.command" are both set', 'remove one of them')
+  const timeout = parseDuration(exec.timeout ?? written.command_timeout ?? '30s') ?? 0
+  if (timeout <= 0) {
+    const key = exec.timeout === undefined ? ['command_timeout'] : ['exec', 'timeout']
+    problems.error(key, 'bad-duration', 'the timeout must be above 0')
+  }
+  const definition: TemplateDefinition = {
+    source: absolute(written.source),
+    contents,
+    destination: path.resolve(written.destination),
+    createsDirectories: written.create_dest_dirs ?? true,
+    mode: modeOf(written.perms, problems),
+    user: String(written.user ?? ''),
+    group: String(written.group ?? ''),
+    backup: written.backup ?? false,
+    check: checkOf(written.check),
+    command: commandOf(exec.command ?? written.command),
+    commandTimeout: timeout,
+    wait: waitOf(written.wait, problems),
+    token: written.token ?? '',
+    leftDelimiter: written.left_delimiter ?? '',
+    rightDelimiter: written.right_delimiter ?? '',
+    errorOnMissingKey: written.error_on_missing_key ?? false,
+    errorFatal: written.error_fatal,
+    functionDenylist: written.function_denylist ?? [],
+    sandboxPath: absolute(written.sandbox_path),
+  }
+  if (definition.source === definition.destination)
+    problems.error(['destination'], 'bad-value', 'the destination would overwrite the source', 'choose another file')
+  return { definition: problems.fatal ? undefined : definition, problems: problems.list }
+}
+
+const absolute = (file: string | undefined): string => (isNonEmpty(file) ? path.resolve(file) : '')
+
+function modeOf(perms: WrittenTemplate['perms'], problems: Problems): number | undefined {
+  if (perms === undefined || perms === '' || perms === 0) return undefined
+  if (typeof perms === 'string' && /^0?[0-7]{3,4}$/.test(perms)) return parseInt(perms, 8)
+  // HCL reads 0644 as octal. A larger number is most likely 644 without the zero.
+  if (typeof perms === 'number' && perms > 0 && perms <= 0o777) return perms
+  problems.error(
+    ['perms'],
+    'bad-value',
+    `"perms" must be an octal mode, found ${quote(String(perms))}`,
+    'write e.g. "0644"',
+  )
+  return undefined
+}
+
+type WrittenCommand = string | readonly string[] | undefined
+
+/** As in consul-template, a list of one element is a shell command too. */
+function commandOf(written: WrittenCommand = []): readonly string[] {
+  const words = [written].flat()
+  const script = words.join('').trim()
+  return words.length > 1 ? words : script === '' ? [] : ['/bin/sh', '-c', script]
+}
+
+function checkOf(written: WrittenCommand = []): readonly string[] {
+  const words = [written].flat()
+  const namesFile = words.some(word => word.includes(checkedFile))
+  if (words.length > 1) return namesFile ? words : [...words, checkedFile]
+  const script = words.join('').trim()
+  if (script === '') return []
+  // The path is passed as a parameter, so that the shell never parses it.
+  return [
+    '/bin/sh',
+    '-c',
+    namesFile ? script.replaceAll(checkedFile, () => '"$1"') : `${script} "$1"`,
+    'sh',
+    checkedFile,
+  ]
+}
+
+/** Parses `MIN` or `MIN:MAX`. Returns undefined if it is invalid. */
+export function parseWait(text: string): TemplateWait | undefined {
+  const [first = '', second = '', third] = text.split(':').map(part => part.trim())
+  const min = parseDuration(first)
+  const max = second === '' ? 4 * (min ?? 0) : parseDuration(second)
+  return min === undefined || max === undefined || third !== undefined || min < 0 || max < min
+    ? undefined
+    : { min, max }
+}
+
+function waitOf(written: WrittenTemplate['wait'], problems: Problems): TemplateWait | undefined {
+  if (written === undefined) return undefined
+  const text =
+    typeof written === 'string' ? written : written.enabled === false ? '0' : `${written.min ?? 0}:${written.max ?? ''}`
+  const wait = parseWait(text)
+  if (wait === undefined)
+    problems.error(
+      ['wait'],
+      'bad-duration',
+      `"wait" must be a minimum and a larger maximum, found ${quote(text)}`,
+      'write e.g. "2s:10s"',
+    )
+  return wait
+}

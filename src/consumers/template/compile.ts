@@ -1,0 +1,73 @@
+import type { DeclaredTemplate, Diagnostic } from '../../config/index.js'
+import { errorCode, errorMessage } from '../../lib/errors.js'
+import {
+  createCompiler,
+  fail,
+  maxSourceBytes,
+  TemplateError,
+  toBytes,
+  type Template,
+} from '../../lib/go-template/index.js'
+import { readBytes } from './file-poller.js'
+import type { RenderContext } from './functions/context.js'
+import { templateFunctions, unsupportedFunctions } from './functions/index.js'
+
+export interface Compiled {
+  /** The template's text, as a byte string. */
+  readonly bytes: string
+  readonly template: Template<RenderContext>
+}
+
+const compile = createCompiler(templateFunctions)
+
+export const originOf = ({ origin }: DeclaredTemplate): string => `${origin.file}:${origin.line}`
+
+const matchesGlob = (name: string, glob: string): boolean =>
+  new RegExp(`^${glob.replace(/[^\w*]/g, '\\W').replace(/\*+/g, '.*')}$`).test(name)
+
+/** Reads and compiles a template. Returns `previous` if its text is the same. */
+export function compileTemplate({ definition }: DeclaredTemplate, previous?: Compiled): Compiled | TemplateError {
+  const { source, contents, leftDelimiter, rightDelimiter, functionDenylist } = definition
+  let bytes: string
+  try {
+    bytes = source === '' ? toBytes(contents) : readBytes(source, maxSourceBytes)
+  } catch (error) {
+    return Object.assign(new TemplateError(`cannot read the source: ${errorMessage(error)}`), { cause: error })
+  }
+  if (bytes === previous?.bytes) return previous
+  // An interrupted write leaves an empty file, which must not empty the destination.
+  if (bytes === '') return new TemplateError(`the source ${source} is empty`, 'write {{ "" }} for an empty destination')
+  const checkFunction = (name: string): void => {
+    if (functionDenylist.some(glob => matchesGlob(name, glob))) fail(`the function ${name} is in function_denylist`)
+    if (unsupportedFunctions.test(name))
+      fail(
+        `muster does not have the function ${name}`,
+        'render this template with consul-template, which works with muster',
+      )
+  }
+  try {
+    const template = compile(
+      { name: source === '' ? 'contents' : source, bytes },
+      { leftDelimiter, rightDelimiter, checkFunction },
+    )
+    return { bytes, template }
+  } catch (error) {
+    if (error instanceof TemplateError) return error
+    throw error
+  }
+}
+
+/** Compiles a template for `validate` and `plan`. A missing source is left out, since loading the files reports it. */
+export function templateDiagnostics(declared: DeclaredTemplate): readonly Diagnostic[] {
+  const error = compileTemplate(declared)
+  if (!(error instanceof TemplateError) || errorCode(error.cause) === 'ENOENT') return []
+  const base = {
+    severity: 'error',
+    code: 'bad-template',
+    ...(error.hint !== undefined && { hint: error.hint }),
+  } as const
+  const { at, message } = error
+  if (at === undefined) return [{ ...base, at: declared.origin, message }]
+  if (declared.definition.source !== '') return [{ ...base, at, message }]
+  return [{ ...base, at: declared.origin, message: `${message}, at ${at.line}:${at.column} of "contents"` }]
+}

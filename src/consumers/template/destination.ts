@@ -1,0 +1,105 @@
+import type { Stats } from 'node:fs'
+import fs from 'node:fs/promises'
+import path from 'node:path'
+import type { TemplateDefinition } from '../../config/index.js'
+import { errorCode, MusterError } from '../../lib/errors.js'
+import { flushFolder } from '../../lib/fs/durable-files.js'
+import { kindOf } from '../../lib/fs/small-files.js'
+
+const defaultMode = 0o644
+
+const orMissing = (error: unknown): undefined => {
+  if (errorCode(error) === 'ENOENT') return undefined
+  throw error
+}
+
+/** Returns the stats of a regular file, or undefined if there is none. Replacing a device or a pipe would do harm. */
+export async function statDestination(file: string): Promise<Stats | undefined> {
+  const stats = await fs.stat(file).catch(orMissing)
+  if (stats?.isFile() === false) throw new MusterError('TEMPLATE_FILE', `the destination is ${kindOf(stats)}`)
+  return stats
+}
+
+/** Resolves a user or group to its ID; undefined for ''. */
+async function idOf(name: string, database: '/etc/passwd' | '/etc/group'): Promise<number | undefined> {
+  if (name === '') return undefined
+  if (/^\d+$/.test(name)) return Number(name)
+  const id = (await fs.readFile(database, 'utf8'))
+    .split('\n')
+    .map(line => line.split(':'))
+    .find(([first]) => first === name)?.[2]
+  if (id === undefined) throw new MusterError('TEMPLATE_FILE', `${name} is not in ${database}; specify the numeric ID`)
+  return Number(id)
+}
+
+/**
+ * A template's output file. Its two companions are hidden and have their own suffix, so that programs that read a whole
+ * directory skip them. All methods reject with MusterError TEMPLATE_FILE or the system error.
+ */
+export class Destination {
+  /** Holds the new content until it is committed. */
+  readonly staged: string
+  /** Exists from before a write until its command has succeeded, so that a restart does not lose the command. */
+  readonly marker: string
+  readonly #definition: TemplateDefinition
+  readonly #file: string
+
+  constructor(definition: TemplateDefinition) {
+    const { dir, base } = path.parse(definition.destination)
+    this.staged = path.join(dir, `.${base}.muster-new`)
+    this.marker = path.join(dir, `.${base}.muster-pending`)
+    this.#definition = definition
+    this.#file = definition.destination
+  }
+
+  /** Writes the staged file and returns true, unless the destination already has this content. */
+  async stage(content: Buffer): Promise<boolean> {
+    const { mode, user, group, createsDirectories } = this.#definition
+    const old = await statDestination(this.#file)
+    const [uid, gid] = [await idOf(user, '/etc/passwd'), await idOf(group, '/etc/group')]
+    if (old?.size === content.length && content.equals(await fs.readFile(this.#file))) {
+      if ((uid ?? old.uid) !== old.uid || (gid ?? old.gid) !== old.gid) await fs.chown(this.#file, uid ?? -1, gid ?? -1)
+      if (mode !== undefined && mode !== (old.mode & 0o7777)) await fs.chmod(this.#file, mode)
+      return false
+    }
+    if (old === undefined && createsDirectories)
+      await fs.mkdir(path.dirname(this.#file), { recursive: true, mode: 0o755 })
+    await this.discard()
+    // Exclusive creation does not follow a link that another user has planted.
+    const handle = await fs.open(this.staged, 'wx', 0o600)
+    try {
+      await handle.writeFile(content)
+      // Only root can preserve another user's ownership.
+      if (old !== undefined) await handle.chown(old.uid, old.gid).catch(() => undefined)
+      if (uid !== undefined || gid !== undefined) await handle.chown(uid ?? -1, gid ?? -1)
+      await handle.chmod(mode ?? (old?.mode ?? defaultMode) & 0o7777)
+      await handle.sync()
+    } finally {
+      await handle.close()
+    }
+    return true
+  }
+
+  /** Replaces the destination with the staged file. Call {@link flush} afterwards. */
+  async commit(): Promise<void> {
+    if (this.#definition.command.length > 0) {
+      await fs.writeFile(this.marker, '', { flag: 'wx' }).catch((error: unknown) => {
+        if (errorCode(error) !== 'EEXIST') throw error
+      })
+      await this.flush()
+    }
+    if (this.#definition.backup) {
+      await fs.rm(`${this.#file}.bak`, { force: true })
+      await fs.link(this.#file, `${this.#file}.bak`).catch(orMissing)
+    }
+    await fs.rename(this.staged, this.#file)
+  }
+
+  flush(): Promise<void> {
+    return flushFolder(path.dirname(this.#file))
+  }
+
+  async discard(): Promise<void> {
+    await fs.unlink(this.staged).catch(orMissing)
+  }
+}

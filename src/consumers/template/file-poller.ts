@@ -1,0 +1,78 @@
+import fs from 'node:fs'
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import { MusterError } from '../../lib/errors.js'
+import { kindOf } from '../../lib/fs/small-files.js'
+
+const intervalMs = 500
+/** A changed file must stay the same for this long, since it may be partly written. */
+const settleMs = 100
+
+interface Watched {
+  readonly file: string
+  readonly onChange: () => void
+  reported: string
+  seen: string
+}
+
+function signatureOf(file: string): string {
+  try {
+    const stats = fs.statSync(file, { throwIfNoEntry: false })
+    return stats === undefined ? '' : `${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`
+  } catch {
+    return ''
+  }
+}
+
+/** Reports changes to files. Polling also sees replaced symbolic links, bind mounts and missing directories. */
+export class FilePoller {
+  readonly #clock: Clock
+  readonly #watched = new Set<Watched>()
+  #timer: Timer | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Calls `onChange` after each later change, until `signal` aborts. Read the file after this call. */
+  watch(file: string, onChange: () => void, signal: AbortSignal): void {
+    const signature = signatureOf(file)
+    const watched = { file, onChange, reported: signature, seen: signature }
+    this.#watched.add(watched)
+    signal.addEventListener('abort', () => {
+      this.#watched.delete(watched)
+      if (this.#watched.size > 0) return
+      this.#timer?.cancel()
+      this.#timer = undefined
+    })
+    if (this.#timer === undefined) this.#schedule(intervalMs)
+  }
+
+  #schedule(delay: number): void {
+    this.#timer = this.#clock.after(delay, () => {
+      let isSettling = false
+      const changed: Watched[] = []
+      for (const watched of this.#watched) {
+        const signature = signatureOf(watched.file)
+        if (signature !== watched.seen) isSettling = true
+        else if (signature !== watched.reported) changed.push(watched)
+        watched.seen = signature
+      }
+      this.#schedule(isSettling ? settleMs : intervalMs)
+      for (const watched of changed) {
+        watched.reported = watched.seen
+        watched.onChange()
+      }
+    })
+  }
+}
+
+/**
+ * Reads a regular file as a byte string.
+ * @throws MusterError TEMPLATE_FILE, or the system error
+ */
+export function readBytes(file: string, maxBytes: number): string {
+  const stats = fs.statSync(file)
+  if (!stats.isFile()) throw new MusterError('TEMPLATE_FILE', `${file} is ${kindOf(stats)}`)
+  if (stats.size > maxBytes) throw new MusterError('TEMPLATE_FILE', `${file} is larger than ${maxBytes} bytes`)
+  return fs.readFileSync(file, 'latin1')
+}

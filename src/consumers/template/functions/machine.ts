@@ -1,0 +1,56 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { expandTemplates, machineInterfaces } from '../../../config/index.js'
+import { aString, fail, fixed, toBytes, toText, variadic, type Functions } from '../../../lib/go-template/index.js'
+import { unclassified } from '../../model/templates.js'
+import { formatTime } from '../formats/time-layout.js'
+import { read, type RenderCall, type RenderContext } from './context.js'
+
+function env({ context }: RenderCall, name: string): string | undefined {
+  const value = context.env(toText(name))
+  return value === undefined ? undefined : toBytes(value)
+}
+
+function realPath(file: string): string {
+  try {
+    return fs.realpathSync(file)
+  } catch {
+    // A missing file is checked again when it appears.
+    const parent = path.dirname(file)
+    return parent === file || file.length > 4096 ? file : path.join(realPath(parent), path.basename(file))
+  }
+}
+
+function file(call: RenderCall, argument: string): string {
+  if (argument === '') return ''
+  const absolute = path.resolve(toText(argument).trim())
+  const { sandboxPath } = call.context
+  if (sandboxPath !== '') {
+    call.budget.spend(2000)
+    if (path.relative(realPath(sandboxPath), realPath(absolute)).split(path.sep)[0] === '..')
+      fail('the file is outside sandbox_path')
+  }
+  return read(call, { kind: 'file', argument, path: absolute, reads: [unclassified], parse: bytes => bytes }) ?? ''
+}
+
+/** The functions that read from this machine. */
+export const machineFunctions: Functions<RenderContext> = {
+  env: fixed([aString], (call, name) => env(call, name) ?? ''),
+  envOrDefault: fixed([aString, aString], (call, name, fallback) => env(call, name) ?? fallback),
+  mustEnv: fixed(
+    [aString],
+    (call, name) => (env(call, name) ?? '') || fail('the environment variable is empty or unset'),
+  ),
+  file: fixed([aString], file),
+  timestamp: variadic(aString, [0, 1], ({ context, budget }, [layout = '2006-01-02T15:04:05Z07:00']) => {
+    budget.spend(50 + 2 * layout.length)
+    return layout === 'unix' ? String(Math.floor(context.now / 1000)) : formatTime(new Date(context.now), layout)
+  }),
+  sockaddr: variadic(aString, [0], ({ budget }, words) => {
+    budget.spend(50_000)
+    const expanded = expandTemplates(toText(`{{ ${words.join(' ')} }}`), machineInterfaces)
+    return expanded.kind === 'text'
+      ? toBytes(expanded.text)
+      : fail('the expression is not valid', 'write e.g. sockaddr "GetPrivateIP"')
+  }),
+}

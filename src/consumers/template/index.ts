@@ -1,0 +1,3 @@
+export { templateDiagnostics } from './compile.js'
+export { defaultRetry, type ApiResponse, type RetryPolicy, type TemplateApi } from './inputs.js'
+export { Templates } from './templates.js'

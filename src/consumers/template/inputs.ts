@@ -1,0 +1,185 @@
+import type { Clock } from '../../lib/async/clock.js'
+import { deferred } from '../../lib/async/deferred.js'
+import { retryDelay, type RetryDelays } from '../../lib/async/retry-delay.js'
+import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
+import { maxStringBytes } from '../../lib/go-template/index.js'
+import { liveQuery, type WatchSource } from '../watch/index.js'
+import { readBytes, type FilePoller } from './file-poller.js'
+import type { Query } from './queries/query.js'
+
+export interface ApiResponse {
+  readonly status: number
+  readonly index: string
+  readonly body: string
+  /** `X-Muster-Hint`. With an empty result, it means that the token can read nothing of that kind. */
+  readonly hint?: string | undefined
+  /** `X-Consul-Results-Filtered-By-ACLs` */
+  readonly isFiltered?: boolean
+}
+
+/** GETs a path with a token; '' is the default token. Rejects if there is no response or `signal` aborts. */
+export type TemplateApi = (path: string, token: string, signal: AbortSignal) => Promise<ApiResponse>
+
+export interface RetryPolicy extends RetryDelays {
+  /** After this many retries a failure no longer counts as transient. The query is still retried. */
+  readonly attempts: number
+}
+
+export const defaultRetry: RetryPolicy = { min: 250, max: 5000, attempts: 12 }
+
+export interface QueryFailure {
+  /** Contains no data, unlike `detail`. */
+  readonly reason: string
+  readonly detail: string
+  readonly isTransient: boolean
+}
+
+/** The current state of a query. It keeps its last result while it fails. */
+export class Input {
+  result: { readonly value: unknown } | undefined
+  failure: QueryFailure | undefined
+  readonly listeners = new Set<() => void>()
+  readonly stop = new AbortController()
+  readonly #loaded = deferred()
+
+  get isLoading(): boolean {
+    return this.result === undefined && this.failure === undefined
+  }
+
+  /** Resolves at the first result or failure, which listeners are not notified of, or once the input is stopped. */
+  get loaded(): Promise<void> {
+    return this.#loaded.promise
+  }
+
+  update(result: Input['result'], failure: QueryFailure | undefined): void {
+    const isSame =
+      result === this.result
+      && failure?.reason === this.failure?.reason
+      && failure?.isTransient === this.failure?.isTransient
+    const { isLoading } = this
+    this.result = result
+    this.failure = failure
+    if (isLoading) this.#loaded.resolve()
+    else if (!isSame) for (const listener of this.listeners) listener()
+  }
+
+  close(): void {
+    this.stop.abort()
+    this.#loaded.resolve()
+  }
+}
+
+const emptyResult = /^\s*(?:\[\]|\{\}|null)?\s*$|^\s*\{\s*"Service":[^[]*"Nodes":\s*(?:\[\]|null)/
+
+/** Runs each distinct query once for all templates that use it with the same token. */
+export class Inputs {
+  readonly #api: TemplateApi
+  readonly #files: FilePoller
+  readonly #clock: Clock
+  readonly #retry: RetryPolicy
+  readonly #inputs = new Map<string, Input>()
+
+  constructor(api: TemplateApi, files: FilePoller, clock: Clock, retry: RetryPolicy) {
+    this.#api = api
+    this.#files = files
+    this.#clock = clock
+    this.#retry = retry
+  }
+
+  get size(): number {
+    return this.#inputs.size
+  }
+
+  /** Starts the query unless it is running. It runs until the last subscriber has called `release`. */
+  subscribe(
+    query: Query,
+    token: string,
+    onChange: () => void,
+  ): { readonly input: Input; readonly release: () => void } {
+    const key = query.kind === 'file' ? query.path : `${token}\0${query.path}`
+    const input = this.#inputs.get(key) ?? this.#start(key, query, token)
+    input.listeners.add(onChange)
+    const release = (): void => {
+      if (!input.listeners.delete(onChange) || input.listeners.size > 0) return
+      this.#inputs.delete(key)
+      input.close()
+    }
+    return { input, release }
+  }
+
+  #start(key: string, query: Query, token: string): Input {
+    const input = new Input()
+    this.#inputs.set(key, input)
+    if (query.kind === 'file') this.#followFile(query, input)
+    else void this.#followApi(query, token, input)
+    return input
+  }
+
+  #followFile({ path, parse }: Query, input: Input): void {
+    const read = (): void => {
+      try {
+        input.update({ value: parse(readBytes(path, maxStringBytes)) }, undefined)
+      } catch (error) {
+        const reason =
+          error instanceof MusterError ? 'not a regular file, or too large' : (errorCode(error) ?? 'invalid path')
+        input.update(input.result, { reason, detail: '', isTransient: false })
+      }
+    }
+    this.#files.watch(path, read, input.stop.signal)
+    read()
+  }
+
+  async #followApi({ path, parse, pollInterval }: Query, token: string, input: Input): Promise<void> {
+    let value: unknown
+    let body: string | undefined
+    const source: WatchSource = {
+      get: async (target, signal) => {
+        const response = validated(await this.#api(target, token, signal))
+        const latest = response.status === 404 ? '' : response.body
+        if (latest !== body) value = parse(latest)
+        body = latest
+        return response
+      },
+    }
+    const live = liveQuery(
+      { path, read: text => text, pick: text => text },
+      {
+        source,
+        clock: this.#clock,
+        retryDelay: failures => retryDelay(this.#retry, failures),
+        ...(pollInterval !== undefined && { pollInterval }),
+        onError: (error, failures) => {
+          input.update(input.result, failureOf(error, failures <= this.#retry.attempts))
+        },
+        onResponse: () => {
+          // A changed result is delivered below.
+          if (input.result !== undefined && input.result.value === value) input.update(input.result, undefined)
+        },
+      },
+    )
+    for await (const _ of live.results(input.stop.signal)) input.update({ value }, undefined)
+  }
+}
+
+/**
+ * ACLs remove entries from a result silently. If that leaves nothing, the token is probably the wrong one, and the
+ * result must not empty a file.
+ */
+function validated(response: ApiResponse): ApiResponse {
+  const { status, body, hint = '', isFiltered = false } = response
+  if (status !== 200 && status !== 404) {
+    const reason =
+      status !== 403 ? `status ${status}` : body.includes('ACL not found') ? 'ACL not found' : 'permission denied'
+    throw new MusterError('TEMPLATE_QUERY', reason, { status, hint: `${body.slice(0, 500).trim()} ${hint}`.trim() })
+  }
+  if ((isFiltered || hint !== '') && emptyResult.test(body))
+    throw new MusterError('TEMPLATE_QUERY', 'ACLs hide the whole result from the token', { status: 403, hint })
+  return response
+}
+
+function failureOf(error: unknown, hasAttempts: boolean): QueryFailure {
+  // A parser's message quotes the response.
+  if (error instanceof SyntaxError) return { reason: 'the response is not JSON', detail: '', isTransient: hasAttempts }
+  const { status = 500, hint = '' } = error instanceof MusterError ? error : {}
+  return { reason: errorMessage(error), detail: hint, isTransient: hasAttempts && (status >= 500 || status === 429) }
+}

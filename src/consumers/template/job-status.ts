@@ -1,0 +1,109 @@
+import type { DeclaredTemplate } from '../../config/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import type { GuardedText, TemplateStatus } from '../model/templates.js'
+import type { CommandResult } from './commands.js'
+import { originOf } from './compile.js'
+import type { Failure } from './renderer.js'
+
+export interface StatusDeps {
+  readonly clock: Clock
+  readonly log: Logger
+  /** Whether the log may contain template data. An agent's may not, since `agent:read` is enough to stream it. */
+  readonly logsData?: boolean
+  readonly onEvent: (event: 'write' | 'error' | 'status', destination: string) => void
+}
+
+/** Records what happens to one template, and logs each change. */
+export class JobStatus {
+  readonly #destination: string
+  readonly #deps: StatusDeps
+  #failure: Failure | undefined
+  #waitingFor: readonly GuardedText[] = []
+  #lastRender: number | undefined
+  #lastWrite: number | undefined
+  #lastError: TemplateStatus['lastError']
+  #lastCommand: CommandResult | undefined
+  #isCommandPending = false
+
+  constructor(destination: string, deps: StatusDeps) {
+    this.#destination = destination
+    this.#deps = deps
+  }
+
+  get hasRendered(): boolean {
+    return this.#lastRender !== undefined
+  }
+
+  of(declared: DeclaredTemplate): TemplateStatus {
+    const hasFailed = this.#failure !== undefined || (this.#lastCommand?.failure ?? '') !== ''
+    return {
+      destination: this.#destination,
+      source: declared.definition.source,
+      origin: originOf(declared),
+      state: hasFailed ? 'failed' : this.#waitingFor.length > 0 ? 'waiting' : this.hasRendered ? 'ok' : 'loading',
+      isTransient: this.#failure?.isTransient === true,
+      isInvalid: this.#failure?.isInTemplate === true,
+      lastRender: this.#lastRender,
+      lastWrite: this.#lastWrite,
+      lastError: this.#lastError,
+      waitingFor: this.#waitingFor,
+      isCommandPending: this.#isCommandPending,
+      lastCommand: this.#lastCommand,
+    }
+  }
+
+  /** @param isCurrent whether the destination now holds the output */
+  rendered(isCurrent: boolean, failure: Failure | undefined, waitingFor: readonly GuardedText[]): void {
+    const { log, clock, onEvent } = this.#deps
+    const destination = this.#destination
+    if (isCurrent) this.#lastRender = clock.now()
+    if (failure !== undefined) this.#error(failure.message, this.#failure?.message)
+    else if (this.#failure !== undefined) log.info('template recovered', { destination })
+    const missing = waitingFor.map(one => this.#shown(one)).join(', ')
+    if (missing !== '' && missing !== this.#waitingFor.map(one => this.#shown(one)).join(', '))
+      log.warn('template is waiting for data that does not exist', { destination, missing })
+    this.#failure = failure
+    this.#waitingFor = waitingFor
+    onEvent('status', destination)
+  }
+
+  written(): void {
+    this.#lastWrite = this.#deps.clock.now()
+    this.#deps.log.info('template rendered', { destination: this.#destination })
+    this.#deps.onEvent('write', this.#destination)
+  }
+
+  commandRequested(): void {
+    this.#isCommandPending = true
+  }
+
+  /** @param isSettled whether the command succeeded for the current file */
+  commandRan(result: CommandResult, isSettled: boolean): void {
+    const { log, onEvent } = this.#deps
+    const messageOf = ({ failure, output }: CommandResult): GuardedText => {
+      const redacted = `the command ${failure}`
+      return { text: `${redacted}\n${output.text}`.trim(), redacted, reads: output.reads }
+    }
+    const output = this.#shown(result.output)
+    if (result.failure !== '')
+      this.#error(messageOf(result), this.#lastCommand && messageOf(this.#lastCommand), result.at)
+    else log.info('template command succeeded', { destination: this.#destination, ...(output !== '' && { output }) })
+    this.#lastCommand = result
+    this.#isCommandPending = !isSettled
+    onEvent('status', this.#destination)
+  }
+
+  #shown({ text, redacted }: GuardedText): string {
+    return this.#deps.logsData === true ? text : redacted
+  }
+
+  /** Logs an error unless it repeats the previous one. */
+  #error(message: GuardedText, previous: GuardedText | undefined, at = this.#deps.clock.now()): void {
+    const { log, onEvent } = this.#deps
+    this.#lastError = { at, message }
+    if (message.redacted !== previous?.redacted)
+      log.error('template failed', { destination: this.#destination, error: this.#shown(message) })
+    onEvent('error', this.#destination)
+  }
+}

@@ -1,0 +1,211 @@
+import type { TemplateDefinition } from '../../config/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { deferred } from '../../lib/async/deferred.js'
+import { fail, TemplateError, toText, type Steps } from '../../lib/go-template/index.js'
+import { unclassified, type DataRead, type GuardedText } from '../model/templates.js'
+import type { Compiled } from './compile.js'
+import type { RenderContext } from './functions/context.js'
+import { createScratch } from './functions/scratch.js'
+import type { Input, Inputs, QueryFailure } from './inputs.js'
+import type { Query } from './queries/query.js'
+
+/** Distinct queries of one template. */
+const maxQueries = 20_000
+/** Missing keys that are reported for one template. */
+const maxReported = 20
+
+export interface RendererDeps {
+  readonly inputs: Inputs
+  readonly clock: Clock
+  readonly env: Readonly<Record<string, string | undefined>>
+  readonly nodeName: string | undefined
+  /** Resolves in a later turn of the event loop, to one caller per turn. */
+  readonly takeTurn: () => Promise<void>
+}
+
+export interface Failure {
+  readonly message: GuardedText
+  readonly isTransient: boolean
+  /** Whether the template itself is at fault, as opposed to a query, the disk or a command. */
+  readonly isInTemplate?: true
+}
+
+export interface Rendering {
+  /** Undefined unless all data was there. A query that fails after it had a result gives output and a failure. */
+  readonly output: Buffer | undefined
+  readonly failure: Failure | undefined
+  readonly waitingFor: readonly GuardedText[]
+  readonly reads: readonly DataRead[]
+}
+
+export const unguarded = (text: string): GuardedText => ({ text, redacted: text, reads: [] })
+
+export const templateFailure = (error: TemplateError): Failure => ({
+  message: unguarded(error.text),
+  isTransient: false,
+  isInTemplate: true,
+})
+
+/** Renders one template, and stays subscribed to the queries that it used last. */
+export class Renderer {
+  readonly #definition: TemplateDefinition
+  readonly #deps: RendererDeps
+  readonly #onChange: () => void
+  readonly #subscriptions = new Map<string, ReturnType<Inputs['subscribe']>>()
+  #isClosed = false
+  #stopWaiting: (() => void) | undefined
+
+  /** @param onChange called when a query of the last rendering changes */
+  constructor(definition: TemplateDefinition, deps: RendererDeps, onChange: () => void) {
+    this.#definition = definition
+    this.#deps = deps
+    this.#onChange = onChange
+  }
+
+  /**
+   * Executes the template until no query is still loading. Resolves to undefined once closed. Calls must not overlap.
+   */
+  async render({ template, bytes }: Compiled): Promise<Rendering | undefined> {
+    for (;;) {
+      const pass = new Pass(this.#definition, this.#deps, query => this.#inputOf(query))
+      const result = await this.#execute(
+        template.execute({ context: pass, rejectsMissingKeys: this.#definition.errorOnMissingKey }),
+      )
+      if (result === undefined) return undefined
+      const isOverLimit = result instanceof TemplateError && pass.used.size >= maxQueries
+      if (pass.loading.length === 0 || isOverLimit) {
+        this.#release(key => isOverLimit || !pass.used.has(key))
+        return isOverLimit
+          ? { output: undefined, failure: templateFailure(result), waitingFor: [], reads: [] }
+          : pass.rendering(result, bytes)
+      }
+      const { promise, resolve } = deferred<unknown>()
+      this.#stopWaiting = () => {
+        resolve(undefined)
+      }
+      void Promise.all(pass.loading.map(input => input.loaded)).then(resolve)
+      if (!this.#isClosed) await promise
+      // Queries whose names change in every pass must not accumulate.
+      if (this.#subscriptions.size > maxQueries) this.#release(key => !pass.used.has(key))
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#release(() => true)
+    this.#stopWaiting?.()
+  }
+
+  async #execute(steps: Steps<string>): Promise<string | TemplateError | undefined> {
+    try {
+      for (;;) {
+        await this.#deps.takeTurn()
+        if (this.#isClosed) return undefined
+        const step = steps.next()
+        if (step.done === true) return step.value
+      }
+    } catch (error) {
+      if (error instanceof TemplateError) return error
+      throw error
+    }
+  }
+
+  #inputOf(query: Query): Input {
+    const key = keyOf(query)
+    const subscription =
+      this.#subscriptions.get(key) ?? this.#deps.inputs.subscribe(query, this.#definition.token, this.#onChange)
+    this.#subscriptions.set(key, subscription)
+    return subscription.input
+  }
+
+  #release(isUnused: (key: string) => boolean): void {
+    for (const [key, { release }] of this.#subscriptions) {
+      if (!isUnused(key)) continue
+      release()
+      this.#subscriptions.delete(key)
+    }
+  }
+}
+
+const keyOf = ({ kind, path }: Query): string => (kind === 'file' ? `file:${path}` : path)
+
+/** One execution. It sees one result of each query, even if another arrives while it pauses. */
+class Pass implements RenderContext {
+  readonly now: number
+  readonly nodeName: string | undefined
+  readonly sandboxPath: string
+  readonly scratch = createScratch()
+  readonly used = new Map<string, { readonly query: Query } & Pick<Input, 'result' | 'failure'>>()
+  readonly loading: Input[] = []
+  readonly #env: RendererDeps['env']
+  readonly #inputOf: (query: Query) => Input
+  readonly #missing = new Map<string, Query>()
+  #failed: { readonly query: Query; readonly failure: QueryFailure } | undefined
+  #lacksResult = false
+  #readsEnv = false
+
+  constructor({ sandboxPath }: TemplateDefinition, deps: RendererDeps, inputOf: (query: Query) => Input) {
+    this.now = deps.clock.now()
+    this.nodeName = deps.nodeName
+    this.sandboxPath = sandboxPath
+    this.#env = deps.env
+    this.#inputOf = inputOf
+  }
+
+  read<Result>(query: Query<Result>): Result | undefined {
+    const { result, failure } = this.#use(query)
+    // A query after a missing key may be built from the empty value that stands in for it.
+    if (failure !== undefined && this.#missing.size === 0 && !this.#lacksResult) this.#failed = { query, failure }
+    this.#lacksResult ||= result === undefined
+    return result?.value as Result | undefined
+  }
+
+  probe<Result>(query: Query<Result>): Result | undefined {
+    const { result, failure } = this.#use(query)
+    return failure === undefined ? (result?.value as Result | undefined) : undefined
+  }
+
+  waitFor(query: Query): void {
+    if (this.#missing.size < maxReported && !this.#lacksResult) this.#missing.set(query.path, query)
+  }
+
+  env(name: string): string | undefined {
+    this.#readsEnv = true
+    return Object.hasOwn(this.#env, name) ? this.#env[name] : undefined
+  }
+
+  /** While data is missing, an error is most likely a consequence and is not reported. */
+  rendering(result: string | TemplateError, source: string): Rendering {
+    const reads = [...this.used.values()].flatMap(({ query }) => query.reads)
+    if (this.#readsEnv) reads.push(unclassified)
+    const describe = ({ kind, argument }: Query, format = (name: string): string => name, detail = ''): GuardedText => {
+      const name = argument === '' ? kind : `${kind} ${JSON.stringify(toText(argument.slice(0, 600)))}`
+      const isLiteral = argument === '' || source.includes(`"${argument}"`) || source.includes(`\`${argument}\``)
+      const text = format(name) + (detail === '' ? '' : ` (${detail})`)
+      return { text, reads, redacted: format(isLiteral ? name : `${kind} with a computed name`) }
+    }
+    const waitingFor = [...this.#missing.values()].map(query => describe(query))
+    const isComplete = !this.#lacksResult && waitingFor.length === 0
+    if (isComplete && result instanceof TemplateError)
+      return { output: undefined, failure: templateFailure(result), waitingFor, reads }
+    const failed = this.#failed
+    const failure = failed && {
+      message: describe(failed.query, name => `cannot read ${name}: ${failed.failure.reason}`, failed.failure.detail),
+      isTransient: failed.failure.isTransient,
+    }
+    const output = isComplete && typeof result === 'string' ? Buffer.from(result, 'latin1') : undefined
+    return { output, failure, waitingFor, reads }
+  }
+
+  #use(query: Query): Pick<Input, 'result' | 'failure'> {
+    const key = keyOf(query)
+    const known = this.used.get(key)
+    if (known !== undefined) return known
+    if (this.used.size >= maxQueries) fail(`the template makes more than ${maxQueries} queries`)
+    const input = this.#inputOf(query)
+    if (input.isLoading) this.loading.push(input)
+    const snapshot = { query, result: input.result, failure: input.failure }
+    this.used.set(key, snapshot)
+    return snapshot
+  }
+}

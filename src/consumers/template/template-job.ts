@@ -1,0 +1,229 @@
+import fs from 'node:fs'
+import type PQueue from 'p-queue'
+import type { DeclaredTemplate } from '../../config/index.js'
+import type { Timer } from '../../lib/async/clock.js'
+import { retryDelay } from '../../lib/async/retry-delay.js'
+import { errorMessage } from '../../lib/errors.js'
+import { TemplateError } from '../../lib/go-template/index.js'
+import { checkedFile, unclassified, type DataRead, type TemplateStatus } from '../model/templates.js'
+import type { Commands } from './commands.js'
+import { compileTemplate, type Compiled } from './compile.js'
+import { Destination } from './destination.js'
+import type { FilePoller } from './file-poller.js'
+import { JobStatus, type StatusDeps } from './job-status.js'
+import { Renderer, templateFailure, unguarded, type Failure, type RendererDeps } from './renderer.js'
+
+/** Delays before a failed write or check is tried again with the same data. */
+const retryMs = { min: 1000, max: 60_000 }
+
+export interface JobDeps extends RendererDeps, StatusDeps {
+  readonly commands: Commands
+  /** Undefined if sources are read only on request. */
+  readonly sources: FilePoller | undefined
+  /** Limits concurrent file operations, which share a thread pool with the rest of the process. */
+  readonly disk: PQueue
+  /** Stop after the first output. */
+  readonly once?: boolean
+  /** Receives each changed output instead of the destination. No check or command runs. */
+  readonly print?: ((destination: string, output: Buffer) => void) | undefined
+}
+
+/** Keeps one destination current: renders after each change, checks and writes the file, and requests its command. */
+export class TemplateJob {
+  /** Replaced when the declaration moves; the definition stays the same. */
+  declared: DeclaredTemplate
+  readonly #deps: JobDeps
+  readonly #stop = new AbortController()
+  readonly #renderer: Renderer
+  readonly #destination: Destination
+  readonly #status: JobStatus
+  readonly #requestCommand: ReturnType<Commands['register']> | undefined
+  /** The last version of the source that compiled. */
+  #compiled: Compiled | undefined
+  #sourceError: TemplateError | undefined
+  #reads: readonly DataRead[] = [unclassified]
+  #isDue = false
+  #pass: Promise<void> | undefined
+  #timer: Timer | undefined
+  /** When the first change since the last render arrived. */
+  #changedAt: number | undefined
+  #writeFailures = 0
+  /** Identifies the file on disk, so that only a command that started after its write clears the marker. */
+  #version = 0
+  #printed: Buffer | undefined
+
+  /** @param predecessor resolves when the previous job for this destination has stopped */
+  constructor(declared: DeclaredTemplate, deps: JobDeps, predecessor: Promise<void> | undefined) {
+    const { definition } = declared
+    const { signal } = this.#stop
+    this.declared = declared
+    this.#deps = deps
+    this.#status = new JobStatus(definition.destination, deps)
+    this.#destination = new Destination(definition)
+    this.#renderer = new Renderer(definition, deps, () => {
+      this.#onChange()
+    })
+    const owner = {
+      commandTimeout: definition.commandTimeout,
+      reads: () => this.#reads,
+      idle: () => this.#pass ?? Promise.resolve(),
+    }
+    if (definition.command.length > 0 && deps.print === undefined)
+      this.#requestCommand = deps.commands.register(definition.command, owner, signal)
+    if (definition.source !== '')
+      deps.sources?.watch(
+        definition.source,
+        () => {
+          this.readSource()
+        },
+        signal,
+      )
+    this.#begin(async () => {
+      await predecessor
+      await deps.takeTurn()
+      if (signal.aborted) return
+      if (this.#requestCommand !== undefined && fs.existsSync(this.#destination.marker)) this.#oweCommand()
+      this.readSource()
+      await this.#render()
+    })
+  }
+
+  get status(): TemplateStatus {
+    return this.#status.of(this.declared)
+  }
+
+  /** The text that is in use, as a byte string. */
+  get sourceBytes(): string | undefined {
+    return this.#compiled?.bytes
+  }
+
+  /** Compiles the source if it has changed. If it is invalid, the previous version stays in use. */
+  readSource(): void {
+    const result = compileTemplate(this.declared, this.#compiled)
+    if (result === this.#compiled && this.#sourceError === undefined) return
+    this.#sourceError = result instanceof TemplateError ? result : undefined
+    if (!(result instanceof TemplateError)) this.#compiled = result
+    this.#schedule()
+  }
+
+  /** Leaves the destination as it is. */
+  async close(): Promise<void> {
+    this.#stop.abort()
+    this.#timer?.cancel()
+    this.#renderer.close()
+    await this.#pass
+  }
+
+  #onChange(): void {
+    const { clock } = this.#deps
+    const { wait } = this.declared.definition
+    if (wait === undefined || wait.min === 0 || !this.#status.hasRendered) {
+      this.#schedule()
+      return
+    }
+    this.#changedAt ??= clock.monotonic()
+    this.#scheduleIn(Math.min(wait.min, this.#changedAt + wait.max - clock.monotonic()))
+  }
+
+  #scheduleIn(delay: number): void {
+    this.#timer?.cancel()
+    if (!this.#stop.signal.aborted)
+      this.#timer = this.#deps.clock.after(delay, () => {
+        this.#schedule()
+      })
+  }
+
+  #schedule(): void {
+    this.#isDue = true
+    const isDone = this.#stop.signal.aborted || (this.#deps.once === true && this.#status.hasRendered)
+    if (this.#pass === undefined && !isDone) this.#begin(() => this.#render())
+  }
+
+  #begin(work: () => Promise<void>): void {
+    this.#pass = work()
+      .catch((error: unknown) => {
+        this.#status.rendered(
+          false,
+          { message: unguarded(`internal error: ${errorMessage(error)}`), isTransient: false },
+          [],
+        )
+      })
+      .then(() => {
+        this.#pass = undefined
+        if (this.#isDue) this.#schedule()
+      })
+  }
+
+  async #render(): Promise<void> {
+    this.#isDue = false
+    this.#changedAt = undefined
+    this.#timer?.cancel()
+    const sourceFailure = this.#sourceError && templateFailure(this.#sourceError)
+    const rendering = this.#compiled && (await this.#renderer.render(this.#compiled))
+    const output = rendering?.output
+    const writeFailure = output && (await this.#write(output, rendering?.reads ?? []))
+    if (this.#stop.signal.aborted) return
+    this.#writeFailures = writeFailure === undefined ? 0 : this.#writeFailures + 1
+    if (writeFailure !== undefined && this.#changedAt === undefined)
+      this.#scheduleIn(retryDelay(retryMs, this.#writeFailures))
+    const isCurrent = output !== undefined && writeFailure === undefined
+    this.#status.rendered(isCurrent, sourceFailure ?? writeFailure ?? rendering?.failure, rendering?.waitingFor ?? [])
+  }
+
+  async #write(output: Buffer, reads: readonly DataRead[]): Promise<Failure | undefined> {
+    const { disk, print } = this.#deps
+    const destination = this.#destination
+    if (print !== undefined) {
+      if (this.#printed?.equals(output) !== true) print(this.declared.definition.destination, output)
+      this.#printed = output
+      return undefined
+    }
+    let failure: Failure | undefined
+    try {
+      const differs = await disk.add(() => destination.stage(output))
+      if (differs) failure = await this.#check(reads)
+      if (failure === undefined) this.#reads = reads
+      if (differs && failure === undefined) await this.#commit()
+    } catch (error) {
+      failure = { message: unguarded(`cannot write the file: ${errorMessage(error)}`), isTransient: false }
+    }
+    if (failure !== undefined) await destination.discard().catch(() => undefined)
+    return failure
+  }
+
+  async #check(reads: readonly DataRead[]): Promise<Failure | undefined> {
+    const { check, commandTimeout } = this.declared.definition
+    if (check.length === 0) return undefined
+    const args = check.map(word => word.replaceAll(checkedFile, () => this.#destination.staged))
+    const { failure, output } = await this.#deps.commands.run(args, commandTimeout, this.#stop.signal)
+    const redacted = `the check ${failure}, so the file was not replaced`
+    return failure === ''
+      ? undefined
+      : { message: { text: `${redacted}\n${output}`.trim(), redacted, reads }, isTransient: false }
+  }
+
+  async #commit(): Promise<void> {
+    const { disk } = this.#deps
+    this.#version++
+    await disk.add(() => this.#destination.commit())
+    this.#status.written()
+    this.#oweCommand()
+    await disk.add(() => this.#destination.flush())
+  }
+
+  #oweCommand(): void {
+    if (this.#requestCommand === undefined) return
+    const version = this.#version
+    this.#status.commandRequested()
+    this.#requestCommand(result => {
+      const isSettled = result.failure === '' && version === this.#version
+      try {
+        // Synchronous, so that it cannot remove the marker of the next write.
+        if (isSettled) fs.unlinkSync(this.#destination.marker)
+      } catch {
+        // A marker that stays only repeats the command after a restart.
+      }
+      this.#status.commandRan(result, isSettled)
+    })
+  }
+}

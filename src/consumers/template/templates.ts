@@ -1,0 +1,103 @@
+import { isDeepStrictEqual } from 'node:util'
+import PQueue from 'p-queue'
+import type { DeclaredTemplate, Diagnostic } from '../../config/index.js'
+import { nextTurn } from '../../lib/async/next-turn.js'
+import { TemplateError } from '../../lib/go-template/index.js'
+import type { TemplatePreview, TemplateStatus } from '../model/templates.js'
+import { Commands } from './commands.js'
+import { compileTemplate, templateDiagnostics } from './compile.js'
+import { FilePoller } from './file-poller.js'
+import { defaultRetry, Inputs, type RetryPolicy, type TemplateApi } from './inputs.js'
+import { previewTemplate } from './preview.js'
+import { TemplateJob, type JobDeps } from './template-job.js'
+
+export interface TemplatesOptions extends Omit<JobDeps, 'inputs' | 'commands' | 'sources' | 'disk' | 'takeTurn'> {
+  readonly api: TemplateApi
+  readonly retry?: RetryPolicy
+  /** Whether a change to a source file takes effect without {@link Templates.readSources}. */
+  readonly watchesSources: boolean
+}
+
+/** The running templates of an agent or of `muster template`, by destination. */
+export class Templates {
+  readonly #deps: JobDeps
+  readonly #jobs = new Map<string, TemplateJob>()
+  /** Jobs that were replaced or removed and may still be writing. */
+  readonly #stopping = new Map<string, Promise<void>>()
+
+  constructor(options: TemplatesOptions) {
+    const { api, clock, env, retry = defaultRetry, watchesSources } = options
+    const files = new FilePoller(clock)
+    let turn = Promise.resolve()
+    this.#deps = {
+      ...options,
+      inputs: new Inputs(api, files, clock, retry),
+      commands: new Commands(clock, env),
+      sources: watchesSources ? files : undefined,
+      disk: new PQueue({ concurrency: 8 }),
+      takeTurn: () => (turn = turn.then(nextTurn)),
+    }
+  }
+
+  /** Number of distinct queries that are running. */
+  get queries(): number {
+    return this.#deps.inputs.size
+  }
+
+  statuses(): readonly TemplateStatus[] {
+    return [...this.#jobs.values()].map(job => job.status)
+  }
+
+  statusOf(destination: string): TemplateStatus | undefined {
+    return this.#jobs.get(destination)?.status
+  }
+
+  /** Starts new and changed templates, stops removed ones and leaves the rest alone. */
+  update(wanted: ReadonlyMap<string, DeclaredTemplate>): void {
+    for (const [destination, job] of this.#jobs) {
+      const declared = wanted.get(destination)
+      if (declared !== undefined && isSame(declared, job.declared)) job.declared = declared
+      else this.#stop(destination, job)
+    }
+    for (const [destination, declared] of wanted)
+      if (!this.#jobs.has(destination))
+        this.#jobs.set(destination, new TemplateJob(declared, this.#deps, this.#stopping.get(destination)))
+  }
+
+  readSources(): void {
+    for (const job of this.#jobs.values()) job.readSource()
+  }
+
+  /** Validates the wanted templates, and renders those that differ from the running ones. */
+  async plan(
+    wanted: ReadonlyMap<string, DeclaredTemplate>,
+  ): Promise<{ readonly previews: readonly TemplatePreview[]; readonly diagnostics: readonly Diagnostic[] }> {
+    const previews: Promise<TemplatePreview>[] = []
+    const diagnostics: Diagnostic[] = []
+    for (const [destination, declared] of wanted) {
+      await this.#deps.takeTurn()
+      const job = this.#jobs.get(destination)
+      const compiled = compileTemplate(declared)
+      if (compiled instanceof TemplateError) diagnostics.push(...templateDiagnostics(declared))
+      else if (job?.sourceBytes !== compiled.bytes || !isSame(declared, job.declared))
+        previews.push(previewTemplate(declared, compiled, this.#deps))
+    }
+    return { previews: await Promise.all(previews), diagnostics }
+  }
+
+  /** Stops all templates and kills their commands, which stay pending for the next start. */
+  async close(): Promise<void> {
+    this.update(new Map())
+    await Promise.all([...this.#stopping.values(), this.#deps.commands.close()])
+  }
+
+  #stop(destination: string, job: TemplateJob): void {
+    this.#jobs.delete(destination)
+    const stopped = job.close().then(() => {
+      if (this.#stopping.get(destination) === stopped) this.#stopping.delete(destination)
+    })
+    this.#stopping.set(destination, stopped)
+  }
+}
+
+const isSame = (a: DeclaredTemplate, b: DeclaredTemplate): boolean => isDeepStrictEqual(a.definition, b.definition)

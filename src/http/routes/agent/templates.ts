@@ -1,0 +1,25 @@
+import { agentRead } from '../../access/agent-requirements.js'
+import type { Deps } from '../../deps.js'
+import { json } from '../../response/api-response.js'
+import type { Route } from '../../route.js'
+import { revealTo, templateJson } from '../../serializers/template-json.js'
+
+/** `/v1/agent/templates`. Read-only: only configuration files declare templates. */
+export const agentTemplateRoutes = (deps: Deps): readonly Route[] => [
+  {
+    path: '/v1/agent/templates',
+    accepts: 'local',
+    whileNotReady: true,
+    GET: {
+      summary: 'Show the status of the templates',
+      details:
+        '`State` is `loading`, `waiting`, `ok` or `failed`. `Redacted` is true if the output of a command or a computed key name is omitted, because the token cannot read all the data of the template.',
+      needs: agentRead(deps),
+      shows: 'nothing secret',
+      answer: ({ caller }) => {
+        const reveal = revealTo(caller)
+        return json((deps.templates?.statuses() ?? []).map(status => templateJson(status, reveal)))
+      },
+    },
+  },
+]

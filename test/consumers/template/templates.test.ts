@@ -1,0 +1,222 @@
+// @requires coreutils
+import fs from 'node:fs'
+import t from 'tap'
+import { FakeClock } from '../../support/fake-clock.js'
+import { until } from '../../support/until.js'
+import { instance, Rig } from './support.js'
+
+const web = '/v1/health/service/web'
+const listing = '{{range service "web"}}{{.ID}} {{end}}'
+
+t.jobs = 4
+
+t.test('nothing is written while data is missing, hidden or failing', async t => {
+  const rig = new Rig(t)
+  fs.writeFileSync(rig.path('out'), 'old')
+  rig.api.set(web, 'No cluster leader', { status: 500 })
+  rig.declare({ out: { contents: `${listing}{{key "a"}}{{safeTree "b" | len}}` } })
+  const failed = await rig.status('out', ({ state, isTransient }) => state === 'failed' && !isTransient)
+  t.equal(failed.lastError?.message.text, 'cannot read service "web": status 500 (No cluster leader)')
+  rig.api.set(web, [instance('a', 'w1')])
+  const waiting = await rig.status('out', ({ state }) => state === 'waiting')
+  t.strictSame(
+    waiting.waitingFor.map(({ text }) => text),
+    ['key "a"', 'prefix "b"'],
+  )
+  t.equal(rig.read('out'), 'old')
+  rig.api.setKey('a', 'x')
+  rig.api.set('/v1/kv/b?recurse=', [{ Key: 'b/c' }])
+  await rig.holds('out', 'w1 x1')
+  const responses = [
+    ['ACL not found', { status: 403 }, /ACL not found/],
+    ['[]', { isFiltered: true }, /ACLs hide/],
+    ['<html>', {}, /not JSON/],
+    ['[]', { hint: 'add a rule' }, /ACLs hide/],
+  ] as const
+  for (const [i, [body, more, error]] of responses.entries()) {
+    rig.api.set(web, body, more)
+    await rig.status('out', ({ lastError }) => error.test(lastError?.message.text ?? ''))
+    rig.api.setKey('a', String(i))
+    await rig.holds('out', `w1 ${i}1`)
+  }
+  rig.api.set(web, [])
+  await rig.holds('out', '31')
+  await rig.status('out', ({ state }) => state === 'ok')
+})
+
+t.test('templates share queries, release unused ones, and are updated by difference', async t => {
+  const rig = new Rig(t)
+  rig.api.set(web, [])
+  rig.api.setKey('next', 'a')
+  const same = { contents: '{{len (service "v1.web|any")}}', command: 'echo >> $DIR/runs' }
+  rig.declare({
+    one: { contents: `${listing}{{keyOrDefault (key "next") "none"}}` },
+    same,
+    broken: { contents: '{{index "" 1}}' },
+  })
+  await rig.holds('one', 'none')
+  rig.api.setKey('b', 'B')
+  rig.api.setKey('next', 'b')
+  await rig.holds('one', 'B')
+  await until('three queries block', () => rig.api.blocked.size === 3)
+  t.strictSame([...rig.api.blocked.values()].sort(), [web, '/v1/kv/b', '/v1/kv/next'])
+  const before = await rig.status('same', ({ lastCommand }) => lastCommand !== undefined)
+  rig.declare({ one: { contents: 'changed' }, same })
+  await rig.holds('one', 'changed')
+  t.strictSame(rig.templates.statusOf(rig.path('same')), before)
+  t.equal(rig.templates.queries, 1)
+  await rig.restart()
+  rig.declare({ same })
+  const after = await rig.status('same', ({ state }) => state === 'ok')
+  t.strictSame(
+    [after.lastWrite, after.isCommandPending, rig.read('runs')],
+    [undefined, false, '\n'],
+    'an equal file is left alone',
+  )
+})
+
+t.test('a check keeps the last good file', async t => {
+  const rig = new Rig(t)
+  const name = "new/it's $here"
+  rig.api.setKey('a', 'good')
+  rig.declare({
+    [name]: { contents: '{{key "a"}}', check: 'cat {{.src}}; grep -q good {{.src}}', backup: true, perms: '0640' },
+    appended: { contents: '{{key "a"}}', check: ['grep', '-q', 'good'] },
+  })
+  await rig.holds(name, 'good')
+  await rig.holds('appended', 'good')
+  rig.api.setKey('a', 'hunter2')
+  const { lastError } = await rig.status(name, ({ state }) => state === 'failed')
+  await rig.status('appended', ({ state }) => state === 'failed')
+  t.equal(lastError?.message.text, 'the check exited with 1, so the file was not replaced\nhunter2')
+  t.notMatch(JSON.stringify(rig.log.lines), /hunter2/)
+  t.strictSame(
+    [rig.read(name), rig.read('appended'), fs.readdirSync(rig.path('new'))],
+    ['good', 'good', ["it's $here"]],
+  )
+  rig.api.setKey('a', 'good again')
+  await rig.holds(name, 'good again')
+  t.equal(rig.read(`${name}.bak`), 'good')
+  t.equal(fs.statSync(rig.path(name)).mode & 0o777, 0o640)
+})
+
+t.test('the mode of an existing file is preserved, and only regular files are replaced', async t => {
+  const rig = new Rig(t)
+  fs.writeFileSync(rig.path('out'), '', { mode: 0o600 })
+  fs.mkdirSync(rig.path('folder'))
+  rig.declare({
+    'out': { contents: 'a' },
+    'folder': { contents: 'a' },
+    'no/file': { contents: 'a', create_dest_dirs: false },
+    'user': { contents: 'a', user: 'no-such-user' },
+  })
+  await rig.holds('out', 'a')
+  t.equal(fs.statSync(rig.path('out')).mode & 0o777, 0o600)
+  for (const [name, error] of [
+    ['folder', /is a directory/],
+    ['no/file', /ENOENT/],
+    ['user', /not in \/etc\/passwd/],
+  ] as const)
+    t.match((await rig.status(name, ({ state }) => state === 'failed')).lastError?.message.text, error)
+  fs.mkdirSync(rig.path('no'))
+  await rig.holds('no/file', 'a')
+})
+
+t.test('a failed command is retried, also after a restart', async t => {
+  const rig = new Rig(t)
+  const out = { contents: 'a', command: 'echo tried | tee -a $DIR/runs; test -e $DIR/works' }
+  rig.declare({ out })
+  await rig.holds('runs', 'tried\ntried\n')
+  const status = await rig.status('out', ({ state }) => state === 'failed')
+  t.hasStrict(status, { isCommandPending: true, lastCommand: { failure: 'exited with 1', output: { text: 'tried' } } })
+  await rig.restart()
+  fs.writeFileSync(rig.path('works'), '')
+  fs.writeFileSync(rig.path('runs'), '')
+  rig.declare({ out })
+  await rig.status('out', ({ lastCommand }) => lastCommand?.failure === '')
+  t.equal(rig.read('runs'), 'tried\n')
+  t.strictSame(fs.readdirSync(rig.directory).sort(), ['out', 'runs', 'works'])
+})
+
+t.test('a shared command runs once per round, and a hanging one delays no other', async t => {
+  const rig = new Rig(t)
+  const shared = { contents: '{{key "a"}}', command: 'cat $DIR/a $DIR/b >> $DIR/runs' }
+  rig.api.setKey('a', '1')
+  rig.declare({
+    a: shared,
+    b: { ...shared, check: 'sleep 0.2; true' },
+    hangs: { contents: 'a', command: 'sleep 100' },
+    limited: { contents: 'a', exec: { command: ['sleep', '100'], timeout: '50ms' } },
+    daemon: { contents: 'a', command: 'sleep 2 &', command_timeout: '1500ms' },
+  })
+  await rig.holds('runs', '11')
+  rig.api.setKey('a', '2')
+  await rig.holds('runs', '1122')
+  for (const [name, failure] of [
+    ['limited', 'timed out after 50ms'],
+    ['daemon', ''],
+  ] as const)
+    t.equal((await rig.status(name, ({ lastCommand }) => lastCommand !== undefined)).lastCommand?.failure, failure)
+})
+
+t.test('sources and included files are watched, and a broken source keeps its last version', async t => {
+  const clock = new FakeClock()
+  const rig = new Rig(t, { clock })
+  const write = async (name: string, text: string): Promise<void> => {
+    fs.writeFileSync(rig.path(name), text)
+    await clock.advance(1000)
+  }
+  rig.api.setKey('a', '1')
+  await write('in', 'a{{key "a"}}')
+  await write('part', 'p')
+  rig.declare({ out: { source: rig.path('in') } })
+  await rig.holds('out', 'a1')
+  await write('in', `{{file "${rig.path('part')}"}}{{key "a"}}`)
+  await rig.holds('out', 'p1')
+  for (const [text, error] of [
+    ['', /is empty/],
+    ['{{if}}', /in:1:5: expected a value/],
+  ] as const) {
+    await write('in', text)
+    await rig.status('out', ({ lastError }) => error.test(lastError?.message.text ?? ''))
+  }
+  await write('part', 'part')
+  await rig.holds('out', 'part1')
+  t.equal(rig.templates.statusOf(rig.path('out'))?.state, 'failed')
+})
+
+t.test('wait batches changes up to its maximum', async t => {
+  const clock = new FakeClock()
+  const outputs: string[] = []
+  const rig = new Rig(t, { clock, print: (_, output) => outputs.push(output.toString()) })
+  rig.api.setKey('a', '0')
+  rig.declare({ out: { contents: '{{key "a"}}', wait: '2s:5s' } })
+  await until('the first render, which does not wait', () => outputs.length > 0)
+  await clock.advance(100)
+  for (let second = 1; second <= 7; second++) {
+    rig.api.setKey('a', String(second))
+    for (let turn = 0; turn < 18; turn++) await clock.advance(50)
+  }
+  t.strictSame(outputs, ['0', '6'])
+  await clock.advance(1200)
+  await until('the last change', () => outputs.length === 3, 30_000)
+  t.strictSame([outputs[2], rig.read('out')], ['7', undefined])
+})
+
+t.test('options restrict a template', async t => {
+  const rig = new Rig(t)
+  fs.mkdirSync(rig.path('box'))
+  fs.writeFileSync(rig.path('outside'), 'a')
+  fs.symlinkSync(rig.path('outside'), rig.path('box/link'))
+  const cases = {
+    link: [{ contents: `{{file "${rig.path('box/link')}"}}`, sandbox_path: rig.path('box') }, /outside sandbox_path/],
+    denied: [{ contents: '{{mustEnv "A"}}', function_denylist: ['*Env'] }, /mustEnv is in function_denylist/],
+    missing: [
+      { contents: '<(parseJSON "").a>', left_delimiter: '<', right_delimiter: '>', error_on_missing_key: true },
+      /no key "a"/,
+    ],
+  } satisfies Record<string, [object, RegExp]>
+  rig.declare(Object.fromEntries(Object.entries(cases).map(([name, [written]]) => [name, written])))
+  for (const [name, [, error]] of Object.entries(cases))
+    t.match((await rig.status(name, ({ state }) => state === 'failed')).lastError?.message.text, error)
+})
