@@ -17,6 +17,7 @@ import { Queries } from './pages/queries.js'
 import { ServicePage } from './pages/service.js'
 import { Services } from './pages/services.js'
 import { Sessions } from './pages/sessions.js'
+import { Templates } from './pages/templates.js'
 
 type Page = (name: string) => ComponentChildren
 
@@ -30,6 +31,7 @@ const pages = {
   queries: () => <Queries />,
   events: () => <Events />,
   files: () => <Files />,
+  templates: () => <Templates />,
   access: () => <Access />,
 } as const satisfies Readonly<Record<string, Page>>
 

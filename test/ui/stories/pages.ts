@@ -22,6 +22,7 @@ const pages = [
   ['queries', '#/queries', 'near-shop'],
   ['events', '#/events', 'deploy'],
   ['files', '#/files', 'did you mean'],
+  ['templates', '#/templates', 'key "shop/banner"'],
   ['reloads', '#/files/reloads', 'start'],
   ['plan', '#/files/plan', 'A reload would change nothing'],
   ['settings', '#/files/settings', 'acl.enabled'],
@@ -100,6 +101,12 @@ async function busyAgents(t: Test): Promise<{ readonly agent: AgentProcess; read
       'n1.pem': cert,
       'n1-key.pem': key,
       'agent.json5': `{\n  ports: { https: 0 },\n  tls: { https: { cert_file: "conf/n1.pem", key_file: "conf/n1-key.pem" } },\n}\n`,
+      'templates.json': {
+        templates: [
+          { contents: '{{ key "shop/banner" }}', destination: 'banner.txt' },
+          { contents: '{{ len services }}', destination: 'count.txt', command: 'echo no such unit; false' },
+        ],
+      },
       'shop.json5': `{
   services: [
     {
