@@ -43,6 +43,7 @@ export const packages = {
   'tar': 'tar',
   'tcpdump': 'tcpdump',
   'unshare': 'util-linux',
+  'wrk': 'wrk',
   'zsh': 'zsh',
 }
 
