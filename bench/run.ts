@@ -27,6 +27,7 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   acl: () => import('./acl.js'),
   keys: () => import('./keys.js'),
   watchers: () => import('./watchers.js'),
+  templates: () => import('./templates.js'),
   unread: () => import('./unread.js'),
   cluster: () => import('./cluster.js'),
   client: () => import('./client.js'),
