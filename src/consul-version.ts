@@ -31,6 +31,8 @@ export interface ConsulVersion {
   readonly build: { readonly Revision: string; readonly BuildDate?: string }
   /** Returns the metadata that an agent of this version adds to its node. */
   readonly nodeMeta: (version: string) => Readonly<Record<string, string>>
+  /** The fields that mark a service or check of the catalog as not imported from a peer. */
+  readonly localEntry: { readonly PeerName?: '' }
   /** Whether the servers of the Raft configuration have a `LastIndex`. */
   readonly hasRaftIndexes: boolean
   readonly maxTxnOperations: number
@@ -77,6 +79,7 @@ const table: { readonly [Row in keyof ConsulVersion]: readonly [v110: ConsulVers
     reported: ['1.10.0', '1.21.0'],
     build: [{ Revision: '' }, { Revision: musterVersion, BuildDate: buildDate }],
     nodeMeta: [() => ({}), version => ({ 'consul-version': version })],
+    localEntry: [{}, { PeerName: '' }],
     hasRaftIndexes: [false, true],
     maxTxnOperations: [64, 128],
     maxTokenLifetime: [24 * 3_600_000, Infinity],

@@ -22,7 +22,7 @@ import type { Forwarding } from './middleware/forwarding.js'
 import type { FilterWork } from './reads/item-filter.js'
 import type { Reads } from './reads/reads.js'
 import type { UnreadResponses } from './response/unread-responses.js'
-import type { Fragments } from './serializers/fragments.js'
+import type { FragmentsFor } from './reads/fragments-for.js'
 
 export interface AclEndpointDeps {
   readonly rights: TokenPermissions
@@ -59,7 +59,7 @@ export interface TemplateReports {
 }
 
 /** Dependencies of endpoints that only read the catalog, which may be a view. */
-export interface ReadDeps extends Pick<Deps, 'settings' | 'reads' | 'filterWork' | 'fragments' | 'remoteFragments'> {
+export interface ReadDeps extends Pick<Deps, 'settings' | 'reads' | 'filterWork' | 'fragmentsFor'> {
   readonly catalog: CatalogReads
 }
 
@@ -89,9 +89,7 @@ export interface Deps {
   readonly random: () => number
   readonly reads: Reads
   readonly filterWork: FilterWork
-  readonly fragments: Fragments
-  /** Like `fragments`, for agents in other datacenters that prefer WAN addresses. */
-  readonly remoteFragments: Fragments
+  readonly fragmentsFor: FragmentsFor
   /** Milliseconds since this server last had contact with a leader; 0 while it has one. */
   readonly lastContact: () => number
   /** Reports whether writes would succeed and whether member statuses are reliable. */

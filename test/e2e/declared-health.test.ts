@@ -35,13 +35,13 @@ t.test('the examples of the manual for ports, priority and expect', async t => {
   })
   const billing = example('billing.json5').replace(':8080/', `:${await listening(t, server)}/`)
   const conf = {
-    'orders.json5': example('orders.json5'),
+    'api.json5': example('api.json5'),
     'mail.json5': example('mail.json5'),
     'billing.json5': billing,
   }
   const agent = await startAgent(t, { conf, dev: true })
 
-  for (const name of ['_metrics._tcp.orders.service', 'orders.service.metrics.port'])
+  for (const name of ['_metrics._tcp.api.service', 'api.service.metrics.port'])
     t.match(await lookUp(agent, name, 'SRV'), /^1 1 9090 /)
 
   for (const id of ['mail-1', 'mail-2']) await put(agent, `/v1/agent/check/pass/service:${id}`)

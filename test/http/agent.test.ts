@@ -85,7 +85,6 @@ void t.test('services and checks, with their origin', async t => {
       Timeout: '0s',
       ExposedPort: 0,
       Definition: {},
-      PeerName: '',
       CreateIndex: 0,
       ModifyIndex: 0,
       Origin: 'api',

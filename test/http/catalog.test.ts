@@ -5,7 +5,10 @@ import { serve, type Served } from './support/serve.js'
 
 type Json = Readonly<Record<string, unknown>>
 
-/** Removes the indexes, which must be above 0, and `StatusSince`, which Consul lacks. */
+/**
+ * Leaves the indexes out of an answer, after seeing that they are there and above 0, and since when checks have their
+ * status, which Consul does not say.
+ */
 function withoutIndexes(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutIndexes)
   if (typeof value !== 'object' || value === null) return value
@@ -44,7 +47,6 @@ const check = (node: string, id: string, more: Json = {}): Json => ({
   Timeout: '',
   ExposedPort: 0,
   Definition: {},
-  PeerName: '',
   ...more,
 })
 
@@ -192,7 +194,6 @@ void t.test('views hold exactly what Consul shows', async t => {
         EnableTagOverride: false,
         Proxy: {},
         Connect: {},
-        PeerName: '',
       },
     ],
   })
@@ -233,7 +234,6 @@ void t.test('views hold exactly what Consul shows', async t => {
         EnableTagOverride: false,
         Proxy: {},
         Connect: {},
-        PeerName: '',
       },
       Checks: [check('a', 'alive'), check('a', 'web1', { ServiceID: 'web1', ServiceName: 'web', ServiceTags: ['v1'] })],
     },

@@ -107,6 +107,26 @@ void t.test('a batched write follows the rules of a single one', async t => {
   t.match((await s1.get('/v1/kv/?recurse')).json(), [{ Key: 'a', Flags: 7, Value: btoa('abcd') }])
 })
 
+void t.test('a server caches the responses for each consul_version separately', async t => {
+  const s1 = await server(t)
+  const current = await serve(
+    t,
+    { ...clientParts, consulVersion: '1.21' },
+    { forward: { servers: to(calls(t), s1.address) } },
+  )
+  await s1.catalog.execute(
+    register({ node: 'a', address: '192.0.2.1', service: { name: 'web' }, checks: [{ name: 'c' }] }),
+  )
+  // The second round is served from the cache.
+  for (const [agent, count] of [
+    [s1, 0],
+    [current, 2],
+    [s1, 0],
+    [current, 2],
+  ] as const)
+    t.equal((await agent.get('/v1/health/service/web')).body.split('"PeerName":""').length - 1, count)
+})
+
 void t.test('guards are those of every agent that a request passes', async t => {
   const guarded = (...allowWriteHttpFrom: readonly string[]): Partial<Settings> => ({
     http: { ...settingsWith().http, allowWriteHttpFrom },

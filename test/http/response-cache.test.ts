@@ -10,6 +10,7 @@ import { Query } from '../../src/http/request/query.js'
 import { contentKey } from '../../src/http/reads/reads.js'
 import { ResponseCache } from '../../src/http/reads/response-cache.js'
 import { serve, type Served } from './support/serve.js'
+import { consulVersions } from '../../src/consul-version.js'
 
 interface MovingTopic extends Topic {
   index: Topic['index']
@@ -55,15 +56,16 @@ void t.test('limits hold whatever is asked for, and what is used stays', t => {
   t.end()
 })
 
+const request = (path: string, search: string, pretty = false) => ({
+  path,
+  query: new Query(search),
+  pretty,
+  consul: consulVersions['1.10'],
+})
+
 void t.test('keys: what differs in content differs in key', t => {
   const key = (search: string): string =>
-    contentKey(
-      '/v1/health/service/web',
-      new Query(search),
-      false,
-      ['filter', 'near', 'node-meta', 'passing', 'tag'],
-      unfiltered,
-    )
+    contentKey(request('/v1/health/service/web', search), ['filter', 'near', 'node-meta', 'passing', 'tag'], unfiltered)
   t.equal(key('index=5&wait=1s&stale&token=secret&dc=dc1'), key(''), 'the manner of asking is no content')
   t.equal(
     new Set(
@@ -92,9 +94,9 @@ void t.test('keys: what differs in content differs in key', t => {
   ]) {
     t.equal(key(one ?? ''), key(other ?? ''), `${one} says what ${other} says`)
   }
-  const list = (search: string): string => contentKey('/v1/kv/a', new Query(search), false, ['recurse'], unfiltered)
+  const list = (search: string): string => contentKey(request('/v1/kv/a', search), ['recurse'], unfiltered)
   t.equal(list('recurse=1'), list('recurse&x=3'), 'what only has to be there is the same with any value')
-  t.not(contentKey('/a', new Query(''), true, [], unfiltered), contentKey('/a', new Query(''), false, [], unfiltered))
+  t.not(contentKey(request('/a', '', true), [], unfiltered), contentKey(request('/a', ''), [], unfiltered))
   t.end()
 })
 

@@ -11,6 +11,7 @@ import type { Settings } from '../../config/index.js'
 import type { ProxyOptions, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
 import type { Query } from '../request/query.js'
 import type { ApiRequest, Endpoint } from '../route.js'
+import { consulVersionName, consulVersions, type ConsulVersion } from '../../consul-version.js'
 
 export type ResolvedProxyOptions = ProxyOptions & Required<Omit<ProxyOptions, 'body'>>
 
@@ -50,6 +51,9 @@ export const agentHeader = 'muster-agent'
 
 /** Carries the `consul_version` of that agent. Agents that do not send it have the default version. */
 export const consulVersionHeader = 'muster-consul-version'
+
+export const consulOf = (header: string | string[] | undefined): ConsulVersion =>
+  consulVersions[consulVersionName(header?.toString())]
 
 /**
  * The destination of a request, and the error when none of its agents can be reached. The error is created lazily,

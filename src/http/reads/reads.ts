@@ -117,7 +117,7 @@ export class Reads {
     const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
     if (options.index > 0) read.authorize?.(caller)
     const aclFilter = ResultFilter.of(caller, request.shows)
-    const key = contentKey(request.path, request.query, request.pretty, read.shapedBy, aclFilter)
+    const key = contentKey(request, read.shapedBy, aclFilter)
     const cached = this.#deps.cache.body(key)
     const body = cached ?? (await this.#prepare(request, this.#source(read), read, key, aclFilter))
     const headers = this.#headers(options, body, caller, request)
@@ -156,7 +156,7 @@ export class Reads {
   /** Handles a read of this agent's local state, serialized once per change. */
   async own(request: ApiRequest, source: Source, shapedBy: Read['shapedBy'], build: Build): Promise<ApiResponse> {
     const aclFilter = ResultFilter.of(request.caller, request.shows)
-    const key = contentKey(request.path, request.query, request.pretty, shapedBy, aclFilter)
+    const key = contentKey(request, shapedBy, aclFilter)
     const body = this.#deps.cache.body(key) ?? (await this.#prepare(request, source, { build }, key, aclFilter))
     this.#deps.cacheResponse(request, key, body, [])
     return { kind: 'prepared', body, headers: aclFilterHeaders(outcome(body), request.caller, request.shows) }
@@ -198,7 +198,7 @@ export class Reads {
 
   async #current(request: ApiRequest, read: Read): Promise<PreparedBody> {
     const aclFilter = ResultFilter.of(await request.callerNow(), request.shows)
-    const key = contentKey(request.path, request.query, request.pretty, read.shapedBy, aclFilter)
+    const key = contentKey(request, read.shapedBy, aclFilter)
     return this.#deps.cache.body(key) ?? this.#prepare(request, this.#source(read), read, key, aclFilter)
   }
 
@@ -306,15 +306,13 @@ export type ShapingParameter = keyof typeof shaping
  * ignored repetitions and parameter order do not affect it.
  */
 export function contentKey(
-  path: string,
-  query: Query,
-  pretty: boolean,
+  { path, query, pretty, consul }: Pick<ApiRequest, 'path' | 'query' | 'pretty' | 'consul'>,
   shapedBy: readonly ShapingParameter[],
   aclFilter: Pick<ResultFilter, 'key'>,
 ): string {
   const names: readonly ShapingParameter[] = [...shapedBy, fromParameter]
   const shape = names.filter(name => query.has(name)).map(name => [name, ...relevantValues(name, query)])
-  return `${aclFilter.key}${pretty ? 'pretty' : 'plain'} ${path} ${shape.length === 0 ? '' : JSON.stringify(shape)}`
+  return `${aclFilter.key}${pretty ? 'pretty' : 'plain'} ${consul.reported} ${path} ${shape.length === 0 ? '' : JSON.stringify(shape)}`
 }
 
 function relevantValues(name: ShapingParameter, query: Query): readonly string[] {

@@ -4,7 +4,6 @@ import { json, type ApiResponse } from '../response/api-response.js'
 import type { Deps, ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
 import { cacheHit } from '../reads/cache-hit.js'
-import { fragmentsFor } from '../reads/fragments-for.js'
 import { itemFilter, buildFiltered } from '../reads/item-filter.js'
 import { readOptions } from '../reads/read-options.js'
 import { builtJson } from '../reads/reads.js'
@@ -13,6 +12,7 @@ import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '..
 import { catalogServiceJson, nodeServiceJson, nodeJson } from '../serializers/catalog-json.js'
 import type { Built } from '../response/prepared-body.js'
 import { jsonList } from '../response/body-serializer.js'
+import type { Fragments } from '../serializers/fragments.js'
 
 /** Reads of `/v1/catalog/*`. */
 export const catalogRoutes = (deps: Deps): readonly Route[] => [
@@ -98,7 +98,7 @@ function datacenters({ membership, settings }: Deps, { query, header }: ApiReque
 
 function nodes(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, settings, filterWork } = deps
-  const fragments = fragmentsFor(deps, request)
+  const fragments = deps.fragmentsFor(request)
   const filter = itemFilter(request.query, 'node', filterWork)
   const byMeta = nodeMetaFilter(request.query)
   const { datacenter, nodeName } = settings()
@@ -181,7 +181,7 @@ function tagsByName(instances: readonly { readonly service: Service }[]): Readon
 
 function service(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, settings, filterWork } = deps
-  const fragments = fragmentsFor(deps, request)
+  const fragments = deps.fragmentsFor(request)
   const name = required(request.rest, 'Missing service name')
   const filter = itemFilter(request.query, 'catalogService', filterWork)
   const { datacenter, nodeName } = settings()
@@ -233,10 +233,10 @@ function readNode(
   deps: ReadDeps,
   request: ApiRequest,
   absent: string,
-  show: (found: Node, services: readonly Service[], fragments: ReturnType<typeof fragmentsFor>) => string,
+  show: (found: Node, services: readonly Service[], fragments: Fragments) => string,
 ): Promise<ApiResponse> {
   const { catalog, reads } = deps
-  const fragments = fragmentsFor(deps, request)
+  const fragments = deps.fragmentsFor(request)
   const name = required(request.rest, 'Missing node name')
   const filter = itemFilter(request.query, 'nodeService', deps.filterWork)
   return reads.answer(request, {

@@ -2,7 +2,6 @@ import { isPassing, type Check, type CatalogReads, type Topic } from '../../cata
 import type { ApiResponse } from '../response/api-response.js'
 import type { ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
-import { fragmentsFor } from '../reads/fragments-for.js'
 import { itemFilter, buildFiltered } from '../reads/item-filter.js'
 import { type Read } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
@@ -67,7 +66,7 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
 
 function instances(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, settings, filterWork } = deps
-  const fragments = fragmentsFor(deps, request)
+  const fragments = deps.fragmentsFor(request)
   const name = required(request.rest, 'Missing service name')
   const filter = itemFilter(request.query, 'healthEntry', filterWork)
   const passing = request.query.flag('passing', 'Invalid value for ?passing')
@@ -131,12 +130,13 @@ function inState(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
 }
 
 function checks(
-  { catalog, reads, fragments, settings, filterWork }: ReadDeps,
+  { catalog, reads, fragmentsFor, settings, filterWork }: ReadDeps,
   request: ApiRequest,
   watched: Pick<Read, 'topic' | 'coarse'>,
   find: () => readonly Check[],
 ): Promise<ApiResponse> {
   const filter = itemFilter(request.query, 'check', filterWork)
+  const fragments = fragmentsFor(request)
   const onNode = nodeMetaPredicate(catalog, request)
   return reads.answer(request, {
     ...watched,

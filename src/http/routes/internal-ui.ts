@@ -14,6 +14,7 @@ import { sessionJson } from '../serializers/session-json.js'
 import { checkJson, healthEntryJson, nodeServiceJson } from '../serializers/catalog-json.js'
 import { jsonList } from '../response/body-serializer.js'
 import { localityJson } from '../../catalog/model/locality.js'
+import type { Fragments } from '../serializers/fragments.js'
 
 /** `/v1/internal/ui/*`: aggregated node, service and session data for the web UI. */
 export const internalUiRoutes = (deps: Deps): readonly Route[] => [
@@ -160,7 +161,7 @@ function nodes(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
           .map(one => nodeDetails(deps, one, aclFilter)),
         nodeInfoJson,
         isClientWaiting,
-        chosen => jsonList(chosen, one => nodeInfo(deps, one)),
+        chosen => jsonList(chosen, one => nodeInfo(deps.fragmentsFor(request), one)),
       ),
   })
 }
@@ -175,7 +176,7 @@ function node(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
       const found = catalog.nodes.find(name)
       return found === undefined || !aclFilter.sees('node', found.node)
         ? { status: 404, type: '', bytes: Buffer.alloc(0) }
-        : builtJson(nodeInfo(deps, nodeDetails(deps, found, aclFilter)))
+        : builtJson(nodeInfo(deps.fragmentsFor(request), nodeDetails(deps, found, aclFilter)))
     },
   })
 }
@@ -261,7 +262,7 @@ const nodeInfoJson = ({ node, services, checks }: NodeDetails) => ({
 })
 
 /** Serializes {@link nodeInfoJson} from cached fragments. */
-function nodeInfo({ fragments }: Deps, { node, services, checks }: NodeDetails): string {
+function nodeInfo(fragments: Fragments, { node, services, checks }: NodeDetails): string {
   const [shownServices, shownChecks] = [
     services.map(one => fragments.service(one)),
     checks.map(one => fragments.check(one)),

@@ -32,7 +32,6 @@ export const nodeServiceJson = (service: Service) => ({
   EnableTagOverride: service.enableTagOverride,
   Proxy: proxyJson(service.mesh?.proxy),
   Connect: service.mesh?.connect ?? {},
-  PeerName: '',
   CreateIndex: service.created,
   ModifyIndex: service.modified,
 })
@@ -94,7 +93,6 @@ export const checkJson = (check: SerializableCheck) => ({
   ...statusSinceJson(check),
   ExposedPort: 0,
   Definition: check.definition,
-  PeerName: '',
   CreateIndex: check.created,
   ModifyIndex: check.modified,
 })

@@ -1,12 +1,6 @@
-import {
-  noTranslation,
-  type Check,
-  type Instance,
-  type Node,
-  type AddressTranslation,
-  type Service,
-} from '../../catalog/index.js'
+import { type Check, type Instance, type Node, type AddressTranslation, type Service } from '../../catalog/index.js'
 import { catalogServiceJson, checkJson, nodeServiceJson, nodeJson } from './catalog-json.js'
+import type { ConsulVersion } from '../../consul-version.js'
 
 /**
  * Caches the JSON of each catalog entry for its lifetime. Entries are immutable, so a change to one of a thousand
@@ -15,12 +9,14 @@ import { catalogServiceJson, checkJson, nodeServiceJson, nodeJson } from './cata
 export class Fragments {
   readonly #datacenter: string
   readonly #translation: AddressTranslation
+  readonly #localEntry: ConsulVersion['localEntry']
   readonly #nodes = new WeakMap<Node, string>()
   readonly #services = new WeakMap<Service, string>()
   readonly #checks = new WeakMap<Check, string>()
   readonly #catalogServices = new WeakMap<Service, { readonly node: Node; readonly json: string }>()
 
-  constructor(datacenter: string, seen: AddressTranslation = noTranslation) {
+  constructor(datacenter: string, seen: AddressTranslation, { localEntry }: ConsulVersion) {
+    this.#localEntry = localEntry
     this.#datacenter = datacenter
     this.#translation = seen
   }
@@ -32,12 +28,15 @@ export class Fragments {
 
   /** {@link nodeServiceJson} */
   service(service: Service): string {
-    return cachedJson(this.#services, service, () => nodeServiceJson(this.#translation.service(service)))
+    return cachedJson(this.#services, service, () => ({
+      ...nodeServiceJson(this.#translation.service(service)),
+      ...this.#localEntry,
+    }))
   }
 
   /** {@link checkJson} */
   check(check: Check): string {
-    return cachedJson(this.#checks, check, () => checkJson(check))
+    return cachedJson(this.#checks, check, () => ({ ...checkJson(check), ...this.#localEntry }))
   }
 
   /** {@link catalogServiceJson} */

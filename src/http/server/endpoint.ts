@@ -2,7 +2,7 @@ import type { Caller } from '../../acl/model/access.js'
 import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
 import { unrestrictedCaller, checkAccessRequirements } from '../../acl/policy/index.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { consulVersionName, consulVersions, type ConsulVersion } from '../../consul-version.js'
+import { consulVersions, type ConsulVersion } from '../../consul-version.js'
 import type {
   InternalResponse,
   BatchSource,
@@ -22,6 +22,7 @@ import { DisconnectSignals } from './disconnect-signals.js'
 import type { Deps } from '../deps.js'
 import {
   agentHeader,
+  consulOf,
   consulVersionHeader,
   homeDestination,
   destination,
@@ -376,9 +377,6 @@ function requestOf(
     shows: operation.shows,
   }
 }
-
-const consulOf = (header: string | string[] | undefined): ConsulVersion =>
-  consulVersions[consulVersionName(header?.toString())]
 
 function unknownPath({ consul, path }: ParsedTarget): ApiResponse {
   const body = consul.unknownPath(path)

@@ -9,6 +9,7 @@ import type { CacheResponse } from '../reads/reads.js'
 import type { ResponseCache } from '../reads/response-cache.js'
 import { Guards } from '../middleware/guards.js'
 import { preparedHeaders } from './send.js'
+import { consulVersions, type ConsulVersion } from '../../consul-version.js'
 
 /** State derived from the settings; rebuilt when they change. */
 export interface Prepared {
@@ -24,6 +25,10 @@ export function prepare(settings: Settings, log: Logger): Prepared {
   return { settings, guards: new Guards(settings), common: headers }
 }
 
+/** Separates the cached responses for agents with another `consul_version`. */
+export const versionPrefix = (consul: ConsulVersion, own: Settings): string =>
+  consul === consulVersions[own.consulVersion] ? '' : `${consul.reported} `
+
 /** Caches responses by request target and, where it matters, by caller. */
 export const responseCacher =
   (cache: ResponseCache, callers: Callers, prepared: () => Prepared): CacheResponse =>
@@ -37,7 +42,7 @@ export const responseCacher =
       return
     const all = [...common, ...(body.built.headers ?? []), ...headers]
     const worthwhile = body.built.bytes.length >= minGzipBytes && body.built.type !== ''
-    cache.cacheResponse(callers.readerOf(request.caller) + request.url, key, {
+    cache.cacheResponse(versionPrefix(request.consul, settings) + callers.readerOf(request.caller) + request.url, key, {
       body,
       accepts: request.accepts,
       plain: preparedHeaders(body, all),

@@ -1,12 +1,6 @@
 import type { AgentApi } from '../../agent/index.js'
 import { PermissionWatch } from '../../acl/store/index.js'
-import {
-  wanTranslation,
-  type CatalogReads,
-  type CatalogWrites,
-  type RemoteDatacenters,
-  type UserEvent,
-} from '../../catalog/index.js'
+import { type CatalogReads, type CatalogWrites, type RemoteDatacenters, type UserEvent } from '../../catalog/index.js'
 import {
   EventLog,
   catalogFeed,
@@ -39,13 +33,15 @@ import { RequestLimiter } from '../middleware/request-limits.js'
 import { createFilterWork } from '../reads/item-filter.js'
 import { Reads } from '../reads/reads.js'
 import { ResponseCache } from '../reads/response-cache.js'
-import { responseCacher, prepare, type Prepared } from './prepared.js'
+import { responseCacher, versionPrefix, prepare, type Prepared } from './prepared.js'
 import { Router } from './router.js'
 import { allRoutes } from '../routes/index.js'
 import { webUiRoutes } from '../routes/web-ui.js'
 import { UnreadResponses, type UnreadLimits } from '../response/unread-responses.js'
-import { Fragments } from '../serializers/fragments.js'
+import { createFragments } from '../reads/fragments-for.js'
 import { BodySerializer } from '../response/body-serializer.js'
+import { headerValue } from '../header-list.js'
+import { consulOf, consulVersionHeader } from '../middleware/forwarding.js'
 
 export interface HttpServerOptions {
   readonly settings: Settings
@@ -176,8 +172,7 @@ class AgentHttpServer implements HttpServer {
       settings: () => this.#prepared.settings,
       events: this.#eventLog(options),
       filterWork: createFilterWork(),
-      fragments: new Fragments(settings.datacenter),
-      remoteFragments: new Fragments(settings.datacenter, wanTranslation),
+      fragmentsFor: createFragments(() => this.#prepared.settings),
       closing: this.#closing.signal,
       forwarding: options.forward ?? {},
       lastContact,
@@ -194,7 +189,11 @@ class AgentHttpServer implements HttpServer {
     this.#endpoints = new Endpoints(this.#endpointDeps(), router, this.#callers, () => this.#prepared, local)
     this.#fastPath = new FastPath({
       cache: this.#cache,
-      reader: (headers, isForwarded) => this.#callers.readerWith(headers, isForwarded),
+      reader: (headers, isForwarded) => {
+        const reader = this.#callers.readerWith(headers, isForwarded)
+        if (reader === undefined || !isForwarded) return reader
+        return versionPrefix(consulOf(headerValue(headers, consulVersionHeader)), this.#prepared.settings) + reader
+      },
       fastPath: this.#cacheCondition(knownLeader, local),
       slowPath: (request, response, port) => {
         void this.#endpoints.run(request, response, port)
