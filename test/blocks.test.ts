@@ -103,7 +103,11 @@ const judges: Readonly<Record<string, Judge>> = {
     script({ ...block, text: text.match(/(?<=^\$ ).*/gm)?.join('\n') ?? '' }, where),
   'yaml': (block, where) => {
     defaultLoadersSync['.yaml'](where, block.text)
-    return triedBy('test/monitoring.test.ts', 'test/packaging/ci.test.ts')(block, where)
+    return triedBy(
+      'test/monitoring.test.ts',
+      'test/packaging/ci.test.ts',
+      'test/e2e/compose.long.test.ts',
+    )(block, where)
   },
   'conf': lines,
   'http': recorded,
