@@ -54,14 +54,27 @@ t.test("the manual's example works, and its secret is shown and persisted nowher
   writeConf(`${agent.conf}/more.json`, {
     check: { name: 'more', http: 'http://127.0.0.1:${PORT}/', interval: '1s', expect },
   })
+  fs.writeFileSync(`${secret}.pem`, 'sesame-first-line\nsesame-second-line\n')
+  const contents = `key \${file:${secret}.pem}`
+  writeConf(`${agent.conf}/template.json`, { template: { contents, destination: 'out', command: 'cat out' } })
   const plan = await muster(['plan', flag], { agent })
   t.match(plan, { code: 2, out: /~ service orders[^]*expect.body of more: <hidden>[^]*dogstatsd_tags/ })
+  t.match(plan.out, '+key <hidden>')
   const reload = await muster(['reload', '-format=json'], { agent })
   await until('the new secret is accepted', async () => (await passing()).length > 0)
 
-  const urls = ['self', 'config', 'config/settings', 'checks', 'plan', `config/file?path=${agent.conf}/orders.json5`]
+  await until('the command has run', async () => (await get('/v1/agent/templates')).includes('"Output":"key '))
+  const urls = [
+    'templates',
+    'self',
+    'config',
+    'config/settings',
+    'checks',
+    'plan',
+    `config/file?path=${agent.conf}/orders.json5`,
+  ]
   const shown = await Promise.all(urls.map(url => get(`/v1/agent/${url}`)))
-  t.match(shown[2], /dogstatsd_tags","Value":\["<hidden>"\]/)
+  t.match(shown[3], /dogstatsd_tags","Value":\["<hidden>"\]/)
   await agent.stop()
   const persisted = fs
     .readdirSync(agent.dataDir, { recursive: true, withFileTypes: true })

@@ -4,6 +4,7 @@ import { isObject } from '../data/plain-data.js'
 const hidden = '<hidden>'
 /** A shorter secret is masked only where it is a whole value, since it occurs by chance in any text. */
 const shortestEmbedded = 4
+const shortestLine = 8
 const maxForms = 10_000
 
 /** Values that must not be shown under any key. A replaced secret stays, since it may still be in use. */
@@ -27,7 +28,9 @@ export class SecretValues {
     // Unlike encodeURI, these accept any string.
     const url = new URL('http://host/')
     url.pathname = url.search = `/${secret}`
-    for (const form of [secret, secret.toLowerCase(), quoted, url.pathname.slice(1), url.search.slice(2)]) {
+    // A diff puts a mark before each line.
+    const lines = secret.split(/\r?\n/).filter(line => line.length >= shortestLine)
+    for (const form of [...lines, secret, secret.toLowerCase(), quoted, url.pathname.slice(1), url.search.slice(2)]) {
       this.#forms.delete(form)
       if (form !== '') this.#forms.add(form)
     }

@@ -137,15 +137,16 @@ async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequ
 
 async function plan({ agent, templates }: Deps, { caller }: ApiRequest): Promise<ApiResponse> {
   const planned = await agent.plan()
+  const { secrets } = agent.expansion
   const { previews = [], diagnostics = [] } = (await templates?.plan(planned.templates)) ?? {}
   const report = new ConfigFilter(caller, agent).plan({
     ...planned,
-    diagnostics: [...planned.diagnostics, ...diagnostics],
+    diagnostics: [...planned.diagnostics, ...diagnostics.map(one => ({ ...one, message: secrets.mask(one.message) }))],
   })
   const reveal = revealTo(caller)
   return json({
     ...withLegacyFields(planJson(report, agent.expansion)),
-    Templates: previews.map(one => templatePreviewJson(one, reveal)),
+    Templates: secrets.maskAll(previews.map(one => templatePreviewJson(one, reveal))),
   })
 }
 

@@ -18,7 +18,8 @@ export const agentTemplateRoutes = (deps: Deps): readonly Route[] => [
       shows: 'nothing secret',
       answer: ({ caller }) => {
         const reveal = revealTo(caller)
-        return json((deps.templates?.statuses() ?? []).map(status => templateJson(status, reveal)))
+        const statuses = (deps.templates?.statuses() ?? []).map(status => templateJson(status, reveal))
+        return json(deps.agent.expansion.secrets.maskAll(statuses))
       },
     },
   },
