@@ -19,7 +19,7 @@ export const command: Command = {
     'Explains why a service is or is not in the DNS answers of the agent. For each instance, shows where it is declared, whether it is synced, its checks with their last change, maintenance, priority, the ACL decision for the DNS token, and the names that resolve to it.',
   exits: [
     [0, 'at least one instance is in DNS'],
-    [1, 'unknown, because a request to the agent failed'],
+    [1, 'unknown, because a request to the agent failed or your token may not read the instances'],
     [2, 'no instance is in DNS'],
   ],
   examples: [
@@ -34,22 +34,31 @@ export const command: Command = {
     if (name === '' || more.length > 0)
       throw new MusterError('USAGE', 'exactly one service name is required', { hint: 'e.g. muster explain web' })
     const explanation = explain(name, await collectFacts(await Client.connect(flags, io), name))
+    const [, service] = /(?:^|\.)_?([^._][^.]*)(?:\._tcp)?\.service\../i.exec(name) ?? []
+    if (service !== undefined && explanation.Instances.length === 0)
+      throw new MusterError('USAGE', `"${name}" is a DNS name, not a service name`, {
+        hint: `run muster explain ${service}`,
+      })
     if (json) printJson(io, explanation)
     else io.out(text(explanation, Date.now()))
+    if (explanation.InDNS === null) return 1
     return explanation.InDNS ? 0 : 2
   },
 }
 
 const lines = (all: readonly string[]): string => all.map(line => `${printable(line)}\n`).join('')
 
+function summary({ Service, Name, InDNS, Instances }: Explanation): string {
+  if (InDNS === null) return `${Name} may be in DNS: your token may not read all of its instances`
+  if (Instances.length === 0)
+    return `${Name} is not in DNS: neither the catalog nor this agent has a service "${Service}"`
+  const answered = Instances.filter(one => one.InDNS).length
+  return `${Name} is ${InDNS ? '' : 'not '}in DNS: ${answered} of ${count(Instances.length, 'instance')}`
+}
+
 function text(explanation: Explanation, now: number): string {
-  const { Service, Name, Instances, Notes } = explanation
-  const answered = Instances.filter(({ InDNS }) => InDNS).length
-  const summary =
-    Instances.length === 0
-      ? `${Name} is not in DNS: neither the catalog nor this agent has a service "${Service}"`
-      : `${Name} is ${answered === 0 ? 'not ' : ''}in DNS: ${answered} of ${count(Instances.length, 'instance')}`
-  const head = lines([summary, ...Notes.map(note => `Note: ${note}`)])
+  const { Instances, Notes } = explanation
+  const head = lines([summary(explanation), ...Notes.map(note => `Note: ${note}`)])
   return [head, ...Instances.map(one => instanceText(one, explanation, now))].join('\n')
 }
 

@@ -38,14 +38,15 @@ export interface InstanceExplanation {
 export interface Explanation {
   readonly Service: string
   readonly Name: string
-  readonly InDNS: boolean
+  /** null if that depends on instances that the caller's token may not read. */
+  readonly InDNS: boolean | null
   /** The accessor ID of the DNS token; omitted without ACLs. */
   readonly DNSToken?: string
   readonly Instances: readonly InstanceExplanation[]
   readonly Notes: readonly string[]
 }
 
-export function explain(name: string, { instances, dns, notes }: Facts): Explanation {
+export function explain(name: string, { instances, isPartial, dns, notes }: Facts): Explanation {
   const domain = dns?.Domain ?? 'consul'
   const reasons = new Map(instances.map(one => [one, reasonsAgainst(one, dns)]))
   const answered = instances.filter(one => reasons.get(one)?.length === 0)
@@ -57,7 +58,7 @@ export function explain(name: string, { instances, dns, notes }: Facts): Explana
   return {
     Service: name,
     Name: `${name.toLowerCase()}.service.${domain}`,
-    InDNS: answered.length > 0,
+    InDNS: answered.length > 0 || (isPartial && !excludesAll(name, dns) ? null : false),
     ...(dns?.Token && { DNSToken: dns.Token.AccessorID }),
     Instances: instances.map(instance => {
       const { node, nodeAddress, service, declared, checks } = instance
@@ -87,6 +88,9 @@ export function explain(name: string, { instances, dns, notes }: Facts): Explana
     Notes: notes,
   }
 }
+
+const excludesAll = (name: string, dns: DnsFacts | undefined): boolean =>
+  dns?.Enabled === false || dns?.Token?.Valid === false || dns?.Token?.DeniedServices.includes(name) === true
 
 const priorityOf = ({ Priority = defaultPriority }: ServiceRow): number => Priority
 

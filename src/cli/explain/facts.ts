@@ -60,6 +60,8 @@ export interface DnsFacts {
 
 export interface Facts {
   readonly instances: readonly InstanceFacts[]
+  /** Whether the caller's token may hide instances. */
+  readonly isPartial: boolean
   /** Undefined without agent:read, or on an older agent. */
   readonly dns: DnsFacts | undefined
   /** What could not be found out, and possible reasons why there is no instance. */
@@ -82,12 +84,15 @@ const optional = <Body>(client: Client, path: string, query: Query = {}): Promis
 /** @throws MusterError if the agent or the catalog is unreachable */
 export async function collectFacts(client: Client, name: string): Promise<Facts> {
   // DNS answers from the local copy of the catalog too, also without a leader.
-  const [health, services, checks, denials] = await Promise.all([
-    client.get<readonly HealthRow[]>(`/v1/health/service/${encodeURIComponent(name)}`, { stale: '' }),
+  const [{ headers, bytes }, services, checks, denials] = await Promise.all([
+    client.download(`/v1/health/service/${encodeURIComponent(name)}`, { stale: '' }),
     client.get<Record<string, ServiceRow>>('/v1/agent/services'),
     client.get<Record<string, CheckRow>>('/v1/agent/checks'),
     readDenials(client),
   ])
+  const health = JSON.parse(bytes.toString('utf8')) as readonly HealthRow[]
+  // A request without a token gets only the hint.
+  const isPartial = 'x-consul-results-filtered-by-acls' in headers || 'x-muster-hint' in headers
   const own = Object.values(services).filter(({ Service }) => sameName(Service, name))
   const localChecks = Object.values(checks)
   const names = [name, ...own.map(one => one.Service), ...health.map(one => one.Service.Service)]
@@ -131,9 +136,10 @@ export async function collectFacts(client: Client, name: string): Promise<Facts>
           `the DNS settings and the DNS token were not checked, which requires ${isOld ? 'a newer agent' : 'agent:read'}`,
         ]
       : []),
-    ...(instances.length === 0 ? await absenceNotes(client, name) : []),
+    ...(isPartial ? [`to see every instance, use a token with service:read on "${name}" and node:read`] : []),
+    ...(instances.length === 0 && !isPartial ? await absenceNotes(client, name) : []),
   ]
-  return { instances, dns, notes }
+  return { instances, isPartial, dns, notes }
 }
 
 async function declaredOn(client: Client, { Node, Service, Checks }: HealthRow): Promise<ServiceRow | string> {
@@ -171,6 +177,6 @@ async function absenceNotes(client: Client, name: string): Promise<readonly stri
     ...(sources ?? []).flatMap(one =>
       one.Error === undefined ? [] : `the container engine is unreachable: ${one.Error}`,
     ),
-    'if another node declares it, run this command there; with ACLs, your token needs service:read and node:read',
+    'if another node declares it, run this command there; with ACLs, pass a token that may read it and its nodes',
   ]
 }
