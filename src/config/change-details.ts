@@ -9,9 +9,10 @@ const portText = (one: NamedPort): string => `${one.name}=${one.port}${one.defau
 
 type Values = readonly (readonly [key: string, value: string])[]
 
-/** The keys that decide where clients go, each with its value as one line. */
+/** The keys whose changes are listed, each with its value as one line. */
 const serviceValues = (service: ServiceDefinition | undefined): Values => [
   ['ports', service?.ports?.map(portText).join(', ') ?? 'none'],
+  ['locality', [service?.locality?.region, service?.locality?.zone].filter(Boolean).join('/') || 'none'],
   ['priority', String(service?.priority ?? defaultPriority)],
   ['tags_from_checks', service?.tagChecks?.map(({ tag, check }) => `${tag} (${check.kind.type})`).join(', ') ?? 'none'],
   ...(service === undefined ? [] : allChecks(service).flatMap(checkValues)),

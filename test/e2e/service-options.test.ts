@@ -81,10 +81,10 @@ t.test('ports, locality and priority from files, the API and the catalog', async
   })
 
   await t.test('a change of one port is planned and reaches the catalog', async t => {
-    writeConf(path.join(agent.conf, 'web.hcl'), hcl.replace('90', '91'))
+    writeConf(path.join(agent.conf, 'web.hcl'), hcl.replace('90', '91').replace('eu-1', 'eu-2'))
     t.match(
       (await muster(['plan'], { agent })).out,
-      /~ service web .*\n {4}ports: http=80 \(default\), metrics=90 -> http=80 \(default\), metrics=91\n/,
+      /~ service web .*\n {4}ports: http=80 \(default\), metrics=90 -> http=80 \(default\), metrics=91\n {4}locality: eu\/eu-1 -> eu\/eu-2\n/,
     )
     await muster(['reload'], { agent })
     t.match((await dig(agent, '_metrics._tcp.web.service.consul', 'SRV')).answer, [/SRV 2 1 91 /])

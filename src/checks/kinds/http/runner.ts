@@ -73,7 +73,7 @@ function evaluate(
   const missed = missedExpectation(expect, { code, headers, body: Buffer.concat(body), latency })
   const keys = Object.keys(expect).join(', ').replace('maxLatency', 'max_latency')
   return missed === undefined
-    ? { status, note: `, as expected (${keys}).` }
+    ? { status, note: keys && `, as expected (${keys}).` }
     : { status: 'critical', note: `, ${missed}.` }
 }
 

@@ -81,6 +81,7 @@ t.test('against a server', async t => {
       'passing',
       '302 Found, as expected (status, headers).',
     ],
+    ['/200', {}, 'passing', '200 OK Output'],
     ['/302', { status: [200] }, 'passing', '200 OK, as expected (status).'],
     ['/endless', { body: '^ready' }, 'passing', '200 OK, as expected (body).', '1h'],
     ['/stalled', { max_latency: '1ms' }, 'critical', '200 OK, expected max_latency 1ms, found', '1s'],
