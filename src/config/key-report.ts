@@ -8,7 +8,7 @@ import { formatOf } from './read/listing.js'
 import { normalize } from './read/normalize.js'
 import { parseDocument } from './read/syntax/index.js'
 import type { Diagnostic, Origin } from './types.js'
-import { validatePaths } from './validate.js'
+import { validatePaths, type LoadOptions } from './validate.js'
 
 /**
  * The status of a key: `kept` works as written, `respelled` works but is deprecated, `idle` has no effect, and
@@ -36,8 +36,8 @@ export interface KeyReport {
  * Classifies each key of the config files and attaches its `validate` diagnostics. Keys whose diagnostics were cut off
  * by the display limit are still classified.
  */
-export function classifyKeys(paths: readonly string[]): KeyReport {
-  const { diagnostics, files } = validatePaths(paths)
+export function classifyKeys(paths: readonly string[], options: Pick<LoadOptions, 'expandFrom'> = {}): KeyReport {
+  const { diagnostics, files } = validatePaths(paths, options)
   const said = grouped(diagnostics, ({ at }) => at?.file)
   const keys = files.flatMap(file => keysOf(file, said.get(file) ?? []))
   const told = new Set(keys.flatMap(({ notes }) => notes))

@@ -4,7 +4,9 @@ import fc from 'fast-check'
 import t from 'tap'
 import { validateText } from '../../src/config/index.js'
 import { readContent } from '../../src/config/read/content.js'
+import { withoutSecretValues } from '../../src/lib/syntax/secret-spans.js'
 import { SecretValues } from '../../src/lib/text/secret-values.js'
+import { withoutRequestSecrets } from '../../src/lib/text/secret-words.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { findings, openConf, states } from './support.js'
 
@@ -135,4 +137,31 @@ t.test('masking', async t => {
   t.equal(secrets.mask('?a%20b/%22C%22 a b/\\"C\\" hidden-too hidden 81'), '?<hidden> <hidden> <hidden> <hidden> 81')
   t.strictSame(secrets.maskAll({ hidden: ['81', 81, null] }), { hidden: ['<hidden>', 81, null] })
   t.strictSame(secrets.maskAll([81, 82], { numbers: true }), ['<hidden>', 82])
+})
+
+t.test('a variable is a secret where a URL, header or argument holds one', async t => {
+  const cases = {
+    'http://u:${V}@host/': true,
+    'http://host/?a=${NAME}&token=${V}': true,
+    'curl -H "Authorization: Bearer ${V}" ${NAME}': true,
+    'http://${V:-u}@${NAME}:${PORT}/?a=${V}': false,
+  }
+  for (const [notes, isSecret] of Object.entries(cases)) {
+    const secrets = new SecretValues()
+    readContent('f', JSON.stringify({ check: { notes } }), 'json', { env: { ...env, V: 'sesame' }, secrets })
+    t.strictSame(secrets.forms, isSecret ? ['sesame'] : [], notes)
+  }
+})
+
+t.test('the name in a reference is not taken for the key of a secret', async t => {
+  for (const reference of ['${DB_PASSWORD}', '${file:/run/secrets/token}', '${NAME:-default}']) {
+    const text = `service { name = "a" tags = ["${reference}"] check { ttl = "often" } }`
+    t.equal(withoutSecretValues(text), text)
+    t.match(validateText('f', text, 'hcl').diagnostics, [{ message: /^"ttl" must be .* "often"/ }])
+  }
+})
+
+t.test('a password with an at sign is masked whole', async t => {
+  t.equal(withoutRequestSecrets('GET http://u:p@ss@host/a@b'), 'GET http://u:<hidden>@host/a@b')
+  t.equal(withoutSecretValues('http = "http://u:p@ss@host/a@b"'), 'http = "http://u:****@host/a@b"')
 })

@@ -44,6 +44,12 @@ t.test("the manual's example works, and its secret is shown and persisted nowher
     err: /orders\.json5:6:12 .*"STAGE" is not set/,
   })
   t.match(await muster(['doctor', flag, agent.conf], { env, agent }), { out: /ok +configuration/ })
+  t.match(await muster(['check-config', flag, agent.conf], { env }), { code: 0, out: /service\.port/ })
+  const manual = path.join(agent.directory, 'manual.json')
+  writeConf(manual, { service: { name: 'manual-${STAGE}', port: '${PORT}' } })
+  t.match(await muster(['services', 'register', flag, manual], { env, agent }), { code: 0 })
+  t.hasStrict(JSON.parse(await get('/v1/agent/service/manual-blue')), { Port: port })
+  t.match(await muster(['services', 'deregister', flag, manual], { env, agent }), { code: 0, out: /manual-blue/ })
   const checked = await muster(['check', flag, `${agent.conf}/orders.json5`], { env })
   t.match(checked, { code: 0, out: /you sent Bearer <hidden>/ })
 

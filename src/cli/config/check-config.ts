@@ -5,6 +5,7 @@ import {
   diagnosticLine,
   diagnosticText,
   classifyKeys,
+  expandEnvFlag,
   type ClassifiedKey,
   type KeyStatus,
 } from '../../config/index.js'
@@ -12,6 +13,7 @@ import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
 import { count } from '../../lib/text/count.js'
+import { expansionOf } from './expansion.js'
 
 export const command: Command = {
   usage: 'check-config [options] PATH...',
@@ -27,11 +29,11 @@ export const command: Command = {
     ['muster check-config -format=json /etc/consul.d', 'for scripts'],
   ],
   interspersed: true,
-  flags: [formatFlag],
+  flags: [formatFlag, expandEnvFlag],
   run(flags, io) {
     const paths = flags.positional
     if (paths.length === 0) throw new MusterError('USAGE', 'Must specify at least one config file or directory')
-    const { keys, others, files } = classifyKeys(paths)
+    const { keys, others, files } = classifyKeys(paths, expansionOf(flags, io))
     if (wantsJson(flags)) {
       const shown = keys.map(({ key, fate, notes, at }) => ({
         Key: key,

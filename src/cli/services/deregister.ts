@@ -1,3 +1,4 @@
+import { expandEnvFlag } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagValue } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
@@ -75,6 +76,7 @@ export const command: Command = {
       placeholder: 'NODE',
       help: "node that has the service (default: the agent's, or else the only node that has it)",
     },
+    expandEnvFlag,
     ...clientFlags,
     ...serverFlags,
     ...tenancyFlags,
@@ -84,7 +86,7 @@ export const command: Command = {
     if (id === '' && flags.positional.length === 0)
       throw new MusterError('USAGE', 'Service deregistration requires at least one argument or flags.')
     if (id !== '' && flags.positional.length > 0) throw new MusterError('USAGE', 'Cannot specify both -id and files')
-    const ids = id !== '' ? [id] : (await servicesInFiles(flags.positional, io)).map(service => service.id)
+    const ids = id !== '' ? [id] : (await servicesInFiles(flags, io)).map(service => service.id)
     const client = await Client.connect(flags, io)
     const services = await client.get<Record<string, unknown>>('/v1/agent/services')
     let code = 0

@@ -1,3 +1,4 @@
+import { expandEnvFlag } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { Client } from '../api/client.js'
@@ -28,6 +29,7 @@ export const command: Command = {
       placeholder: 'KEY=ADDRESS:PORT',
       help: 'an address by network name; repeatable',
     },
+    expandEnvFlag,
     ...clientFlags,
     ...serverFlags,
     ...tenancyFlags,
@@ -39,7 +41,7 @@ export const command: Command = {
     if (name !== '' && flags.positional.length > 0)
       io.err('note: muster services register ignores -name when files are given\n')
     const bodies =
-      flags.positional.length > 0 ? (await servicesInFiles(flags.positional, io)).map(toApi) : [fromFlags(name, flags)]
+      flags.positional.length > 0 ? (await servicesInFiles(flags, io)).map(toApi) : [fromFlags(name, flags)]
     const client = await Client.connect(flags, io)
     for (const body of bodies) {
       await client.put('/v1/agent/service/register', {}, body)

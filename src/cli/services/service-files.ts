@@ -1,16 +1,20 @@
 import path from 'node:path'
 import { MusterError } from '../../lib/errors.js'
 import { ConfigSource, diagnosticLine, type ServiceDefinition } from '../../config/index.js'
+import type { ParsedFlags } from '../../lib/process/flags.js'
+import { expansionOf } from '../config/expansion.js'
 import type { Io } from '../output/io.js'
 import { serviceOptionsJson } from '../../catalog/model/service-options.js'
 
 /**
- * Reads and validates the services in the given files as an agent would.
+ * Reads and validates the services in the files that the arguments name, as an agent would.
  * @throws MusterError CLI_FILES listing all errors, one per line
  */
-export function servicesInFiles(paths: readonly string[], io: Io): Promise<readonly ServiceDefinition[]> {
+export function servicesInFiles(flags: ParsedFlags, io: Io): Promise<readonly ServiceDefinition[]> {
+  const paths = flags.positional
   const source = new ConfigSource({
     paths: paths.map(file => path.resolve(io.cwd, file)),
+    ...expansionOf(flags, io),
     flags: { values: new Map(), positional: [] },
     hostname: 'localhost',
     lastGood: { all: () => [], set: () => undefined },

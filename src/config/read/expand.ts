@@ -6,7 +6,7 @@ import { readSmallFile } from '../../lib/fs/small-files.js'
 import type { FlagSpec } from '../../lib/process/flags.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
-import { secretWords } from '../../lib/text/secret-words.js'
+import { secretWords, withoutRequestSecrets } from '../../lib/text/secret-words.js'
 import { quote, type KeyDiagnostic } from './key-diagnostic.js'
 import { nodeAt, type Path } from './keys.js'
 import { sizeLimit } from './syntax/index.js'
@@ -85,15 +85,22 @@ function expandText(text: string, path: Path, context: Context): unknown {
         .slice(-2)
         .join('.'),
     )
-  const expanded = text.replace(references, (_all, inside: string | undefined, close: string) => {
+  const shown = offsetsOutsideSecrets(text)
+  const expanded = text.replace(references, (_all, inside: string | undefined, close: string, offset: number) => {
     if (inside === undefined) return '$'
     const found = resolve(close === '' ? '' : inside, context)
-    if (isSecret) context.secrets.add(found)
+    if (isSecret || !shown.has(offset)) context.secrets.add(found)
     if ((context.size += found.length) > sizeLimit)
       throw new MusterError('bad-reference', `the references of the file yield more than ${sizeLimit} characters`)
     return found
   })
   return node !== undefined && oneReference.test(text) ? converted(expanded, node) : expanded
+}
+
+/** The offsets of the references that are not in the password or a secret parameter of a URL, or in a secret header. */
+function offsetsOutsideSecrets(text: string): ReadonlySet<number> {
+  const marked = text.replace(references, (_all, _inside, _close, offset: number) => `\${${offset}}`)
+  return new Set(Array.from(withoutRequestSecrets(marked).matchAll(/\$\{(\d+)\}/g), ([, offset]) => Number(offset)))
 }
 
 /** Converts to the number or boolean that a key takes. A string that is neither is left for validation to report. */

@@ -71,5 +71,5 @@ export function target(text: string, base?: HttpUrl): HttpUrl {
 }
 
 export function redactUrl(text: string): string {
-  return text.includes('@') ? text.replace(/^([a-z]+:\/\/[^/@:]*):[^/@]*@/i, '$1:xxxxx@') : text
+  return text.includes('@') ? text.replace(/^([a-z]+:\/\/[^/@:]*):[^/@]*@(?:[^/?#@]*@)*/i, '$1:xxxxx@') : text
 }

@@ -23,6 +23,9 @@ const separator = `["']?\\s*[:=]\\s*`
 /** Excludes `--token=abc` and `?token=abc`, which end before the value that contains them. */
 const notEmbedded = `(?!(?<=(?:[?&]|[\\s"']-)[\\w-]{1,80})(?:=[^\\s"']|["']\\s*,))`
 
+/** Excludes the end of a reference such as `${DB_PASSWORD}`, whose closing quote would start a value. */
+const notInReference = `(?!(?<=\\$\\{[\\w:/.-]{1,256})[\\w/.-]{0,2}\\})`
+
 /** Keys that describe a secret and do not hold one. */
 const describesSecret = /(?:ttl|file|path)["']?\s*[:=]\s*$/i
 
@@ -31,7 +34,7 @@ const secretKeys: readonly RegExp[] = [
   new RegExp(`(?:(?:${secretWords}|${typos})${restOfKey}|${tokenKinds})${notEmbedded}${separator}`, 'gi'),
   // A damaged separator, unless the word is itself a value.
   new RegExp(
-    `(?:(?:${secretWords})${restOfKey}|${tokenKinds}\\w?)(?<![:=]\\s?["'][\\w .-]{0,80})${notEmbedded}(?:["']|(?!["']))(?:\\s*\\S){0,2}?\\s*(?=["'[<])`,
+    `(?:(?:${secretWords})${restOfKey}|${tokenKinds}\\w?)(?<![:=]\\s?["'][\\w .-]{0,80})${notEmbedded}${notInReference}(?:["']|(?!["']))(?:\\s*\\S){0,2}?\\s*(?=["'[<])`,
     'gi',
   ),
 ]
@@ -69,7 +72,7 @@ const embedded: readonly RegExp[] = [
   // Program arguments and URL parameters.
   new RegExp(`[-?&](?:${secretWords})[\\w-]{0,64}(?:=|[ \\t]+|["']\\s*,\\s*["'])([^\\s"'&]+)`, 'dgi'),
   // The password in a URL.
-  /:\/\/[^\s/:@"']*:([^\s/@"']+)@/dg,
+  /:\/\/[^\s/:@"']*:([^\s/@"']+(?:@[^\s/@?#"']*)*)@/dg,
 ]
 
 /** Most tokens are UUIDs, whatever key they are under. */

@@ -13,7 +13,7 @@ const tokenPath = new RegExp(
 )
 const parameter = new RegExp(`([?&;][\\w-]{0,32}(?:${secretWords})(?:ord|d|s|_?id)?=)[^&\\s"']+`, 'gi')
 const header = /(\b(?:x-consul-token|authorization)["']?\s*[:=]\s*["']?(?:(?:bearer|basic)\s+)?)[^\s"',}]+/gi
-const userInfo = /(:\/\/[^/\s:@]*:)[^/\s@]+(?=@)/g
+const userInfo = /(:\/\/[^/\s:@]*:)[^/\s@]+(?:@[^/\s@?#"']*)*(?=@)/g
 
 /** Replaces the secrets in URLs (path, query, password) and HTTP headers that a message quotes. */
 export const withoutRequestSecrets = (message: string): string =>

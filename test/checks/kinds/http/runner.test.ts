@@ -96,7 +96,7 @@ void t.test('what is sent', async t => {
 })
 
 void t.test('a password in the URL does not show in the output', async t => {
-  const result = await check('http://me:secret@127.0.0.1:1/')
+  const result = await check('http://me:se@cr@et@127.0.0.1:1/')
   t.equal(result.output, 'HTTP GET http://me:xxxxx@127.0.0.1:1/: dial tcp 127.0.0.1:1: connect: connection refused')
 })
 
