@@ -24,6 +24,7 @@ const free = [
   'acl translate-rules',
   'agent',
   'catalog datacenters',
+  'check',
   'check-config',
   'completion',
   // It compares versions where it is shown the agent's.
@@ -56,6 +57,7 @@ const ofAgents: Readonly<Record<string, Expected>> = {
   'services register': [['-name=new'], ['service:write new']],
   'services deregister': [['-id=api-1'], ['service:write api']],
   'checks': [[], ['node:read box', 'service:read web'], /up/],
+  'explain': [['web'], ['node:read box', 'service:read web'], /on box/],
   'catalog nodes': [[], ['node:read box'], /box/],
   'catalog services': [[], ['service:read web'], /web/],
   'watch': [['-type=key', '-key=app/key'], ['key:read app/key'], /LockIndex/],
