@@ -52,6 +52,8 @@ const sources: Readonly<Record<string, string>> = {
   'Output of a template, and any string in it': 'lib/go-template/budget maxStringBytes',
   'Time of one `regexReplaceAll`': 'consumers/template/functions/regexes maxReplaceMs',
   'Aliases in a YAML value': 'consumers/template/formats/yaml-parse maxAliases',
+  'Nesting of a YAML value': 'consumers/template/formats/yaml-parse maxNesting',
+  'Argument of a query, `file` or `env`': 'consumers/template/queries/query maxArgumentBytes',
   'Queries of one template': 'consumers/template/renderer maxQueries',
   'Checks and commands of templates that run at once': 'consumers/template/commands maxProcesses',
   "Output of a template's check or command": 'consumers/template/commands maxOutputBytes',

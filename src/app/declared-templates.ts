@@ -1,11 +1,16 @@
+import { once } from 'node:events'
 import type { Agent } from '../agent/index.js'
 import type { Templates } from '../consumers/template/index.js'
 import type { HttpServer } from '../http/index.js'
+import { pause } from '../lib/async/pause.js'
 import type { Clock } from '../lib/async/clock.js'
-import { errorMessage } from '../lib/errors.js'
+import { errorMessage, MusterError } from '../lib/errors.js'
 import type { Logger, Metrics } from '../lib/telemetry/index.js'
 import type { DeclaredTemplate } from '../config/index.js'
 import { withToken } from './local-api.js'
+
+/** How long, and how often, a query checks for the agent's first sync before it fails, in milliseconds. */
+const syncWaitMs = { limit: 5000, poll: 25 }
 
 interface Deps {
   readonly agent: Agent
@@ -21,6 +26,7 @@ export class DeclaredTemplates {
   readonly #counts = { write: 0, error: 0, status: 0 }
   #loading: Promise<Templates> | undefined
   #templates: Templates | undefined
+  #syncWait: Promise<void> | undefined
   #isClosed = false
 
   constructor(deps: Deps) {
@@ -61,11 +67,11 @@ export class DeclaredTemplates {
   }
 
   #load(): Promise<Templates> {
-    const { agent, api, clock, log } = this.#deps
+    const { agent, clock, log } = this.#deps
     return (this.#loading ??= import('../consumers/template/index.js').then(
       ({ Templates }) =>
         (this.#templates = new Templates({
-          api: (path, token, signal) => api().get(withToken(path, token), signal),
+          api: (path, token, signal) => this.#get(withToken(path, token), signal),
           clock,
           log,
           env: process.env,
@@ -74,6 +80,28 @@ export class DeclaredTemplates {
           onEvent: event => this.#counts[event]++,
         })),
     ))
+  }
+
+  /**
+   * The catalog lacks this node's own services before the first sync and while the agent leaves. Templates must not see
+   * that, or every restart would shorten their files.
+   */
+  async #get(path: string, signal: AbortSignal): ReturnType<HttpServer['get']> {
+    const { agent, api } = this.#deps
+    if (!agent.readiness().ready) await (this.#syncWait ??= this.#waitForSync())
+    const response = agent.readiness().ready ? await api().get(path, signal) : undefined
+    const readiness = agent.readiness()
+    if (readiness.ready) return response ?? this.#get(path, signal)
+    if (readiness.ending === true && !signal.aborted) await once(signal, 'abort')
+    throw new MusterError('NOT_READY', readiness.reason, { status: 503 })
+  }
+
+  async #waitForSync(): Promise<void> {
+    const { agent, clock } = this.#deps
+    const end = clock.monotonic() + syncWaitMs.limit
+    do await pause(clock, syncWaitMs.poll)
+    while (!agent.readiness().ready && !this.#isClosed && clock.monotonic() < end)
+    this.#syncWait = undefined
   }
 
   #registerMetrics(): void {

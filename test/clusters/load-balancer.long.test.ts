@@ -124,3 +124,26 @@ t.test('HAProxy loses no request while all instances are replaced and the leader
   )
   t.equal(Math.min(...read('sizes').trim().split('\n').map(Number)), size - 3, 'no file was shorter than intended')
 })
+
+t.test('restarting a client agent does not remove its own services from its file', async t => {
+  const cluster = await startCluster(t, { servers: 1, clients: 1 })
+  const [client] = cluster.clients
+  if (client === undefined) throw new Error('the cluster has no client agent')
+  const destination = path.join(temporaryDirectory(t), 'out')
+  const contents = '{{ len (service "web") }} {{ keyOrDefault "round" "0" }};'
+  client.write('web.json', { service: { name: 'web' } })
+  await until(
+    'the service is in the catalog',
+    async () => (await client.get<unknown[]>('/v1/health/service/web')).length > 0,
+  )
+  client.write('template.json', {
+    templates: [{ contents, destination, command: `cat ${destination} >> ${destination}.all` }],
+  })
+  const history = (): string => fs.readFileSync(`${destination}.all`, 'utf8')
+  await until('the first render', history)
+  await client.stop('SIGTERM')
+  await cluster.servers[0]?.put('/v1/kv/round', '1')
+  await client.start()
+  await until('the second render', () => history().endsWith('1;'))
+  t.equal(history(), '1 0;1 1;')
+})

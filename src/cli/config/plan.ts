@@ -17,7 +17,6 @@ const expandFlag: FlagSpec = {
 
 interface TemplatePreview {
   readonly Destination: string
-  readonly Origin: string
   readonly Diff: string
   readonly Error: string
   readonly Warning: string
@@ -45,9 +44,7 @@ export const command: Command = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)
-    const report = withEditedSources(
-      fromAnyRelease(await getMusterOnly<PlanReport>(client, '/v1/agent/plan', 'reload plan')),
-    )
+    const report = fromAnyRelease(await getMusterOnly<PlanReport>(client, '/v1/agent/plan', 'reload plan'))
     if (flagIsSet(flags, expandFlag.name) && report.ExpandsEnv !== true)
       throw new MusterError(
         'CLI_NOT_EXPANDED',
@@ -71,15 +68,6 @@ export const command: Command = {
 
 const isEmpty = ({ Changes, Settings, NeedsRestart }: ChangeReport): boolean =>
   Changes.length === 0 && Settings.length === 0 && NeedsRestart.length === 0
-
-/** Adds a change for each template whose source differs while its declaration does not. */
-function withEditedSources(report: PlanReport): PlanReport {
-  const listed = new Set(report.Changes.filter(({ Kind }) => Kind === 'template').map(({ ID }) => ID))
-  const edited = (report.Templates ?? [])
-    .filter(({ Destination }) => !listed.has(Destination))
-    .map(({ Destination, Origin }) => ({ Op: 'change', Kind: 'template', ID: Destination, Origin }) as const)
-  return { ...report, Changes: [...report.Changes, ...edited] }
-}
 
 function previewLines({ Destination, Diff, Error, Warning }: TemplatePreview): string {
   if (Error + Warning !== '') return `\n${Destination} would not be written: ${Error}${Warning}\n\n`

@@ -10,6 +10,8 @@ const maxBlocking = 100
 const maxImmediate = 16
 /** How often a query without a blocking connection is repeated, at the least. */
 const pollMs = 10_000
+/** The same for a service while the summary shows that nothing in the catalog changes. */
+const idlePollMs = 120_000
 /** Minimum time between two requests for the summary, which covers the whole catalog. */
 const summaryIntervalMs = 250
 
@@ -67,9 +69,15 @@ export class ConnectionPool {
       waiting.abort()
     }
     signal.addEventListener('abort', wake, { signal: waiting.signal })
-    if (service !== undefined) this.#summaryFor(token).onChange(service, wake, waiting.signal)
+    const summary = service === undefined ? undefined : this.#summaryFor(token)
+    summary?.onChange(service ?? '', wake, waiting.signal)
+    const started = this.#clock.monotonic()
+    // The last response may predate a change that the summary reported just before this wait.
+    const isIdle = (): boolean =>
+      (summary?.changedAt ?? Infinity) < started - 2000 && this.#clock.monotonic() < started + idlePollMs
     // Jitter spreads the polls of queries that started together.
-    await pause(this.#clock, pollMs * (0.5 + Math.random() / 2), waiting.signal)
+    do await pause(this.#clock, pollMs * (0.5 + Math.random() / 2), waiting.signal)
+    while (!waiting.signal.aborted && isIdle())
     wake()
   }
 
@@ -84,12 +92,21 @@ export class ConnectionPool {
 
   async #follow(summary: Summary, token: string): Promise<void> {
     const { signal } = this.#closing
-    const source = { get: (path: string) => this.#block(path, token, signal) }
-    // Polling covers the time in which the summary is unavailable.
-    const live = liveQuery(
-      { path: summaryPath, pick: body => body },
-      { source, clock: this.#clock, onError: () => undefined },
-    )
+    let index = ''
+    const source = {
+      get: async (path: string) => {
+        // A change that leaves the summary the same may show in its index only once the wait has ended.
+        const response = await this.#block(path.replace(/wait=\w+/, 'wait=4s'), token, signal)
+        if (response.index !== index) summary.changedAt = this.#clock.monotonic()
+        index = response.index
+        return response
+      },
+    }
+    const onError = (): void => {
+      summary.changedAt = Infinity
+      index = ''
+    }
+    const live = liveQuery({ path: summaryPath, pick: body => body }, { source, clock: this.#clock, onError })
     for await (const { data } of live.results(signal)) {
       summary.update(data)
       await pause(this.#clock, summaryIntervalMs, signal)
@@ -99,6 +116,8 @@ export class ConnectionPool {
 
 /** The instance and check counts of each service. */
 class Summary {
+  /** When the catalog last changed in any way; infinite while that is unknown. */
+  changedAt = Infinity
   #entries: ReadonlyMap<string, string> | undefined
   readonly #listeners = new Map<() => void, string>()
   /** Services that changed while no query waited for them, possibly after their last response. */

@@ -55,7 +55,8 @@ function flagsOf({ settings, diagnostics }: TemplateFiles): ParsedFlags {
   for (const { key, value, at } of settings) {
     const isKnown = partKeys.test(key) || templateFlags.some(flag => flag.key === key)
     if (isKnown && typeof value !== 'object') values.set(key, `${value as string | number | boolean}`)
-    else if (value !== null) diagnostics.push({ ...settingProblem(key, isKnown), at, key })
+    else if (value !== null && !isWhatHappens(key, value))
+      diagnostics.push({ ...settingProblem(key, isKnown), at, key })
   }
   const combine = (key: string, first: string, second: string): void => {
     if (values.has(`${key}.${first}`) && values.get(`${key}.enabled`) !== 'false')
@@ -68,6 +69,10 @@ function flagsOf({ settings, diagnostics }: TemplateFiles): ParsedFlags {
   )
   return parseFlags(templateFlags, argv)
 }
+
+const isWhatHappens = (key: string, value: unknown): boolean =>
+  (key === 'reload_signal' && value === 'SIGHUP')
+  || (key === 'kill_signal' && (value === 'SIGINT' || value === 'SIGTERM'))
 
 function settingProblem(key: string, isKnown: boolean): Diagnostic {
   if (isKnown) return { severity: 'error', code: 'bad-value', message: `"${key}" takes a single value` }

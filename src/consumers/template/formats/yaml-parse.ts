@@ -1,4 +1,4 @@
-import { parseAllDocuments, visit } from 'yaml'
+import { Composer, isNode, Lexer, Parser, visit, type CST } from 'yaml'
 import {
   Dict,
   fail,
@@ -37,19 +37,27 @@ export function resolvePlain(text: string): Key {
 /** Resolving an alias takes time in proportion to their number. */
 const maxAliases = 1000
 
+/** The library recurses into nested values, and a stack overflow inside a regular expression aborts the process. */
+const maxNesting = 100
+
+function* tokensOf(text: string): Iterable<CST.Token> {
+  const parser = new Parser()
+  for (const lexeme of new Lexer().lex(text)) {
+    yield* parser.next(lexeme)
+    if (parser.stack.length > maxNesting) throw new RangeError('nested too deeply')
+  }
+  yield* parser.end()
+}
+
 function parseFirstDocument(text: string): unknown {
-  const [document] = parseAllDocuments(text, {
-    schema: 'failsafe',
-    merge: true,
-    uniqueKeys: false,
-    prettyErrors: false,
-  })
+  const [document] = new Composer({ schema: 'failsafe', merge: true, uniqueKeys: false }).compose(tokensOf(text))
   if (document === undefined) return null
   const [error] = document.errors
   if (error !== undefined) throw error
   let aliases = 0
   visit(document, {
-    Alias: () => {
+    Alias: (_, { source }, ancestors) => {
+      if (ancestors.some(node => isNode(node) && node.anchor === source)) throw new RangeError('circular alias')
       if (++aliases > maxAliases) throw new RangeError('too many aliases')
     },
     Scalar: (_, node) => {
@@ -86,7 +94,7 @@ export function parseYaml(bytes: string, budget: Budget): Value {
     parsed = parseFirstDocument(toText(bytes))
   } catch {
     // The library's messages quote the value.
-    return fail('the value is not valid YAML')
+    return fail('the value is not valid YAML, or has too many aliases or levels')
   }
   return convert(parsed)
 }

@@ -1,13 +1,14 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { expandTemplates, machineInterfaces } from '../../../config/index.js'
-import { aString, fail, fixed, toBytes, toText, variadic, type Functions } from '../../../lib/go-template/index.js'
+import { aString, fail, fixed, toBytes, variadic, type Functions } from '../../../lib/go-template/index.js'
 import { unclassified } from '../../model/templates.js'
 import { formatTime } from '../formats/time-layout.js'
+import { argumentText } from '../queries/query.js'
 import { read, type RenderCall, type RenderContext } from './context.js'
 
 function env({ context }: RenderCall, name: string): string | undefined {
-  const value = context.env(toText(name))
+  const value = context.env(argumentText(name))
   return value === undefined ? undefined : toBytes(value)
 }
 
@@ -17,16 +18,16 @@ function realPath(file: string): string {
   } catch {
     // A missing file is checked again when it appears.
     const parent = path.dirname(file)
-    return parent === file || file.length > 4096 ? file : path.join(realPath(parent), path.basename(file))
+    return parent === file ? file : path.join(realPath(parent), path.basename(file))
   }
 }
 
 function file(call: RenderCall, argument: string): string {
   if (argument === '') return ''
-  const absolute = path.resolve(toText(argument).trim())
+  const absolute = path.resolve(argumentText(argument).trim())
   const { sandboxPath } = call.context
   if (sandboxPath !== '') {
-    call.budget.spend(2000)
+    call.budget.spend(200 * absolute.length)
     if (path.relative(realPath(sandboxPath), realPath(absolute)).split(path.sep)[0] === '..')
       fail('the file is outside sandbox_path')
   }
@@ -48,7 +49,9 @@ export const machineFunctions: Functions<RenderContext> = {
   }),
   sockaddr: variadic(aString, [0], ({ budget }, words) => {
     budget.spend(50_000)
-    const expanded = expandTemplates(toText(`{{ ${words.join(' ')} }}`), machineInterfaces)
+    // Further actions could loop outside this budget.
+    if (words.some(word => word.includes('}}'))) fail('the expression must be a single pipeline')
+    const expanded = expandTemplates(argumentText(`{{ ${words.join(' ')} }}`), machineInterfaces)
     return expanded.kind === 'text'
       ? toBytes(expanded.text)
       : fail('the expression is not valid', 'write e.g. sockaddr "GetPrivateIP"')

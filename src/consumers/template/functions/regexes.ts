@@ -27,12 +27,12 @@ function compiled(budget: Budget, pattern: string, subject: string): Regex {
 }
 
 function replaceAll(budget: Budget, regex: Regex, replacement: string, text: string): string {
-  const deadline = performance.now() + maxReplaceMs
+  const started = performance.now()
   let result = ''
   let copied = 0
   for (const { start, end, group } of regex.matches(text)) {
     budget.spend(20 + replacement.length)
-    if (performance.now() > deadline) fail('the expression takes too long on this value')
+    if (performance.now() - started > maxReplaceMs) fail('the expression takes too long on this value')
     result +=
       text.slice(copied, start)
       + replacement.replace(/\$(?:\$|(\w+)|\{(\w+)\})/g, (_, bare?: string, braced?: string) => {
@@ -43,6 +43,7 @@ function replaceAll(budget: Budget, regex: Regex, replacement: string, text: str
       })
     copied = end
   }
+  budget.spend(1000 * Math.floor(performance.now() - started))
   return result + text.slice(copied)
 }
 

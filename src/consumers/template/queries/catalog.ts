@@ -10,7 +10,16 @@ import {
   stringList,
   stringOf,
 } from './catalog-values.js'
-import { nearPattern, parseBody, partsOf, request, scopePattern, type Parts, type Query } from './query.js'
+import {
+  argumentText,
+  nearPattern,
+  parseBody,
+  partsOf,
+  request,
+  scopePattern,
+  type Parts,
+  type Query,
+} from './query.js'
 
 const allNodes: DataRead = { resource: 'node' }
 const allServices: DataRead = { resource: 'service' }
@@ -29,7 +38,7 @@ export const instancesQuery = (
     `/v1/health/service/${parts.name ?? ''}`,
     parts,
     [allNodes, { resource: 'service', name: parts.name ?? '' }],
-    filter === undefined ? {} : { filter: toText(filter) },
+    filter === undefined ? {} : { filter: argumentText(filter) },
   ),
   parse: body => {
     const instances = objectsOf(parseBody(body)).map(instanceValue)

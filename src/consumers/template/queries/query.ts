@@ -21,9 +21,16 @@ export const nearPattern = String.raw`(?:~(?<near>[\w.-]+))?`
 
 export type Parts = Readonly<Record<string, string | undefined>>
 
+/** Far longer than any key, name or path. */
+const maxArgumentBytes = 4096
+
+/** Decodes an argument that names something. @throws TemplateError */
+export const argumentText = (argument: string): string =>
+  argument.length > maxArgumentBytes ? fail(`the argument is longer than ${maxArgumentBytes} bytes`) : toText(argument)
+
 /** Splits an argument into the named groups of a pattern. @throws TemplateError */
 export const partsOf = (argument: string, pattern: RegExp, form: string): Parts =>
-  pattern.exec(toText(argument))?.groups ?? fail('the query is not valid', `write ${form}`)
+  pattern.exec(argumentText(argument))?.groups ?? fail('the query is not valid', `write ${form}`)
 
 const optionNames = ['ns', 'partition', 'peer', 'sameness-group']
 

@@ -139,8 +139,15 @@ async function plan({ agent, templates }: Deps, { caller }: ApiRequest): Promise
   const planned = await agent.plan()
   const { secrets } = agent.expansion
   const { previews = [], diagnostics = [] } = (await templates?.plan(planned.templates)) ?? {}
+  // A template whose source was edited changes although its declaration does not.
+  const listed = new Set(planned.changes.filter(({ kind }) => kind === 'template').map(({ id }) => id))
+  const edited = previews.flatMap(({ destination: id }) => {
+    const declared = planned.templates.get(id)
+    return declared === undefined || listed.has(id) ? [] : ({ kind: 'template', op: 'change', id, declared } as const)
+  })
   const report = new ConfigFilter(caller, agent).plan({
     ...planned,
+    changes: [...planned.changes, ...edited],
     diagnostics: [...planned.diagnostics, ...diagnostics.map(one => ({ ...one, message: secrets.mask(one.message) }))],
   })
   const reveal = revealTo(caller)
