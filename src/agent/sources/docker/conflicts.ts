@@ -15,9 +15,9 @@ export interface Settled extends Declarations {
 /**
  * Leaves out each service whose ID, or that of a check, belongs to someone else: to the cluster, a file, an API client
  * that came first, or an earlier one of `wanted`.
- * @param before the previous result
+ * @param held the IDs that containers keep even if an API client has registered them since
  */
-export function settle(wanted: readonly ContainerService[], local: LocalReads, before: Declarations): Settled {
+export function settle(wanted: readonly ContainerService[], local: LocalReads, held: ReadonlySet<string>): Settled {
   const services = new Map<string, DeclaredService>()
   const checks = new Map<string, DeclaredCheck>()
   const checkOwners = new Map<string, string>()
@@ -28,7 +28,7 @@ export function settle(wanted: readonly ContainerService[], local: LocalReads, b
       const known = (kind === 'service' ? local.services() : local.checks()).get(id)?.origin
       if (isReserved(kind, id)) return 'the cluster'
       const isForeign = known !== undefined && known.source !== containerKind
-      if (isForeign && (known.source.isDeclarative || !before.services.has(definition.id))) return originText(known)
+      if (isForeign && (known.source.isDeclarative || !held.has(definition.id))) return originText(known)
       return kind === 'service' ? services.get(id)?.origin.file : checkOwners.get(id)
     }
     const checkIds = [...definition.checks.map(({ id }) => id), `container:${definition.id}`]

@@ -146,10 +146,14 @@ export class DockerSource implements ServiceSource {
       .sort((a, b) => a.startedAt - b.startedAt || (a.id < b.id ? -1 : 1))
       .map(container => this.#translate(container))
       .sort((a, b) => Number(a.isStopping) - Number(b.isStopping))
+    // A container that is stopping must not take an ID back from a client, only to remove the service.
+    const held = all
+      .flatMap(({ services, isStopping }) => (isStopping ? [] : services.map(({ service }) => service.definition.id)))
+      .filter(id => this.#settled.services.has(id))
     this.#settled = settle(
       all.flatMap(({ services }) => services),
       this.#deps.local,
-      this.#settled,
+      new Set(held),
     )
     const inspected = new Set([...this.#inspected].map(id => this.#originOf(id).file))
     this.#inspected.clear()

@@ -44,6 +44,8 @@ export class ContainerWatcher {
   readonly #loaded = deferred()
   readonly #running: Promise<void>
   readonly #signals = new Map<string, Signals>()
+  /** Containers whose exit the engine has reported, until an inspection confirms or refutes it. */
+  readonly #exited = new Set<string>()
   readonly #queued = new Set<string>()
   readonly #inspecting = new Set<string>()
   #listed: ReadonlyMap<string, string> = new Map()
@@ -63,8 +65,9 @@ export class ContainerWatcher {
     return this.#loaded.promise
   }
 
-  /** Whether the container has been told to stop. Other signals, such as SIGHUP, do not count. */
+  /** Whether the container has been told to stop, or has exited. Other signals, such as SIGHUP, do not count. */
   isStopping({ id, stopSignal, stopTimeout, startedAt }: Container): boolean {
+    if (this.#exited.has(id)) return true
     return [stopSignal, constants.signals.SIGKILL].some(signal => {
       const sent = this.#signals.get(id)?.get(signal)
       return (
@@ -140,9 +143,12 @@ export class ContainerWatcher {
     if (signal !== undefined) {
       const signals: Signals = new Map(this.#signals.get(id))
       this.#signals.set(id, signals.set(signal, { at, received: this.#deps.clock.monotonic() }))
-      // The engine may not answer an inspection until the container has stopped.
-      this.#deps.onChange(id)
     }
+    // Older versions of Podman send `died`.
+    const hasExited = action === 'die' || action === 'died'
+    if (hasExited) this.#exited.add(id)
+    // The engine may not answer an inspection until it has stopped the container and cleaned up.
+    if (signal !== undefined || hasExited) this.#deps.onChange(id)
     this.#queued.add(id)
     this.#inspectQueued()
   }
@@ -159,7 +165,7 @@ export class ContainerWatcher {
       this.#listed = listed
       for (const [id, summary] of listed) if (before?.get(id) !== summary || !containers.has(id)) this.#queued.add(id)
       for (const id of containers.keys()) if (!listed.has(id)) this.#queued.add(id)
-      for (const id of [...this.errors.keys(), ...this.#signals.keys()]) this.#queued.add(id)
+      for (const id of [...this.errors.keys(), ...this.#signals.keys(), ...this.#exited]) this.#queued.add(id)
       this.#inspectQueued()
       await pause(clock, listIntervalMs, wake.signal)
       engine.signal.throwIfAborted()
@@ -199,6 +205,7 @@ export class ContainerWatcher {
           this.#wake.abort()
         })
     }
+    if (!this.errors.has(id) && !this.#queued.has(id)) this.#exited.delete(id)
     onChange(id)
   }
 }

@@ -121,6 +121,20 @@ t.test('an instance turns critical at its stop signal, even if the engine answer
   t.match(node.agent.checks().get('container:web:a'), { type: 'container', output: 'The container is stopping' })
 })
 
+t.test('a container that crashes leaves DNS at once, even if the engine answers no inspection', async t => {
+  const engine = await startEngine(t)
+  engine.start('a', web(1))
+  engine.start('b', web(2))
+  const node = await startNode(t, place(t, { 'agent.json': config(engine) }))
+  engine.faults.set('a', 'hang')
+  engine.exit('a')
+  await becomes(t, node, ['web:a 1 critical', 'web:b 2'])
+  // An inspection overrules the event, which may be about an earlier run.
+  engine.emit('b', 'died')
+  engine.change('b', 'rename', { name: 'c' })
+  await becomes(t, node, ['web:a 1 critical', 'web:c 2'])
+})
+
 t.test('the periodic list repairs lost events and failed inspections, and inspects nothing else', async t => {
   const engine = await startEngine(t)
   for (const id of ['same', 'sick', 'gone', 'deaf']) engine.start(id, web(1, {}, { health: 'healthy' }))
@@ -223,6 +237,17 @@ t.test("a client that replaces a container's service is not left with its checks
   await node.agent.registerService({ definition: service('web:a', { port: 2 }), replaceExistingChecks: false })
   engine.exit('a')
   await becomes(t, node, ['web:a 2'])
+})
+
+t.test('a container that is told to stop takes no ID back from a client', async t => {
+  const engine = await startEngine(t)
+  engine.start('a', web(1))
+  engine.start('b', web(3))
+  const node = await startNode(t, place(t, { 'agent.json': config(engine) }))
+  await node.agent.registerService({ definition: service('web:a', { port: 2 }), replaceExistingChecks: false })
+  engine.kill('a', 15)
+  engine.kill('b', 15)
+  await becomes(t, node, ['web:a 2', 'web:b 3 critical'])
 })
 
 t.test('a reload enables, changes and disables the source', async t => {
