@@ -105,7 +105,8 @@ const sources: Readonly<Record<string, string>> = {
   'One value in a snapshot': 'backup/snapshot/records maxBytes.value',
   'One record in a snapshot of Consul': 'backup/snapshot/consul-state maxRecordBytes',
   'Run time of a watch handler': 'consumers/watch/handler scriptTimeoutMs',
-  '`muster.*` and `SERVICE_*` labels and variables of a container': 'agent/sources/docker/declare maxLabels',
+  "`muster.*` and `SERVICE_*` labels and registrator's variables of a container":
+    'agent/sources/docker/declare maxLabels',
   'Their total size': 'agent/sources/docker/declare maxLabelBytes',
   'Services of a container': 'agent/sources/docker/declare maxServices',
   "Checks of a container's service": 'agent/sources/docker/declare maxChecks',

@@ -14,9 +14,16 @@ import { errorMessage, MusterError } from '../../../lib/errors.js'
 import { confineCheck, containerCheck, locateCheck } from './checks.js'
 import { composeServiceLabel, type Container } from './container.js'
 import { containerKind } from './kind.js'
-import { flagLabel, flatService, overlay, serviceLabel } from './labels.js'
+import { flagLabel, flatService, overlay, portProtocol, serviceLabel } from './labels.js'
 import { publishedPorts, type Network } from './placement.js'
-import { imageName, registratorServices, type Draft } from './registrator.js'
+import {
+  imageName,
+  isIgnored,
+  knownVariables,
+  registratorServices,
+  unknownCheckKeys,
+  type Draft,
+} from './registrator.js'
 import { candidatePorts, placeService } from './service-address.js'
 
 const maxLabelBytes = 64 * 1024
@@ -93,7 +100,7 @@ function assertAtMost(found: number, limit: number, what: string): void {
 
 /** Our labels declare one service, and `SERVICE_*` one for each port. Flat labels amend both. */
 function draftsOf({ container, network, settings, diagnostics }: Context): readonly Draft[] {
-  const pairs = [...Object.entries(container.labels), ...Object.entries(container.variables)]
+  const pairs = [...Object.entries(container.labels), ...knownVariables(container).map(one => [one.name, one.value])]
   assertAtMost(pairs.length, maxLabels, 'labels and variables')
   assertAtMost(Buffer.byteLength(pairs.flat().join('')), maxLabelBytes, 'bytes of labels and variables')
   const flat = flatService(container)
@@ -108,7 +115,8 @@ function draftsOf({ container, network, settings, diagnostics }: Context): reado
     const candidates = candidatePorts({ ...network, owner: container })
     const all = settings.sources.docker.registerAll && (network.internal || publishedPorts(container).length > 0)
     const drafts = registratorServices(container, candidates, { all, node: settings.nodeName })
-    if (drafts.length > 0 || Object.keys(flat).length === 0)
+    if (drafts.length > 0) diagnostics.push(...unknownCheckKeys(container))
+    if (drafts.length > 0 || Object.keys(flat).length === 0 || isIgnored(container, candidates))
       return drafts.map(draft => ({ ...draft, value: polled(amended(draft.value)) }))
   }
   return [{ value: polled(amended({ name: container.labels[composeServiceLabel] ?? imageName(container.image) })) }]
@@ -122,8 +130,9 @@ function polled(service: Fields): Fields {
   return { ...service, check: { ...check, interval: '10s' } }
 }
 
-function define({ value, protocol }: Draft, context: Context) {
-  const { settings, network, diagnostics } = context
+function define(draft: Draft, context: Context) {
+  const { container, settings, network, diagnostics } = context
+  const { value, protocol = portProtocol(container) } = draft
   const defined = defineService(value, written => adapt(written, protocol, context), settings)
   diagnostics.push(...defined.diagnostics)
   const { definition } = defined

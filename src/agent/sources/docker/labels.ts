@@ -1,5 +1,5 @@
 import { parseServiceText, serviceValueFromText, type Diagnostic } from '../../../config/index.js'
-import { fieldsOf, isObject, type Fields } from '../../../lib/data/plain-data.js'
+import { fieldsOf, isObject, tryParseJson, type Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
 import { parseBool } from '../../../lib/text/parse-bool.js'
 import type { Container } from './container.js'
@@ -26,14 +26,24 @@ export function flagLabel({ labels }: Container, key: 'internal' | 'ignore'): bo
   )
 }
 
+const protocolSuffix = /(?<=^\d{1,5})\/(tcp|udp|sctp)$/
+
+/** The protocol in a label such as `muster.port=53/udp`. */
+export const portProtocol = ({ labels }: Container): string | undefined =>
+  protocolSuffix.exec(labels[`${prefix}port`] ?? '')?.[1]
+
 /** Returns the keys of a service that the flat `muster.*` labels set. Their values are not validated yet. */
 export function flatService({ labels }: Container): Fields {
   return Object.entries(labels).reduce<Fields>((service, [label, text]) => {
     const key = label.slice(prefix.length)
     if (!label.startsWith(prefix) || reserved.has(key)) return service
-    if (key === 'tags') return { ...service, tags: splitTags(text) }
+    if (key === 'tags') {
+      const list = tryParseJson(text)
+      return { ...service, tags: Array.isArray(list) ? list : splitTags(text) }
+    }
     const path = key.startsWith('meta.') ? ['meta', key.slice('meta.'.length)] : key.split('.', maxDepth)
-    const nested = path.reduceRight((value, step) => ({ [step]: value }), serviceValueFromText(path, text))
+    const leaf = serviceValueFromText(path, key === 'port' ? text.replace(protocolSuffix, '') : text)
+    const nested = path.reduceRight((value, step) => ({ [step]: value }), leaf)
     return overlay(service, fieldsOf(nested))
   }, {})
 }
@@ -41,10 +51,17 @@ export function flatService({ labels }: Container): Fields {
 /** Deeper than any key of a service. */
 const maxDepth = 8
 
-/** Reads the label `muster.service`. `value` is undefined if it is absent or has a syntax error. */
+/**
+ * Reads the label `muster.service`. `value` is undefined if it is absent or has a syntax error.
+ * @throws MusterError if it is evidently no object, for which the parser's advice is about files
+ */
 export function serviceLabel({ labels }: Container): { value: Fields | undefined; diagnostics: readonly Diagnostic[] } {
   const text = labels[`${prefix}service`]
   if (text === undefined) return { value: undefined, diagnostics: [] }
+  if (!/^\s*[{/]/.test(text))
+    throw new MusterError('bad-label', `${prefix}service must be one object in JSON5, such as { name: "shop" }`, {
+      hint: `to set only the name, use ${prefix}name`,
+    })
   const { value, diagnostics } = parseServiceText(text)
   return {
     value,

@@ -1,5 +1,5 @@
 // The SERVICE_* labels and variables of registrator, translated to service definitions.
-import { serviceValueFromText } from '../../../config/index.js'
+import { serviceValueFromText, type Diagnostic } from '../../../config/index.js'
 import type { Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Container } from './container.js'
@@ -16,9 +16,12 @@ export interface Draft {
   readonly protocol?: string
 }
 
-/** One `SERVICE_[PORT_[PROTOCOL_]]KEY`. */
+/** One `SERVICE_[PORT[-PORT]_[PROTOCOL_]]KEY`. */
 interface Setting {
+  readonly name: string
   readonly port: number | undefined
+  /** The end of a range, or else `port`. */
+  readonly lastPort: number | undefined
   readonly protocol: string | undefined
   /** In lower case. */
   readonly key: string
@@ -30,6 +33,41 @@ type Values = Readonly<Record<string, string | undefined>>
 /** The keys that opt a port in. */
 const declaring = /^(?:name|id|tags|check_\w+)$/
 const otherKnown = /^(?:ignore|enable_tag_override)$/
+const checkKeys =
+  /^check_(?:https?(?:_method)?|tcp|grpc(?:_use_tls)?|tls_skip_verify|ttl|script|cmd|interval|timeout|initial_status|deregister_after)$/
+const noPort: InnerPort = { port: 0, protocol: 'tcp' }
+
+/** Applications have variables of their own, such as SERVICE_TOKEN, which must not reach the catalog as metadata. */
+export const knownVariables = ({ variables }: Container): readonly Setting[] =>
+  settingsIn(variables).filter(({ key }) => declaring.test(key) || otherKnown.test(key))
+
+/** Later ones override earlier ones. */
+const settingsOf = (container: Container): readonly Setting[] => [
+  ...knownVariables(container),
+  ...settingsIn(container.labels),
+]
+
+const namesPort = (setting: Setting, { port, protocol }: InnerPort): boolean =>
+  port >= (setting.port ?? Infinity) && port <= (setting.lastPort ?? 0) && (setting.protocol ?? protocol) === protocol
+
+/** Whether `IGNORE` leaves out the container, or each of these ports. */
+export function isIgnored(container: Container, candidates: readonly InnerPort[]): boolean {
+  const ignores = settingsOf(container).filter(({ key }) => key === 'ignore')
+  return (candidates.length > 0 ? candidates : [noPort]).every(port =>
+    ignores.some(one => one.port === undefined || namesPort(one, port)),
+  )
+}
+
+/** A misspelled key would otherwise leave a service without its check, and so always passing. */
+export const unknownCheckKeys = (container: Container): readonly Diagnostic[] =>
+  settingsOf(container)
+    .filter(({ key }) => key.startsWith('check_') && !checkKeys.test(key))
+    .map(({ name }) => ({
+      severity: 'warning',
+      code: 'no-effect',
+      message: `${JSON.stringify(name.slice(0, 60))} has no effect`,
+      hint: 'check its spelling, or use a muster.check label',
+    }))
 
 /** The last part of an image's path, without its tag or digest: `registry/team/shop:2` is `shop`. */
 export const imageName = (image: string): string => image.replace(/^.*\//, '').replace(/[:@].*/, '')
@@ -43,21 +81,20 @@ export function registratorServices(
   candidates: readonly InnerPort[],
   { all, node }: { readonly all: boolean; readonly node: string },
 ): readonly Draft[] {
-  // Applications have variables such as SERVICE_TOKEN, which must not reach the catalog as metadata.
-  const variables = settingsIn(container.variables).filter(({ key }) => declaring.test(key) || otherKnown.test(key))
-  const settings = [...variables, ...settingsIn(container.labels)]
+  const settings = settingsOf(container)
   const ports = [...candidates]
-  for (const { port, protocol, key } of settings)
-    if (key === 'name' && port !== undefined && !ports.some(one => one.port === port))
+  for (const { port, lastPort, protocol, key } of settings)
+    if (key === 'name' && port !== undefined && port === lastPort && !ports.some(one => one.port === port))
       ports.push({ port, protocol: protocol ?? 'tcp' })
   const general = valuesOf(settings.filter(({ port }) => port === undefined))
-  return (ports.length > 0 ? ports : [{ port: 0, protocol: 'tcp' }]).flatMap(({ port, protocol }) => {
-    const own = valuesOf(settings.filter(one => one.port === port && (one.protocol ?? protocol) === protocol))
+  return (ports.length > 0 ? ports : [noPort]).flatMap(({ port, protocol }, index) => {
+    const own = valuesOf(settings.filter(one => namesPort(one, { port, protocol })))
     const values = { ...general, ...own }
     const isWanted = (all && port > 0) || Object.keys(values).some(key => declaring.test(key))
     if (!isWanted || values.ignore !== undefined) return []
     const portPart = `${port === 0 ? '' : `:${port}`}${protocol === 'tcp' ? '' : `:${protocol}`}`
-    const isGroup = ports.length > 1
+    // registrator skips a port that is only named, so such a port must not change the names and IDs of the others.
+    const isGroup = (index < candidates.length ? candidates : ports).length > 1
     const sharedId = general.id === undefined ? undefined : general.id + (isGroup ? portPart : '')
     const value = {
       name: own.name ?? `${general.name ?? imageName(container.image)}${isGroup ? `-${port}` : ''}`,
@@ -75,8 +112,10 @@ export function registratorServices(
 const settingsIn = (pairs: Readonly<Record<string, string>>): readonly Setting[] =>
   Object.entries(pairs).flatMap(([name, value]) => {
     if (!name.startsWith('SERVICE_')) return []
-    const [, port, protocol, key] = /^service_(?:(\d{1,5})_(?:(tcp|udp)_)?)?(.+)$/.exec(name.toLowerCase()) ?? []
-    return key === undefined ? [] : [{ port: port === undefined ? undefined : Number(port), protocol, key, value }]
+    const [, first, last = first, protocol, key] =
+      /^service_(?:(\d{1,5})(?:-(\d{1,5}))?_(?:(tcp|udp)_)?)?(.+)$/.exec(name.toLowerCase()) ?? []
+    const [port, lastPort] = [first, last].map(text => (text === undefined ? undefined : Number(text)))
+    return key === undefined ? [] : [{ name, port, lastPort, protocol, key, value }]
   })
 
 const valuesOf = (settings: readonly Setting[]): Values =>

@@ -56,6 +56,8 @@ t.test('addresses and ports', async t => {
     ['published', web(), ':8080'],
     ['by its inner port', web({ 'muster.port': '443' }, { ports: two }), ':8443'],
     ['by its host port', web({ 'muster.port': '8443' }, { ports: two }), ':8443'],
+    ['with its protocol', web({ 'muster.port': '53/udp' }, { ports: { '53/tcp': [1], '53/udp': [2] } }), ':2'],
+    ['as Docker lists it', web({ 'muster.port': '443/tcp' }, { ports: two }), ':8443'],
     ['published at one address', web({}, { ports: { '80/tcp': ['192.0.2.7:81'] } }), '192.0.2.7:81'],
     ['loopback comes last', web({}, { ports: { '80/tcp': ['127.0.0.1:81', '0.0.0.0:82'] } }), ':82'],
     ['an IPv4 node', web({}, { ports: { '80/tcp': [':::81', '0.0.0.0:82'] } }), ':82'],
@@ -132,10 +134,18 @@ t.test('a container opts in', async t => {
     [{ ports, env: { SERVICE_TAGS: 'a' } }, ['shop :8080']],
     [{ env: { SERVICE_9000_NAME: 'api' } }, ['api 172.17.0.2:9000']],
     [web({}, { env: { SERVICE_NAME: 'other' } }), ['web :8080']],
+    [{ ports, env: { SERVICE_NAME: 'web', SERVICE_443_NAME: 'tls' } }, ['web :8080', 'tls 172.17.0.2:443']],
+    [{ ports: two, env: { 'SERVICE_NAME': 'web', 'SERVICE_400-443_IGNORE': '1' } }, ['web-80 :8080']],
+    [{ ports, labels: { 'muster.tags': 'a' } }, ['shop :8080']],
+    [{ ports, labels: { 'muster.tags': 'a' }, env: { SERVICE_IGNORE: '1' } }, []],
+    [{ ports, labels: { 'muster.tags': 'a' }, env: { SERVICE_NAME: 'web', SERVICE_80_IGNORE: '1' } }, []],
+    [{ labels: { 'muster.tags': 'a' }, env: { SERVICE_IGNORE: '1' } }, []],
+    [{ ports, env: { SERVICE_ACCOUNT: 'x'.repeat(70_000) } }, []],
+    [web({}, { env: { SERVICE_ACCOUNT: 'x'.repeat(70_000) } }), ['web :8080']],
   ]
   for (const [spec, wanted, options] of cases) {
     const { places, problems } = declare(spec, options)
-    t.strictSame([places, problems], [wanted, []], JSON.stringify([spec, options]))
+    t.strictSame([places, problems], [wanted, []], JSON.stringify([spec, options]).slice(0, 200))
   }
 })
 
@@ -154,6 +164,19 @@ t.test("registrator's IDs, tags and metadata", async t => {
   const ids = (spec: ContainerSpec) => declare(spec).definitions.map(({ id }) => id)
   t.strictSame(ids({ ports, env: { SERVICE_ID: 'x' } }), ['x'])
   t.strictSame(ids({ ports: two, env: { SERVICE_ID: 'x' } }), ['x:80', 'x:443'])
+  t.strictSame(ids({ ports, env: { SERVICE_ID: 'x', SERVICE_443_NAME: 'tls' } }), ['x', 'x:443'])
+})
+
+t.test('a misspelled check variable is a warning', async t => {
+  const { places, diagnostics } = declare({ ports, env: { SERVICE_NAME: 'web', SERVICE_80_CHECK_HTPP: '/up' } })
+  t.strictSame(places, ['web :8080'])
+  t.match(diagnostics, [{ severity: 'warning', message: /"SERVICE_80_CHECK_HTPP" has no effect/ }])
+})
+
+t.test('tags may be a JSON list, like other lists', async t => {
+  const tags = (text: string) => declare(web({ 'muster.tags': text })).definitions[0]?.tags
+  t.strictSame(tags('["a", "b,c"]'), ['a', 'b,c'])
+  t.strictSame(tags('[a],b'), ['[a]', 'b'])
 })
 
 t.test('check targets without a host mean the container', async t => {
@@ -213,7 +236,8 @@ t.test('a bad label is a diagnostic', async t => {
   const cases: readonly (readonly [ContainerSpec, RegExp])[] = [
     [{ labels: { 'muster.service': '{ name: web }' } }, /^muster\.service:1:9: /],
     [{ labels: { 'muster.service': '{}, "checks": []' } }, /^muster\.service:1:/],
-    [{ labels: { 'muster.service': '[]' } }, /^muster\.service:1:/],
+    [{ labels: { 'muster.service': '[]' } }, /^muster\.service must be one object.*muster\.name/],
+    [{ labels: { 'muster.service': 'web' } }, /^muster\.service must be one object.*muster\.name/],
     [{ labels: { 'muster.service': '{}' } }, /name/],
     [web({ 'muster.prot': '80' }), /"prot".*did you mean "port"/],
     [web({ 'muster.port': 'eighty' }), /port.*eighty/],
