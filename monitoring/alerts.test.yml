@@ -93,6 +93,18 @@ tests:
               runbook: docs/troubleshooting.md#mustersyncrefused
   - interval: 1m
     input_series:
+      - { series: 'consul_sources_docker_up{job="muster", instance="a"}', values: '0x20' }
+      - { series: 'consul_sources_docker_up{job="muster", instance="b"}', values: '1x9 0 1x9' }
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: MusterContainerEngineUnreachable
+        exp_alerts:
+          - exp_labels: { severity: warning, job: muster, instance: a }
+            exp_annotations:
+              summary: 'a cannot reach its container engine, so the services of containers may be stale'
+              runbook: docs/troubleshooting.md#mustercontainerengineunreachable
+  - interval: 1m
+    input_series:
       - { series: 'consul_agent_tls_cert_expiry{job="muster", instance="a"}', values: '864000x120' }
     alert_rule_test:
       - eval_time: 100m

@@ -58,6 +58,13 @@ groups:
         annotations:
           summary: '{{ $value }} entries of {{ $labels.instance }} cannot be synced because their ACL token lacks permission'
           runbook: docs/troubleshooting.md#mustersyncrefused
+      - alert: MusterContainerEngineUnreachable
+        expr: consul_sources_docker_up == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} cannot reach its container engine, so the services of containers may be stale'
+          runbook: docs/troubleshooting.md#mustercontainerengineunreachable
       - alert: MusterCertificateExpires
         expr: consul_agent_tls_cert_expiry < 14 * 86400
         for: 1h

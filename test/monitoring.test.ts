@@ -78,12 +78,13 @@ t.test('Prometheus scrapes an agent, and has what the dashboard, the alerts and 
   for (const query of questions()) t.equal((await ask(query)).status, 'success', query)
 
   const shown = await (await agent.api('/metrics')).text()
-  // What only several servers, or those with a certificate, have to tell.
+  // What only several servers, or those with a certificate or containers, have to tell.
   const elsewhere = [
     'consul_etcd_size_bytes',
     'consul_etcd_quota_bytes',
     'consul_store_full',
     'consul_agent_tls_cert_expiry',
+    'consul_sources_docker_up',
   ]
   const named = new Set(found([...questions(), page, runbooks].join('\n'), /\b(consul_\w+)/g))
   for (const name of named) {
