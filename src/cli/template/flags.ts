@@ -40,6 +40,9 @@ export const templateFlags: readonly TemplateFlag[] = [
   text('default-right-delimiter', 'default_delimiters.right', 'TEXT', 'closes an action'),
   bool('template-error-fatal', 'template_error_fatal', 'exit on an error in a template (default false)'),
   text('log-level', 'log_level', 'LEVEL', 'trace, debug, info, warn (default) or error'),
+  text('reload-signal', 'reload_signal', 'SIGNAL', 'reloads the configuration (default SIGHUP)'),
+  text('kill-signal', 'kill_signal', 'SIGNAL', 'stops the command, as SIGINT and SIGTERM do'),
+  { name: 'max-stale', type: 'string', placeholder: 'DURATION', help: 'has no effect, since reads are never stale' },
   text('pid-file', 'pid_file', 'FILE', 'write the process ID to this file'),
   {
     ...text(
@@ -86,10 +89,10 @@ export const templateFlags: readonly TemplateFlag[] = [
     'consul-retry-max-backoff',
     'consul.retry.max_backoff',
     'DURATION',
-    'longest delay between retries (default 5s)',
+    'longest delay between retries; 0 for no limit (default 5s)',
   ),
 ]
 
 /** Keys of consul-template that only tune it. They cause a warning. */
 export const ineffectiveKeys =
-  /^(?:max_stale|block_query_wait|err_on_failed_lookup|(?:reload|kill)_signal|(?:deduplicate|syslog|log_file|vault|nomad|consul\.transport)\.)/
+  /^(?:max_stale|block_query_wait|err_on_failed_lookup|(?:deduplicate|syslog|log_file|vault|nomad|consul\.transport)\.)/

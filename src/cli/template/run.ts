@@ -14,7 +14,7 @@ import type { Command } from '../command.js'
 import type { Io } from '../output/io.js'
 import { ConnectionPool } from './connection-pool.js'
 import { templateFlags } from './flags.js'
-import { connectionSettings, readSettings, retryPolicy, type TemplateSettings } from './settings.js'
+import { connectionSettings, readSettings, retryPolicy, signalsOf, type TemplateSettings } from './settings.js'
 
 /** A blocking request waits five minutes, to which the agent adds up to a sixteenth. */
 const timeoutMs = { immediate: 30_000, blocking: 340_000 }
@@ -81,6 +81,7 @@ const isFinished = ({ state, isTransient, isCommandPending, lastCommand, lastRen
 async function render(given: ParsedFlags, initial: TemplateSettings, log: Logger, io: Io): Promise<number> {
   const { flags } = initial
   const once = flagIsSet(flags, 'once')
+  const signals = signalsOf(flags)
   let wanted = initial.templates
   let client = new Client(await connectionSettings(flags, io), () => undefined)
   const pool = new ConnectionPool((...request) => get(client, ...request), commandClock)
@@ -108,20 +109,22 @@ async function render(given: ParsedFlags, initial: TemplateSettings, log: Logger
     templates.readSources()
     templates.update((wanted = settings.templates))
   }
-  const onHangup = (): void => {
+  const onReload = (): void => {
     reload().catch((error: unknown) => {
       log.error('reload failed; the running templates stay', { error: errorMessage(error) })
     })
   }
-  io.interrupted.addEventListener('abort', () => {
+  const onKill = (): void => {
     exit.resolve(once ? 1 : 0)
-  })
-  if (!once) process.on('SIGHUP', onHangup)
+  }
+  io.interrupted.addEventListener('abort', onKill)
+  process.on(signals.kill, onKill)
+  if (!once) process.on(signals.reload, onReload)
   // A template without queries has nothing else that keeps the process alive.
   const keepAlive = setInterval(() => undefined, 3_600_000)
   templates.update(wanted)
   const code = await exit.promise
-  process.off('SIGHUP', onHangup)
+  process.off(signals.kill, onKill).off(signals.reload, onReload)
   pool.close()
   await templates.close()
   clearInterval(keepAlive)

@@ -1,3 +1,4 @@
+import os from 'node:os'
 import {
   completeTemplate,
   diagnosticLine,
@@ -55,7 +56,7 @@ function flagsOf({ settings, diagnostics }: TemplateFiles): ParsedFlags {
   for (const { key, value, at } of settings) {
     const isKnown = partKeys.test(key) || templateFlags.some(flag => flag.key === key)
     if (isKnown && typeof value !== 'object') values.set(key, `${value as string | number | boolean}`)
-    else if (value !== null && !isWhatHappens(key, value))
+    else if (value !== null && !(key === 'exec.command' && value === ''))
       diagnostics.push({ ...settingProblem(key, isKnown), at, key })
   }
   const combine = (key: string, first: string, second: string): void => {
@@ -69,10 +70,6 @@ function flagsOf({ settings, diagnostics }: TemplateFiles): ParsedFlags {
   )
   return parseFlags(templateFlags, argv)
 }
-
-const isWhatHappens = (key: string, value: unknown): boolean =>
-  (key === 'reload_signal' && value === 'SIGHUP')
-  || (key === 'kill_signal' && (value === 'SIGINT' || value === 'SIGTERM'))
 
 function settingProblem(key: string, isKnown: boolean): Diagnostic {
   if (isKnown) return { severity: 'error', code: 'bad-value', message: `"${key}" takes a single value` }
@@ -127,18 +124,36 @@ function withDefaults({ definition, origin }: DeclaredTemplate, flags: ParsedFla
   }
 }
 
+const isSignal = (name: string): name is NodeJS.Signals => Object.hasOwn(os.constants.signals, name)
+
+/** @throws MusterError USAGE */
+export function signalsOf(flags: ParsedFlags): { readonly reload: NodeJS.Signals; readonly kill: NodeJS.Signals } {
+  const signal = (name: string, usual: string, taken: readonly string[]): NodeJS.Signals => {
+    const text = (flagValue(flags, name) ?? '').toUpperCase() || usual
+    if (isSignal(text) && !['SIGKILL', 'SIGSTOP', ...taken].includes(text)) return text
+    throw new MusterError('USAGE', `-${name}: "${text}" is not a signal that is free for this purpose`, {
+      hint: 'write e.g. SIGUSR2',
+    })
+  }
+  const kill = signal('kill-signal', 'SIGINT', [])
+  return { kill, reload: signal('reload-signal', 'SIGHUP', [kill, 'SIGINT', 'SIGTERM']) }
+}
+
+const longestTimerMs = 2 ** 31 - 1
+
 /** @throws MusterError USAGE */
 export function retryPolicy(flags: ParsedFlags): RetryPolicy {
-  const duration = (name: string, usual: number): number => {
+  const duration = (name: string, usual: number, forZero = 0): number => {
     const text = flagValue(flags, name)
-    const value = text === undefined ? usual : (parseDuration(text) ?? 0)
+    const parsed = text === undefined ? usual : (parseDuration(text) ?? -1)
+    const value = parsed === 0 ? forZero : parsed
     if (value <= 0) throw new MusterError('USAGE', `-${name}: "${text ?? ''}" is not a duration above 0`)
     return value
   }
   const attempts = Number(flagValue(flags, 'consul-retry-attempts') ?? defaultRetry.attempts)
   return {
     min: duration('consul-retry-backoff', defaultRetry.min),
-    max: duration('consul-retry-max-backoff', defaultRetry.max),
+    max: duration('consul-retry-max-backoff', defaultRetry.max, longestTimerMs),
     attempts: flagValue(flags, 'consul-retry') === 'false' ? 0 : attempts > 0 ? attempts : Infinity,
   }
 }
