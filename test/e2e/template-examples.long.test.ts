@@ -22,7 +22,9 @@ function declarationOf(name: string): string {
 const services = [
   { Service: 'shop', ID: 'shop 1', Port: 8080, Weights: { Passing: 900, Warning: 1 }, Meta: { metrics_port: '9100' } },
   { Service: 'shop', ID: 'shop/1', Port: 8080, Address: '2001:db8::1' },
-  { Service: 'Shop', ID: 'upper', Port: 8081 },
+  { Service: 'Shop', ID: 'upper', Port: 8081, Priority: 2 },
+  { Service: 'spare', Port: 8082, Priority: 2 },
+  { Service: 'spare', ID: 'portless-spare' },
   { Service: 'portless' },
   { Service: 'odd name"', Port: 80 },
   { Service: 'odd-address', Port: 80, Address: 'a; b' },
@@ -46,6 +48,8 @@ t.test('the real programs accept the example templates, whatever is registered',
     /backend service_shop\n.*\n +server shop_1_0 192.0.2.1:8080 weight 256\n +server shop_1_1 2001:db8::1:8080/,
   )
   t.match(fs.readFileSync(output('nginx'), 'utf8'), 'server [2001:db8::1]:8080 weight=1;')
+  t.match(fs.readFileSync(output('haproxy'), 'utf8'), ':8081 weight 1 backup\n')
+  t.match(fs.readFileSync(output('nginx'), 'utf8'), /:8081 weight=1 backup;[^]*:8082 weight=1;/)
 
   const config = path.join(agent.directory, 'prometheus.yml')
   fs.writeFileSync(

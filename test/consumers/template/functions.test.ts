@@ -12,6 +12,16 @@ api.set('/v1/health/service/web', [
   instance('c', 'w3', {}, { CheckID: '_node_maintenance', Status: 'critical' }),
   instance('c', 'w4', {}, { CheckID: 'c', Status: 'warning' }, { CheckID: 'd', Status: 'critical' }),
 ])
+api.set('/v1/health/service/mail', [
+  instance('a', 'm1', {
+    Priority: 0,
+    Ports: [
+      { Name: 'smtp', Port: 25, Default: true },
+      { Name: 'imap', Port: 143 },
+    ],
+  }),
+  instance('a', 'm2'),
+])
 api.set('/v1/health/service/web?dc=far&near=_agent', [instance('b', 'f1'), instance('a', 'f2')])
 api.set('/v1/health/service/web?filter=Service.Port+%3D%3D+81', [instance('a', 'w9')])
 api.set('/v1/query/near-web/execute', { Service: 'web', Nodes: [instance('b', 'q2'), instance('a', 'q1')] })
@@ -48,6 +58,8 @@ const outputs: readonly (readonly [template: string, output: string])[] = [
   [ids('service "web" "Service.Port == 81"') + ids('service "web" "critical" "Service.Port == 81"'), 'w9 '],
   [ids('query "near-web"'), 'q1 q2 '],
   ['{{range service "web"}}{{.Address}} {{.Tags}} [{{.ServiceMeta.v}}];{{end}}', '10.0.0.1 [z] [];::1 [v1.0 z] [1.0];'],
+  ['{{range service "mail"}}{{.Priority}} {{.Ports}};{{end}}', '0 [{smtp 25 true} {imap 143 false}];1 [];'],
+  ['{{range (node).Services}}{{.Priority}}{{len .Ports}}{{end}}', '1010'],
   ['{{(index (service "web") 0).Port}}', '81'],
   [
     '{{range service "web|warning"}}{{range .Checks}}{{.Output}} {{.Definition.IntervalDuration}}{{end}}{{end}}',

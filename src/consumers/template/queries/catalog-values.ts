@@ -45,15 +45,30 @@ export const nodeValue = (node: unknown): Struct =>
       : null,
   )
 
+const portValue = (port: Json): Struct =>
+  new Struct('api.ServicePort', { Name: stringOf(port.Name), Port: intOf(port.Port), Default: port.Default === true })
+
+/** These are methods, so that an instance that is printed or encoded as a whole has consul-template's fields. */
+const serviceTraits = ({ Ports: ports, Priority: priority = 1 }: Json) => ({
+  methods: {
+    Ports: fixed([], () => new List(objectsOf(ports).map(portValue), 'api.ServicePorts')),
+    Priority: fixed([], () => intOf(priority)),
+  },
+})
+
 export const nodeServiceValue = (service: Json): Struct =>
-  new Struct('*dependency.CatalogNodeService', {
-    ...stringFields(service, 'ID', 'Service'),
-    Tags: sortedTags(service.Tags),
-    Meta: stringMap(service.Meta),
-    Port: intOf(service.Port),
-    Address: stringOf(service.Address),
-    EnableTagOverride: service.EnableTagOverride === true,
-  })
+  new Struct(
+    '*dependency.CatalogNodeService',
+    {
+      ...stringFields(service, 'ID', 'Service'),
+      Tags: sortedTags(service.Tags),
+      Meta: stringMap(service.Meta),
+      Port: intOf(service.Port),
+      Address: stringOf(service.Address),
+      EnableTagOverride: service.EnableTagOverride === true,
+    },
+    serviceTraits(service),
+  )
 
 const durationNames = ['Interval', 'Timeout', 'DeregisterCriticalServiceAfter']
 
@@ -128,28 +143,32 @@ export function instanceValue(entry: Json): Struct {
   const checks = objectsOf(entry.Checks)
   const status = statusOf(checks)
   let checkList: List | undefined
-  return new Struct('*dependency.HealthService', {
-    Node: stringOf(node.Node),
-    NodeID: stringOf(node.ID),
-    NodeAddress: stringOf(node.Address),
-    NodeTaggedAddresses: stringMap(node.TaggedAddresses),
-    NodeMeta: stringMap(node.Meta),
-    ServiceMeta: stringMap(service.Meta),
-    Address: stringOf(service.Address) || stringOf(node.Address),
-    ServiceTaggedAddresses: mapOf(service.TaggedAddresses, 'api.ServiceAddress', addressValue),
-    ID: stringOf(service.ID),
-    Name: stringOf(service.Service),
-    Tags: sortedTags(service.Tags),
-    // Converted on demand: checks are most of the work, and few templates read them.
-    get Checks() {
-      return (checkList ??= new List(checks.map(checkValue), 'api.HealthChecks', {
-        AggregatedStatus: fixed([], () => status),
-      }))
+  return new Struct(
+    '*dependency.HealthService',
+    {
+      Node: stringOf(node.Node),
+      NodeID: stringOf(node.ID),
+      NodeAddress: stringOf(node.Address),
+      NodeTaggedAddresses: stringMap(node.TaggedAddresses),
+      NodeMeta: stringMap(node.Meta),
+      ServiceMeta: stringMap(service.Meta),
+      Address: stringOf(service.Address) || stringOf(node.Address),
+      ServiceTaggedAddresses: mapOf(service.TaggedAddresses, 'api.ServiceAddress', addressValue),
+      ID: stringOf(service.ID),
+      Name: stringOf(service.Service),
+      Tags: sortedTags(service.Tags),
+      // Converted on demand: checks are most of the work, and few templates read them.
+      get Checks() {
+        return (checkList ??= new List(checks.map(checkValue), 'api.HealthChecks', {
+          AggregatedStatus: fixed([], () => status),
+        }))
+      },
+      Status: status,
+      Port: intOf(service.Port),
+      Weights: new Struct('api.AgentWeights', { Passing: intOf(weights.Passing), Warning: intOf(weights.Warning) }),
     },
-    Status: status,
-    Port: intOf(service.Port),
-    Weights: new Struct('api.AgentWeights', { Passing: intOf(weights.Passing), Warning: intOf(weights.Warning) }),
-  })
+    serviceTraits(service),
+  )
 }
 
 /** Reads a string field of a struct; '' if it has none. */
