@@ -248,7 +248,14 @@ function createServers(
     random,
     ...role.dns,
   })
-  const templates = new DeclaredTemplates({ agent, api: () => http, clock, log: log.child('template'), metrics })
+  const templates = new DeclaredTemplates({
+    agent,
+    api: () => http,
+    clock,
+    lastGood: config.persistence.templateSources,
+    log: log.child('template'),
+    metrics,
+  })
   const http: HttpServer = createHttpServer({
     ...role,
     ...access,

@@ -6,7 +6,7 @@ import { pause } from '../lib/async/pause.js'
 import type { Clock } from '../lib/async/clock.js'
 import { errorMessage, MusterError } from '../lib/errors.js'
 import type { Logger, Metrics } from '../lib/telemetry/index.js'
-import type { DeclaredTemplate } from '../config/index.js'
+import type { DeclaredTemplate, LastGoodStore } from '../config/index.js'
 import { withToken } from './local-api.js'
 
 /** How long, and how often, a query checks for the agent's first sync before it fails, in milliseconds. */
@@ -16,6 +16,7 @@ interface Deps {
   readonly agent: Agent
   readonly api: () => Pick<HttpServer, 'get'>
   readonly clock: Clock
+  readonly lastGood: LastGoodStore
   readonly log: Logger
   readonly metrics: Metrics
 }
@@ -59,20 +60,22 @@ export class DeclaredTemplates {
   }
 
   async #update(readsSources: boolean): Promise<void> {
-    const { agent } = this.#deps
+    const { agent, lastGood } = this.#deps
     const templates = this.#templates ?? (agent.declared.templates.size === 0 ? undefined : await this.#load())
     if (this.#isClosed) return
+    if (templates === undefined) for (const { path } of lastGood.all()) lastGood.set(path, undefined)
     if (readsSources) templates?.readSources()
     templates?.update(agent.declared.templates)
   }
 
   #load(): Promise<Templates> {
-    const { agent, clock, log } = this.#deps
+    const { agent, clock, lastGood, log } = this.#deps
     return (this.#loading ??= import('../consumers/template/index.js').then(
       ({ Templates }) =>
         (this.#templates = new Templates({
           api: (path, token, signal) => this.#get(withToken(path, token), signal),
           clock,
+          lastGood,
           log,
           env: process.env,
           nodeName: agent.settings.nodeName,

@@ -154,6 +154,38 @@ t.test('muster template -once', async t => {
   })
 })
 
+t.test("muster template takes consul-template's signals and retry settings", async t => {
+  const config = file('signals.hcl')
+  const declare = (contents: string): void => {
+    const settings = 'reload_signal = "SIGUSR2" exec { command = "" } consul { retry { max_backoff = "0s" } }'
+    fs.writeFileSync(config, `${settings} template { contents = "${contents}" destination = "${file('signals')}" }`)
+  }
+  declare('first')
+  const args = ['template', '-config', config, '-max-stale=1s']
+  const { child, ended, out } = startCommand(t, agent, ...args, '-kill-signal=SIGQUIT')
+  await holds('signals', 'first')
+  declare('second')
+  child.kill('SIGUSR2')
+  await holds('signals', 'second')
+  child.kill('SIGQUIT')
+  t.strictSame([await ended, out()], [0, ''])
+  t.match(await as('', ...args, '-reload-signal=SIGTERM'), { code: 1, err: /"SIGTERM" is not a signal that is free/ })
+})
+
+t.test('an agent that restarts without a source uses its last version', async t => {
+  const own = await startAgent(t)
+  const [source, destination] = [file('lost.ctmpl'), file('lost')]
+  fs.writeFileSync(source, '{{keyOrDefault "a" "none"}}')
+  writeConf(path.join(own.conf, 'lost.json'), { templates: [{ source, destination }] })
+  await holds('lost', 'none')
+  await own.stop()
+  fs.rmSync(source)
+  const restarted = await own.restart()
+  await restarted.api('/v1/kv/a', { method: 'PUT', body: 'new' })
+  await holds('lost', 'new')
+  t.match((await muster(['template', 'status'], { agent: restarted })).out, /failed[^]*cannot read the source/)
+})
+
 t.test('muster template follows more services than it may open connections', async t => {
   const names = Array.from({ length: 250 }, (_, i) => `web${i}`)
   for (let at = 0; at < names.length; at += 25)

@@ -28,6 +28,7 @@ export interface Restored {
  */
 export interface Persistence {
   readonly lastGood: LastGoodStore
+  readonly templateSources: LastGoodStore
   restore(): Restored
   putService(definition: ServiceDefinition): Promise<void>
   deleteService(id: string): Promise<void>
@@ -51,12 +52,14 @@ export interface Persistence {
 
 /**
  * Opens the agent's state in `dataDir`: `registered/journal` for API registrations, `checks/state/journal` for check
- * states, and `config/last-good` for the last valid content of definition files.
+ * states, and `config/last-good` and `config/last-good-templates` for the last valid content of definition files and of
+ * the sources of templates.
  */
 export function openPersistence(dataDir: string, clock: Clock, log: Logger): Persistence {
   const registered = new EntryLog(join(dataDir, 'registered', 'journal'), clock, log)
   const statuses = new Journal(join(dataDir, 'checks', 'state', 'journal'), clock, log)
   const texts = new Journal(join(dataDir, 'config', 'last-good'), clock, log)
+  const sources = new Journal(join(dataDir, 'config', 'last-good-templates'), clock, log)
   const legacy = legacyRegistrations(dataDir, log)
   const migrated = [
     ...legacy.services.map(Service => [servicePrefix + Service.id, { Source: 'remote', Service }] as const),
@@ -69,12 +72,8 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     checks: readable(kept, checkPrefix, parsePersistedCheck, log),
   }
   return {
-    lastGood: {
-      all: () => texts.entries().flatMap(([path, text]) => (typeof text === 'string' ? [{ path, text }] : [])),
-      set: (path, text) => {
-        texts.set(path, text)
-      },
-    },
+    lastGood: textsIn(texts),
+    templateSources: textsIn(sources),
     restore: () => ({
       ...found,
       statuses: new Map(
@@ -102,10 +101,28 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     },
     unsaved: () => registered.unsaved,
     close: async () => {
-      await Promise.all([registered.close(), statuses.close(), texts.close()])
+      await Promise.all([registered.close(), statuses.close(), texts.close(), sources.close()])
     },
     discard: async () => {
-      await Promise.all([registered.discard(), statuses.discard(), texts.discard()])
+      await Promise.all([registered.discard(), statuses.discard(), texts.discard(), sources.discard()])
+    },
+  }
+}
+
+const textsIn = (journal: Journal): LastGoodStore => ({
+  all: () => journal.entries().flatMap(([path, text]) => (typeof text === 'string' ? [{ path, text }] : [])),
+  set: (path, text) => {
+    journal.set(path, text)
+  },
+})
+
+function textsInMemory(): LastGoodStore {
+  const texts = new Map<string, string>()
+  return {
+    all: () => [...texts].map(([path, text]) => ({ path, text })),
+    set: (path, text) => {
+      if (text === undefined) texts.delete(path)
+      else texts.set(path, text)
     },
   }
 }
@@ -132,16 +149,10 @@ function readable<Entry>(
  * memory.
  */
 export function noPersistence(): Persistence {
-  const texts = new Map<string, string>()
   const done = (): Promise<void> => Promise.resolve()
   return {
-    lastGood: {
-      all: () => [...texts].map(([path, text]) => ({ path, text })),
-      set: (path, text) => {
-        if (text === undefined) texts.delete(path)
-        else texts.set(path, text)
-      },
-    },
+    lastGood: textsInMemory(),
+    templateSources: textsInMemory(),
     restore: () => ({ services: [], checks: [], statuses: new Map() }),
     putService: done,
     deleteService: done,

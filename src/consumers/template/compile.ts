@@ -1,4 +1,4 @@
-import type { DeclaredTemplate, Diagnostic } from '../../config/index.js'
+import type { DeclaredTemplate, Diagnostic, TemplateDefinition } from '../../config/index.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
 import {
   createCompiler,
@@ -27,14 +27,19 @@ const matchesGlob = (name: string, glob: string): boolean =>
 
 /** Reads and compiles a template. Returns `previous` if its text is the same. */
 export function compileTemplate({ definition }: DeclaredTemplate, previous?: Compiled): Compiled | TemplateError {
-  const { source, contents, leftDelimiter, rightDelimiter, functionDenylist } = definition
+  const { source, contents } = definition
   let bytes: string
   try {
     bytes = source === '' ? toBytes(contents) : readBytes(source, maxSourceBytes)
   } catch (error) {
     return Object.assign(new TemplateError(`cannot read the source: ${errorMessage(error)}`), { cause: error })
   }
-  if (bytes === previous?.bytes) return previous
+  return bytes === previous?.bytes ? previous : compileBytes(definition, bytes)
+}
+
+/** Compiles a byte string with the settings of a template. */
+export function compileBytes(definition: TemplateDefinition, bytes: string): Compiled | TemplateError {
+  const { source, leftDelimiter, rightDelimiter, functionDenylist } = definition
   // An interrupted write leaves an empty file, which must not empty the destination.
   if (bytes === '') return new TemplateError(`the source ${source} is empty`, 'write {{ "" }} for an empty destination')
   const checkFunction = (name: string): void => {

@@ -7,9 +7,10 @@ import { errorMessage } from '../../lib/errors.js'
 import { TemplateError } from '../../lib/go-template/index.js'
 import { checkedFile, unclassified, type DataRead, type TemplateStatus } from '../model/templates.js'
 import type { Commands } from './commands.js'
-import { compileTemplate, type Compiled } from './compile.js'
+import { compileBytes, compileTemplate, type Compiled } from './compile.js'
 import { Destination } from './destination.js'
 import type { FilePoller } from './file-poller.js'
+import type { GoodSources } from './good-sources.js'
 import { JobStatus, type StatusDeps } from './job-status.js'
 import { Renderer, templateFailure, unguarded, type Failure, type RendererDeps } from './renderer.js'
 
@@ -20,6 +21,7 @@ export interface JobDeps extends RendererDeps, StatusDeps {
   readonly commands: Commands
   /** Undefined if sources are read only on request. */
   readonly sources: FilePoller | undefined
+  readonly goodSources: GoodSources
   /** Limits concurrent file operations, which share a thread pool with the rest of the process. */
   readonly disk: PQueue
   /** Stop after the first output. */
@@ -102,7 +104,12 @@ export class TemplateJob {
     const result = compileTemplate(this.declared, this.#compiled)
     if (result === this.#compiled && this.#sourceError === undefined) return
     this.#sourceError = result instanceof TemplateError ? result : undefined
-    if (!(result instanceof TemplateError)) this.#compiled = result
+    if (result instanceof TemplateError) {
+      this.#compiled ??= this.#lastGood()
+    } else {
+      this.#compiled = result
+      this.#deps.goodSources.set(this.declared.definition, result.bytes)
+    }
     this.#schedule()
   }
 
@@ -112,6 +119,13 @@ export class TemplateJob {
     this.#timer?.cancel()
     this.#renderer.close()
     await this.#pass
+  }
+
+  #lastGood(): Compiled | undefined {
+    const { definition } = this.declared
+    const bytes = this.#deps.goodSources.get(definition)
+    const result = bytes === undefined ? undefined : compileBytes(definition, bytes)
+    return result instanceof TemplateError ? undefined : result
   }
 
   #onChange(): void {

@@ -1,19 +1,25 @@
 import { isDeepStrictEqual } from 'node:util'
 import PQueue from 'p-queue'
-import type { DeclaredTemplate, Diagnostic } from '../../config/index.js'
+import type { DeclaredTemplate, Diagnostic, LastGoodStore } from '../../config/index.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { TemplateError } from '../../lib/go-template/index.js'
 import type { TemplatePreview, TemplateStatus } from '../model/templates.js'
 import { Commands } from './commands.js'
 import { compileTemplate, templateDiagnostics } from './compile.js'
 import { FilePoller } from './file-poller.js'
+import { GoodSources } from './good-sources.js'
 import { defaultRetry, Inputs, type RetryPolicy, type TemplateApi } from './inputs.js'
 import { previewTemplate } from './preview.js'
 import { TemplateJob, type JobDeps } from './template-job.js'
 
-export interface TemplatesOptions extends Omit<JobDeps, 'inputs' | 'commands' | 'sources' | 'disk' | 'takeTurn'> {
+export interface TemplatesOptions extends Omit<
+  JobDeps,
+  'inputs' | 'commands' | 'sources' | 'goodSources' | 'disk' | 'takeTurn'
+> {
   readonly api: TemplateApi
   readonly retry?: RetryPolicy
+  /** Persists the last valid version of each source, for a restart while it is broken. */
+  readonly lastGood?: LastGoodStore
   /** Whether a change to a source file takes effect without {@link Templates.readSources}. */
   readonly watchesSources: boolean
 }
@@ -34,6 +40,7 @@ export class Templates {
       inputs: new Inputs(api, files, clock, retry),
       commands: new Commands(clock, env),
       sources: watchesSources ? files : undefined,
+      goodSources: new GoodSources(options.lastGood),
       disk: new PQueue({ concurrency: 8 }),
       takeTurn: () => (turn = turn.then(nextTurn)),
     }
@@ -59,6 +66,7 @@ export class Templates {
       if (declared !== undefined && isSame(declared, job.declared)) job.declared = declared
       else this.#stop(destination, job)
     }
+    this.#deps.goodSources.keepOnly([...wanted.values()].map(({ definition }) => definition))
     for (const [destination, declared] of wanted)
       if (!this.#jobs.has(destination))
         this.#jobs.set(destination, new TemplateJob(declared, this.#deps, this.#stopping.get(destination)))
@@ -87,7 +95,7 @@ export class Templates {
 
   /** Stops all templates and kills their commands, which stay pending for the next start. */
   async close(): Promise<void> {
-    this.update(new Map())
+    for (const [destination, job] of this.#jobs) this.#stop(destination, job)
     await Promise.all([...this.#stopping.values(), this.#deps.commands.close()])
   }
 

@@ -1,6 +1,7 @@
 // @requires coreutils
 import fs from 'node:fs'
 import t from 'tap'
+import { noPersistence } from '../../../src/agent/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
 import { instance, Rig } from './support.js'
@@ -183,6 +184,34 @@ t.test('sources and included files are watched, and a broken source keeps its la
   await write('part', 'part')
   await rig.holds('out', 'part1')
   t.equal(rig.templates.statusOf(rig.path('out'))?.state, 'failed')
+})
+
+t.test('the last valid text outlives a restart and a change to the declaration', async t => {
+  const lastGood = noPersistence().templateSources
+  const rig = new Rig(t, { lastGood })
+  const out = { source: rig.path('in') }
+  fs.writeFileSync(out.source, 'é{{key "a"}}')
+  rig.api.setKey('a', '1')
+  rig.declare({ out, inline: { contents: '{{key "a"}}' } })
+  await Promise.all([rig.holds('out', 'é1'), rig.holds('inline', '1')])
+  t.equal(lastGood.all().length, 1, 'inline contents are not persisted')
+
+  fs.writeFileSync(out.source, '{{if}}')
+  rig.declare({ out: { ...out, backup: true }, inline: { contents: '{{if}}' } })
+  await rig.status('inline', ({ state }) => state === 'failed')
+  rig.api.setKey('a', '2')
+  await Promise.all([rig.holds('out', 'é2'), rig.holds('inline', '2')])
+
+  await rig.restart()
+  rig.api.setKey('a', '3')
+  rig.declare({ out })
+  await rig.holds('out', 'é3')
+  await rig.status('out', ({ state }) => state === 'failed')
+
+  fs.rmSync(out.source)
+  rig.declare({ out: { ...out, left_delimiter: '<' } })
+  await rig.status('out', ({ state }) => state === 'failed')
+  t.strictSame([rig.read('out'), lastGood.all()], ['é3', []], 'but not a change of delimiters')
 })
 
 t.test('wait batches changes up to its maximum', async t => {
