@@ -1,5 +1,6 @@
 /**
- * Release 690de368 dropped the backslash of any escape in an address template, so `"^10\."` was accepted. Go rejects it.
+ * Release 690de368 dropped the backslash of any escape in an address template, so `"^10\."` was accepted.
+ * Go rejects it.
  */
 export const withoutUnknownEscapes = (template: string): string =>
   template.replace(/`[^`]*`|"(?:[^"\\]|\\.)*"/g, literal =>

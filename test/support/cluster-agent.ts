@@ -70,7 +70,7 @@ export class ClusterAgent {
     return this.running ? this.#child?.pid : undefined
   }
   get running(): boolean {
-    return this.#child !== undefined && this.#child.exitCode === null && this.#child.signalCode === null
+    return this.#child?.exitCode === null && this.#child.signalCode === null
   }
   /** All that it has printed, over all its starts. */
   get output(): string {

@@ -40,7 +40,7 @@ import { webUiRoutes } from '../routes/web-ui.js'
 import { UnreadResponses, type UnreadLimits } from '../response/unread-responses.js'
 import { createFragments } from '../reads/fragments-for.js'
 import { BodySerializer } from '../response/body-serializer.js'
-import { headerValue } from '../header-list.js'
+import { headerValue, type HeaderList } from '../header-list.js'
 import { consulOf, consulVersionHeader } from '../middleware/forwarding.js'
 
 export interface HttpServerOptions {
@@ -189,11 +189,7 @@ class AgentHttpServer implements HttpServer {
     this.#endpoints = new Endpoints(this.#endpointDeps(), router, this.#callers, () => this.#prepared, local)
     this.#fastPath = new FastPath({
       cache: this.#cache,
-      reader: (headers, isForwarded) => {
-        const reader = this.#callers.readerWith(headers, isForwarded)
-        if (reader === undefined || !isForwarded) return reader
-        return versionPrefix(consulOf(headerValue(headers, consulVersionHeader)), this.#prepared.settings) + reader
-      },
+      reader: (headers, isForwarded) => this.#cacheKeyPrefix(headers, isForwarded),
       fastPath: this.#cacheCondition(knownLeader, local),
       slowPath: (request, response, port) => {
         void this.#endpoints.run(request, response, port)
@@ -308,6 +304,12 @@ class AgentHttpServer implements HttpServer {
         blocked.set((waiting += more))
       },
     }
+  }
+
+  #cacheKeyPrefix(headers: HeaderList, isForwarded: boolean): string | undefined {
+    const reader = this.#callers.readerWith(headers, isForwarded)
+    if (reader === undefined || !isForwarded) return reader
+    return versionPrefix(consulOf(headerValue(headers, consulVersionHeader)), this.#prepared.settings) + reader
   }
 
   /** Returns a predicate, evaluated per request, for whether cached responses may be served. */

@@ -2,7 +2,7 @@ import type { Budget } from './budget.js'
 import { runeText, toBytes, toText } from './bytes.js'
 import { quote } from './escape.js'
 import { formatFloat } from './format-float.js'
-import { Dict, Int, isNil, List, Struct, typeOf, type Value } from './values.js'
+import { type Dict, Int, isNil, List, Struct, typeOf, type Value } from './values.js'
 
 /** A verb of Go's fmt package with its modifiers. */
 export interface Format {

@@ -151,7 +151,7 @@ export class Reloader {
    * to those files. Config errors go in the report; the promise rejects only on internal errors.
    */
   reload(cause: Exclude<Cause, 'start'>, changed?: ReadonlySet<string>): Promise<ReloadReport> {
-    if (this.#waiting === undefined) this.#waiting = request(cause)
+    this.#waiting ??= request(cause)
     const waiting = this.#waiting
     if (waiting.cause === 'file') waiting.cause = cause
     if (changed === undefined) waiting.changed = 'everything'
