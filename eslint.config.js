@@ -32,6 +32,7 @@ const looseAssertions = [
   },
 ]
 
+// The rules that need types are in .oxlintrc.json.
 export default tseslint.config(
   {
     ignores: [
@@ -51,8 +52,7 @@ export default tseslint.config(
   js.configs.recommended,
   {
     files: ['**/*.{ts,tsx}'],
-    extends: [...tseslint.configs.recommendedTypeChecked, ...tseslint.configs.stylisticTypeChecked],
-    languageOptions: { parserOptions: { projectService: true } },
+    extends: [...tseslint.configs.recommended, ...tseslint.configs.stylistic],
     rules: {
       'max-lines': ['error', { max: 400 }],
       // Prettier limits the length of code. Long texts stay in one piece, so that they can be searched for.
@@ -64,12 +64,8 @@ export default tseslint.config(
       'eqeqeq': 'error',
       'no-console': 'error',
       '@typescript-eslint/no-explicit-any': 'error',
-      '@typescript-eslint/no-floating-promises': 'error',
-      '@typescript-eslint/switch-exhaustiveness-check': ['error', { considerDefaultExhaustiveForUnions: true }],
-      '@typescript-eslint/only-throw-error': 'error',
       '@typescript-eslint/consistent-type-imports': 'error',
       '@typescript-eslint/consistent-type-definitions': 'off',
-      '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true, allowBoolean: true }],
       '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],
     },
   },
@@ -95,13 +91,6 @@ export default tseslint.config(
       'max-lines-per-function': 'off',
       'no-console': 'off',
       'no-restricted-syntax': ['error', ...looseAssertions],
-      // tap runs the subtests of a test one after the other and waits for them; nobody else has to.
-      '@typescript-eslint/no-floating-promises': [
-        'error',
-        { allowForKnownSafePromises: [{ from: 'package', package: '@tapjs/core', name: 'PromiseWithSubtest' }] },
-      ],
-      // An async function is how a subtest without t.end() is written.
-      '@typescript-eslint/require-await': 'off',
     },
   },
   {

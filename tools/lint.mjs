@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Runs all static checks: generated files, formatting, types, style, import rules and unused code. ESLint takes as long
-// as the others combined, so they run in parallel with it.
+// Runs all static checks, in two parallel halves: generated files, formatting, types, style, import rules and unused
+// code. Oxlint applies the rules that need types, in a twentieth of the time that ESLint takes for them.
 //   node tools/lint.mjs
 import { spawn, spawnSync } from 'node:child_process'
 import path from 'node:path'
@@ -8,10 +8,7 @@ import { fileURLToPath } from 'node:url'
 
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
-/**
- * The native compiler checks types five times faster. ESLint needs the JavaScript compiler's API, which the native one
- * lacks.
- */
+/** The native compiler checks types five times faster. ESLint's parser needs the JavaScript compiler. */
 const nativeCompiler = path.join(
   path.dirname(fileURLToPath(import.meta.resolve('typescript-7/package.json'))),
   'bin/tsc',
@@ -24,10 +21,13 @@ const generated = spawnSync(process.execPath, ['tools/build.mjs', '--generate'],
 if (generated.status !== 0) process.exit(1)
 
 const results = await Promise.all([
-  inTurn([['eslint', 'src', 'client', 'test', 'bench', 'tools', 'site', '*.js']]),
   inTurn([
+    ['eslint', 'src', 'client', 'test', 'bench', 'tools', 'site', '*.js'],
+    ['oxlint', '--type-aware', 'src', 'client', 'test', 'bench'],
     [process.execPath, nativeCompiler, '--noEmit'],
     [process.execPath, nativeCompiler, '--noEmit', '-p', 'src/ui'],
+  ]),
+  inTurn([
     ['prettier', '--check', '--log-level', 'warn', '.'],
     ['depcruise', '--config', '.dependency-cruiser.cjs', 'src'],
     ['knip'],
