@@ -17,7 +17,7 @@ export async function run(size?: number): Promise<void> {
     const { median, p99 } = quantiles(full.times)
     const without = (text: string): string => `without templates: ${text}`
     const tell = (what: string, ours: string, beside: string): void => {
-      row('tmpl', `${count} templates: ${what}`, ours, beside)
+      row('templates', `${count} templates: ${what}`, ours, beside)
     }
     tell(
       'catalog write until file',

@@ -11,7 +11,7 @@ import type { Costs } from './sizing.js'
 /** The benchmarks that the page needs, in its order. */
 export const published = [
   ...['dns', 'http', 'kv', 'agent', 'cold', 'client'],
-  ...['ready', 'files', 'checks', 'containers', 'blocked', 'keys', 'watchers', 'cluster', 'scale'],
+  ...['ready', 'files', 'checks', 'containers', 'templates', 'blocked', 'keys', 'watchers', 'cluster', 'scale'],
 ]
 
 const firstLine = (command: string, ...args: readonly string[]): string =>

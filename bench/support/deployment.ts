@@ -78,7 +78,7 @@ function start(program: string, directory: string, address: string, settings: ob
     JSON.stringify({ ...common, data_dir: dataDir, log_level: 'err', disable_update_check: true, ...settings }),
   )
   const [command, ...args] = commandOf(program)
-  const { pid } = spawn(command, [...args, 'agent', `-config-file=${file}`], { stdio: ['ignore', 'ignore', 'inherit'] })
+  const { pid } = spawn(command, [...args, 'agent', `-config-file=${file}`], { stdio: 'ignore' })
   if (pid === undefined) throw new Error(`cannot start ${program}`)
   return { address, url: `http://${address}:8500`, pid, dataDir }
 }

@@ -106,7 +106,10 @@ export class PartReader {
     if (bytes.length < length) return 0
     let from = end + 1
     for (const { at, given, length: size } of heads) {
-      this.#onResponse(at, given && { ...given, bytes: bytes.subarray(from, from + size) })
+      this.#onResponse(
+        at,
+        given && { status: given.status, headers: given.headers, bytes: bytes.subarray(from, from + size) },
+      )
       from += size
     }
     return length

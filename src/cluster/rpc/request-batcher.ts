@@ -27,7 +27,7 @@ interface Queued {
   readonly settle: (outcome: Outcome) => void
 }
 
-type Member = Queued & BatchedRequest
+type Member = Omit<Queued, 'request'> & BatchedRequest
 
 /**
  * Forwards all reads, or all writes, of one event loop turn in a single request per agent. Under load this takes a
@@ -41,7 +41,6 @@ export class RequestBatcher {
   readonly #waiting = new Map<string, Queued[]>()
   /** Targets and addresses whose requests go separately, and until when. */
   readonly #unbatchable = new Map<string, number>()
-  #inFlight = 0
 
   constructor(pools: Pools, clock: Clock, kind: keyof typeof batchPaths) {
     this.#pools = pools
@@ -62,31 +61,20 @@ export class RequestBatcher {
     alone: () => Promise<boolean>,
   ): Promise<boolean> {
     const { target = request.url ?? '/' } = options
-    // With no other request in flight there is nothing to batch with, and direct forwarding is cheaper.
-    const mayJoin = this.#inFlight > 0 && !this.#isUnbatchable(target) && !this.#isUnbatchable(address)
-    this.#inFlight++
-    try {
-      const outcome = mayJoin
-        ? await new Promise<Outcome>(settle => {
-            this.#enqueue(address, { target, request, response, options, settle })
-          })
-        : 'alone'
-      return outcome === 'alone' ? await alone() : outcome === 'answered'
-    } finally {
-      this.#inFlight--
-    }
+    if (this.#isUnbatchable(target) || this.#isUnbatchable(address)) return await alone()
+    const outcome = await new Promise<Outcome>(settle => {
+      this.#enqueue(address, { target, request, response, options, settle })
+    })
+    return outcome === 'alone' ? await alone() : outcome === 'answered'
   }
 
   #enqueue(address: string, one: Queued): void {
     const waiting = this.#waiting.get(address)
     if (waiting !== undefined) waiting.push(one)
-    else if (this.#waiting.set(address, [one]).size === 1)
-      setImmediate(() => {
-        this.#sendAll()
-      })
+    else if (this.#waiting.set(address, [one]).size === 1) setImmediate(this.#sendAll)
   }
 
-  #sendAll(): void {
+  readonly #sendAll = (): void => {
     const all = [...this.#waiting]
     this.#waiting.clear()
     for (const [address, waiting] of all) {
@@ -115,8 +103,7 @@ export class RequestBatcher {
 }
 
 /** Returns undefined for a request that is too large, whose body is still arriving, or whose client has left. */
-function memberOf(one: Queued): Member | undefined {
-  const { target, request, response, options } = one
+function memberOf({ target, request, response, options, settle }: Queued): Member | undefined {
   const { method = 'GET' } = request
   const { body = nothing, requestHeaders = [] } = options
   const isComplete =
@@ -124,7 +111,7 @@ function memberOf(one: Queued): Member | undefined {
   if (!isComplete || body.length > (method === 'GET' ? 0 : maxLength) || response.destroyed) return undefined
   const headers = batchedHeaders(request, requestHeaders)
   const length = headers.reduce((sum, text) => sum + text.length, target.length)
-  return length > maxLength ? undefined : { ...one, method, headers, body }
+  return length > maxLength ? undefined : { target, response, options, settle, method, headers, body }
 }
 
 const nothing = Buffer.alloc(0)

@@ -53,7 +53,7 @@ export function exchangeOf(
         // A small body has arrived by the next microtask.
         await Promise.resolve()
         const body = options.body ?? takeBufferedBody(request)
-        return (await upstreams.proxy(request, response, { ...options, ...(body && { body }) }))
+        return (await upstreams.proxy(request, response, body === undefined ? options : { ...options, body }))
           ? undefined
           : 'unreachable'
       } finally {

@@ -22,15 +22,12 @@ interface Server {
   readonly alone: string[]
 }
 
-/** A read that is handed on before others: only those that come while one is under way wait for each other. */
-const first = '/v1/kv/first'
-
 /** A server that answers what comes by itself with `alone`. */
 async function open(t: Test, reader: BatchHandler): Promise<Server> {
   const port = testRpcServer()
   const alone: string[] = []
   port.serveApi((request, response) => {
-    if (request.url !== first) alone.push(request.url ?? '')
+    alone.push(request.url ?? '')
     response.end('alone')
   }, reader)
   await port.start()
@@ -44,7 +41,7 @@ type Get = (targets: readonly string[], options?: AskOptions) => readonly Promis
 async function openAgent(t: Test, address: string): Promise<Get> {
   const client = createRpcClient({ clock: systemClock })
   let awaited = 0
-  let arrived: { readonly target: string; readonly forward: () => void }[] = []
+  let arrived: (() => void)[] = []
   const agent = http.createServer((request, response) => {
     const forward = (): void => {
       const options = { mayBatch: true, requestHeaders: ['muster-agent', 'c1'], responseHeaders: ['X-Agent', 'c1'] }
@@ -53,13 +50,13 @@ async function openAgent(t: Test, address: string): Promise<Get> {
         if (!isDone) response.writeHead(502).end()
       })
     }
-    arrived.push({ target: request.url ?? '', forward })
+    arrived.push(forward)
     if (arrived.length < awaited) return
-    const all = arrived.sort((a, b) => Number(b.target === first) - Number(a.target === first))
+    const all = arrived
     arrived = []
     // By then the body of the last request is buffered too.
     setImmediate(() => {
-      for (const one of all) one.forward()
+      for (const one of all) one()
     })
   })
   await new Promise<void>(resolve => agent.listen(0, '127.0.0.1', resolve))
@@ -70,8 +67,7 @@ async function openAgent(t: Test, address: string): Promise<Get> {
   })
   const { port } = agent.address() as AddressInfo
   return (targets, options) => {
-    awaited = targets.length + 1
-    ask(port, first, { method: options?.method ?? 'GET' }).catch(() => undefined)
+    awaited = targets.length
     return targets.map(async target => {
       const { status, headers, bytes } = await ask(port, target, options)
       return [status, headers['x-agent'], headers['x-index'], bytes.toString('latin1')].join(' ')
@@ -252,7 +248,7 @@ void t.test('writes that no server has received may go to another one', async t 
 void t.test('a server of an earlier release gets writes one by one', async t => {
   const seen: string[] = []
   const earlier = http.createServer(({ url = '' }, response) => {
-    if (url !== first) seen.push(url)
+    seen.push(url)
     response.writeHead(url.startsWith('/rpc/') ? 404 : 200).end('true')
   })
   const send = await openAgent(t, `127.0.0.1:${await listening(t, earlier)}`)
