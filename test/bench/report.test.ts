@@ -1,5 +1,7 @@
+import fs from 'node:fs'
 import t from 'tap'
 import { ratioChart } from '../../bench/report/chart.js'
+import { withHeadlines } from '../../bench/report/page.js'
 import { sizingSection } from '../../bench/report/sizing.js'
 import { cellsOf } from '../../bench/support/row.js'
 
@@ -33,4 +35,15 @@ t.test('the first limit is the resource with the largest share', async t => {
   const section = sizingSection({ ...costs, watchMegabytes: 0, deliverySeconds: 0, writeRate: 1e4 })
   t.match(section, '| Member lists during churn | 1 MB/s | 10 MB/s | 1,000 MB/s |')
   t.match(section, /First limit\*\* \| Memory with etcd: 10% .* \| Member lists during churn: 800% /)
+})
+
+t.test('the README repeats the ratios of the page', async t => {
+  const [readme, page] = [fs.readFileSync('README.md', 'utf8'), fs.readFileSync('docs/benchmarks.md', 'utf8')]
+  const comparisons = [...page.matchAll(/^\| (.+?) \|.*\*\*([\d.]+)\*\*/gm)].map(([, what = '', ratio]) => ({
+    what,
+    unit: '/s' as const,
+    ours: 0,
+    peer: { value: 0, ratios: [Number(ratio)] },
+  }))
+  t.equal(withHeadlines(readme, { peer: /^## Beside (.*)/m.exec(page)?.[1] ?? '', comparisons }), readme)
 })
