@@ -27,11 +27,7 @@ export function benchmarkPage({ command, commit, machine, peer, comparisons, row
 
 # Benchmarks
 
-Every figure on this page is from one run of commit \`${commit}\` on one machine (${machine}), which ran the agents and the load generators together:
-
-\`\`\`text
-${command}
-\`\`\`
+Every figure on this page is from one run of commit \`${commit}\` on one machine (${machine}), which ran the agents and the load generators together. The command is \`${command}\`.
 
 It needs Debian's \`wrk\` and \`dnsperf\`. \`npm run bench -- dns\` runs one benchmark, and without a name all of them run. Rates depend on the machine, so compare ratios.
 
