@@ -27,7 +27,7 @@ export interface AgentProcess {
   output(): string
   /** Sends a signal and waits for the end; resolves with the exit code (null: ended by the signal). */
   stop(signal?: NodeJS.Signals): Promise<number | null>
-  /** Starts it again on the same directories and ports, after `stop`. */
+  /** Starts it again after `stop`, on the same directories, and on the same ports if they are still free. */
   restart(): Promise<AgentProcess>
   api(path: string, init?: RequestInit): Promise<Response>
 }
@@ -118,8 +118,20 @@ async function launch(plan: Launch): Promise<AgentProcess> {
     dataDir,
     output: () => output,
     stop: signal => ended(child, signal ?? 'SIGTERM'),
-    restart: () => launch({ ...plan, ...bound }),
+    restart: () => relaunch({ ...plan, ...bound }),
     api: (url, init) => fetch(`http://127.0.0.1:${bound.http}${url}`, init),
+  }
+}
+
+/** While the agent was down, the kernel may have given one of its ports to another test. It then gets a new one. */
+async function relaunch(plan: Launch): Promise<AgentProcess> {
+  try {
+    return await launch(plan)
+  } catch (error) {
+    const [, port] = /EADDRINUSE\D*127\.0\.0\.1:(\d+)(?![^]*EADDRINUSE)/.exec(String(error)) ?? []
+    const taken = (['http', 'dns'] as const).find(key => plan[key] === Number(port))
+    if (taken === undefined) throw error
+    return relaunch({ ...plan, [taken]: 0 })
   }
 }
 
