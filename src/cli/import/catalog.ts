@@ -37,6 +37,10 @@ async function readNodes({ client, leftOut }: ImportReadContext): Promise<readon
   return held
 }
 
+/** Sessions are not copied, so a check that follows one is critical until the destination has its own. */
+const withoutSession = (check: Fields): Fields =>
+  check.Type === 'session' ? { ...check, Status: 'critical', Output: '' } : check
+
 /** Keys the node's services and checks by ID so that their order does not affect comparison. */
 function nodeItem({ node, services, checks }: Registered): ImportItem {
   const ids = new Set(['', ...services.map(({ ID }) => text(ID))])
@@ -52,6 +56,7 @@ function nodeItem({ node, services, checks }: Registered): ImportItem {
       checks: Object.fromEntries(
         checks
           .filter(({ ServiceID }) => ids.has(text(ServiceID)))
+          .map(withoutSession)
           .map(check => [text(check.CheckID), contentOf(without(check, 'ServiceTags', 'ServiceName', 'StatusSince'))]),
       ),
     },
