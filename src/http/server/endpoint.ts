@@ -64,11 +64,6 @@ export interface EndpointDeps extends ErrorResponseDeps, Pick<Deps, 'closing' | 
   readonly agent: Pick<Deps['agent'], 'readiness'>
   readonly catalog: Pick<Deps['catalog'], 'loaded'>
   readonly limiter: RequestLimiter
-  /**
-   * Set in a process that serves only successful reads. Returns any other request to the main process before a response
-   * is written.
-   */
-  readonly giveBack?: (request: IncomingMessage) => void
   /** Records response times in seconds, excluding blocking queries and streams. */
   readonly took?: Distribution
 }
@@ -116,14 +111,9 @@ export class Endpoints {
       answer = requested.atOnce ?? (await this.#dispatch(exchangeOf(request, response, served, this.#deps), requested))
     } catch (error) {
       if (isAborted(error)) response.destroy()
-      else if (this.#deps.giveBack === undefined) answer = this.#errors.of(request.method ?? 'GET', error, requested)
-      else this.#deps.giveBack(request)
+      else answer = this.#errors.of(request.method ?? 'GET', error, requested)
     }
     if (answer === undefined) return
-    if (answer.kind !== 'prepared' && this.#deps.giveBack !== undefined) {
-      this.#deps.giveBack(request)
-      return
-    }
     try {
       const packing = send(request, response, answer, this.#sendOptions(requested, served))
       if (packing !== undefined) await packing
