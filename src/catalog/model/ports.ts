@@ -1,6 +1,7 @@
 import { number, text } from '../../lib/data/field-values.js'
 import { objectsOf } from '../../lib/data/plain-data.js'
 import { lengthError } from './name-limits.js'
+import { sameName } from '../../lib/text/same-name.js'
 
 /** One of a service's named ports. The default one is also the service's `port`. */
 export interface NamedPort {
@@ -59,7 +60,7 @@ function portProblem(one: NamedPort, at: number, earlier: readonly NamedPort[]):
   const tooLong = lengthError('the port name', one.name, maxNameBytes)
   if (tooLong !== undefined) return problem([at, 'name'], tooLong, 'shorten it')
   const name = JSON.stringify(one.name)
-  if (earlier.some(other => other.name.toLowerCase() === one.name.toLowerCase()))
+  if (earlier.some(other => sameName(other.name, one.name)))
     return problem([at, 'name'], `two ports are named ${name}`, 'rename one of them; DNS ignores case')
   if (one.port < 1 || one.port > 65535)
     return problem([at, 'port'], `port ${name} is ${one.port}`, '1 to 65535 are allowed')

@@ -11,6 +11,7 @@ import {
   type Value,
 } from '../../../lib/go-template/index.js'
 import { formatDuration, milliseconds, parseDuration } from '../../../lib/time/duration.js'
+import { defaultPriority } from '../../../catalog/model/service-options.js'
 
 /* Converts API responses to the types of consul-template. Field order and type names show in a template's output. */
 
@@ -49,7 +50,7 @@ const portValue = (port: Json): Struct =>
   new Struct('api.ServicePort', { Name: stringOf(port.Name), Port: intOf(port.Port), Default: port.Default === true })
 
 /** These are methods, so that an instance that is printed or encoded as a whole has consul-template's fields. */
-const serviceTraits = ({ Ports: ports, Priority: priority = 1 }: Json) => ({
+const serviceTraits = ({ Ports: ports, Priority: priority = defaultPriority }: Json) => ({
   methods: {
     Ports: fixed([], () => new List(objectsOf(ports).map(portValue), 'api.ServicePorts')),
     Priority: fixed([], () => intOf(priority)),
