@@ -60,6 +60,17 @@ tests:
               runbook: docs/troubleshooting.md#mustermembersfailed
   - interval: 1m
     input_series:
+      - { series: 'consul_cluster_silent_members{job="muster", instance="a"}', values: '2x60' }
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: MusterMembersSilent
+        exp_alerts:
+          - exp_labels: { severity: warning, job: muster }
+            exp_annotations:
+              summary: '2 agents are not in contact with a server and will fail within ten minutes'
+              runbook: docs/troubleshooting.md#mustermemberssilent
+  - interval: 1m
+    input_series:
       - { series: 'consul_reload_oldest_error_seconds{job="muster", instance="a"}', values: '0+60x60' }
     alert_rule_test:
       - eval_time: 30m

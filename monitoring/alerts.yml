@@ -37,6 +37,13 @@ groups:
         annotations:
           summary: '{{ $value }} agents have failed and not recovered'
           runbook: docs/troubleshooting.md#mustermembersfailed
+      - alert: MusterMembersSilent
+        expr: max by (job) (consul_cluster_silent_members) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} agents are not in contact with a server and will fail within ten minutes'
+          runbook: docs/troubleshooting.md#mustermemberssilent
       - alert: MusterConfigurationBroken
         expr: consul_reload_oldest_error_seconds > 900
         for: 0m

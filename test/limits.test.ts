@@ -124,6 +124,8 @@ const sources: Readonly<Record<string, string>> = {
   'Idle TCP connection': 'dns/tcp defaultLimits.idle',
   'Queries in flight to recursors': 'dns/recursors maxInFlight',
   'Members of a datacenter': 'cluster/membership/leases/heartbeats maxMembers',
+  'Time that a node counts as alive without heartbeats': 'catalog/model/health maxAbsenceMs',
+  'Time that failures are held while the servers reach no client agent': 'cluster/membership/probes/suspects maxHoldMs',
   'Servers of a datacenter': 'cluster/server-messages maxServers',
   'Agents that forward one request': 'cluster/rpc/protocol maxHops',
   "Response to an agent's own request to a server, as for a watch": 'cluster/rpc/client maxResponseBytes',

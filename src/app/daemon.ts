@@ -54,6 +54,7 @@ export interface DaemonOptions {
 /** The wired components of an agent process. */
 export interface Daemon {
   readonly agent: Agent
+  readonly membership: Membership
   readonly nodeId: string
   readonly http: HttpServer
   readonly dns: DnsServer
@@ -128,6 +129,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   opened.add('requests forwarded by agents', () => calls.server.retire())
   return {
     agent,
+    membership,
     nodeId,
     http: servers.http,
     dns: servers.dns,

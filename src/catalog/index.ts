@@ -42,7 +42,7 @@ export { readInstances, encodeCheck, encodeNode, encodeService } from './entry-c
 export { preparedQueries, type QueryClient, type ResolvedQuery } from './queries/prepared-queries.js'
 export { isMemberStatus } from './members/types.js'
 export type { AutopilotConfiguration } from './model/autopilot.js'
-export type { AgentInfo, LeaseMark, MemberRecord, MemberStatus } from './members/types.js'
+export type { Absence, AgentInfo, LeaseMark, MemberRecord, MemberStatus } from './members/types.js'
 export { initializeClusterKey } from './commands/cluster/cluster-key.js'
 export { initializeAutopilot, setAutopilot } from './commands/cluster/autopilot.js'
 export { putWanServer, removeWanServer } from './commands/cluster/wan-server.js'
@@ -51,10 +51,14 @@ export {
   expireAliveMarks,
   memberAlive,
   memberLeft,
+  memberRestarting,
   membersFailed,
+  membersSilent,
+  restoreAliveMarks,
   reapMember,
   isServerService,
 } from './commands/cluster/member.js'
+export { decodeAbsence } from './members/member-codec.js'
 export type { MemberArrival } from './commands/cluster/member.js'
 export * from './acl/types.js'
 export { contentHash } from './acl/content-hash.js'

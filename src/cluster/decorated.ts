@@ -16,6 +16,7 @@ export const decorated = (inner: Membership, overrides: Partial<Membership>): Me
   forceLeave: (name, prune, token) => inner.forceLeave(name, prune, token),
   start: () => inner.start(),
   leave: () => inner.leave(),
+  announceRestart: plan => inner.announceRestart(plan),
   close: () => inner.close(),
   ...overrides,
 })

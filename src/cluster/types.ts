@@ -1,4 +1,4 @@
-import type { AgentInfo, AutopilotConfiguration, MemberStatus } from '../catalog/index.js'
+import type { Absence, AgentInfo, AutopilotConfiguration, MemberStatus } from '../catalog/index.js'
 import type { Revision } from '../store/index.js'
 
 /** Catalog types used throughout the cluster code. */
@@ -12,6 +12,13 @@ export interface Member {
   readonly port: number
   readonly status: MemberStatus
   readonly tags: Readonly<Record<string, string>>
+  readonly absence?: Absence
+}
+
+/** How long a member may take to restart, in milliseconds, and whether it then leaves instead of failing. */
+export interface RestartPlan {
+  readonly grace: number
+  readonly leaves: boolean
 }
 
 /**
@@ -79,6 +86,8 @@ export interface Membership {
   start(): Promise<void>
   /** Removes this node from the catalog and the member list. */
   leave(): Promise<void>
+  /** Stops the heartbeats, and asks the servers to count this node as alive while its agent restarts. */
+  announceRestart(plan: RestartPlan): Promise<void>
   close(): Promise<void>
 }
 

@@ -168,6 +168,8 @@ export interface Settings {
   readonly enableDebug: boolean
   readonly leaveOnTerminate: boolean
   readonly skipLeaveOnInterrupt: boolean
+  readonly restartGrace: Duration
+  readonly leaveAfterRestartGrace: boolean
   readonly leaveDrainTime: Duration
   /** Accepted for compatibility; has no effect. */
   readonly readers: number

@@ -85,6 +85,8 @@ export interface Member {
   readonly Tags: Readonly<Record<string, string>>
   /** 1: alive, 2: leaving, 3: left, 4: failed. */
   readonly Status: number
+  /** Set if the member counts as alive although it sends no heartbeats. */
+  readonly Absence?: { readonly Reason: 'silent' | 'restarting'; readonly Since: string }
 }
 
 export interface ConfigDiagnostic {

@@ -97,6 +97,8 @@ export async function startNode(
     holdTimeout: settings.cluster.rpcHoldTimeout,
     autopilot: settings.cluster.autopilot,
     encrypted: false,
+    probeKey: 'key',
+    hostResponds: () => Promise.resolve(true),
     clock: systemClock,
     random: () => 0.5,
     log,

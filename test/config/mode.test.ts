@@ -168,6 +168,7 @@ const refused: readonly [string, Record<string, unknown>, Given, RegExp][] = [
   ],
   ['no Raft port', { server: true, bootstrap_expect: 3, ports: { server: -1 } }, {}, /"ports.server" is disabled/],
   ['a network that is none', { serf_wan_allowed_cidrs: ['10.0.0.1'] }, {}, /^a network must be in CIDR notation/],
+  ['a grace without a bound', { restart_grace: '11m' }, {}, /^"restart_grace" must be at most 10m, found "11m"/],
   ['attempts without a pause', { retry_interval: '0s' }, {}, /"retry_interval" must be at least/],
   ['a negative quorum', { autopilot: { min_quorum: -1 } }, {}, /at least 0/],
   [

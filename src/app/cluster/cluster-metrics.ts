@@ -22,6 +22,11 @@ export function registerClusterMetrics(metrics: Metrics, membership: Membership,
       return count
     },
   })
+  metrics.gauge(
+    'cluster.silent_members',
+    'Agents that count as alive although they are not in contact with a server',
+    () => membership.members().filter(({ absence }) => absence?.reason === 'silent').length,
+  )
   metrics.gauges('catalog.checks', 'Checks in this datacenter by status, as seen by this server', {
     label: 'status',
     read: () =>

@@ -1,12 +1,18 @@
-import type { Agent } from '../../agent/index.js'
 import { systemClock } from '../../lib/async/clock.js'
 import { deferred } from '../../lib/async/deferred.js'
+import { pause } from '../../lib/async/pause.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
+import type { Daemon } from '../daemon.js'
 
 export type StopReason = 'left' | 'stopped' | 'gave up' | 'anew'
 
+const stopSignals = ['SIGINT', 'SIGTERM', 'SIGUSR2'] as const
+type StopSignal = (typeof stopSignals)[number]
+
 const leaveTimeoutMs = 15_000
+/** How long a restart waits for a server to learn of it. The agent serves requests meanwhile. */
+const announceTimeoutMs = 8000
 
 /**
  * Coordinates shutdown, which is awaited in one place and triggered from several. Signals are handled from the
@@ -19,9 +25,9 @@ export class Lifecycle {
   readonly forced = new AbortController()
   readonly #log: Logger
   readonly #signals: { close(): void }
-  #agent: Agent | undefined
+  #daemon: Pick<Daemon, 'agent' | 'membership'> | undefined
   /** Requests received before the agent was running. */
-  #pending: { reload: boolean; stop: 'SIGINT' | 'SIGTERM' | undefined } = { reload: false, stop: undefined }
+  #pending: { reload: boolean; stop: StopSignal | undefined } = { reload: false, stop: undefined }
 
   constructor(log: Logger) {
     this.#log = log
@@ -34,7 +40,7 @@ export class Lifecycle {
       },
       abort: () => {
         // A second signal during startup: nothing needs closing yet.
-        if (this.#agent === undefined) process.exit(1)
+        if (this.#daemon === undefined) process.exit(1)
         this.forced.abort()
         this.end('gave up')
       },
@@ -42,8 +48,8 @@ export class Lifecycle {
   }
 
   /** Marks the agent as running and handles the requests received during startup. */
-  running(agent: Agent): void {
-    this.#agent = agent
+  running(daemon: Pick<Daemon, 'agent' | 'membership'>): void {
+    this.#daemon = daemon
     if (this.#pending.reload) this.#reload()
     if (this.#pending.stop !== undefined) this.#stop(this.#pending.stop)
   }
@@ -57,21 +63,39 @@ export class Lifecycle {
   }
 
   #reload(): void {
-    if (this.#agent === undefined) {
+    if (this.#daemon === undefined) {
       this.#pending.reload = true
       return
     }
-    this.#agent.reload('signal').catch((error: unknown) => {
+    this.#daemon.agent.reload('signal').catch((error: unknown) => {
       this.#log.error('reload failed', { error: errorMessage(error) })
     })
   }
 
-  #stop(signal: 'SIGINT' | 'SIGTERM'): void {
-    const agent = this.#agent
-    if (agent === undefined) {
+  async #stopForRestart({ agent: { settings }, membership }: Pick<Daemon, 'agent' | 'membership'>): Promise<void> {
+    const { restartGrace: grace, leaveAfterRestartGrace: leaves } = settings
+    this.#log.info('stopping for a restart', { signal: 'SIGUSR2', grace: grace / 1000 })
+    const failure = await Promise.race([
+      membership.announceRestart({ grace, leaves }).then(() => undefined, errorMessage),
+      pause(systemClock, announceTimeoutMs).then(() => 'no server responded'),
+    ])
+    if (failure !== undefined)
+      this.#log.warn('failed to announce the restart; this node fails unless the agent is back within its lease', {
+        error: failure,
+      })
+    this.end('stopped')
+  }
+
+  #stop(signal: StopSignal): void {
+    if (this.#daemon === undefined) {
       this.#pending.stop = signal
       return
     }
+    if (signal === 'SIGUSR2') {
+      void this.#stopForRestart(this.#daemon)
+      return
+    }
+    const { agent } = this.#daemon
     const leaves = signal === 'SIGINT' ? !agent.settings.skipLeaveOnInterrupt : agent.settings.leaveOnTerminate
     this.#log.info(leaves ? 'leaving and stopping' : 'stopping', { signal })
     if (!leaves) {
@@ -91,8 +115,8 @@ export class Lifecycle {
 interface SignalActions {
   /** SIGHUP */
   reload(): void
-  /** The first SIGINT or SIGTERM. */
-  stop(signal: 'SIGINT' | 'SIGTERM'): void
+  /** The first SIGINT, SIGTERM or SIGUSR2. */
+  stop(signal: StopSignal): void
   /** A second SIGINT or SIGTERM during shutdown: stop waiting. */
   abort(): void
 }
@@ -100,28 +124,24 @@ interface SignalActions {
 /** Handles process signals until `close` is called. */
 function listenToSignals(actions: SignalActions): { close(): void } {
   let stopping = false
-  const onStop = (signal: NodeJS.Signals): void => {
-    if (stopping) {
-      actions.abort()
-      return
-    }
-    stopping = true
-    actions.stop(signal === 'SIGINT' ? 'SIGINT' : 'SIGTERM')
+  const onStop = (signal: StopSignal): void => {
+    if (!stopping) {
+      stopping = true
+      actions.stop(signal)
+    } else if (signal !== 'SIGUSR2') actions.abort()
   }
   const onReload = (): void => {
     actions.reload()
   }
   const ignore = (): void => undefined
-  process.on('SIGINT', onStop)
-  process.on('SIGTERM', onStop)
+  for (const signal of stopSignals) process.on(signal, onStop)
   process.on('SIGHUP', onReload)
   process.on('SIGPIPE', ignore)
   // Without a listener Node would open its debugger port for all users of the machine.
   process.on('SIGUSR1', ignore)
   return {
     close: () => {
-      process.off('SIGINT', onStop)
-      process.off('SIGTERM', onStop)
+      for (const signal of stopSignals) process.off(signal, onStop)
       process.off('SIGHUP', onReload)
       process.off('SIGPIPE', ignore)
       process.off('SIGUSR1', ignore)

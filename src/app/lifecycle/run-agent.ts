@@ -76,7 +76,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager
       },
     })
     started = true
-    lifecycle.running(daemon.agent)
+    lifecycle.running(daemon)
     if (!settings.log.json) io.out(bannerOf(daemon, config))
     output.release()
     logs.root.child('agent').info('muster agent running!')

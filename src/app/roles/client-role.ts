@@ -17,6 +17,7 @@ import { DnsPermissions } from '../../dns/index.js'
 import { joinedThrough } from '../lifecycle/role-file.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
+import { openProbeKey } from '../cluster/probe-key.js'
 import { recordDnsDenial } from '../acl/acl-denials.js'
 import { clientRemoteViews } from '../cluster/remote-views.js'
 import type { Role, RoleDeps } from './role.js'
@@ -152,6 +153,7 @@ function openMembership(deps: RoleDeps, pool: ServerPool): ClientMembership {
   const membership = new ClientMembership({
     self,
     pool,
+    probeKey: openProbeKey(deps),
     anyone: calls.anyone,
     server: calls.server,
     port: settings.ports.serfLan,

@@ -38,6 +38,8 @@ import { initializeServerAcls, startAclLeaderTask } from '../acl/acl-leader-task
 import { startMirroring } from '../mirror-consul.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
+import { openProbeKey } from '../cluster/probe-key.js'
+import { hostResponds } from '../../lib/net/host-responds.js'
 import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
 import { serverRemoteViews } from '../cluster/remote-views.js'
 import type { Role, RoleDeps } from './role.js'
@@ -196,6 +198,8 @@ function openClusterMembership(deps: RoleDeps, kind: ServerKind, wan: Wan): Clus
     store: kind.store,
     catalog: kind.catalog,
     calls,
+    probeKey: openProbeKey(deps),
+    hostResponds,
     ...(calls.server.ports.wan > 0 && { wan }),
     encrypted: deps.identities.agent.keyring !== undefined,
     reconnectTimeout: settings.cluster.reconnectTimeout,

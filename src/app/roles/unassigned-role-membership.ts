@@ -115,7 +115,7 @@ async function becomeMember(addresses: readonly string[], deps: UnassignedRoleDe
  */
 async function announce(self: AgentInfo, pool: ServerPool, { log }: UnassignedRoleDeps): Promise<void> {
   try {
-    await heartbeat(pool, self, clientTags(self))
+    await heartbeat(pool, { info: self, tags: clientTags(self) })
   } catch (error) {
     if (error instanceof MusterError && isPermanentRejection(error)) throw error
     log.warn('no server has accepted this agent as a member yet', { error: errorMessage(error) })

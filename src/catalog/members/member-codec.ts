@@ -6,6 +6,7 @@ import type { Entry, LeaseId } from '../../store/index.js'
 import { bytes, number, parse, revisionsOf, text, stringMap } from '../fields.js'
 import {
   isMemberStatus,
+  type Absence,
   type AgentInfo,
   type AutopilotRecord,
   type LeaseMark,
@@ -15,8 +16,8 @@ import {
   type WanServer,
 } from './types.js'
 
-export const encodeMember = ({ info, tags, state }: MemberData): Uint8Array =>
-  bytes({ info: agentFields(info), tags, state })
+export const encodeMember = ({ info, tags, state, probeKey, absence }: MemberData): Uint8Array =>
+  bytes({ info: agentFields(info), tags, state, probeKey, absence })
 
 /**
  * An unknown state decodes as failed.
@@ -25,12 +26,23 @@ export const encodeMember = ({ info, tags, state }: MemberData): Uint8Array =>
 export function decodeMember(entry: Entry): MemberRecord {
   const fields = parse(entry)
   const state = text(fields.state)
+  const absence = decodeAbsence(fields.absence)
   return {
     info: agentOf(fields.info),
     tags: stringMap(fields.tags) ?? {},
     state: isMemberStatus(state) ? state : 'failed',
+    ...(typeof fields.probeKey === 'string' && { probeKey: fields.probeKey }),
+    ...(absence && { absence }),
     ...revisionsOf(entry),
   }
+}
+
+/** Returns undefined for anything but an absence with a known reason. */
+export function decodeAbsence(value: unknown): Absence | undefined {
+  const { reason, since, until, leaves } = isObject(value) ? value : {}
+  if (reason === 'silent') return { reason, since: number(since, 0) }
+  if (reason !== 'restarting') return undefined
+  return { reason, since: number(since, 0), until: number(until, 0), leaves: leaves === true }
 }
 
 export const encodeLeaseMark = ({ lease, ttl, holder }: LeaseMarkData): Uint8Array => bytes({ lease, ttl, holder })

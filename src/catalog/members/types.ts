@@ -21,16 +21,28 @@ export interface AgentInfo {
 
 const memberStatuses = ['alive', 'leaving', 'left', 'failed'] as const
 
-/** `alive` becomes `failed` once the member's lease has lapsed and the leader has processed that. */
+/** `alive` becomes `failed` once the member's lease has lapsed and the leader has found no sign of life. */
 export type MemberStatus = (typeof memberStatuses)[number]
 
 export const isMemberStatus = (text: string): text is MemberStatus =>
   (memberStatuses as readonly string[]).includes(text)
 
+/**
+ * Why a member counts as alive although it sends no heartbeats. Times are Unix milliseconds. A `silent` member responds
+ * to probes, or the servers reach no client agent at all. A `restarting` one is expected back by `until`, and with
+ * `leaves` it then leaves instead of failing.
+ */
+export type Absence =
+  | { readonly reason: 'silent'; readonly since: number }
+  | { readonly reason: 'restarting'; readonly since: number; readonly until: number; readonly leaves: boolean }
+
 export interface MemberData {
   readonly info: AgentInfo
   readonly tags: Readonly<Record<string, string>>
   readonly state: MemberStatus
+  /** The secret that the agent shares with the servers to authenticate probes. Older agents have none. */
+  readonly probeKey?: string | undefined
+  readonly absence?: Absence | undefined
 }
 
 export interface MemberRecord extends MemberData, Revisions {}

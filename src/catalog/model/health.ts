@@ -9,3 +9,9 @@ export const serfHealthCheckId = 'serfHealth'
 export const nodeMaintenanceCheckId = '_node_maintenance'
 /** Check ID prefix of a service's maintenance marker, followed by the service ID. */
 export const serviceMaintenancePrefix = '_service_maintenance:'
+
+/** The output of the liveness check of a node that counts as alive without heartbeats. */
+export const silentAgentOutput = 'Agent is not in contact with a server; the results of its checks are frozen'
+
+/** How long a node counts as alive without heartbeats, in milliseconds. */
+export const maxAbsenceMs = 600_000

@@ -19,6 +19,8 @@ interface Member {
    * Set if the member's status is unknown: the time of last contact, or '' if there was none since the agent started.
    */
   readonly UnheardSince?: string
+  /** Set if the member counts as alive although it sends no heartbeats. */
+  readonly Absence?: { readonly Reason: string; readonly Since: string }
 }
 
 const statusNames = ['none', 'alive', 'leaving', 'left', 'failed']
@@ -70,7 +72,8 @@ export const command: Command = {
       .sort((a, b) => compare(segment(a), segment(b)) || compare(a.Name, b.Name))
     if (json) printJson(io, shown)
     if (shown.length === 0) return 2
-    if (!json) io.out(table(flagIsSet(flags, 'detailed') ? detailed(shown) : standard(shown)) + unheard(shown))
+    const rows = flagIsSet(flags, 'detailed') ? detailed(shown) : standard(shown)
+    if (!json) io.out(table(rows) + shown.map(absenceNote).join('') + unheard(shown))
     return 0
   },
 }
@@ -85,6 +88,12 @@ export function unheard(members: readonly Pick<Member, 'Name' | 'UnheardSince'>[
         `${names.join(', ')}: not heard from since ${since === '' ? 'this agent started' : since} (no leader)\n`,
     )
     .join('')
+}
+
+function absenceNote({ Name, Absence }: Member): string {
+  if (Absence === undefined) return ''
+  const what = Absence.Reason === 'restarting' ? 'restarting' : 'not in contact with a server'
+  return `${Name}: ${what} since ${Absence.Since}; the results of its checks are frozen\n`
 }
 
 function pattern(text: string): RegExp {

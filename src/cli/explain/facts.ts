@@ -1,5 +1,5 @@
 // Collects from the HTTP API what decides whether a service is in DNS.
-import { serfHealthCheckId } from '../../catalog/model/health.js'
+import { serfHealthCheckId, silentAgentOutput } from '../../catalog/model/health.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { nearest } from '../../lib/text/nearest.js'
@@ -131,6 +131,7 @@ export async function collectFacts(client: Client, name: string): Promise<Facts>
     }))
   const instances = [...listed, ...unlisted]
   const notes = [
+    ...silentNotes(health),
     ...(dns === undefined
       ? [
           `the DNS settings and the DNS token were not checked, which requires ${isOld ? 'a newer agent' : 'agent:read'}`,
@@ -141,6 +142,14 @@ export async function collectFacts(client: Client, name: string): Promise<Facts>
   ]
   return { instances, isPartial, dns, notes }
 }
+
+const isSilent = ({ Checks }: HealthRow): boolean =>
+  Checks.some(({ CheckID, Output }) => CheckID === serfHealthCheckId && Output === silentAgentOutput)
+
+const silentNotes = (health: readonly HealthRow[]): readonly string[] =>
+  [...new Set(health.filter(isSilent).map(({ Node }) => Node.Node))].map(
+    node => `the agent of ${node} is not in contact with a server, so the results of its checks are frozen`,
+  )
 
 async function declaredOn(client: Client, { Node, Service, Checks }: HealthRow): Promise<ServiceRow | string> {
   if (!Checks.some(({ CheckID }) => CheckID === serfHealthCheckId))

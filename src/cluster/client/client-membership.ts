@@ -6,6 +6,7 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import type { RpcRequirements, RpcCaller, RpcClient, RpcServer } from '../rpc/index.js'
 import { clientTags } from '../member-tags.js'
+import { registerProbeHandler, registerWitnessHandler } from '../membership/probes/probe.js'
 import { readServerReadiness } from '../membership/server-readiness.js'
 import { memberMethods } from '../membership/types.js'
 import { hostPort } from '../../lib/net/host-port.js'
@@ -20,6 +21,7 @@ import type {
   Membership,
   ServerInfo,
   ReadinessSource,
+  RestartPlan,
   LostContact,
 } from '../types.js'
 import { Heartbeats } from './heartbeats.js'
@@ -30,6 +32,8 @@ export interface ClientMembershipOptions {
   /** This agent's advertised identity. A function because ports are known only after binding. */
   readonly self: () => AgentInfo
   readonly pool: ServerPool
+  /** The secret that this agent shares with the servers to authenticate probes. */
+  readonly probeKey: string
   /** RPC client for any agent, server or client. */
   readonly anyone: Pick<RpcClient, 'call'>
   /** Receives handshakes from agents that join through this one. The handler is registered in the constructor. */
@@ -66,6 +70,8 @@ const handshakeAccess: RpcRequirements = {
 }
 /** Timeout in ms for a graceful leave. After it the agent exits anyway, and servers mark it as failed. */
 const leaveTimeoutMs = 5000
+/** Timeout in ms for announcing a restart to one server. */
+const restartTimeoutMs = 2000
 
 /**
  * Cluster membership of a client agent: tracks the known servers, sends heartbeats to one and fetches the member list
@@ -81,18 +87,18 @@ export class ClientMembership implements Membership, ReadinessSource {
   #peers: readonly string[] = []
   #datacenters: readonly string[] = []
   #searching = false
+  #isLeaving = false
   readonly #ignored: DeduplicatingLog
 
   constructor(options: ClientMembershipOptions) {
     this.#options = options
-    const { pool, self, clock, random, log } = options
+    const { pool, self, probeKey, anyone, server, clock, random, log } = options
     this.#ignored = new DeduplicatingLog(log, clock)
     const tags = (): Readonly<Record<string, string>> => clientTags(self())
     this.#list = new MemberList(pool, clock, () => ({ ...memberOf(self()), tags: tags() }))
     this.#heartbeats = new Heartbeats({
       pool,
-      self,
-      tags,
+      message: () => ({ info: self(), tags: tags(), probeKey }),
       clock,
       random,
       log,
@@ -111,9 +117,9 @@ export class ClientMembership implements Membership, ReadinessSource {
     pool.onFailure(() => {
       this.#heartbeats.reassure()
     })
-    options.server.handle(methods.hello, handshakeAccess, (body, { who }) =>
-      Promise.resolve(this.#handleHandshake(body, who)),
-    )
+    server.handle(methods.hello, handshakeAccess, (body, { who }) => Promise.resolve(this.#handleHandshake(body, who)))
+    registerProbeHandler(server, probeKey, () => this.#isLeaving)
+    registerWitnessHandler(server, { probeKey, members: () => this.members(), rpc: anyone })
   }
 
   members(): readonly Member[] {
@@ -208,6 +214,7 @@ export class ClientMembership implements Membership, ReadinessSource {
   }
 
   async leave(): Promise<void> {
+    this.#isLeaving = true
     await this.#heartbeats.stop()
     const { pool, self, log } = this.#options
     try {
@@ -217,6 +224,12 @@ export class ClientMembership implements Membership, ReadinessSource {
         error: errorMessage(error),
       })
     }
+  }
+
+  async announceRestart(plan: RestartPlan): Promise<void> {
+    await this.#heartbeats.stop()
+    const { pool, self } = this.#options
+    await pool.call(memberMethods.restart, { id: self().id, ...plan }, { timeout: restartTimeoutMs, mayRepeat: true })
   }
 
   async close(): Promise<void> {

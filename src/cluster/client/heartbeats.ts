@@ -4,16 +4,14 @@ import { jittered } from '../../lib/async/jittered.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { heartbeatJitter } from '../membership/leases/lease-ttl.js'
-import { memberMethods, type HeartbeatResponse } from '../membership/types.js'
+import { memberMethods, type Heartbeat, type HeartbeatResponse } from '../membership/types.js'
 import { readServer } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'
-import type { AgentInfo } from '../types.js'
 import type { ServerPool } from './server-pool.js'
 
 export interface HeartbeatsOptions {
   readonly pool: ServerPool
-  readonly self: () => AgentInfo
-  readonly tags: () => Readonly<Record<string, string>>
+  readonly message: () => Heartbeat
   readonly clock: Clock
   /** Returns a number in [0, 1). */
   readonly random: () => number
@@ -102,10 +100,10 @@ export class Heartbeats {
   }
 
   async #beat(): Promise<unknown> {
-    const { pool, self, tags, answered, random } = this.#options
+    const { pool, message, answered, random } = this.#options
     let failure: unknown
     try {
-      const response = await heartbeat(pool, self(), tags(), this.#membersRevision)
+      const response = await heartbeat(pool, message(), this.#membersRevision)
       const appeared = this.#misses > 0 || this.#responses === 0
       this.#misses = 0
       this.#responses++
@@ -152,16 +150,11 @@ export class Heartbeats {
  * Sends one heartbeat, which creates or renews the agent's membership. Rejects if a server rejects the agent or none is
  * reachable.
  */
-export async function heartbeat(
-  pool: ServerPool,
-  info: AgentInfo,
-  tags: Readonly<Record<string, string>>,
-  membersRevision = 0,
-): Promise<HeartbeatResponse> {
+export async function heartbeat(pool: ServerPool, message: Heartbeat, membersRevision = 0): Promise<HeartbeatResponse> {
   return readHeartbeatResponse(
     await pool.call(
       memberMethods.heartbeat,
-      { info, tags, members: membersRevision },
+      { ...message, members: membersRevision },
       { timeout: timeoutMs, mayRepeat: true },
     ),
   )

@@ -1,4 +1,4 @@
-import { isMemberStatus } from '../../catalog/index.js'
+import { decodeAbsence, isMemberStatus } from '../../catalog/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { memberMethods } from '../membership/types.js'
@@ -92,7 +92,8 @@ export class MemberList {
 function readMember(value: unknown): Member {
   const one = new MessageReader(value, 'a member')
   const status = one.text('status')
-  const tags = (value as { readonly tags?: unknown }).tags
+  const { tags, absence: encoded } = fieldsOf(value)
+  const absence = decodeAbsence(encoded)
   return {
     name: one.text('name'),
     id: one.text('id'),
@@ -100,5 +101,6 @@ function readMember(value: unknown): Member {
     port: one.number('port'),
     status: isMemberStatus(status) ? status : 'alive',
     tags: Object.fromEntries(Object.entries(fieldsOf(tags)).map(([name, text]) => [name, String(text)])),
+    ...(absence && { absence }),
   }
 }

@@ -1,6 +1,7 @@
 import {
   deregister,
   memberLeft,
+  memberRestarting,
   removeNode,
   startSessionReaper,
   type Catalog,
@@ -8,11 +9,13 @@ import {
 } from '../../catalog/index.js'
 import { startTokenReaper } from '../../acl/store/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { serfHealthCheckId } from '../../catalog/model/health.js'
+import { maxAbsenceMs, serfHealthCheckId } from '../../catalog/model/health.js'
 import type { RpcServer } from '../rpc/index.js'
 import { raftAddress } from '../addresses.js'
-import type { ClusterOperator, Member, Membership, MemberStatus, ServerInfo } from '../types.js'
-import { agentProbe } from './agent-probe.js'
+import type { ClusterOperator, Member, Membership, MemberStatus, RestartPlan, ServerInfo } from '../types.js'
+import { Investigator } from './probes/investigator.js'
+import { registerProbeHandler } from './probes/probe.js'
+import type { Finding } from './probes/suspects.js'
 import { registerMembershipHandlers } from './rpc-handlers.js'
 import { catalogConfiguration } from './autopilot-configuration.js'
 import { LeaseElection, singleServerElection, raftElection, type Election } from './election.js'
@@ -55,15 +58,7 @@ export class ClusterMembership implements Membership {
     this.#election = electionOf(options)
     const countsAsAlive = (id: string): boolean =>
       options.store === 'own' && id === options.self().id && this.#status === 'alive'
-    this.#heartbeats = new Heartbeats({
-      catalog,
-      countsAsAlive,
-      holder: options.self().id,
-      answers: agentProbe(options.calls),
-      clock,
-      random,
-      log,
-    })
+    this.#heartbeats = new Heartbeats({ catalog, countsAsAlive, holder: options.self().id, clock, random, log })
     this.#own = new OwnHeartbeat({ beat: () => this.#heartbeats.beat(this.#heartbeat()), clock, random, log })
     const parts = { catalog, countsAsAlive, reconnectTimeout, respondingSince: () => this.#began, clock, log }
     this.#leaderTasks = new LeaderTasks({
@@ -72,7 +67,7 @@ export class ClusterMembership implements Membership {
       clock,
       log,
       leaderTasks: [
-        livenessTask(parts),
+        livenessTask({ ...parts, investigate: this.#openInvestigator() }),
         reconcileTask(parts),
         () => startSessionReaper({ catalog, clock, log }),
         () => startTokenReaper({ catalog, clock, log }),
@@ -140,12 +135,12 @@ export class ClusterMembership implements Membership {
   }
 
   servers(): readonly ServerInfo[] {
-    const { formation } = this.#options
-    if (formation === undefined)
-      return this.#serverRecords()
-        .filter(({ status }) => status === 'alive')
-        .map(({ info }) => info)
-    return formation.servers().filter(({ id }) => (this.#catalog.members.get(id)?.state ?? 'alive') === 'alive')
+    const { formation, self } = this.#options
+    const servers =
+      formation?.servers().filter(({ id }) => (this.#catalog.members.get(id)?.state ?? 'alive') === 'alive')
+      ?? this.#serverRecords().flatMap(({ info, status }) => (status === 'alive' ? info : []))
+    // A silent server cannot write its own heartbeat, so it cannot serve others either.
+    return servers.filter(({ id }) => id === self().id || this.#catalog.members.get(id)?.absence?.reason !== 'silent')
   }
 
   stats(): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
@@ -183,10 +178,10 @@ export class ClusterMembership implements Membership {
         hint: '`muster members` lists the names of all members',
       })
     }
-    const { info, state } = record
+    const { info, state, absence } = record
     // A live member would refute a forced leave, so do nothing.
     if (info.id === self().id || state === 'leaving') return
-    if (state === 'alive') {
+    if (state === 'alive' && absence === undefined) {
       // Do not change a server's status, since other datacenters use it to choose servers.
       if (!info.server) this.#refuted.add(info.id)
       return
@@ -221,6 +216,12 @@ export class ClusterMembership implements Membership {
     await formation?.leave()
   }
 
+  async announceRestart({ grace }: RestartPlan): Promise<void> {
+    if (this.#options.store === 'own' || !this.#catalog.loaded) return
+    await this.#own.close()
+    await this.#restart(this.#options.self().id, { grace, leaves: false })
+  }
+
   async close(): Promise<void> {
     this.#leaderTasks.close()
     this.#heartbeats.close()
@@ -228,8 +229,26 @@ export class ClusterMembership implements Membership {
     await Promise.all([this.#own.close(), this.#election.close()])
   }
 
+  #openInvestigator(): (members: readonly MemberRecord[]) => Promise<readonly Finding[]> {
+    const { calls, self, catalog, hostResponds, clock } = this.#options
+    if (calls === undefined) return members => Promise.resolve(members.map(() => 'dead'))
+    const { server, client, anyone = client } = calls
+    const otherServers = (): readonly ServerInfo[] => this.servers().filter(({ id }) => id !== self().id)
+    const { agents } = this.#heartbeats
+    const investigator = new Investigator({ catalog, agents, otherServers, client, anyone, hostResponds, clock })
+    investigator.register(server)
+    return members => investigator.investigate(members)
+  }
+
+  async #restart(id: string, { grace, leaves }: RestartPlan): Promise<void> {
+    const since = this.#options.clock.now()
+    const until = since + Math.min(grace, maxAbsenceMs)
+    await this.#catalog.execute(memberRestarting(id, { reason: 'restarting', since, until, leaves }))
+  }
+
   #registerHandlers(server: RpcServer): void {
-    const { self, formation, log } = this.#options
+    const { self, formation, probeKey, log } = this.#options
+    registerProbeHandler(server, probeKey, () => this.#status !== 'alive')
     registerMembershipHandlers(server, {
       membership: this,
       members: () => this.#current(),
@@ -239,13 +258,15 @@ export class ClusterMembership implements Membership {
       hasLeft: () => this.#status === 'left',
       self,
       leave: id => this.#leaveOther(id),
+      restart: (id, plan) => this.#restart(id, plan),
       hello: formation === undefined,
       log,
     })
   }
 
   #heartbeat() {
-    return { info: this.#options.self(), tags: serverTags(this.#options.self(), this.#options.expect) }
+    const { self, expect, probeKey } = this.#options
+    return { info: self(), tags: serverTags(self(), expect), probeKey }
   }
 
   #joinWan(addresses: readonly string[]): Promise<number> {
@@ -279,7 +300,10 @@ export class ClusterMembership implements Membership {
         && (state !== 'left' || preferredRecord(this.#catalog.members.named(info.name))?.info.id === info.id),
     )
     return [
-      ...shown.map(({ info, tags, state }) => lanMember(info, tags, state)),
+      ...shown.map(({ info, tags, state, absence }) => ({
+        ...lanMember(info, tags, state),
+        ...(absence && { absence }),
+      })),
       lanMember(self.info, self.tags, this.#status),
     ].sort(byName)
   }

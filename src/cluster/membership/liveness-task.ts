@@ -1,16 +1,29 @@
-import { membersFailed, reapMember, type Catalog } from '../../catalog/index.js'
+import {
+  memberLeft,
+  membersFailed,
+  membersSilent,
+  reapMember,
+  type Catalog,
+  type MemberRecord,
+} from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Duration } from '../../lib/time/duration.js'
+import { chunks } from '../../lib/data/chunks.js'
 import { errorMessage } from '../../lib/errors.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
-import { leaseTtl } from './leases/lease-ttl.js'
+import { leaseTtl, markerTtl, suspicionMs } from './leases/lease-ttl.js'
+import { maxProbed } from './probes/probe-messages.js'
+import { newSuspect, verdict, withFinding, type Finding, type Suspect } from './probes/suspects.js'
+import { forgetAfter } from './reconcile-task.js'
 import type { LeaderTask } from './types.js'
 
 export interface LivenessDeps {
   readonly catalog: Catalog
   readonly countsAsAlive: (id: string) => boolean
+  /** Returns a finding for each member, in the same order. Never rejects. */
+  readonly investigate: (members: readonly MemberRecord[]) => Promise<readonly Finding[]>
   readonly reconnectTimeout: Duration
   /** When this server started accepting heartbeats, in monotonic milliseconds. */
   readonly respondingSince: () => number
@@ -19,75 +32,171 @@ export interface LivenessDeps {
 }
 
 /**
- * Number of members marked failed per transaction. A failed rack takes only a few transactions, and a conflicting one
- * is quick to retry.
+ * Number of members updated per transaction. A failed rack takes only a few transactions, and a conflicting one is
+ * quick to retry.
  */
 const batch = 32
-/** Milliseconds to wait for more leases to expire after the first. */
-const batchDelay = 100
+/** Milliseconds between two passes while there are suspects. Members that go silent together share one. */
+const tick = 100
 /** Interval of the full scan of all members, in milliseconds. */
 const sweep = 5000
+/** Maximum members under investigation at a time, which bounds the probes when a whole rack fails. */
+const maxInvestigated = 256
+/** An investigation that takes longer, in milliseconds, timed out because this server stalled. */
+const maxInvestigationMs = 1.5 * suspicionMs
 
 /**
- * The leader task that handles expired leases: marks members as failed, and reaps those that failed or left long ago. A
- * server that just started accepting heartbeats first waits one lease TTL, because after a restart of all servers no
- * member has been able to send one.
+ * The leader task that handles lapsed leases. A lost marker makes a member a suspect, which fails unless an
+ * investigation finds a sign of life. The task also reaps members that failed or left long ago. A server that just
+ * started accepting heartbeats first waits for them, because after a restart of all servers no member could send one.
  */
 export const livenessTask =
   (deps: LivenessDeps): LeaderTask =>
   () =>
-    untilClosed(closed => run(deps, closed))
+    untilClosed(closed => new Liveness(deps, closed).run())
 
-async function run(deps: LivenessDeps, signal: AbortSignal): Promise<void> {
-  const { catalog, clock, log, respondingSince } = deps
-  const topic = catalog.aliveMarks.topics.ends()
-  const failures = new DeduplicatingLog(log, clock)
-  await pause(clock, Math.max(0, respondingSince() + leaseTtl(catalog.members.count) - clock.monotonic()), signal)
-  while (!signal.aborted) {
-    const at = topic.index
-    await handleExpiredLeases(deps, failures, signal)
-    await catalog.wait(topic, at, sweep, signal)
-    // Pause so that leases that expire together are handled together. Also, waits return immediately on a closed
-    // catalog.
-    await pause(clock, batchDelay, signal)
+class Liveness {
+  readonly #deps: LivenessDeps
+  readonly #signal: AbortSignal
+  readonly #log: DeduplicatingLog
+  /** The live members that had no marker at the last scan, including those that are restarting. */
+  #lapsed: readonly string[] = []
+  readonly #suspects = new Map<string, Suspect>()
+  #investigated = 0
+
+  constructor(deps: LivenessDeps, signal: AbortSignal) {
+    this.#deps = deps
+    this.#signal = signal
+    this.#log = new DeduplicatingLog(deps.log, deps.clock)
   }
-}
 
-async function handleExpiredLeases(deps: LivenessDeps, failures: DeduplicatingLog, signal: AbortSignal): Promise<void> {
-  const { catalog, countsAsAlive, reconnectTimeout, clock, log } = deps
-  const members = catalog.members.all()
-  const lapsed = members.filter(
-    ({ info, state }) =>
-      (state === 'alive' || state === 'leaving')
-      && catalog.aliveMarks.get(info.id) === undefined
-      && !countsAsAlive(info.id),
-  )
-  const over = members.filter(
-    ({ info, state }) => (state === 'failed' || state === 'left') && catalog.reapMarks.get(info.id) === undefined,
-  )
-  try {
-    for (let i = 0; i < lapsed.length && !signal.aborted; i += batch) {
-      const { result } = await catalog.execute(
-        membersFailed(
-          lapsed.slice(i, i + batch).map(({ info }) => info.id),
-          reconnectTimeout,
-          clock.now(),
-        ),
-      )
-      for (const name of result)
-        log.debug('a member has failed: its agent is not live or cannot be reached', { node: name })
+  async run(): Promise<void> {
+    const { catalog, clock, respondingSince } = this.#deps
+    const signal = this.#signal
+    const topic = catalog.aliveMarks.topics.ends()
+    const ready = respondingSince() + markerTtl(leaseTtl(catalog.members.count))
+    await pause(clock, Math.max(0, ready - clock.monotonic()), signal)
+    let scanned = { index: topic.index, at: -Infinity }
+    while (!signal.aborted) {
+      const isScanDue = scanned.index !== topic.index || clock.monotonic() - scanned.at >= sweep
+      if (isScanDue) scanned = { index: topic.index, at: clock.monotonic() }
+      await this.#pass(isScanDue)
+      // Also because waits return immediately on a closed catalog.
+      await pause(clock, tick, signal)
+      if (this.#lapsed.length === 0) await catalog.wait(topic, scanned.index, sweep, signal)
     }
+  }
+
+  async #pass(withScan: boolean): Promise<void> {
+    const { catalog, clock } = this.#deps
+    try {
+      if (withScan) this.#lapsed = catalog.members.all().map(({ info }) => info.id)
+      const suspects = this.#updateSuspects()
+      this.#startInvestigations(suspects)
+      await this.#writeVerdicts(suspects)
+      if (withScan) await this.#reap()
+    } catch (error) {
+      if (this.#signal.aborted) return
+      this.#log.tell('warn', 'failed to update failed or departed members; retrying', errorMessage(error), {
+        error: errorMessage(error),
+      })
+      // Findings from before an outage of the store say nothing about the time after it.
+      this.#suspects.clear()
+      await pause(clock, 1000, this.#signal)
+    }
+  }
+
+  /** Returns the records of the current suspects. A restarting member becomes one shortly before its grace ends. */
+  #updateSuspects(): readonly MemberRecord[] {
+    const { catalog, countsAsAlive, clock } = this.#deps
+    const lapsed = this.#lapsed
+      .flatMap(id =>
+        catalog.aliveMarks.get(id) !== undefined || countsAsAlive(id) ? [] : (catalog.members.get(id) ?? []),
+      )
+      .filter(({ state }) => state === 'alive' || state === 'leaving')
+    this.#lapsed = lapsed.map(({ info }) => info.id)
+    const suspects = lapsed.filter(
+      ({ absence }) => absence?.reason !== 'restarting' || clock.now() >= absence.until - suspicionMs,
+    )
+    const ids = new Set(suspects.map(({ info }) => info.id))
+    for (const id of this.#suspects.keys()) if (!ids.has(id)) this.#suspects.delete(id)
+    for (const id of ids) if (!this.#suspects.has(id)) this.#suspects.set(id, newSuspect(clock.monotonic()))
+    return suspects
+  }
+
+  #startInvestigations(suspects: readonly MemberRecord[]): void {
+    const now = this.#deps.clock.monotonic()
+    const dueAt = ({ info }: MemberRecord): number => this.#suspects.get(info.id)?.dueAt ?? Infinity
+    const due = suspects.filter(one => dueAt(one) <= now).sort((a, b) => dueAt(a) - dueAt(b))
+    for (const some of chunks(due.slice(0, maxInvestigated - this.#investigated), maxProbed))
+      void this.#investigate(some)
+  }
+
+  async #investigate(members: readonly MemberRecord[]): Promise<void> {
+    const { catalog, investigate, clock } = this.#deps
+    const startedAt = clock.monotonic()
+    const pending = members.map(({ info: { id } }) => {
+      const suspect = { ...(this.#suspects.get(id) ?? newSuspect(startedAt)), dueAt: Infinity }
+      this.#suspects.set(id, suspect)
+      return { id, suspect }
+    })
+    this.#investigated += members.length
+    const findings = await investigate(members)
+    this.#investigated -= members.length
+    const hasStalled = clock.monotonic() - startedAt > maxInvestigationMs
+    for (const [at, { id, suspect }] of pending.entries()) {
+      const finding = findings[at]
+      // The member may have been back in the meantime.
+      if (this.#suspects.get(id) !== suspect) continue
+      if (hasStalled || finding === undefined) this.#suspects.delete(id)
+      else this.#suspects.set(id, withFinding(suspect, finding, startedAt, leaseTtl(catalog.members.count)))
+    }
+    if (findings.includes('cut off') && !hasStalled)
+      this.#log.tell('warn', 'the servers reach no client agent; holding back their failures for up to a minute', '', {
+        remedy: 'check the network between the servers and the client agents',
+      })
+  }
+
+  async #writeVerdicts(suspects: readonly MemberRecord[]): Promise<void> {
+    const { catalog, reconnectTimeout, clock, log } = this.#deps
+    const now = { monotonic: clock.monotonic(), unix: clock.now() }
+    const ids: Record<NonNullable<ReturnType<typeof verdict>>, string[]> = { failed: [], left: [], silent: [] }
+    for (const { info, absence } of suspects) {
+      const suspect = this.#suspects.get(info.id)
+      const decided = suspect && verdict(suspect, absence, now)
+      if (decided !== undefined) ids[decided].push(info.id)
+    }
+    for (const some of chunks(ids.failed, batch)) {
+      if (this.#signal.aborted) return
+      for (const node of (await catalog.execute(membersFailed(some, reconnectTimeout, now.unix))).result)
+        log.debug('a member has failed: its agent is not live or cannot be reached', { node })
+    }
+    for (const some of chunks(ids.silent, batch)) {
+      const { result: nodes } = await catalog.execute(membersSilent(some, now.unix))
+      if (nodes.length > 0)
+        log.warn('members send no heartbeats but may be alive; the results of their checks are frozen', {
+          nodes: nodes.join(', '),
+          remedy: 'check their logs, their agent tokens and their connection to the servers',
+        })
+    }
+    for (const id of ids.left) {
+      const leave = memberLeft(id, forgetAfter)
+      // The agent may return at the last moment.
+      await catalog.execute(state =>
+        state.members.get(id)?.absence === undefined ? { when: [], then: [], result: false } : leave(state),
+      )
+    }
+  }
+
+  async #reap(): Promise<void> {
+    const { catalog, log } = this.#deps
+    const over = catalog.members
+      .all()
+      .filter(({ info, state }) => (state === 'failed' || state === 'left') && !catalog.reapMarks.has(info.id))
     for (const { info, state } of over) {
-      if (signal.aborted) return
+      if (this.#signal.aborted) return
       if ((await catalog.execute(reapMember(info.id))).result)
         log.debug('reaped a member', { node: info.name, id: info.id, since: state })
     }
-    failures.over()
-  } catch (error) {
-    if (signal.aborted) return
-    failures.tell('warn', 'failed to update failed or departed members; retrying', errorMessage(error), {
-      error: errorMessage(error),
-    })
-    await pause(clock, 1000, signal)
   }
 }

@@ -3,6 +3,7 @@ import { isPrintable, printable } from '../../lib/text/printable.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { readAgent } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'
+import type { RestartPlan } from '../types.js'
 import type { Heartbeat } from './types.js'
 
 /** Limits for the number and length of a member's tags, several times what an agent sends. */
@@ -29,7 +30,11 @@ export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
       },
     )
   }
-  return { info: agent, tags: shape.has('tags') ? readTags(tags) : {} }
+  return {
+    info: agent,
+    tags: shape.has('tags') ? readTags(tags) : {},
+    ...(shape.has('probeKey') && { probeKey: shape.text('probeKey') }),
+  }
 }
 
 /**
@@ -49,6 +54,15 @@ export function readId(body: unknown): string {
 export function readForceLeave(body: unknown): { readonly name: string; readonly prune: boolean } {
   const shape = new MessageReader(body, 'a message about a member')
   return { name: shape.text('name'), prune: shape.flag('prune') }
+}
+
+/**
+ * Parses a `member/restart` request.
+ * @throws MusterError CLUSTER_MESSAGE
+ */
+export function readRestart(body: unknown): RestartPlan {
+  const shape = new MessageReader(body, 'a restart announcement')
+  return { grace: shape.number('grace'), leaves: shape.flag('leaves') }
 }
 
 function readTags(value: unknown): Readonly<Record<string, string>> {

@@ -107,7 +107,7 @@ export async function reconcile(deps: ReconcileDeps, signal: AbortSignal): Promi
 }
 
 async function reconcileMember(
-  { info, tags, state }: MemberRecord,
+  { info, tags, probeKey, state }: MemberRecord,
   { catalog, countsAsAlive, reconnectTimeout, clock }: ReconcileDeps,
 ): Promise<void> {
   switch (state) {
@@ -117,13 +117,17 @@ async function reconcileMember(
       const alive = memberAlive({
         info,
         tags,
+        probeKey,
         countsAsAlive,
         now: clock.now(),
         ...(service !== undefined && { service }),
       })
-      // The member may be leaving concurrently.
-      const command: Command<boolean> = now =>
-        now.members.get(info.id)?.state === 'alive' ? alive(now) : { when: [], then: [], result: false }
+      // The member may be leaving or stopping for a restart concurrently.
+      const command: Command<boolean> = current => {
+        const { state: now, absence } = current.members.get(info.id) ?? {}
+        const isRestarting = absence?.reason === 'restarting' && clock.now() < absence.until
+        return now === 'alive' && !isRestarting ? alive(current) : { when: [], then: [], result: false }
+      }
       const plan = command(catalog)
       if (!('result' in plan) || plan.then.length > 0) await catalog.execute(command)
       return

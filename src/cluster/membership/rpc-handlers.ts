@@ -2,13 +2,13 @@ import { checkPermission } from '../../acl/policy/index.js'
 import type { Catalog } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import type { RpcRequirements, RpcServer } from '../rpc/index.js'
+import type { RpcCaller, RpcRequirements, RpcServer } from '../rpc/index.js'
 import { amongServers, asAgent, openRpc } from '../rpc-requirements.js'
 import { methods, maxServers, readHello, type HelloResponse } from '../server-messages.js'
-import type { Member, Membership, ServerInfo } from '../types.js'
+import type { Member, Membership, RestartPlan, ServerInfo } from '../types.js'
 import type { Heartbeats } from './leases/heartbeats.js'
 import { heartbeatInterval } from './leases/lease-ttl.js'
-import { readForceLeave, readHeartbeat, readId } from './membership-messages.js'
+import { readForceLeave, readHeartbeat, readId, readRestart } from './membership-messages.js'
 import { notLeaderError } from './leases/renewals.js'
 import { memberMethods, type HeartbeatResponse, type MemberList } from './types.js'
 
@@ -23,6 +23,7 @@ export interface MembershipRpcDeps {
   readonly hasLeft: () => boolean
   readonly self: () => ServerInfo
   readonly leave: (id: string) => Promise<void>
+  readonly restart: (id: string, plan: RestartPlan) => Promise<void>
   /** Whether to handle `join/hello` here. Otherwise cluster formation handles it. */
   readonly hello: boolean
   readonly log: Logger
@@ -42,10 +43,8 @@ const byOperators: RpcRequirements = {
   shows: 'nothing secret',
 }
 
-export function registerMembershipHandlers(
-  server: RpcServer,
-  { membership, members, heartbeats, catalog, isTaskLeader, hasLeft, self, leave, hello, log }: MembershipRpcDeps,
-): void {
+export function registerMembershipHandlers(server: RpcServer, deps: MembershipRpcDeps): void {
+  const { membership, members, heartbeats, catalog, hasLeft, self, leave, restart, log } = deps
   const revision = (): number => catalog.members.topics.all().index
   const nodeOf = (id: string): string => catalog.members.get(id)?.info.name ?? ''
   // After leaving, this server's member list is stale and its updates reach nobody, so the caller must use another
@@ -76,16 +75,29 @@ export function registerMembershipHandlers(
     mustBePresent()
     return Promise.resolve({ revision: revision(), members: members() })
   })
-  server.handle(memberMethods.leave, aboutMember, async (body, { who }) => {
+  const authorizedId = async (body: unknown, { who }: RpcCaller): Promise<string> => {
     mustBePresent()
     const id = readId(body)
     // The member may have joined through another server a moment ago.
     if (nodeOf(id) === '') await catalog.barrier()
     checkPermission(await who(), 'node', 'write', nodeOf(id))
+    return id
+  }
+  server.handle(memberMethods.leave, aboutMember, async (body, caller) => {
+    const id = await authorizedId(body, caller)
     log.debug('a member is leaving', { id })
     await leave(id)
     return {}
   })
+  server.handle(memberMethods.restart, aboutMember, async (body, caller) => {
+    await restart(await authorizedId(body, caller), readRestart(body))
+    return {}
+  })
+  registerServerHandlers(server, deps)
+}
+
+function registerServerHandlers(server: RpcServer, deps: MembershipRpcDeps): void {
+  const { membership, catalog, isTaskLeader, self, hello } = deps
   server.handle(memberMethods.forceLeave, byOperators, async body => {
     const { name, prune } = readForceLeave(body)
     await membership.forceLeave(name, prune, '')

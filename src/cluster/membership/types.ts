@@ -39,6 +39,10 @@ export interface MembershipOptions {
     /** An RPC client that can also reach client agents. Defaults to `client`. */
     readonly anyone?: RpcClient
   }
+  /** The secret with which this server responds to probes. */
+  readonly probeKey: string
+  /** Whether the host at a cluster address accepts or refuses a connection. Never rejects. */
+  readonly hostResponds: (host: string, port: number) => Promise<boolean>
   /** How long a failed member stays listed. */
   readonly reconnectTimeout: Duration
   /** How long a session renewal waits for a leader. */
@@ -58,6 +62,7 @@ export interface MembershipOptions {
 export interface Heartbeat {
   readonly info: AgentInfo
   readonly tags: Readonly<Record<string, string>>
+  readonly probeKey?: string | undefined
 }
 
 /** The response to `member/heartbeat`. Times are in milliseconds. */
@@ -87,6 +92,7 @@ export const memberMethods = {
   heartbeat: 'member/heartbeat',
   list: 'member/list',
   leave: 'member/leave',
+  restart: 'member/restart',
   forceLeave: 'member/force-leave',
   renewSession: 'session/renew',
   standing: 'member/standing',

@@ -13,6 +13,7 @@ import { resolveHttp, resolveRequestLimits, resolveUi } from './http.js'
 import { resolveIdentity, resolveLog } from './identity.js'
 import { resolveMirror } from './mirror.js'
 import { resolveMode, type AgentHistory } from './mode.js'
+import { resolveShutdown } from './shutdown.js'
 import { resolveSources } from './sources.js'
 import { resolveTelemetry } from './telemetry.js'
 import { checkPortClashes, checkRequiredPorts, resolvePorts } from './ports.js'
@@ -60,6 +61,7 @@ export function resolve(merged: Merged, environment: Environment): Resolved {
     ...addresses,
     ...resolveChecks(reader),
     ...resolveTimes(reader),
+    ...resolveShutdown(reader, mode),
     readers: reader.number('performance.readers'),
     ports,
     dev: environment.dev,
@@ -78,8 +80,6 @@ export function resolve(merged: Merged, environment: Environment): Resolved {
     autoEncrypt: { tls: reader.flag('auto_encrypt.tls'), allowTls: reader.flag('auto_encrypt.allow_tls') },
     encryption: resolveEncryption(reader, mode),
     acl: resolveAcl(reader),
-    leaveOnTerminate: byMode(reader, 'leave_on_terminate', !mode.server),
-    skipLeaveOnInterrupt: byMode(reader, 'skip_leave_on_interrupt', mode.server),
     translateWanAddrs: reader.flag('translate_wan_addrs'),
     log: resolveLog(reader),
     telemetry: resolveTelemetry(reader),
@@ -115,12 +115,6 @@ const resolveLimits = (reader: SettingsReader): Settings['limits'] => ({
   rpcHandshakeTimeout: reader.duration('limits.rpc_handshake_timeout'),
   requestLimits: resolveRequestLimits(reader),
 })
-
-/** Returns a flag whose default differs between client agents and servers. */
-function byMode(reader: SettingsReader, key: string, otherwise: boolean): boolean {
-  const written = reader.written(key)
-  return typeof written === 'boolean' ? written : otherwise
-}
 
 function resolveChecks(
   reader: SettingsReader,

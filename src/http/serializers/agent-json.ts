@@ -76,4 +76,7 @@ export const memberJson = (member: Member, { reported }: ConsulVersion) => ({
   DelegateMin: 2,
   DelegateMax: 5,
   DelegateCur: 4,
+  ...(member.absence && {
+    Absence: { Reason: member.absence.reason, Since: new Date(member.absence.since).toISOString() },
+  }),
 })

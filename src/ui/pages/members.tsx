@@ -91,7 +91,14 @@ function Row({ member, own, isLeader, isWan, children }: RowProps) {
         {isNear && node === own.NodeName && <span class="tag">{words.thisAgent}</span>}
       </td>
       {isWan && <td>{dc}</td>}
-      <td class={member.Status === 4 ? 'critical' : ''}>{words.statuses[member.Status]}</td>
+      <td class={member.Status === 4 ? 'critical' : ''}>
+        {words.statuses[member.Status]}
+        {member.Absence && (
+          <span class="tag" title={words.absenceHint}>
+            {words.absences[member.Absence.Reason]}
+          </span>
+        )}
+      </td>
       <td>
         {isServer(member) ? words.server : words.client}
         {isLeader && <span class="tag strong">{words.leader}</span>}

@@ -41,6 +41,7 @@ export function problemsOf({
     ...(config === undefined ? [] : configProblems(config)),
     ...sources.flatMap(sourceProblems),
     ...agents.filter(({ Status }) => Status === 4).map(member => memberProblem(member, agentChecks)),
+    ...agents.filter(({ Absence }) => Absence?.Reason === 'silent').map(silentProblem),
     ...servers.filter(({ Healthy, SerfStatus }) => !Healthy && SerfStatus === 'alive').map(serverProblem),
     ...checks.map(checkProblem),
   ]
@@ -87,6 +88,14 @@ function memberProblem(member: Member, agentChecks: readonly Check[]): Problem {
     link: linkTo(['nodes', node]),
   }
 }
+
+const silentProblem = ({ Name, Absence }: Member): Problem => ({
+  status: 'warning',
+  title: overview.memberSilent(Name),
+  more: overview.silentHint,
+  since: Absence?.Since,
+  link: linkTo(['nodes', Name]),
+})
 
 const serverProblem = ({ Name }: ServerHealth): Problem => ({
   status: 'warning',

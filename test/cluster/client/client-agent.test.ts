@@ -66,6 +66,8 @@ async function startServer(t: Test, name = 's1', datacenter = 'dc1') {
     holdTimeout: seconds(7),
     autopilot: defaultAutopilot,
     encrypted: false,
+    probeKey: 'key',
+    hostResponds: () => Promise.resolve(true),
     clock: systemClock,
     random: Math.random,
     log: new RecordingLog(),
@@ -115,6 +117,7 @@ async function startClient(
   const membership = new ClientMembership({
     self,
     pool,
+    probeKey: 'key',
     anyone: rpc,
     server,
     port: 8301,

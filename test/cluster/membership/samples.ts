@@ -114,6 +114,8 @@ export async function startServer(
     store: 'own',
     catalog,
     calls: { server: calls.server, client: network.client },
+    probeKey: `key of ${self.name}`,
+    hostResponds: (host, port) => Promise.resolve(!network.cut.has(`${host}:${port}`)),
     reconnectTimeout: hours(72),
     holdTimeout: milliseconds(7000),
     autopilot: defaultAutopilot,
@@ -130,6 +132,7 @@ export async function startServer(
     const closing = membership.close()
     await clock.advance(0)
     await closing
+    network.places.delete(`${self.address}:${self.ports.lan}`)
     catalog.close()
   }
   t.teardown(async () => {
@@ -147,6 +150,8 @@ export const standing = (membership: {
 
 /** Lets time pass, and then what that set going come to its end. */
 export async function pass(clock: FakeClock, ms: number): Promise<void> {
-  await clock.advance(ms)
+  // In steps: a write takes several turns of the event loop, and time must not jump to the next timer meanwhile.
+  const step = Math.max(25, ms / 400)
+  for (let left = ms; left > 0; left -= step) await clock.advance(Math.min(step, left))
   for (let turn = 0; turn < 100; turn++) await clock.advance(1)
 }

@@ -78,6 +78,9 @@ export class MembershipTwin implements Membership {
   leave(): Promise<void> {
     return Promise.resolve()
   }
+  announceRestart(): Promise<void> {
+    return Promise.resolve()
+  }
   close(): Promise<void> {
     return Promise.resolve()
   }

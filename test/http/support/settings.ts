@@ -105,6 +105,8 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
   enableLocalScriptChecks: false,
   enableDebug: false,
   leaveOnTerminate: false,
+  restartGrace: seconds(30),
+  leaveAfterRestartGrace: false,
   skipLeaveOnInterrupt: true,
   leaveDrainTime: seconds(5),
   readers: 0,

@@ -1,6 +1,6 @@
 import type { Duration } from '../../../lib/time/duration.js'
 import { MusterError } from '../../../lib/errors.js'
-import { serfHealthCheckId } from '../../model/health.js'
+import { serfHealthCheckId, silentAgentOutput } from '../../model/health.js'
 import { sameData } from '../../../lib/data/plain-data.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import type { Revision } from '../../../store/index.js'
@@ -8,7 +8,7 @@ import type { CatalogReads, Command } from '../../api.js'
 import { noValue } from '../../fields.js'
 import { aliveKey, assertId, memberKey, reapKey, leaderKey } from '../../keys.js'
 import { encodeLeaseMark, encodeMember } from '../../members/member-codec.js'
-import type { AgentInfo, LeaseMarkData, MemberData, MemberRecord } from '../../members/types.js'
+import type { Absence, AgentInfo, LeaseMarkData, MemberData, MemberRecord } from '../../members/types.js'
 import type { Node, ServiceData } from '../../types.js'
 import { drafted, type Draft } from '../draft.js'
 import { upsertNode } from '../upsert-node.js'
@@ -17,6 +17,7 @@ import { localityField } from '../../model/locality.js'
 export interface MemberArrival {
   readonly info: AgentInfo
   readonly tags: Readonly<Record<string, string>>
+  readonly probeKey?: string | undefined
   /** The lease that keeps the member alive. If omitted, the current lease is unchanged. */
   readonly mark?: LeaseMarkData
   /** The `consul` service of a server. */
@@ -38,6 +39,7 @@ const serfHealth = {
 
 const liveness = {
   passing: { ...serfHealth, status: 'passing', output: 'Agent alive and reachable' },
+  silent: { ...serfHealth, status: 'passing', output: silentAgentOutput },
   critical: { ...serfHealth, status: 'critical', output: 'Agent not live or unreachable' },
 } as const
 
@@ -51,8 +53,9 @@ export const memberAlive =
   (arrival: MemberArrival): Command<boolean> =>
   state =>
     drafted(draft => {
-      const { info, tags, mark, service, now, countsAsAlive = () => false } = arrival
-      const lives = (id: string): boolean => state.aliveMarks.get(id) !== undefined || countsAsAlive(id)
+      const { info, tags, probeKey, mark, service, now, countsAsAlive = () => false } = arrival
+      const lives = (id: string): boolean =>
+        state.aliveMarks.get(id) !== undefined || state.members.get(id)?.absence !== undefined || countsAsAlive(id)
       assertId('node id', info.id)
       const existing = state.members.get(info.id)
       if (existing?.info.server === true && !info.server && lives(info.id)) throw idTaken(info, existing)
@@ -74,7 +77,7 @@ export const memberAlive =
       if (service !== undefined && mayPlace(service, state.services.get(node, service.id)))
         draft.putService({ ...service, node })
       draft.putCheck({ ...liveness.passing, node, ...(now !== undefined && { since: now }) })
-      putMember(draft, existing, { info, tags, state: 'alive' })
+      putMember(draft, existing, { info, tags, probeKey, state: 'alive' })
       if (mark !== undefined) draft.put(aliveKey(info.id), encodeLeaseMark(mark), { lease: mark.lease })
       if (state.reapMarks.get(info.id) !== undefined) draft.delete(reapKey(info.id))
       return draft.size > 0
@@ -92,8 +95,8 @@ const mayPlace = (service: Omit<ServiceData, 'node'>, there: ServiceData | undef
 
 /**
  * Marks members whose leases have lapsed as failed, which turns their liveness checks critical and invalidates
- * dependent sessions. Skips members that are alive again or have left, and only corrects the check of those already
- * failed. Returns the names of the newly failed members.
+ * dependent sessions. Skips members that are alive again, restarting or have left, and only corrects the check of those
+ * already failed. Returns the names of the newly failed members.
  * @param reapAfter how long they stay listed
  * @param now Unix milliseconds, recorded as the time of the status change
  */
@@ -103,12 +106,10 @@ export const membersFailed =
     drafted(draft => {
       const failed: string[] = []
       for (const id of ids) {
-        const record = state.members.get(id)
-        if (record === undefined || record.state === 'left' || state.aliveMarks.get(id) !== undefined) continue
-        draft.relyOnKey(aliveKey(id), undefined)
-        draft.relyOnKey(memberKey(id), record.modified)
+        const record = lapsedMember(draft, state, id, now)
+        if (record === undefined) continue
         if (record.state !== 'failed') {
-          putMember(draft, record, { ...record, state: 'failed' })
+          putMember(draft, record, { ...record, state: 'failed', absence: undefined })
           draft.put(reapKey(id), noValue, { ttl: reapAfter })
           failed.push(record.info.name)
         }
@@ -119,6 +120,60 @@ export const membersFailed =
           draft.putCheck({ ...liveness.critical, node: node.node, ...(now !== undefined && { since: now }) })
       }
       return failed
+    })(state)
+
+/**
+ * Records that members stay alive without heartbeats, and says so in the output of their liveness checks. Returns the
+ * names of those that were not marked before.
+ * @param now Unix milliseconds
+ */
+export const membersSilent =
+  (ids: readonly string[], now: number): Command<readonly string[]> =>
+  state =>
+    drafted(draft =>
+      ids.flatMap(id => {
+        const record = lapsedMember(draft, state, id, now)
+        if (record?.state !== 'alive' || record.absence?.reason === 'silent') return []
+        putMember(draft, record, { ...record, absence: { reason: 'silent', since: now } })
+        const node = nodeOf(draft, record.info)
+        if (node !== undefined) {
+          draft.requireNode(node.node)
+          draft.putCheck({ ...liveness.silent, node: node.node, since: now })
+        }
+        return record.info.name
+      }),
+    )(state)
+
+/** Records that a live member stops for a restart. Its next heartbeat ends the absence. */
+export const memberRestarting =
+  (id: string, absence: Extract<Absence, { reason: 'restarting' }>): Command<void> =>
+  state =>
+    drafted(draft => {
+      const record = state.members.get(id)
+      if (record?.state !== 'alive') return
+      draft.relyOnKey(memberKey(id), record.modified)
+      putMember(draft, record, { ...record, absence })
+    })(state)
+
+/** Returns a member that has neither a lease nor a restart's grace, and makes the draft depend on that. */
+function lapsedMember(draft: Draft, state: CatalogReads, id: string, now = Infinity): MemberRecord | undefined {
+  const record = state.members.get(id)
+  if (record === undefined || record.state === 'left' || state.aliveMarks.get(id) !== undefined) return undefined
+  if (record.absence?.reason === 'restarting' && now < record.absence.until) return undefined
+  draft.relyOnKey(aliveKey(id), undefined)
+  draft.relyOnKey(memberKey(id), record.modified)
+  return record
+}
+
+/** Writes the alive markers of live members that lost theirs with a lease. */
+export const restoreAliveMarks =
+  (ids: readonly string[], mark: LeaseMarkData): Command<void> =>
+  state =>
+    drafted(draft => {
+      for (const id of ids) {
+        if (lapsedMember(draft, state, id)?.state === 'alive')
+          draft.put(aliveKey(id), encodeLeaseMark(mark), { lease: mark.lease })
+      }
     })(state)
 
 /**
@@ -155,7 +210,7 @@ export const memberLeft =
         draft.delete(memberKey(id))
         if (state.reapMarks.get(id) !== undefined) draft.delete(reapKey(id))
       } else if (record.state !== 'left') {
-        putMember(draft, record, { ...record, state: 'left' })
+        putMember(draft, record, { ...record, state: 'left', absence: undefined })
         draft.put(reapKey(id), noValue, { ttl: forgetAfter })
       }
       return draft.size > 0
@@ -192,9 +247,9 @@ export const becomeLeader =
     })(state)
 
 function putMember(draft: Draft, existing: MemberRecord | undefined, data: MemberData): void {
-  const { info, tags, state } = data
-  if (existing?.state === state && sameData(existing.info, info) && sameData(existing.tags, tags)) return
-  draft.put(memberKey(info.id), encodeMember(data))
+  const fields = ['state', 'info', 'tags', 'probeKey', 'absence'] as const
+  if (existing !== undefined && fields.every(field => sameData(existing[field], data[field]))) return
+  draft.put(memberKey(data.info.id), encodeMember(data))
 }
 
 /** Returns a member's node, ignoring a node with the same name but another ID. */

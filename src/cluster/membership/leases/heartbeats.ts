@@ -1,6 +1,5 @@
 import {
   memberAlive,
-  type AgentInfo,
   type Catalog,
   type LeaseMark,
   type MemberArrival,
@@ -16,7 +15,7 @@ import type { Logger } from '../../../lib/telemetry/index.js'
 import { delayToSlot } from '../../heartbeat-slots.js'
 import { consulService } from '../consul-service.js'
 import { LeaseGroups } from './lease-groups.js'
-import { heartbeatInterval, heartbeatJitter, leaseStays, leaseTtl } from './lease-ttl.js'
+import { heartbeatInterval, heartbeatJitter, leaseStays, leaseTtl, markerTtl } from './lease-ttl.js'
 import { LostConnections } from './lost-connections.js'
 import type { Heartbeat } from '../types.js'
 
@@ -26,7 +25,6 @@ export interface HeartbeatDeps {
   readonly countsAsAlive: (id: string) => boolean
   /** The ID of this server, recorded as the lease holder. */
   readonly holder: string
-  readonly answers: (agent: AgentInfo) => Promise<boolean>
   readonly log: Logger
   readonly clock: Clock
   /** Returns a value in [0, 1). */
@@ -86,6 +84,11 @@ export class Heartbeats {
     if (result) this.#announce(beat, known?.state)
   }
 
+  /** The client agents that send their heartbeats to this server. */
+  get agents(): Pick<LeaseGroups, 'vouchesFor' | 'lastHeartbeats'> {
+    return this.#groups
+  }
+
   /** Reports that a node's agent dropped its event long poll to this server. */
   connectionLost(node: string): void {
     this.#lost.lost(node)
@@ -132,7 +135,7 @@ export class Heartbeats {
   }
 
   /** Whether the member, its record and its node are unchanged since a heartbeat that had nothing to write. */
-  #isStillInSync({ info, tags }: Heartbeat): boolean {
+  #isStillInSync({ info, tags, probeKey }: Heartbeat): boolean {
     const { members, nodes } = this.#deps.catalog
     const record = members.get(info.id)
     return (
@@ -140,6 +143,7 @@ export class Heartbeats {
       && nodes.topics.one(info.name).index <= (this.#inSyncAt.get(record) ?? 0)
       && sameData(record.info, info)
       && sameData(record.tags, tags)
+      && record.probeKey === probeKey
     )
   }
 
@@ -159,7 +163,7 @@ export class Heartbeats {
   /** @param mark the marker of the lease being replaced */
   async #grantOwnLease(arrival: MemberArrival, ttl: Duration, mark: LeaseMark | undefined): Promise<void> {
     const { catalog, holder } = this.#deps
-    const lease = await catalog.lease(ttl)
+    const lease = await catalog.lease(markerTtl(ttl))
     try {
       await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
     } catch (error) {
@@ -178,11 +182,10 @@ export class Heartbeats {
     }
   }
 
-  #arrival({ info, tags }: Heartbeat): MemberArrival {
-    const service = consulService(info)
+  #arrival(beat: Heartbeat): MemberArrival {
+    const service = consulService(beat.info)
     return {
-      info,
-      tags,
+      ...beat,
       countsAsAlive: this.#deps.countsAsAlive,
       now: this.#deps.clock.now(),
       ...(service !== undefined && { service }),

@@ -1,25 +1,39 @@
-import { expireAliveMarks, type Catalog, type LeaseMark } from '../../../catalog/index.js'
+import { expireAliveMarks, restoreAliveMarks, type Catalog, type LeaseMark } from '../../../catalog/index.js'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
+import { chunks } from '../../../lib/data/chunks.js'
 import { milliseconds, type Duration } from '../../../lib/time/duration.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { LeaseId, Revision } from '../../../store/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
+import { markerTtl } from './lease-ttl.js'
 
 export interface LeaseGroupsDeps {
   readonly catalog: Catalog
+  /** The ID of this server. */
+  readonly holder: string
   readonly clock: Clock
   readonly log: Logger
 }
 
+/** A client agent's last heartbeat. */
+export interface LastHeartbeat {
+  readonly id: string
+  /** In monotonic milliseconds. */
+  readonly at: number
+}
+
 /**
  * Client agents that send heartbeats to this server share one lease per TTL. The server renews it for all of them, so a
- * heartbeat costs no store operation, and deletes the liveness markers of agents that stay silent for the TTL. If the
- * server stops, the lease expires, but by then its agents have moved to the leases of other servers.
+ * heartbeat costs no store operation, and deletes the liveness markers of agents that stay silent. If the server
+ * stops, the lease expires, but by then its agents have moved to the leases of other servers. If the store loses the
+ * lease, the server restores the markers under a new one.
  */
 export class LeaseGroups {
   readonly #deps: LeaseGroupsDeps
   readonly #groups = new Map<Duration, Promise<LeaseGroup>>()
   readonly #open = new Map<LeaseId, LeaseGroup>()
+  /** Members whose lease was lost and who are not in a new group yet. */
+  readonly #restoring = new Set<string>()
   #closed = false
 
   constructor(deps: LeaseGroupsDeps) {
@@ -43,15 +57,24 @@ export class LeaseGroups {
     throw new MusterError('CLUSTER_CLOSED', 'the server is closing', { status: 503 })
   }
 
-  /**
-   * Returns the time of the last heartbeat of a member under one of this server's leases. The milliseconds are
-   * comparable only with each other.
-   */
+  /** Returns the monotonic time of the last heartbeat of a member under one of this server's leases. */
   heardAt(id: string): number | undefined {
     return this.#groupOf(id)?.heardAt(id)
   }
 
-  /** Deletes a member's liveness marker early because it is known to be down. */
+  /** Whether this server still receives heartbeats from a member that has lost its marker. If so, it restores it. */
+  vouchesFor(id: string): boolean {
+    const group = [...this.#open.values()].find(one => one.isRecent(id))
+    group?.checkSoon()
+    return group !== undefined || this.#restoring.has(id)
+  }
+
+  /** Returns the last heartbeat of each of this server's client agents, the newest first. */
+  lastHeartbeats(): readonly LastHeartbeat[] {
+    return [...this.#open.values()].flatMap(group => group.lastHeartbeats()).sort((a, b) => b.at - a.at)
+  }
+
+  /** Deletes a member's liveness marker early because it has probably exited. */
   dismiss(id: string): void {
     this.#groupOf(id)?.dismiss(id)
   }
@@ -72,9 +95,10 @@ export class LeaseGroups {
       if (this.#groups.get(ttl) === begun) this.#groups.delete(ttl)
     }
     const begun = this.#deps.catalog.lease(lifeOf(ttl)).then(lease => {
-      const group = new LeaseGroup(this.#deps, lease, ttl, () => {
+      const group = new LeaseGroup(this.#deps, lease, ttl, orphans => {
         this.#open.delete(lease)
         forget()
+        if (orphans.length > 0) void this.#restore(orphans, ttl)
       })
       this.#open.set(lease, group)
       if (this.#closed) group.close()
@@ -84,10 +108,30 @@ export class LeaseGroups {
     begun.catch(forget)
     return begun
   }
+
+  /** If this fails, each member's next heartbeat writes its marker. */
+  async #restore(ids: readonly string[], ttl: Duration): Promise<void> {
+    const { catalog, holder, log } = this.#deps
+    log.warn('the store lost the lease of live client agents; restoring it', { agents: ids.length })
+    for (const id of ids) this.#restoring.add(id)
+    try {
+      // The catalog must have seen the markers go.
+      await catalog.barrier()
+      await Promise.all(
+        chunks(ids, batch).map(async some => {
+          const [lease] = await Promise.all(some.map(id => this.enter(id, ttl)))
+          if (lease !== undefined) await catalog.execute(restoreAliveMarks(some, { lease, ttl, holder }))
+        }),
+      )
+    } catch (error) {
+      log.debug('failed to restore liveness markers', { error: errorMessage(error) })
+    }
+    for (const id of ids) this.#restoring.delete(id)
+  }
 }
 
 /** The lease outlives its members' TTL so that they have time to find another server if this one stops. */
-const lifeOf = (ttl: Duration): Duration => milliseconds(ttl * 1.25)
+const lifeOf = (ttl: Duration): Duration => markerTtl(milliseconds(ttl * 1.25))
 const renewals = 8
 /** Milliseconds to wait so that members that go silent together are handled in one batch. */
 const batchDelay = 100
@@ -96,16 +140,17 @@ const batchDelay = 100
  * rejected after that still has time to reach a server that is not partitioned.
  */
 const certainShare = 1 / 4
-/** Number of liveness markers deleted per transaction. */
+/** Number of liveness markers deleted or restored per transaction. */
 const batch = 32
 
 class LeaseGroup {
   readonly lease: LeaseId
   readonly #deps: LeaseGroupsDeps
   readonly #ttl: Duration
-  readonly #ended: () => void
-  /** Each member's last heartbeat, in {@link #uptime} milliseconds, oldest first. */
-  readonly #heard = new Map<string, number>()
+  /** Called with the members that were alive when the lease ended. */
+  readonly #ended: (orphans: readonly string[]) => void
+  /** Each member's last heartbeat, oldest first. */
+  readonly #heard = new Map<string, LastHeartbeat & { readonly uptime: number }>()
   /** The liveness markers to delete: member ID to last modified revision. */
   readonly #silent = new Map<string, Revision>()
   /** When the last successful renewal was sent, in monotonic milliseconds. */
@@ -118,11 +163,11 @@ class LeaseGroup {
   #downtime = 0
   #timer: Timer | undefined
   #isChecking = false
-  /** Whether markers are waiting to be deleted soon. */
+  /** Whether the next check is due soon. */
   #isHurried = false
   #isOver = false
 
-  constructor(deps: LeaseGroupsDeps, lease: LeaseId, ttl: Duration, ended: () => void) {
+  constructor(deps: LeaseGroupsDeps, lease: LeaseId, ttl: Duration, ended: (orphans: readonly string[]) => void) {
     this.#deps = deps
     this.lease = lease
     this.#ttl = ttl
@@ -137,7 +182,7 @@ class LeaseGroup {
     this.#silent.delete(id)
     // Delete first to move the key to the end of the map's insertion order.
     this.#heard.delete(id)
-    this.#heard.set(id, this.#uptime())
+    this.#heard.set(id, { id, at: this.#deps.clock.monotonic(), uptime: this.#uptime() })
     return true
   }
 
@@ -149,11 +194,25 @@ class LeaseGroup {
   }
 
   heardAt(id: string): number | undefined {
-    return this.#heard.get(id)
+    return this.#heard.get(id)?.at
+  }
+
+  /** Whether the member's last heartbeat is recent enough for it to have a marker. */
+  isRecent(id: string): boolean {
+    return this.#deps.clock.monotonic() - (this.heardAt(id) ?? -Infinity) < markerTtl(this.#ttl)
+  }
+
+  lastHeartbeats(): readonly LastHeartbeat[] {
+    return [...this.#heard.values()]
   }
 
   dismiss(id: string): void {
     this.#fellSilent(id)
+    this.checkSoon()
+  }
+
+  checkSoon(): void {
+    if (this.#isHurried) return
     this.#isHurried = true
     // A running check schedules the next one itself.
     if (!this.#isChecking) this.#scheduleCheck(batchDelay)
@@ -184,8 +243,9 @@ class LeaseGroup {
         this.#findSilent()
         await this.#deleteMarkers()
         if (this.#heard.size === 0) await this.#end()
-        const [oldest = Number.POSITIVE_INFINITY] = this.#heard.values()
-        next = Math.max(batchDelay, Math.min(next, oldest + this.#ttl - this.#uptime()))
+        const [oldest] = this.#heard.values()
+        const left = (oldest?.uptime ?? Infinity) + markerTtl(this.#ttl) - this.#uptime()
+        next = Math.max(batchDelay, Math.min(next, left))
       }
     } catch (error) {
       this.#deps.log.debug('failed to maintain the shared lease of client agents; retrying', {
@@ -216,8 +276,8 @@ class LeaseGroup {
   }
 
   #findSilent(): void {
-    for (const [id, at] of this.#heard) {
-      if (this.#uptime() - at < this.#ttl) return
+    for (const { id, uptime } of this.#heard.values()) {
+      if (this.#uptime() - uptime < markerTtl(this.#ttl)) return
       this.#fellSilent(id)
     }
   }
@@ -230,8 +290,7 @@ class LeaseGroup {
   }
 
   async #deleteMarkers(): Promise<void> {
-    for (const marks = [...this.#silent]; marks.length > 0;) {
-      const some = marks.splice(0, batch)
+    for (const some of chunks([...this.#silent], batch)) {
       await this.#deps.catalog.execute(expireAliveMarks(new Map(some)))
       for (const [id, modified] of some) if (this.#silent.get(id) === modified) this.#silent.delete(id)
     }
@@ -244,7 +303,8 @@ class LeaseGroup {
   }
 
   #over(): void {
+    if (this.#isOver) return
     this.close()
-    this.#ended()
+    this.#ended([...this.#heard.keys()].filter(id => this.isRecent(id)))
   }
 }

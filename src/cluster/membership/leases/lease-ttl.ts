@@ -13,6 +13,12 @@ export const leaseTtl = (members: number): Duration =>
     members <= smallClusterSize ? minTtlMs : minTtlMs * (Math.ceil(Math.log2(members / smallClusterSize)) + 1),
   )
 
+/** The last part of a member's TTL, in milliseconds. Its marker is gone by then, and the leader has it probed. */
+export const suspicionMs = 2000
+
+/** Returns how long a member's liveness marker lasts without a heartbeat. */
+export const markerTtl = (ttl: Duration): Duration => milliseconds(ttl - suspicionMs)
+
 /** On average, one in this many heartbeats switches to a changed TTL. */
 const heartbeatsOfLease = 32
 

@@ -1,23 +1,21 @@
-import type { AgentInfo, Catalog } from '../../../catalog/index.js'
+import type { Catalog } from '../../../catalog/index.js'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import type { LeaseGroups } from './lease-groups.js'
-import { leaseTtl } from './lease-ttl.js'
+import { leaseTtl, markerTtl } from './lease-ttl.js'
 
 export interface LostConnectionsDeps {
   readonly catalog: Catalog
   readonly groups: LeaseGroups
-  /** Whether an agent responds on its cluster port. */
-  readonly answers: (agent: AgentInfo) => Promise<boolean>
   readonly clock: Clock
 }
 
-/** How long an agent has to send a heartbeat after losing its connection: the TTL of a small cluster. */
-const gracePeriod = leaseTtl(0)
+/** After losing its connection, an agent has the TTL of a small cluster to send a heartbeat. */
+const shortTtl = leaseTtl(0)
 
 /**
  * Detects failed agents sooner than the long leases of a large cluster would. Each client agent holds an event long
  * poll open to its server, which closes if the agent exits. A live agent then immediately sends a heartbeat to any
- * server. One that sends none and does not respond to a probe has failed.
+ * server. One that sends none loses its marker, so that the leader has it probed.
  */
 export class LostConnections {
   readonly #deps: LostConnectionsDeps
@@ -35,9 +33,10 @@ export class LostConnections {
     const heard = groups.heardAt(agent.id)
     const ttl = catalog.aliveMarks.get(agent.id)?.ttl ?? 0
     // Agents under another server's lease are that server's responsibility.
-    if (heard === undefined || ttl <= gracePeriod) return
-    const timer = clock.after(gracePeriod, () => {
-      void this.#probe(agent, heard)
+    if (heard === undefined || ttl <= shortTtl) return
+    const timer = clock.after(markerTtl(shortTtl), () => {
+      this.#suspected.delete(agent.id)
+      if (groups.heardAt(agent.id) === heard) groups.dismiss(agent.id)
     })
     this.#suspected.set(agent.id, timer)
   }
@@ -45,12 +44,5 @@ export class LostConnections {
   close(): void {
     for (const timer of this.#suspected.values()) timer.cancel()
     this.#suspected.clear()
-  }
-
-  async #probe(agent: AgentInfo, heard: number): Promise<void> {
-    const { groups, answers } = this.#deps
-    const isSilent = (): boolean => groups.heardAt(agent.id) === heard
-    if (isSilent() && !(await answers(agent)) && isSilent()) groups.dismiss(agent.id)
-    this.#suspected.delete(agent.id)
   }
 }

@@ -15,7 +15,7 @@ void t.test('an agent whose connection ended has failed long before its lease en
   for (const agent of [gone, back, slow, held]) t.match(await beat(agent), { ttl: 24_000 })
   const there = callTwin()
   there.server.handle('join/hello', { from: 'anyone', needs: 'server', shows: 'nothing secret' }, () =>
-    Promise.resolve({}),
+    Promise.resolve({ self: slow, datacenter: 'dc1', expect: 0, carries: false, servers: [] }),
   )
   network.places.set(`${slow?.address}:8301`, there)
   for (const agent of [gone, back, slow]) server.membership.connectionLost(agent?.name ?? '')
@@ -32,7 +32,7 @@ void t.test('an agent whose connection ended has failed long before its lease en
   await pass(fake, 3500)
   t.strictSame(
     standing(),
-    ['failed', 'alive', 'failed', 'failed'],
-    'then the lease of those ends that only kept silent',
+    ['failed', 'alive', 'alive', 'failed'],
+    'an agent that only went silent has its whole lease, and one that responds to probes stays',
   )
 })

@@ -1,0 +1,24 @@
+import { randomBytes } from 'node:crypto'
+import path from 'node:path'
+import { errorMessage } from '../../lib/errors.js'
+import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { tryReadFile } from '../../lib/fs/try-read-file.js'
+import type { RoleDeps } from '../roles/role.js'
+
+/**
+ * Returns the secret with which this agent responds to probes. It is persisted, because an agent that restarts during a
+ * partition cannot give the servers a new one.
+ */
+export function openProbeKey({ settings: { dataDir }, log }: Pick<RoleDeps, 'settings' | 'log'>): string {
+  const created = randomBytes(32).toString('base64url')
+  if (dataDir === '') return created
+  const file = path.join(dataDir, 'probe-key')
+  const persisted = tryReadFile(file)?.trim() ?? ''
+  if (/^[\w-]{43}$/.test(persisted)) return persisted
+  try {
+    replaceFileSync(file, `${created}\n`)
+  } catch (error) {
+    log.child('cluster').warn('failed to persist the probe key', { file, error: errorMessage(error) })
+  }
+  return created
+}

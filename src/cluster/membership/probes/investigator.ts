@@ -1,0 +1,141 @@
+import { randomUUID } from 'node:crypto'
+import type { CatalogReads, MemberRecord } from '../../../catalog/index.js'
+import { respondsToHandshake } from '../../../compat/keyless-probe.js'
+import type { Clock } from '../../../lib/async/clock.js'
+import { MusterError } from '../../../lib/errors.js'
+import { sameSecret } from '../../../lib/text/same-secret.js'
+import { lanAddress } from '../../addresses.js'
+import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from '../../rpc/index.js'
+import { amongServers } from '../../rpc-requirements.js'
+import type { ServerInfo } from '../../types.js'
+import type { LeaseGroups } from '../leases/lease-groups.js'
+import { heartbeatInterval, heartbeatJitter, leaseTtl } from '../leases/lease-ttl.js'
+import {
+  probeMethods,
+  probeTimeoutMs,
+  proofOfLife,
+  proofOfServer,
+  readEvidence,
+  readIds,
+  type Evidence,
+} from './probe-messages.js'
+import { probe } from './probe.js'
+import type { Finding } from './suspects.js'
+
+export interface InvestigatorDeps {
+  readonly catalog: Pick<CatalogReads, 'members'>
+  /** The client agents that send their heartbeats to this server. */
+  readonly agents: Pick<LeaseGroups, 'vouchesFor' | 'lastHeartbeats'>
+  readonly otherServers: () => readonly ServerInfo[]
+  /** RPC clients for servers and for any agent. */
+  readonly client: Pick<RpcClient, 'call'>
+  readonly anyone: Pick<RpcClient, 'call'>
+  readonly hostResponds: (host: string, port: number) => Promise<boolean>
+  readonly clock: Clock
+}
+
+/** Client agents that each server asks to probe. It picks those it heard last, which it is most likely to reach. */
+const witnessCount = 3
+
+/** Looks for signs of life from members that have lost their liveness markers. */
+export class Investigator {
+  readonly #deps: InvestigatorDeps
+
+  constructor(deps: InvestigatorDeps) {
+    this.#deps = deps
+  }
+
+  register(server: RpcServer): void {
+    server.handle(probeMethods.investigate, amongServers, body =>
+      this.#collect(readIds(new MessageReader(body, 'an investigation request'), 'ids')),
+    )
+  }
+
+  /** Combines the evidence of all servers into one finding for each member, in the same order. Never rejects. */
+  async investigate(members: readonly MemberRecord[]): Promise<readonly Finding[]> {
+    const { otherServers, hostResponds } = this.#deps
+    const ids = members.map(({ info }) => info.id)
+    const all = await Promise.all([this.#collect(ids), ...otherServers().map(server => this.#request(server, ids))])
+    const hasAgents = all.some(evidence => evidence.hasAgents)
+    return Promise.all(
+      members.map(async ({ info }): Promise<Finding> => {
+        if (all.some(({ heard }) => heard.includes(info.id))) return 'heard'
+        if (all.some(({ reached }) => reached.includes(info.id))) return 'reached'
+        return info.server || hasAgents || (await hostResponds(info.address, info.ports.lan)) ? 'dead' : 'cut off'
+      }),
+    )
+  }
+
+  async #request(server: ServerInfo, ids: readonly string[]): Promise<Evidence> {
+    const options = { timeout: probeTimeoutMs.investigate }
+    try {
+      return readEvidence(await this.#deps.client.call(lanAddress(server), probeMethods.investigate, { ids }, options))
+    } catch (error) {
+      // An older server may have all the client agents, and must not make dead ones look cut off.
+      const isOlder = error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD'
+      return { heard: [], reached: [], hasAgents: isOlder }
+    }
+  }
+
+  /** Collects this server's own evidence. */
+  async #collect(ids: readonly string[]): Promise<Evidence> {
+    const { catalog, agents, clock } = this.#deps
+    const heard = ids.filter(id => agents.vouchesFor(id))
+    const silent = ids.filter(id => !heard.includes(id)).flatMap(id => catalog.members.get(id) ?? [])
+    if (silent.length === 0) return { heard, reached: [], hasAgents: heard.length > 0 }
+    const nonce = randomUUID()
+    const [direct, reports] = await Promise.all([
+      Promise.all(silent.map(member => this.#probe(member, nonce))),
+      Promise.all(this.#witnesses(ids).map(witness => this.#probeThrough(witness, silent, nonce))),
+    ])
+    const reached = silent.filter(
+      (member, at) => direct[at] === true || reports.some(proofs => isProof(member, nonce, proofs?.[at])),
+    )
+    // Client agents may be unreachable from here by design, behind a firewall, and still send heartbeats.
+    const interval = heartbeatInterval(leaseTtl(catalog.members.count)) * (1 + heartbeatJitter)
+    const hasHeartbeats = clock.monotonic() - (agents.lastHeartbeats()[0]?.at ?? -Infinity) <= interval
+    return {
+      heard,
+      reached: reached.map(({ info }) => info.id),
+      hasAgents:
+        hasHeartbeats || reports.some(proofs => proofs !== undefined) || reached.some(({ info }) => !info.server),
+    }
+  }
+
+  #witnesses(suspects: readonly string[]): readonly MemberRecord[] {
+    const { catalog, agents } = this.#deps
+    const witnesses: MemberRecord[] = []
+    for (const { id } of agents.lastHeartbeats()) {
+      const member = catalog.members.get(id)
+      const isUsable = member?.state === 'alive' && member.absence === undefined && member.probeKey !== undefined
+      if (isUsable && !suspects.includes(id) && witnesses.push(member) === witnessCount) break
+    }
+    return witnesses
+  }
+
+  async #probe(member: MemberRecord, nonce: string): Promise<boolean> {
+    const { anyone } = this.#deps
+    if (member.probeKey === undefined) return respondsToHandshake(anyone, member.info, probeTimeoutMs.probe)
+    return isProof(member, nonce, await probe(anyone, lanAddress(member.info), nonce))
+  }
+
+  /** Returns what a witness received from each member, or undefined if the witness does not respond. */
+  async #probeThrough(
+    { info, probeKey = '' }: MemberRecord,
+    members: readonly MemberRecord[],
+    nonce: string,
+  ): Promise<readonly string[] | undefined> {
+    const ids = members.map(member => member.info.id)
+    const request = { ids, nonce, proof: proofOfServer(probeKey, nonce, ids) }
+    const options = { timeout: probeTimeoutMs.witness }
+    try {
+      const response = await this.#deps.anyone.call(lanAddress(info), probeMethods.witness, request, options)
+      return readIds(new MessageReader(response, 'the report of a witness'), 'proofs')
+    } catch (error) {
+      return isUnreachable(error) ? undefined : []
+    }
+  }
+}
+
+const isProof = ({ probeKey }: MemberRecord, nonce: string, proof = ''): boolean =>
+  probeKey !== undefined && sameSecret(proof, proofOfLife(probeKey, nonce))

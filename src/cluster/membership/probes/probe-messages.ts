@@ -1,0 +1,51 @@
+import { createHmac } from 'node:crypto'
+import { MessageReader } from '../../rpc/index.js'
+
+export const probeMethods = {
+  /** From the leader to a server: look for signs of life from these members. */
+  investigate: 'member/investigate',
+  /** From a server to a client agent: probe these members. */
+  witness: 'member/witness',
+  /** To the member itself. */
+  probe: 'member/probe',
+} as const
+
+/** Timeouts in milliseconds. Each call contains the next, and all end before a suspect's TTL does. */
+export const probeTimeoutMs = { investigate: 1800, witness: 1600, probe: 1400 } as const
+
+/** Maximum members per request. */
+export const maxProbed = 32
+
+/** The response to `member/investigate`. */
+export interface Evidence {
+  /** The members from which the server still receives heartbeats. It restores their markers. */
+  readonly heard: readonly string[]
+  /** The members that responded to the server or to one of its witnesses. */
+  readonly reached: readonly string[]
+  /** Whether the server is in contact with any client agent. */
+  readonly hasAgents: boolean
+}
+
+const sign = (key: string, ...parts: readonly string[]): string =>
+  createHmac('sha256', key).update(JSON.stringify(parts)).digest('base64url')
+
+/** An agent's response to a probe. Only the agent and the servers have its key, so a witness cannot forge it. */
+export const proofOfLife = (probeKey: string, nonce: string): string => sign(probeKey, probeMethods.probe, nonce)
+
+/** Proves to a witness that a request comes from a server, with the witness's key. */
+export const proofOfServer = (probeKey: string, nonce: string, ids: readonly string[]): string =>
+  sign(probeKey, probeMethods.witness, nonce, ...ids)
+
+/** @throws MusterError CLUSTER_MESSAGE */
+export const readIds = (message: MessageReader, name: string): readonly string[] =>
+  message.list(name, maxProbed, id => (typeof id === 'string' ? id : ''))
+
+/** @throws MusterError CLUSTER_MESSAGE */
+export function readEvidence(body: unknown): Evidence {
+  const message = new MessageReader(body, 'the result of an investigation')
+  return {
+    heard: readIds(message, 'heard'),
+    reached: readIds(message, 'reached'),
+    hasAgents: message.flag('hasAgents'),
+  }
+}

@@ -1,0 +1,55 @@
+import { MusterError } from '../../../lib/errors.js'
+import { hostPort } from '../../../lib/net/host-port.js'
+import { sameSecret } from '../../../lib/text/same-secret.js'
+import { MessageReader, type RpcClient, type RpcRequirements, type RpcServer } from '../../rpc/index.js'
+import { openRpc } from '../../rpc-requirements.js'
+import type { Member } from '../../types.js'
+import { probeMethods, probeTimeoutMs, proofOfLife, proofOfServer, readIds } from './probe-messages.js'
+
+/** Returns the agent's proof of life, or '' if it does not respond with one. */
+export async function probe(rpc: Pick<RpcClient, 'call'>, address: string, nonce: string): Promise<string> {
+  try {
+    const response = await rpc.call(address, probeMethods.probe, { nonce }, { timeout: probeTimeoutMs.probe })
+    return new MessageReader(response, 'a probe response').text('proof')
+  } catch {
+    return ''
+  }
+}
+
+/** @param isLeaving an agent that leaves must not be counted as alive, even if no server learned of the leave */
+export function registerProbeHandler(server: RpcServer, probeKey: string, isLeaving: () => boolean): void {
+  server.handle(probeMethods.probe, openRpc, body => {
+    const nonce = new MessageReader(body, 'a probe').text('nonce')
+    return Promise.resolve({ proof: isLeaving() ? '' : proofOfLife(probeKey, nonce) })
+  })
+}
+
+interface WitnessDeps {
+  readonly probeKey: string
+  /** This agent's own member list. The request names no address. */
+  readonly members: () => readonly Member[]
+  readonly rpc: Pick<RpcClient, 'call'>
+}
+
+const witnessAccess: RpcRequirements = {
+  from: 'servers',
+  needs: { decidedInside: 'the request is signed with the probe key of this agent, which only the servers know' },
+  shows: 'nothing secret',
+}
+
+/** Lets the servers probe members through this client agent. The proofs are in the order of the request's IDs. */
+export function registerWitnessHandler(server: RpcServer, { probeKey, members, rpc }: WitnessDeps): void {
+  server.handle(probeMethods.witness, witnessAccess, async body => {
+    const request = new MessageReader(body, 'a probe request')
+    const [nonce, ids] = [request.text('nonce'), readIds(request, 'ids')]
+    if (!sameSecret(request.text('proof'), proofOfServer(probeKey, nonce, ids)))
+      throw new MusterError('CLUSTER_SERVERS_ONLY', 'only the servers of this cluster may request probes', {
+        status: 403,
+      })
+    const proofs = ids.map(async id => {
+      const member = members().find(one => one.id === id)
+      return member === undefined ? '' : probe(rpc, hostPort(member.address, member.port), nonce)
+    })
+    return { proofs: await Promise.all(proofs) }
+  })
+}

@@ -1,0 +1,18 @@
+import type { AgentInfo } from '../catalog/index.js'
+import { lanAddress } from '../cluster/addresses.js'
+import type { RpcClient } from '../cluster/rpc/types.js'
+import { methods, readHelloResponse } from '../cluster/server-messages.js'
+
+/**
+ * Probes an agent of release 0.2.0 or earlier, which has no probe key. Its handshake proves nothing to a third party,
+ * so only a server's own probe counts.
+ */
+export const respondsToHandshake = (
+  rpc: Pick<RpcClient, 'call'>,
+  agent: AgentInfo,
+  timeout: number,
+): Promise<boolean> =>
+  rpc
+    .call(lanAddress(agent), methods.hello, { known: [] }, { timeout })
+    .then(response => readHelloResponse(response).self.id === agent.id)
+    .catch(() => false)

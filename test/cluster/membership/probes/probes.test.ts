@@ -1,0 +1,172 @@
+import t, { type Test } from 'tap'
+import { probeMethods, proofOfServer } from '../../../../src/cluster/membership/probes/probe-messages.js'
+import { openRpc } from '../../../../src/cluster/index.js'
+import { fieldsOf } from '../../../../src/lib/data/plain-data.js'
+import { errorCode } from '../../../../src/lib/errors.js'
+import { pass } from '../samples.js'
+import { idOf, memoryCluster } from './cluster.js'
+
+/** A lease of 8 s, and the leader's two passes of 100 ms. */
+const leaseMs = 8300
+
+function endedBetween(t: Test, ended: Record<string, number>, names: readonly string[], from: number, to: number) {
+  t.strictSame(Object.keys(ended).sort(), names)
+  for (const [name, ms] of Object.entries(ended)) t.ok(ms >= from && ms <= to, `${name} after ${ms} ms`)
+}
+
+for (const servers of [1, 3]) {
+  const size = { servers, clients: 5 }
+
+  void t.test(`${servers} servers: a machine that loses power or its agent fails within its lease`, async t => {
+    const cluster = await memoryCluster(t, size)
+    cluster.powerOff('c1')
+    cluster.kill('c2')
+    endedBetween(t, await cluster.watch(20_000), ['c1', 'c2'], 5000, leaseMs)
+  })
+
+  void t.test(`${servers} servers: nobody fails when the store revokes all leases`, async t => {
+    const cluster = await memoryCluster(t, size)
+    const { catalog, clock, serverNames, clientNames } = cluster
+    // Without probes, as behind a firewall, only the restored markers can keep the client agents.
+    for (const { end } of cluster.clients.values())
+      end.server.handle(probeMethods.probe, openRpc, () => Promise.resolve({ proof: '' }))
+    const marks = [...serverNames, ...clientNames].flatMap(name => catalog.aliveMarks.get(idOf(name)) ?? [])
+    await Promise.all(marks.map(({ lease, ttl }) => catalog.revoke(lease, ttl)))
+    const unmarked = () => clientNames.filter(name => catalog.aliveMarks.get(idOf(name)) === undefined)
+    t.strictSame(unmarked(), clientNames)
+    await clock.advance(400)
+    t.strictSame(unmarked(), [], 'the markers are back before the next heartbeats')
+    const index = catalog.members.topics.all().index
+    t.strictSame(await cluster.watch(20_000), {})
+    t.equal(catalog.members.topics.all().index, index, 'no member was even listed as silent')
+  })
+
+  void t.test(`${servers} servers: agents that only another agent reaches stay for ten minutes`, async t => {
+    const cluster = await memoryCluster(t, size)
+    const four = ['c1', 'c2', 'c3', 'c4']
+    cluster.cut(four, cluster.serverNames)
+    t.strictSame(await cluster.watch(15_000), {})
+    t.strictSame(cluster.clientNames.map(cluster.statusOf), ['silent', 'silent', 'silent', 'silent', 'alive'])
+    t.match(cluster.catalog.checks.get('c1', 'serfHealth'), { status: 'passing', output: /checks are frozen/ })
+    const listed = cluster.client('c5').membership.members()
+    t.equal(listed.find(({ name }) => name === 'c1')?.absence?.reason, 'silent', 'client agents list it too')
+    endedBetween(t, await cluster.watch(610_000), four, 585_000, 600_000)
+  })
+
+  void t.test(`${servers} servers: failures are held for a minute while no client agent is reachable`, async t => {
+    const cluster = await memoryCluster(t, size)
+    cluster.cut(cluster.clientNames, cluster.serverNames)
+    endedBetween(t, await cluster.watch(80_000), cluster.clientNames, 60_000, 67_000)
+  })
+
+  void t.test(`${servers} servers: when a hold ends, only the machine that died during it fails`, async t => {
+    const cluster = await memoryCluster(t, size)
+    cluster.cut(cluster.clientNames, cluster.serverNames)
+    t.strictSame(await cluster.watch(30_000), {})
+    cluster.network.heal()
+    cluster.powerOff('c3')
+    endedBetween(t, await cluster.watch(15_000), ['c3'], 0, leaseMs)
+    t.strictSame(cluster.clientNames.map(cluster.statusOf), ['alive', 'alive', 'failed', 'alive', 'alive'])
+    t.equal(cluster.catalog.checks.get('c1', 'serfHealth')?.output, 'Agent alive and reachable')
+  })
+}
+
+void t.test('a refused connection is proof of death, also for the only client agent', async t => {
+  const cluster = await memoryCluster(t, { servers: 1, clients: 1 })
+  cluster.kill('c1')
+  endedBetween(t, await cluster.watch(20_000), ['c1'], 5000, leaseMs)
+})
+
+void t.test('heartbeats show that the servers are not cut off, although they cannot probe any agent', async t => {
+  const cluster = await memoryCluster(t, { servers: 1, clients: 3 })
+  for (const { end } of cluster.clients.values())
+    end.server.handle(probeMethods.witness, openRpc, () => new Promise(() => undefined))
+  cluster.powerOff('c1')
+  endedBetween(t, await cluster.watch(20_000), ['c1'], 5000, leaseMs)
+})
+
+void t.test('a silent node fails within a lease once it dies, and force-leave removes one at once', async t => {
+  const cluster = await memoryCluster(t, { servers: 1, clients: 3 })
+  cluster.cut(['c1', 'c2'], ['s1'])
+  t.strictSame(await cluster.watch(20_000), {})
+  await cluster.membership.forceLeave('c2', false)
+  t.equal(cluster.statusOf('c2'), 'left')
+  cluster.powerOff('c1')
+  const { c1 = Infinity } = await cluster.watch(20_000)
+  t.ok(c1 <= leaseMs, `after ${c1} ms`)
+})
+
+void t.test('another agent at the same address does not keep a dead node', async t => {
+  const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
+  cluster.kill('c1')
+  const [, ended] = await Promise.all([cluster.start('c1', { id: idOf('c9'), name: 'c9' }), cluster.watch(20_000)])
+  endedBetween(t, ended, ['c1'], 5000, leaseMs)
+})
+
+void t.test('a witness cannot vouch for a dead node, not even with its own key or an old proof', async t => {
+  const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
+  const { end } = cluster.client('c2')
+  const probe = (host: string, nonce: string) => end.client.call(`${host}:8301`, probeMethods.probe, { nonce })
+  const [old] = await Promise.all([probe('10.0.1.1', 'earlier'), cluster.clock.advance(10)])
+  let lies = 0
+  end.server.handle(probeMethods.witness, openRpc, async body => {
+    const { proof } = fieldsOf(lies++ % 2 === 0 ? old : await probe('10.0.1.2', String(fieldsOf(body).nonce)))
+    return { proofs: [proof] }
+  })
+  cluster.powerOff('c1')
+  endedBetween(t, await cluster.watch(20_000), ['c1'], 5000, leaseMs)
+  t.ok(lies > 0)
+})
+
+void t.test('a client agent probes only for servers, and only members', async t => {
+  const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
+  const { client } = cluster.open('c7')
+  const request = async (key: string, ids: readonly string[]) => {
+    const body = { ids, nonce: 'n', proof: proofOfServer(key, 'n', ids) }
+    const response = client.call('10.0.1.1:8301', probeMethods.witness, body).catch(errorCode)
+    await cluster.clock.advance(100)
+    return response
+  }
+  t.equal(await request(`key of ${idOf('c2')}`, [idOf('c2')]), 'CLUSTER_SERVERS_ONLY')
+  t.match(await request(`key of ${idOf('c1')}`, [idOf('c2'), '10.0.1.7:8301']), { proofs: [/^.{43}$/, /^$/] })
+})
+
+void t.test('a server that cannot write its heartbeat keeps its services, but gets no client agents', async t => {
+  const cluster = await memoryCluster(t, { servers: 3, clients: 1 })
+  void cluster.servers[2]?.membership.announceRestart({ grace: 0, leaves: false })
+  t.strictSame(await cluster.watch(20_000), {})
+  t.equal(cluster.statusOf('s3'), 'silent')
+  t.strictSame(
+    cluster
+      .client('c1')
+      .membership.servers()
+      .map(({ name }) => name),
+    ['s1', 's2'],
+  )
+})
+
+for (const leaves of [false, true]) {
+  void t.test(`a restarting node stays for its grace, and then ${leaves ? 'leaves' : 'fails'}`, async t => {
+    const cluster = await memoryCluster(t, { servers: 3, clients: 3 })
+    for (const name of ['c1', 'c2']) {
+      const announced = cluster.client(name).membership.announceRestart({ grace: 30_000, leaves })
+      await Promise.all([announced, pass(cluster.clock, 0)])
+      cluster.kill(name)
+    }
+    t.strictSame(await cluster.watch(20_000), {})
+    t.strictSame(cluster.clientNames.map(cluster.statusOf), ['restarting', 'restarting', 'alive'])
+    const [, ended] = await Promise.all([cluster.start('c1'), cluster.watch(20_000)])
+    endedBetween(t, ended, ['c2'], 9700, 10_300)
+    t.strictSame(cluster.clientNames.map(cluster.statusOf), ['alive', leaves ? 'left' : 'failed', 'alive'])
+  })
+}
+
+void t.test('an agent that is back from a restart has no grace left when it dies', async t => {
+  const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
+  const announced = cluster.client('c1').membership.announceRestart({ grace: 30_000, leaves: false })
+  await Promise.all([announced, pass(cluster.clock, 0)])
+  cluster.kill('c1')
+  await Promise.all([cluster.start('c1'), pass(cluster.clock, 0)])
+  cluster.kill('c1')
+  endedBetween(t, await cluster.watch(20_000), ['c1'], 5000, leaseMs)
+})
