@@ -25,7 +25,10 @@ import type {
 import { apiKind } from './sources/api/kind.js'
 import type { SourceStatus } from './sources/source.js'
 import type { Sources } from './sources/sources.js'
-import { allChecks } from '../config/index.js'
+import { allChecks, isSingleServer } from '../config/index.js'
+
+/** Once a change has waited this long for a server, in ms, writes to the agent respond without waiting. */
+const maxSyncWaitMs = 1000
 
 /** The local agent: this node's services and checks, their config files, and their sync to the catalog. */
 export class Agent implements AgentApi {
@@ -166,7 +169,7 @@ export class Agent implements AgentApi {
     this.#assertRestored()
     this.#components.runner.heartbeat(checkId, status, output)
     this.#components.states.save(checkId)
-    await this.#components.sync.pushed()
+    await this.#pushed()
   }
 
   async setMaintenance(serviceId: string | undefined, enable: boolean, reason: string): Promise<boolean> {
@@ -240,10 +243,16 @@ export class Agent implements AgentApi {
 
   /** Waits for the write to disk and the sync together. */
   async #afterPush<Result>(work: Promise<Result>): Promise<Result> {
-    const pushed = this.#components.sync.pushed()
+    const pushed = this.#pushed()
     const result = await work
     await pushed
     return result
+  }
+
+  /** Waits for the sync, so that a client reads its own writes, but not for servers that are slow or down. */
+  #pushed(): Promise<void> {
+    const { sync } = this.#components
+    return isSingleServer(this.settings) ? sync.pushed() : sync.pushedWithin(maxSyncWaitMs)
   }
 
   /** Rejects writes until persisted registrations are restored, since restoring would overwrite them. */

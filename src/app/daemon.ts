@@ -96,7 +96,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   const identities = openIdentities(settings, { nodeId, clock, log, files: certificates.internalRpc, tokens })
   const calls = await openAgentRpc(settings, { clock, log, metrics, opened, refusals, identity: identities.agent })
   const serversChanged = (): void => running?.serversChanged()
-  const views = new RateLimitedViews(settings, tokens)
+  const views = new RateLimitedViews(settings, tokens, metrics)
   const deps: RoleDeps = {
     settings,
     tokens,
@@ -249,6 +249,7 @@ function createServers(
     clock,
     random,
     ...role.dns,
+    ...(role.ownEntries && { own: role.ownEntries(agent) }),
   })
   const templates = new DeclaredTemplates({
     agent,

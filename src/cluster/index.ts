@@ -42,6 +42,8 @@ export { memberMethods, type LeaderTask, type MembershipOptions } from './member
 export { ViewHub, type ViewHubOptions } from './client/views/view-hub.js'
 export { fetchDatacenters, registerDatacenters } from './client/datacenters.js'
 export { noFingerprint } from './client/views/view-messages.js'
+export { PersistedViews } from './client/views/persisted-views.js'
+export { registerAgeHandler } from './client/server-age.js'
 export { openViews } from './client/views/views.js'
 export type { Views, ViewsOptions } from './client/views/views-types.js'
 export { registerQueryHandler, remoteQueries } from './client/remote-queries.js'

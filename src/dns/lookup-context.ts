@@ -5,10 +5,14 @@ import { serialOf } from './records/serial.js'
 
 /**
  * Resolves a prepared query by name (exact, then templates) or ID; undefined if none matches. Returns a promise if
- * another datacenter must be queried.
+ * another agent must be queried. If none responds, an earlier result of at most `maxAge` ms may be returned.
  */
 export interface PreparedQueries {
-  resolve(nameOrId: string, client: QueryClient): ResolvedQuery | undefined | Promise<ResolvedQuery | undefined>
+  resolve(
+    nameOrId: string,
+    client: QueryClient,
+    maxAge: number,
+  ): ResolvedQuery | undefined | Promise<ResolvedQuery | undefined>
 }
 
 /**
@@ -19,6 +23,8 @@ export interface DnsAccess {
   readonly epoch: number
   /** Whether the token is known to be deleted or expired. */
   readonly isTokenInvalid?: boolean
+  /** Whether no server could resolve the token, so that `acl.down_policy` decides. */
+  readonly isTokenUnresolved?: boolean
   node(name: string): boolean
   service(name: string): boolean
 }
@@ -32,6 +38,18 @@ export interface DnsViews {
    * with whether it arrived in time.
    */
   ready(datacenter: string, kind: ViewKind, name: string): true | Promise<boolean>
+  /** Milliseconds since the entries of a datacenter were last known to be current. */
+  age(datacenter: string): number
+  /** Resolves to true once they have all changes from before the call, or to false if no leader confirms that. */
+  barrier(datacenter: string): Promise<boolean>
+}
+
+/** A client agent's own entries, which it answers with when it has no usable view of a name. */
+export interface OwnEntries {
+  /** Whether no server is known to respond, so that waiting for a view is pointless. */
+  readonly isCutOff: boolean
+  instances(service: string): readonly Instance[]
+  node(name: string): Node | undefined
 }
 
 export interface Sources {
@@ -42,6 +60,7 @@ export interface Sources {
   readonly queries?: PreparedQueries
   /** Absent if the catalogs are complete. */
   readonly views?: DnsViews
+  readonly own?: OwnEntries
 }
 
 /** Data fetched for a question, keyed by {@link externalKey} or query name. Empty on the first attempt. */
@@ -51,6 +70,12 @@ export interface FetchedData {
   /** Whether each requested view could be fetched. */
   readonly views: ReadonlyMap<string, boolean>
   readonly failed: boolean
+}
+
+/** A view that the catalog lacks, or has in a state that is too old. `done` is undefined if fetching it has failed. */
+interface Fetching {
+  readonly key: string
+  readonly done: Promise<boolean> | undefined
 }
 
 /** A name outside the zone that a recursor must resolve. */
@@ -92,6 +117,7 @@ export class LookupContext {
   perClient = false
   /** Set if a datacenter's state is unavailable. */
   unavailable = false
+  #usesOwnEntries = false
   readonly wantedNames = new Map<string, ExternalName>()
   readonly wantedQueries = new Map<string, Promise<ResolvedQuery | undefined>>()
   readonly wantedViews = new Map<string, Promise<boolean>>()
@@ -122,6 +148,11 @@ export class LookupContext {
     return this.#sources.access !== undefined
   }
 
+  /** Whether entries may be missing because of an outage, so that a name without any may still exist. */
+  get isIncomplete(): boolean {
+    return this.#usesOwnEntries || this.#sources.access?.isTokenUnresolved === true
+  }
+
   /** Whether a datacenter is the local one, which '' also denotes. */
   isLocal(datacenter: string): boolean {
     return datacenter === '' || datacenter === this.profile.datacenter.toLowerCase()
@@ -147,13 +178,21 @@ export class LookupContext {
   /** The instances of a service, healthy or not; undefined when the datacenter is not known. */
   instances(datacenter: string, service: string): readonly Instance[] | undefined {
     // The list of datacenters may have to be fetched first.
-    if (!this.#isAvailable(datacenter, 'service', service)) return []
+    const fetching = this.#fetching(datacenter, 'service', service)
+    if (fetching !== undefined) {
+      const own = this.#own(datacenter, fetching)?.instances(service) ?? []
+      return this.#substitute(fetching, own.length > 0) ? this.#readable(own) : []
+    }
     const catalog = this.#catalog(datacenter)
     if (catalog === undefined) return undefined
-    const { access } = this.#sources
     const found = catalog.health.instances(service)
     // For an unknown name, depend on the table's topic: a topic for each made-up name would cost memory.
     this.topics.add(found.length === 0 ? catalog.services.topics.names() : catalog.health.topics.instances(service))
+    return this.#readable(found)
+  }
+
+  #readable(found: readonly Instance[]): readonly Instance[] {
+    const { access } = this.#sources
     if (access === undefined) return found
     // Instances share their service name, apart from letter case.
     const services = new Map<string, boolean>()
@@ -164,7 +203,12 @@ export class LookupContext {
   }
 
   node(datacenter: string, nameOrId: string): Node | undefined {
-    if (!this.#isAvailable(datacenter, 'node', nameOrId)) return undefined
+    const fetching = this.#fetching(datacenter, 'node', nameOrId)
+    if (fetching !== undefined) {
+      const own = this.#own(datacenter, fetching)?.node(nameOrId)
+      const isUsable = own !== undefined && this.#sources.access?.node(own.node) !== false
+      return this.#substitute(fetching, isUsable) ? own : undefined
+    }
     const catalog = this.#catalog(datacenter)
     if (catalog === undefined) return undefined
     const node = catalog.nodes.find(nameOrId)
@@ -196,7 +240,7 @@ export class LookupContext {
     if (this.#sources.queries === undefined) return undefined
     if (this.#fetched.failed) this.unavailable = true
     if (this.#fetched.queries.has(name)) return this.#fetched.queries.get(name)
-    const outcome = this.#sources.queries.resolve(name, this.#client)
+    const outcome = this.#sources.queries.resolve(name, this.#client, this.profile.maxStale)
     if (!(outcome instanceof Promise)) return outcome
     this.wantedQueries.set(name, outcome)
     return undefined
@@ -233,19 +277,42 @@ export class LookupContext {
 
   /** Whether the catalog has the entry. If not, records that it must be fetched. */
   #isAvailable(datacenter: string, kind: ViewKind, name: string): boolean {
+    const fetching = this.#fetching(datacenter, kind, name)
+    if (fetching !== undefined) this.#substitute(fetching, false)
+    return fetching === undefined
+  }
+
+  /** Returns undefined if the catalog has the entry, in a state that `allow_stale` and `max_stale` permit. */
+  #fetching(datacenter: string, kind: ViewKind, name: string): Fetching | undefined {
     const { views } = this.#sources
     const local = this.isLocal(datacenter) ? '' : datacenter
-    if (views?.partial(local) !== true) return true
-    this.keepFor(viewAnswerMaxAgeMs)
+    if (views?.partial(local) !== true) return undefined
+    const spareMs = (): number => this.profile.maxStale - views.age(local)
     const key = `${local} ${kind} ${name}`
-    if (this.#fetched.views.get(key) === false) {
-      this.unavailable = true
-      return false
-    }
-    const ready = views.ready(local, kind, name)
-    if (ready === true) return true
-    this.wantedViews.set(key, ready)
-    return false
+    const fetched = this.#fetched.views.get(key)
+    const ready = fetched === false ? undefined : views.ready(local, kind, name)
+    this.keepFor(Math.max(0, Math.min(viewAnswerMaxAgeMs, spareMs())))
+    if (ready === true && (fetched === true || spareMs() >= 0)) return undefined
+    const recentEnough = async (): Promise<boolean> =>
+      (await ready) === true && (spareMs() >= 0 || views.barrier(local))
+    return { key, done: ready === undefined ? undefined : recentEnough() }
+  }
+
+  /** Returns the agent's own entries if the view will not arrive. They cannot replace a leader's confirmation. */
+  #own(datacenter: string, { done }: Fetching): OwnEntries | undefined {
+    const { own } = this.#sources
+    const mayUse = this.isLocal(datacenter) && this.profile.maxStale >= 0
+    return mayUse && (done === undefined || own?.isCutOff === true) ? own : undefined
+  }
+
+  /** Records that the answer uses the agent's own entries if it has some, and otherwise that it needs the view. */
+  #substitute({ key, done }: Fetching, hasOwn: boolean): boolean {
+    if (hasOwn) {
+      this.#usesOwnEntries = true
+      this.maxAge = 0
+    } else if (done === undefined) this.unavailable = true
+    else this.wantedViews.set(key, done)
+    return hasOwn
   }
 
   #catalog(datacenter: string): CatalogReads | undefined {

@@ -3,14 +3,14 @@ import type { Caller } from '../acl/model/access.js'
 import { MusterError } from '../lib/errors.js'
 import type { DnsAccess } from './lookup-context.js'
 
-type Holder = Pick<Caller, 'authorizer' | 'token'>
+type Holder = Pick<Caller, 'authorizer' | 'token' | 'unresolved'>
 
 /** Called for each entry hidden by ACLs. `accessor` identifies the token, or is '' if there is none. */
 export type DnsDenialListener = (accessor: string, resource: 'node' | 'service', name: string) => void
 
 interface DnsPermissionsDeps {
   /** @throws MusterError if the token does not exist */
-  readonly rights: { of(secret: string): Pick<Caller, 'authorizer' | 'token'> }
+  readonly rights: { of(secret: string): Holder }
   readonly onDenied?: DnsDenialListener
   /** Returns the token that filters DNS answers; '' for none. */
   readonly token: () => string
@@ -38,6 +38,10 @@ export class DnsPermissions implements DnsAccess {
   get isTokenInvalid(): boolean {
     this.#current()
     return this.#isInvalid
+  }
+
+  get isTokenUnresolved(): boolean {
+    return this.#current()?.unresolved === true
   }
 
   node(name: string): boolean {

@@ -13,6 +13,8 @@ export interface Profile extends Zones, TruncationSettings {
   /** Returns the TTL for a lowercase service name. */
   readonly serviceTtl: (service: string) => number
   readonly onlyPassing: boolean
+  /** How old data may be, in ms; negative if a leader must confirm every answer. */
+  readonly maxStale: number
   readonly aRecordLimit: number
   readonly additionalNodeMeta: boolean
   readonly translateWanAddresses: boolean
@@ -29,6 +31,7 @@ export function profileOf(settings: Settings): Profile {
     nodeTtl: wholeSeconds(dns.nodeTtl),
     serviceTtl: serviceTtls(dns.serviceTtl),
     onlyPassing: dns.onlyPassing,
+    maxStale: dns.allowStale ? dns.maxStale : -1,
     aRecordLimit: Math.max(0, dns.aRecordLimit),
     additionalNodeMeta: dns.enableAdditionalNodeMetaTxt,
     translateWanAddresses: settings.translateWanAddrs,

@@ -39,7 +39,9 @@ export function resolve(gathering: LookupContext, query: Query): Resolution {
   }
   const found = answer(gathering, ask, named)
   const resolution = typeof found === 'string' ? found : withEmptyNames(gathering, ask, named, found)
-  return gathering.unavailable && typeof resolution !== 'string' ? failure(gathering, rcode.SERVFAIL) : resolution
+  if (typeof resolution === 'string') return resolution
+  const isUnknown = gathering.unavailable || (resolution.rcode === rcode.NXDOMAIN && gathering.isIncomplete)
+  return isUnknown ? failure(gathering, rcode.SERVFAIL) : resolution
 }
 
 /** Resolves a name in the zone that is used as an address; returns undefined for any other name. */

@@ -57,7 +57,6 @@ const nothingFetched: FetchedData = { names: new Map(), queries: new Map(), view
 export class Responder {
   readonly #deps: ResponderDeps
   #profile: Profile
-  #settings: Settings
   #epoch = 0
   readonly #caches = { udp: new AnswerCache(), tcp: new AnswerCache() }
   readonly #layout = newLayout()
@@ -66,13 +65,11 @@ export class Responder {
   constructor(settings: Settings, deps: ResponderDeps) {
     this.#deps = deps
     this.#repeats = new DeduplicatingLog(deps.log, deps.clock)
-    this.#settings = settings
     this.#profile = profileOf(settings)
     deps.recursors.update(settings)
   }
 
   update(settings: Settings): void {
-    this.#settings = settings
     this.#profile = profileOf(settings)
     this.#deps.recursors.update(settings)
     this.#epoch++
@@ -149,11 +146,13 @@ export class Responder {
     if (!isStandardQuery(query.flags)) return this.#emptyAnswer(query, rcode.NOTIMP)
     if (query.edns !== undefined && query.edns.version > 0) return this.#emptyAnswer(query, rcode.BADVERS)
     if (!isAnsweredClass(query.class)) return this.#refuse(query)
-    if (!this.#deps.ready() && readName(query.labels, query.type, this.#profile).kind !== 'outside')
-      return this.#emptyAnswer(query, rcode.SERVFAIL)
-    const { freshness } = this.#deps
-    if (freshness === undefined || !this.#needsBarrier()) return this.#fromCatalog(requested, nothingFetched, 0)
-    return freshness.barrier().then(() => this.#fromCatalog(requested, nothingFetched, 0))
+    const { ready, freshness } = this.#deps
+    const answer = (): Buffer | Promise<Buffer> => this.#fromCatalog(requested, nothingFetched, 0)
+    if (ready() && !this.#needsBarrier()) return answer()
+    if (readName(query.labels, query.type, this.#profile).kind === 'outside') return answer()
+    return ready() && freshness !== undefined
+      ? freshness.barrier().then(answer)
+      : this.#emptyAnswer(query, rcode.SERVFAIL)
   }
 
   #fromCatalog(requested: DnsRequest, learned: FetchedData, round: number): Buffer | Promise<Buffer> {
@@ -280,7 +279,7 @@ export class Responder {
 
   #needsBarrier(): boolean {
     const { freshness } = this.#deps
-    return freshness !== undefined && (!this.#settings.dns.allowStale || freshness.age() > this.#settings.dns.maxStale)
+    return freshness !== undefined && freshness.age() > this.#profile.maxStale
   }
 
   /** Combines the settings and permission epochs. The sum works because both only increase. */

@@ -5,7 +5,7 @@ import { listenErrorHint } from '../lib/net/listen-hint.js'
 import type { Settings } from '../config/index.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import { DnsCounters, type DnsMetrics } from './counters.js'
-import type { DnsAccess, DnsViews, PreparedQueries } from './lookup-context.js'
+import type { DnsAccess, DnsViews, OwnEntries, PreparedQueries } from './lookup-context.js'
 import { Recursors } from './recursors.js'
 import { Responder, type Freshness, type Transport } from './responder.js'
 import { TcpListener } from './tcp.js'
@@ -29,6 +29,8 @@ export interface DnsServerDeps {
   readonly remote?: (datacenter: string) => CatalogReads | undefined
   /** For partial catalogs: a client agent's, and those of other datacenters. If absent, all catalogs are complete. */
   readonly views?: DnsViews
+  /** On a client agent, the last resort during an outage. */
+  readonly own?: OwnEntries
   /** ACL filter for answers. If absent, everything is visible. */
   readonly access?: DnsAccess
   /** For `allow_stale` and `max_stale`. If absent, the catalog is never stale. */
@@ -81,7 +83,7 @@ class Listeners implements DnsServer {
   constructor(deps: DnsServerDeps) {
     this.#deps = deps
 
-    const { settings, catalog, remote, access, queries, views, freshness, ready, clock, random } = deps
+    const { settings, catalog, remote, access, queries, views, own, freshness, ready, clock, random } = deps
     this.#log = deps.log.child('dns')
     this.#counts = new DnsCounters(deps.metrics, clock)
     this.#responder = new Responder(settings, {
@@ -91,6 +93,7 @@ class Listeners implements DnsServer {
         ...(access && { access }),
         ...(queries && { queries }),
         ...(views && { views }),
+        ...(own && { own }),
       },
       ...(freshness && { freshness }),
       recursors: new Recursors({ log: this.#log, clock, random }),

@@ -71,7 +71,7 @@ export async function syncing(
   const metrics = new RecordingMetrics()
   const local = new LocalState({ discardOutput: false, now: () => 0 })
   const writes: { readonly token: string; readonly changes: SyncRequest }[] = []
-  const fault = { on: false }
+  const fault: { on: boolean; stall?: Promise<void> } = { on: false }
   const node = { data: own }
   const rights =
     tokens && new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => Date.now() })
@@ -80,9 +80,10 @@ export async function syncing(
     : catalogTarget(catalog, rights && { callerOf: token => rights.of(token), onDenied: () => undefined })
   const target: SyncTarget = {
     read: (name, token) => (fault.on ? Promise.reject(new Error('no leader')) : real.read(name, token)),
-    write: (changes, token) => {
+    write: async (changes, token) => {
       writes.push({ token, changes })
       onWrite()
+      if (fault.stall !== undefined) await fault.stall
       return fault.on ? Promise.reject(new Error('no leader')) : real.write(changes, token)
     },
   }

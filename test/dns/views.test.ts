@@ -10,6 +10,7 @@ import { RecordingLog } from '../support/recording-log.js'
 import { RecordingMetrics } from '../support/recording-metrics.js'
 import { testRpcServer } from '../support/rpc-server.js'
 import { until } from '../support/until.js'
+import { seconds } from '../../src/lib/time/duration.js'
 import { ask, type Question, type Reply } from './support/dns-client.js'
 import { openCatalog } from './support/fixture.js'
 import { dnsSettings } from './support/settings.js'
@@ -39,7 +40,12 @@ async function start(t: Test, deps: Partial<DnsServerDeps> = {}) {
     metrics,
     clock: systemClock,
     random: Math.random,
-    views: { partial: () => true, ready: (_datacenter, kind, name) => views.ready(kind, name) },
+    views: {
+      partial: () => true,
+      ready: (_datacenter, kind, name) => views.ready(kind, name),
+      age: () => views.age(),
+      barrier: () => views.barrier(),
+    },
     ...deps,
   })
   await dns.start()
@@ -129,4 +135,83 @@ void t.test('without a server what was seen is still answered, and nothing else'
   t.equal((await query('n1.node.consul')).rcode, 'SERVFAIL', 'its node was never asked for')
   t.equal((await query('some.query.consul')).rcode, 'SERVFAIL')
   t.strictSame(log.messages('error'), [], 'which is no defect')
+})
+
+void t.test(
+  'without allow_stale, every answer has the writes before it, and there is none without a server',
+  async t => {
+    const { catalog, ask: query, cutOff } = await start(t, { settings: dnsSettings({ dns: { allowStale: false } }) })
+    for (let last = 1; last <= 20; last++) {
+      await catalog.execute(register({ node: 'n1', address: `192.0.2.${last}`, service: { name: 'web', port: 80 } }))
+      t.strictSame((await query('web.service.consul')).answers, [`web.service.consul 0 A 192.0.2.${last}`])
+    }
+    await cutOff()
+    t.equal((await query('web.service.consul')).rcode, 'SERVFAIL')
+  },
+)
+
+/** Views of `catalog` that have only the service `web`, and whose age the test sets. */
+async function withFixedViews(t: Test, deps: Partial<DnsServerDeps>) {
+  const catalog = await openCatalog(t)
+  await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80 } }))
+  const state = { age: 0 }
+  const views = {
+    partial: () => true,
+    ready: (_datacenter: string, _kind: string, name: string) => name === 'web' || Promise.resolve(false),
+    age: () => state.age,
+    barrier: () => Promise.resolve(false),
+  }
+  const { ask: query } = await start(t, { catalog, views, ...deps })
+  const result = async (name: string, type: 'A' | 'AAAA' = 'A'): Promise<string> => {
+    const { rcode, answers } = await query({ name: `${name}.consul`, type })
+    return answers.map(answer => answer.split(' ').at(-1)).join() || rcode
+  }
+  return { state, result }
+}
+
+void t.test('max_stale applies to views', async t => {
+  const { state, result } = await withFixedViews(t, { settings: dnsSettings({ dns: { maxStale: seconds(5) } }) })
+  state.age = 5000
+  for (let i = 0; i < 3; i++) t.equal(await result('web.service'), '192.0.2.1')
+  state.age = 5001
+  t.equal(await result('web.service'), 'SERVFAIL')
+})
+
+void t.test("without a view, the agent's own healthy instances are the answer, but never a denial", async t => {
+  const local = await openCatalog(t)
+  for (const name of ['web', 'own', 'sick', 'hidden']) {
+    const checks = [{ name, serviceId: name, status: name === 'sick' ? 'critical' : 'passing' }]
+    await local.execute(
+      register({ node: 'me', address: '192.0.2.7', service: { name, port: 1, tags: ['v1'] }, checks }),
+    )
+  }
+  const deps = {
+    own: {
+      isCutOff: false,
+      instances: (name: string) => local.health.instances(name),
+      node: (name: string) => local.nodes.find(name),
+    },
+    access: { epoch: 0, node: () => true, service: (name: string) => name !== 'hidden' },
+  }
+  const { result } = await withFixedViews(t, deps)
+  const expected = {
+    'web.service': '192.0.2.1',
+    'own.service': '192.0.2.7',
+    'v1.own.service': '192.0.2.7',
+    'me.node': '192.0.2.7',
+    'v2.own.service': 'SERVFAIL',
+    'sick.service': 'SERVFAIL',
+    'hidden.service': 'SERVFAIL',
+    'other.service': 'SERVFAIL',
+    'own.service.dc2': 'SERVFAIL',
+  }
+  for (const [name, answer] of Object.entries(expected)) t.equal(await result(name), answer, name)
+  t.equal(await result('own.service', 'AAAA'), 'NOERROR')
+  const strict = await withFixedViews(t, { ...deps, settings: dnsSettings({ dns: { allowStale: false } }) })
+  t.equal(await strict.result('own.service'), 'SERVFAIL', 'not without allow_stale')
+})
+
+void t.test('a token that no server can resolve makes names fail, not vanish', async t => {
+  const access = { epoch: 0, isTokenUnresolved: true, node: () => false, service: () => false }
+  t.equal(await (await withFixedViews(t, { access })).result('web.service'), 'SERVFAIL')
 })

@@ -355,10 +355,11 @@ void t.test('a client agent that is taken for a server does not hand on', async 
 })
 
 void t.test('a server that lost its leader says how old its answers are', async t => {
+  let age = 0
   const s1 = await serve(
     t,
     { engine: 'etcd', cluster: { ...settingsWith().cluster, discoveryMaxStale: seconds(10) } },
-    { lastContact: () => 4321 },
+    { lastContact: () => age },
   )
   t.match((await s1.get('/v1/catalog/nodes?stale')).headers, {
     'x-consul-knownleader': 'true',
@@ -371,8 +372,10 @@ void t.test('a server that lost its leader says how old its answers are', async 
   )
   t.match((await s1.get('/v1/catalog/nodes?consistent')).headers, { 'x-consul-effective-consistency': 'consistent' })
   t.match((await s1.get('/v1/catalog/nodes?leader')).headers, { 'x-consul-effective-consistency': 'leader' })
+  age = 4321
   s1.membership.leads = false
   t.match((await s1.get('/v1/catalog/nodes?stale')).headers, {
+    'age': '4',
     'x-consul-knownleader': 'false',
     'x-consul-lastcontact': '4321',
   })

@@ -217,7 +217,13 @@ void t.test('while servers are away, answers go on and grow old, and blocked que
   const stale = await c1.get('/v1/health/service/web?stale')
   t.equal(stale.body, body)
   t.ok(Number(stale.headers['x-consul-lastcontact']) >= 1000)
-  t.equal((await c1.get('/v1/health/service/web?max_stale=1s')).status, 500, 'not older than it may be')
+  t.match(stale.headers, { 'x-consul-knownleader': 'false', 'age': /^[1-9]/ })
+  const expired = await c1.get(`/v1/health/service/web?index=${String(headers['x-consul-index'])}&wait=1s`)
+  t.ok(Number(expired.headers.age) >= 2, 'a blocking query has the age at its end')
+  for (const query of ['max_stale=1s', 'max_stale=1s&index=1', 'max_stale=1s&cached'])
+    t.equal((await c1.get(`/v1/health/service/web?${query}`)).status, 500, query)
+  const lenient = { headers: { 'cache-control': 'max-age=0, stale-if-error=3600' } }
+  t.equal((await c1.get('/v1/health/service/web?cached', lenient)).body, body)
   const young = await c1.get('/v1/health/service/web?cached', { headers: { 'cache-control': 'max-age=0' } })
   t.equal(young.status, 500)
   t.equal((await c1.get('/v1/health/service/other?cached')).status, 500, 'what was never seen cannot be shown')
@@ -225,7 +231,7 @@ void t.test('while servers are away, answers go on and grow old, and blocked que
   await s1.start()
   await s1.catalog.execute(instance(1, 'critical'))
   t.equal((await waiting).body, (await s1.get('/v1/health/service/web')).body)
-  t.equal((await c1.get('/v1/health/service/web?cached')).headers.age, '0')
+  await until('it is current', async () => (await c1.get('/v1/health/service/web?cached')).headers.age === '0')
 })
 
 void t.test('a server that comes back empty: its indexes count from then on', async t => {

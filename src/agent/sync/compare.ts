@@ -183,3 +183,20 @@ const sameCheck = (there: Check, wanted: CheckData, ignoreOutput: boolean): bool
 
 /** Compares maps, treating null as empty as the catalog does. */
 const sameMap = (a: object | null, b: object | null): boolean => sameData(a ?? {}, b ?? {})
+
+/** Combines two requests. The entries of the second win. */
+export function union(a: SyncRequest, b: SyncRequest): SyncRequest {
+  const byId = <Entry extends { readonly id: string }>(
+    left: readonly Entry[],
+    right: readonly Entry[],
+  ): readonly Entry[] =>
+    right.length === 0 ? left : [...new Map([...left, ...right].map(entry => [entry.id, entry])).values()]
+  return {
+    node: a.node,
+    put: { services: byId(a.put.services, b.put.services), checks: byId(a.put.checks, b.put.checks) },
+    remove: {
+      services: [...new Set([...a.remove.services, ...b.remove.services])],
+      checks: [...new Set([...a.remove.checks, ...b.remove.checks])],
+    },
+  }
+}

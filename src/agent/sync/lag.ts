@@ -17,6 +17,10 @@ export class SyncLag {
     return since === undefined ? 0 : (this.#clock.monotonic() - since) / 1000
   }
 
+  get isBehind(): boolean {
+    return (this.#inFlight ?? this.#waiting) !== undefined
+  }
+
   changed(): void {
     this.#waiting ??= this.#clock.monotonic()
   }

@@ -1,6 +1,8 @@
 import type { NodeContents, NodeData, SyncRefusal, SyncRequest, SyncTarget } from '../../catalog/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { deferred, type Deferred } from '../../lib/async/deferred.js'
+import { retryDelay } from '../../lib/async/retry-delay.js'
+import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { serfHealthCheckId } from '../../catalog/model/health.js'
 import { DeduplicatingLog, type Counter, type Logger, type Metrics } from '../../lib/telemetry/index.js'
@@ -9,7 +11,7 @@ import { checkData, serviceData } from './catalog-data.js'
 import { DeferredOutputs } from './deferred-outputs.js'
 import { EntryTokens, type AgentEntryTokens } from './entry-tokens.js'
 import type { LocalChange, LocalState } from '../local-state.js'
-import { compare, isEmpty, sameNode, type Correction, type ServersService } from './compare.js'
+import { compare, isEmpty, sameNode, union, type Correction, type ServersService } from './compare.js'
 import { describeDenial } from './denials.js'
 import { SyncLag } from './lag.js'
 import { SyncDenials } from './denial-log.js'
@@ -40,8 +42,8 @@ export interface SyncDependencies {
 /** Interval plus stagger stays under a minute, so external changes are corrected and logged within that time. */
 const fullInterval = 45_000
 const fullStagger = 15_000
-const retryInterval = 15_000
-const retryStagger = 15_000
+/** Backoff after a failed or denied sync. The stagger adds up to a quarter. */
+const retryMs = { min: 1000, max: 8000 }
 /**
  * Staggers full syncs when a server returns: over three seconds from `largeCluster` members up, and proportionally less
  * below.
@@ -70,12 +72,15 @@ export class Sync {
   #fullWanted = false
   #changesWanted = false
   #syncedFully = false
+  /** Consecutive attempts that failed or left entries denied. */
+  #retries = 0
   /** Resolves when the next attempt finishes. Created on demand. */
   #next: Deferred<void> | undefined
   #working: Promise<void> = Promise.resolve()
   /** The current or most recent attempt. Under load, attempts run back to back and `#working` never resolves. */
   #inFlight: Promise<void> = Promise.resolve()
   #fullTimer: Timer | undefined
+  #fullDueAt = Infinity
   #subscription: { close(): void } | undefined
   #announceFirst: (() => void) | undefined
 
@@ -118,6 +123,12 @@ export class Sync {
   pushed(): Promise<void> {
     if (this.#state === 'stopped') return Promise.resolve()
     return this.#changesWanted ? (this.#next ??= deferred()).promise : this.#inFlight
+  }
+
+  /** Like {@link pushed}, but resolves at the latest when the oldest unsynced change is `ms` old. */
+  async pushedWithin(ms: number): Promise<void> {
+    const lag = this.#lag.seconds * 1000
+    if (this.#lag.isBehind && lag < ms) await waitAtMost(this.#deps.clock, ms - lag, this.pushed())
   }
 
   /** Schedules a full sync within three seconds, for example when a server appears. */
@@ -213,7 +224,8 @@ export class Sync {
       this.#lag.end(outcome)
       waitedFor?.resolve()
       this.#state = next(this.#state, outcome)
-      if (outcome === 'failed') this.#scheduleFull(retryInterval + retryStagger * this.#deps.random())
+      if (outcome === 'failed' || this.#denials.count > 0) this.#scheduleRetry()
+      else this.#retries = 0
       if (this.#fullWanted) this.#state = next(this.#state, 'full-due')
       else if (this.#changesWanted) this.#state = next(this.#state, 'changes-due')
     }
@@ -333,10 +345,19 @@ export class Sync {
     return { node, put, remove }
   }
 
+  /** Never postpones a full sync, which a steady stream of changes would do forever. */
+  #scheduleRetry(): void {
+    const { members, random, clock } = this.#deps
+    const delay = scale(members()) * retryDelay(retryMs, ++this.#retries) * (1 + random() / 4)
+    if (clock.monotonic() + delay < this.#fullDueAt) this.#scheduleFull(delay)
+  }
+
   #scheduleFull(delay: number): void {
     this.#fullTimer?.cancel()
+    this.#fullDueAt = this.#deps.clock.monotonic() + delay
     if (this.#state !== 'stopped')
       this.#fullTimer = this.#deps.clock.after(delay, () => {
+        this.#fullDueAt = Infinity
         this.#fire('full-due')
       })
   }
@@ -353,22 +374,6 @@ const isOwn = (entry: string, services: ReadonlySet<string>, checks: ReadonlySet
 
 /** Interval multiplier: adds 1 for each doubling of the cluster above 128 members, to limit the total load. */
 const scale = (members: number): number => (members <= 128 ? 1 : Math.ceil(Math.log2(members) - 7) + 1)
-
-function union(a: SyncRequest, b: SyncRequest): SyncRequest {
-  const byId = <Entry extends { readonly id: string }>(
-    left: readonly Entry[],
-    right: readonly Entry[],
-  ): readonly Entry[] =>
-    right.length === 0 ? left : [...new Map([...left, ...right].map(entry => [entry.id, entry])).values()]
-  return {
-    node: a.node,
-    put: { services: byId(a.put.services, b.put.services), checks: byId(a.put.checks, b.put.checks) },
-    remove: {
-      services: [...new Set([...a.remove.services, ...b.remove.services])],
-      checks: [...new Set([...a.remove.checks, ...b.remove.checks])],
-    },
-  }
-}
 
 /**
  * Whether no server is available yet: the cluster is forming or electing a leader, or no server has been discovered.

@@ -3,29 +3,44 @@ import { openViews, type Views, type ViewsOptions } from '../../cluster/index.js
 import { withWholeViews } from '../../compat/whole-views-client.js'
 import type { AgentTokens } from '../acl/agent-tokens.js'
 import type { Settings } from '../../config/index.js'
+import type { Metrics } from '../../lib/telemetry/index.js'
 
 /** Opens the agent's views and rate-limits their updates according to the current cache settings. */
 export class RateLimitedViews {
   #cache: Settings['cache']
   readonly #tokens: Pick<AgentTokens, 'dns'>
-  readonly #open: Views[] = []
+  readonly #open = new Map<string, Views>()
 
   /** @param tokens the agent's tokens; views use the DNS token because DNS clients see their content */
-  constructor({ cache }: Settings, tokens: Pick<AgentTokens, 'dns' | 'onSet'>) {
+  constructor({ cache, datacenter }: Settings, tokens: Pick<AgentTokens, 'dns' | 'onSet'>, metrics: Metrics) {
     this.#cache = cache
     this.#tokens = tokens
     tokens.onSet(() => {
       this.#renew()
     })
+    metrics.gauges('views.age_seconds', 'Seconds since the cached views of a datacenter were known to be current', {
+      label: 'datacenter',
+      read: () =>
+        Object.fromEntries(
+          [...this.#open].flatMap(([name, views]) =>
+            Number.isFinite(views.age()) ? [[name || datacenter, views.age() / 1000]] : [],
+          ),
+        ),
+    })
   }
 
-  open(options: Omit<ViewsOptions, 'pace' | 'token'>): Views {
+  /** The views by datacenter; '' is the agent's own. */
+  get all(): ReadonlyMap<string, Views> {
+    return this.#open
+  }
+
+  open(datacenter: string, options: Omit<ViewsOptions, 'pace' | 'token'>): Views {
     const pace = () =>
       this.#cache.entryFetchRate > 0
         ? { rate: this.#cache.entryFetchRate, burst: this.#cache.entryFetchMaxBurst }
         : undefined
     const views = openViews({ ...options, rpc: withWholeViews(options.rpc), pace, token: () => this.#tokens.dns })
-    this.#open.push(views)
+    this.#open.set(datacenter, views)
     return views
   }
 
@@ -36,6 +51,6 @@ export class RateLimitedViews {
   }
 
   #renew(): void {
-    for (const views of this.#open) views.renew()
+    for (const views of this.#open.values()) views.renew()
   }
 }

@@ -9,7 +9,7 @@ import {
   type Wan,
 } from '../../cluster/index.js'
 import { hostPort } from '../../lib/net/host-port.js'
-import { errorMessage } from '../../lib/errors.js'
+import { errorMessage, MusterError } from '../../lib/errors.js'
 import type { DnsViews } from '../../dns/index.js'
 import { DeduplicatingLog } from '../../lib/telemetry/index.js'
 import type { RoleDeps } from '../roles/role.js'
@@ -25,13 +25,14 @@ type RemoteViewsDeps = Pick<RoleDeps, 'calls' | 'views' | 'clock' | 'log' | 'ope
 /** One datacenter's views. `ready` is like {@link Views.ready} but also waits for the catalog to load. */
 interface Remote {
   readonly catalog: Catalog
+  readonly views: Views
   readonly ready: Ready
 }
 
 /** Opens each datacenter's views on the first query for it. */
 function openLazily(
-  { calls, views: paced, clock, log, opened }: RemoteViewsDeps,
-  from: (datacenter: string) => Pick<ViewsOptions, 'servers' | 'datacenter'>,
+  { views: paced, clock, log, opened }: RemoteViewsDeps,
+  from: (datacenter: string) => Pick<ViewsOptions, 'rpc' | 'servers' | 'datacenter'>,
 ): Remotes {
   const remotes = new Map<string, Remote>()
   return {
@@ -39,7 +40,7 @@ function openLazily(
     open: datacenter => {
       const known = remotes.get(datacenter)
       if (known !== undefined) return known
-      const views = paced.open({ rpc: calls.client, clock, log: log.child('views'), ...from(datacenter) })
+      const views = paced.open(datacenter, { clock, log: log.child('views'), ...from(datacenter) })
       opened.add(`views of ${datacenter}`, () => {
         views.close()
       })
@@ -59,6 +60,7 @@ function openLazily(
       })
       const remote: Remote = {
         catalog,
+        views,
         ready: (kind, name) => {
           const ready = views.ready(kind, name)
           return catalog.loaded ? ready : catalog.whenLoaded.then(() => ready)
@@ -70,6 +72,11 @@ function openLazily(
   }
 }
 
+const freshnessOf = ({ views }: RemoteViewsDeps): Pick<DnsViews, 'age' | 'barrier'> => ({
+  age: datacenter => views.all.get(datacenter)?.age() ?? 0,
+  barrier: datacenter => views.all.get(datacenter)?.barrier() ?? Promise.resolve(true),
+})
+
 interface Remotes {
   known(datacenter: string): Remote | undefined
   open(datacenter: string): Remote
@@ -78,14 +85,14 @@ interface Remotes {
 /**
  * Opens a server's views of other datacenters, fed by their servers. The local catalog is complete and needs no view.
  * `hub` serves the views to client agents, which cannot reach WAN ports.
- * @param callerOf resolves a token; undefined if ACLs are disabled
  */
 export function serverRemoteViews(
   deps: RemoteViewsDeps,
   wan: Wan,
-  callerOf: ViewHubOptions['callerOf'],
+  hubOptions: Pick<ViewHubOptions, 'callerOf' | 'members'>,
 ): RemoteViews & { hub(datacenter: string): ViewHub | undefined } {
   const remotes = openLazily(deps, datacenter => ({
+    rpc: deps.calls.remote,
     servers: {
       addresses: () => wan.servers(datacenter).map(({ wanAddress, ports }) => hostPort(wanAddress, ports.wan)),
     },
@@ -95,6 +102,7 @@ export function serverRemoteViews(
   return {
     of: datacenter => (isKnown(datacenter) ? remotes.open(datacenter).catalog : undefined),
     partial: datacenter => datacenter !== '',
+    ...freshnessOf(deps),
     ready: (datacenter, kind, name) => {
       if (datacenter === '') return true
       return isKnown(datacenter) || remotes.known(datacenter) !== undefined
@@ -105,8 +113,15 @@ export function serverRemoteViews(
       const datacenter = name.toLowerCase()
       const known = hubs.get(datacenter)
       if (known !== undefined || !isKnown(datacenter)) return known
-      const { catalog, ready } = remotes.open(datacenter)
-      const hub = new ViewHub({ catalog, clock: deps.clock, ready, ...(callerOf && { callerOf }) })
+      const { catalog, views, ready } = remotes.open(datacenter)
+      const hub = new ViewHub({
+        ...{ ...hubOptions, catalog, ready, clock: deps.clock },
+        // Without views this server has no contact with that datacenter yet.
+        age: () => (views.size === 0 ? Infinity : views.age()),
+        barrier: async () => {
+          if (!(await views.barrier())) throw new MusterError('STORE_NO_LEADER', `no leader of ${datacenter} responds`)
+        },
+      })
       hubs.set(datacenter, hub)
       return hub
     },
@@ -117,17 +132,13 @@ export function serverRemoteViews(
 const knownDatacentersTtlMs = 10_000
 
 /** Opens a client agent's views of other datacenters, forwarded by its servers. `own` covers the local datacenter. */
-export function clientRemoteViews(deps: RemoteViewsDeps, pool: ServerPool, own: Ready): RemoteViews {
-  const { clock } = deps
-  const remotes = openLazily(deps, datacenter => ({
-    datacenter,
-    servers: {
-      addresses: () => pool.addresses(),
-      failed: address => {
-        pool.failed(address)
-      },
-    },
-  }))
+export function clientRemoteViews(
+  deps: RemoteViewsDeps,
+  pool: ServerPool,
+  own: Ready,
+): RemoteViews & { open(datacenter: string): Views } {
+  const { clock, calls } = deps
+  const remotes = openLazily(deps, datacenter => ({ datacenter, rpc: calls.client, servers: pool }))
   let names: ReadonlySet<string> = new Set()
   let asked = -Infinity
   let asking: Promise<void> | undefined
@@ -144,6 +155,11 @@ export function clientRemoteViews(deps: RemoteViewsDeps, pool: ServerPool, own: 
   return {
     of: datacenter => (names.has(datacenter) ? remotes.open(datacenter).catalog : undefined),
     partial: () => true,
+    ...freshnessOf(deps),
+    open: datacenter => {
+      names = new Set([...names, datacenter])
+      return remotes.open(datacenter).views
+    },
     ready: (datacenter, kind, name) => {
       if (datacenter === '') return own(kind, name)
       if (clock.monotonic() - asked >= knownDatacentersTtlMs) asking ??= ask()

@@ -1,6 +1,6 @@
 import { systemClock } from '../../lib/async/clock.js'
 import { deferred } from '../../lib/async/deferred.js'
-import { pause } from '../../lib/async/pause.js'
+import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { Daemon } from '../daemon.js'
@@ -75,11 +75,9 @@ export class Lifecycle {
   async #stopForRestart({ agent: { settings }, membership }: Pick<Daemon, 'agent' | 'membership'>): Promise<void> {
     const { restartGrace: grace, leaveAfterRestartGrace: leaves } = settings
     this.#log.info('stopping for a restart', { signal: 'SIGUSR2', grace: grace / 1000 })
-    const failure = await Promise.race([
-      membership.announceRestart({ grace, leaves }).then(() => undefined, errorMessage),
-      pause(systemClock, announceTimeoutMs).then(() => 'no server responded'),
-    ])
-    if (failure !== undefined)
+    const announced = membership.announceRestart({ grace, leaves }).then(() => '', errorMessage)
+    const failure = (await waitAtMost(systemClock, announceTimeoutMs, announced)) ?? 'no server responded'
+    if (failure !== '')
       this.#log.warn('failed to announce the restart; this node fails unless the agent is back within its lease', {
         error: failure,
       })

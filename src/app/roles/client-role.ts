@@ -2,24 +2,19 @@ import { Catalog } from '../../catalog/index.js'
 import {
   ClientMembership,
   coordinateUpdateMethod,
-  remoteQueries,
   DenialReporter,
   RemoteTokenResolver,
   remoteSyncTarget,
   serverFeed,
   ServerPool,
-  type Views,
   serversFile,
   upstreams,
 } from '../../cluster/index.js'
-import type { Caller } from '../../acl/model/access.js'
-import { DnsPermissions } from '../../dns/index.js'
 import { joinedThrough } from '../lifecycle/role-file.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
 import { openProbeKey } from '../cluster/probe-key.js'
-import { recordDnsDenial } from '../acl/acl-denials.js'
-import { clientRemoteViews } from '../cluster/remote-views.js'
+import { openClientDns } from '../cluster/client-dns.js'
 import type { Role, RoleDeps } from './role.js'
 import { selfInfo } from '../cluster/self-info.js'
 
@@ -28,14 +23,12 @@ export async function clientRole(deps: RoleDeps): Promise<Role> {
   const { settings, calls, clock, log, opened } = deps
   const pool = await openPool(deps)
   const permissions = openPermissions(deps, pool)
-  const membership = openMembership(deps, pool)
-  const servers = {
-    addresses: () => pool.addresses(),
-    failed: (address: string) => {
-      pool.failed(address)
-    },
-  }
-  const views = deps.views.open({ rpc: calls.client, servers, clock, log: log.child('views') })
+  const membership = openMembership(deps, pool, () => persisted?.discard())
+  const views = deps.views.open('', {
+    ...{ rpc: calls.client, servers: pool, clock, log: log.child('views') },
+    // The server learns of a revocation before this agent's token cache does.
+    onDenied: () => permissions?.refreshSoon(deps.tokens.dns),
+  })
   opened.add('views', () => {
     views.close()
   })
@@ -43,6 +36,7 @@ export async function clientRole(deps: RoleDeps): Promise<Role> {
   opened.add('catalog', () => {
     catalog.close()
   })
+  const { persisted, ...dns } = openClientDns(deps, { pool, views, permissions })
   const coordinates = openCoordinates(deps, membership, async update => {
     await pool.call(coordinateUpdateMethod, update, { mayRepeat: true })
   })
@@ -55,7 +49,7 @@ export async function clientRole(deps: RoleDeps): Promise<Role> {
     alone: false,
     ...(permissions && { callers: permissions }),
     forward: {
-      servers: upstreams(calls.client, servers),
+      servers: upstreams(calls.client, pool, clock),
       views,
       owner: node => nodeAgentUpstream(membership, calls.anyone, node),
     },
@@ -71,7 +65,7 @@ export async function clientRole(deps: RoleDeps): Promise<Role> {
       clock,
       log: log.child('events'),
     }),
-    dns: dnsOf(deps, pool, views, permissions),
+    ...dns,
     begin: async () => {
       await membership.start()
       coordinates.start()
@@ -96,40 +90,6 @@ function openPermissions(
   return permissions
 }
 
-/** Serves DNS from live views, which contain only what the DNS token may read. */
-function dnsOf(
-  deps: RoleDeps,
-  pool: ServerPool,
-  views: Views,
-  permissions: RemoteTokenResolver | undefined,
-): Role['dns'] {
-  const token = (): string => deps.tokens.dns
-  const onDenied = recordDnsDenial(deps.refusals)
-  let seenBy: Caller['authorizer'] | undefined
-  /** Renews the views when the token's permissions change, since an empty view would never receive an update. */
-  const renewed = (): void => {
-    const now = permissions?.authorizerOf(token())
-    if (seenBy !== undefined && now !== undefined && now !== seenBy) views.renew()
-    seenBy = now ?? seenBy
-  }
-  const remote = clientRemoteViews(deps, pool, (kind, name) => {
-    const ready = (): true | Promise<boolean> => {
-      renewed()
-      return views.ready(kind, name)
-    }
-    const known = permissions?.lookUp(token())
-    return known === undefined ? ready() : known.then(ready)
-  })
-  return {
-    ...(permissions && {
-      access: new DnsPermissions({ rights: { of: secret => permissions.known(secret) }, token, onDenied }),
-    }),
-    views: remote,
-    remote: datacenter => remote.of(datacenter),
-    queries: remoteQueries(pool, deps.settings.nodeName, token),
-  }
-}
-
 /** Opens the server pool with the servers known at the last shutdown. */
 async function openPool({ settings, nodeId, tokens, calls, clock, log, opened }: RoleDeps): Promise<ServerPool> {
   const file = serversFile(settings.dataDir, clock, log.child('cluster'))
@@ -146,7 +106,7 @@ async function openPool({ settings, nodeId, tokens, calls, clock, log, opened }:
   })
 }
 
-function openMembership(deps: RoleDeps, pool: ServerPool): ClientMembership {
+function openMembership(deps: RoleDeps, pool: ServerPool, onLeft: () => void): ClientMembership {
   const { settings, nodeId, calls, clock, random, log, opened, serversChanged, giveUp } = deps
   const { cluster, dataDir } = settings
   const self = () => selfInfo(settings, nodeId, calls.server)
@@ -162,11 +122,16 @@ function openMembership(deps: RoleDeps, pool: ServerPool): ClientMembership {
     retryInterval: cluster.retryInterval,
     retryMax: cluster.retryMax,
     onServers: serversChanged,
+    onLeft,
     onAbandoned: giveUp,
     clock,
     random,
     log: log.child('cluster'),
   })
   opened.add('membership', () => membership.close())
+  const monitor = pool.monitor({ members: () => membership.members().length, log: log.child('cluster') })
+  opened.add('server monitor', () => {
+    monitor.close()
+  })
   return membership
 }

@@ -38,7 +38,7 @@ export function externalKind(deps: RoleDeps): ServerKind {
     now: deps.clock.now(),
     heard: [deps.nodeId],
   }))
-  return { store: 'shared', catalog, standing, begin: () => Promise.resolve() }
+  return { store: 'shared', catalog, standing, begin: () => Promise.resolve(), lastContact: () => quorum.age }
 }
 
 function readEtcdTls(files: TlsFiles): KeyMaterial {

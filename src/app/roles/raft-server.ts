@@ -8,6 +8,7 @@ import {
   EtcdFailover,
   openFormation,
   type OpenedFormation,
+  type Quorum,
   type ReadinessSource,
 } from '../../cluster/index.js'
 import { openEtcdProcess, isDiskLow, type EtcdProcess } from '../../store/etcd/supervisor/index.js'
@@ -22,7 +23,7 @@ import { flushFolder } from '../../lib/fs/durable-files.js'
 
 /** A server in a cluster where each server runs its own etcd. */
 export function raftKind(deps: RoleDeps): ServerKind {
-  const { clock, opened } = deps
+  const { opened } = deps
   const full = { is: false }
   const store = deferred<Store>()
   const process = openProcess(deps)
@@ -35,18 +36,14 @@ export function raftKind(deps: RoleDeps): ServerKind {
   store.resolve(formation.store)
   registerRaftMetrics(deps, formation)
   startFailover(deps, formation, process)
-  let heard = clock.monotonic()
+  const quorum = openQuorum(deps, catalog)
   return {
     store: 'raft',
     catalog,
     formation,
-    standing: raftStatusSource(deps, formation, catalog, full),
+    standing: raftStatusSource(deps, formation, catalog, quorum, full),
     begin: () => formation.started,
-    lastContact: () => {
-      const now = clock.monotonic()
-      if (formation.leader.address !== '') heard = now
-      return now - heard
-    },
+    lastContact: () => (formation.leader.address === '' ? (quorum.silence ?? 0) : quorum.age),
   }
 }
 
@@ -135,9 +132,9 @@ function raftStatusSource(
   deps: RoleDeps,
   formation: OpenedFormation,
   catalog: Catalog,
+  quorum: Quorum,
   full: { readonly is: boolean },
 ): ReadinessSource {
-  const quorum = openQuorum(deps, catalog)
   return statusSourceFrom(() => ({
     state: formation.state,
     led: formation.leader.address !== '',

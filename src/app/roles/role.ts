@@ -1,4 +1,5 @@
 import type { DenialTracker } from '../../acl/policy/index.js'
+import type { AgentApi } from '../../agent/index.js'
 import type { Catalog, RemoteDatacenters, SyncTarget } from '../../catalog/index.js'
 import type { TokenPermissions } from '../../acl/store/index.js'
 import type {
@@ -60,6 +61,8 @@ export interface Role {
   readonly eventFeed?: EventFeed
   /** DNS dependencies other than the catalog. */
   readonly dns: Pick<DnsServerDeps, 'queries' | 'remote' | 'views' | 'freshness' | 'access'>
+  /** On a client agent, what DNS answers with when it has no view of a name. */
+  readonly ownEntries?: (agent: AgentApi) => NonNullable<DnsServerDeps['own']>
   /** Token permissions. Absent if ACLs are disabled or other agents resolve them. */
   readonly rights?: TokenPermissions
   /** Resolves the caller of a request. Absent if ACLs are disabled. */

@@ -2,21 +2,18 @@ import { catalogTarget } from '../../agent/index.js'
 import { managementPolicyId, preparedQueries, type Catalog, type SyncTarget } from '../../catalog/index.js'
 import { TokenPermissions } from '../../acl/store/index.js'
 import {
+  registerAgeHandler,
   registerDenialHandlers,
   asAgent,
   ClusterMembership,
   type RpcTokenResolver,
-  catalogDirectory,
   createCoordinateBatch,
-  createWan,
-  decorated,
   registerDatacenters,
   registerQueryHandler,
   registerSyncHandlers,
   registerTokenHandler,
   serveEvents,
   ViewHub,
-  memberCounts,
   Keyrings,
   memberMethods,
   openRpc,
@@ -26,7 +23,6 @@ import {
   type ServerInfo,
   type ReadinessSource,
   type Wan,
-  type WanDirectory,
 } from '../../cluster/index.js'
 import { registerServerTimes } from '../../compat/server-times.js'
 import type { Caller } from '../../acl/model/access.js'
@@ -42,6 +38,7 @@ import { openProbeKey } from '../cluster/probe-key.js'
 import { hostResponds } from '../../lib/net/host-responds.js'
 import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
 import { serverRemoteViews } from '../cluster/remote-views.js'
+import { openWan, withWan } from '../cluster/server-wan.js'
 import type { Role, RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
@@ -63,7 +60,7 @@ export interface ServerKind {
 export function serverRole(deps: RoleDeps, kind: ServerKind): Role {
   const { settings } = deps
   const { catalog } = kind
-  const wan: Wan = openWan(deps, kind, () => membership)
+  const wan: Wan = openWan(deps, catalog, () => membership)
   const membership = openClusterMembership(deps, kind, wan)
   const batch = openCoordinateBatch(deps, catalog)
   const coordinates = openCoordinates(deps, membership, update => {
@@ -75,7 +72,7 @@ export function serverRole(deps: RoleDeps, kind: ServerKind): Role {
   deps.calls.key.follow(() => catalog.clusterKey.get())
   if (callers !== undefined) deps.calls.access.decideBy(callers)
   const queriesOf = queriesFor(deps, catalog, wan, callers)
-  const views = serverRemoteViews(deps, wan, callers && (token => callers.of(token)))
+  const views = serverRemoteViews(deps, wan, hubOptionsOf(catalog, callers))
   registerHandlers(deps, kind, { membership, wan, views, queriesOf, rights: callers })
   if (kind.store !== 'own') monitorDeclaredAcls(deps, catalog)
   return {
@@ -118,6 +115,11 @@ export function serverRole(deps: RoleDeps, kind: ServerKind): Role {
     },
   }
 }
+
+const hubOptionsOf = (catalog: Catalog, permissions: ServerPermissions | undefined) => ({
+  members: () => catalog.members.count,
+  ...(permissions && { callerOf: (token: string) => permissions.of(token) }),
+})
 
 const serverPermissionsOf = ({ settings, clock }: RoleDeps, kind: ServerKind, own: TokenPermissions, wan: Wan) =>
   new ServerPermissions({ settings, catalog: kind.catalog, own, callers: callersOf(kind, own), wan, clock })
@@ -270,7 +272,7 @@ function monitorDeclaredAcls({ settings, declaredAccess, clock, log, opened }: R
 /** Registers the RPC handlers for client agents and other servers. */
 function registerHandlers(
   { settings: { autoEncrypt, datacenter }, calls: { server }, identities: { raft }, clock, refusals }: RoleDeps,
-  { catalog, standing }: ServerKind,
+  { catalog, standing, lastContact: age = () => 0 }: ServerKind,
   {
     membership,
     wan,
@@ -296,7 +298,8 @@ function registerHandlers(
   server.handle(memberMethods.standing, { ...openRpc, anyServer: true }, () => standing.standing())
   registerServerTimes(server, catalog, clock)
   registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
-  new ViewHub({ catalog, clock, ...(rights && { callerOf: token => rights.of(token) }) }).register(server, datacenter =>
+  registerAgeHandler(server, name => (name !== '' ? views.age(name) : catalog.loaded ? age() : Infinity))
+  new ViewHub({ ...hubOptionsOf(catalog, rights), catalog, clock, age }).register(server, datacenter =>
     views.hub(datacenter),
   )
   registerDatacenters(server, () => wan.datacenters().slice(1))
@@ -336,39 +339,6 @@ function startOnceLoaded(catalog: Catalog, membership: Membership, { log, server
     })
 }
 
-function openWan(
-  { settings, nodeId, calls, tokens, clock, random, log, opened }: RoleDeps,
-  { catalog }: ServerKind,
-  membership: () => ClusterMembership,
-): Wan {
-  const { cluster } = settings
-  const directory: WanDirectory = catalogDirectory(catalog, cluster.reconnectTimeoutWan)
-  const wan = createWan({
-    self: () => selfServer(settings, nodeId, calls.server),
-    directory,
-    catalog,
-    lanServers: () =>
-      membership()
-        .servers()
-        .map(server => ({ ...server, status: membership().statusOf(server.id) })),
-    server: calls.server,
-    client: calls.remote,
-    token: () => tokens.replication || tokens.agent,
-    startJoin: cluster.startJoinWan,
-    retryJoin: cluster.retryJoinWan,
-    retryInterval: cluster.retryIntervalWan,
-    retryMax: cluster.retryMaxWan,
-    reconnectTimeout: cluster.reconnectTimeoutWan,
-    clock,
-    random,
-    log: log.child('wan'),
-  })
-  opened.add('WAN', () => {
-    wan.close()
-  })
-  return wan
-}
-
 /** Batches coordinate updates from client agents and this server into catalog writes. */
 function openCoordinateBatch({ calls, clock, log, opened }: RoleDeps, catalog: Catalog) {
   const batch = createCoordinateBatch({ catalog, server: calls.server, clock, log: log.child('coordinates') })
@@ -376,22 +346,4 @@ function openCoordinateBatch({ calls, clock, log, opened }: RoleDeps, catalog: C
     batch.close()
   })
   return batch
-}
-
-/** Extends leave and force-leave to the WAN. */
-function withWan(membership: ClusterMembership, wan: Wan): Membership {
-  return decorated(membership, {
-    stats: async () => {
-      const stats = await membership.stats()
-      return { ...stats, serf_wan: { ...stats.serf_wan, ...memberCounts(wan.members()) } }
-    },
-    forceLeave: async (name, prune) => {
-      if (await wan.forceLeave(name, prune)) return
-      await membership.forceLeave(name, prune)
-    },
-    leave: async () => {
-      await wan.leave()
-      await membership.leave()
-    },
-  })
 }

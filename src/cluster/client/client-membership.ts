@@ -48,6 +48,8 @@ export interface ClientMembershipOptions {
   readonly retryMax: number
   /** Called when a heartbeat succeeds for the first time or after failures. */
   readonly onServers: () => void
+  /** Called when a server has removed this agent at its request. */
+  readonly onLeft?: () => void
   /** Called when `retry_join` runs out of attempts. The agent exits with this error. */
   readonly onAbandoned: (error: MusterError) => void
   readonly clock: Clock
@@ -219,6 +221,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     const { pool, self, log } = this.#options
     try {
       await pool.call(memberMethods.leave, { id: self().id }, { timeout: leaveTimeoutMs, mayRepeat: true })
+      this.#options.onLeft?.()
     } catch (error) {
       log.warn('failed to notify a server of the leave; this agent will be marked as failed', {
         error: errorMessage(error),

@@ -1,6 +1,9 @@
 import type { preparedQueries, Instance } from '../../catalog/index.js'
 import type { Caller } from '../../acl/model/access.js'
-import { MusterError } from '../../lib/errors.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { waitAtMost } from '../../lib/async/wait-at-most.js'
+import { keepNewest } from '../../lib/data/keep-newest.js'
+import { errorCode, MusterError } from '../../lib/errors.js'
 import type { Duration } from '../../lib/time/duration.js'
 import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
@@ -48,30 +51,76 @@ export function registerQueryHandler(
   })
 }
 
+/** Maximum results cached for an outage. */
+const maxCached = 256
+/** A lookup waits this long for a server if it has a recent result, in ms. Servers are known to be down by then. */
+const cachedAfterMs = { wait: 1000, recent: 60_000 }
+
+interface RemoteQueriesDeps {
+  readonly pool: Pick<ServerPool, 'call' | 'isDown'>
+  readonly nodeName: string
+  /** Returns the token to run the queries with. */
+  readonly token: () => string
+  /** Whether that token's last results may be served while no server responds. */
+  readonly mayUseCache: () => boolean
+  readonly clock: Clock
+}
+
 /**
- * Resolves prepared queries for a client agent's DNS server, with one RPC per lookup. Rejects if no server responds.
- * @param token returns the token to run the queries with
+ * Resolves prepared queries for a client agent's DNS server, with one RPC per lookup. If no server responds, it returns
+ * the last result if that is at most `maxAge` ms old, and rejects otherwise.
  */
-export function remoteQueries(
-  pool: ServerPool,
-  nodeName: string,
-  token: () => string,
-): { resolve(nameOrId: string, client: Client): Promise<Resolved> } {
+export function remoteQueries(deps: RemoteQueriesDeps): {
+  resolve(nameOrId: string, client: Client, maxAge: number): Promise<Resolved>
+} {
+  const { pool, token, mayUseCache, clock } = deps
+  const cache = new Map<string, { readonly result: Resolved; readonly at: number }>()
+  const fetchAndCache = async (key: string, name: string, client: Client): Promise<{ readonly result: Resolved }> => {
+    try {
+      const fetched = { result: await fetchResult(deps, name, client), at: clock.monotonic() }
+      cache.delete(key)
+      if (fetched.result !== undefined) cache.set(key, fetched)
+      keepNewest(cache, maxCached)
+      return fetched
+    } catch (error) {
+      if (errorCode(error)?.startsWith('ACL_') === true) cache.clear()
+      throw error
+    }
+  }
   return {
-    resolve: async (name, client) => {
-      const response = new MessageReader(
-        await pool.call(method, { name, agent: nodeName, client }, { timeout: 2000, mayRepeat: true, token: token() }),
-        'a prepared query result',
-      )
-      if (!response.flag('found')) return undefined
-      const datacenter = response.optionalText('datacenter')
-      return {
-        instances: response.list('instances', maxInstances, readInstance),
-        ordered: response.flag('ordered'),
-        ttl: response.has('ttl') ? (response.number('ttl') as Duration) : undefined,
-        ...(datacenter !== undefined && { datacenter }),
-      }
+    resolve: async (name, client, maxAge) => {
+      const key = `${token()} ${name}`
+      const age = (): number => clock.monotonic() - (cache.get(key)?.at ?? -Infinity)
+      const cached = () => (age() <= maxAge && mayUseCache() ? cache.get(key) : undefined)
+      const early = pool.isDown ? cached() : undefined
+      if (early !== undefined) return early.result
+      const fetching = fetchAndCache(key, name, client).catch((error: unknown) => {
+        const last = cached()
+        if (last === undefined) throw error
+        return last
+      })
+      if (age() > cachedAfterMs.recent) return (await fetching).result
+      return ((await waitAtMost(clock, cachedAfterMs.wait, fetching)) ?? cached() ?? (await fetching)).result
     },
+  }
+}
+
+async function fetchResult(
+  { pool, nodeName, token }: RemoteQueriesDeps,
+  name: string,
+  client: Client,
+): Promise<Resolved> {
+  const response = new MessageReader(
+    await pool.call(method, { name, agent: nodeName, client }, { timeout: 2000, mayRepeat: true, token: token() }),
+    'a prepared query result',
+  )
+  if (!response.flag('found')) return undefined
+  const datacenter = response.optionalText('datacenter')
+  return {
+    instances: response.list('instances', maxInstances, readInstance),
+    ordered: response.flag('ordered'),
+    ttl: response.has('ttl') ? (response.number('ttl') as Duration) : undefined,
+    ...(datacenter !== undefined && { datacenter }),
   }
 }
 

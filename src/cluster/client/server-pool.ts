@@ -3,6 +3,7 @@ import { MusterError } from '../../lib/errors.js'
 import { isUnreachable, wasNotSent, type CallOptions, type RpcClient } from '../rpc/index.js'
 import { lanAddress } from '../addresses.js'
 import type { ServerInfo } from '../types.js'
+import { ServerMonitor, type ServerMonitorDeps } from './server-monitor.js'
 
 /**
  * How long an unreachable server is tried last, in ms. Long enough for it to recover, short enough to rebalance load.
@@ -39,6 +40,7 @@ export class ServerPool {
   readonly #options: ServerPoolOptions
   #known = new Map<string, PoolEntry>()
   #onFailure: () => void = () => undefined
+  #monitor: ServerMonitor | undefined
 
   constructor(options: ServerPoolOptions) {
     this.#options = options
@@ -49,8 +51,26 @@ export class ServerPool {
     return [...this.#known.values()].map(({ info }) => info)
   }
 
-  /** Returns addresses in order of preference, with recently failed servers last. */
+  /** Whether no server is known to respond. What the agent can answer by itself then does not wait for one. */
+  get isDown(): boolean {
+    return this.#monitor?.isDown === true
+  }
+
+  /** Starts to check the servers in use. The caller closes the monitor. */
+  monitor(deps: Pick<ServerMonitorDeps, 'members' | 'log'>): { close(): void } {
+    const { rpc, clock } = this.#options
+    this.#monitor = new ServerMonitor({ ...deps, rpc, clock, ranked: () => this.#ranked() })
+    this.#monitor.start()
+    return this.#monitor
+  }
+
+  /** Returns addresses in order of preference. */
   addresses(): readonly string[] {
+    return this.#monitor?.addresses() ?? this.#ranked()
+  }
+
+  /** Recently failed servers come last. */
+  #ranked(): readonly string[] {
     const now = this.#options.clock.monotonic()
     const late = ({ failed }: PoolEntry): number => (now - failed < failedPenaltyMs ? failed : -Infinity)
     return [...this.#known.values()]
@@ -69,6 +89,7 @@ export class ServerPool {
 
   failed(address: string): void {
     for (const one of this.#known.values()) if (one.address === address) one.failed = this.#options.clock.monotonic()
+    this.#monitor?.observe(address, false)
     this.#onFailure()
   }
 
@@ -79,6 +100,7 @@ export class ServerPool {
 
   worked(address: string): void {
     for (const one of this.#known.values()) if (one.address === address) one.failed = -Infinity
+    this.#monitor?.observe(address, true)
   }
 
   /**

@@ -1,6 +1,7 @@
 import { AuthorizerCache, type DefaultPolicy, type PolicySource } from '../../acl/policy/index.js'
 import type { Caller } from '../../acl/model/access.js'
 import type { Clock } from '../../lib/async/clock.js'
+import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { MusterError } from '../../lib/errors.js'
 import { keepNewest } from '../../lib/data/keep-newest.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
@@ -33,7 +34,7 @@ export function registerTokenHandler(server: RpcServer, describe: (secret: strin
 }
 
 export interface RemoteTokenResolverDeps {
-  readonly pool: Pick<ServerPool, 'call'>
+  readonly pool: Pick<ServerPool, 'call'> & Partial<Pick<ServerPool, 'isDown'>>
   /** Cache TTL in ms; 0 disables caching. */
   readonly ttl: number
   /** Applies while no server responds. */
@@ -43,11 +44,14 @@ export interface RemoteTokenResolverDeps {
   readonly clock: Clock
 }
 
-/** A cached resolution: the caller, or the error for an unknown token. */
 interface CachedToken {
-  readonly caller: Caller | MusterError
+  /** A server's last verdict: the caller with its description, or the error for an unknown token. */
+  readonly verdict: { readonly caller: Caller; readonly described: DescribedToken } | MusterError | undefined
+  /** When the verdict is no longer fresh, and when it is next looked up, in monotonic ms. */
   readonly until: number
-  readonly expires: number
+  readonly refreshAt: number
+  /** Whether the down policy applies, because no server has responded in time since the verdict expired. */
+  readonly isDown: boolean
 }
 
 /** Maximum cached tokens; ample for the clients of one machine. */
@@ -58,12 +62,19 @@ const timeoutMs = 3000
 const notFoundTtlMs = 1000
 /** Delay between lookups of a token while no server responds, in ms. */
 const retryMs = 1000
+/** A token in use is refreshed in the background after this share of its TTL. */
+const refreshShare = 3 / 4
+/** How long requests wait for a lookup if the down policy has an answer, in ms from the start of the lookup. */
+const patienceMs = 500
 
-/** Resolves tokens through the servers and caches the results. Concurrent lookups of a token share one RPC. */
+/**
+ * Resolves tokens through the servers and caches the results. Concurrent lookups of a token share one RPC. Once the
+ * servers are known to be down, the down policy applies at once and lookups go on in the background.
+ */
 export class RemoteTokenResolver {
   readonly #deps: RemoteTokenResolverDeps
   readonly #cache = new Map<string, CachedToken>()
-  readonly #inFlight = new Map<string, Promise<Caller>>()
+  readonly #inFlight = new Map<string, { readonly startedAt: number; readonly done: Promise<void> }>()
   readonly #authorizers = {
     allow: new AuthorizerCache('allow'),
     deny: new AuthorizerCache('deny'),
@@ -73,18 +84,26 @@ export class RemoteTokenResolver {
     this.#deps = deps
   }
 
+  /** Whether the down policy extends the last verdict on a token. */
+  get extendsCache(): boolean {
+    return this.#deps.downPolicy === 'extend-cache' || this.#deps.downPolicy === 'async-cache'
+  }
+
   /**
    * Resolves a secret to its caller; '' is the anonymous token.
    * @throws MusterError ACL_NOT_FOUND (403) for an unknown token
    */
   readonly of = (secret: string): Caller | Promise<Caller> => {
-    const known = this.#cache.get(secret)
-    if (known !== undefined && this.#isFresh(known)) return callerOf(known)
-    if (this.#deps.downPolicy !== 'async-cache' || known === undefined || this.#hasExpired(known))
-      return this.#resolve(secret)
-    // Refresh in the background for the next request. No caller is waiting for an error.
-    this.#resolve(secret).catch(() => undefined)
-    return callerOf(known)
+    const { clock } = this.#deps
+    const now = clock.monotonic()
+    const cached = this.#cache.get(secret)
+    if (cached !== undefined && now < cached.refreshAt) return this.#callerOf(secret, cached)
+    const { startedAt, done } = this.#lookUp(secret)
+    if (cached !== undefined && now < cached.until) return this.#callerOf(secret, cached)
+    const patience = startedAt + this.#patience(cached) - now
+    if (patience <= 0) return this.#giveUp(secret, cached)
+    if (patience === Infinity) return done.then(() => this.known(secret))
+    return waitAtMost(clock, patience, done).then(() => this.#giveUp(secret, cached))
   }
 
   /**
@@ -106,107 +125,137 @@ export class RemoteTokenResolver {
    * @throws MusterError ACL_NOT_FOUND (403) for an unknown token; NOT_READY if the token is not cached
    */
   known(secret: string): Caller {
-    const known = this.#cache.get(secret)
-    if (known === undefined) throw new MusterError('NOT_READY', 'the token has not been resolved yet')
-    return callerOf(known)
+    const cached = this.#cache.get(secret)
+    if (cached === undefined) throw new MusterError('NOT_READY', 'the token has not been resolved yet', { status: 503 })
+    return this.#callerOf(secret, cached)
   }
 
-  /** Returns the cached authorizer, or undefined if the token is unknown or not cached. */
+  /** Returns the authorizer from a server's last verdict, or undefined if the token is unknown or not cached. */
   authorizerOf(secret: string): Caller['authorizer'] | undefined {
-    const caller = this.#cache.get(secret)?.caller
-    return caller instanceof MusterError ? undefined : caller?.authorizer
+    const verdict = this.#cache.get(secret)?.verdict
+    return verdict instanceof MusterError ? undefined : verdict?.caller.authorizer
+  }
+
+  /** Returns a server's last verdict on a token, or undefined if there is none. An expired token is `invalid`. */
+  lastVerdict(secret: string): DescribedToken | 'invalid' | undefined {
+    const verdict = this.#cache.get(secret)?.verdict
+    if (verdict === undefined) return undefined
+    return verdict instanceof MusterError || this.#hasExpired(verdict.described) ? 'invalid' : verdict.described
+  }
+
+  /** Adds a verdict from before a restart. It counts only while no server responds. */
+  restore(secret: string, described: DescribedToken): void {
+    this.#store(secret, { verdict: this.#verdictOf(secret, described), until: 0, refreshAt: 0, isDown: false })
   }
 
   /** Returns the secret of a cached token by its accessor, or undefined if it is not cached. */
   secretOf(accessor: string): string | undefined {
-    for (const [secret, { caller }] of this.#cache)
-      if (!(caller instanceof MusterError) && caller.token?.accessor === accessor) return secret
+    for (const [secret, { verdict }] of this.#cache)
+      if (!(verdict instanceof MusterError) && verdict?.caller.token?.accessor === accessor) return secret
     return undefined
   }
 
-  #isFresh({ until }: CachedToken): boolean {
-    return this.#deps.clock.monotonic() < until
+  /** Looks a token up again before its cache entry expires. If no server responds, the entry stays. */
+  refresh(secret: string): Promise<void> {
+    return this.#fetch(secret)
   }
 
-  #hasExpired({ expires }: CachedToken): boolean {
+  /** Like {@link refresh}, in the background. Calls during one lookup share it. */
+  refreshSoon(secret: string): void {
+    this.#lookUp(secret)
+  }
+
+  /** Returns how long a request waits for a lookup, in ms. */
+  #patience(cached: CachedToken | undefined): number {
+    const { pool, downPolicy } = this.#deps
+    if (pool.isDown === true) return cached === undefined ? patienceMs : 0
+    const verdict = cached?.verdict
+    const isValid = verdict !== undefined && !(verdict instanceof MusterError) && !this.#hasExpired(verdict.described)
+    if (isValid && downPolicy === 'async-cache') return 0
+    return cached?.isDown === true || (isValid && this.extendsCache) ? patienceMs : Infinity
+  }
+
+  /** Applies the down policy, unless the lookup has replaced the entry `before` in the meantime. */
+  #giveUp(secret: string, before: CachedToken | undefined): Caller {
+    if (this.#cache.get(secret) === before && before?.isDown !== true)
+      this.#store(secret, { verdict: before?.verdict, until: 0, refreshAt: 0, isDown: true })
+    return this.known(secret)
+  }
+
+  /** @throws MusterError the server's error for an unknown token */
+  #callerOf(secret: string, { verdict, isDown }: CachedToken): Caller {
+    const { downPolicy, defaultPolicy } = this.#deps
+    if (verdict !== undefined && (!isDown || this.extendsCache)) {
+      if (verdict instanceof MusterError) throw verdict
+      if (!isDown || !this.#hasExpired(verdict.described)) return verdict.caller
+    }
+    const policy = downPolicy === 'allow' || downPolicy === 'deny' ? downPolicy : defaultPolicy
+    return {
+      secret,
+      token: undefined,
+      authorizer: this.#authorizers[policy].get([]),
+      unrestricted: false,
+      unresolved: true,
+    }
+  }
+
+  #hasExpired({ expires = Infinity }: DescribedToken): boolean {
     return this.#deps.clock.now() >= expires
   }
 
-  #resolve(secret: string): Promise<Caller> {
-    const asking =
-      this.#inFlight.get(secret)
-      ?? this.#fetchOrFallBack(secret).finally(() => {
-        this.#inFlight.delete(secret)
-      })
-    this.#inFlight.set(secret, asking)
-    return asking
+  #lookUp(secret: string): { readonly startedAt: number; readonly done: Promise<void> } {
+    const lookup = this.#inFlight.get(secret) ?? {
+      startedAt: this.#deps.clock.monotonic(),
+      done: this.#fetch(secret).finally(() => this.#inFlight.delete(secret)),
+    }
+    this.#inFlight.set(secret, lookup)
+    return lookup
   }
 
-  /** Looks a token up again before its cache entry expires. If no server responds, the entry stays. */
-  async refresh(secret: string): Promise<void> {
-    await this.#fetch(secret).catch(() => undefined)
-  }
-
-  async #fetchOrFallBack(secret: string): Promise<Caller> {
-    const known = await this.#fetch(secret)
-    return known === undefined ? this.#applyDownPolicy(secret) : callerOf(known)
-  }
-
-  /** Fetches a token from a server and caches it. Returns undefined if no server responds. */
-  async #fetch(secret: string): Promise<CachedToken | undefined> {
-    const { pool, ttl } = this.#deps
+  /** Fetches a token from a server and caches the outcome. Never rejects. */
+  async #fetch(secret: string): Promise<void> {
+    const { pool, ttl, clock } = this.#deps
+    const fresh = (verdict: CachedToken['verdict'], ms: number, share: number): CachedToken => {
+      const now = clock.monotonic()
+      return { verdict, until: now + ms, refreshAt: now + ms * share, isDown: false }
+    }
     try {
-      const response = await pool.call(method, {}, { timeout: timeoutMs, mayRepeat: true, token: secret })
-      const described = readDescribed(response)
-      const { defaultPolicy, parts, accessor, expires = Infinity } = described
-      const caller: Caller = {
-        secret,
-        token: accessor === undefined ? undefined : { accessor },
-        authorizer: this.#authorizers[defaultPolicy].get(parts),
-        unrestricted: false,
-      }
-      return this.#store(secret, { caller, expires }, Math.min(ttl, expires - this.#deps.clock.now()))
+      const described = readDescribed(
+        await pool.call(method, {}, { timeout: timeoutMs, mayRepeat: true, token: secret }),
+      )
+      const left = Math.min(ttl, (described.expires ?? Infinity) - clock.now())
+      this.#store(secret, fresh(this.#verdictOf(secret, described), left, left < ttl ? 1 : refreshShare))
     } catch (error) {
-      if (!(error instanceof MusterError)) throw error
-      if (isAclError(error))
-        return this.#store(secret, { caller: error, expires: Infinity }, Math.min(ttl, notFoundTtlMs))
-      return undefined
+      if (error instanceof MusterError && isAclError(error)) {
+        this.#store(secret, fresh(error, Math.min(ttl, notFoundTtlMs), 1))
+        return
+      }
+      const { verdict, until = 0 } = this.#cache.get(secret) ?? {}
+      const now = clock.monotonic()
+      const isDown = now >= until
+      this.#store(secret, { verdict, until, refreshAt: Math.min(now + retryMs, isDown ? Infinity : until), isDown })
     }
   }
 
-  #store(secret: string, known: Pick<CachedToken, 'caller' | 'expires'>, ttl: number): CachedToken {
-    const kept = { ...known, until: this.#deps.clock.monotonic() + ttl }
+  #verdictOf(secret: string, described: DescribedToken): CachedToken['verdict'] {
+    const { defaultPolicy, parts, accessor } = described
+    const token = accessor === undefined ? undefined : { accessor }
+    const authorizer = this.#authorizers[defaultPolicy].get(parts)
+    return { described, caller: { secret, token, authorizer, unrestricted: false } }
+  }
+
+  #store(secret: string, cached: CachedToken): void {
     this.#cache.delete(secret)
-    this.#cache.set(secret, kept)
+    this.#cache.set(secret, cached)
     keepNewest(this.#cache, maxTokens)
-    return kept
   }
-
-  /** Applies the down policy. The result is cached briefly, so that not every request tries the servers. */
-  #applyDownPolicy(secret: string): Caller {
-    const { downPolicy, defaultPolicy } = this.#deps
-    const known = this.#cache.get(secret)
-    const isExtended = downPolicy === 'extend-cache' || downPolicy === 'async-cache'
-    if (isExtended && known !== undefined && !this.#hasExpired(known)) {
-      return callerOf(this.#store(secret, known, retryMs))
-    }
-    const authorizer = this.#authorizers[isExtended ? defaultPolicy : downPolicy].get([])
-    const caller: Caller = { secret, token: undefined, authorizer, unrestricted: false, unresolved: true }
-    return callerOf(this.#store(secret, { caller, expires: Infinity }, retryMs))
-  }
-}
-
-/** @throws MusterError the server's error for an unknown token */
-function callerOf({ caller }: Pick<CachedToken, 'caller'>): Caller {
-  if (caller instanceof MusterError) throw caller
-  return caller
 }
 
 /** Whether the error is a server's verdict on the token rather than a failed lookup. */
 const isAclError = ({ code }: MusterError): boolean => code.startsWith('ACL_')
 
 /** @throws MusterError CLUSTER_MESSAGE */
-function readDescribed(body: unknown): DescribedToken {
+export function readDescribed(body: unknown): DescribedToken {
   const response = new MessageReader(body, 'a token description')
   return {
     accessor: response.optionalText('accessor'),

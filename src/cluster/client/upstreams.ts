@@ -1,3 +1,4 @@
+import { systemClock, type Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { isUnreachable, type RequestRoute, type RpcClient } from '../rpc/index.js'
 
@@ -14,18 +15,36 @@ export interface Candidates {
 /** Maximum agents tried per request. Each unreachable one delays the client by seconds. */
 const maxTries = 5
 
+/** An attempt that took longer, in ms, was a blocking query that had been accepted. */
+const acceptedAfterMs = 10_000
+
+/**
+ * Yields the best candidate that has not been tried. A blocking query may outlast a restart of each of them, so after a
+ * long wait all others count as untried again.
+ */
+function* attempts(candidates: Candidates, clock: Clock): Iterable<string> {
+  let tried: readonly string[] = []
+  for (let count = 0; count < maxTries; count++) {
+    const address = candidates.addresses().find(one => !tried.includes(one))
+    if (address === undefined) return
+    const startedAt = clock.monotonic()
+    yield address
+    tried = clock.monotonic() - startedAt > acceptedAfterMs ? [address] : [...tried, address]
+  }
+}
+
 /** Forwards requests to the first reachable candidate. */
-export function upstreams(rpc: RpcClient, candidates: Candidates): RequestRoute {
+export function upstreams(rpc: RpcClient, candidates: Candidates, clock: Clock = systemClock): RequestRoute {
   return {
     proxy: async (request, response, options) => {
-      for (const address of candidates.addresses().slice(0, maxTries)) {
+      for (const address of attempts(candidates, clock)) {
         if (await rpc.proxy(address, request, response, options)) return true
         candidates.failed?.(address)
       }
       return false
     },
     ask: async (request, signal) => {
-      for (const address of candidates.addresses().slice(0, maxTries)) {
+      for (const address of attempts(candidates, clock)) {
         try {
           return await rpc.ask(address, request, signal)
         } catch (error) {

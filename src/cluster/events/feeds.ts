@@ -16,7 +16,7 @@ import type { EventFeed } from './event-log.js'
 const sinceMethod = 'event/since'
 
 /** The long-poll duration, the retry delay added per failure, and the maximum retry delay. */
-const timingMs = { poll: 55_000, retry: 1000, maxRetry: 15_000 }
+const timingMs = { poll: 55_000, retry: 1000, maxRetry: 10_000 }
 /** Number of event IDs retained to detect duplicates. */
 const remembered = 2048
 

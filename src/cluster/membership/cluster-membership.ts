@@ -233,7 +233,8 @@ export class ClusterMembership implements Membership {
     const { calls, self, catalog, hostResponds, clock } = this.#options
     if (calls === undefined) return members => Promise.resolve(members.map(() => 'dead'))
     const { server, client, anyone = client } = calls
-    const otherServers = (): readonly ServerInfo[] => this.servers().filter(({ id }) => id !== self().id)
+    const otherServers = (): readonly ServerInfo[] =>
+      this.#serverRecords().flatMap(({ info, status }) => (status === 'alive' && info.id !== self().id ? info : []))
     const { agents } = this.#heartbeats
     const investigator = new Investigator({ catalog, agents, otherServers, client, anyone, hostResponds, clock })
     investigator.register(server)

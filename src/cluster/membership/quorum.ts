@@ -5,6 +5,9 @@ import { pause } from '../../lib/async/pause.js'
 /** Probe interval in milliseconds. */
 const interval = 1000
 
+/** Data counts as stale after this many milliseconds without a majority: one probe interval, and time to respond. */
+export const staleAfterMs = 2 * interval
+
 export interface QuorumDeps {
   /** Resolves when a majority has responded. May block or reject. */
   readonly ask: () => Promise<unknown>
@@ -27,6 +30,12 @@ export class Quorum {
   /** Milliseconds since the last response, or undefined if there was none since startup. */
   get silence(): number | undefined {
     return this.#heard === undefined ? undefined : this.#deps.clock.monotonic() - this.#heard
+  }
+
+  /** Milliseconds since this server's catalog was last known to be current; 0 while a majority responds. */
+  get age(): number {
+    const { silence = 0 } = this
+    return silence < staleAfterMs ? 0 : silence
   }
 
   start(): void {

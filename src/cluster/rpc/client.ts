@@ -3,7 +3,8 @@ import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { RequestBatcher } from './request-batcher.js'
-import { laneOf, Pools, type Exchange, type RequestKind, type PoolsDeps, type InFlightRequest } from './pools.js'
+import { laneOf, Pools, type RequestKind, type PoolsDeps } from './pools.js'
+import type { Exchange, InFlightRequest } from './request-handler.js'
 import { checkProtocol, decodeError, headers, methodPath, protocolRange } from './protocol.js'
 import { proxy } from './proxy.js'
 import { readLines } from './read-lines.js'
@@ -141,6 +142,14 @@ class PooledRpcClient implements RpcClient {
       on,
       signal,
     )
+  }
+
+  longPolls(): readonly string[] {
+    return this.#pools.longPolls()
+  }
+
+  interrupt(address: string): void {
+    this.#pools.interrupt(address)
   }
 
   close(): void {

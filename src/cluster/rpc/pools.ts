@@ -4,6 +4,7 @@ import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { removedKeyGraceMs } from './peer-acceptor.js'
 import { headers, pingPath, protocolRange } from './protocol.js'
+import { Handler, type Exchange, type InFlightRequest } from './request-handler.js'
 import { secureConnector, type Secured } from './secure-connector.js'
 
 /**
@@ -53,6 +54,8 @@ interface Peer {
   waiting: number
   waitingSince: number
   pinging: boolean
+  /** Blocking queries and standing requests in flight. They change nothing, so they can be repeated elsewhere. */
+  readonly longPolls: Set<Handler>
 }
 
 type Connect = NonNullable<Pool.Options['connect']>
@@ -69,24 +72,6 @@ export interface OutgoingRequest {
   readonly path: string
   readonly headers: readonly string[]
   readonly body: string | Buffer | AsyncIterable<Buffer> | null
-}
-
-/**
- * Progress callbacks for a request. In `failed`, `sent` means that the request may have been sent, so its outcome is
- * unknown.
- */
-export interface Exchange {
-  head?(status: number, rawHeaders: readonly string[], control: Dispatcher.DispatchController): void
-  data(chunk: Buffer, control: Dispatcher.DispatchController): void
-  end(): void
-  failed(error: Error, sent: boolean): void
-}
-
-/** A pending request; `cut` aborts it without calling its exchange. */
-export interface InFlightRequest {
-  cut(): void
-  /** Whether the request has been assigned a connection. */
-  readonly started: boolean
 }
 
 /**
@@ -139,7 +124,12 @@ export class Pools {
       if (peer.underWay === 0) peer.heard = peer.used
       const given = laneFor(peer, lane)
       const connections = this.#connections(Pool, peer, address, given)
-      handler.settled = count(peer, connections, given === lane ? 0 : 1, waits ? 1 : 0)
+      const uncount = count(peer, connections, given === lane ? 0 : 1, waits ? 1 : 0)
+      if (errand === 'standing' || (errand === 'waiting' && request.method === 'GET')) peer.longPolls.add(handler)
+      handler.settled = () => {
+        uncount()
+        peer.longPolls.delete(handler)
+      }
       // undici accepts async iterables as bodies, but its types do not say so.
       connections.pool.dispatch(request as Dispatcher.DispatchOptions, handler)
       this.#watch()
@@ -153,6 +143,15 @@ export class Pools {
   doubt(address: string): void {
     const peer = this.#peers.get(address)
     if (peer !== undefined) peer.heard = Number.NEGATIVE_INFINITY
+  }
+
+  longPolls(): readonly string[] {
+    return [...this.#peers].flatMap(([address, { longPolls }]) => (longPolls.size > 0 ? address : []))
+  }
+
+  interrupt(address: string): void {
+    for (const handler of [...(this.#peers.get(address)?.longPolls ?? [])])
+      handler.interrupt(new MusterError('CLUSTER_GONE', `${address} is unreachable or cut off from the other servers`))
   }
 
   /** Destroys all connections to an address, failing in-flight requests. */
@@ -221,6 +220,7 @@ export class Pools {
       waiting: 0,
       waitingSince: 0,
       pinging: false,
+      longPolls: new Set(),
     }
     this.#peers.set(address, peer)
     return peer
@@ -322,69 +322,3 @@ function destroy(pools: Iterable<Pool>, reason: MusterError): void {
   // Ignore the result of `destroy`: each pending request is rejected on its own.
   for (const pool of pools) pool.destroy(reason).catch(ignore)
 }
-
-/** Adapts an {@link Exchange} to undici's handler interface. */
-class Handler implements Dispatcher.DispatchHandler, InFlightRequest {
-  readonly #exchange: Exchange
-  readonly #heard: () => void
-  /** Called when the request finishes. */
-  settled: () => void = ignore
-  #control: Dispatcher.DispatchController | undefined
-  #over = false
-  #cut = false
-
-  get started(): boolean {
-    return this.#control !== undefined
-  }
-
-  constructor(exchange: Exchange, heard: () => void) {
-    this.#exchange = exchange
-    this.#heard = heard
-  }
-
-  cut(): void {
-    if (this.#over) return
-    this.#cut = true
-    this.#control?.abort(new MusterError('CLUSTER_ABORTED', 'the caller went away'))
-  }
-
-  fail(error: Error): void {
-    if (this.#over) return
-    this.#finish()
-    if (!this.#cut) this.#exchange.failed(error, this.#control !== undefined)
-  }
-
-  onRequestStart(control: Dispatcher.DispatchController): void {
-    this.#control = control
-    if (this.#cut) control.abort(new MusterError('CLUSTER_ABORTED', 'the caller went away'))
-  }
-
-  onResponseStart(control: Dispatcher.DispatchController, status: number): void {
-    if (status < 200) return
-    this.#heard()
-    if (!this.#cut) this.#exchange.head?.(status, rawOf(control.rawHeaders), control)
-  }
-
-  onResponseData(control: Dispatcher.DispatchController, chunk: Buffer): void {
-    this.#heard()
-    if (!this.#cut) this.#exchange.data(chunk, control)
-  }
-
-  onResponseEnd(): void {
-    if (this.#over) return
-    this.#finish()
-    if (!this.#cut) this.#exchange.end()
-  }
-
-  onResponseError(_control: Dispatcher.DispatchController, error: Error): void {
-    this.fail(error)
-  }
-
-  #finish(): void {
-    this.#over = true
-    this.settled()
-  }
-}
-
-const rawOf = (raw: Dispatcher.DispatchController['rawHeaders']): readonly string[] =>
-  Array.isArray(raw) ? raw.map(part => (typeof part === 'string' ? part : part.toString('latin1'))) : []

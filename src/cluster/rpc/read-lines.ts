@@ -1,5 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
-import type { Exchange, OutgoingRequest, Pools, InFlightRequest } from './pools.js'
+import type { OutgoingRequest, Pools } from './pools.js'
+import type { Exchange, InFlightRequest } from './request-handler.js'
 import { decodeError, headers } from './protocol.js'
 import { unreachable } from './unreachable.js'
 

@@ -242,5 +242,9 @@ export interface RpcClient {
     signal: AbortSignal,
     token?: string,
   ): Promise<void>
+  /** The addresses at which blocking queries or standing RPCs are waiting. */
+  longPolls(): readonly string[]
+  /** Fails those requests as unreachable, so that their callers repeat them on another agent. Writes go on. */
+  interrupt(address: string): void
   close(): void
 }

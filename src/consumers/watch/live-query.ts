@@ -37,7 +37,7 @@ interface LiveQueryDeps {
 type Position = readonly [parameter: 'index' | 'hash', value: string]
 
 /** The delay after a failure is `base` times the square of the failure count, in milliseconds. */
-const retry = { base: 5000, max: 180_000 }
+const retry = { base: 5000, max: 10_000 }
 
 /** Follows a query with blocking requests to the HTTP API. */
 export const liveQuery = (query: WatchQuery, deps: LiveQueryDeps): LiveQuery<QueryResult> => ({

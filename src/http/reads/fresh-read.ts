@@ -3,7 +3,7 @@ import type { HeaderList } from '../header-list.js'
 import type { Deps } from '../deps.js'
 import type { JsonList } from '../response/body-serializer.js'
 import { builtJson } from './reads.js'
-import { cacheHit } from './cache-hit.js'
+import { cacheHeaders } from './cache-headers.js'
 import { readOptions } from './read-options.js'
 import type { ApiRequest } from '../route.js'
 
@@ -32,7 +32,7 @@ export async function freshRead(
   const about = {
     Index: catalog.revision,
     LastContact: lastContact(),
-    KnownLeader: membership.leader() !== '',
+    KnownLeader: membership.leader() !== '' && lastContact() === 0,
     ConsistencyLevel: consistency,
     NotModified: false,
     Backend: 0,
@@ -48,7 +48,7 @@ export async function freshRead(
     consistency,
     'X-Consul-Query-Backend',
     'blocking-query',
-    ...(cached ? cacheHit() : []),
+    ...cacheHeaders(cached ? 'HIT' : undefined, about.LastContact),
     ...more,
   ]
   const end = `,${JSON.stringify(about).slice(1)}`

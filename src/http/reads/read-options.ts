@@ -41,9 +41,7 @@ export function readOptions(
 ): ReadOptions {
   const consistent = query.has('consistent')
   const cached = query.has('cached')
-  const stale = query.first('max_stale')
-  const maxStale = stale === '' ? 0 : parseDuration(stale)
-  if (maxStale === undefined) throw invalidParameter(`Invalid max_stale value "${stale}"`)
+  const maxStale = maxStaleOf(query)
   if ((query.has('stale') || maxStale > 0) && consistent)
     throw invalidParameter('Cannot specify ?stale with ?consistent, conflicting semantics.')
   if (cached && consistent) throw invalidParameter('Cannot specify ?cached with ?consistent, conflicting semantics.')
@@ -54,6 +52,17 @@ export function readOptions(
     wait: readWait(query.first('wait'), settings),
     cached,
   }
+}
+
+/**
+ * Parses `max_stale` to milliseconds; 0 if absent.
+ * @throws MusterError 400
+ */
+export function maxStaleOf(query: Query): number {
+  const text = query.first('max_stale')
+  const maxStale = text === '' ? 0 : parseDuration(text)
+  if (maxStale === undefined) throw invalidParameter(`Invalid max_stale value "${text}"`)
+  return maxStale
 }
 
 /**
@@ -88,12 +97,17 @@ export function readExactIndex(text: string): bigint {
   return index
 }
 
-/** Returns the maximum age in milliseconds that a valid Cache-Control header allows. */
+/**
+ * Returns the maximum age in milliseconds that a valid Cache-Control header allows. A view is old only while no server
+ * can refresh it, so `stale-if-error` applies.
+ */
 export function maxCacheAge(header = ''): number {
   const parts = cacheParts(header)
-  if (parts.includes('must-revalidate')) return 0
-  const seconds = parts.map(part => /^max-age=(\d{1,9})$/.exec(part)?.[1]).find(one => one !== undefined)
-  return seconds === undefined ? Infinity : Number(seconds) * 1000
+  const msOf = (name: string): number | undefined => {
+    const part = parts.find(one => one.startsWith(`${name}=`))
+    return part === undefined ? undefined : Number(part.slice(name.length + 1)) * 1000
+  }
+  return Math.max(parts.includes('must-revalidate') ? 0 : (msOf('max-age') ?? Infinity), msOf('stale-if-error') ?? 0)
 }
 
 const cacheParts = (header: string): readonly string[] =>

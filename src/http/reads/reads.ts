@@ -12,7 +12,7 @@ import { fromParameter } from '../middleware/forwarding.js'
 import { jsonType, type BodySerializer, type Content } from '../response/body-serializer.js'
 import { PreparedBody, type Built, type Source } from '../response/prepared-body.js'
 import type { Query } from '../request/query.js'
-import { cacheHit } from './cache-hit.js'
+import { cacheHeaders } from './cache-headers.js'
 import { readOptions, type ReadOptions } from './read-options.js'
 import type { ResponseCache } from './response-cache.js'
 import { isEmptyBody, aclFilterHeaders } from './acl-filter-headers.js'
@@ -61,8 +61,8 @@ export type CacheResponse = (request: ApiRequest, key: string, body: PreparedBod
 
 export interface ReadsDeps {
   readonly catalog: Pick<CatalogReads, 'wait'> & Partial<Pick<CatalogWrites, 'barrier'>>
-  /** Set for a live view of the servers' catalog. `age` is milliseconds since it was last known to be current. */
-  readonly view?: { readonly catalog: Pick<ViewedCatalog, 'source' | 'isFiltered'>; readonly age: () => number }
+  /** Set for a live view of the servers' catalog. */
+  readonly view?: Pick<ViewedCatalog, 'source' | 'isFiltered'>
   readonly settings: () => Settings
   readonly cache: ResponseCache
   readonly serializer: BodySerializer
@@ -71,7 +71,7 @@ export interface ReadsDeps {
   /** Whether the store is in this process, so that reads reflect every acknowledged write without a barrier. */
   readonly alwaysCurrent: boolean
   readonly knownLeader: () => boolean
-  /** Milliseconds since the last leader contact; 0 while there is a leader. */
+  /** Milliseconds since the catalog was last known to be current; 0 while it is. */
   readonly lastContact: () => number
   readonly cacheResponse: CacheResponse
   readonly revocations: Pick<Revocations, 'during'>
@@ -105,7 +105,6 @@ export class Reads {
   async answer(request: ApiRequest, read: Read): Promise<ApiResponse> {
     const { catalog, settings, alwaysCurrent, lastContact, view } = this.#deps
     read.authorize?.(request.caller)
-    const age = Math.floor((view?.age() ?? 0) / 1000)
     const options = readOptions(request.query, request.header('cache-control'), settings(), {
       path: request.path,
       age: lastContact(),
@@ -121,18 +120,18 @@ export class Reads {
     const cached = this.#deps.cache.body(key)
     const body = cached ?? (await this.#prepare(request, this.#source(read), read, key, aclFilter))
     const headers = this.#headers(options, body, caller, request)
-    const mayBeKept = (alwaysCurrent || options.consistency === 'stale') && this.#deps.knownLeader() && age === 0
+    const mayBeKept = (alwaysCurrent || options.consistency === 'stale') && this.#deps.knownLeader()
     if (options.index === 0 && mayBeKept) {
       this.#deps.cacheResponse(
         request,
         key,
         body,
-        options.cached && read.cacheable === true ? [...headers, ...cacheHit()] : headers,
+        options.cached && read.cacheable === true ? [...headers, ...cacheHeaders('HIT', 0)] : headers,
       )
     }
-    if (!options.cached || read.cacheable !== true) return { kind: 'prepared', body, headers }
     const isHit = view === undefined ? cached !== undefined : request.viewIsNew !== true && !blocks
-    return { kind: 'prepared', body, headers: [...headers, ...(isHit ? cacheHit(age) : ['X-Cache', 'MISS'])] }
+    const status = options.cached && read.cacheable === true ? (isHit ? 'HIT' : 'MISS') : undefined
+    return { kind: 'prepared', body, headers: [...headers, ...cacheHeaders(status, lastContact())] }
   }
 
   /**
@@ -203,7 +202,7 @@ export class Reads {
   }
 
   #source({ topic }: Pick<Read, 'topic'>): Source {
-    return this.#deps.view?.catalog.source(topic) ?? topic
+    return this.#deps.view?.source(topic) ?? topic
   }
 
   /** Identical requests share one build. */
@@ -228,7 +227,7 @@ export class Reads {
     const waiting = [request.gone]
     const prepared = (built: Built): PreparedBody => {
       const body = new PreparedBody(
-        { ...built, leftOut: aclFilter.leftOut || this.#deps.view?.catalog.isFiltered === true },
+        { ...built, leftOut: aclFilter.leftOut || this.#deps.view?.isFiltered === true },
         source,
         index,
         order,

@@ -3,7 +3,7 @@ import type { Node, Service } from '../../catalog/index.js'
 import { json, type ApiResponse } from '../response/api-response.js'
 import type { Deps, ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
-import { cacheHit } from '../reads/cache-hit.js'
+import { cacheHeaders } from '../reads/cache-headers.js'
 import { itemFilter, buildFiltered } from '../reads/item-filter.js'
 import { readOptions } from '../reads/read-options.js'
 import { builtJson } from '../reads/reads.js'
@@ -93,7 +93,7 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
 
 function datacenters({ membership, settings }: Deps, { query, header }: ApiRequest): ApiResponse {
   const { cached: isHit } = readOptions(query, header('cache-control'), settings())
-  return json(membership.datacenters(), 200, isHit ? cacheHit() : [])
+  return json(membership.datacenters(), 200, isHit ? cacheHeaders('HIT', 0) : [])
 }
 
 function nodes(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {

@@ -148,8 +148,8 @@ class AgentHttpServer implements HttpServer {
     this.#options = options
     this.#callers = new Callers(options.access)
     const log = logs.root.child('http')
-    const knownLeader = (): boolean => membership.leader() !== ''
-    const lastContact = (): number => (knownLeader() ? 0 : Math.round(options.lastContact?.() ?? 0))
+    const lastContact = (): number => Math.round(options.lastContact?.() ?? 0)
+    const knownLeader = (): boolean => membership.leader() !== '' && lastContact() === 0
     const access = this.#access(options)
     const readsParts = { ...this.#readsDeps(knownLeader), revocations: access.revocations }
     const reads = new Reads({ ...readsParts, catalog, alwaysCurrent: options.alwaysCurrent, lastContact })

@@ -1,9 +1,10 @@
 import type { ExactKind, ViewedCatalog } from '../../catalog/index.js'
 import { noFingerprint } from '../../cluster/index.js'
+import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { ApiResponse } from '../response/api-response.js'
 import type { Deps, ReadDeps } from '../deps.js'
-import { maxCacheAge, readOptions, type ReadOptions } from '../reads/read-options.js'
+import { maxCacheAge, maxStaleOf, readOptions, type ReadOptions } from '../reads/read-options.js'
 import { Reads, type ReadsDeps } from '../reads/reads.js'
 import type { ApiRequest, Handler, Route } from '../route.js'
 import { catalogReads } from '../routes/catalog.js'
@@ -33,6 +34,12 @@ interface ViewSelector {
 type LocalDeps = Omit<ReadDeps, 'catalog' | 'reads'> & Pick<Deps, 'callers'>
 
 type ViewRequest = Pick<ApiRequest, 'path' | 'rest' | 'query' | 'header'>
+
+const unresolvedToken = (): MusterError =>
+  new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', {
+    status: 500,
+    hint: 'no server could be reached to resolve the token, and acl.down_policy does not extend it',
+  })
 
 /**
  * Serves reads on a client agent from live views of the server catalog, by running the regular endpoints against a
@@ -71,10 +78,16 @@ export class ViewReads {
     const permissions = caller.unrestricted ? noFingerprint : caller.authorizer.view('node', 'service')
     const { catalog, ready } = this.#views.exact(local.kind, local.name, permissions, caller.secret)
     const isThere = ready === true
-    if (!isThere && !(await ready)) return undefined
-    const callerNow: ApiRequest['callerNow'] = () =>
+    // A new view may come from a stale server.
+    if (!isThere && !((await ready) && this.#isLocal(request))) return undefined
+    const callerNow: ApiRequest['callerNow'] = async () => {
       // The server learns of a revocation before this agent's token cache does.
-      catalog.isRevoked ? this.#deps.callers.refresh(caller).then(request.callerNow) : request.callerNow()
+      if (catalog.isRevoked) await this.#deps.callers.refresh(caller)
+      const now = await request.callerNow()
+      // The down policy would filter out every entry, which looks like a service without instances.
+      if (now.unresolved === true && !now.authorizer.allowsSome('node', 'read')) throw unresolvedToken()
+      return now
+    }
     return this.#handlersOn(catalog).get(route.path)?.({ ...request, caller, callerNow, viewIsNew: !isThere })
   }
 
@@ -99,6 +112,8 @@ export class ViewReads {
       return false
     }
     if (options.consistency === 'consistent') return false
+    const maxStale = maxStaleOf(request.query)
+    if (maxStale > 0 && age > maxStale) return false
     if (options.cached) return age <= maxCacheAge(cacheControl)
     if (options.index > 0) return this.#deps.settings().cluster.useStreamingBackend
     return options.consistency === 'stale'
@@ -107,8 +122,9 @@ export class ViewReads {
   #handlersOn(catalog: ViewedCatalog): ReadonlyMap<string, Handler> {
     const known = this.#handlers.get(catalog)
     if (known !== undefined) return known
-    const age = (): number => Math.round(this.#views.age())
-    const reads = new Reads({ ...this.#reads, catalog, alwaysCurrent: true, lastContact: age, view: { catalog, age } })
+    const lastContact = (): number => Math.round(Math.min(this.#views.age(), Number.MAX_SAFE_INTEGER))
+    const knownLeader = (): boolean => this.current && this.#reads.knownLeader()
+    const reads = new Reads({ ...this.#reads, catalog, view: catalog, alwaysCurrent: true, lastContact, knownLeader })
     const deps: ReadDeps = { ...this.#deps, catalog, reads }
     const handlers = new Map<string, Handler>()
     for (const { path, GET } of [...catalogReads(deps), ...healthRoutes(deps)])

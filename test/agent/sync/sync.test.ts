@@ -9,6 +9,7 @@ import { compare, isEmpty } from '../../../src/agent/sync/compare.js'
 import { catalogTarget } from '../../../src/agent/sync/target.js'
 import { Catalog, deregister, pushNode } from '../../../src/catalog/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
+import { deferred } from '../../../src/lib/async/deferred.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { until } from '../../support/until.js'
 import { check, service } from '../definitions.js'
@@ -274,7 +275,7 @@ t.test('foreign tags of a service with tag override are taken over', async t => 
   t.strictSame(catalog.services.get('n1', 'open')?.tags, ['theirs'])
 })
 
-t.test('what could not be pushed is tried with the next change, and by a comparison within 30 s', async t => {
+t.test('what could not be pushed is tried with the next change, and by a comparison within 10 s', async t => {
   const { catalog, clock, local, sync, fault, log } = await syncing(t)
   await sync.start()
   fault.on = true
@@ -282,10 +283,9 @@ t.test('what could not be pushed is tried with the next change, and by a compari
   await sync.pushed()
   t.strictSame(log.messages('error'), ['failed to sync local state to the catalog; retrying'])
   t.equal(catalog.services.get('n1', 'web'), undefined)
+  await clock.advance(600_000)
   fault.on = false
-  await clock.advance(14_000)
-  t.equal(catalog.services.get('n1', 'web'), undefined)
-  await clock.advance(16_000)
+  await clock.advance(10_000)
   await until('the retry is done', () => catalog.services.get('n1', 'web'))
   fault.on = true
   local.putService(service('two'), api, { replaceChecks: 'none' })
@@ -295,6 +295,21 @@ t.test('what could not be pushed is tried with the next change, and by a compari
   await sync.pushed()
   t.ok(catalog.services.get('n1', 'two') !== undefined && catalog.services.get('n1', 'three') !== undefined)
   t.strictSame(log.messages('warn'), [], 'own changes that came late are no corrections')
+})
+
+t.test('once a change has waited for a second, nobody waits for the sync', async t => {
+  const { clock, local, sync, fault } = await syncing(t)
+  await sync.start()
+  const server = deferred()
+  fault.stall = server.promise
+  const waited = async (id: string): Promise<number> => {
+    const start = clock.monotonic()
+    local.putService(service(id), api, { replaceChecks: 'none' })
+    const [end] = await Promise.all([sync.pushedWithin(1000).then(() => clock.monotonic()), clock.advance(5000)])
+    return end - start
+  }
+  t.strictSame([await waited('one'), await waited('two')], [1000, 0])
+  server.resolve()
 })
 
 t.test('a server that appears is compared with soon; so is a changed node', async t => {

@@ -395,6 +395,12 @@ void t.test('prepared queries are run by a server', async t => {
   const s1 = await startServer(t)
   await s1.catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80 } }))
   const c1 = await startClient(t, { known: [s1.self()] })
-  const queries = remoteQueries(c1.pool, 'c1', () => '')
-  t.equal(await queries.resolve('none', { address: '192.0.2.7', subnet: undefined }), undefined)
+  const queries = remoteQueries({
+    pool: c1.pool,
+    nodeName: 'c1',
+    token: () => '',
+    mayUseCache: () => true,
+    clock: systemClock,
+  })
+  t.equal(await queries.resolve('none', { address: '192.0.2.7', subnet: undefined }, 0), undefined)
 })

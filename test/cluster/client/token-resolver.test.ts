@@ -1,6 +1,7 @@
 import t from 'tap'
 import { checkPermission } from '../../../src/acl/policy/index.js'
 import { RemoteTokenResolver } from '../../../src/cluster/index.js'
+import { pause } from '../../../src/lib/async/pause.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
@@ -18,12 +19,15 @@ const unknown = new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 
 function asked(parts: Partial<Options> = {}) {
   const clock = new FakeClock()
   const calls: string[] = []
-  const server: { says: object } = { says: reads }
+  const server: { says: object; delay: number; isDown: boolean } = { says: reads, delay: 0, isDown: false }
   const rights = new RemoteTokenResolver({
     pool: {
+      get isDown() {
+        return server.isDown
+      },
       call: async (_method, _body, { token = '' } = {}) => {
         calls.push(token)
-        await Promise.resolve()
+        await (server.delay > 0 ? pause(clock, server.delay) : Promise.resolve())
         if (server.says instanceof Error) throw server.says
         return server.says
       },
@@ -122,4 +126,44 @@ void t.test('a denial says so when no server could resolve the token', async t =
     },
     { message: 'Permission denied', hint: /^no server could be reached/ },
   )
+})
+
+for (const [downPolicy, firstWait, isAllowed] of [
+  ['extend-cache', 500, true],
+  ['async-cache', 0, true],
+  ['deny', 9000, false],
+] as const) {
+  void t.test(`${downPolicy}: no request waits once the servers are known to be down`, async t => {
+    const { clock, server, sees } = asked({ downPolicy })
+    await sees()
+    await clock.advance(31_000)
+    Object.assign(server, { says: gone, delay: 9000 })
+    const timed = async (ms: number): Promise<readonly [boolean, number]> => {
+      const start = clock.monotonic()
+      const [result] = await Promise.all([
+        sees().then(may => [may, clock.monotonic() - start] as const),
+        clock.advance(ms),
+      ])
+      return result
+    }
+    t.strictSame(await timed(9000), [isAllowed, firstWait])
+    server.isDown = true
+    for (let i = 0; i < 30; i++) t.strictSame(await timed(700), [isAllowed, 0])
+    await clock.advance(20_000)
+    Object.assign(server, { says: unknown, delay: 0, isDown: false })
+    await sees().catch(() => undefined)
+    await clock.advance(0)
+    await t.rejects(sees(), { code: 'ACL_NOT_FOUND' }, 'a revocation takes effect when they are back')
+  })
+}
+
+void t.test('a token in use is refreshed before it expires', async t => {
+  const { clock, server, rights, calls } = asked({ downPolicy: 'deny' })
+  await rights.of('x')
+  server.delay = 2000
+  for (let second = 1; second <= 90; second++) {
+    await clock.advance(1000)
+    if (rights.of('x') instanceof Promise) t.fail(`a request waits after ${second} s`)
+  }
+  t.equal(calls.length, 4)
 })

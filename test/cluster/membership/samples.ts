@@ -86,6 +86,8 @@ export function callNetwork() {
     proxy: () => Promise.resolve(false),
     stream: () => Promise.reject(new Error('no streams')),
     ask: () => Promise.reject(new Error('no answers')),
+    longPolls: () => [],
+    interrupt: () => undefined,
     close: () => undefined,
   }
   return { places, cut, client }

@@ -31,3 +31,26 @@ void t.test('however many queries wait for a change, what is written and read me
   await until('as many wait as can', () => waiting >= 1024)
   for (const method of ['GET', 'PUT']) t.equal((await ask(port, '/v1/kv/a', { method })).body, 'at once')
 })
+
+void t.test('an interrupt fails the blocking queries at an address, and lets writes finish', async t => {
+  const server = testRpcServer()
+  const held: http.ServerResponse[] = []
+  server.serveApi((_request, response) => held.push(response))
+  await server.start()
+  const client = createRpcClient({ clock: systemClock })
+  t.teardown(async () => {
+    client.close()
+    await server.close()
+  })
+  const address = `127.0.0.1:${server.ports.lan}`
+  const { signal } = new AbortController()
+  const query = client.ask(address, { method: 'GET', target: '/v1/kv/a?index=1' }, signal)
+  const write = client.ask(address, { method: 'PUT', target: '/v1/kv/a?index=1' }, signal)
+  await until('both have arrived', () => held.length === 2)
+  t.strictSame(client.longPolls(), [address])
+  client.interrupt(address)
+  await t.rejects(query, { code: 'CLUSTER_UNREACHABLE' })
+  t.strictSame(client.longPolls(), [])
+  for (const response of held) response.end('true')
+  t.match(await write, { status: 200, body: 'true' })
+})

@@ -5,7 +5,9 @@ import type { Caller } from '../../../acl/model/access.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { wholeViews } from '../../../compat/whole-views.js'
-import type { RpcRequirements, RpcServer, RpcSink } from '../../rpc/index.js'
+import { nextTurn } from '../../../lib/async/next-turn.js'
+import { leaseTtl } from '../../membership/leases/lease-ttl.js'
+import { MessageReader, type RpcRequirements, type RpcServer, type RpcSink } from '../../rpc/index.js'
 import { LiveView, viewResources } from './live-view.js'
 import { ViewStream, type SharedView } from './view-stream.js'
 import {
@@ -15,6 +17,7 @@ import {
   noFingerprint,
   readViewStreamRequest,
   viewKey,
+  viewMethods,
   type ViewId,
   type ViewProtocol,
   type ViewRequest,
@@ -31,6 +34,12 @@ export interface ViewHubOptions {
    * available. Such a catalog's indexes are local to this server and meaningless to an agent coming from another one.
    */
   readonly ready?: (kind: ViewKind, name: string) => true | Promise<boolean>
+  /** Resolves once the catalog has all changes from before the call. Defaults to the catalog's own barrier. */
+  readonly barrier?: () => Promise<void>
+  /** Returns the milliseconds since the catalog was last known to be current. If omitted, it always is. */
+  readonly age?: () => number
+  /** Returns the size of this server's datacenter. */
+  readonly members?: () => number
 }
 
 /**
@@ -41,6 +50,8 @@ const maxStreams = 20_000
 const minRebuildIntervalMs = 1000
 /** Views backed by a remote catalog are requested again regularly, so that they are not evicted. */
 const maxWait = { own: 600_000, elsewhere: 30_000 }
+/** Status lines per lease period. An agent leaves a stream after missing two. */
+const statusesPerLease = 8
 const wantLimit = 8 * 1024 * 1024
 
 const viewAccess: RpcRequirements = {
@@ -98,10 +109,30 @@ export class ViewHub {
         return {}
       })
     }
+    server.handle(viewMethods.barrier, viewAccess, async body => {
+      const request = new MessageReader(body, 'a barrier request')
+      await hubOf(request.text('datacenter')).#barrier(request.text('stream'), request.number('barrier'))
+      return {}
+    })
+  }
+
+  async #barrier(id: string, barrier: number): Promise<void> {
+    const { catalog } = this.#options
+    const stream = this.#streamOf(id)
+    await (this.#options.barrier?.() ?? catalog.barrier())
+    // Lets the views that have changed be rebuilt.
+    await nextTurn()
+    await stream.confirm(barrier)
+  }
+
+  #streamOf(id: string): ViewStream {
+    const stream = this.#streams.get(id)
+    if (stream === undefined) throw new MusterError('CLUSTER_UNKNOWN_STREAM', 'unknown view stream', { status: 404 })
+    return stream
   }
 
   async #serve(
-    { stream: id, add, pace }: ViewStreamRequest,
+    { stream: id, add, pace, withStatus = false }: ViewStreamRequest,
     protocol: ViewProtocol,
     sink: RpcSink,
     aborted: EndSignal,
@@ -113,15 +144,19 @@ export class ViewHub {
       throw new MusterError('CLUSTER_BUSY', `${maxStreams} agents are already streaming views from this server`, {
         status: 429,
       })
-    const stream: ViewStream = new ViewStream(sink, this.#options.clock, {
+    const { clock, age = () => 0, members = () => 0 } = this.#options
+    const stream: ViewStream = new ViewStream(sink, clock, {
+      id,
+      status: withStatus ? () => ({ age: age(), next: leaseTtl(members()) / statusesPerLease }) : undefined,
       pace,
       protocol,
       isStillSeen: async (live, token) => (await this.#reauthorize(live, stream, token)) !== undefined,
     })
     this.#streams.set(id, stream)
     try {
-      sink.send({ hello: id })
+      stream.sendStatus()
       await this.#add(stream, add)
+      stream.reportRegularly()
       await untilEnded(aborted)
     } finally {
       this.#streams.delete(id)
@@ -131,8 +166,7 @@ export class ViewHub {
   }
 
   async #change({ stream: id, add, remove }: ViewStreamRequest): Promise<void> {
-    const stream = this.#streams.get(id)
-    if (stream === undefined) throw new MusterError('CLUSTER_UNKNOWN_STREAM', 'unknown view stream', { status: 404 })
+    const stream = this.#streamOf(id)
     for (const want of remove) {
       const live = stream.wanted(want)
       if (live !== undefined) this.#unsubscribe(live, stream)
@@ -150,9 +184,10 @@ export class ViewHub {
   }
 
   async #add(stream: ViewStream, wants: readonly ViewRequest[]): Promise<void> {
-    const { catalog, ready } = this.#options
+    const { catalog, ready, age } = this.#options
     // The client has seen a higher index: this server lags, or the store was replaced and old indexes are meaningless.
-    if (wants.some(({ index }) => index > catalog.revision)) await catalog.barrier().catch(() => undefined)
+    if ((age?.() ?? 0) === 0 && wants.some(({ index }) => index > catalog.revision))
+      await catalog.barrier().catch(() => undefined)
     for (const want of wants) {
       const found = this.#authorize(want)
       const seen = found instanceof Promise ? await found : found
@@ -208,6 +243,9 @@ export class ViewHub {
     const { callerOf } = this.#options
     if (callerOf === undefined) return want.rights === noFingerprint ? unfiltered : undefined
     const seenBy = (caller: Caller): Visibility | undefined => {
+      // An empty view would look like a service without instances.
+      if (caller.unresolved === true && !isExact(want.kind) && !caller.authorizer.allowsSome('service', 'read'))
+        throw new MusterError('CLUSTER_TOKEN_UNRESOLVED', 'the primary datacenter cannot resolve the token of a view')
       const aclFilter = caller.authorizer.view(...viewResources)
       return want.rights === aclFilter || (want.rights === noFingerprint && !isExact(want.kind))
         ? { aclFilter, caller }

@@ -3,7 +3,12 @@ import { MusterError } from '../../../lib/errors.js'
 import { MessageReader } from '../../rpc/index.js'
 import type { RateLimit } from '../../../lib/async/token-bucket.js'
 
-export const viewMethods = { stream: 'view/entries', want: 'view/wanted', datacenters: 'view/datacenters' } as const
+export const viewMethods = {
+  stream: 'view/entries',
+  want: 'view/wanted',
+  barrier: 'view/barrier',
+  datacenters: 'view/datacenters',
+} as const
 
 /** The RPC methods and message format that a server uses to serve views. */
 export interface ViewProtocol {
@@ -81,6 +86,31 @@ export interface ViewStreamRequest {
   readonly remove: readonly ViewRequest[]
   /** Per-view rate limit for changes, set when the stream opens. If omitted, each change is sent immediately. */
   readonly pace?: RateLimit | undefined
+  /** Asks for regular {@link StreamStatus} lines, when the stream opens. */
+  readonly withStatus?: boolean
+}
+
+/**
+ * A line of the stream with the field `hello`. The first one opens the stream, the second follows the requested views,
+ * and then they are regular. An older server sends only the first, without these fields.
+ */
+export interface StreamStatus {
+  /** Milliseconds since the server's data was last known to be current. */
+  readonly age: number
+  /** Milliseconds until the next status. */
+  readonly next: number
+  /** Set in reply to `view/barrier`: the stream has delivered all changes from before that call. */
+  readonly barrier?: number
+}
+
+/** @throws MusterError CLUSTER_MESSAGE */
+export function readStatus(value: unknown): StreamStatus {
+  const status = new MessageReader(value, 'a stream status')
+  return {
+    age: status.has('age') ? status.number('age') : 0,
+    next: status.has('next') ? status.number('next') : Infinity,
+    ...(status.has('barrier') && { barrier: status.number('barrier') }),
+  }
 }
 
 /** Whether views of this kind contain whole entries with their revisions. */
@@ -95,6 +125,7 @@ export function readViewStreamRequest(body: unknown): ViewStreamRequest {
     add: wants.list('add', maxViews, readViewRequest),
     remove: wants.list('remove', maxViews, readViewRequest),
     pace: wants.has('pace') ? readRateLimit(wants.object('pace')) : undefined,
+    withStatus: wants.has('withStatus'),
   }
 }
 

@@ -63,8 +63,17 @@ export class ViewStore extends ReadOnlyStore implements Store {
     this.#publish(next, changes)
   }
 
-  rowsOf(view: ViewId): number {
-    return this.#views.get(viewKey(view))?.size ?? 0
+  isEmpty(view: ViewId): boolean {
+    return (this.#views.get(viewKey(view))?.size ?? 0) === 0
+  }
+
+  rowsOf(view: ViewId): readonly ViewRow[] {
+    return [...(this.#views.get(viewKey(view)) ?? [])].map(key => [key, this.#entries.get(key)?.text ?? ''])
+  }
+
+  /** Increases with every change. */
+  get revision(): number {
+    return this.#revision
   }
 
   drop(view: ViewId): void {

@@ -1,7 +1,8 @@
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import type { RpcSink } from '../../rpc/index.js'
 import type { LiveView } from './live-view.js'
-import { viewKey, type ViewId, type ViewProtocol } from './view-messages.js'
+import { encodeAge } from '../server-age.js'
+import { viewKey, type StreamStatus, type ViewId, type ViewProtocol } from './view-messages.js'
 import { TokenBucket, type RateLimit } from '../../../lib/async/token-bucket.js'
 
 /** Delay in ms before retrying a change whose token could not be resolved. */
@@ -38,6 +39,11 @@ export class ViewStream {
   readonly #protocol: ViewProtocol
   readonly #isStillSeen: (live: SharedView, token: string) => Promise<boolean>
   readonly #waiting = new Set<SharedView>()
+  readonly #id: string
+  readonly #status: (() => StreamStatus) | undefined
+  #reportedAge = 0
+  #statusTimer: Timer | undefined
+  #sending: Promise<void> | undefined
   #busy = false
   #closed = false
 
@@ -45,15 +51,22 @@ export class ViewStream {
     sink: RpcSink,
     clock: Clock,
     {
+      id,
+      status,
       pace,
       protocol,
       isStillSeen,
     }: {
+      readonly id: string
+      /** Undefined if the agent has not asked for it. */
+      readonly status: (() => StreamStatus) | undefined
       readonly pace: RateLimit | undefined
       readonly protocol: ViewProtocol
       readonly isStillSeen: (live: SharedView, token: string) => Promise<boolean>
     },
   ) {
+    this.#id = id
+    this.#status = status
     this.#sink = sink
     this.#clock = clock
     this.#rateLimit = pace
@@ -94,7 +107,28 @@ export class ViewStream {
       return
     }
     this.#waiting.add(live)
-    if (!this.#busy) void this.#send()
+    if (!this.#busy) this.#sending = this.#send()
+  }
+
+  sendStatus(barrier?: number): void {
+    const status = this.#status?.()
+    this.#reportedAge = status?.age ?? 0
+    this.#sink.send({ hello: this.#id, ...(status && { ...status, age: encodeAge(status.age), barrier }) })
+  }
+
+  /** Sends the status now and then regularly, but never behind a backlog, which it would call current. */
+  reportRegularly(): void {
+    if (this.#status === undefined || this.#closed) return
+    if (!this.#busy) this.sendStatus()
+    this.#statusTimer = this.#clock.after(this.#busy ? 100 : this.#status().next, () => {
+      this.reportRegularly()
+    })
+  }
+
+  /** Confirms a barrier after the changes that are waiting to be sent. */
+  async confirm(barrier: number): Promise<void> {
+    await this.#sending
+    if (!this.#closed) this.sendStatus(barrier)
   }
 
   /** Notifies the agent that a view is denied. */
@@ -104,6 +138,7 @@ export class ViewStream {
 
   close(): void {
     this.#closed = true
+    this.#statusTimer?.cancel()
     this.#waiting.clear()
   }
 
@@ -127,6 +162,8 @@ export class ViewStream {
       const has = this.views.get(live)
       if (this.#closed || has === undefined) continue
       if (live.aclFilter !== '' && !(await this.#maySend(live, has))) continue
+      // The agent ignores older data from a stale server, so it must learn first that this one has caught up.
+      if (this.#reportedAge > 0 && this.#status?.().age === 0) this.sendStatus()
       const lines = this.#protocol.lines(live.view, has.state)
       has.state = live.view.state
       let isTaken = true

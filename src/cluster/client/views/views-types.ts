@@ -4,16 +4,24 @@ import type { RpcClient } from '../../rpc/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import type { Candidates } from '../upstreams.js'
 import type { RateLimit } from '../../../lib/async/token-bucket.js'
+import type { ViewUpdate } from './view-messages.js'
 import type { ViewStore } from './view-store.js'
+
+/** How long views from before a restart are served while no server responds, in ms. */
+export const maxRestoredAgeMs = 86_400_000
+
+export type SavedView = Pick<ViewUpdate, 'kind' | 'name' | 'rows'>
 
 export interface ViewsOptions {
   readonly rpc: Pick<RpcClient, 'call' | 'stream'>
   /** The servers to stream from: LAN addresses for this datacenter, WAN addresses for another. */
-  readonly servers: Candidates
+  readonly servers: Candidates & { readonly isDown?: boolean }
   /** The datacenter to request views of, if it is not the servers' own. */
   readonly datacenter?: string
   /** Returns the token for the views in {@link Views.store}; '' for anonymous. Called for each view request. */
   readonly token?: () => string
+  /** Called when a server rejects that token. */
+  readonly onDenied?: () => void
   readonly clock: Clock
   readonly log: Logger
   /** Returns the per-view rate limit for changes; none if omitted. Called when a stream opens. */
@@ -48,8 +56,17 @@ export interface Views {
    * @param token any token with that fingerprint
    */
   exact(kind: ExactKind, name: string, rights: string, token: string): ExactView
-  /** Milliseconds since the views were last known to be current; 0 while a stream is open or no view is needed. */
+  /**
+   * Milliseconds since the views were last known to be current: 0 while a current server streams them or there are
+   * none, and Infinity until the first has arrived.
+   */
   age(): number
+  /** Resolves to true once the views have all changes from before the call, or to false if no leader confirms that. */
+  barrier(): Promise<boolean>
+  /** Yields the views in {@link Views.store} that are not empty, the most recently used first. */
+  save(): Iterable<SavedView>
+  /** Adds views that were current `age` ms ago. They are served until a server replaces them. */
+  restore(views: readonly SavedView[], age: number): void
   readonly size: number
   /** Reopens the stream to apply a new rate limit or token. */
   renew(): void

@@ -1,0 +1,83 @@
+import type { Caller } from '../../acl/model/access.js'
+import { ownInstances, ownNode } from '../../agent/index.js'
+import {
+  PersistedViews,
+  remoteQueries,
+  type RemoteTokenResolver,
+  type ServerPool,
+  type Views,
+} from '../../cluster/index.js'
+import { DnsPermissions } from '../../dns/index.js'
+import { sameName } from '../../lib/text/same-name.js'
+import { recordDnsDenial } from '../acl/acl-denials.js'
+import type { Role, RoleDeps } from '../roles/role.js'
+import { clientRemoteViews } from './remote-views.js'
+
+interface ClientDnsDeps {
+  readonly pool: ServerPool
+  readonly views: Views
+  /** Undefined if ACLs are disabled. */
+  readonly permissions: RemoteTokenResolver | undefined
+}
+
+/** A client agent's DNS data: live views that contain only what the DNS token may read, and what replaces them. */
+export function openClientDns(
+  deps: RoleDeps,
+  { pool, views, permissions }: ClientDnsDeps,
+): Pick<Role, 'dns' | 'ownEntries'> & { readonly persisted: PersistedViews | undefined } {
+  const { settings, tokens, refusals, clock } = deps
+  const token = (): string => tokens.dns
+  const onDenied = recordDnsDenial(refusals)
+  let seenBy: Caller['authorizer'] | undefined
+  /** Renews the views when the token's permissions change, since an empty view would never receive an update. */
+  const renewed = (): void => {
+    const now = permissions?.authorizerOf(token())
+    if (seenBy !== undefined && now !== undefined && now !== seenBy) views.renew()
+    seenBy = now ?? seenBy
+  }
+  const remote = clientRemoteViews(deps, pool, (kind, name) => views.ready(kind, name))
+  const withToken: typeof remote.ready = (datacenter, kind, name) => {
+    const ready = (): true | Promise<boolean> => {
+      renewed()
+      return remote.ready(datacenter, kind, name)
+    }
+    return permissions?.lookUp(token())?.then(ready) ?? ready()
+  }
+  /** Whether DNS may go on without a server's current verdict on the token. */
+  const mayUseCache = (): boolean =>
+    permissions === undefined || (permissions.extendsCache && typeof permissions.lastVerdict(token()) === 'object')
+  return {
+    persisted: persistViews(deps, permissions, datacenter => (datacenter === '' ? views : remote.open(datacenter))),
+    dns: {
+      ...(permissions && {
+        access: new DnsPermissions({ rights: { of: secret => permissions.known(secret) }, token, onDenied }),
+      }),
+      views: { ...remote, ready: withToken },
+      remote: datacenter => remote.of(datacenter),
+      queries: remoteQueries({ pool, nodeName: settings.nodeName, token, mayUseCache, clock }),
+    },
+    ownEntries: agent => ({
+      get isCutOff() {
+        return pool.isDown
+      },
+      instances: service => (mayUseCache() ? ownInstances(agent, service) : []),
+      node: name => (mayUseCache() && sameName(name, settings.nodeName) ? ownNode(agent) : undefined),
+    }),
+  }
+}
+
+function persistViews(
+  { settings: { dataDir, datacenter, ports }, nodeId, tokens, views, clock, log, opened }: RoleDeps,
+  permissions: RemoteTokenResolver | undefined,
+  open: (datacenter: string) => Views,
+): PersistedViews | undefined {
+  if (dataDir === '' || ports.dns < 0) return undefined
+  const persisted = new PersistedViews({
+    ...{ dataDir, nodeId, datacenter, permissions, open, clock, log: log.child('views') },
+    views: () => views.all,
+    dnsToken: () => tokens.dns,
+  })
+  persisted.start()
+  opened.add('persisted views', () => persisted.close())
+  return persisted
+}

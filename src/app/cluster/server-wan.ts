@@ -1,0 +1,65 @@
+import type { Catalog } from '../../catalog/index.js'
+import {
+  catalogDirectory,
+  createWan,
+  decorated,
+  memberCounts,
+  type ClusterMembership,
+  type Membership,
+  type Wan,
+  type WanDirectory,
+} from '../../cluster/index.js'
+import type { RoleDeps } from '../roles/role.js'
+import { selfServer } from './self-info.js'
+
+/** Opens a server's connection to the other datacenters. */
+export function openWan(
+  { settings, nodeId, calls, tokens, clock, random, log, opened }: RoleDeps,
+  catalog: Catalog,
+  membership: () => ClusterMembership,
+): Wan {
+  const { cluster } = settings
+  const directory: WanDirectory = catalogDirectory(catalog, cluster.reconnectTimeoutWan)
+  const wan = createWan({
+    self: () => selfServer(settings, nodeId, calls.server),
+    directory,
+    catalog,
+    lanServers: () =>
+      membership()
+        .servers()
+        .map(server => ({ ...server, status: membership().statusOf(server.id) })),
+    server: calls.server,
+    client: calls.remote,
+    token: () => tokens.replication || tokens.agent,
+    startJoin: cluster.startJoinWan,
+    retryJoin: cluster.retryJoinWan,
+    retryInterval: cluster.retryIntervalWan,
+    retryMax: cluster.retryMaxWan,
+    reconnectTimeout: cluster.reconnectTimeoutWan,
+    clock,
+    random,
+    log: log.child('wan'),
+  })
+  opened.add('WAN', () => {
+    wan.close()
+  })
+  return wan
+}
+
+/** Extends leave and force-leave to the WAN. */
+export function withWan(membership: ClusterMembership, wan: Wan): Membership {
+  return decorated(membership, {
+    stats: async () => {
+      const stats = await membership.stats()
+      return { ...stats, serf_wan: { ...stats.serf_wan, ...memberCounts(wan.members()) } }
+    },
+    forceLeave: async (name, prune) => {
+      if (await wan.forceLeave(name, prune)) return
+      await membership.forceLeave(name, prune)
+    },
+    leave: async () => {
+      await wan.leave()
+      await membership.leave()
+    },
+  })
+}

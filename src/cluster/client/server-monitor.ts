@@ -1,0 +1,91 @@
+import type { Clock } from '../../lib/async/clock.js'
+import { pause } from '../../lib/async/pause.js'
+import { untilClosed } from '../../lib/async/until-closed.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import { leaseTtl } from '../membership/leases/lease-ttl.js'
+import type { RpcClient } from '../rpc/index.js'
+import { findCurrentServer, serverState } from './server-age.js'
+
+export interface ServerMonitorDeps {
+  /** The servers of one datacenter in their usual order. */
+  readonly ranked: () => readonly string[]
+  readonly rpc: Pick<RpcClient, 'call' | 'longPolls' | 'interrupt'>
+  /** Returns the size of this agent's datacenter. */
+  readonly members: () => number
+  readonly clock: Clock
+  readonly log: Logger
+}
+
+/** Milliseconds between checks, so that a change of server takes 5 s in a small cluster and half a lease in others. */
+const intervalMs = (members: number): number => Math.max(1000, leaseTtl(members) / 2 - 4000)
+
+/**
+ * Moves requests away from a server that is unreachable or cut off from the others. Such a server cannot say that there
+ * is a better one, and a blocking query would wait there for minutes. While no server is current, nothing moves.
+ */
+export class ServerMonitor {
+  readonly #deps: ServerMonitorDeps
+  #running: { close(): void } | undefined
+  /** The server to use while the usual first one is not current. */
+  #substitute: string | undefined
+  #isDown = false
+
+  constructor(deps: ServerMonitorDeps) {
+    this.#deps = deps
+  }
+
+  /** Whether no server responded at the last check, or since. */
+  get isDown(): boolean {
+    return this.#isDown
+  }
+
+  /** The servers in order of preference. */
+  addresses(): readonly string[] {
+    const [ranked, substitute] = [this.#deps.ranked(), this.#substitute]
+    if (substitute === undefined || !ranked.includes(substitute)) return ranked
+    return [substitute, ...ranked.filter(address => address !== substitute)]
+  }
+
+  /** Records the outcome of any other request. */
+  observe(address: string, hasResponded: boolean): void {
+    if (hasResponded) this.#isDown = false
+    else if (address === this.#substitute) this.#substitute = undefined
+  }
+
+  start(): void {
+    const { clock, members } = this.#deps
+    this.#running ??= untilClosed(async closed => {
+      while (!closed.aborted) {
+        const next = clock.monotonic() + intervalMs(members())
+        await this.#check()
+        await pause(clock, Math.max(100, next - clock.monotonic()), closed)
+      }
+    })
+  }
+
+  close(): void {
+    this.#running?.close()
+  }
+
+  async #check(): Promise<void> {
+    const { ranked, rpc, log } = this.#deps
+    const [all, waiting] = [ranked(), rpc.longPolls()]
+    const inUse = all.filter((address, at) => at === 0 || address === this.#substitute || waiting.includes(address))
+    const states = await Promise.all(inUse.map(address => serverState(this.#deps, address)))
+    const behind = inUse.filter((_, at) => states[at] !== 'current')
+    let current = inUse.find(address => !behind.includes(address))
+    let anyResponded = states.some(state => state !== 'unreachable')
+    if (current === undefined) {
+      const others = all.filter(address => !inUse.includes(address))
+      const found = await findCurrentServer(this.#deps, others)
+      current = found.current
+      anyResponded ||= found.anyResponded
+    }
+    this.#isDown = !anyResponded
+    const substitute = current === all[0] ? undefined : current
+    if (substitute !== undefined && this.#substitute === undefined)
+      log.info('switching to another server', { from: all[0], to: substitute, reason: states[0] })
+    this.#substitute = substitute
+    if (current !== undefined) for (const address of behind) rpc.interrupt(address)
+  }
+}

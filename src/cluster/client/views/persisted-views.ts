@@ -1,0 +1,158 @@
+import { createHash } from 'node:crypto'
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import type { Clock } from '../../../lib/async/clock.js'
+import { closingController } from '../../../lib/async/closing-controller.js'
+import { pause } from '../../../lib/async/pause.js'
+import { errorMessage } from '../../../lib/errors.js'
+import { replaceFile } from '../../../lib/fs/durable-files.js'
+import { readSmallFile } from '../../../lib/fs/small-files.js'
+import { DeduplicatingLog, type Logger } from '../../../lib/telemetry/index.js'
+import type { RemoteTokenResolver } from '../token-resolver.js'
+import { decodeViewsFile, encodeViewsFile, maxViewsFileBytes, type ViewsFile } from './views-file.js'
+import { maxRestoredAgeMs, type Views } from './views-types.js'
+
+export interface PersistedViewsDeps extends Pick<ViewsFile, 'nodeId' | 'datacenter'> {
+  readonly dataDir: string
+  /** The open views by datacenter; '' is the agent's own. */
+  readonly views: () => ReadonlyMap<string, Views>
+  /** Opens the views of a datacenter. */
+  readonly open: (datacenter: string) => Views
+  /** Undefined if ACLs are disabled. */
+  readonly permissions: RemoteTokenResolver | undefined
+  readonly dnsToken: () => string
+  readonly clock: Clock
+  readonly log: Logger
+}
+
+/** Milliseconds between checks, between writes of changes, and between writes that only update the time. */
+const intervalMs = { check: 1000, changed: 10_000, unchanged: 600_000 }
+
+/** A large file is written less often, so that the average stays below this rate. */
+const bytesPerMs = 100
+
+/** Persists a client agent's DNS views, so that it can answer after a restart during an outage. */
+export class PersistedViews {
+  readonly #deps: PersistedViewsDeps
+  readonly #file: string
+  readonly #failures: DeduplicatingLog
+  readonly #closed = closingController()
+  #running: Promise<void> = Promise.resolve()
+  /** What the file has, when it was written, and when the next change may be. */
+  #written = { state: '', at: 0, nextAt: 0 }
+  #restored: { readonly verdict: unknown; readonly at: number } | undefined
+  #isDiscarded = false
+
+  constructor(deps: PersistedViewsDeps) {
+    this.#deps = deps
+    this.#file = path.join(deps.dataDir, 'dns-views.jsonl')
+    this.#failures = new DeduplicatingLog(deps.log, deps.clock)
+  }
+
+  /** Restores the views from the file if they may be served, and starts to write changes. */
+  start(): void {
+    try {
+      const text = readSmallFile(this.#file, maxViewsFileBytes)
+      if (text !== undefined) this.#restore(decodeViewsFile(text))
+    } catch (error) {
+      this.#deps.log.warn('ignoring the persisted DNS views', { file: this.#file, error: errorMessage(error) })
+    }
+    this.#running = this.#run()
+  }
+
+  /** Deletes the file from now on. An agent that has left may join another cluster next. */
+  discard(): void {
+    this.#isDiscarded = true
+  }
+
+  async close(): Promise<void> {
+    this.#closed.abort()
+    await this.#running
+    await this.#write(this.#state())
+  }
+
+  #restore({ nodeId, datacenter, token, datacenters }: ViewsFile): void {
+    const { permissions, dnsToken, open, clock } = this.#deps
+    const recent = datacenters.filter(({ currentAt }) => Math.abs(clock.now() - currentAt) <= maxRestoredAgeMs)
+    const own = recent.find(({ name }) => name === '')
+    if (own === undefined || nodeId !== this.#deps.nodeId || datacenter !== this.#deps.datacenter) return
+    if (permissions !== undefined) {
+      if (!permissions.extendsCache || token?.hash !== hashOf(dnsToken())) return
+      permissions.restore(dnsToken(), token)
+      this.#restored = { verdict: token, at: own.currentAt }
+    }
+    for (const { name, currentAt, views } of recent)
+      open(name).restore([...views], Math.max(0, clock.now() - currentAt))
+  }
+
+  async #run(): Promise<void> {
+    const { clock, permissions, dnsToken } = this.#deps
+    const { signal } = this.#closed
+    for (;;) {
+      await pause(clock, intervalMs.check, signal)
+      if (signal.aborted) return
+      const [state, now] = [this.#state(), clock.monotonic()]
+      const isDue = now - this.#written.at >= intervalMs.unchanged
+      // The agent's own services need the token too, even if DNS has had no query yet.
+      if (state === 'unresolved' || this.#restoredAt() < Infinity || isDue) void permissions?.lookUp(dnsToken())
+      if (state === this.#written.state ? isDue : state === 'none' || now >= this.#written.nextAt)
+        await this.#write(state)
+    }
+  }
+
+  /** Returns a string that changes with the content. `none`: there must be no file. `unresolved`: it is unknown. */
+  #state(): string {
+    const { permissions, dnsToken, views } = this.#deps
+    const verdict = permissions?.lastVerdict(dnsToken())
+    if (this.#isDiscarded || verdict === 'invalid' || permissions?.extendsCache === false) return 'none'
+    if (permissions !== undefined && verdict === undefined) return 'unresolved'
+    const revisions = [...views().values()].map(({ store }) => store.revision)
+    return [hashOf(dnsToken()), permissions?.authorizerOf(dnsToken())?.fingerprint, ...revisions].join()
+  }
+
+  async #write(state: string): Promise<void> {
+    const now = this.#deps.clock.monotonic()
+    if (state === 'unresolved') return
+    const content = state === 'none' ? undefined : this.#content()
+    // The first view after a start is worth writing at once.
+    const hasViews = [...this.#deps.views().values()].some(({ store }) => store.size > 0)
+    this.#written = { state, at: now, nextAt: hasViews ? now + intervalMs.changed : now }
+    try {
+      if (content === undefined || (!hasViews && content.token === undefined)) await rm(this.#file, { force: true })
+      else {
+        const text = await encodeViewsFile(content)
+        this.#written.nextAt += text.length / bytesPerMs
+        await replaceFile(this.#file, text)
+      }
+      this.#failures.over()
+    } catch (error) {
+      this.#written = { state: '', at: now, nextAt: now + intervalMs.changed }
+      const fields = { file: this.#file, error: errorMessage(error) }
+      this.#failures.tell('warn', 'failed to persist the DNS views; retrying', errorMessage(error), fields)
+    }
+  }
+
+  /** Returns when the restored verdict on the token was current, or Infinity if it is not in use. */
+  #restoredAt(): number {
+    const { verdict, at = Infinity } = this.#restored ?? {}
+    return verdict === this.#deps.permissions?.lastVerdict(this.#deps.dnsToken()) ? at : Infinity
+  }
+
+  #content(): ViewsFile {
+    const { nodeId, datacenter, permissions, dnsToken, views, clock } = this.#deps
+    const verdict = permissions?.lastVerdict(dnsToken())
+    const latest = this.#restoredAt()
+    return {
+      nodeId,
+      datacenter,
+      ...(typeof verdict === 'object' && { token: { ...verdict, hash: hashOf(dnsToken()) } }),
+      datacenters: [...views()].map(([name, open]) => ({
+        name,
+        currentAt: Math.min(latest, Math.round(clock.now() - (open.store.size === 0 ? 0 : open.age()))),
+        views: open.save(),
+      })),
+    }
+  }
+}
+
+const hashOf = (secret: string): string => createHash('sha256').update(secret).digest('hex')

@@ -1,0 +1,301 @@
+import { randomUUID } from 'node:crypto'
+import type { Timer } from '../../../lib/async/clock.js'
+import { closingController } from '../../../lib/async/closing-controller.js'
+import { deferred, type Deferred } from '../../../lib/async/deferred.js'
+import { pause } from '../../../lib/async/pause.js'
+import { retryDelay } from '../../../lib/async/retry-delay.js'
+import { waitAtMost } from '../../../lib/async/wait-at-most.js'
+import { fieldsOf } from '../../../lib/data/plain-data.js'
+import { errorCode, errorMessage } from '../../../lib/errors.js'
+import { staleAfterMs } from '../../membership/quorum.js'
+import { isUnreachable } from '../../rpc/index.js'
+import { findCurrentServer } from '../server-age.js'
+import {
+  readStatus,
+  readUpdate,
+  viewKey,
+  viewMethods,
+  type StreamStatus,
+  type ViewRequest,
+  type ViewUpdate,
+} from './view-messages.js'
+import type { ViewsOptions } from './views-types.js'
+
+/** How long a stream may take to open, and a query waits for a server, in ms. Shorter than resolver timeouts. */
+export const timeoutMs = 2000
+const retryMs = { min: 100, max: 3000 }
+/**
+ * A stream is given up after this many status intervals without a line. The number doubles for streams that never got
+ * going, because a large view on a slow link takes longer.
+ */
+const patience = { min: 2.5, max: 40 }
+
+/** The cache that a feed fills. */
+export interface FeedTarget {
+  /** The requests for all views. */
+  requests(): readonly ViewRequest[]
+  isEmpty(): boolean
+  /** Returns false if it ignored the update, because it has newer data than a stale server. */
+  apply(update: ViewUpdate, isServerStale: boolean): boolean
+  /** Called after each attempt to find a server. */
+  failed(): void
+}
+
+interface Stream {
+  readonly id: string
+  readonly address: string
+  readonly end: AbortController
+  statuses: number
+  status: StreamStatus
+  lastLineAt: number
+  /** Whether the cache has ignored data from it. */
+  isIgnored: boolean
+  isSearching: boolean
+  watchdog: Timer
+  readonly barriers: Map<number, Deferred<boolean>>
+}
+
+/** Streams views from one server at a time, leaves a server that is silent or stale, and knows the age of the data. */
+export class ViewFeed {
+  readonly #options: ViewsOptions
+  readonly #target: FeedTarget
+  readonly #closing = closingController()
+  readonly #add = new Map<string, ViewRequest>()
+  #remove: ViewRequest[] = []
+  #stream: Stream | undefined
+  /** When the data was last known to be current, in monotonic ms. */
+  #currentAt = -Infinity
+  /** The server to try first, and the one to try last. */
+  #preferred: string | undefined
+  #avoided: string | undefined
+  #patience = patience.min
+  #running = false
+  #flushing = false
+  #failures = 0
+  #triedAt = -Infinity
+  #wake = new AbortController()
+  #barriers = 0
+  #lastBarrier: Promise<boolean> = Promise.resolve(true)
+  #nextBarrier: Promise<boolean> | undefined
+
+  constructor(options: ViewsOptions, target: FeedTarget) {
+    this.#options = options
+    this.#target = target
+  }
+
+  /** Milliseconds since the data was last known to be current; Infinity if it never was. */
+  get age(): number {
+    const stream = this.#stream
+    const isCurrent = stream?.status.age === 0 && this.#currentAt === stream.lastLineAt
+    return isCurrent ? 0 : Math.max(1, this.#options.clock.monotonic() - this.#currentAt)
+  }
+
+  /** Sets the age of data that did not come from a stream. */
+  set age(ms: number) {
+    this.#currentAt = this.#options.clock.monotonic() - ms
+  }
+
+  add(request: ViewRequest): void {
+    this.#add.set(viewKey(request), request)
+    this.#work()
+  }
+
+  remove(request: ViewRequest): void {
+    this.#add.delete(viewKey(request))
+    if (this.#stream === undefined) return
+    this.#remove.push({ ...request, index: 0, token: '' })
+    this.#work()
+  }
+
+  /** Tries the servers before the retry delay is over, but not more often than the minimum delay. */
+  hurry(): void {
+    if (this.#options.clock.monotonic() - this.#triedAt >= retryMs.min) this.#wake.abort()
+  }
+
+  /** Closes the stream. Another opens if there are views. */
+  renew(): void {
+    this.#stream?.end.abort()
+  }
+
+  /** See {@link Views.barrier}. Callers that arrive during one barrier share the next. */
+  barrier(): Promise<boolean> {
+    this.#nextBarrier ??= this.#lastBarrier.then(() => {
+      this.#nextBarrier = undefined
+      return (this.#lastBarrier = this.#requestBarrier())
+    })
+    return this.#nextBarrier
+  }
+
+  close(): void {
+    this.#closing.abort()
+    this.#wake.abort()
+    this.renew()
+  }
+
+  #work(): void {
+    if (!this.#running) void this.#run()
+    else void this.#flush()
+  }
+
+  async #run(): Promise<void> {
+    const { servers, clock } = this.#options
+    const { signal } = this.#closing
+    this.#running = true
+    while (!signal.aborted && !this.#target.isEmpty()) {
+      const rank = (address: string): number => Number(address === this.#avoided) - Number(address === this.#preferred)
+      for (const address of servers.addresses().toSorted((a, b) => rank(a) - rank(b))) {
+        if (this.#closing.signal.aborted || (await this.#runStream(address))) break
+      }
+      this.#triedAt = clock.monotonic()
+      this.#target.failed()
+      this.#wake = new AbortController()
+      if (!this.#closing.signal.aborted) await pause(clock, retryDelay(retryMs, ++this.#failures), this.#wake.signal)
+    }
+    if (this.#target.isEmpty()) this.#currentAt = -Infinity
+    this.#running = false
+  }
+
+  /** Runs one stream until it closes. Resolves to whether it ever opened. */
+  async #runStream(address: string): Promise<boolean> {
+    const { rpc, servers, clock, log } = this.#options
+    const end = new AbortController()
+    const stream: Stream = {
+      ...{ id: randomUUID(), address, end, statuses: 0, status: { age: Infinity, next: 0 }, lastLineAt: 0 },
+      ...{ isIgnored: false, isSearching: false, barriers: new Map() },
+      watchdog: clock.after(timeoutMs, () => {
+        end.abort(silent)
+      }),
+    }
+    this.#stream = stream
+    this.#add.clear()
+    this.#remove = []
+    try {
+      const request = { ...this.#request(stream, this.#target.requests(), []), withStatus: true }
+      const receive = (line: unknown): void => {
+        this.#receive(stream, line)
+      }
+      await rpc.stream(address, viewMethods.stream, request, receive, end.signal)
+    } catch (error) {
+      if (!this.#closing.signal.aborted) {
+        log.debug('view stream closed', { server: address, error: errorMessage(error) })
+        if (!end.signal.aborted || end.signal.reason === silent) this.#avoided = address
+        if (isUnreachable(error) || end.signal.reason === silent) servers.failed?.(address)
+      }
+    }
+    // An older server sends no status, so its data counts as current until the stream ends.
+    if (this.age === 0 && stream.status.next === Infinity) this.#currentAt = clock.monotonic()
+    stream.watchdog.cancel()
+    for (const barrier of stream.barriers.values()) barrier.resolve(false)
+    this.#stream = undefined
+    return stream.statuses > 0
+  }
+
+  #receive(stream: Stream, line: unknown): void {
+    const now = this.#options.clock.monotonic()
+    const wasCurrent = this.age === 0
+    stream.lastLineAt = now
+    if ('hello' in fieldsOf(line)) {
+      this.#onStatus(stream, readStatus(line), now)
+      return
+    }
+    const { age } = stream.status
+    if (wasCurrent) this.#currentAt = now
+    if (!this.#target.apply(readUpdate(line), age > 0)) stream.isIgnored = true
+    else if (age > 0) this.#currentAt = Math.min(this.#currentAt, now - age)
+  }
+
+  #onStatus(stream: Stream, status: StreamStatus, now: number): void {
+    const isFirst = stream.statuses++ === 0
+    const isOlderServer = status.next === Infinity
+    stream.status = status
+    if (status.age === 0 && stream.isIgnored) {
+      stream.end.abort()
+      return
+    }
+    // The first status precedes the views, so it says nothing about those that are already here.
+    if (!isFirst || isOlderServer || this.#currentAt === -Infinity)
+      this.#currentAt = Math.max(this.#currentAt, now - status.age)
+    if (!isFirst || isOlderServer) this.#failures = 0
+    if (stream.statuses > 3) this.#patience = patience.min
+    if (status.barrier !== undefined) stream.barriers.get(status.barrier)?.resolve(true)
+    if (isFirst) {
+      stream.watchdog.cancel()
+      if (!isOlderServer) this.#watch(stream)
+      this.#preferred = undefined
+      void this.#flush()
+    } else if (status.age >= staleAfterMs && stream.statuses > 2) void this.#findBetterServer(stream)
+  }
+
+  #watch(stream: Stream): void {
+    const { clock } = this.#options
+    const left = stream.lastLineAt + stream.status.next * this.#patience - clock.monotonic()
+    if (left > 0) {
+      stream.watchdog = clock.after(left, () => {
+        this.#watch(stream)
+      })
+      return
+    }
+    if (stream.statuses <= 3) this.#patience = Math.min(patience.max, 2 * this.#patience)
+    stream.end.abort(silent)
+  }
+
+  async #findBetterServer(stream: Stream): Promise<void> {
+    if (stream.isSearching) return
+    stream.isSearching = true
+    const others = this.#options.servers.addresses().filter(address => address !== stream.address)
+    const { current } = await findCurrentServer(this.#options, others)
+    stream.isSearching = false
+    if (current === undefined || this.#stream !== stream || stream.status.age === 0) return
+    this.#preferred = current
+    stream.end.abort()
+  }
+
+  /** Sends pending view additions and removals to the server. */
+  async #flush(): Promise<void> {
+    if (this.#flushing) return
+    this.#flushing = true
+    // Batch the requests made in the same tick.
+    await Promise.resolve()
+    for (let stream = this.#stream; stream !== undefined && this.#canFlush(stream); stream = this.#stream) {
+      const request = this.#request(stream, [...this.#add.values()], this.#remove)
+      this.#add.clear()
+      this.#remove = []
+      try {
+        await this.#options.rpc.call(stream.address, viewMethods.want, request, { signal: stream.end.signal })
+      } catch (error) {
+        this.#options.log.debug('failed to request views', { server: stream.address, error: errorMessage(error) })
+        // The next stream requests all views anyway.
+        stream.end.abort()
+      }
+    }
+    this.#flushing = false
+  }
+
+  #canFlush({ statuses, end }: Stream): boolean {
+    return statuses > 0 && !end.signal.aborted && this.#add.size + this.#remove.length > 0
+  }
+
+  async #requestBarrier(): Promise<boolean> {
+    const { rpc, clock, datacenter = '' } = this.#options
+    const stream = this.#stream
+    if (stream === undefined || stream.status.age >= staleAfterMs) return false
+    const [barrier, confirmed] = [++this.#barriers, deferred<boolean>()]
+    stream.barriers.set(barrier, confirmed)
+    const request = { stream: stream.id, datacenter, barrier }
+    rpc.call(stream.address, viewMethods.barrier, request, { timeout: timeoutMs }).catch((error: unknown) => {
+      // An older server can offer no more than an open stream.
+      confirmed.resolve(errorCode(error) === 'CLUSTER_UNKNOWN_METHOD')
+    })
+    const isConfirmed = await waitAtMost(clock, timeoutMs, confirmed.promise)
+    stream.barriers.delete(barrier)
+    return isConfirmed === true
+  }
+
+  #request({ id }: Stream, add: readonly ViewRequest[], remove: readonly ViewRequest[]): object {
+    const { datacenter, pace } = this.#options
+    return { stream: id, add, remove, pace: pace?.(), ...(datacenter !== undefined && { datacenter }) }
+  }
+}
+
+/** The reason with which a stream is closed when its server has stopped sending. */
+const silent = new Error('the server is silent')

@@ -1,0 +1,76 @@
+import { nextTurn } from '../../../lib/async/next-turn.js'
+import { fieldsOf } from '../../../lib/data/plain-data.js'
+import { MessageReader } from '../../rpc/index.js'
+import { readDescribed, type DescribedToken } from '../token-resolver.js'
+import { isExact, readUpdate } from './view-messages.js'
+import type { SavedView } from './views-types.js'
+
+/** Size limit of the file. The least recently used views are left out. */
+export const maxViewsFileBytes = 16 * 1024 * 1024
+/** Bytes encoded per event loop turn. */
+const bytesPerTurn = 512 * 1024
+
+/** The DNS views of a client agent on disk: one line of JSON with all but the views, then one line for each view. */
+export interface ViewsFile {
+  /** The agent that wrote it. */
+  readonly nodeId: string
+  readonly datacenter: string
+  /** With ACLs, the SHA-256 of the DNS token and a server's last verdict on it. */
+  readonly token?: DescribedToken & { readonly hash: string }
+  readonly datacenters: readonly {
+    /** '' for the agent's own. */
+    readonly name: string
+    /** When its views were last known to be current, in Unix ms. */
+    readonly currentAt: number
+    readonly views: Iterable<SavedView>
+  }[]
+}
+
+export async function encodeViewsFile({ datacenters, ...head }: ViewsFile): Promise<string> {
+  const lines = [
+    JSON.stringify({ ...head, datacenters: datacenters.map(({ name, currentAt }) => ({ name, currentAt })) }),
+  ]
+  let bytes = Buffer.byteLength(lines[0] ?? '') + 1
+  let pauseAt = bytesPerTurn
+  for (const { name: datacenter, views } of datacenters) {
+    for (const view of views) {
+      const line = JSON.stringify({ datacenter, ...view, index: 0 })
+      const size = Buffer.byteLength(line) + 1
+      if (bytes + size <= maxViewsFileBytes) {
+        lines.push(line)
+        bytes += size
+      }
+      pauseAt -= size
+      if (pauseAt > 0) continue
+      pauseAt = bytesPerTurn
+      await nextTurn()
+    }
+  }
+  return `${lines.join('\n')}\n`
+}
+
+/** @throws if the text is not such a file */
+export function decodeViewsFile(text: string): ViewsFile {
+  const [first, ...lines] = text
+    .trimEnd()
+    .split('\n')
+    .map((line): unknown => JSON.parse(line))
+  const head = new MessageReader(first, 'the first line')
+  const views = lines.map(line => ({ datacenter: fieldsOf(line).datacenter, ...readUpdate(line) }))
+  return {
+    nodeId: head.text('nodeId'),
+    datacenter: head.text('datacenter'),
+    ...(head.has('token') && {
+      token: { ...readDescribed(fieldsOf(first).token), hash: head.object('token').text('hash') },
+    }),
+    datacenters: head.list('datacenters', 1024, value => {
+      const one = new MessageReader(value, 'a datacenter')
+      const name = one.text('name')
+      return {
+        name,
+        currentAt: one.number('currentAt'),
+        views: views.filter(({ datacenter, kind }) => datacenter === name && !isExact(kind)),
+      }
+    }),
+  }
+}

@@ -1,0 +1,83 @@
+import t from 'tap'
+import { ServerMonitor } from '../../../src/cluster/client/server-monitor.js'
+import { upstreams } from '../../../src/cluster/index.js'
+import type { RpcClient } from '../../../src/cluster/rpc/index.js'
+import { unreachable } from '../../../src/cluster/rpc/unreachable.js'
+import { pause } from '../../../src/lib/async/pause.js'
+import { MusterError } from '../../../src/lib/errors.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { RecordingLog } from '../../support/recording-log.js'
+
+type State = 'current' | 'stale' | 'dark' | 'older'
+
+function monitored(states: Record<string, State>, waiting: readonly string[]) {
+  const clock = new FakeClock()
+  const interrupted = new Set<string>()
+  const rpc: Pick<RpcClient, 'call' | 'longPolls' | 'interrupt'> = {
+    call: async (address, _method, _body, { timeout = 0 } = {}) => {
+      if (states[address] === 'older') throw new MusterError('CLUSTER_UNKNOWN_METHOD', 'unknown')
+      if (states[address] !== 'dark') return { age: states[address] === 'stale' ? 2000 : 0 }
+      await pause(clock, timeout)
+      throw unreachable(address, true, new Error('timeout'))
+    },
+    longPolls: () => waiting,
+    interrupt: address => interrupted.add(address),
+  }
+  const monitor = new ServerMonitor({
+    ranked: () => ['a', 'b', 'c'],
+    rpc,
+    members: () => 5,
+    clock,
+    log: new RecordingLog(),
+  })
+  monitor.start()
+  return { clock, monitor, interrupted }
+}
+
+const cases: readonly [states: readonly [State, State, State], waiting: string[], first: string, moved: string[]][] = [
+  [['current', 'stale', 'dark'], ['a'], 'a', []],
+  [['stale', 'current', 'current'], ['a'], 'b', ['a']],
+  [['dark', 'dark', 'current'], ['a'], 'c', ['a']],
+  [['stale', 'older', 'older'], ['a'], 'b', ['a']],
+  [['current', 'stale', 'current'], ['a', 'b'], 'a', ['b']],
+  [['stale', 'stale', 'dark'], ['a'], 'a', []],
+  [['dark', 'stale', 'dark'], ['a'], 'a', []],
+  [['dark', 'dark', 'dark'], ['a'], 'a', []],
+]
+for (const [[a, b, c], waiting, first, moved] of cases) {
+  void t.test(
+    `servers ${a}, ${b}, ${c} with blocking queries at ${waiting.join()}: requests go to ${first}`,
+    async t => {
+      const states: Record<string, State> = { a, b, c }
+      const { clock, monitor, interrupted } = monitored(states, waiting)
+      await clock.advance(4000)
+      t.strictSame([monitor.addresses()[0], [...interrupted]], [first, moved])
+      t.equal(
+        monitor.isDown,
+        [a, b, c].every(state => state === 'dark'),
+      )
+      Object.assign(states, { a: 'current', b: 'current', c: 'current' })
+      await clock.advance(5000)
+      t.strictSame([monitor.addresses(), monitor.isDown], [['a', 'b', 'c'], false], 'and back when the fault ends')
+      monitor.close()
+    },
+  )
+}
+
+void t.test('a blocking query outlasts a restart of every server, but dead ones are tried only once', async t => {
+  for (const [wait, expected] of [
+    [60_000, 'a b a b a'],
+    [3000, 'a b'],
+  ] as const) {
+    const clock = new FakeClock()
+    const tried: string[] = []
+    const ask = async (address: string): Promise<never> => {
+      tried.push(address)
+      await clock.advance(wait)
+      throw unreachable(address, true, new Error('closed'))
+    }
+    const route = upstreams({ ask } as unknown as RpcClient, { addresses: () => ['a', 'b'] }, clock)
+    await route.ask({ method: 'GET', target: '/v1/kv/a?index=1' }, new AbortController().signal)
+    t.equal(tried.join(' '), expected)
+  }
+})

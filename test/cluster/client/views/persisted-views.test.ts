@@ -1,0 +1,129 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import { PersistedViews, RemoteTokenResolver } from '../../../../src/cluster/index.js'
+import { MusterError } from '../../../../src/lib/errors.js'
+import { RecordingLog } from '../../../support/recording-log.js'
+import { temporaryDirectory } from '../../../support/temporary-directory.js'
+import { until } from '../../../support/until.js'
+import { pass } from '../../membership/samples.js'
+import { viewServers } from './servers.js'
+
+interface Run {
+  readonly token?: string
+  readonly nodeId?: string
+  readonly datacenter?: string
+  readonly downPolicy?: 'extend-cache' | 'deny' | 'allow'
+}
+
+const secret = 'the-dns-token'
+const hour = 3_600_000
+
+/** An agent that has answered `db`, and can be started again on its data directory. */
+async function agentWithView(t: Test, first: Run = { token: secret }) {
+  const servers = await viewServers(t)
+  const { clock, network } = servers
+  const dataDir = temporaryDirectory(t)
+  const tokenServer: { error?: Error } = {}
+  const call = () =>
+    tokenServer.error ? Promise.reject(tokenServer.error) : Promise.resolve({ defaultPolicy: 'allow', parts: [] })
+  const start = async ({ token, nodeId = 'id', datacenter = 'dc1', downPolicy = 'extend-cache' }: Run) => {
+    const { views, lookUp } = await servers.client()
+    const options = { pool: { call }, ttl: 30_000, downPolicy, defaultPolicy: 'deny', clock } as const
+    const permissions = token === undefined ? undefined : new RemoteTokenResolver(options)
+    const log = new RecordingLog()
+    const persisted = new PersistedViews({
+      ...{ dataDir, nodeId, datacenter, permissions, clock, log },
+      ...{ views: () => new Map([['', views]]), open: () => views, dnsToken: () => token ?? '' },
+    })
+    persisted.start()
+    const stop = async (): Promise<void> => {
+      await persisted.close()
+      views.close()
+    }
+    t.teardown(stop)
+    return { views, lookUp, permissions, persisted, log, stop }
+  }
+  const agent = await start(first)
+  await agent.lookUp()
+  const outage = (): void => {
+    tokenServer.error = new MusterError('CLUSTER_UNREACHABLE', 'no server')
+    for (const host of ['a', 'b']) network.cut('client', host)
+  }
+  return { ...servers, agent, start, outage, tokenServer, file: path.join(dataDir, 'dns-views.jsonl') }
+}
+
+for (const [name, before, after, expected] of [
+  ['without ACLs', {}, {}, '10.0.0.1'],
+  ['with the same token', { token: secret }, { token: secret }, '10.0.0.1'],
+  ['with another token', { token: secret }, { token: 'other' }, undefined],
+  ['with ACLs enabled since', {}, { token: '' }, undefined],
+  ['with down_policy deny', { token: secret }, { token: secret, downPolicy: 'deny' }, undefined],
+  ['with down_policy allow', { token: secret }, { token: secret, downPolicy: 'allow' }, undefined],
+  ['as another node', {}, { nodeId: 'other' }, undefined],
+  ['in another datacenter', {}, { datacenter: 'dc2' }, undefined],
+] as const) {
+  void t.test(`after a restart during an outage ${name}, the view is ${expected ? 'served' : 'gone'}`, async t => {
+    const { agent, start, outage } = await agentWithView(t, before)
+    outage()
+    await agent.stop()
+    t.equal(await (await start(after)).lookUp(), expected)
+  })
+}
+
+void t.test('the file is written while the agent runs, is private, and has no secret', async t => {
+  const { clock, file } = await agentWithView(t)
+  await until('the view is on disk', async () => {
+    await clock.advance(1000)
+    return fs.readFileSync(file, 'utf8').includes('10.0.0.1')
+  })
+  t.equal(fs.statSync(file).mode & 0o777, 0o600)
+  t.notMatch(fs.readFileSync(file, 'utf8'), secret)
+})
+
+void t.test('a restored view keeps its age over restarts, and ends after 24 hours', async t => {
+  const { clock, agent, start, outage } = await agentWithView(t)
+  outage()
+  await agent.stop()
+  await clock.advance(12 * hour)
+  await (await start({ token: secret })).stop()
+  await clock.advance(12 * hour - 20_000)
+  const third = await start({ token: secret })
+  t.equal(await third.lookUp(), '10.0.0.1')
+  t.ok(third.views.age() > 23.9 * hour)
+  await pass(clock, 20_000)
+  t.equal(await third.lookUp(), undefined)
+  await third.stop()
+  t.equal((await start({ token: secret })).permissions?.lastVerdict(secret), undefined, 'and so does the token')
+})
+
+void t.test('with a server, the first answer after a restart is current', async t => {
+  const { agent, start, a } = await agentWithView(t)
+  await agent.stop()
+  await a.move('10.0.0.2')
+  t.equal(await (await start({ token: secret })).lookUp(), '10.0.0.2')
+})
+
+for (const reason of ['a denial', 'a leave'] as const) {
+  void t.test(`${reason} deletes the file`, async t => {
+    const { agent, start, tokenServer, file } = await agentWithView(t)
+    await agent.stop()
+    t.ok(fs.existsSync(file))
+    const { permissions, persisted, stop } = await start({ token: secret })
+    tokenServer.error = new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 })
+    if (reason === 'a denial') await permissions?.refresh(secret)
+    else persisted.discard()
+    await stop()
+    t.notOk(fs.existsSync(file))
+  })
+}
+
+void t.test('a damaged file is reported and ignored', async t => {
+  const { agent, start, outage, file } = await agentWithView(t, {})
+  outage()
+  await agent.stop()
+  fs.truncateSync(file, fs.statSync(file).size - 20)
+  const { lookUp, log } = await start({})
+  t.equal(await lookUp(), undefined)
+  t.strictSame(log.messages('warn'), ['ignoring the persisted DNS views'])
+})

@@ -1,0 +1,105 @@
+import t from 'tap'
+import { Authorizer, unrestrictedCaller } from '../../../../src/acl/policy/index.js'
+import { MusterError } from '../../../../src/lib/errors.js'
+import { pass } from '../../membership/samples.js'
+import { viewServers } from './servers.js'
+
+for (const fault of ['is cut off from the others', 'stops responding'] as const) {
+  void t.test(`views leave a server that ${fault} within 5 s`, async t => {
+    const { clock, network, a, b, client } = await viewServers(t)
+    const { views, lookUp } = await client()
+    t.equal(await lookUp(), '10.0.0.1')
+    if (fault === 'stops responding') network.cut('client', 'a')
+    else a.state.staleSince = clock.monotonic()
+    await b.move('10.0.0.2')
+    await pass(clock, 4800)
+    t.strictSame([await lookUp(), views.age()], ['10.0.0.2', 0])
+  })
+}
+
+void t.test('while every server is stale, views stay where they are and have the age of their server', async t => {
+  const { clock, a, b, client } = await viewServers(t)
+  const { views, lookUp } = await client()
+  await lookUp()
+  const since = (a.state.staleSince = b.state.staleSince = clock.monotonic())
+  await pass(clock, 60_000)
+  t.ok(Math.abs(views.age() - (clock.monotonic() - since)) <= 10, `age ${views.age()}`)
+  t.strictSame([a.hub.size.streams, b.hub.size.streams], [1, 0])
+  t.equal(await views.barrier(), false)
+  a.state.staleSince = undefined
+  await pass(clock, 1000)
+  t.equal(views.age(), 0)
+})
+
+void t.test('the age counts from the last line of a stream that went silent', async t => {
+  const { clock, network, client } = await viewServers(t)
+  const { views, lookUp } = await client()
+  await lookUp()
+  for (const host of ['a', 'b']) network.cut('client', host)
+  await pass(clock, 30_000)
+  t.ok(views.age() >= 30_000 && views.age() <= 31_200, `age ${views.age()}`)
+  t.equal(await lookUp(), '10.0.0.1')
+})
+
+void t.test('a stale server does not replace newer data, until it has caught up', async t => {
+  const { clock, network, a, b, client } = await viewServers(t)
+  b.state.staleSince = clock.monotonic()
+  const { views, lookUp } = await client()
+  await a.move('10.0.0.2')
+  t.equal(await lookUp(), '10.0.0.2')
+  network.cut('client', 'a')
+  await pass(clock, 20_000)
+  t.strictSame([b.hub.size.streams, await lookUp()], [1, '10.0.0.2'])
+  t.ok(views.age() >= 20_000)
+  for (const address of ['10.0.0.2', '10.0.0.3']) await b.move(address)
+  b.state.staleSince = undefined
+  await pass(clock, 5000)
+  t.strictSame([await lookUp(), views.age()], ['10.0.0.3', 0])
+})
+
+void t.test('a new view from a stale server is as old as that server says', async t => {
+  const { clock, a, b, client } = await viewServers(t)
+  a.state.staleSince = b.state.staleSince = clock.monotonic() - 3_600_000
+  const { views, lookUp } = await client()
+  t.equal(await lookUp(), '10.0.0.1')
+  t.ok(views.age() >= 3_600_000)
+})
+
+void t.test('a denied view is requested again', async t => {
+  const token = { exists: false }
+  const callerOf = () => {
+    if (!token.exists) throw new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 })
+    return unrestrictedCaller
+  }
+  const { lookUp } = await (await viewServers(t, { callerOf })).client()
+  t.equal(await lookUp(), undefined)
+  token.exists = true
+  t.equal(await lookUp(), '10.0.0.1')
+})
+
+void t.test('a server that cannot resolve the token does not empty a view', async t => {
+  const token = { caller: unrestrictedCaller }
+  const { clock, client } = await viewServers(t, { callerOf: () => token.caller })
+  const { views, lookUp } = await client()
+  await lookUp()
+  token.caller = {
+    ...unrestrictedCaller,
+    unrestricted: false,
+    authorizer: new Authorizer([], 'deny'),
+    unresolved: true,
+  }
+  views.renew()
+  await pass(clock, 10_000)
+  t.equal(await lookUp(), '10.0.0.1')
+  t.ok(views.age() >= 10_000, 'and the view is not called current')
+})
+
+void t.test('a flood of names during an outage does not push out the views that have content', async t => {
+  const { clock, network, client } = await viewServers(t)
+  const { views, lookUp } = await client({ maxViews: 5 })
+  await lookUp()
+  for (const host of ['a', 'b']) network.cut('client', host)
+  await pass(clock, 5000)
+  for (let i = 0; i < 20; i++) void views.ready('service', `made-up-${i}`)
+  t.equal(await lookUp(), '10.0.0.1')
+})
