@@ -18,6 +18,7 @@ import { LockedDirectory } from './data/locked-directory.js'
 import { EtcdCompactor } from './data/compactor.js'
 import { KnownMembers } from './data/known-members.js'
 import type { EtcdProcessOptions } from './options.js'
+import { withStreamClosing } from './peers/close-streams.js'
 import { PeerCredentials } from './peers/peer-credentials.js'
 import { sameKeys, type PeerSecurity } from './peers/peer-security.js'
 import { Renumbering } from './peers/renumbering.js'
@@ -74,13 +75,14 @@ class EtcdChild implements EtcdProcess {
     const held = new LockedDirectory(directory, clock, log)
     const connection = { endpoints: [this.endpoint] }
     const prober = openEtcdAdmin(connection, { timeout: milliseconds(probeTimeoutMs) })
-    this.admin = withStartupFallback(openEtcdAdmin(connection), {
+    const admin = withStartupFallback(openEtcdAdmin(connection), {
       isWaiting: () => this.state === 'starting',
       restored: () => held.heard?.restored,
       peerAnswer: () => probes.askPeerPort(),
       version: () => effects.version,
       directory,
     })
+    this.admin = withStreamClosing(admin, credentials)
     const compactor = new EtcdCompactor({ admin: this.admin, quota: options.quotaBytes, clock, log, metrics })
     const probes = new EtcdProbes({
       options,
