@@ -1,18 +1,17 @@
-import type { Caller } from '../../acl/model/access.js'
 import type { Timer } from '../../lib/async/clock.js'
 import { roundTrip, type Coordinate } from '../../catalog/model/coordinate.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { DatacenterCoordinates } from '../coordinates/types.js'
 import { CoordinateEstimator, median } from '../coordinates/estimator.js'
-import { isTrusted, UntrustedServerLog, wanAccess, resolveWanCaller } from './trust.js'
 import type { Member, MemberStatus, ServerInfo } from '../types.js'
 import { DirectorySync } from './directory-sync.js'
+import { WanDiscovery } from './discovery.js'
 import { WanJoiner } from './wan-joiner.js'
 import { KnownServers, wanAddress, wanName, type KnownServer } from './known-servers.js'
 import { serverTags } from '../member-tags.js'
 import { wanMember } from '../member-entries.js'
-import { helloLimit, methods, readSelf, readWanHello, type WanHello, type WanPong } from './wan-messages.js'
+import { methods } from './wan-messages.js'
 import { Pings } from './pings.js'
 import { remoteQueries } from './remote-queries.js'
 import { Routes, infoOf } from './routes.js'
@@ -34,20 +33,19 @@ class WanNode implements Wan {
   readonly #localCoordinate: CoordinateEstimator
   readonly #pings: Pings
   readonly #directory: DirectorySync
+  readonly #discovery: WanDiscovery
   readonly #joining: WanJoiner
   readonly #routes: Routes
   readonly remote: Wan['remote']
   #timer: Timer | undefined
   #compared = -Infinity
   #leaving = false
-  readonly #untrusted: UntrustedServerLog
 
   constructor(options: WanOptions) {
     const { catalog, client, clock, directory, log, random, reconnectTimeout, self, server } = options
     const known = this.#known
     this.#options = options
     this.#localCoordinate = new CoordinateEstimator(random)
-    this.#untrusted = new UntrustedServerLog(log, clock)
     this.#pings = new Pings({
       self,
       known,
@@ -58,7 +56,7 @@ class WanNode implements Wan {
       random,
       log,
       heard: info => {
-        this.#learnFromSelf(info)
+        this.#discovery.learnFromSelf(info)
       },
     })
     this.#directory = new DirectorySync({
@@ -71,7 +69,16 @@ class WanNode implements Wan {
       confirm: one => this.#confirm(one),
       renewEvery: reconnectTimeout / 4,
     })
-    this.#joining = new WanJoiner({ options, clock, log, greet: address => this.#handshake(address) })
+    this.#discovery = new WanDiscovery({
+      options,
+      known,
+      directory: this.#directory,
+      token: () => this.#token,
+      coordinate: () => this.own,
+      isForeign: info => this.#isForeign(info),
+      isLeaving: () => this.#leaving,
+    })
+    this.#joining = new WanJoiner({ options, clock, log, greet: address => this.#discovery.handshake(address) })
     this.#routes = new Routes({
       known,
       client,
@@ -91,15 +98,6 @@ class WanNode implements Wan {
       log,
       nearest: () => this.datacenters().slice(1),
     })
-    server.handle(methods.hello, { ...wanAccess, bodyLimit: helloLimit }, async (body, caller) =>
-      this.#handleHello(body, await resolveWanCaller(caller)),
-    )
-    server.handle(methods.ping, wanAccess, async (body, caller) =>
-      this.#handlePing(body, await resolveWanCaller(caller)),
-    )
-    server.handle(methods.leave, wanAccess, async (body, caller) =>
-      this.#handleLeave(body, await resolveWanCaller(caller)),
-    )
   }
 
   get #token(): string {
@@ -275,120 +273,13 @@ class WanNode implements Wan {
     this.#directory.renew()
     if (now - this.#compared < timingMs.compare) return
     this.#compared = now
-    for (const datacenter of this.datacenters().slice(1)) void this.#compare(datacenter)
+    for (const datacenter of this.datacenters().slice(1)) void this.#discovery.exchange(datacenter)
   }
 
   #forget(known: KnownServer): void {
     this.#known.forget(known.info.id)
     this.#localCoordinate.forget(known.info.id)
     this.#directory.drop(known.info)
-  }
-
-  async #compare(datacenter: string): Promise<void> {
-    const living = this.#known.of(datacenter).filter(({ status, misses }) => status === 'alive' && misses === 0)
-    const one = living[Math.floor(this.#options.random() * living.length)]
-    if (one === undefined) return
-    try {
-      await this.#handshake(wanAddress(one.info))
-    } catch (error) {
-      this.#options.log.debug('failed to exchange server lists with another datacenter', {
-        server: wanName(one.info),
-        error: errorMessage(error),
-      })
-    }
-  }
-
-  /** Exchanges lists of known servers with one address. */
-  async #handshake(address: string): Promise<void> {
-    const response = readWanHello(
-      await this.#options.client.call(address, methods.hello, this.#hello(), { token: this.#token }),
-    )
-    this.#assertNoNameClash(response.self)
-    this.#learnFromSelf(response.self)
-    this.#learnFromPeer(response.servers)
-  }
-
-  #hello(): WanHello {
-    const others = this.#known
-      .all()
-      .filter(({ status }) => status !== 'left')
-      .map(infoOf)
-    return { self: this.#options.self(), servers: others }
-  }
-
-  #handleHello(body: unknown, caller: Caller | undefined): WanHello {
-    const { self, servers } = readWanHello(body)
-    this.#assertListening()
-    this.#assertNoNameClash(self)
-    const response = this.#hello()
-    if (isTrusted(caller)) {
-      this.#learnFromSelf(self)
-      this.#learnFromPeer(servers)
-    } else if (this.#known.get(self.id) === undefined) this.#untrusted.tell(self)
-    const sees = ({ name }: ServerInfo): boolean => caller?.authorizer.allows('node', 'read', name) === true
-    return { ...response, servers: response.servers.filter(sees) }
-  }
-
-  #handlePing(body: unknown, caller: Caller | undefined): WanPong {
-    this.#assertListening()
-    const self = readSelf(body)
-    if (isTrusted(caller)) this.#learnFromSelf(self)
-    return { self: this.#options.self(), coordinate: this.own }
-  }
-
-  #handleLeave(body: unknown, caller: Caller | undefined): undefined {
-    const known = this.#known.get(readSelf(body).id)
-    if (known === undefined || known.status === 'left' || !isTrusted(caller)) return
-    this.#known.mark(known, 'left', this.#options.clock.monotonic())
-    this.#directory.drop(known.info)
-    this.#options.log.info('WAN server left', { server: wanName(known.info) })
-  }
-
-  #assertListening(): void {
-    if (this.#leaving) throw new MusterError('CLUSTER_LEAVING', 'this server is leaving', { status: 503 })
-  }
-
-  /** @throws MusterError CLUSTER_WRONG_DATACENTER for a server of another datacenter with the same name as this one */
-  #assertNoNameClash(other: ServerInfo): void {
-    if (this.#isForeign(other) || this.#isOwn(other.id)) return
-    throw new MusterError(
-      'CLUSTER_WRONG_DATACENTER',
-      `server '${other.name}' belongs to a different datacenter that is also named '${other.datacenter}'`,
-      {
-        status: 400,
-        hint: 'servers of one datacenter join each other without -wan; two datacenters need two names',
-      },
-    )
-  }
-
-  #isOwn(id: string): boolean {
-    return id === this.#options.self().id || this.#options.lanServers().some(one => one.id === id)
-  }
-
-  /** Applies a server's description of itself. */
-  #learnFromSelf(info: ServerInfo): void {
-    const { clock, log, self } = this.#options
-    if (info.id === self().id || this.#leaving || info.ports.wan <= 0) return
-    if (!this.#isForeign(info) && !this.#isOwn(info.id)) return
-    const news = this.#known.learn(info, 'self', clock.monotonic())
-    if (news === 'refused') log.warn('ignoring a WAN server: too many servers', { server: wanName(info) })
-    if (news === 'new' || news === 'changed') {
-      log.info(news === 'new' ? 'WAN server joined' : 'WAN server recovered or moved', {
-        server: wanName(info),
-        address: wanAddress(info),
-      })
-      this.#directory.keep(info)
-    }
-  }
-
-  /** Applies second-hand server information. Local servers are learned only from the LAN members. */
-  #learnFromPeer(servers: readonly ServerInfo[]): void {
-    const now = this.#options.clock.monotonic()
-    for (const info of servers) {
-      if (info.ports.wan <= 0 || !this.#isForeign(info)) continue
-      const news = this.#known.learn(info, 'other', now)
-      if (news === 'new' || news === 'changed') this.#directory.keep(info)
-    }
   }
 }
 

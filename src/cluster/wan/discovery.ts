@@ -1,0 +1,150 @@
+import type { Caller } from '../../acl/model/access.js'
+import type { Coordinate } from '../../catalog/model/coordinate.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import type { ServerInfo } from '../types.js'
+import type { DirectorySync } from './directory-sync.js'
+import { wanAddress, wanName, type KnownServers } from './known-servers.js'
+import { infoOf } from './routes.js'
+import { isTrusted, UntrustedServerLog, wanAccess, resolveWanCaller } from './trust.js'
+import type { WanOptions } from './types.js'
+import { helloLimit, methods, readSelf, readWanHello, type WanHello, type WanPong } from './wan-messages.js'
+
+interface WanDiscoveryDeps {
+  readonly options: Pick<WanOptions, 'self' | 'lanServers' | 'server' | 'client' | 'clock' | 'random' | 'log'>
+  readonly known: KnownServers
+  readonly directory: DirectorySync
+  readonly token: () => string
+  readonly coordinate: () => Coordinate
+  readonly isForeign: (server: ServerInfo) => boolean
+  readonly isLeaving: () => boolean
+}
+
+/** Learns about WAN servers from their calls and by exchanging server lists with them. */
+export class WanDiscovery {
+  readonly #deps: WanDiscoveryDeps
+  readonly #untrusted: UntrustedServerLog
+
+  /** Registers the RPC handlers. */
+  constructor(deps: WanDiscoveryDeps) {
+    const { clock, log, server } = deps.options
+    this.#deps = deps
+    this.#untrusted = new UntrustedServerLog(log, clock)
+    server.handle(methods.hello, { ...wanAccess, bodyLimit: helloLimit }, async (body, caller) =>
+      this.#handleHello(body, await resolveWanCaller(caller)),
+    )
+    server.handle(methods.ping, wanAccess, async (body, caller) =>
+      this.#handlePing(body, await resolveWanCaller(caller)),
+    )
+    server.handle(methods.leave, wanAccess, async (body, caller) =>
+      this.#handleLeave(body, await resolveWanCaller(caller)),
+    )
+  }
+
+  /** Exchanges server lists with a live server of a datacenter. Never rejects. */
+  async exchange(datacenter: string): Promise<void> {
+    const living = this.#deps.known.of(datacenter).filter(({ status, misses }) => status === 'alive' && misses === 0)
+    const one = living[Math.floor(this.#deps.options.random() * living.length)]
+    if (one === undefined) return
+    try {
+      await this.handshake(wanAddress(one.info))
+    } catch (error) {
+      this.#deps.options.log.debug('failed to exchange server lists with another datacenter', {
+        server: wanName(one.info),
+        error: errorMessage(error),
+      })
+    }
+  }
+
+  /** Exchanges lists of known servers with one address. */
+  async handshake(address: string): Promise<void> {
+    const response = readWanHello(
+      await this.#deps.options.client.call(address, methods.hello, this.#hello(), { token: this.#deps.token() }),
+    )
+    this.#assertNoNameClash(response.self)
+    this.learnFromSelf(response.self)
+    this.#learnFromPeer(response.servers)
+  }
+
+  #hello(): WanHello {
+    const others = this.#deps.known
+      .all()
+      .filter(({ status }) => status !== 'left')
+      .map(infoOf)
+    return { self: this.#deps.options.self(), servers: others }
+  }
+
+  #handleHello(body: unknown, caller: Caller | undefined): WanHello {
+    const { self, servers } = readWanHello(body)
+    this.#assertListening()
+    this.#assertNoNameClash(self)
+    const response = this.#hello()
+    if (isTrusted(caller)) {
+      this.learnFromSelf(self)
+      this.#learnFromPeer(servers)
+    } else if (this.#deps.known.get(self.id) === undefined) this.#untrusted.tell(self)
+    const sees = ({ name }: ServerInfo): boolean => caller?.authorizer.allows('node', 'read', name) === true
+    return { ...response, servers: response.servers.filter(sees) }
+  }
+
+  #handlePing(body: unknown, caller: Caller | undefined): WanPong {
+    this.#assertListening()
+    const self = readSelf(body)
+    if (isTrusted(caller)) this.learnFromSelf(self)
+    return { self: this.#deps.options.self(), coordinate: this.#deps.coordinate() }
+  }
+
+  #handleLeave(body: unknown, caller: Caller | undefined): undefined {
+    const known = this.#deps.known.get(readSelf(body).id)
+    if (known === undefined || known.status === 'left' || !isTrusted(caller)) return
+    this.#deps.known.mark(known, 'left', this.#deps.options.clock.monotonic())
+    this.#deps.directory.drop(known.info)
+    this.#deps.options.log.info('WAN server left', { server: wanName(known.info) })
+  }
+
+  #assertListening(): void {
+    if (this.#deps.isLeaving()) throw new MusterError('CLUSTER_LEAVING', 'this server is leaving', { status: 503 })
+  }
+
+  /** @throws MusterError CLUSTER_WRONG_DATACENTER for a server of another datacenter with the same name as this one */
+  #assertNoNameClash(other: ServerInfo): void {
+    if (this.#deps.isForeign(other) || this.#isOwn(other.id)) return
+    throw new MusterError(
+      'CLUSTER_WRONG_DATACENTER',
+      `server '${other.name}' belongs to a different datacenter that is also named '${other.datacenter}'`,
+      {
+        status: 400,
+        hint: 'servers of one datacenter join each other without -wan; two datacenters need two names',
+      },
+    )
+  }
+
+  #isOwn(id: string): boolean {
+    return id === this.#deps.options.self().id || this.#deps.options.lanServers().some(one => one.id === id)
+  }
+
+  /** Applies a server's description of itself. */
+  learnFromSelf(info: ServerInfo): void {
+    const { clock, log, self } = this.#deps.options
+    if (info.id === self().id || this.#deps.isLeaving() || info.ports.wan <= 0) return
+    if (!this.#deps.isForeign(info) && !this.#isOwn(info.id)) return
+    const news = this.#deps.known.learn(info, 'self', clock.monotonic())
+    if (news === 'refused') log.warn('ignoring a WAN server: too many servers', { server: wanName(info) })
+    if (news === 'new' || news === 'changed') {
+      log.info(news === 'new' ? 'WAN server joined' : 'WAN server recovered or moved', {
+        server: wanName(info),
+        address: wanAddress(info),
+      })
+      this.#deps.directory.keep(info)
+    }
+  }
+
+  /** Applies second-hand server information. Local servers are learned only from the LAN members. */
+  #learnFromPeer(servers: readonly ServerInfo[]): void {
+    const now = this.#deps.options.clock.monotonic()
+    for (const info of servers) {
+      if (info.ports.wan <= 0 || !this.#deps.isForeign(info)) continue
+      const news = this.#deps.known.learn(info, 'other', now)
+      if (news === 'new' || news === 'changed') this.#deps.directory.keep(info)
+    }
+  }
+}
