@@ -3,7 +3,8 @@ import type { Coordinate } from '../../catalog/model/coordinate.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { ServerInfo } from '../types.js'
 import type { DirectorySync } from './directory-sync.js'
-import { wanAddress, wanName, type KnownServers } from './known-servers.js'
+import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
+import type { Pings } from './pings.js'
 import { infoOf } from './routes.js'
 import { isTrusted, UntrustedServerLog, wanAccess, resolveWanCaller } from './trust.js'
 import type { WanOptions } from './types.js'
@@ -13,16 +14,25 @@ interface WanDiscoveryDeps {
   readonly options: Pick<WanOptions, 'self' | 'lanServers' | 'server' | 'client' | 'clock' | 'random' | 'log'>
   readonly known: KnownServers
   readonly directory: DirectorySync
+  readonly pings: Pings
+  /** Called when no known server of a datacenter responds. */
+  readonly rejoin: () => void
   readonly token: () => string
   readonly coordinate: () => Coordinate
   readonly isForeign: (server: ServerInfo) => boolean
   readonly isLeaving: () => boolean
 }
 
-/** Learns about WAN servers from their calls and by exchanging server lists with them. */
+/**
+ * Learns about WAN servers from their calls and by exchanging server lists with them. A call without a trusted token
+ * changes nothing by itself, but is checked with the servers that are already known. That is how a secondary datacenter
+ * keeps up with the primary, whose servers have only node identities.
+ */
 export class WanDiscovery {
   readonly #deps: WanDiscoveryDeps
   readonly #untrusted: UntrustedServerLog
+  /** Lowercase names of the datacenters whose server lists may have changed. */
+  readonly #outdated = new Set<string>()
 
   /** Registers the RPC handlers. */
   constructor(deps: WanDiscoveryDeps) {
@@ -40,11 +50,20 @@ export class WanDiscovery {
     )
   }
 
-  /** Exchanges server lists with a live server of a datacenter. Never rejects. */
-  async exchange(datacenter: string): Promise<void> {
+  /** Exchanges server lists with these datacenters, and with those whose lists may have changed. */
+  exchange(datacenters: readonly string[]): void {
+    for (const name of datacenters) this.#outdated.add(name.toLowerCase())
+    for (const name of this.#outdated) void this.#exchangeWith(name)
+    this.#outdated.clear()
+  }
+
+  async #exchangeWith(datacenter: string): Promise<void> {
     const living = this.#deps.known.of(datacenter).filter(({ status, misses }) => status === 'alive' && misses === 0)
     const one = living[Math.floor(this.#deps.options.random() * living.length)]
-    if (one === undefined) return
+    if (one === undefined) {
+      this.#deps.rejoin()
+      return
+    }
     try {
       await this.handshake(wanAddress(one.info))
     } catch (error) {
@@ -81,7 +100,10 @@ export class WanDiscovery {
     if (isTrusted(caller)) {
       this.learnFromSelf(self)
       this.#learnFromPeer(servers)
-    } else if (this.#deps.known.get(self.id) === undefined) this.#untrusted.tell(self)
+      return response
+    }
+    this.#verify(self)
+    if (!this.#deps.known.of(self.datacenter).some(({ status }) => status === 'alive')) this.#untrusted.tell(self)
     const sees = ({ name }: ServerInfo): boolean => caller?.authorizer.allows('node', 'read', name) === true
     return { ...response, servers: response.servers.filter(sees) }
   }
@@ -90,15 +112,33 @@ export class WanDiscovery {
     this.#assertListening()
     const self = readSelf(body)
     if (isTrusted(caller)) this.learnFromSelf(self)
+    else this.#verify(self)
     return { self: this.#deps.options.self(), coordinate: this.#deps.coordinate() }
   }
 
-  #handleLeave(body: unknown, caller: Caller | undefined): undefined {
+  async #handleLeave(body: unknown, caller: Caller | undefined): Promise<void> {
     const known = this.#deps.known.get(readSelf(body).id)
-    if (known === undefined || known.status === 'left' || !isTrusted(caller)) return
-    this.#deps.known.mark(known, 'left', this.#deps.options.clock.monotonic())
-    this.#deps.directory.drop(known.info)
-    this.#deps.options.log.info('WAN server left', { server: wanName(known.info) })
+    if (known === undefined || known.status === 'left') return
+    if (isTrusted(caller)) this.markLeft(known)
+    // A server that is leaving confirms it in its response. The first ping may have been in flight already.
+    else for (let i = 0; i < 2 && known.status === 'alive'; i++) await this.#deps.pings.ask(known)
+  }
+
+  markLeft(server: KnownServer): void {
+    const { directory, known, options } = this.#deps
+    known.mark(server, 'left', options.clock.monotonic())
+    directory.drop(server.info)
+    options.log.info('WAN server left', { server: wanName(server.info) })
+  }
+
+  /** Schedules a check of an untrusted caller's claim to be a live server. Never contacts the address that it gave. */
+  #verify(claimed: ServerInfo): void {
+    const { isForeign, known, pings } = this.#deps
+    const server = known.get(claimed.id)
+    if (server?.status === 'alive') return
+    if (server !== undefined) pings.soon(server)
+    if (isForeign(claimed) && known.of(claimed.datacenter).length > 0)
+      this.#outdated.add(claimed.datacenter.toLowerCase())
   }
 
   #assertListening(): void {

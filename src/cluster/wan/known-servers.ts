@@ -50,14 +50,22 @@ export class KnownServers {
     return this.all().filter(({ info }) => sameName(info.datacenter, datacenter))
   }
 
+  /** Whether a responding server has this one's name. A reinstalled server has a new ID. */
+  isReplaced({ id, name, datacenter }: ServerInfo): boolean {
+    return this.of(datacenter).some(
+      ({ info, status, heard }) =>
+        info.id !== id && sameName(info.name, name) && status === 'alive' && heard !== undefined,
+    )
+  }
+
   /**
    * Applies an update about a server. The server's own updates always apply. Those from other servers or the store
-   * apply only while it is failed, so that stale data never moves a live server. Only the server itself can rejoin
+   * apply only while it is not alive, so that stale data never moves a live server. Only the server itself can rejoin
    * after leaving.
    */
   learn(info: ServerInfo, from: UpdateSource, now: number): Learned {
     const known = this.#servers.get(info.id)
-    if (known === undefined) return this.#add(info, from, now)
+    if (known === undefined) return from !== 'self' && this.isReplaced(info) ? 'same' : this.#add(info, now)
     const differs = !sameServer(known.info, info)
     if (from === 'self') {
       const back = known.status !== 'alive'
@@ -66,10 +74,10 @@ export class KnownServers {
       if (back) Object.assign(known, { status: 'alive', since: now, due: now })
       return differs || back ? 'changed' : 'same'
     }
-    if (!differs || known.status === 'alive' || known.status === 'left') return 'same'
+    if (!differs || known.status === 'alive') return 'same'
     known.info = info
     known.due = now
-    return 'changed'
+    return known.status === 'left' ? 'same' : 'changed'
   }
 
   mark(server: KnownServer, status: KnownServer['status'], now: number): void {
@@ -78,13 +86,8 @@ export class KnownServers {
     server.since = now
   }
 
-  #add(info: ServerInfo, from: UpdateSource, now: number): Learned {
+  #add(info: ServerInfo, now: number): Learned {
     if (this.#servers.size >= maxServers) return 'refused'
-    // A reinstalled server has a new ID, so drop the entry with its old one.
-    if (from === 'self')
-      for (const { info: former, status } of this.of(info.datacenter)) {
-        if (status !== 'alive' && sameName(former.name, info.name)) this.#servers.delete(former.id)
-      }
     this.#servers.set(info.id, {
       info,
       status: 'alive',

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
-import { errorMessage } from '../../lib/errors.js'
+import { errorCode, errorMessage } from '../../lib/errors.js'
 import { jittered } from '../../lib/async/jittered.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { CoordinateEstimator } from '../coordinates/estimator.js'
@@ -17,6 +17,8 @@ export interface PingsDeps {
   readonly token: () => string
   /** Called with the description that a server gives of itself. */
   readonly heard: (info: ServerInfo) => void
+  /** Called when a server responds that it is leaving. */
+  readonly left: (server: KnownServer) => void
   readonly clock: Clock
   readonly random: () => number
   readonly log: Logger
@@ -34,6 +36,7 @@ const warmConnectionMs = 20_000
 export class Pings {
   readonly #deps: PingsDeps
   readonly #inFlight = new Map<string, Promise<void>>()
+  readonly #requested = new Set<KnownServer>()
   readonly #closed = closingController()
   #timer: Timer | undefined
 
@@ -61,6 +64,11 @@ export class Pings {
     return asked
   }
 
+  /** Pings a server at the next tick, even one that has left. Cheap enough to call for every request. */
+  soon(server: KnownServer): void {
+    this.#requested.add(server)
+  }
+
   /** Aborts all pings and waits for them to finish. */
   async close(): Promise<void> {
     this.#closed.abort()
@@ -71,11 +79,13 @@ export class Pings {
   #tick(): void {
     const { clock, known } = this.#deps
     const now = clock.monotonic()
-    for (const server of known.all()) if (server.status !== 'left' && server.due <= now) void this.ask(server)
+    for (const server of known.all())
+      if (this.#requested.has(server) || (server.status !== 'left' && server.due <= now)) void this.ask(server)
+    this.#requested.clear()
   }
 
   async #ping(server: KnownServer): Promise<void> {
-    const { client, clock, heard, known, log, place, self, token } = this.#deps
+    const { client, clock, heard, known, left, log, place, self, token } = this.#deps
     const { info } = server
     const before = clock.monotonic()
     const warm = server.heard !== undefined && before - server.heard < warmConnectionMs
@@ -95,6 +105,10 @@ export class Pings {
       Object.assign(server, { misses: 0, heard: now, due: now + this.#interval(timingMs.usual) })
     } catch (error) {
       if (this.#closed.signal.aborted || server.status === 'left') return
+      if (errorCode(error) === 'CLUSTER_LEAVING') {
+        left(server)
+        return
+      }
       server.misses++
       const failed = server.misses >= missesToFail
       server.due = clock.monotonic() + (failed ? this.#interval(timingMs.failed) : timingMs.retry)

@@ -7,8 +7,8 @@ import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName } from './known-servers.js'
 
 /**
- * Access requirements of WAN RPCs. Every caller gets a response, servers are listed only to callers that may read them,
- * and server information is accepted only from trusted callers.
+ * Access requirements of WAN RPCs. Every caller gets a response, servers are listed only to callers that are trusted
+ * or may read them, and server information is accepted only from trusted callers.
  */
 export const wanAccess = {
   from: 'servers',

@@ -46,6 +46,15 @@ export class WanJoiner {
     if (retryJoin.length > 0) void this.#retry(1)
   }
 
+  /** Tries `retry_join_wan` once more, since its addresses may now lead to other servers. */
+  rejoin(): void {
+    const { log, options } = this.#deps
+    if (options.retryJoin.length === 0) return
+    this.join(options.retryJoin).catch((error: unknown) => {
+      log.debug('failed to rejoin other datacenters', { error: errorMessage(error) })
+    })
+  }
+
   close(): void {
     this.#closed = true
     this.#timer?.cancel()

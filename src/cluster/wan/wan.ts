@@ -42,23 +42,11 @@ class WanNode implements Wan {
   #leaving = false
 
   constructor(options: WanOptions) {
-    const { catalog, client, clock, directory, log, random, reconnectTimeout, self, server } = options
+    const { catalog, client, clock, directory, log, random, reconnectTimeout, server } = options
     const known = this.#known
     this.#options = options
     this.#localCoordinate = new CoordinateEstimator(random)
-    this.#pings = new Pings({
-      self,
-      known,
-      place: this.#localCoordinate,
-      client,
-      token: () => this.#token,
-      clock,
-      random,
-      log,
-      heard: info => {
-        this.#discovery.learnFromSelf(info)
-      },
-    })
+    this.#pings = this.#createPings()
     this.#directory = new DirectorySync({
       directory,
       known,
@@ -73,6 +61,10 @@ class WanNode implements Wan {
       options,
       known,
       directory: this.#directory,
+      pings: this.#pings,
+      rejoin: () => {
+        this.#joining.rejoin()
+      },
       token: () => this.#token,
       coordinate: () => this.own,
       isForeign: info => this.#isForeign(info),
@@ -97,6 +89,26 @@ class WanNode implements Wan {
       random,
       log,
       nearest: () => this.datacenters().slice(1),
+    })
+  }
+
+  #createPings(): Pings {
+    const { client, clock, log, random, self } = this.#options
+    return new Pings({
+      self,
+      known: this.#known,
+      place: this.#localCoordinate,
+      client,
+      token: () => this.#token,
+      clock,
+      random,
+      log,
+      heard: info => {
+        this.#discovery.learnFromSelf(info)
+      },
+      left: one => {
+        this.#discovery.markLeft(one)
+      },
     })
   }
 
@@ -248,8 +260,8 @@ class WanNode implements Wan {
   }
 
   /**
-   * Periodic maintenance: syncs local servers with the LAN members, reaps servers that are long gone, and exchanges
-   * server lists when due.
+   * Periodic maintenance: syncs local servers with the LAN members, reaps servers that are long gone or replaced, and
+   * exchanges server lists when due.
    */
   #maintain(): void {
     const { clock, lanServers, reconnectTimeout, self } = this.#options
@@ -266,14 +278,14 @@ class WanNode implements Wan {
       if (
         !this.#isForeign(known.info)
           ? !own.has(known.info.id)
-          : known.status !== 'alive' && now - known.since >= reconnectTimeout
+          : known.status !== 'alive' && (now - known.since >= reconnectTimeout || this.#known.isReplaced(known.info))
       )
         this.#forget(known)
     }
     this.#directory.renew()
-    if (now - this.#compared < timingMs.compare) return
-    this.#compared = now
-    for (const datacenter of this.datacenters().slice(1)) void this.#discovery.exchange(datacenter)
+    const isDue = now - this.#compared >= timingMs.compare
+    if (isDue) this.#compared = now
+    this.#discovery.exchange(isDue ? this.datacenters().slice(1) : [])
   }
 
   #forget(known: KnownServer): void {

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Test } from 'tap'
 import { Catalog } from '../../../src/catalog/index.js'
 import { TokenPermissions } from '../../../src/acl/store/index.js'
 import {
@@ -17,6 +18,7 @@ import { openMemoryStore, type Store } from '../../../src/store/index.js'
 import { hurriedClock, patientClock } from '../../support/hurried-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
+import { until } from '../../support/until.js'
 
 /**
  * One server with a cluster port, a WAN port and the WAN on them, on a store that it shares with the others of its
@@ -136,3 +138,23 @@ export class TestDatacenter {
 /** `name status` of all members, in order. */
 export const shown = ({ wan }: TestServer): readonly string[] =>
   wan.members().map(({ name, status }) => `${name} ${status}`)
+
+/** Datacenters on loopback addresses of their own, closed at the test's end. */
+export function datacenters(t: Test, ...names: readonly string[]): TestDatacenter[] {
+  const made = names.map((name, i) => new TestDatacenter(name, `127.0.${i + 11}.1`))
+  t.teardown(() => Promise.all(made.map(one => one.close())))
+  return made
+}
+
+export const alive = (...names: readonly string[]): string[] => names.map(name => `${name} alive`)
+
+export async function sees(server: TestServer, ...expected: readonly string[]): Promise<void> {
+  await until(
+    `${server.info().name} sees ${expected.join(', ')}`,
+    () =>
+      shown(server).join() === [...expected].join()
+      || (() => {
+        throw new Error(shown(server).join())
+      })(),
+  )
+}

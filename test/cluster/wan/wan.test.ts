@@ -6,27 +6,7 @@ import { seconds } from '../../../src/lib/time/duration.js'
 import { initializeAcls } from '../../../src/acl/store/index.js'
 import { register, type ServiceQuery } from '../../../src/catalog/index.js'
 import { until } from '../../support/until.js'
-import { TestDatacenter, shown, type TestServer } from './datacenters.js'
-
-/** Datacenters on loopback addresses of their own, closed at the test's end. */
-function datacenters(t: Test, ...names: readonly string[]): TestDatacenter[] {
-  const made = names.map((name, i) => new TestDatacenter(name, `127.0.${i + 11}.1`))
-  t.teardown(() => Promise.all(made.map(one => one.close())))
-  return made
-}
-
-const alive = (...names: readonly string[]): string[] => names.map(name => `${name} alive`)
-
-async function sees(server: TestServer, ...expected: readonly string[]): Promise<void> {
-  await until(
-    `${server.info().name} sees ${expected.join(', ')}`,
-    () =>
-      shown(server).join() === [...expected].join()
-      || (() => {
-        throw new Error(shown(server).join())
-      })(),
-  )
-}
+import { alive, datacenters, sees, shown, type TestDatacenter, type TestServer } from './datacenters.js'
 
 void t.test(
   'a join over the WAN makes all servers of all datacenters known to each other, and a restart remembers them',
