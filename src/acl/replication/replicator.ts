@@ -46,8 +46,8 @@ const longestWait = 60
 const responseTimeoutMs = 30_000
 /** Minimum milliseconds between rounds, as in Consul. */
 const minWait = 1000
-/** Retry backoff, in milliseconds. */
-const retries = { min: 1000, max: 60_000 }
+/** Retry backoff, in milliseconds. Short, so that a revoked token stops working soon after an outage ends. */
+const retries = { min: 1000, max: 5000 }
 /** A token takes three keys, and an external etcd allows 128 operations per transaction. */
 const maxBatchSize = 40
 /** Milliseconds between batches: 100 objects per second, as in Consul. */

@@ -1,0 +1,34 @@
+import t from 'tap'
+import { replicateFromPrimary } from '../../../src/acl/replication/index.js'
+import { openCatalog } from '../../catalog/samples.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { until } from '../../support/until.js'
+
+void t.test('replication is retried every five seconds during a long outage', async t => {
+  const { catalog } = await openCatalog(t)
+  const clock = new FakeClock()
+  const closed = new AbortController()
+  const attempts: number[] = []
+  const running = replicateFromPrimary(
+    {
+      catalog,
+      clock,
+      source: 'dc1',
+      kinds: ['tokens'],
+      ask: () => {
+        attempts.push(clock.monotonic() / 1000)
+        return Promise.resolve(undefined)
+      },
+      onCopied: () => undefined,
+      onFault: () => undefined,
+    },
+    closed.signal,
+  )
+  for (let seconds = 0; seconds < 25; seconds++) {
+    await until('it waits to retry', () => clock.pending === 1)
+    await clock.advance(1000)
+  }
+  closed.abort()
+  await running
+  t.strictSame(attempts, [0, 1, 3, 7, 12, 17, 22])
+})
