@@ -1,6 +1,7 @@
 import t from 'tap'
 import { startCoordinate } from '../../src/catalog/model/coordinate.js'
 import { EmptyArray } from '../support/empty.js'
+import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'
 import type { Reply } from './support/ask.js'
 import { serve, type Served } from './support/serve.js'
@@ -154,6 +155,7 @@ void t.test('a prepared query that finds nothing here looks in other datacenters
     {},
     {
       others: {
+        clock: new FakeClock(),
         nearest: () => ['dc2', 'dc3'],
         remote: (datacenter, query, limit) => {
           asked.push(`${datacenter} ${query.service} ${limit}`)

@@ -103,6 +103,7 @@ void t.test('an unknown field is ignored if it is empty, and rejected otherwise'
 void t.test('a prepared query takes its failover datacenters as targets', async t => {
   const asked: string[] = []
   const others = {
+    clock: new FakeClock(),
     nearest: () => ['dc2', 'dc3'],
     remote: (datacenter: string) => Promise.resolve(asked.push(datacenter) > 0 ? [] : undefined),
   }

@@ -1,3 +1,5 @@
+import type { Clock } from '../../lib/async/clock.js'
+import { hedged } from '../../lib/async/hedged.js'
 import { shuffled } from '../../lib/data/shuffled.js'
 import type { CatalogReads } from '../api.js'
 import type { Instance, Check } from '../types.js'
@@ -48,7 +50,8 @@ function tagTest(wanted: readonly string[]): (tags: readonly string[]) => boolea
 
 /** The other datacenters, for failover. */
 export interface RemoteDatacenters {
-  /** Returns their names, nearest first. */
+  readonly clock: Clock
+  /** Returns their names, nearest first. Those without a live server come last. */
   nearest(): readonly string[]
   /**
    * Runs a query in another datacenter with the token's permissions there. Returns at most `limit` instances (0 for
@@ -153,6 +156,12 @@ export function failoverTargets(
   ]
 }
 
+/**
+ * How long a failover waits for one datacenter before it also queries the next, in ms. Client agents give a DNS lookup
+ * two seconds, which leaves time to pass two datacenters that are unreachable but not yet listed as failed.
+ */
+const hedgeMs = 800
+
 async function failOver(
   local: QueryOutcome,
   {
@@ -169,12 +178,11 @@ async function failOver(
   query: ServiceQuery,
   limit: number,
 ): Promise<QueryOutcome> {
-  let failovers = 0
-  for (const datacenter of targets) {
-    failovers++
+  const attempt = async ([position, datacenter]: [number, string]): Promise<QueryOutcome | undefined> => {
     const instances = (await others.remote(datacenter, query, limit, token))?.filter(one => sees(local.query, one))
-    if (instances !== undefined && instances.length > 0)
-      return { query: local.query, instances, datacenter, failovers, ordered: false }
+    if (instances === undefined || instances.length === 0) return undefined
+    return { query: local.query, instances, datacenter, failovers: position + 1, ordered: false }
   }
-  return { ...local, failovers }
+  const found = await hedged(targets.entries(), attempt, { clock: others.clock, delay: hedgeMs })
+  return found ?? { ...local, failovers: targets.length }
 }

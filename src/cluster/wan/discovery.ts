@@ -1,6 +1,7 @@
 import type { Caller } from '../../acl/model/access.js'
 import type { Coordinate } from '../../catalog/model/coordinate.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import type { RpcCaller } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 import type { DirectorySync } from './directory-sync.js'
 import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
@@ -42,9 +43,7 @@ export class WanDiscovery {
     server.handle(methods.hello, { ...wanAccess, bodyLimit: helloLimit }, async (body, caller) =>
       this.#handleHello(body, await resolveWanCaller(caller)),
     )
-    server.handle(methods.ping, wanAccess, async (body, caller) =>
-      this.#handlePing(body, await resolveWanCaller(caller)),
-    )
+    server.handle(methods.ping, wanAccess, (body, caller) => Promise.resolve(this.#handlePing(body, caller)))
     server.handle(methods.leave, wanAccess, async (body, caller) =>
       this.#handleLeave(body, await resolveWanCaller(caller)),
     )
@@ -108,11 +107,21 @@ export class WanDiscovery {
     return { ...response, servers: response.servers.filter(sees) }
   }
 
-  #handlePing(body: unknown, caller: Caller | undefined): WanPong {
+  /**
+   * Responds before the token is resolved, which can take long without a leader or without the primary datacenter. The
+   * caller would list this server as failed, and send it no requests.
+   */
+  #handlePing(body: unknown, caller: RpcCaller): WanPong {
     this.#assertListening()
     const self = readSelf(body)
-    if (isTrusted(caller)) this.learnFromSelf(self)
-    else this.#verify(self)
+    resolveWanCaller(caller)
+      .then(resolved => {
+        if (isTrusted(resolved)) this.learnFromSelf(self)
+        else this.#verify(self)
+      })
+      .catch((error: unknown) => {
+        this.#deps.options.log.error('failed to handle a WAN ping', { error: errorMessage(error) })
+      })
     return { self: this.#deps.options.self(), coordinate: this.#deps.coordinate() }
   }
 

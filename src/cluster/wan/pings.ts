@@ -25,7 +25,7 @@ export interface PingsDeps {
 }
 
 /** In milliseconds. A failed ping is retried quickly, and three in a row mark the server as failed. */
-const timingMs = { usual: 5000, failed: 10_000, retry: 1000, timeout: 3000, tick: 500 }
+const timingMs = { usual: 5000, retry: 1000, timeout: 3000, tick: 500 }
 const missesToFail = 3
 /** Above this many servers the ping interval grows, so that each server sends only a few pings a second. */
 const scaleThreshold = 32
@@ -102,7 +102,7 @@ export class Pings {
       if (who.id !== info.id) throw new Error(`the address now belongs to ${wanName(who)}`)
       server.coordinate = coordinate ?? server.coordinate
       if (warm && coordinate !== undefined) place.measured(info.id, (now - before) / 1000, coordinate)
-      Object.assign(server, { misses: 0, heard: now, due: now + this.#interval(timingMs.usual) })
+      Object.assign(server, { misses: 0, heard: now, due: now + this.#interval() })
     } catch (error) {
       if (this.#closed.signal.aborted || server.status === 'left') return
       if (errorCode(error) === 'CLUSTER_LEAVING') {
@@ -111,7 +111,7 @@ export class Pings {
       }
       server.misses++
       const failed = server.misses >= missesToFail
-      server.due = clock.monotonic() + (failed ? this.#interval(timingMs.failed) : timingMs.retry)
+      server.due = clock.monotonic() + (failed ? this.#interval() : timingMs.retry)
       if (!failed || server.status !== 'alive') return
       known.mark(server, 'failed', clock.monotonic())
       log.warn('WAN server is not responding', {
@@ -122,8 +122,8 @@ export class Pings {
     }
   }
 
-  #interval(usual: number): number {
+  #interval(): number {
     const { known, random } = this.#deps
-    return jittered(usual * Math.max(1, known.all().length / scaleThreshold), 0.1, random())
+    return jittered(timingMs.usual * Math.max(1, known.all().length / scaleThreshold), 0.1, random())
   }
 }

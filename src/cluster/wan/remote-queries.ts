@@ -4,12 +4,14 @@ import {
   readServiceQuery,
   selectForQuery,
   type CatalogReads,
+  type Instance,
   type RemoteDatacenters,
 } from '../../catalog/index.js'
+import type { Clock } from '../../lib/async/clock.js'
 import { errorMessage } from '../../lib/errors.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import type { RpcClient, RpcServer } from '../rpc/index.js'
+import { isUnreachable, type RpcClient, type RpcServer } from '../rpc/index.js'
 import { methods } from './wan-messages.js'
 import type { Routes } from './routes.js'
 
@@ -19,12 +21,13 @@ interface RemoteQueriesDeps {
   readonly routes: Routes
   readonly catalog: CatalogReads & { barrier(): Promise<void> }
   /** Names of the other datacenters, nearest first. */
-  readonly nearest: () => readonly string[]
+  readonly datacenters: () => readonly string[]
+  readonly clock: Clock
   readonly random: () => number
   readonly log: Logger
 }
 
-/** Timeout per datacenter in ms. The client waits for every datacenter that is tried. */
+/** Timeout per server, in ms. */
 const timeoutMs = 3000
 const queryLimit = 64 * 1024
 const queryResources = ['node', 'service'] as const
@@ -35,7 +38,8 @@ export function remoteQueries({
   client,
   routes,
   catalog,
-  nearest,
+  datacenters,
+  clock,
   random,
   log,
 }: RemoteQueriesDeps): RemoteDatacenters {
@@ -59,21 +63,28 @@ export function remoteQueries({
       return typeof limit === 'number' && limit > 0 ? found.slice(0, limit) : found
     },
   )
+  const isDown = (datacenter: string): number => Number(routes.servers(datacenter)[0]?.status !== 'alive')
   return {
-    nearest,
+    clock,
+    nearest: () => [...datacenters()].sort((a, b) => isDown(a) - isDown(b)),
     remote: async (datacenter, query, limit, token) => {
-      try {
-        const response = await routes.first(datacenter, async address => ({
-          found: await client.call(address, methods.query, { query, limit }, { timeout: timeoutMs, token }),
-        }))
-        return response === undefined ? undefined : readInstances(response.found)
-      } catch (error) {
-        log.warn('failed to run a prepared query in another datacenter', {
-          datacenter,
-          error: errorMessage(error),
-        })
-        return undefined
+      let failure: unknown
+      const send = async (address: string): Promise<readonly Instance[] | undefined> => {
+        try {
+          return readInstances(
+            await client.call(address, methods.query, { query, limit }, { timeout: timeoutMs, token }),
+          )
+        } catch (error) {
+          if (isUnreachable(error)) throw error
+          // Another server may succeed, for example if this one is cut off from its leader.
+          failure = error
+          return undefined
+        }
       }
+      const found = await routes.first(datacenter, send, true)
+      if (found === undefined && failure !== undefined)
+        log.warn('failed to run a prepared query in another datacenter', { datacenter, error: errorMessage(failure) })
+      return found
     },
   }
 }

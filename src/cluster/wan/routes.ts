@@ -1,10 +1,12 @@
 import { errorMessage } from '../../lib/errors.js'
 import { shuffled } from '../../lib/data/shuffled.js'
 import type { Clock } from '../../lib/async/clock.js'
+import { hedged } from '../../lib/async/hedged.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import { isUnreachable, type RequestRoute, type RpcClient } from '../rpc/index.js'
+import { isUnreachable, type InternalRequest, type RequestRoute, type RpcClient } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
+import type { Pings } from './pings.js'
 
 /**
  * How long requests to a datacenter prefer the same servers, in ms. Long enough for a client to read its own writes,
@@ -13,12 +15,13 @@ import { wanAddress, wanName, type KnownServer, type KnownServers } from './know
 const stickyMs = 120_000
 /** Maximum servers of a datacenter tried per request. */
 const maxTries = 4
+/** How long a quick read waits for one server before it is also sent to the next, in ms. */
+const hedgeMs = 300
 
 interface RoutesDeps {
   readonly known: KnownServers
   readonly client: RpcClient
-  /** Called when a server is unreachable. */
-  readonly suspect: (server: KnownServer) => void
+  readonly pings: Pick<Pings, 'ask' | 'soon'>
   readonly clock: Clock
   readonly random: () => number
   readonly log: Logger
@@ -26,7 +29,7 @@ interface RoutesDeps {
 
 /**
  * Routes requests to other datacenters. Tries their servers in an order that is stable for a while, and fails over to
- * the next.
+ * the next. Skips servers that are listed as failed.
  */
 export class Routes {
   readonly #deps: RoutesDeps
@@ -52,38 +55,54 @@ export class Routes {
   /** See {@link Wan.route}. */
   route(datacenter: string): RequestRoute | undefined {
     if (this.servers(datacenter).length === 0) return undefined
-    const { client, suspect } = this.#deps
+    const { client, pings } = this.#deps
     return {
       proxy: async (request, response, options) => {
-        for (const server of this.servers(datacenter).slice(0, maxTries)) {
+        for (const server of this.#candidates(datacenter)) {
           if (await client.proxy(wanAddress(server.info), request, response, options)) return true
-          suspect(server)
+          void pings.ask(server)
         }
         return false
       },
-      ask: (request, signal) => this.first(datacenter, address => client.ask(address, request, signal)),
+      ask: (request, signal) =>
+        this.first(datacenter, address => client.ask(address, request, signal), isQuickRead(request)),
     }
   }
 
   /**
-   * Calls `ask` on the first reachable server, or returns undefined if there is none.
-   * @throws any other error from `ask`
+   * Calls `send` on one server after another, until it has a result other than undefined. Returns undefined if no
+   * server is reachable. With `mayHedge`, a slow server does not delay the next one.
+   * @throws any other error from `send`
    */
-  async first<Result>(datacenter: string, ask: (address: string) => Promise<Result>): Promise<Result | undefined> {
-    const { log, suspect } = this.#deps
-    for (const server of this.servers(datacenter).slice(0, maxTries)) {
+  first<Result>(
+    datacenter: string,
+    send: (address: string) => Promise<Result | undefined>,
+    mayHedge: boolean,
+  ): Promise<Result | undefined> {
+    const { clock, log, pings } = this.#deps
+    const attempt = async (server: KnownServer): Promise<Result | undefined> => {
       try {
-        return await ask(wanAddress(server.info))
+        return await send(wanAddress(server.info))
       } catch (error) {
         if (!isUnreachable(error)) throw error
         log.debug('a server in another datacenter did not respond', {
           server: wanName(server.info),
           error: errorMessage(error),
         })
-        suspect(server)
+        void pings.ask(server)
+        return undefined
       }
     }
-    return undefined
+    return hedged(this.#candidates(datacenter), attempt, { clock, delay: mayHedge ? hedgeMs : Infinity })
+  }
+
+  /** Yields the servers to try. Checks each status late, since one may fail while the request waits for another. */
+  *#candidates(datacenter: string): Iterable<KnownServer> {
+    for (const server of this.servers(datacenter).slice(0, maxTries)) {
+      if (server.status === 'alive') yield server
+      // The request needs this server, so find out soon whether it is back.
+      else this.#deps.pings.soon(server)
+    }
   }
 
   #ranks(datacenter: string, candidates: readonly KnownServer[]): ReadonlyMap<string, number> {
@@ -102,5 +121,9 @@ export class Routes {
     return order.ranks
   }
 }
+
+/** Whether a request is safe to send twice at once, and is expected to return immediately. */
+const isQuickRead = ({ method, target, reserve }: InternalRequest): boolean =>
+  method === 'GET' && reserve === undefined && !/[?&]index=/.test(target)
 
 export const infoOf = ({ info }: KnownServer): ServerInfo => info

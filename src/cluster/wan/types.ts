@@ -69,9 +69,9 @@ export interface Wan {
    * listing each failure.
    */
   join(addresses: readonly string[]): Promise<number>
-  /** Returns the route to another datacenter, or undefined if it is unknown. Names are case-insensitive. */
+  /** Returns the route to a datacenter's live servers, or undefined if it is unknown. Names are case-insensitive. */
   route(datacenter: string): RequestRoute | undefined
-  /** Returns a datacenter's servers in order of preference, with recently unresponsive ones last. */
+  /** Returns a datacenter's servers in order of preference, with unresponsive and then failed ones last. */
   servers(datacenter: string): readonly ServerInfo[]
   /** Failover for prepared queries with no local results. */
   readonly remote: RemoteDatacenters

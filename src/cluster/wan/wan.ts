@@ -77,18 +77,17 @@ class WanNode implements Wan {
       clock,
       random,
       log,
-      suspect: one => {
-        void this.#pings.ask(one)
-      },
+      pings: this.#pings,
     })
     this.remote = remoteQueries({
       server,
       client,
       routes: this.#routes,
       catalog,
+      clock,
       random,
       log,
-      nearest: () => this.datacenters().slice(1),
+      datacenters: () => this.datacenters().slice(1),
     })
   }
 

@@ -3,6 +3,7 @@ import { createQuery, preparedQueries, register, runQuery } from '../../../src/c
 import type { Catalog, Instance, QueryRun, RemoteDatacenters, ServiceQuery } from '../../../src/catalog/index.js'
 import { failoverTargets } from '../../../src/catalog/queries/execute.js'
 import { EmptyArray } from '../../support/empty.js'
+import { FakeClock } from '../../support/fake-clock.js'
 import { openCatalog } from '../samples.js'
 import { queryData, queryId } from './samples.js'
 
@@ -65,6 +66,7 @@ function others(
   const asked: string[] = []
   return {
     asked,
+    clock: new FakeClock(),
     nearest: () => Object.keys(answers),
     remote: (datacenter, query, limit) => {
       asked.push(`${datacenter} ${query.service} ${limit}`)

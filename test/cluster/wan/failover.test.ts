@@ -1,0 +1,155 @@
+import t, { type Test } from 'tap'
+import { createQuery, preparedQueries, register, type ServiceQuery } from '../../../src/catalog/index.js'
+import { createRpcClient, type RpcClient } from '../../../src/cluster/rpc/index.js'
+import { unreachable } from '../../../src/cluster/rpc/unreachable.js'
+import { MusterError } from '../../../src/lib/errors.js'
+import { queryData } from '../../catalog/queries/samples.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { patientClock } from '../../support/hurried-clock.js'
+import { testRpcServer } from '../../support/rpc-server.js'
+import { until } from '../../support/until.js'
+import { alive, datacenters, sees, shown, type TestDatacenter } from './datacenters.js'
+
+const hang = (): Promise<never> => new Promise(() => undefined)
+
+/**
+ * The server `e1` on a fake clock, three servers in `dc2` and one in `dc3`. Both have an instance of `db`. `faults`
+ * says what happens to the requests from `e1` to an address; `sent` lists those other than pings and handshakes.
+ */
+async function federation(t: Test) {
+  const [dc1, dc2, dc3] = datacenters(t, 'dc1', 'dc2', 'dc3') as [TestDatacenter, TestDatacenter, TestDatacenter]
+  const clock = new FakeClock()
+  const faults = new Map<string, () => Promise<never>>()
+  const sent: string[] = []
+  const real = createRpcClient({ clock: patientClock })
+  t.teardown(() => {
+    real.close()
+  })
+  const client: RpcClient = {
+    proxy: (...args) => real.proxy(...args),
+    stream: (...args) => real.stream(...args),
+    close: () => undefined,
+    call: (address, method, ...rest) => {
+      if (method === 'wan/query') sent.push(address)
+      return faults.get(address)?.() ?? real.call(address, method, ...rest)
+    },
+    ask: (address, ...rest) => {
+      sent.push(address)
+      return faults.get(address)?.() ?? real.ask(address, ...rest)
+    },
+  }
+  const e1 = await dc1.start('e1', { clock, client })
+  const w1 = await dc2.start('w1')
+  for (const name of ['w2', 'w3']) await dc2.start(name)
+  const s1 = await dc3.start('s1')
+  for (const { catalog } of [w1, s1])
+    await catalog.execute(register({ node: 'n', address: '192.0.2.1', service: { name: 'db', port: 5432 } }))
+  await sees(w1, ...alive('w1.dc2', 'w2.dc2', 'w3.dc2'))
+  await e1.wan.join([w1.address, s1.address])
+
+  const queries = preparedQueries({
+    ...e1,
+    datacenter: 'dc1',
+    nodeName: 'e1',
+    random: Math.random,
+    others: e1.wan.remote,
+  })
+  return {
+    e1,
+    clock,
+    faults,
+    sent,
+    dc3: s1.address,
+    /** The addresses of the servers of `dc2`, in the order in which `e1` tries them. */
+    dc2: e1.wan.servers('dc2').map(({ wanAddress, ports }) => `${wanAddress}:${ports.wan}`),
+    /** Creates a query for `db`, and returns a function that resolves to the datacenter of its result. */
+    query: async (failover: ServiceQuery['failover']) => {
+      await e1.catalog.execute(createQuery(queryData({ name: 'db', service: { service: 'db', failover } })))
+      return async () => (await queries.resolve('db', { address: '', subnet: undefined }))?.datacenter
+    },
+    /** Makes these servers unreachable, and waits until they are listed as failed. */
+    fail: async (addresses: readonly string[]) => {
+      for (const address of addresses) faults.set(address, () => Promise.reject(unreachable(address, false, 'timeout')))
+      await until('they are listed as failed', async () => {
+        await clock.advance(500)
+        return shown(e1).filter(line => line.endsWith('failed')).length === addresses.length
+      })
+    },
+  }
+}
+
+const named = { nearestN: 0, datacenters: ['dc2', 'dc3'] }
+const read = { method: 'GET', target: '/v1/x' } as const
+const { signal } = new AbortController()
+
+void t.test('no request goes to a datacenter whose servers are listed as failed, until one is back', async t => {
+  const { e1, clock, faults, sent, dc2, dc3, query, fail } = await federation(t)
+  const run = await query(named)
+  await fail(dc2)
+  t.equal(await run(), 'dc3')
+  t.equal(await e1.wan.route('dc2')?.ask(read, signal), undefined)
+  t.strictSame(sent, [dc3])
+  t.equal(e1.wan.servers('dc2').length, 3, 'views and the keyring can still try them')
+
+  faults.clear()
+  await clock.advance(500)
+  await sees(e1, ...alive('e1.dc1', 's1.dc3', 'w1.dc2', 'w2.dc2', 'w3.dc2'))
+  t.equal(await run(), 'dc2')
+})
+
+void t.test('a failed datacenter does not use up NearestN', async t => {
+  const { e1, faults, dc2, dc3, query, fail } = await federation(t)
+  const run = await query({ nearestN: 1, datacenters: null })
+  t.strictSame(e1.wan.remote.nearest(), ['dc2', 'dc3'])
+  // A response to a ping would give dc3 a distance, and so put it first.
+  faults.set(dc3, hang)
+  await fail(dc2)
+  faults.delete(dc3)
+  t.equal(await run(), 'dc3')
+  t.strictSame(e1.wan.remote.nearest(), ['dc3', 'dc2'])
+})
+
+void t.test('a failover passes three silent servers that are not yet listed as failed', async t => {
+  const { clock, faults, sent, dc2, dc3, query } = await federation(t)
+  const run = await query(named)
+  for (const address of dc2) faults.set(address, hang)
+  const result = run()
+  await clock.advance(800)
+  t.strictSame(sent, [...dc2, dc3])
+  t.equal(await result, 'dc3')
+})
+
+void t.test('a failover stays in a datacenter that has one working server', async t => {
+  const { clock, faults, sent, dc2, query } = await federation(t)
+  const run = await query(named)
+  const [silent = '', leaderless = ''] = dc2
+  faults.set(silent, hang)
+  faults.set(leaderless, () => Promise.reject(new MusterError('STORE_NO_LEADER', 'No cluster leader')))
+  const result = run()
+  await clock.advance(300)
+  t.strictSame(sent, dc2)
+  t.equal(await result, 'dc2')
+})
+
+void t.test('only quick reads are sent to a second server while the first is silent', async t => {
+  const { e1, clock, faults, sent, dc2 } = await federation(t)
+  const [silent = '', next] = dc2
+  faults.set(silent, hang)
+  const route = e1.wan.route('dc2')
+  void route?.ask({ method: 'PUT', target: '/v1/x' }, signal)
+  void route?.ask({ method: 'GET', target: '/v1/x?index=7' }, signal)
+  const response = route?.ask(read, signal)
+  await clock.advance(300)
+  t.strictSame(sent, [silent, silent, silent, next])
+  t.match(await response, { status: 200 })
+})
+
+void t.test('a server responds to pings while it cannot resolve tokens', async t => {
+  const [dc1] = datacenters(t, 'dc1') as [TestDatacenter]
+  const server = testRpcServer({ authority: { admit: hang, isServer: () => false } })
+  const e1 = await dc1.start('e1', { server })
+  await server.start()
+  t.teardown(() => server.close())
+  const self = e1.info()
+  t.match(await e1.client.call(`127.0.0.1:${server.ports.lan}`, 'wan/ping', { self }), { self })
+})
