@@ -4,6 +4,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { hedged } from '../../lib/async/hedged.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { isUnreachable, type InternalRequest, type RequestRoute, type RpcClient } from '../rpc/index.js'
+import { ServerMonitor } from '../client/server-monitor.js'
 import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import type { Pings } from './pings.js'
@@ -35,12 +36,38 @@ export class Routes {
   readonly #deps: RoutesDeps
   readonly #orders = new Map<string, { readonly ranks: Map<string, number>; readonly until: number }>()
 
+  /** For each datacenter that has had a request. */
+  readonly #monitors = new Map<string, ServerMonitor>()
+  #closed = false
+
   constructor(deps: RoutesDeps) {
     this.#deps = deps
   }
 
   /** Returns a datacenter's servers in order of preference: live ones first, without those that left. */
   servers(datacenter: string): readonly KnownServer[] {
+    const [first] = this.#monitors.get(datacenter.toLowerCase())?.addresses() ?? []
+    const isFirst = ({ info }: KnownServer): number => Number(wanAddress(info) === first)
+    return this.#ranked(datacenter).toSorted((a, b) => isFirst(b) - isFirst(a))
+  }
+
+  close(): void {
+    this.#closed = true
+    for (const monitor of this.#monitors.values()) monitor.close()
+  }
+
+  /** A server that is cut off from its leader still responds to pings, so its requests need a monitor to move them. */
+  #monitor(datacenter: string): void {
+    if (this.#closed || this.#monitors.has(datacenter)) return
+    const { client: rpc, clock, log } = this.#deps
+    const ranked = (): readonly string[] =>
+      this.#ranked(datacenter).flatMap(({ info, status }) => (status === 'alive' ? wanAddress(info) : []))
+    const monitor = new ServerMonitor({ ranked, rpc, members: () => 1, clock, log })
+    this.#monitors.set(datacenter, monitor)
+    monitor.start()
+  }
+
+  #ranked(datacenter: string): readonly KnownServer[] {
     const candidates = this.#deps.known.of(datacenter).filter(({ status }) => status !== 'left')
     if (candidates.length === 0) {
       this.#orders.delete(datacenter.toLowerCase())
@@ -55,6 +82,7 @@ export class Routes {
   /** See {@link Wan.route}. */
   route(datacenter: string): RequestRoute | undefined {
     if (this.servers(datacenter).length === 0) return undefined
+    this.#monitor(datacenter.toLowerCase())
     const { client, pings } = this.#deps
     return {
       proxy: async (request, response, options) => {

@@ -226,6 +226,7 @@ class WanNode implements Wan {
   close(): void {
     this.#joining.close()
     this.#directory.close()
+    this.#routes.close()
     this.#timer?.cancel()
     void this.#pings.close()
   }

@@ -1,5 +1,7 @@
 import t, { type Test } from 'tap'
 import { createQuery, preparedQueries, register, type ServiceQuery } from '../../../src/catalog/index.js'
+import { registerAgeHandler } from '../../../src/cluster/index.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
 import { createRpcClient, type RpcClient } from '../../../src/cluster/rpc/index.js'
 import { unreachable } from '../../../src/cluster/rpc/unreachable.js'
 import { MusterError } from '../../../src/lib/errors.js'
@@ -28,6 +30,8 @@ async function federation(t: Test) {
   const client: RpcClient = {
     proxy: (...args) => real.proxy(...args),
     stream: (...args) => real.stream(...args),
+    longPolls: () => real.longPolls(),
+    interrupt: () => undefined,
     close: () => undefined,
     call: (address, method, ...rest) => {
       if (method === 'wan/query') sent.push(address)
@@ -152,4 +156,28 @@ void t.test('a server responds to pings while it cannot resolve tokens', async t
   t.teardown(() => server.close())
   const self = e1.info()
   t.match(await e1.client.call(`127.0.0.1:${server.ports.lan}`, 'wan/ping', { self }), { self })
+})
+
+void t.test('requests and blocking queries leave a remote server that is cut off from its leader', async t => {
+  const [dc1, dc2] = datacenters(t, 'dc1', 'dc2') as [TestDatacenter, TestDatacenter]
+  const e1 = await dc1.start('e1', { clock: systemClock })
+  const remote = [await dc2.start('w1'), await dc2.start('w2')]
+  const state = { cutOff: '', isWaiting: false }
+  for (const { rpc, info } of remote) {
+    const { name } = info()
+    registerAgeHandler(rpc, () => (name === state.cutOff ? 60_000 : 0))
+    rpc.serveApi((request, response) => {
+      if (request.url?.includes('index=') !== true || state.isWaiting) response.end(name)
+      else state.isWaiting = true
+    })
+  }
+  await e1.wan.join(remote.map(({ address }) => address))
+  const read = async (target: string) =>
+    (await e1.wan.route('dc2')?.ask({ method: 'GET', target }, AbortSignal.timeout(60_000)))?.body
+  const blocking = read('/v1/kv/a?index=1')
+  await until('the query waits', () => state.isWaiting)
+  state.cutOff = e1.wan.servers('dc2')[0]?.name ?? ''
+  const other = state.cutOff === 'w1' ? 'w2' : 'w1'
+  t.equal(await blocking, other)
+  t.equal(e1.wan.servers('dc2')[0]?.name, other)
 })

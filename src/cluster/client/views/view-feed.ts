@@ -142,7 +142,7 @@ export class ViewFeed {
     const { signal } = this.#closing
     this.#running = true
     while (!signal.aborted && !this.#target.isEmpty()) {
-      const rank = (address: string): number => Number(address === this.#avoided) - Number(address === this.#preferred)
+      const rank = (address: string): number => (address === this.#preferred ? -1 : Number(address === this.#avoided))
       for (const address of servers.addresses().toSorted((a, b) => rank(a) - rank(b))) {
         if (this.#closing.signal.aborted || (await this.#runStream(address))) break
       }

@@ -103,3 +103,18 @@ void t.test('a flood of names during an outage does not push out the views that 
   for (let i = 0; i < 20; i++) void views.ready('service', `made-up-${i}`)
   t.equal(await lookUp(), '10.0.0.1')
 })
+
+void t.test('views return to a server that they have left before', async t => {
+  const { clock, network, a, b, client } = await viewServers(t)
+  const { lookUp } = await client({ servers: { addresses: () => ['b:1', 'a:1'] } })
+  network.cut('client', 'b')
+  await lookUp()
+  network.heal()
+  network.cut('client', 'a')
+  await pass(clock, 5000)
+  network.heal()
+  b.state.staleSince = clock.monotonic()
+  await a.move('10.0.0.2')
+  await pass(clock, 4800)
+  t.equal(await lookUp(), '10.0.0.2')
+})
