@@ -1,18 +1,20 @@
 // @requires root debootstrap
+import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
 import { run } from '../support/run.js'
 
 /**
  * A Debian system that nobody has installed muster on, made by debootstrap with these options. Making it takes minutes,
- * so it is kept under its name.
+ * so it is cached under its name and options.
  */
 export async function debianRoot(
   name: string,
   options: readonly string[],
   complete: (root: string) => Promise<void> = () => Promise.resolve(),
 ): Promise<string> {
-  const root = path.resolve('node_modules/.cache/muster', name)
+  const digest = createHash('sha256').update(options.join(' ')).digest('hex').slice(0, 8)
+  const root = path.resolve('node_modules/.cache/muster', `${name}-${digest}`)
   if (fs.existsSync(root)) return root
   const unfinished = `${root}.${process.pid}`
   fs.mkdirSync(unfinished, { recursive: true })
