@@ -25,6 +25,8 @@ export interface Machine {
 const packages = [
   ...['systemd', 'dbus', 'etcd-server', 'curl', 'bind9-dnsutils'],
   ...['dnsmasq', 'unbound', 'bind9', 'systemd-resolved', 'logrotate'],
+  // debootstrap does not resolve the virtual package through which Ansible depends on the last one.
+  ...['ansible-core', 'python3-apt', 'python3-cffi-backend'],
 ]
 
 /** Services that Debian starts with those packages; each test starts the one that it is about. */

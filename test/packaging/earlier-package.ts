@@ -1,0 +1,21 @@
+// @requires git npm
+import fs from 'node:fs'
+import path from 'node:path'
+import { must } from './debian-root.js'
+
+/** Builds the Debian package of an earlier commit from the git history, once, and resolves with its path. */
+export async function debianPackageOf(commit: string): Promise<string> {
+  const file = path.resolve('node_modules/.cache/muster', `${commit}.deb`)
+  if (fs.existsSync(file)) return file
+  const nodes = (process.env.MUSTER_NODE?.split(path.delimiter) ?? []).map(node => `--node=${path.resolve(node)}`)
+  const script = `
+    work=$(mktemp -d)
+    trap 'rm -rf "$work"' EXIT
+    git archive "$1" | tar -x -C "$work"
+    cd "$work"
+    npm ci
+    node tools/package.mjs --kind=deb --platform=linux-${process.arch} "\${@:3}"
+    install -D release/*.deb "$2"`
+  await must('bash', ['-e', '-o', 'pipefail', '-c', script, '-', commit, file, ...nodes])
+  return file
+}
