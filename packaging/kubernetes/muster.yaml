@@ -1,10 +1,13 @@
 # Runs three servers, and a client agent on every node. Pods reach their agent at the node's IP, ports 8500 and 8600.
-# Push the image to your registry and set its name below. Then apply this file and create the encryption key; the pods
-# wait until it exists. The image also contains the muster CLI.
+# Push this release's image to your registry and set its name below. Then apply this file and create the encryption key;
+# the pods wait until it exists. The image also contains the muster CLI.
 #   kubectl apply -f muster.yaml
 #   kubectl -n muster create secret generic muster-key --from-literal=key.json5="{ encrypt: '$(muster keygen)' }"
-# To upgrade, update the servers' image first. Update the agents' image after `kubectl -n muster rollout status
-# statefulset muster-server` completes. To resolve .consul names from all pods, see ../dns/coredns.conf.
+# To upgrade, apply the new release's file to the servers first:
+#   kubectl apply -f muster.yaml --selector='app!=muster-agent'
+#   kubectl -n muster rollout status statefulset muster-server
+#   kubectl apply -f muster.yaml
+# To resolve .consul names from all pods, see ../dns/coredns.conf.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -98,6 +101,10 @@ spec:
           env:
             - { name: NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: ADDRESS, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+          # Keeps the server's sessions and services while its pod is replaced. See the DaemonSet's hook.
+          lifecycle:
+            preStop:
+              exec: { command: [sh, -c, 'for _ in 1 2 3 4 5 6 7 8 9 10; do kill -USR2 1; sleep 1; done'] }
           # Probe only that the agent runs: a restart does not restore a leader, and DNS and stale reads work without one.
           startupProbe:
             httpGet: &started { path: '/v1/agent/ready?level=started', port: 8500 }
@@ -125,7 +132,7 @@ spec:
 ---
 apiVersion: apps/v1
 kind: DaemonSet
-metadata: { name: muster-agent, namespace: muster }
+metadata: { name: muster-agent, namespace: muster, labels: { app: muster-agent } }
 spec:
   selector: { matchLabels: { app: muster-agent } }
   template:
@@ -162,12 +169,21 @@ spec:
             - -node=$(NAME)
             - -advertise=$(ADDRESS)
             - -client=$(ADDRESS)
+            # The next pod has this long to pull its image and start. If none starts, the node leaves the cluster.
+            - -hcl=restart_grace="1m"
+            - -hcl=leave_after_restart_grace=true
             - -config-dir=/etc/muster
             - -data-dir=/var/lib/muster
           env:
             - { name: NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
             - { name: ADDRESS, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
             - { name: MUSTER_HTTP_ADDR, value: $(ADDRESS):8500 }
+          # SIGUSR2 stops the agent for a restart, and the hook ends with it. An agent that is still loading ignores the
+          # signal, so the hook repeats it. SIGTERM follows the hook, so the hook outlasts the 8 seconds for which the
+          # agent tries to notify a server.
+          lifecycle:
+            preStop:
+              exec: { command: [sh, -c, 'for _ in 1 2 3 4 5 6 7 8 9 10; do kill -USR2 1; sleep 1; done'] }
           livenessProbe:
             httpGet: { path: '/v1/agent/ready?level=started', port: 8500 }
             periodSeconds: 30

@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
-import { defaultLoadersSync } from 'cosmiconfig'
 import t, { type Test } from 'tap'
 import { folderWith } from '../support/conda.js'
 import { startEtcd } from '../support/etcd.js'
@@ -9,17 +8,7 @@ import { loopbackAddress } from '../support/loopback-address.js'
 import { run, type Outcome } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
-
-const manifest = 'packaging/kubernetes/muster.yaml'
-
-/** What controllers make pods of. */
-interface Controller {
-  readonly metadata: { readonly name: string; readonly namespace: string }
-  readonly spec: {
-    readonly template: { readonly metadata: object; readonly spec: { readonly volumes: readonly object[] } }
-    readonly volumeClaimTemplates?: readonly { readonly metadata: { readonly name: string } }[]
-  }
-}
+import { controllerOf, manifest, type Controller } from './manifest.js'
 
 /** A pod as the controller would make it, with something else for the claims that it would make too. */
 function podOf({ metadata: { namespace }, spec: { template, volumeClaimTemplates = [] } }: Controller): object {
@@ -74,13 +63,11 @@ void t.test('Kubernetes takes the manifest, and the pods that come of it', { ski
   const kubectl = await startApi(t, folder ?? '')
   t.matchStrict(await kubectl('', 'apply', '--validate=strict', `--filename=${manifest}`), { code: 0, err: '' })
 
-  const parts = fs.readFileSync(manifest, 'utf8').split(/^---$/m)
-  const controllers = parts
-    .filter(text => /^kind: (StatefulSet|DaemonSet)$/m.test(text))
-    .map(text => defaultLoadersSync['.yaml'](manifest, text) as Controller)
-  t.equal(controllers.length, 2)
+  const { out } = await kubectl('', 'apply', `--filename=${manifest}`, '--selector=app!=muster-agent')
+  t.strictSame(out.match(/^\w+set\b/gm), ['statefulset'], 'the first step of an upgrade skips the client agents')
+
   await kubectl('', 'label', 'namespace', 'muster', 'pod-security.kubernetes.io/warn=restricted')
-  for (const controller of controllers) {
+  for (const controller of [controllerOf('StatefulSet'), controllerOf('DaemonSet')]) {
     const pod = JSON.stringify(podOf(controller))
     const { code, err } = await kubectl(pod, 'create', '--dry-run=server', '--filename=-')
     t.equal(code, 0, err)
