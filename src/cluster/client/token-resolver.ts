@@ -100,7 +100,7 @@ export class RemoteTokenResolver {
     if (cached !== undefined && now < cached.refreshAt) return this.#callerOf(secret, cached)
     const { startedAt, done } = this.#lookUp(secret)
     if (cached !== undefined && now < cached.until) return this.#callerOf(secret, cached)
-    const patience = startedAt + this.#patience(cached) - now
+    const patience = startedAt + this.#patience(cached) - clock.monotonic()
     if (patience <= 0) return this.#giveUp(secret, cached)
     if (patience === Infinity) return done.then(() => this.known(secret))
     return waitAtMost(clock, patience, done).then(() => this.#giveUp(secret, cached))
