@@ -1,9 +1,11 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
+import type { Logger } from '../../lib/telemetry/index.js'
 import { isUnreachable, wasNotSent, type CallOptions, type RpcClient } from '../rpc/index.js'
 import { lanAddress } from '../addresses.js'
 import type { ServerInfo } from '../types.js'
-import { ServerMonitor, type ServerMonitorDeps } from './server-monitor.js'
+import { leaseTtl } from '../membership/leases/lease-ttl.js'
+import { ServerMonitor } from '../server-monitor.js'
 
 /**
  * How long an unreachable server is tried last, in ms. Long enough for it to recover, short enough to rebalance load.
@@ -56,10 +58,12 @@ export class ServerPool {
     return this.#monitor?.isDown === true
   }
 
-  /** Starts to check the servers in use. The caller closes the monitor. */
-  monitor(deps: Pick<ServerMonitorDeps, 'members' | 'log'>): { close(): void } {
+  /** Checks the servers in use until the result is closed. `members` returns the size of the datacenter. */
+  monitor({ members, log }: { readonly members: () => number; readonly log: Logger }): { close(): void } {
     const { rpc, clock } = this.#options
-    this.#monitor = new ServerMonitor({ ...deps, rpc, clock, ranked: () => this.#ranked() })
+    // A change of server then takes at most 5 s in a small cluster, and half a lease in others.
+    const interval = (): number => Math.max(1000, leaseTtl(members()) / 2 - 4000)
+    this.#monitor = new ServerMonitor({ interval, log, rpc, clock, ranked: () => this.#ranked() })
     this.#monitor.start()
     return this.#monitor
   }

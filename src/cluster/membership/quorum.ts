@@ -1,12 +1,10 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { pause } from '../../lib/async/pause.js'
+import { staleAfterMs } from '../server-age.js'
 
 /** Probe interval in milliseconds. */
 const interval = 1000
-
-/** Data counts as stale after this many milliseconds without a majority: one probe interval, and time to respond. */
-export const staleAfterMs = 2 * interval
 
 export interface QuorumDeps {
   /** Resolves when a majority has responded. May block or reject. */

@@ -4,7 +4,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { hedged } from '../../lib/async/hedged.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { isUnreachable, type InternalRequest, type RequestRoute, type RpcClient } from '../rpc/index.js'
-import { ServerMonitor } from '../client/server-monitor.js'
+import { ServerMonitor } from '../server-monitor.js'
 import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import type { Pings } from './pings.js'
@@ -18,6 +18,9 @@ const stickyMs = 120_000
 const maxTries = 4
 /** How long a quick read waits for one server before it is also sent to the next, in ms. */
 const hedgeMs = 300
+
+/** Milliseconds between checks of the servers that requests go to. */
+const monitorMs = 1000
 
 interface RoutesDeps {
   readonly known: KnownServers
@@ -62,7 +65,7 @@ export class Routes {
     const { client: rpc, clock, log } = this.#deps
     const ranked = (): readonly string[] =>
       this.#ranked(datacenter).flatMap(({ info, status }) => (status === 'alive' ? wanAddress(info) : []))
-    const monitor = new ServerMonitor({ ranked, rpc, members: () => 1, clock, log })
+    const monitor = new ServerMonitor({ ranked, rpc, interval: () => monitorMs, clock, log })
     this.#monitors.set(datacenter, monitor)
     monitor.start()
   }

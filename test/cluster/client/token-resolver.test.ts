@@ -168,12 +168,15 @@ void t.test('a token in use is refreshed before it expires', async t => {
   t.equal(calls.length, 4)
 })
 
-void t.test('while the servers are down, an expired entry is returned synchronously on a running clock too', async t => {
-  let now = 0
-  const clock = { now: () => now, monotonic: () => ++now, after: () => ({ cancel: () => undefined }) }
-  const { server, rights } = asked({ clock })
-  await rights.of('x')
-  now += 31_000
-  Object.assign(server, { says: gone, isDown: true })
-  t.notOk(rights.of('x') instanceof Promise)
-})
+void t.test(
+  'while the servers are down, an expired entry is returned synchronously on a running clock too',
+  async t => {
+    let now = 0
+    const clock = { now: () => now, monotonic: () => ++now, after: () => ({ cancel: () => undefined }) }
+    const { server, rights } = asked({ clock })
+    await rights.of('x')
+    now += 31_000
+    Object.assign(server, { says: gone, isDown: true })
+    t.notOk(rights.of('x') instanceof Promise)
+  },
+)

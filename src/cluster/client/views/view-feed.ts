@@ -7,9 +7,8 @@ import { retryDelay } from '../../../lib/async/retry-delay.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
 import { errorCode, errorMessage } from '../../../lib/errors.js'
-import { staleAfterMs } from '../../membership/quorum.js'
 import { isUnreachable } from '../../rpc/index.js'
-import { findCurrentServer } from '../server-age.js'
+import { findCurrentServer, staleAfterMs } from '../../server-age.js'
 import {
   readStatus,
   readUpdate,

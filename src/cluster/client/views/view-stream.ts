@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import type { RpcSink } from '../../rpc/index.js'
 import type { LiveView } from './live-view.js'
-import { encodeAge } from '../server-age.js'
+import { encodeAge } from '../../server-age.js'
 import { viewKey, type StreamStatus, type ViewId, type ViewProtocol } from './view-messages.js'
 import { TokenBucket, type RateLimit } from '../../../lib/async/token-bucket.js'
 

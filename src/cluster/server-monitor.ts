@@ -1,23 +1,19 @@
-import type { Clock } from '../../lib/async/clock.js'
-import { pause } from '../../lib/async/pause.js'
-import { untilClosed } from '../../lib/async/until-closed.js'
-import type { Logger } from '../../lib/telemetry/index.js'
-import { leaseTtl } from '../membership/leases/lease-ttl.js'
-import type { RpcClient } from '../rpc/index.js'
+import type { Clock } from '../lib/async/clock.js'
+import { pause } from '../lib/async/pause.js'
+import { untilClosed } from '../lib/async/until-closed.js'
+import type { Logger } from '../lib/telemetry/index.js'
+import type { RpcClient } from './rpc/index.js'
 import { findCurrentServer, serverState } from './server-age.js'
 
 export interface ServerMonitorDeps {
   /** The servers of one datacenter in their usual order. */
   readonly ranked: () => readonly string[]
   readonly rpc: Pick<RpcClient, 'call' | 'longPolls' | 'interrupt'>
-  /** Returns the size of this agent's datacenter. */
-  readonly members: () => number
+  /** Returns the milliseconds between checks. */
+  readonly interval: () => number
   readonly clock: Clock
   readonly log: Logger
 }
-
-/** Milliseconds between checks, so that a change of server takes 5 s in a small cluster and half a lease in others. */
-const intervalMs = (members: number): number => Math.max(1000, leaseTtl(members) / 2 - 4000)
 
 /**
  * Moves requests away from a server that is unreachable or cut off from the others. Such a server cannot say that there
@@ -53,10 +49,10 @@ export class ServerMonitor {
   }
 
   start(): void {
-    const { clock, members } = this.#deps
+    const { clock, interval } = this.#deps
     this.#running ??= untilClosed(async closed => {
       while (!closed.aborted) {
-        const next = clock.monotonic() + intervalMs(members())
+        const next = clock.monotonic() + interval()
         await this.#check()
         await pause(clock, Math.max(100, next - clock.monotonic()), closed)
       }

@@ -1,8 +1,10 @@
-import type { Clock } from '../../lib/async/clock.js'
-import { hedged } from '../../lib/async/hedged.js'
-import { staleAfterMs } from '../membership/quorum.js'
-import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from '../rpc/index.js'
-import { openRpc } from '../rpc-requirements.js'
+import type { Clock } from '../lib/async/clock.js'
+import { hedged } from '../lib/async/hedged.js'
+import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from './rpc/index.js'
+import { openRpc } from './rpc-requirements.js'
+
+/** A server's data counts as stale after this many ms without a majority: its probe interval, and time to respond. */
+export const staleAfterMs = 2000
 
 const method = 'server/age'
 /** Timeout in ms. The server responds from memory. */

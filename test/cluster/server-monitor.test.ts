@@ -1,12 +1,12 @@
 import t from 'tap'
-import { ServerMonitor } from '../../../src/cluster/client/server-monitor.js'
-import { upstreams } from '../../../src/cluster/index.js'
-import type { RpcClient } from '../../../src/cluster/rpc/index.js'
-import { unreachable } from '../../../src/cluster/rpc/unreachable.js'
-import { pause } from '../../../src/lib/async/pause.js'
-import { MusterError } from '../../../src/lib/errors.js'
-import { FakeClock } from '../../support/fake-clock.js'
-import { RecordingLog } from '../../support/recording-log.js'
+import { ServerMonitor } from '../../src/cluster/server-monitor.js'
+import { upstreams } from '../../src/cluster/index.js'
+import type { RpcClient } from '../../src/cluster/rpc/index.js'
+import { unreachable } from '../../src/cluster/rpc/unreachable.js'
+import { pause } from '../../src/lib/async/pause.js'
+import { MusterError } from '../../src/lib/errors.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { RecordingLog } from '../support/recording-log.js'
 
 type State = 'current' | 'stale' | 'dark' | 'older'
 
@@ -26,7 +26,7 @@ function monitored(states: Record<string, State>, waiting: readonly string[]) {
   const monitor = new ServerMonitor({
     ranked: () => ['a', 'b', 'c'],
     rpc,
-    members: () => 5,
+    interval: () => 1000,
     clock,
     log: new RecordingLog(),
   })
