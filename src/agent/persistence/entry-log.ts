@@ -8,7 +8,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import { JournalFile } from './journal-file.js'
 
 /** Milliseconds from a failed write to the next attempt. The delay doubles with each failure, up to `max`. */
-const retryMs = { min: 1_000, max: 60_000 } as const
+const retryMs = { min: 1_000, max: 10_000 } as const
 
 /**
  * Maximum total size of all entries: about 200,000 services. The file can be twice as large and must still be readable

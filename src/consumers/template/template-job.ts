@@ -15,7 +15,7 @@ import { JobStatus, type StatusDeps } from './job-status.js'
 import { Renderer, templateFailure, unguarded, type Failure, type RendererDeps } from './renderer.js'
 
 /** Delays before a failed write or check is tried again with the same data. */
-const retryMs = { min: 1000, max: 60_000 }
+const retryMs = { min: 1000, max: 10_000 }
 
 export interface JobDeps extends RendererDeps, StatusDeps {
   readonly commands: Commands
