@@ -35,6 +35,7 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   page: () => import('./page.js'),
   scale: () => import('./scale.js'),
   growth: () => import('./growth.js'),
+  outages: () => import('./outages.js'),
 }
 
 const asked = new Map(

@@ -6,6 +6,7 @@ import { run } from '../support/run.js'
 export const releases = [
   { commit: '4b75d01', format: 1, hasAcls: false },
   { commit: '690de368', format: 2, hasAcls: true },
+  { commit: 'b2e9330c', format: 2, hasAcls: true },
 ] as const
 
 export type Release = (typeof releases)[number]

@@ -25,6 +25,8 @@ export interface AgentPlan {
   readonly flags?: readonly string[]
   /** Files of its conf directory: texts as they are, anything else as JSON. */
   readonly conf?: Readonly<Record<string, unknown>>
+  /** Runs another program instead of the built one: Consul, or an earlier release. */
+  readonly command?: readonly [string, ...string[]] | undefined
   /** Flags for Node.js itself. */
   readonly nodeFlags?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
@@ -42,6 +44,8 @@ export class ClusterAgent {
   flags: readonly string[]
   /** As `flags`. */
   expect: number | undefined
+  /** As `flags`. */
+  command: AgentPlan['command']
   #child: ChildProcess | undefined
   readonly #log: string
 
@@ -52,6 +56,7 @@ export class ClusterAgent {
     this.place = plan.place
     this.flags = plan.flags ?? []
     this.expect = plan.expect
+    this.command = plan.command
     this.conf = path.join(plan.directory, 'conf')
     this.dataDir = plan.dataDir ?? path.join(plan.directory, 'data')
     this.#log = path.join(plan.directory, 'log')
@@ -110,13 +115,11 @@ export class ClusterAgent {
       ...this.flags,
     ]
     const log = fs.openSync(this.#log, 'a')
-    const child = spawn(
-      ...this.place.command(...plainly(process.execPath, [...(this.#plan.nodeFlags ?? []), program, ...words])),
-      {
-        stdio: ['ignore', log, log],
-        env: { ...process.env, ...this.#plan.env },
-      },
-    )
+    const [executable, ...args] = this.command ?? [process.execPath, ...(this.#plan.nodeFlags ?? []), program]
+    const child = spawn(...this.place.command(...plainly(executable, [...args, ...words])), {
+      stdio: ['ignore', log, log],
+      env: { ...process.env, ...this.#plan.env },
+    })
     fs.closeSync(log)
     this.#child = child
     const ended = (): boolean => !this.running

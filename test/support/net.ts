@@ -78,8 +78,8 @@ export class Network {
     )
   }
 
-  /** Loses so many percent of the packets that reach a host; 0: none. */
-  async loss(host: Host, percent: number): Promise<void> {
+  /** Loses so many percent of the packets that reach a host; 0: none. `sparesTest`: only those from other hosts. */
+  async loss(host: Host, percent: number, { sparesTest = false } = {}): Promise<void> {
     await inside(host, 'iptables', '-F', 'INPUT')
     if (percent > 0)
       await inside(
@@ -87,6 +87,7 @@ export class Network {
         'iptables',
         '-A',
         'INPUT',
+        ...(sparesTest ? ['-i', 'eth0', '!', '-s', this.ownAddress] : []),
         '-m',
         'statistic',
         '--mode',

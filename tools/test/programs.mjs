@@ -38,6 +38,7 @@ export const packages = {
   'qemu-system-x86_64': 'qemu-system-x86',
   'script': 'bsdutils',
   'sed': 'sed',
+  'strace': 'strace',
   'systemd-analyze': 'systemd',
   'systemd-nspawn': 'systemd-container',
   'tar': 'tar',

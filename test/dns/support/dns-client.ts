@@ -95,13 +95,13 @@ export function readReply(answer: Buffer): Reply {
 }
 
 /** Sends bytes as they are and resolves with the first packet that comes back. */
-export function exchangeUdp(port: number, bytes: Buffer, host = '127.0.0.1'): Promise<Buffer> {
+export function exchangeUdp(port: number, bytes: Buffer, host = '127.0.0.1', ms = patience): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const socket = createSocket('udp4')
     const late = setTimeout(() => {
       socket.close()
       reject(new Error('no DNS answer'))
-    }, patience)
+    }, ms)
     socket.on('message', message => {
       clearTimeout(late)
       socket.close()

@@ -1,0 +1,72 @@
+export const servers = ['s1', 's2', 's3'] as const
+export const clients = ['c1', 'c2', 'c3'] as const
+/** The only server of the second datacenter. */
+export const remote = 'r1'
+
+/** What a fault does to the deployment, by agent name. */
+export interface Damage {
+  /** Killed or frozen. */
+  readonly down?: readonly string[]
+  /** Stopped with the restart signal. */
+  readonly restarting?: readonly string[]
+  /** Servers whose store may not work. */
+  readonly withoutStore?: readonly string[]
+  readonly withoutToken?: readonly string[]
+  readonly lossy?: readonly string[]
+  /** Packets from the first agent to the second are dropped, which breaks TCP both ways. */
+  readonly cuts?: readonly (readonly [string, string])[]
+  /** Each agent restarts in turn. */
+  readonly isRolling?: boolean
+}
+
+/** What the rules demand while some faults last. */
+export interface Expectations {
+  /** The nodes whose instances and sessions must stay. */
+  readonly staying: readonly string[]
+  /** The nodes that must leave, and whether they may take longer because a server is affected too. */
+  readonly leaving: readonly string[]
+  readonly hasServerFault: boolean
+  /** The client agents that must follow changes, and those that must follow changes in the other datacenter. */
+  readonly following: readonly string[]
+  readonly followingRemote: readonly string[]
+  /** The client agents that certainly have no current data. */
+  readonly stale: readonly string[]
+}
+
+export function expectationsOf(damages: readonly Damage[]): Expectations {
+  const all = (key: Exclude<keyof Damage, 'cuts' | 'isRolling'>) => damages.flatMap(damage => damage[key] ?? [])
+  const cuts = damages.flatMap(damage => damage.cuts ?? [])
+  const isUp = (name: string): boolean => !all('down').includes(name) && !all('restarting').includes(name)
+  const isCut = (a: string, b: string): boolean => cuts.some(cut => cut.includes(a) && cut.includes(b))
+  const peers = (name: string, among: readonly string[]): readonly string[] =>
+    among.filter(other => other !== name && isUp(other) && !isCut(name, other))
+  const inMajority = (among: readonly string[]): readonly string[] =>
+    among.filter(name => isUp(name) && peers(name, among).length > 0)
+  const mayLead = inMajority(servers)
+  const healthy = inMajority(servers.filter(name => !all('withoutStore').includes(name)))
+  const isPartial = healthy.some(name => peers(name, healthy).length < healthy.length - 1)
+  const spare = Number(isPartial) + Number(damages.some(({ isRolling }) => isRolling === true))
+  const working = healthy.length - spare >= 2 ? healthy : []
+  const reachesWorking = (name: string): boolean => peers(name, working).length > spare
+  const witnesses = clients.filter(name => isUp(name) && !all('withoutToken').includes(name) && reachesWorking(name))
+  const isHeld = mayLead.length === 0 || clients.every(name => !isUp(name) || peers(name, mayLead).length === 0)
+  const isRolling = damages.some(damage => damage.isRolling === true)
+  const stays = (name: string): boolean => {
+    if (all('down').includes(name)) return false
+    // A restart that no server can record is a kill.
+    if (isRolling || all('restarting').includes(name))
+      return reachesWorking(name) && !all('withoutToken').includes(name)
+    return (
+      peers(name, [...mayLead, ...witnesses]).length > 0 || (isHeld && (name.startsWith('c') || mayLead.length === 0))
+    )
+  }
+  const following = clients.filter(name => isUp(name) && reachesWorking(name) && !all('lossy').includes(name))
+  return {
+    staying: [...servers, ...clients].filter(stays),
+    leaving: witnesses.length > 0 ? all('down').filter(name => name !== remote) : [],
+    hasServerFault: healthy.length < servers.length || spare > 0 || all('lossy').length > 0,
+    following,
+    followingRemote: isUp(remote) ? following.filter(name => peers(name, peers(remote, working)).length > spare) : [],
+    stale: clients.filter(name => peers(name, mayLead).length === 0),
+  }
+}

@@ -1,0 +1,218 @@
+// @requires strace
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import fs from 'node:fs'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { until } from '../support/until.js'
+import type { Deployment } from './deployment.js'
+import { clients, remote, servers, type Damage } from './expectations.js'
+
+/** The agents that a fault picks from. */
+export interface Cast {
+  readonly leader: string
+  readonly follower: string
+  readonly client: string
+}
+
+/** Ends a fault. The drill repairs the network itself. */
+type Repair = () => Promise<unknown>
+
+export interface Fault {
+  readonly name: string
+  readonly damage: (cast: Cast) => Damage
+  /** Runs before the fault's time starts. */
+  readonly prepare?: (deployment: Deployment, cast: Cast) => Promise<void>
+  /** Starts what the damage does not describe in full. The drill applies its cuts and losses. */
+  readonly begin?: (deployment: Deployment, cast: Cast) => Promise<Repair>
+  /** How long it lasts, unless the default applies. */
+  readonly seconds?: number
+}
+
+type Pick = (cast: Cast) => readonly string[]
+
+const leader: Pick = cast => [cast.leader]
+const follower: Pick = cast => [cast.follower]
+const client: Pick = cast => [cast.client]
+const allServers: Pick = () => servers
+const otherServers = (name: string): readonly string[] => servers.filter(other => other !== name)
+const each = (names: readonly string[], run: (name: string) => Promise<void>) => Promise.all(names.map(run))
+
+const stopped = (how: Parameters<Deployment['stop']>[1], pick: Pick): NonNullable<Fault['begin']> => {
+  return async (deployment, cast) => {
+    // Consul is restarted as its package does it.
+    const signal = how === 'SIGUSR2' && deployment.product.isConsul === true ? 'SIGTERM' : how
+    await each(pick(cast), name => deployment.stop(name, signal))
+    return () => each(pick(cast), name => deployment.start(name))
+  }
+}
+
+const kill = (name: string, pick: Pick): Fault => ({
+  name,
+  damage: cast => ({ down: pick(cast) }),
+  begin: stopped('crash', pick),
+})
+
+const restart = (name: string, pick: Pick): Fault => ({
+  name,
+  damage: cast => ({ restarting: pick(cast) }),
+  begin: stopped('SIGUSR2', pick),
+  seconds: 12,
+})
+
+const freeze = (name: string, pick: Pick): Fault => ({
+  name,
+  damage: cast => ({ down: pick(cast) }),
+  begin: (deployment, cast) => {
+    for (const one of pick(cast)) {
+      deployment.upSince.set(one, Infinity)
+      deployment.agent(one).pause()
+    }
+    return Promise.resolve(() =>
+      each(pick(cast), one => {
+        deployment.agent(one).resume()
+        deployment.upSince.set(one, performance.now())
+        return Promise.resolve()
+      }),
+    )
+  },
+})
+
+const fullDisk = (name: string, pick: Pick): Fault => ({
+  name,
+  damage: cast => ({ withoutStore: pick(cast) }),
+  begin: async (deployment, cast) => {
+    const [file = ''] = pick(cast).map(one => path.join(deployment.agent(one).dataDir, 'filler'))
+    const { bavail, bsize } = fs.statfsSync(path.dirname(file))
+    await once(
+      spawn('head', ['-c', String(bavail * bsize * 2), '/dev/zero'], {
+        stdio: ['ignore', fs.openSync(file, 'w'), 'ignore'],
+      }),
+      'exit',
+    )
+    return async () => {
+      fs.truncateSync(file)
+      await fs.promises.rm(file)
+    }
+  },
+})
+
+const cut = (
+  name: string,
+  pairs: (cast: Cast) => readonly [from: readonly string[], to: readonly string[]],
+  { oneWay = false } = {},
+): Fault => ({
+  name,
+  damage: cast => {
+    const [from, to] = pairs(cast)
+    const there = from.flatMap(a => to.flatMap(b => (a === b ? [] : [[a, b] as const])))
+    return { cuts: oneWay ? there : [...there, ...there.map(([a, b]) => [b, a] as const)] }
+  },
+})
+
+const slowFlush: Fault = {
+  name: "a flush of 15 s on the leader's disk",
+  damage: cast => ({ withoutStore: [cast.leader] }),
+  seconds: 15,
+  begin: (deployment, cast) => {
+    const { etcd, pid } = deployment.agent(cast.leader)
+    const delay = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:delay_enter=15000000']
+    const tracer = spawn('strace', ['-f', '-qq', '-o', '/dev/null', ...delay, '-p', String(etcd[0] ?? pid)])
+    const exited = once(tracer, 'exit')
+    return Promise.resolve(async () => {
+      if (!tracer.kill()) throw new Error('strace ended early, so the disk was not slow')
+      await exited
+    })
+  },
+}
+
+const expiringToken: Fault = {
+  name: 'the agent token of a client agent expires',
+  damage: cast => ({ withoutToken: [cast.client] }),
+  prepare: async (deployment, { client: name }) => {
+    const { SecretID } = await createAgentToken(deployment, name, { ExpirationTTL: '61s' })
+    await deployment.request(name, 'PUT', '/v1/agent/token/agent', { Token: SecretID })
+    await sleep(61_000)
+  },
+  begin: (deployment, { client: name }) =>
+    Promise.resolve(async () => {
+      const { SecretID } = await until('a token is created', () => createAgentToken(deployment, name, {}))
+      await until('it is set', async () => {
+        await deployment.request(name, 'PUT', '/v1/agent/token/agent', { Token: SecretID })
+        return true
+      })
+    }),
+}
+
+async function createAgentToken(deployment: Deployment, name: string, fields: object): Promise<{ SecretID: string }> {
+  const Rules = `node "${name}" { policy = "write" } service_prefix "" { policy = "read" }`
+  const policy = { Name: `${name}-${Math.round(performance.now())}`, Rules }
+  await deployment.request(name, 'PUT', '/v1/acl/policy', policy)
+  return deployment.request(name, 'PUT', '/v1/acl/token', { Policies: [{ Name: policy.Name }], ...fields })
+}
+
+/** Restarts each agent on the built muster, or on Consul. An earlier release makes this an upgrade. */
+export const rollingUpgrade: Fault = {
+  name: 'a rolling upgrade',
+  damage: () => ({ isRolling: true }),
+  seconds: 0,
+  begin: async deployment => {
+    const { isConsul = false } = deployment.product
+    for (const name of [...servers, ...clients]) {
+      const agent = deployment.agent(name)
+      // As the packages do it. A client agent of release 0.2.0 dies of the restart signal, and so does not leave.
+      const stops = isConsul || (agent.command !== undefined && name.startsWith('s'))
+      await deployment.stop(name, stops ? 'SIGTERM' : 'SIGUSR2')
+      if (!isConsul) agent.command = undefined
+      await deployment.start(name)
+      await until('it works again', () => deployment.request(name, 'GET', '/v1/catalog/nodes'), 15_000).catch(() => 0)
+    }
+    return () => Promise.resolve()
+  },
+}
+
+const everybody = [...servers, ...clients, remote]
+
+export const faults: readonly Fault[] = [
+  kill('a client agent is killed', client),
+  kill('the leader is killed', leader),
+  freeze('a client agent freezes', client),
+  freeze('a follower freezes', follower),
+  freeze('the leader freezes', leader),
+  restart('a client agent restarts in 12 s', client),
+  restart('the leader restarts in 12 s', leader),
+  slowFlush,
+  fullDisk("the leader's disk is full", leader),
+  fullDisk("a client agent's disk is full", client),
+  cut('a client agent is cut off from all others', cast => [[cast.client], everybody]),
+  cut('a client agent is cut off from the servers', cast => [[cast.client], servers]),
+  cut('one-way cut from a client agent to the servers', cast => [[cast.client], servers], { oneWay: true }),
+  cut('all client agents are cut off from the servers', () => [clients, servers]),
+  cut('all client agents are cut off from a follower', cast => [clients, [cast.follower]]),
+  cut('a follower is cut off from the other servers', cast => [[cast.follower], servers]),
+  cut('the leader is cut off from the other servers', cast => [[cast.leader], servers]),
+  cut('one-way cut from the leader to a follower', cast => [[cast.leader], [cast.follower]], { oneWay: true }),
+  cut('the datacenters are cut off from each other', () => [[remote], servers]),
+  cut('a follower is cut off from the other datacenter', cast => [[remote], [cast.follower]]),
+  { name: 'a client agent loses 20 % of its packets', damage: cast => ({ lossy: [cast.client] }) },
+  { name: 'the leader loses 20 % of its packets', damage: cast => ({ lossy: [cast.leader] }) },
+  kill('the quorum is lost', cast => otherServers(cast.follower)),
+  kill('all servers are killed', allServers),
+  expiringToken,
+  rollingUpgrade,
+]
+
+export function faultNamed(name: string): Fault {
+  const fault = faults.find(one => one.name === name)
+  if (fault === undefined) throw new Error(`there is no fault "${name}"`)
+  return fault
+}
+
+/** Whether two faults can happen at once: they do not handle the same process or disk. */
+export function canCoincide(a: Fault, b: Fault, cast: Cast): boolean {
+  const handled = (fault: Fault): readonly string[] => {
+    const { down = [], restarting = [], withoutStore = [], withoutToken = [], isRolling } = fault.damage(cast)
+    return isRolling === true ? everybody : [...down, ...restarting, ...withoutStore, ...withoutToken]
+  }
+  return a !== b && !handled(a).some(name => handled(b).includes(name))
+}

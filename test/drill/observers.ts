@@ -1,0 +1,196 @@
+import fs from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { encodeQuestion, exchangeUdp, readReply } from '../dns/support/dns-client.js'
+import { tokens, type Deployment } from './deployment.js'
+import { clients, remote, servers } from './expectations.js'
+
+/** A counter that is written twice a second, as a key and as an address in each datacenter. */
+export type Counter = 'key' | 'address' | 'remote address'
+
+/** What an application saw. Times are in ms of `performance.now()`. */
+export interface Sample {
+  readonly agent: string
+  readonly source: string
+  readonly start: number
+  readonly end: number
+  /** Whether the agent can respond without a server. */
+  readonly isLocal: boolean
+  readonly error?: string
+  /** The nodes with a healthy instance of `web`. */
+  readonly nodes?: readonly string[]
+  /** Since when a newer value of this counter has been acknowledged; undefined if there is none. */
+  readonly behind?: { readonly counter: Counter; readonly since: number | undefined }
+  /** The age that the response states, in ms. */
+  readonly age?: number
+}
+
+type Reading = Pick<Sample, 'nodes' | 'age'> & { readonly count?: readonly [Counter, number] }
+
+const intervalMs = 500
+/** As long as a resolver waits. */
+const timeoutMs = 5000
+
+const addressOf = (count: number): string => `172.16.${count >> 8}.${count & 255}`
+const countOf = (address = '0.0.0.0'): number =>
+  address
+    .split('.')
+    .slice(2)
+    .reduce((sum, part) => sum * 256 + Number(part), 0)
+
+/** The applications of a deployment: they write the counters, and read in every way from every agent. */
+export class Observers {
+  readonly samples: Sample[] = []
+  readonly #deployment: Deployment
+  readonly #stopped = new AbortController()
+  readonly #loops: Promise<void>[] = []
+  readonly #acknowledged = new Map<Counter, { readonly count: number; readonly at: number }[]>()
+
+  constructor(deployment: Deployment) {
+    this.#deployment = deployment
+    const register = (count: number) => ({ Node: 'clock', Address: addressOf(count), Service: { Service: 'clock' } })
+    this.#write('key', servers, count => ['/v1/kv/clock', count])
+    this.#write('address', servers, count => ['/v1/catalog/register', register(count)])
+    this.#write('remote address', [remote], count => ['/v1/catalog/register', register(count)])
+    for (const name of servers) this.#observe(name, 'server DNS', false, () => this.#nodesInDns(name, 'web.service'))
+    for (const name of clients) this.#observeClient(name)
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped.abort()
+    await Promise.all(this.#loops)
+  }
+
+  #observeClient(name: string): void {
+    const count = async (counter: Counter, dnsName: string): Promise<Reading> => ({
+      count: [counter, countOf((await this.#dns(name, dnsName))[0])],
+    })
+    type Health = readonly { Node: { Node: string; Address: string } }[]
+    const nodes = (body: unknown): Reading => ({ nodes: (body as Health).map(({ Node }) => Node.Node) })
+    this.#observe(name, 'DNS', true, () => this.#nodesInDns(name, 'web.service'))
+    this.#observe(name, 'prepared query', true, () => this.#nodesInDns(name, 'web.query'))
+    this.#observe(name, 'DNS clock', true, () => count('address', 'clock.service'))
+    this.#observe(name, 'remote DNS', true, () => count('remote address', 'clock.service.dc2'))
+    this.#observe(name, 'cached read', true, async () => {
+      const { body, headers } = await this.#http(name, '/v1/health/service/clock?cached')
+      const age = Number(headers.get('x-consul-lastcontact'))
+      return { count: ['address', countOf((body as Health)[0]?.Node.Address)], age }
+    })
+    this.#observe(name, 'TTL update', true, async () => {
+      await this.#http(name, `/v1/agent/check/pass/ttl?note=${Date.now()}`, 'PUT')
+      return {}
+    })
+    this.#watch(name, 'blocking health query', '/v1/health/service/web?passing', nodes)
+    this.#watch(name, 'blocking key query', '/v1/kv/clock?raw', body => ({ count: ['key', Number(body)] }))
+    if (this.#deployment.product.isConsul === true) return
+    this.#observe(name, 'rendered file', false, async () => {
+      const [key, ...listed] = (await fs.promises.readFile(this.#deployment.renderedFile(name), 'utf8')).split(' ')
+      return { nodes: listed, count: ['key', Number(key)] }
+    })
+  }
+
+  #loop(step: () => Promise<void>, ms = intervalMs): void {
+    const run = async (): Promise<void> => {
+      while (!this.#stopped.signal.aborted) await Promise.all([step(), sleep(ms)])
+    }
+    this.#loops.push(run())
+  }
+
+  /** Writes through one server until it fails, and then through the next. */
+  #write(counter: Counter, through: readonly string[], request: (count: number) => readonly [string, unknown]): void {
+    const acknowledged: { count: number; at: number }[] = []
+    this.#acknowledged.set(counter, acknowledged)
+    let [count, failures] = [0, 0]
+    this.#loop(async () => {
+      const name = through[failures % through.length] ?? ''
+      await this.#deployment.request(name, 'PUT', ...request(++count), 1000).then(
+        () => acknowledged.push({ count, at: performance.now() }),
+        () => failures++,
+      )
+    })
+  }
+
+  /** Returns a function that records a reading, unless the agent was stopped or frozen at some point during it. */
+  #recorder(agent: string, source: string, isLocal: boolean): (start: number, outcome: Reading | Error) => void {
+    let highest = 0
+    return (start, outcome) => {
+      if (start < (this.#deployment.upSince.get(agent) ?? 0)) return
+      const sample = { agent, source, isLocal, start, end: performance.now() }
+      if (outcome instanceof Error) {
+        this.samples.push({ ...sample, error: outcome.message })
+        return
+      }
+      const { count: [counter, count = 0] = [], ...rest } = outcome
+      // A write that timed out may be applied after a later one.
+      highest = Math.max(highest, count)
+      const since = counter && this.#acknowledged.get(counter)?.find(write => write.count > highest)?.at
+      this.samples.push({ ...sample, ...rest, ...(counter && { behind: { counter, since } }) })
+    }
+  }
+
+  #observe(agent: string, source: string, isLocal: boolean, read: () => Promise<Reading>): void {
+    const record = this.#recorder(agent, source, isLocal)
+    // Not awaited, so that every lookup counts, however long an earlier one takes.
+    this.#loop(() => {
+      const start = performance.now()
+      void read()
+        .catch((error: unknown) => error as Error)
+        .then(outcome => {
+          record(start, outcome)
+        })
+      return Promise.resolve()
+    })
+  }
+
+  /** Records each result of a blocking query, and regularly the last one, which is what its application goes by. */
+  #watch(agent: string, source: string, target: string, read: (body: unknown) => Reading): void {
+    const record = this.#recorder(agent, source, false)
+    let [index, last]: [string, Reading | Error] = ['0', new Error('no result yet')]
+    this.#loop(async () => {
+      try {
+        const { body, headers } = await this.#http(agent, `${target}&index=${index}&wait=5m`, 'GET', 400_000)
+        ;[index, last] = [headers.get('x-consul-index') ?? '0', read(body)]
+        record(performance.now(), last)
+      } catch {
+        await sleep(intervalMs)
+      }
+    }, 50)
+    this.#loop(() => {
+      record(performance.now(), last)
+      return Promise.resolve()
+    })
+  }
+
+  async #http(name: string, target: string, method = 'GET', ms = timeoutMs) {
+    const aborted = new AbortController()
+    const abort = (): void => {
+      aborted.abort(new Error('timeout'))
+    }
+    const timer = setTimeout(abort, ms)
+    if (ms > timeoutMs) this.#stopped.signal.addEventListener('abort', abort)
+    try {
+      const init = { method, headers: { 'x-consul-token': tokens.app }, signal: aborted.signal }
+      const response = await this.#deployment.agent(name).api(target, init)
+      const text = await response.text()
+      if (response.status !== 200) throw new Error(`${response.status} ${text}`)
+      return { body: JSON.parse(text || 'null') as unknown, headers: response.headers }
+    } finally {
+      clearTimeout(timer)
+      this.#stopped.signal.removeEventListener('abort', abort)
+    }
+  }
+
+  async #dns(agent: string, name: string): Promise<readonly string[]> {
+    const question = encodeQuestion({ name: `${name}.consul`, edns: 4096 })
+    const response = await exchangeUdp(8600, question, this.#deployment.agent(agent).address, timeoutMs)
+    // An agent that was frozen also answers the earlier user of this port.
+    if (response.readUInt16BE(0) !== question.readUInt16BE(0)) return this.#dns(agent, name)
+    const { rcode, answers } = readReply(response)
+    if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') throw new Error(rcode)
+    return answers.map(answer => answer.split(' ').at(-1) ?? '')
+  }
+
+  async #nodesInDns(agent: string, name: string): Promise<Reading> {
+    const addresses = await this.#dns(agent, name)
+    return { nodes: this.#deployment.cluster.agents.flatMap(one => (addresses.includes(one.address) ? one.name : [])) }
+  }
+}

@@ -1,0 +1,117 @@
+import { clients, servers, type Expectations } from './expectations.js'
+import type { Sample } from './observers.js'
+
+/** One or two faults and the recovery from them. Times are in ms of `performance.now()`. */
+export interface Round {
+  readonly expected: Expectations
+  readonly beganAt: number
+  readonly endedAt: number
+  /** Undefined if it never recovered. */
+  readonly recoveredAt: number | undefined
+  readonly samples: readonly Sample[]
+  /** When each agent last started or resumed. */
+  readonly upSince: ReadonlyMap<string, number>
+  /** The nodes whose sessions were destroyed, and the destroyed sessions that exist again. */
+  readonly lostSessions: readonly string[]
+  readonly returnedSessions: readonly string[]
+}
+
+/** The limits of the rules, in ms. */
+const limits = {
+  /** A lease; with a server affected, also an election and the restart of all leases. */
+  leave: 8500,
+  leaveWithServer: 20_000,
+  follow: 5000,
+  /** How long an agent takes to notice that its data is old. */
+  notice: 4000,
+  respond: 1500,
+  recover: 15_000,
+}
+
+const everybody = [...servers, ...clients]
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
+
+const missing = ({ nodes }: Sample, wanted: readonly string[]): readonly string[] =>
+  nodes === undefined ? [] : wanted.filter(name => !nodes.includes(name))
+
+/** How long a sample has lacked an acknowledged write, not counting the time in which its agent was stopped. */
+const lagOf = ({ behind, start, agent }: Sample, upSince: Round['upSince']): number =>
+  Math.max(0, start - Math.max(behind?.since ?? Infinity, upSince.get(agent) ?? 0))
+
+const mustFollow = ({ agent, behind }: Sample, { following, followingRemote }: Expectations): boolean =>
+  (behind?.counter === 'remote address' ? followingRemote : following).includes(agent)
+
+/** Whether a sample shows a deployment without any trace of a fault. */
+export const isRight = (sample: Sample): boolean =>
+  sample.error === undefined
+  && missing(sample, everybody).length === 0
+  && lagOf(sample, new Map()) < 2000
+  && (sample.age ?? 0) === 0
+
+/** After a restart without a server, an agent has only what it persists. */
+const mayFail = ({ agent, source }: Sample, { upSince, beganAt, expected }: Round): boolean =>
+  (upSince.get(agent) ?? 0) > beganAt
+  && (source === 'cached read' || source === 'prepared query' || source === 'TTL update')
+  && !expected.following.includes(agent)
+
+/**
+ * Returns the violations of the five rules, each with its first example.
+ * @param slack ms added to every limit, for the delays of a machine that runs all agents at once
+ */
+export function violationsOf(round: Round, slack: number): readonly string[] {
+  const { expected, beganAt, endedAt, recoveredAt, samples, upSince } = round
+  const found = new Map<string, { readonly example: string; count: number }>()
+  for (const sample of samples) {
+    const { agent, source, start, end, error, nodes, age } = sample
+    const report = (rule: string, what: string): void => {
+      const key = `${rule}: ${source} on ${agent}`
+      const entry = found.get(key) ?? { example: `${what}, ${seconds(start - beganAt)} into the fault`, count: 0 }
+      found.set(key, { ...entry, count: entry.count + 1 })
+    }
+    const [lag, lacks, isDuring] = [lagOf(sample, upSince), missing(sample, expected.staying), end < endedAt]
+    if (lacks.length > 0) report('R1', `lacks ${lacks.join()}`)
+    const leaveBy = beganAt + (expected.hasServerFault ? limits.leaveWithServer : limits.leave) + slack
+    const dead = expected.leaving.filter(name => nodes?.includes(name))
+    if (isDuring && start > leaveBy && expected.following.includes(agent) && dead.length > 0)
+      report('R2', `still has ${dead.join()}`)
+    if (isDuring && mustFollow(sample, expected) && lag > limits.follow + slack) report('R2', `${seconds(lag)} behind`)
+    const realAge = Math.max(lag, isDuring && expected.stale.includes(agent) ? start - beganAt : 0)
+    if (age !== undefined && realAge - age > limits.notice + slack)
+      report('R3', `states an age of ${seconds(age)} instead of ${seconds(realAge)}`)
+    if (!sample.isLocal || mayFail(sample, round)) continue
+    if (error !== undefined) report('R4', `fails with ${error}`)
+    else if (end - start > limits.respond + slack) report('R4', `takes ${seconds(end - start)}`)
+  }
+  const took = (recoveredAt ?? Infinity) - endedAt
+  return [
+    ...[...found].map(([key, { example, count }]) => `${key} ${example} (${count} times)`),
+    ...round.lostSessions.flatMap(name => (expected.staying.includes(name) ? `R1: ${name} lost its session` : [])),
+    ...round.returnedSessions.map(id => `R1: the destroyed session ${id} is back`),
+    ...(took > limits.recover + slack
+      ? [`R5: the recovery takes ${seconds(took)}; last: ${JSON.stringify(samples.findLast(one => !isRight(one)))}`]
+      : []),
+  ]
+}
+
+/** What a round cost the applications. */
+export function costsOf({ expected, beganAt, endedAt, recoveredAt, samples, upSince, lostSessions }: Round) {
+  const lookups = samples.filter(({ source }) => source === 'DNS')
+  const watching = samples.filter(sample => sample.end < endedAt && mustFollow(sample, expected))
+  const listingDead = lookups.filter(
+    ({ agent, nodes, end }) =>
+      end < endedAt && expected.following.includes(agent) && expected.leaving.some(name => nodes?.includes(name)),
+  )
+  return {
+    /** Lookups on client agents that failed or lacked a healthy instance. */
+    lookupsLost: lookups.filter(one => one.error !== undefined || missing(one, expected.staying).length > 0).length,
+    lookups: lookups.length,
+    /** The longest time for which an agent that could reach a working server lacked a change or listed a dead node. */
+    staleMs: Math.max(
+      0,
+      ...watching.map(one => lagOf(one, upSince)),
+      ...listingDead.map(({ start }) => start - beganAt),
+    ),
+    sessionsLost: lostSessions.filter(name => expected.staying.includes(name)).length,
+    recoveryMs: (recoveredAt ?? Infinity) - endedAt,
+  }
+}

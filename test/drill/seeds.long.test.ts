@@ -1,0 +1,8 @@
+import t from 'tap'
+import { checkRounds } from './check-rounds.js'
+import { drawRounds } from './drill.js'
+
+const seeds = process.env.DRILL_SEEDS?.split(',').map(Number) ?? [1 + Math.floor(Math.random() * 1e6)]
+
+for (const seed of seeds)
+  void t.test(`no fault or pair of seed ${seed} breaks a rule`, t => checkRounds(t, drawRounds(seed, 6)))
