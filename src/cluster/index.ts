@@ -40,7 +40,7 @@ export { readServerReadiness, serverReadiness, serverUnheard, type ServerFacts }
 export { logChanges } from './membership/change-log.js'
 export { memberMethods, type LeaderTask, type MembershipOptions } from './membership/types.js'
 export { ViewHub, type ViewHubOptions } from './client/views/view-hub.js'
-export { fetchDatacenters, registerDatacenters } from './client/datacenters.js'
+export { KnownDatacenters, registerDatacenters } from './client/datacenters.js'
 export { noFingerprint } from './client/views/view-messages.js'
 export { PersistedViews } from './client/views/persisted-views.js'
 export { registerAgeHandler } from './server-age.js'

@@ -1,6 +1,6 @@
 import { Catalog, type CatalogReads } from '../../catalog/index.js'
 import {
-  fetchDatacenters,
+  KnownDatacenters,
   ViewHub,
   type ServerPool,
   type ViewHubOptions,
@@ -128,9 +128,6 @@ export function serverRemoteViews(
   }
 }
 
-/** How long the list of datacenters is cached. */
-const knownDatacentersTtlMs = 10_000
-
 /** Opens a client agent's views of other datacenters, forwarded by its servers. `own` covers the local datacenter. */
 export function clientRemoteViews(
   deps: RemoteViewsDeps,
@@ -139,38 +136,21 @@ export function clientRemoteViews(
 ): RemoteViews & { open(datacenter: string): Views } {
   const { clock, calls } = deps
   const remotes = openLazily(deps, datacenter => ({ datacenter, rpc: calls.client, servers: pool }))
-  let names: ReadonlySet<string> = new Set()
-  let asked = -Infinity
-  let asking: Promise<void> | undefined
-  const ask = async (): Promise<void> => {
-    try {
-      names = new Set(await fetchDatacenters(pool))
-      asked = clock.monotonic()
-    } catch {
-      // Keep the last known list of datacenters.
-    } finally {
-      asking = undefined
-    }
-  }
+  const known = new KnownDatacenters(pool, clock)
   return {
-    of: datacenter => (names.has(datacenter) ? remotes.open(datacenter).catalog : undefined),
+    of: datacenter => (known.has(datacenter) ? remotes.open(datacenter).catalog : undefined),
     partial: () => true,
     ...freshnessOf(deps),
     open: datacenter => {
-      names = new Set([...names, datacenter])
+      known.add(datacenter)
       return remotes.open(datacenter).views
     },
     ready: (datacenter, kind, name) => {
       if (datacenter === '') return own(kind, name)
-      if (clock.monotonic() - asked >= knownDatacentersTtlMs) asking ??= ask()
-      if (names.has(datacenter)) return remotes.open(datacenter).ready(kind, name)
-      return asking === undefined
-        ? true
-        : asking.then(() =>
-            names.has(datacenter)
-              ? remotes.open(datacenter).ready(kind, name)
-              : clock.monotonic() - asked < knownDatacentersTtlMs,
-          )
+      const refreshed = known.refresh()
+      const ready = (): true | Promise<boolean> => remotes.open(datacenter).ready(kind, name)
+      if (known.has(datacenter)) return ready()
+      return refreshed?.then(() => (known.has(datacenter) ? ready() : known.isCurrent)) ?? true
     },
   }
 }

@@ -302,7 +302,10 @@ function registerHandlers(
   new ViewHub({ ...hubOptionsOf(catalog, rights), catalog, clock, age }).register(server, datacenter =>
     views.hub(datacenter),
   )
-  registerDatacenters(server, () => wan.datacenters().slice(1))
+  registerDatacenters(server, async () => {
+    if (!catalog.loaded) await catalog.barrier()
+    return wan.datacenters().slice(1)
+  })
   if (autoEncrypt.allowTls && raft !== undefined)
     registerCertificateHandler(server, {
       needs: asAgent.needs,

@@ -1,3 +1,4 @@
+import type { Clock } from '../../lib/async/clock.js'
 import type { ServerPool } from './server-pool.js'
 import { MessageReader, type RpcServer } from '../rpc/index.js'
 import { openRpc } from '../rpc-requirements.js'
@@ -7,17 +8,62 @@ import { viewMethods } from './views/view-messages.js'
 const maxDatacenters = 1024
 
 /** Registers the RPC that lists the other datacenters whose views client agents can request. */
-export function registerDatacenters(server: RpcServer, others: () => readonly string[]): void {
-  server.handle(viewMethods.datacenters, openRpc, () =>
-    Promise.resolve({ datacenters: others().slice(0, maxDatacenters) }),
-  )
+export function registerDatacenters(server: RpcServer, others: () => Promise<readonly string[]>): void {
+  server.handle(viewMethods.datacenters, openRpc, async () => ({
+    datacenters: (await others()).slice(0, maxDatacenters),
+  }))
 }
 
-/** Returns the other datacenters known to a server, in lowercase. Rejects if no server responds. */
-export async function fetchDatacenters(pool: ServerPool): Promise<readonly string[]> {
-  const response = new MessageReader(
-    await pool.call(viewMethods.datacenters, {}, { timeout: 2000, mayRepeat: true }),
-    'a list of datacenters',
-  )
-  return response.list('datacenters', maxDatacenters, name => String(name).toLowerCase())
+/** How long the list is cached, and how long a datacenter may be missing from it before it is forgotten, in ms. */
+const timingMs = { ttl: 10_000, forget: 60_000 }
+
+/**
+ * The other datacenters as a client agent knows them, in lowercase. A server that has just started does not list them
+ * yet, so one response does not remove any.
+ */
+export class KnownDatacenters {
+  readonly #pool: Pick<ServerPool, 'call'>
+  readonly #clock: Clock
+  /** Since when each has been missing from the servers' lists; Infinity if it is listed. */
+  readonly #missingSince = new Map<string, number>()
+  #fetchedAt = -Infinity
+  #fetching: Promise<void> | undefined
+
+  constructor(pool: Pick<ServerPool, 'call'>, clock: Clock) {
+    this.#pool = pool
+    this.#clock = clock
+  }
+
+  /** Whether the list is recent enough to say that a datacenter does not exist. */
+  get isCurrent(): boolean {
+    return this.#clock.monotonic() - this.#fetchedAt < timingMs.ttl
+  }
+
+  has(name: string): boolean {
+    return this.#missingSince.has(name)
+  }
+
+  add(name: string): void {
+    this.#missingSince.set(name, Infinity)
+  }
+
+  /** Fetches the list, or returns undefined if it is current. Never rejects. */
+  refresh(): Promise<void> | undefined {
+    if (this.isCurrent) return undefined
+    return (this.#fetching ??= this.#fetch()
+      // The last list stays.
+      .catch(() => undefined)
+      .finally(() => (this.#fetching = undefined)))
+  }
+
+  async #fetch(): Promise<void> {
+    const response = await this.#pool.call(viewMethods.datacenters, {}, { timeout: 2000, mayRepeat: true })
+    const listed = new MessageReader(response, 'a list of datacenters').list('datacenters', maxDatacenters, String)
+    const now = (this.#fetchedAt = this.#clock.monotonic())
+    for (const [name, since] of this.#missingSince) {
+      if (now - since >= timingMs.forget) this.#missingSince.delete(name)
+      else this.#missingSince.set(name, Math.min(since, now))
+    }
+    for (const name of listed) this.add(name.toLowerCase())
+  }
 }
