@@ -11,7 +11,7 @@ const manager = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
 /**
  * What somebody without a token gets. `open`: an answer, since it changes nothing and says what everybody may know.
  * `refused`: nothing. `blind`: an answer in which there is nothing that takes a right, if the token exists that is
- * sent. `hidden`: the same for any token. `absent`: nobody gets anything, since these agents talk in the clear.
+ * sent. `hidden`: the same for any token. `absent`: nobody gets anything, since plaintext servers lack the call.
  */
 interface Expected {
   readonly gets: 'open' | 'refused' | 'blind' | 'hidden' | 'absent'
@@ -44,10 +44,15 @@ const expected: Readonly<Record<string, Expected>> = {
     takes: 'node:write evil',
     body: evil => ({ info: { ...evil, server: false }, tags: {} }),
   },
+  'member/investigate': refused,
+  'member/probe': { gets: 'open', body: () => ({ nonce: 'n' }) },
   // It is a member since the heartbeat before.
+  'member/restart': { gets: 'refused', takes: 'node:write evil', body: evil => ({ ...evil, grace: 1, leaves: false }) },
   'member/leave': { gets: 'refused', takes: 'node:write evil', body: evil => evil },
   'member/list': { gets: 'refused', takes: 'node:write s1', body: () => ({ node: 's1' }) },
   'member/standing': open,
+  'member/witness': { gets: 'absent' },
+  'server/age': { gets: 'open', body: () => ({ datacenter: '' }) },
   'server/times': open,
   'query/resolve': {
     gets: 'blind',
@@ -78,6 +83,7 @@ const expected: Readonly<Record<string, Expected>> = {
   'session/renew': refused,
   'sync/read': { gets: 'blind', body: () => ({ node: 's1' }) },
   'sync/write': { gets: 'blind', body: () => ({ node, put: none, remove: none }) },
+  'view/barrier': { gets: 'open', body: () => ({ stream: 'x', datacenter: '', barrier: 1 }) },
   'view/datacenters': open,
   'view/entries': { gets: 'hidden', body: () => ({ ...views, stream: randomUUID() }) },
   'view/wanted': { gets: 'hidden', body: () => views },

@@ -51,7 +51,7 @@ t.test('agents with a key, or a join key made from it, belong together, and othe
 
 /** Calls that only servers make. */
 const ofServers = [
-  ...['keyring/change', 'keyring/datacenter', 'keyring/list'],
+  ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate'],
   ...['reads/current', 'reads/follow', 'refusals/list'],
   ...['enter', 'entering', 'gone', 'health', 'meant', 'members', 'move-leader', 'promise', 'readdress', 'recovery'].map(
     name => `servers/${name}`,

@@ -327,7 +327,7 @@ t.test(
       await clock.advance(clock.delays.at(-1) ?? 0)
       await until('the next attempt is planned', () => clock.delays.length > attempt)
     }
-    t.strictSame(clock.delays, [1000, 2000, 4000, 8000, 16_000, 32_000, 60_000, 60_000])
+    t.strictSame(clock.delays, [1000, 2000, 4000, 8000, 10_000, 10_000, 10_000, 10_000])
     t.equal(log.messages('error').length, 1, 'said once')
     fs.renameSync(away, services)
     await clock.advance(60_000)
