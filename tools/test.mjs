@@ -57,10 +57,17 @@ const tasks = [
   ...groupFiles(files, durations).map(names => ({ names, run: () => runTestFiles(names) })),
   ...replays,
 ].map(task => ({ ...task, measured: measuredOf(task.names) }))
-await runTasks(tasks, (_task, { results: ended, lines }) => {
+const collect = (_task, { results: ended, lines }) => {
   console.log(lines.join('\n'))
   results.push(...ended)
-})
+}
+// A drill checks the time limits of a whole deployment, so it has the machine to itself.
+const drills = tasks.filter(({ names }) => names[0].startsWith('test/drill/'))
+await runTasks(
+  tasks.filter(task => !drills.includes(task)),
+  collect,
+)
+for (const task of drills) collect(task, await task.run())
 if (args.includes('--record')) saveDurations()
 report()
 

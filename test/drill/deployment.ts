@@ -40,7 +40,6 @@ export class Deployment {
   readonly upSince = new Map<string, number>()
   /** The application behind the HTTP checks. */
   readonly #app = http.createServer((_request, response) => response.end())
-  readonly #mounts: string[] = []
 
   private constructor(network: Network, product: Product) {
     this.network = network
@@ -118,7 +117,6 @@ export class Deployment {
       fs.mkdirSync(dataDir)
       if (spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=400m,mode=0700', 'tmpfs', dataDir]).status !== 0)
         throw new Error(`cannot mount a disk on ${dataDir}`)
-      this.#mounts.push(dataDir)
     }
     for (const name of names) this.agent(name).write('agent.json', this.#settings(name))
     await Promise.all(servers.map(name => this.start(name)))
@@ -183,8 +181,6 @@ export class Deployment {
   }
 
   async #close(): Promise<void> {
-    await Promise.all(this.cluster.agents.map(agent => agent.crash()))
-    for (const mount of this.#mounts) spawnSync('umount', ['-l', mount])
     await this.cluster.close()
     this.#app.close()
     await this.network.close()

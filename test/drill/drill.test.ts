@@ -8,7 +8,7 @@ const rounds = [
   ['all servers are killed'],
 ]
 
-// The slack is for a slow machine that runs other tests too. A broken rule lasts as long as its fault.
+// The slack is for a slow machine. A broken rule lasts as long as its fault.
 void t.test('healthy services stay findable through a short drill', t =>
   checkRounds(
     t,

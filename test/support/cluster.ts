@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
@@ -116,6 +117,7 @@ export class Cluster {
   async close(): Promise<void> {
     await Promise.all(this.agents.map(agent => agent.stop('SIGKILL')))
     killAll(processesOf([this.#directory, ...this.agents.map(agent => agent.dataDir)]))
+    unmountBelow(this.#directory)
     fs.rmSync(this.#directory, { recursive: true, force: true, maxRetries: 5 })
   }
 }
@@ -166,6 +168,13 @@ export async function populate(cluster: Cluster, plan: ClusterPlan): Promise<voi
     )
 }
 
+function unmountBelow(directory: string): void {
+  for (const line of fs.readFileSync('/proc/self/mounts', 'utf8').split('\n')) {
+    const [, mountPoint = ''] = line.split(' ')
+    if (mountPoint.startsWith(`${directory}/`)) spawnSync('umount', ['-l', mountPoint])
+  }
+}
+
 /** Ends what tests that were killed left running, and removes their directories. */
 function removeStale(): void {
   for (const name of fs.readdirSync(os.tmpdir())) {
@@ -173,6 +182,7 @@ function removeStale(): void {
     if (isRunning(pid)) continue
     const directory = path.join(os.tmpdir(), name)
     killAll(processesOf([directory]))
+    unmountBelow(directory)
     fs.rmSync(directory, { recursive: true, force: true })
   }
 }
