@@ -38,7 +38,8 @@ void t.test('nodes without heartbeats stay in DNS, and are shown as absent', asy
     'the agent without a token is silent',
     async () => (await member('revoked'))?.Absence?.Reason === 'silent',
   )
-  await until('the drained node has left', async () => (await member('drained'))?.Status === memberStatus.left)
+  await until('the grace has ended', async () => (await member('drained'))?.Status !== memberStatus.alive)
+  t.equal((await member('drained'))?.Status, memberStatus.left, 'the drained node leaves', { log: drained.output })
   t.strictSame(await instances(), ['restarted', 'revoked'])
 
   const { out } = await server.cli('members')

@@ -122,10 +122,11 @@ async function reconcileMember(
         now: clock.now(),
         ...(service !== undefined && { service }),
       })
-      // The member may be leaving or stopping for a restart concurrently.
+      // The member may be leaving or restarting. A marker can outlast a short grace, so only one that is still there
+      // a whole interval later shows that the agent is back, at an older server that does not end the absence.
       const command: Command<boolean> = current => {
         const { state: now, absence } = current.members.get(info.id) ?? {}
-        const isRestarting = absence?.reason === 'restarting' && clock.now() < absence.until
+        const isRestarting = absence?.reason === 'restarting' && clock.now() < absence.until + interval
         return now === 'alive' && !isRestarting ? alive(current) : { when: [], then: [], result: false }
       }
       const plan = command(catalog)

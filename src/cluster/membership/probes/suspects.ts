@@ -60,5 +60,7 @@ export function verdict(
   if (finding !== 'reached' && now.monotonic >= deadline)
     return absence?.reason === 'restarting' && absence.leaves ? 'left' : 'failed'
   if (absence?.reason === 'silent') return now.unix - absence.since >= maxAbsenceMs ? 'failed' : undefined
-  return finding !== 'dead' && now.monotonic - since >= listAfterMs ? 'silent' : undefined
+  // A hold does not end a restart, after which the member may have to leave.
+  const isSilent = finding === 'reached' || (finding === 'cut off' && absence === undefined)
+  return isSilent && now.monotonic - since >= listAfterMs ? 'silent' : undefined
 }

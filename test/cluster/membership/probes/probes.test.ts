@@ -1,8 +1,11 @@
 import t, { type Test } from 'tap'
 import { probeMethods, proofOfServer } from '../../../../src/cluster/membership/probes/probe-messages.js'
+import { reconcile } from '../../../../src/cluster/membership/reconcile-task.js'
 import { openRpc } from '../../../../src/cluster/index.js'
 import { fieldsOf } from '../../../../src/lib/data/plain-data.js'
 import { errorCode } from '../../../../src/lib/errors.js'
+import { hours } from '../../../../src/lib/time/duration.js'
+import { RecordingLog } from '../../../support/recording-log.js'
 import { pass } from '../samples.js'
 import { idOf, memoryCluster } from './cluster.js'
 
@@ -160,6 +163,28 @@ for (const leaves of [false, true]) {
     t.strictSame(cluster.clientNames.map(cluster.statusOf), ['alive', leaves ? 'left' : 'failed', 'alive'])
   })
 }
+
+void t.test('a drained node leaves, also if the leader reconciles between its grace and its lease', async t => {
+  const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
+  const { catalog, clock } = cluster
+  await Promise.all([cluster.client('c1').membership.announceRestart({ grace: 1000, leaves: true }), pass(clock, 0)])
+  cluster.kill('c1')
+  await cluster.watch(2000)
+  t.ok(catalog.aliveMarks.get(idOf('c1')), 'the marker outlasts the grace')
+  const deps = { catalog, clock, countsAsAlive: () => false, reconnectTimeout: hours(72), log: new RecordingLog() }
+  await reconcile(deps, new AbortController().signal)
+  await cluster.watch(20_000)
+  t.equal(cluster.statusOf('c1'), 'left')
+})
+
+void t.test('a drained node leaves, also after a hold', async t => {
+  const cluster = await memoryCluster(t, { servers: 1, clients: 1 })
+  const announced = cluster.client('c1').membership.announceRestart({ grace: 10_000, leaves: true })
+  await Promise.all([announced, pass(cluster.clock, 0)])
+  cluster.powerOff('c1')
+  await cluster.watch(90_000)
+  t.equal(cluster.statusOf('c1'), 'left')
+})
 
 void t.test('an agent that is back from a restart has no grace left when it dies', async t => {
   const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
