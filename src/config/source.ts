@@ -1,22 +1,21 @@
 import fs from 'node:fs'
-import { isDeepStrictEqual } from 'node:util'
 import { flagIsSet, type ParsedFlags } from '../lib/process/flags.js'
 import { SecretValues } from '../lib/text/secret-values.js'
 import { aliasCycleWarnings } from './combine/alias-cycles.js'
 import type { ClaimKind, Rules } from './combine/combine.js'
-import type { Content } from './read/content.js'
 import type { Variables } from './read/expand.js'
 import type { EntryLimits } from './complete/entries.js'
 import { FileSet, type WatchTargets } from './fallback/file-set.js'
-import { devSettings, flagSettings, type FlagSettings } from './read/flag-settings.js'
+import { flagSettings, type FlagSettings } from './read/flag-settings.js'
 import { reportFiles, type LoadedFile } from './load-report.js'
-import { merge, type Merged, type Source } from './combine/merge.js'
+import type { Merged } from './combine/merge.js'
 import type { Combination } from './combine/recombine.js'
-import { resolve, type Environment, type Resolved } from './resolve/index.js'
 import type { InterfaceAddress } from './resolve/interface-address.js'
 import type { AgentHistory } from './resolve/mode.js'
 import type { Settings } from './settings.js'
-import { conflictsBetween, firstChoices, fallBack, settle, type Choice } from './fallback/settle.js'
+import { previousSettingsKey, readPreviousSettings } from './fallback/previous-settings.js'
+import { SettingsLoader, type LoadedSettings, type RunningSettings } from './settings-loader.js'
+import { conflictsBetween, firstChoices, settle, type Choice } from './fallback/settle.js'
 import type { ConfigFormat } from './read/syntax/index.js'
 import { TrackedFile, type LoadTiming } from './fallback/tracked-file.js'
 import type { Declared, Diagnostic, Origin } from './types.js'
@@ -62,7 +61,8 @@ export interface SourceInput {
 
 export interface ConfigLoad {
   /**
-   * The runtime settings; the same object while they are unchanged. Undefined if no valid settings were ever loaded.
+   * The runtime settings; the same object while they are unchanged. Undefined if the files have no complete, valid
+   * settings and the previous ones cannot be used.
    */
   readonly settings: Settings | undefined
   /** Entries of unchanged files are the same objects as before. */
@@ -80,7 +80,7 @@ export interface ConfigLoad {
   readonly expandsEnv: boolean
   /** The secrets that references have yielded; the same object for all loads. Diagnostics are already masked. */
   readonly secrets: SecretValues
-  /** The configured settings are invalid, and none of them were applied. */
+  /** The configured settings are invalid or incomplete, and none of them were applied. */
   readonly settingsRefused: boolean
   /**
    * Whether an agent may start: the settings are complete, every path exists, no file has a disallowed script check,
@@ -90,22 +90,11 @@ export interface ConfigLoad {
   readonly mayStart: boolean
 }
 
-interface SettingsState {
-  readonly contents: readonly Content[]
-  readonly resolved: Resolved
-  readonly merged: Merged
-}
-
-interface RunningSettings {
-  readonly settings: Settings
-  readonly access: Declared['access']
-  readonly merged: Merged
-}
 interface Evaluation {
   readonly load: ConfigLoad
   readonly choices: readonly Choice[]
   readonly combined: Combination
-  readonly running: RunningSettings | undefined
+  readonly settled: LoadedSettings
 }
 
 const defaultOutputSize = 4096
@@ -117,13 +106,12 @@ const anyLimits: EntryLimits = { checkOutputMaxSize: defaultOutputSize }
  */
 export class ConfigSource {
   readonly #input: SourceInput
-  readonly #environment: Environment
+  readonly #settings: SettingsLoader
   readonly #flags: FlagSettings
   readonly #files: FileSet
   readonly #fragments: readonly TrackedFile[]
   readonly #restart: boolean
   readonly #secrets = new SecretValues()
-  #attempt: SettingsState | undefined
   #running: RunningSettings | undefined
   #combined: Combination | undefined
   readonly #choices: Choice[] = []
@@ -133,14 +121,15 @@ export class ConfigSource {
 
   constructor(input: SourceInput) {
     this.#input = input
-    const stored = new Map(input.lastGood.all().map(({ path, text }) => [path, text]))
+    const stored = textsOf(input.lastGood)
     this.#restart = stored.size > 0
     this.#paths = new Set(stored.keys())
+    this.#paths.delete(previousSettingsKey)
     this.#flags = flagSettings(input.flags)
     const expansion = input.expandFrom && { env: input.expandFrom, secrets: this.#secrets }
     this.#files = new FileSet(input.paths, input.format, stored, expansion)
     const { history } = input
-    this.#environment = {
+    const environment = {
       hostname: input.hostname,
       dev: flagIsSet(input.flags, 'dev'),
       interfaces: input.interfaces,
@@ -152,6 +141,11 @@ export class ConfigSource {
       const file = new TrackedFile(i === 0 ? '-hcl' : `-hcl[${i + 1}]`, 'hcl', undefined, expansion)
       file.update(Buffer.from(text))
       return file
+    })
+    this.#settings = new SettingsLoader({
+      ...{ flags: input.flags, flagSettings: this.#flags, fragments: this.#fragments, environment, expansion },
+      isRestart: this.#restart,
+      previous: () => readPreviousSettings(textsOf(input.lastGood), input.paths, input.format),
     })
   }
 
@@ -169,8 +163,9 @@ export class ConfigSource {
    * last change, because a partly written HCL file can be valid.
    */
   load(changed?: ReadonlySet<string>, now?: number): ConfigLoad {
-    const { load, choices, combined, running } = this.#evaluate(changed, now ?? 'at once')
-    this.#running = running
+    const { load, choices, combined, settled } = this.#evaluate(changed, now ?? 'at once')
+    this.#running = settled.running
+    if (settled.record !== undefined) this.#input.lastGood.set(previousSettingsKey, JSON.stringify(settled.record))
     this.#combined = combined
     this.#remember(choices)
     return load
@@ -188,7 +183,7 @@ export class ConfigSource {
     for (const file of files) file.decide(timing, anyLimits)
     const limits = { checkOutputMaxSize: this.#outputLimit(files) }
     const choices = firstChoices(files, limits, this.#choices)
-    const settled = this.#settleSettings(choices, limits)
+    const settled = this.#settings.load(choices, limits, this.#running)
     const { settings, merged } = settled.running ?? {}
     const rules = this.#rules(settings?.enableLocalScriptChecks ?? settled.scriptsWritten, files)
     const combined = settle(choices, limits, rules, this.#combined)
@@ -222,7 +217,7 @@ export class ConfigSource {
     return {
       choices,
       combined,
-      running: settled.running,
+      settled,
       load: {
         settings,
         declared: { ...combined.declared, access: settled.running?.access ?? new Map() },
@@ -236,71 +231,6 @@ export class ConfigSource {
         settingOrigin: originsOf(merged),
       },
     }
-  }
-
-  /** Applies the agent settings atomically: all new values, or all previous ones if anything is invalid. */
-  #settleSettings(
-    choices: readonly Choice[],
-    limits: EntryLimits,
-  ): {
-    running: RunningSettings | undefined
-    refused: boolean
-    scriptsWritten: boolean
-    diagnostics: readonly Diagnostic[]
-  } {
-    const { resolved, merged } = this.#resolve(choices.map(({ file, content }) => content ?? file.candidate))
-    const flagsBad = this.#flags.diagnostics.some(({ severity }) => severity === 'error')
-    const broken = choices.some(
-      ({ file, content }) => content !== file.candidate && (file.candidate.settings ?? content?.settings) !== undefined,
-    )
-    const scriptsWritten =
-      merged.value.enable_script_checks === true || merged.value.enable_local_script_checks === true
-    const { diagnostics } = resolved
-    const before = this.#running
-    if (resolved.settings !== undefined && !broken && !flagsBad) {
-      const same = before !== undefined && isDeepStrictEqual(before.settings, resolved.settings)
-      return {
-        running: { settings: same ? before.settings : resolved.settings, merged, access: resolved.access },
-        refused: false,
-        scriptsWritten,
-        diagnostics,
-      }
-    }
-    let complete = true
-    for (const choice of choices) {
-      const { file, content } = choice
-      if (content !== undefined && content.settings === undefined && file.fallback?.settings === undefined) continue
-      if (content === file.candidate && content !== file.running && content !== file.fallback) fallBack(choice, limits)
-      if (!this.#restart && choice.content === undefined && file.candidate.settings !== undefined) complete = false
-    }
-    if (before !== undefined || !complete || flagsBad)
-      return { running: before, refused: true, scriptsWritten, diagnostics }
-    const earlier = this.#resolve(choices.flatMap(({ content }) => content ?? []))
-    const { settings, access } = earlier.resolved
-    const running = settings && { settings, merged: earlier.merged, access }
-    return { running, refused: true, scriptsWritten, diagnostics }
-  }
-
-  /** Merges and resolves the settings in the given contents. Reuses the previous result if they are unchanged. */
-  #resolve(contents: readonly Content[]): SettingsState {
-    const relevant = contents.filter(content => content.settings !== undefined)
-    const last = this.#attempt
-    if (last?.contents.length === relevant.length && relevant.every((content, i) => content === last.contents[i]))
-      return last
-    const fragments = new Set(this.#fragments.map(fragment => fragment.path))
-    const source = (content: Content): Source => ({
-      value: content.settings ?? {},
-      place: (path, what) => content.place(path, what),
-    })
-    const merged = merge([
-      { value: devSettings(this.#input.flags) },
-      { value: this.#flags.first },
-      ...relevant.filter(({ file }) => !fragments.has(file)).map(source),
-      { value: this.#flags.last },
-      ...relevant.filter(({ file }) => fragments.has(file)).map(source),
-    ])
-    this.#attempt = { contents: relevant, merged, resolved: resolve(merged, this.#environment) }
-    return this.#attempt
   }
 
   /** Returns `check_output_max_size`, which is needed to complete checks before the settings are resolved. */
@@ -350,6 +280,9 @@ export class ConfigSource {
     this.#paths = keepOthers ? new Set([...this.#paths, ...paths]) : paths
   }
 }
+
+const textsOf = (store: LastGoodStore): ReadonlyMap<string, string> =>
+  new Map(store.all().map(({ path, text }) => [path, text]))
 
 type RememberedIds = Readonly<Record<ClaimKind, ReadonlySet<string>>>
 

@@ -9,6 +9,7 @@ import { contributionOf } from './combine/contribution.js'
 import { entriesOf } from './complete/entries.js'
 import { merge } from './combine/merge.js'
 import { resolve } from './resolve/index.js'
+import type { Settings } from './settings.js'
 import { ConfigSource, type ConfigLoad, type SourceInput } from './source.js'
 import type { ConfigFormat } from './read/syntax/index.js'
 import { tlsFileFindings } from './tls-file-findings.js'
@@ -24,6 +25,7 @@ export interface Validation {
   readonly checks: number
   /** Their text is not validated here. */
   readonly templates: readonly DeclaredTemplate[]
+  readonly settings?: Settings | undefined
 }
 
 /** `validate` runs no checks, so it uses the default output limit. */
@@ -63,6 +65,7 @@ export function validatePaths(paths: readonly string[], options: LoadOptions = {
     services: sum(files.map(file => file.services)),
     checks: sum(files.map(file => file.checks)),
     templates: [...declared.templates.values()],
+    settings,
   }
 }
 

@@ -22,7 +22,7 @@ t.test('a first load', t => {
   t.ok(load.mayStart)
   t.notOk(load.settingsRefused)
   t.equal(load.settings?.nodeName, 'host-1')
-  t.strictSame([...conf.remembered.keys()].sort(), ['a.hcl', 'b.json', 'empty.json'].map(conf.path))
+  t.strictSame([...conf.remembered.keys()].sort(), ['-settings', ...['a.hcl', 'b.json', 'empty.json'].map(conf.path)])
   t.strictSame(
     findings(conf.source.load()),
     ['notes.txt:1:1 warning skipped-file', 'empty.json:1:1 warning empty-file'],
@@ -139,7 +139,7 @@ t.test('a new broken file gives nothing and takes nothing', t => {
 t.test('a first start with a broken file is refused, a restart is not', t => {
   const conf = openConf(t, { 'a.json': web(1), 'bad.json': '{' })
   t.notOk(conf.source.load().mayStart)
-  t.strictSame([...conf.remembered.keys()], [conf.path('a.json')])
+  t.strictSame([...conf.remembered.keys()], ['-settings', conf.path('a.json')])
   const other = openConf(t, { 'a.json': web(1), 'b.json': { service: { name: 'api' } } })
   t.ok(other.source.load().mayStart)
   other.write('a.json', '{')

@@ -1,4 +1,5 @@
 import os from 'node:os'
+import path from 'node:path'
 import { noPersistence, type InitialLoad, type Persistence } from '../../agent/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
@@ -16,6 +17,7 @@ import {
 } from '../../config/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { openDataDir } from './data-dir.js'
+import { previousDataDirs, recordDataDir } from './previous-data-dir.js'
 import { readHistory } from './role-file.js'
 
 /** The agent's startup configuration and persisted state. */
@@ -36,7 +38,7 @@ export interface StartConfig {
 
 /**
  * Reads the configuration at startup. The last good contents are in the data directory, whose path may itself be set in
- * the files, so the files may be read twice.
+ * the files, so files with errors are read again.
  * @throws MusterError CONFIG_REFUSED, carrying the load, if the agent cannot start with it; DATA_DIR
  */
 export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): StartConfig {
@@ -57,24 +59,23 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
       ...(format !== undefined && { format }),
       ...(flagIsSet(flags, expandEnvFlag.name) && { expandFrom: process.env }),
     })
-  let late = new BufferedLastGood([])
-  let source = open(late)
-  let load = source.load()
-  const dataDir = flagIsSet(flags, 'dev')
-    ? ''
-    : (load.settings?.dataDir ?? flagValue(flags, 'data-dir') ?? 'muster-data')
-  const persistence = dataDir === '' ? noPersistence() : openDataDir(dataDir, clock, log)
-  const registered = isClean(load) ? [] : persistence.restore().services.map(({ id }) => id)
-  known = () => registered
-  if (!isClean(load) && (persistence.lastGood.all().length > 0 || registered.length > 0)) {
-    late = new BufferedLastGood(persistence.lastGood.all())
-    source = open(late)
-    load = source.load()
+  const attempt = (persistence?: Persistence): Attempt => {
+    const registered = persistence?.restore().services.map(({ id }) => id) ?? []
+    known = () => registered
+    const late = new BufferedLastGood(persistence?.lastGood.all() ?? [])
+    const source = open(late)
+    return { source, late, load: source.load(), persistence }
   }
-  if (!load.mayStart || load.settings === undefined) {
-    void persistence.discard()
-    throw new ConfigRejectedError(load)
-  }
+  const first = attempt()
+  const isDev = flagIsSet(flags, 'dev')
+  const given = flagValue(flags, 'data-dir')
+  const dataDirs = isDev || isClean(first.load) ? [] : previousDataDirs(paths, first.load, given)
+  const restored = restore(dataDirs, dataDir => attempt(openDataDir(dataDir, clock, log)))
+  const { source, late, load } = restored ?? first
+  if (!load.mayStart || load.settings === undefined) throw new ConfigRejectedError(load)
+  const { dataDir } = load.settings
+  const persistence =
+    restored?.persistence ?? (isDev || dataDir === '' ? noPersistence() : openDataDir(dataDir, clock, log))
   return {
     source,
     settings: load.settings,
@@ -88,8 +89,31 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
     preview: history => open(new BufferedLastGood(persistence.lastGood.all()), () => history).load(),
     persistLastGood: () => {
       late.become(persistence.lastGood)
+      if (!isDev && given === undefined) recordDataDir(paths, load, log)
     },
   }
+}
+
+interface Attempt {
+  readonly source: ConfigSource
+  readonly late: BufferedLastGood
+  readonly load: ConfigLoad
+  readonly persistence: Persistence | undefined
+}
+
+/**
+ * Loads the files with the last good contents of each directory in turn, and skips those whose settings name
+ * another one. A load that cannot start ends the search, since a later directory has older settings.
+ */
+function restore(dataDirs: readonly string[], attemptIn: (dataDir: string) => Attempt): Attempt | undefined {
+  for (const dataDir of dataDirs) {
+    const attempt = attemptIn(dataDir)
+    const { mayStart, settings } = attempt.load
+    if (mayStart && path.resolve(settings?.dataDir ?? '') === dataDir) return attempt
+    void attempt.persistence?.discard()
+    if (!mayStart) return attempt
+  }
+  return undefined
 }
 
 export class ConfigRejectedError extends MusterError {

@@ -14,6 +14,7 @@ import {
 } from '../../config/index.js'
 import type { Command } from '../command.js'
 import type { Io } from '../output/io.js'
+import { unreadableByAgent, userFlag } from './agent-user.js'
 import { expansionOf } from './expansion.js'
 import { count } from '../../lib/text/count.js'
 
@@ -48,6 +49,7 @@ export const command: Command = {
       help: 'output format for diagnostics (default text)',
     },
     expandEnvFlag,
+    userFlag,
     { name: 'quiet', type: 'bool', help: 'print nothing if everything is valid' },
     { name: 'strict', type: 'bool', help: 'exit with 1 on warnings, too' },
     { name: 'stdin', type: 'bool', help: 'read standard input; same as the argument -' },
@@ -63,7 +65,9 @@ export const command: Command = {
       throw new MusterError('USAGE', `-config-format: "${format}" is not known`, { hint: 'json and hcl are allowed' })
     const { validation, stdin } = await validateInput(flags, io, format)
     const { files, templates } = validation
-    const diagnostics = [...validation.diagnostics, ...(await compileAll(templates))]
+    const read = { ...validation, paths: flags.positional }
+    const denied = stdin === undefined ? unreadableByAgent(read, flagValue(flags, userFlag.name)) : []
+    const diagnostics = [...validation.diagnostics, ...denied, ...(await compileAll(templates))]
     const valid =
       diagnostics.every(({ severity }) => severity !== 'error')
       && !(flagIsSet(flags, 'strict') && diagnostics.length > 0)

@@ -1,6 +1,8 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { expandEnvFlag } from '../../config/index.js'
+import { flagValue } from '../../lib/process/flags.js'
+import { packaged, userFlag } from '../config/agent-user.js'
 import { expansionOf } from '../config/expansion.js'
 import { Client } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
@@ -18,9 +20,6 @@ import type { Examination, DoctorResult } from './types.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
 import { styled, type Style } from '../output/style.js'
-
-/** The configuration directory that the packages use. */
-const defaultConfigDir = '/etc/muster'
 
 const examinations: readonly Examination[] = [
   examineAgent,
@@ -48,18 +47,19 @@ export const command: Command = {
     ['muster doctor ./conf', 'for an agent that was started manually'],
   ],
   interspersed: true,
-  flags: [formatFlag, expandEnvFlag, ...clientFlags],
+  flags: [formatFlag, expandEnvFlag, userFlag, ...clientFlags],
   async run(flags, io) {
     const asJson = wantsJson(flags)
     const client = await Client.connect(flags, io)
     const paths =
-      flags.positional.length > 0 ? flags.positional : fs.existsSync(defaultConfigDir) ? [defaultConfigDir] : []
-    const { settings, finding } = examineConfiguration(
+      flags.positional.length > 0 ? flags.positional : fs.existsSync(packaged.configDir) ? [packaged.configDir] : []
+    const { settings, findings: inFiles } = examineConfiguration(
       paths.map(one => path.resolve(io.cwd, one)),
       expansionOf(flags, io),
+      flagValue(flags, userFlag.name),
     )
     const agent = await probeAgent(client)
-    const findings = [finding, ...(agent.finding === undefined ? [] : [agent.finding])]
+    const findings = [...inFiles, ...(agent.finding === undefined ? [] : [agent.finding])]
     if (settings !== undefined)
       for (const examine of examinations)
         findings.push(...(await examine({ settings, client, answers: agent.answers })))

@@ -1,16 +1,18 @@
 import { hostname } from 'node:os'
 import { ConfigSource, machineInterfaces, type Settings, type SourceInput } from '../../config/index.js'
+import { unreadableByAgent } from '../config/agent-user.js'
 import type { DoctorResult } from './types.js'
 
 /** Loads the files as an agent would at startup. Returns the settings and a summary of the diagnostics. */
 export function examineConfiguration(
   paths: readonly string[],
   options: Pick<SourceInput, 'expandFrom'>,
+  user: string | undefined,
 ): {
   readonly settings: Settings | undefined
-  readonly finding: DoctorResult
+  readonly findings: readonly DoctorResult[]
 } {
-  const { settings, files, diagnostics } = new ConfigSource({
+  const { settings, files, declared, diagnostics } = new ConfigSource({
     paths,
     ...options,
     flags: { values: new Map(), positional: [] },
@@ -30,5 +32,12 @@ export function examineConfiguration(
       remedy: `"muster validate ${options.expandFrom ? '-config-expand-env ' : ''}${paths.join(' ')}" shows each with its position`,
     }),
   }
-  return { settings, finding }
+  const read = { paths, settings, files: files.map(({ path }) => path), templates: [...declared.templates.values()] }
+  const unreadable = unreadableByAgent(read, user).map(({ severity, message, hint = '' }): DoctorResult => ({
+    topic: 'configuration',
+    state: severity === 'error' ? 'bad' : 'warning',
+    found: message,
+    remedy: hint,
+  }))
+  return { settings, findings: [finding, ...unreadable] }
 }

@@ -11,6 +11,7 @@ type Values = Readonly<Record<string, unknown>>
  * running content has. Where both define an entry or setting, the new one wins.
  */
 export class HeldContent implements Content {
+  readonly parsed = true
   readonly ok = true
   readonly blank = false
   readonly faulty: Content['faulty']

@@ -34,6 +34,8 @@ class RecentDocuments<Holder extends object> {
 export interface Content {
   readonly file: string
   readonly text: string
+  /** False if the file could not be read or parsed, so that its content is unknown. */
+  readonly parsed: boolean
   /** Whether no diagnostic so far is an error. */
   readonly ok: boolean
   /** The declarations and settings that failed schema validation, as named by `partOf`. */
@@ -132,6 +134,7 @@ const recent = new RecentDocuments<Content>()
  * entries are needed only for diagnostics, and the text is then parsed again.
  */
 class ParsedContent implements Content {
+  readonly parsed = true
   readonly file: string
   readonly text: string
   readonly ok: boolean
@@ -189,6 +192,7 @@ const nothingWritten: WrittenConfig = Object.freeze({})
 
 /** Every tracked file starts with one of these, so it shares all the fields it can. */
 class UnreadableContent implements Content {
+  readonly parsed = false
   readonly ok = false
   readonly faulty = noneFaulty
   readonly blank = false

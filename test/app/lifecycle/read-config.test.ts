@@ -35,3 +35,41 @@ t.test('an emptied file stands for what is remembered of it at a restart', async
   fs.writeFileSync(file, '{}')
   t.equal(await start(), undefined)
 })
+
+const damages: Record<string, (file: string, dataDir: string) => void> = {
+  'has a misspelled key': (file, dataDir) => {
+    fs.writeFileSync(file, JSON.stringify({ data_dir: dataDir, log_levle: 'DEBUG' }))
+  },
+  'cannot be parsed': (file, dataDir) => {
+    fs.writeFileSync(file, `{data_dir: "${dataDir}" log_level: "DEBUG"}`)
+  },
+  'is empty': file => {
+    fs.writeFileSync(file, '')
+  },
+  'is a dangling link': file => {
+    fs.rmSync(file)
+    fs.symlinkSync('nowhere', file)
+  },
+}
+
+for (const [what, damage] of Object.entries(damages))
+  for (const hasStateDirectory of /key|parsed/.test(what) ? [true, false] : [true])
+    void t.test(`data_dir is found if its file ${what}${hasStateDirectory ? '' : ', without a home'}`, async t => {
+      const directory = temporaryDirectory(t)
+      const [file, dataDir] = [path.join(directory, 'conf/agent.json'), path.join(directory, 'data')]
+      fs.mkdirSync(path.dirname(file))
+      fs.writeFileSync(file, JSON.stringify({ data_dir: dataDir, log_level: 'WARN' }))
+      t.intercept(process, 'env', {
+        value: { ...process.env, STATE_DIRECTORY: hasStateDirectory ? path.join(directory, 'state') : file },
+      })
+      const flags = parseFlags(agentFlags, ['-config-dir', path.dirname(file), '-bind=127.0.0.1'])
+      const start = async () => {
+        const config = readStartConfig(flags, systemClock, new RecordingLog())
+        config.persistLastGood()
+        await config.persistence.close()
+        return [config.settings.dataDir, config.settings.log.level]
+      }
+      await start()
+      damage(file, dataDir)
+      t.strictSame([await start(), await start()], Array(2).fill([dataDir, 'warn']))
+    })

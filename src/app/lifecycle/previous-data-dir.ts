@@ -1,0 +1,65 @@
+import { createHash } from 'node:crypto'
+import fs from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import type { ConfigLoad, LoadedFile } from '../../config/index.js'
+import { errorMessage } from '../../lib/errors.js'
+import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { ensureFolder } from '../../lib/fs/folder.js'
+import { tryReadFile } from '../../lib/fs/try-read-file.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+
+/**
+ * Returns the data directories that the previous process may have used, the most likely first. They hold the
+ * last good content of the very file that may name them.
+ * @param paths the config paths on the command line
+ * @param flag the value of `-data-dir`
+ */
+export function previousDataDirs(
+  paths: readonly string[],
+  { settings, files }: ConfigLoad,
+  flag: string | undefined,
+): readonly string[] {
+  if (flag !== undefined) return [path.resolve(settings?.dataDir ?? flag)]
+  const named = (file: LoadedFile): string | undefined =>
+    /\bdata_dir["']?\s*[:=]?\s*["']([^"'\n]+)/i.exec(file.hash === '' ? '' : (tryReadFile(file.path) ?? ''))?.[1]
+  const all = [readPointer(paths), ...files.map(named).reverse(), settings?.dataDir, 'muster-data']
+  const existing = all.flatMap(dir => (dir !== undefined && fs.existsSync(path.join(dir, 'config')) ? dir : []))
+  return [...new Set(existing.map(dir => path.resolve(dir)))]
+}
+
+/**
+ * Records the data directory of these config paths in the user's state directory, for a start at which the file that
+ * sets it is unreadable. Removes the record if no file sets it.
+ */
+export function recordDataDir(paths: readonly string[], { settings, settingOrigin }: ConfigLoad, log: Logger): void {
+  const dataDir = settings && settingOrigin('data_dir') && path.resolve(settings.dataDir)
+  if (readPointer(paths) === dataDir) return
+  try {
+    const file = pointerFile(paths)
+    if (dataDir === undefined) fs.rmSync(file)
+    else {
+      ensureFolder(path.dirname(file), 0o700)
+      replaceFileSync(file, dataDir)
+    }
+  } catch (error) {
+    // Containers often have no writable home directory.
+    log.debug('cannot record the location of the data directory', { error: errorMessage(error) })
+  }
+}
+
+function readPointer(paths: readonly string[]): string | undefined {
+  try {
+    return fs.readFileSync(pointerFile(paths), 'utf8')
+  } catch {
+    return undefined
+  }
+}
+
+/** systemd sets STATE_DIRECTORY for the packaged service. */
+function pointerFile(paths: readonly string[]): string {
+  const { STATE_DIRECTORY: service = '', XDG_STATE_HOME: user = '' } = process.env
+  const directory = service.replace(/:.*/, '') || path.join(user || path.join(os.homedir(), '.local/state'), 'muster')
+  const id = createHash('sha256').update(JSON.stringify(paths.map(one => path.resolve(one))))
+  return path.join(directory, `data-dir-${id.digest('hex').slice(0, 16)}`)
+}

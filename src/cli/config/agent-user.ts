@@ -1,0 +1,103 @@
+import fs from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import type { Diagnostic, Settings, Validation } from '../../config/index.js'
+import { errorCode, MusterError } from '../../lib/errors.js'
+import type { FlagSpec } from '../../lib/process/flags.js'
+
+/** The configuration directory and the user of the packages. */
+export const packaged = { configDir: '/etc/muster', user: 'muster' } as const
+
+export const userFlag: FlagSpec = {
+  name: 'user',
+  type: 'string',
+  placeholder: 'NAME',
+  help: `report files that this user cannot read; needs root (default: ${packaged.user} for ${packaged.configDir}, otherwise the owner of data_dir)`,
+}
+
+interface AgentFiles extends Pick<Validation, 'files' | 'templates' | 'settings'> {
+  /** The paths on the command line. */
+  readonly paths: readonly string[]
+}
+
+/**
+ * Reports the files that the agent's user cannot read, although root can. They are errors if the user is known, and
+ * warnings if it is only the owner of `data_dir`, since the files may be a copy that no agent reads.
+ * @throws MusterError USAGE if `given` cannot be checked
+ */
+export function unreadableByAgent(
+  { paths, files, templates, settings }: AgentFiles,
+  given: string | undefined,
+): Diagnostic[] {
+  const isPackaged = paths.some(one => `${path.resolve(one)}/`.startsWith(`${packaged.configDir}/`))
+  const known = given ?? (isPackaged ? packaged.user : undefined)
+  const user = known ?? ownerOf(settings?.dataDir ?? '')
+  const sources = templates.map(({ definition }) => definition.source)
+  const all = [...new Set([...paths, ...files, ...sources, ...(settings === undefined ? [] : tlsFilesOf(settings))])]
+  const found = user === undefined ? undefined : asUser(user, () => all.filter(isDenied))
+  if (found === undefined && given !== undefined)
+    throw new MusterError('USAGE', `-user: cannot check files as "${given}"`, {
+      hint: 'run this command as root, with the name of an existing user',
+    })
+  return (found?.result ?? []).map(file => ({
+    severity: known === undefined ? 'warning' : 'error',
+    code: 'unreadable',
+    at: { file, line: 1, column: 1 },
+    message: `the agent's user "${found?.name}" cannot read ${file}`,
+    hint: `make it and its directories readable, for example with "chgrp ${found?.gid} FILE" and "chmod g+r FILE"`,
+  }))
+}
+
+const tlsFilesOf = ({ tls, etcd, mirror }: Settings): readonly string[] => [
+  mirror.caFile,
+  ...[tls.https, tls.internalRpc, etcd].flatMap(one => [one.caFile, one.certFile, one.keyFile]),
+]
+
+function ownerOf(dataDir: string): number | undefined {
+  try {
+    return fs.statSync(dataDir).uid
+  } catch {
+    return undefined
+  }
+}
+
+function isDenied(file: string): boolean {
+  try {
+    fs.closeSync(fs.openSync(file, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK))
+    return false
+  } catch (error) {
+    return errorCode(error) === 'EACCES'
+  }
+}
+
+/** Node.js documents `initgroups`, but its type declarations lack it. */
+type ProcessWithGroups = NodeJS.Process & { initgroups?: (user: string, extraGroup: number) => void }
+
+/**
+ * Runs a function with the effective IDs and groups of a user, so that the kernel applies modes and ACLs. Returns
+ * undefined if the user does not exist, or if this process may not change its IDs.
+ */
+function asUser<Result>(
+  user: string | number,
+  run: () => Result,
+): { readonly name: string; readonly gid: number; readonly result: Result } | undefined {
+  if (process.geteuid?.() !== 0) return undefined
+  const [ownGroup, ownGroups] = [process.getegid?.() ?? 0, process.getgroups?.() ?? []]
+  let hasGroups = false
+  try {
+    process.seteuid?.(user)
+    const { username: name, uid, gid } = os.userInfo()
+    process.seteuid?.(0)
+    ;(process as ProcessWithGroups).initgroups?.(name, gid)
+    hasGroups = true
+    process.setegid?.(gid)
+    process.seteuid?.(uid)
+    return { name, gid, result: run() }
+  } catch {
+    return undefined
+  } finally {
+    process.seteuid?.(0)
+    process.setegid?.(ownGroup)
+    if (hasGroups) process.setgroups?.(ownGroups)
+  }
+}

@@ -1,0 +1,63 @@
+import { isDeepStrictEqual } from 'node:util'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import type { Content } from '../read/content.js'
+import { declaringKeys } from '../read/keys.js'
+import type { Diagnostic } from '../types.js'
+import type { Choice } from './settle.js'
+
+/** Merged settings as they are written, by top-level key. */
+type Written = Readonly<Record<string, unknown>>
+
+/** Whether a file has an error outside its declarations. */
+export const hasInvalidSettings = ({ faulty }: Content): boolean =>
+  [...faulty].some(part => !declaringKeys.has(part.replace(/\/.*/, '')))
+
+/** Whether an invalid file may hold settings that cannot be read from it. */
+export function mayHideSettings({ file: { candidate }, content }: Choice): boolean {
+  if (content === candidate) return false
+  if (candidate.parsed) return hasInvalidSettings(candidate)
+  // The last good version stands in for the file, unless the file visibly has a security block.
+  return content === undefined || /\b(acl|encrypt|tls)["']?\s*[:={]/i.test(candidate.text)
+}
+
+/** Returns the top-level keys whose values differ. */
+export const changedKeys = (before: Written, after: Written): readonly string[] =>
+  Object.keys({ ...before, ...after }).filter(key => !isDeepStrictEqual(before[key], after[key]))
+
+const securityKey = /^(acl|enable_acl|encrypt|auto_encrypt|tls|verify_|server_name|(ca|cert|key)_(file|path))/
+
+/** Returns the settings for ACLs, encryption and TLS. */
+export function securityOf(written: Written): Written {
+  const nested = (name: string, block: unknown): readonly (readonly [string, unknown])[] =>
+    Object.entries(fieldsOf(block)).flatMap(([key, value]) =>
+      securityKey.test(key) ? [[`${name}.${key}`, value]] : [],
+    )
+  return Object.fromEntries([
+    ...Object.entries(written).filter(([key]) => securityKey.test(key)),
+    ...nested('store.etcd', fieldsOf(written.store).etcd),
+    ...nested('mirror', written.mirror),
+    ['ports.https', fieldsOf(written.ports).https],
+  ])
+}
+
+/** Returns the settings that flags can use to open the agent to others. */
+export const exposureOf = ({ client_addr, addresses, enable_script_checks }: Written): Written => ({
+  client_addr,
+  addresses,
+  enable_script_checks,
+})
+
+export const settingsHeldBy = (file: string, keys: readonly string[]): Diagnostic => ({
+  severity: 'error',
+  code: 'settings-held',
+  at: { file, line: 1, column: 1 },
+  message: `the changes to ${keys.join(', ')} are not applied, because ${file} may hold security settings`,
+  hint: 'fix or remove that file',
+})
+
+export const unsafeToStart = (keys: readonly string[]): Diagnostic => ({
+  severity: 'error',
+  code: 'security-held',
+  message: `the agent cannot start with its previous settings, because ${keys.join(', ')} changed since then`,
+  hint: 'fix the other errors, so that all settings apply together',
+})

@@ -1,0 +1,179 @@
+import { isDeepStrictEqual } from 'node:util'
+import { fieldsOf } from '../lib/data/plain-data.js'
+import type { ParsedFlags } from '../lib/process/flags.js'
+import { merge, type Merged, type Source } from './combine/merge.js'
+import type { EntryLimits } from './complete/entries.js'
+import { readContent, type Content } from './read/content.js'
+import type { Expansion } from './read/expand.js'
+import { devSettings, type FlagSettings } from './read/flag-settings.js'
+import { resolve, type Environment, type Resolved } from './resolve/index.js'
+import type { Settings } from './settings.js'
+import type { Declared, Diagnostic } from './types.js'
+import { HeldContent } from './fallback/held-content.js'
+import {
+  changedKeys,
+  exposureOf,
+  hasInvalidSettings,
+  mayHideSettings,
+  securityOf,
+  settingsHeldBy,
+  unsafeToStart,
+} from './fallback/held-settings.js'
+import type { PreviousSettings } from './fallback/previous-settings.js'
+import { fallBack, type Choice } from './fallback/settle.js'
+import type { TrackedFile } from './fallback/tracked-file.js'
+
+export interface RunningSettings {
+  readonly settings: Settings
+  readonly access: Declared['access']
+  readonly merged: Merged
+}
+
+export interface LoadedSettings {
+  /** Undefined if the agent may not start. */
+  readonly running: RunningSettings | undefined
+  /** Whether the files hold settings that are not applied. */
+  readonly refused: boolean
+  /** Whether the newest files enable scripts. */
+  readonly scriptsWritten: boolean
+  readonly diagnostics: readonly Diagnostic[]
+  /** Set if the files hold a complete, valid configuration that differs from the running one. */
+  readonly record?: PreviousSettings | undefined
+}
+
+interface SettingsLoaderDeps {
+  readonly flags: ParsedFlags
+  readonly flagSettings: FlagSettings
+  /** The values of `-hcl`. */
+  readonly fragments: readonly TrackedFile[]
+  readonly environment: Environment
+  readonly expansion: Expansion | undefined
+  readonly isRestart: boolean
+  /** Returns what an earlier process recorded. */
+  readonly previous: () => PreviousSettings | undefined
+}
+
+interface Attempt {
+  readonly contents: readonly Content[]
+  readonly resolved: Resolved
+  readonly merged: Merged
+}
+
+/**
+ * Applies agent settings all or nothing. While any are invalid or unknown, those of the last complete configuration
+ * stay in force, also across a restart.
+ */
+export class SettingsLoader {
+  readonly #deps: SettingsLoaderDeps
+  #attempt: Attempt | undefined
+
+  constructor(deps: SettingsLoaderDeps) {
+    this.#deps = deps
+  }
+
+  /** Moves the choices of files with rejected settings to their fallbacks. `before` is undefined at a start. */
+  load(choices: readonly Choice[], limits: EntryLimits, before: RunningSettings | undefined): LoadedSettings {
+    const { flagSettings, fragments } = this.#deps
+    const { resolved, merged } = this.#resolve(choices.map(({ file, content }) => content ?? file.candidate))
+    const { settings, access, diagnostics } = resolved
+    const scriptsWritten =
+      merged.value.enable_script_checks === true || merged.value.enable_local_script_checks === true
+    const hasBadFlags =
+      flagSettings.diagnostics.some(({ severity }) => severity === 'error')
+      || fragments.some(({ candidate }) => !candidate.ok)
+    const isValid = settings !== undefined && !hasBadFlags && !choices.some(hasRejectedSettings)
+    const unknown = choices.find(mayHideSettings)
+    // An invalid file prevents a first start anyway, and the other files' settings help to report all errors.
+    if (isValid && (unknown === undefined || (before === undefined && !this.#deps.isRestart))) {
+      const same = before !== undefined && isDeepStrictEqual(before.settings, settings)
+      const running = { settings: same ? before.settings : settings, merged, access }
+      const record = before?.merged === merged ? undefined : this.#record(choices, merged)
+      return { running, refused: false, scriptsWritten, diagnostics, record }
+    }
+    const { running, errors = [] } =
+      before === undefined && !hasBadFlags ? this.#restore(choices, diagnostics) : { running: before }
+    if (!isValid) for (const choice of choices) if (hasNewSettings(choice)) fallBack(choice, limits)
+    const held = isValid && running !== undefined ? changedKeys(running.merged.value, merged.value) : []
+    const notice = unknown !== undefined && held.length > 0 ? [settingsHeldBy(unknown.file.path, held)] : []
+    return {
+      running,
+      refused: !isValid || held.length > 0,
+      scriptsWritten,
+      diagnostics: [...diagnostics, ...errors, ...notice],
+    }
+  }
+
+  /** Returns the settings of the previous process, unless they would undo a change that protects the agent. */
+  #restore(
+    choices: readonly Choice[],
+    diagnostics: readonly Diagnostic[],
+  ): { readonly running?: RunningSettings | undefined; readonly errors?: readonly Diagnostic[] } {
+    const { fragments, environment, expansion, previous } = this.#deps
+    const record = previous()
+    if (record === undefined) return {}
+    const contents = record.files.map(({ path, text, format }) => readContent(path, text, format, expansion))
+    // A reference may no longer resolve.
+    if (contents.some(content => !content.parsed || hasInvalidSettings(content))) return {}
+    const merged = this.#merge([...contents, ...fragments.map(({ candidate }) => candidate)])
+    const invalid = new Set(diagnostics.map(({ severity, at }) => (severity === 'error' ? at?.file : undefined)))
+    const wanted = this.#merge(
+      choices.flatMap(({ file, content }) =>
+        content === file.candidate && !invalid.has(file.path)
+          ? content
+          : (contents.find(earlier => earlier.file === file.path) ?? []),
+      ),
+    )
+    const exposure = exposureOf(merged.value)
+    const changed = [
+      ...changedKeys(securityOf(merged.value), securityOf(wanted.value)),
+      ...changedKeys(fieldsOf(record.exposure ?? exposure), exposure),
+    ]
+    if (changed.length > 0) return { errors: [unsafeToStart(changed)] }
+    const { settings, access } = resolve(merged, environment)
+    return { running: settings && { settings, merged, access } }
+  }
+
+  #record(choices: readonly Choice[], merged: Merged): PreviousSettings | undefined {
+    const files = choices.flatMap(({ file, content }) =>
+      content?.settings === undefined || this.#deps.fragments.includes(file) ? [] : { file, content },
+    )
+    // Two versions of a file that may be half written were never on disk together.
+    if (files.some(({ content }) => content instanceof HeldContent)) return undefined
+    return {
+      files: files.map(({ file: { path, format }, content: { text } }) => ({ path, format, text })),
+      exposure: exposureOf(merged.value),
+    }
+  }
+
+  /** Merges and resolves the settings in the given contents. Reuses the previous result if they are unchanged. */
+  #resolve(contents: readonly Content[]): Attempt {
+    const relevant = contents.filter(content => content.settings !== undefined)
+    const last = this.#attempt
+    if (last?.contents.length === relevant.length && relevant.every((content, i) => content === last.contents[i]))
+      return last
+    const merged = this.#merge(relevant)
+    this.#attempt = { contents: relevant, merged, resolved: resolve(merged, this.#deps.environment) }
+    return this.#attempt
+  }
+
+  #merge(contents: readonly Content[]): Merged {
+    const { flags, flagSettings, fragments } = this.#deps
+    const isFragment = ({ file }: Content): boolean => fragments.some(({ path }) => path === file)
+    const source = (content: Content): readonly Source[] =>
+      content.settings === undefined ? [] : [{ value: content.settings, place: (at, what) => content.place(at, what) }]
+    return merge([
+      { value: devSettings(flags) },
+      { value: flagSettings.first },
+      ...contents.filter(content => !isFragment(content)).flatMap(source),
+      { value: flagSettings.last },
+      ...contents.filter(isFragment).flatMap(source),
+    ])
+  }
+}
+
+const hasRejectedSettings = ({ file: { candidate }, content }: Choice): boolean =>
+  content !== candidate && (candidate.settings ?? content?.settings) !== undefined
+
+/** Whether a file's newest content is chosen, has not run yet, and adds, changes or removes settings. */
+const hasNewSettings = ({ file, content }: Choice): boolean =>
+  content === file.candidate && content !== file.fallback && (content.settings ?? file.fallback?.settings) !== undefined

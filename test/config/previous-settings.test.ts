@@ -1,0 +1,180 @@
+import fs from 'node:fs'
+import t from 'tap'
+import { agentFlags, type ConfigLoad } from '../../src/config/index.js'
+import { parseFlags } from '../../src/lib/process/flags.js'
+import { propertyRuns } from '../support/property-runs.js'
+import { seeded } from '../support/seeded.js'
+import { openConf, type Conf } from './support.js'
+
+const web = { service: { name: 'web', port: 80 } }
+const acl = { acl: { enabled: true, default_policy: 'deny' } }
+const key = Buffer.alloc(32, 1).toString('base64')
+const errors = ({ diagnostics }: ConfigLoad) => diagnostics.filter(one => one.severity === 'error').map(one => one.code)
+
+/** Ways in which a file that should enable ACLs is damaged. */
+const damages: Record<string, (conf: Conf, name: string) => void> = {
+  'a missing comma': (conf, name) => {
+    conf.write(name, '{acl: {enabled: true default_policy: "deny"}}')
+  },
+  'a misspelled block': (conf, name) => {
+    conf.write(name, { acls: acl.acl })
+  },
+  'a misspelled key': (conf, name) => {
+    conf.write(name, { acl: { enabld: true } })
+  },
+  'a wrong type': (conf, name) => {
+    conf.write(name, { acl: true })
+  },
+  'a dangling link': (conf, name) => {
+    fs.rmSync(conf.path(name), { force: true })
+    fs.symlinkSync('nowhere', conf.path(name))
+  },
+  'invalid bytes': (conf, name) => {
+    conf.write(name, '')
+    fs.writeFileSync(conf.path(name), Buffer.from([0x7b, 0xc3, 0x28]))
+  },
+}
+
+for (const [what, damage] of Object.entries(damages))
+  for (const when of ['reload', 'restart'] as const) {
+    const load = (conf: Conf) => (when === 'reload' ? conf.source : conf.restart()).load()
+
+    void t.test(`a new file with ${what} holds back other settings at a ${when}, but no service`, async t => {
+      const conf = openConf(t, { 'web.json': web })
+      conf.source.load()
+      conf.write('listen.json', { client_addr: '0.0.0.0', service: { name: 'db' } })
+      damage(conf, 'security.json')
+      const held = load(conf)
+      t.strictSame([held.mayStart || when === 'reload', held.settingsRefused], [true, true])
+      t.strictSame(held.settings?.addresses.http, ['127.0.0.1'])
+      t.strictSame([...held.declared.services.keys()].sort(), ['db', 'web'])
+      t.match(held.diagnostics.find(({ code }) => code === 'settings-held')?.message, /client_addr.*security\.json/)
+      t.strictSame(conf.restart().load().settings?.addresses.http, ['127.0.0.1'], 'also at the next start')
+      conf.write('security.json', acl)
+      t.match(load(conf).settings, { addresses: { http: ['0.0.0.0'] }, acl: { enabled: true } })
+    })
+
+    void t.test(`ACLs that move to a file with ${what} are not lost at a ${when}`, async t => {
+      const conf = openConf(t, { 'security.json': acl, 'web.json': web })
+      conf.source.load()
+      conf.remove('security.json')
+      damage(conf, '10-security.json')
+      t.equal(load(conf).settings?.acl.enabled, when === 'reload' ? true : undefined)
+      t.equal(conf.restart().load().mayStart, false)
+    })
+  }
+
+const securityChanges = {
+  acl,
+  'encrypt': { encrypt: key },
+  'tls': { tls: { defaults: { tls_min_version: 'TLSv1_3' } } },
+  'store.etcd.ca_file': { store: { etcd: { ca_file: 'ca.pem' } } },
+}
+for (const [name, change] of Object.entries(securityChanges))
+  for (const broken of ['new.json', 'agent.json'])
+    void t.test(`a start is rejected if an error in ${broken} would hold back a change to ${name}`, async t => {
+      const conf = openConf(t, { 'agent.json': { log_level: 'WARN' } })
+      conf.source.load()
+      conf.write('security.json', change)
+      conf.write(broken, '{a b}')
+      const load = conf.restart().load()
+      t.strictSame([load.mayStart, errors(load)], [false, ['security-held', 'syntax']])
+      t.match(load.diagnostics[0]?.message, `because ${name} changed`)
+    })
+
+void t.test('a start is rejected if a new flag would expose the previous settings', async t => {
+  const conf = openConf(t, { 'web.json': web })
+  conf.source.load()
+  conf.write('security.json', '{a b}')
+  const start = (flag: string) => conf.restart({ flags: parseFlags(agentFlags, [flag]) }).load().mayStart
+  t.strictSame(['-client=0.0.0.0', '-enable-script-checks', '-hcl=acl {', '-node=other'].map(start), [
+    ...[false, false, false],
+    true,
+  ])
+})
+
+void t.test('a broken file with a last good version holds nothing back, unless it has a security block', async t => {
+  const conf = openConf(t, { 'web.json': web })
+  conf.source.load()
+  t.equal(conf.change({ 'web.json': '{service: {', 'a.json': { log_level: 'WARN' } }).settings?.log.level, 'warn')
+  t.equal(conf.change({ 'web.json': '{acl: {', 'a.json': { log_level: 'ERROR' } }).settings?.log.level, 'warn')
+})
+
+void t.test('a broken new file does not count as rejected settings while none have changed', async t => {
+  const conf = openConf(t, { 'a.json': { log_level: 'WARN' } })
+  conf.source.load()
+  const load = conf.change({ 'web.json': '{service: {' })
+  t.strictSame([load.settingsRefused, errors(load)], [false, ['syntax']])
+})
+
+void t.test('the last good contents of an earlier release stand in for the previous settings', async t => {
+  const conf = openConf(t, { 'b.json': { log_level: 'WARN' }, 'a.json': { log_level: 'ERROR', ...acl } })
+  for (const name of ['b.json', 'a.json'])
+    conf.remembered.set(conf.path(name), fs.readFileSync(conf.path(name), 'utf8'))
+  conf.write('a.json', '{a b}')
+  conf.remove('b.json')
+  t.match(conf.restart().load(), { mayStart: true, settings: { log: { level: 'warn' }, acl: { enabled: true } } })
+})
+
+void t.test('whatever happens to the files, the settings equal a valid configuration that was on disk', async t => {
+  const names = ['a.json', 'b.json', 'c.json', 'd.json']
+  const outcomes = new Set<string>()
+  const describe = (meta: object, hasAcl: boolean) => JSON.stringify([Object.keys(meta).sort(), hasAcl])
+  for (let seed = 1; seed <= propertyRuns(80); seed++)
+    await t.test(`seed ${seed}`, async t => {
+      const random = seeded(seed)
+      const pick = <Item>(items: readonly Item[]) => items[Math.floor(random() * items.length)] as Item
+      const conf = openConf(t, {})
+      /** The valid files' settings. Each version has its own mark in node_meta; a damaged file has none. */
+      const disk = new Map<string, { meta: Record<string, string>; hasAcl: boolean } | undefined>()
+      const valid = new Set([describe({}, false)])
+      const mistakes = []
+      let source = conf.source
+      source.load()
+      for (let step = 0; step < 25; step++) {
+        for (let edits = pick([1, 2, 3]); edits > 0; edits--) {
+          const [name, other] = [pick(names), pick(names)]
+          const action = pick(['write', 'write', 'write', 'damage', 'remove', 'rename'])
+          if (action === 'write') {
+            const version = { meta: { [`v${step}-${edits}`]: 'x' }, hasAcl: random() < 0.2 }
+            conf.write(name, { node_meta: version.meta, ...(version.hasAcl && acl) })
+            disk.set(name, version)
+          } else if (action === 'damage') {
+            pick(Object.values(damages))(conf, name)
+            disk.set(name, undefined)
+          } else if (disk.has(name) && name !== other) {
+            if (action === 'remove') conf.remove(name)
+            else fs.renameSync(conf.path(name), conf.path(other))
+            if (action === 'rename') disk.set(other, disk.get(name))
+            disk.delete(name)
+          }
+        }
+        const versions = [...disk.values()]
+        const marks = Object.fromEntries(versions.flatMap(version => Object.entries(version?.meta ?? {})))
+        const current = describe(
+          marks,
+          versions.some(version => version?.hasAcl),
+        )
+        const isValid = !versions.includes(undefined)
+        if (isValid) valid.add(current)
+        const persisted = new Map(conf.remembered)
+        const isStart = random() < 0.6
+        const next = isStart ? conf.restart() : source
+        const { settings, mayStart } = next.load()
+        if (settings === undefined || (isStart && !mayStart)) {
+          // A start that fails persists nothing.
+          conf.remembered.clear()
+          for (const [file, text] of persisted) conf.remembered.set(file, text)
+          if (isValid) mistakes.push(`step ${step}: valid files were rejected`)
+          outcomes.add('rejected')
+          continue
+        }
+        source = next
+        const inForce = describe(settings.nodeMeta, settings.acl.enabled)
+        if (isValid ? inForce !== current : !valid.has(inForce)) mistakes.push(`step ${step}: ${inForce}`)
+        outcomes.add(isValid ? 'applied' : 'held')
+      }
+      t.strictSame(mistakes, [])
+    })
+  t.strictSame([...outcomes].sort(), ['applied', 'held', 'rejected'])
+})
