@@ -148,6 +148,46 @@ tests:
             exp_annotations:
               summary: 'a fails 10% of its DNS queries'
               runbook: docs/troubleshooting.md#musterdnsfailing
+  - interval: 1m
+    input_series:
+      - {
+          series: 'consul_problems{job="muster", instance="a", code="template-failed", severity="error"}',
+          values: '2x60',
+        }
+      - {
+          series: 'consul_problems{job="muster", instance="a", code="config-warning", severity="warning"}',
+          values: '1x60',
+        }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: MusterProblem
+        exp_alerts:
+          - exp_labels: { severity: warning, job: muster, instance: a, code: template-failed }
+            exp_annotations:
+              summary: 'a reports the problem template-failed; run "muster doctor" there'
+              runbook: docs/troubleshooting.md#musterproblem
+  - interval: 1m
+    input_series:
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="a", service_name="db"}',
+          values: '0x60',
+        }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="b", service_name="db"}',
+          values: '0x60',
+        }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="a", service_name="web"}',
+          values: '1x60',
+        }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: MusterServiceDown
+        exp_alerts:
+          - exp_labels: { severity: critical, job: muster, service_name: db }
+            exp_annotations:
+              summary: 'the service db has no healthy instance'
+              runbook: docs/troubleshooting.md#musterservicedown
   # A healthy agent triggers no alerts.
   - interval: 1m
     input_series:

@@ -93,3 +93,17 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its DNS queries'
           runbook: docs/troubleshooting.md#musterdnsfailing
+      - alert: MusterProblem
+        expr: sum by (job, instance, code) (consul_problems{code!="config-warning"}) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} reports the problem {{ $labels.code }}; run "muster doctor" there'
+          runbook: docs/troubleshooting.md#musterproblem
+      - alert: MusterServiceDown
+        expr: max by (job, service_name) (consul_catalog_service_healthy_instances) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'the service {{ $labels.service_name }} has no healthy instance'
+          runbook: docs/troubleshooting.md#musterservicedown

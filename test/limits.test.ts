@@ -22,6 +22,9 @@ const sources: Readonly<Record<string, string>> = {
   'Nesting of a JSON body': 'http/request/json-limits maxDepth',
   'Values in a JSON body': 'http/request/json-limits maxCommas',
   'Series of `consul_sync_denied`': 'http/routes/agent/metrics maxDeniedSeries',
+  'Services in the health metrics': 'http/serializers/health-gauges maxServices',
+  'Checks in the health metrics': 'http/serializers/health-gauges maxChecks',
+  'Entries of `/v1/agent/problems`': 'http/routes/agent/problems maxProblems',
   'Duration of a profile': 'http/routes/profile maxSeconds*1000',
   'Large responses that clients have not read yet': 'http/response/unread-responses defaultUnreadLimits.bytes',
   'Time in which a client reads nothing of a large response':

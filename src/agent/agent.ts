@@ -83,6 +83,10 @@ export class Agent implements AgentApi {
   syncDenials(): readonly SyncDenial[] {
     return this.#components.sync.denials(this.settings.datacenter)
   }
+  /** How long the oldest local change has waited for the catalog. */
+  get syncLagMs(): number {
+    return this.#components.sync.lagMs
+  }
   sources(): readonly SourceStatus[] {
     return this.#sources?.statuses() ?? []
   }

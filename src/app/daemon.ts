@@ -34,6 +34,8 @@ import { externalKind } from './roles/external-etcd-server.js'
 import { DeclaredTemplates } from './declared-templates.js'
 import { withAgentToken } from './local-api.js'
 import { openSingleServerStore, singleServerKind } from './roles/single-server.js'
+import { agentProblems } from './problems/index.js'
+import { ProblemList } from './problems/problem-list.js'
 import { raftKind } from './roles/raft-server.js'
 import { serverRole } from './roles/server-role.js'
 
@@ -58,6 +60,7 @@ export interface Daemon {
   readonly nodeId: string
   readonly http: HttpServer
   readonly dns: DnsServer
+  readonly problems: ProblemList
   /** Bound cluster ports (0 if not bound), and whether other agents can authenticate on them. */
   readonly cluster: { readonly lan: number; readonly wan: number; readonly encrypted: boolean }
   /** Stops all components in reverse start order. The node stays in the catalog unless it has left. */
@@ -97,32 +100,22 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   const calls = await openAgentRpc(settings, { clock, log, metrics, opened, refusals, identity: identities.agent })
   const serversChanged = (): void => running?.serversChanged()
   const views = new RateLimitedViews(settings, tokens, metrics)
+  const problems = new ProblemList(metrics)
   const deps: RoleDeps = {
-    settings,
-    tokens,
-    views,
-    refusals,
+    ...{ settings, tokens, views, refusals, nodeId, calls, identities, clock, random, log, metrics, problems },
+    ...{ opened, giveUp, serversChanged },
     declaredAccess: new DeclaredAccessFiles(config.initial.load.declared.access),
-    nodeId,
-    calls,
-    identities,
-    clock,
-    random,
-    log,
-    metrics,
-    opened,
-    giveUp,
-    serversChanged,
   }
   const role = await openRole(deps, own && (await singleServerKind(deps, own)))
   // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
   config.persistLastGood()
   const membership = openMembership(role, deps, options)
-  const context: Context = { options, nodeId, role, membership, metrics, tokens, certificates }
+  const context: Context = { options, nodeId, role, membership, metrics, problems, tokens, certificates }
   const agent = (running = createAgent(context))
   config.knownServices(() => agent.services().keys())
   const servers = createServers(context, agent, openHttpAcl(role, deps))
+  problems.add(...agentProblems({ agent, config, certificates, templates: servers.templates, views, clock }))
   calls.server.serveApi(servers.http.serve, servers.http.serveBatched)
   propagateSettings(agent, servers, deps, options)
   await startComponents(context, agent, servers, opened)
@@ -133,6 +126,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
     nodeId,
     http: servers.http,
     dns: servers.dns,
+    problems,
     cluster: { ...calls.server.ports, encrypted: identities.agent.keyring !== undefined },
     close: () => opened.close(),
   }
@@ -179,6 +173,7 @@ interface Context {
   readonly role: Role
   readonly membership: Membership
   readonly metrics: Metrics
+  readonly problems: ProblemList
   readonly tokens: AgentTokens
   readonly certificates: AgentCertificates
 }
@@ -232,7 +227,7 @@ const mayAnswer = ({ alone, catalog }: Role, agent: Agent): boolean =>
   alone ? agent.readiness().ready : catalog.loaded
 
 function createServers(
-  { options, role, membership, metrics, certificates, tokens }: Context,
+  { options, role, membership, metrics, problems, certificates, tokens }: Context,
   agent: Agent,
   access: ReturnType<typeof openHttpAcl>,
 ): Servers {
@@ -272,6 +267,7 @@ function createServers(
     clock,
     random,
     templates,
+    problems,
     page: openWebUi(settings),
     lookUp: settings.ports.dns < 0 ? undefined : (name, type) => lookUp(dns, name, type),
     internalEvents: event => {

@@ -1,3 +1,5 @@
+import type { Caller } from '../acl/model/access.js'
+import type { Problem } from '../lib/problem.js'
 import type { AgentApi } from '../agent/index.js'
 import type { CatalogReads, CatalogWrites, RemoteDatacenters } from '../catalog/index.js'
 import type { TokenPermissions, PermissionWatch } from '../acl/store/index.js'
@@ -101,6 +103,7 @@ export interface Deps {
   /** Undefined if DNS is disabled. */
   readonly lookUp: LookUp | undefined
   readonly templates?: TemplateReports | undefined
+  readonly problems?: { of(caller: Caller): readonly Problem[] } | undefined
   /** The web UI; undefined if it is disabled. */
   readonly page: WebUi | undefined
   /** Aborted when the server closes, to end all waits. */

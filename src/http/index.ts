@@ -2,3 +2,6 @@ export { createHttpServer, type HttpServer, type HttpServerOptions } from './ser
 export type { Forwarding } from './middleware/forwarding.js'
 export type { WebUi, WebUiFile } from './web-ui.js'
 export { uploadSuffix } from './request/upload-file.js'
+export { ConfigFilter } from './access/config-filter.js'
+export { visibleDenials } from './access/sync-denials.js'
+export { revealTo } from './serializers/template-json.js'

@@ -154,13 +154,16 @@ export interface Self {
   readonly DebugConfig: { readonly DNSDomain: string }
 }
 
-/** `/v1/agent/sources` */
-export interface Source {
-  readonly Endpoint: string
-  readonly Reachable: boolean
-  readonly Error?: string
-  readonly UnreachableSince?: string
-  readonly Diagnostics: readonly { readonly Origin: string; readonly Severity: string; readonly Text: string }[]
+/** `/v1/agent/problems` */
+export interface AgentProblem {
+  readonly Code: string
+  readonly Severity: 'error' | 'warning'
+  readonly Subject: string
+  readonly Cause: string
+  readonly Remedy: string
+  readonly Since?: string
+  readonly File?: string
+  readonly Line?: number
 }
 
 /** `/v1/agent/sync` */

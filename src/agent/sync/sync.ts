@@ -127,7 +127,7 @@ export class Sync {
 
   /** Like {@link pushed}, but resolves at the latest when the oldest unsynced change is `ms` old. */
   async pushedWithin(ms: number): Promise<void> {
-    const lag = this.#lag.seconds * 1000
+    const lag = this.lagMs
     if (this.#lag.isBehind && lag < ms) await waitAtMost(this.#deps.clock, ms - lag, this.pushed())
   }
 
@@ -202,6 +202,10 @@ export class Sync {
     setImmediate(() => {
       if (this.#changesWanted) this.#fire('changes-due')
     })
+  }
+
+  get lagMs(): number {
+    return this.#lag.seconds * 1000
   }
 
   #fire(event: SyncEvent): void {

@@ -5,36 +5,50 @@ import { untilEnded } from '../../lib/async/end-signal.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import type { Logger } from '../../lib/telemetry/index.js'
+import type { ProblemList } from '../problems/problem-list.js'
 
 export interface UnappliedAclDeps {
   readonly catalog: Pick<Catalog, 'aclOrigins' | 'whenLoaded'>
   readonly declared: DeclaredAccessSource
   readonly clock: Clock
   readonly log: Logger
+  readonly problems: Pick<ProblemList, 'add'>
 }
 
 /** Grace period for the leader, whose files may be updated slightly later than this server's. */
 const graceMs = 10_000
 /** Maximum number of file positions in the warning. */
 const maxNamed = 3
+const hint = 'the leader applies only its own files: give all servers the same ACL files'
 
 /**
  * Warns about ACL objects that this server's files declare but that are not in the catalog. The leader writes them from
  * its own files only, so declarations on other servers alone have no effect.
  */
-export const warnOfUnappliedAcls = ({ catalog, declared, clock, log }: UnappliedAclDeps): { close(): void } =>
+export const warnOfUnappliedAcls = ({ catalog, declared, clock, log, problems }: UnappliedAclDeps): { close(): void } =>
   untilClosed(async closed => {
+    let overdue: DeclaredAccessSource['entries'] = []
+    problems.add(({ authorizer }) =>
+      unwrittenAccess(catalog, overdue).map(({ place }) => ({
+        code: 'acl-unapplied',
+        subject: authorizer.allows('acl', 'read') ? place : 'acl.declared',
+        cause: 'a declared ACL object is not in the catalog',
+        remedy: `${hint}; the leader's log says if it rejects the object`,
+      })),
+    )
     // Rejects if the agent closes first.
     await catalog.whenLoaded.catch(() => undefined)
     while (!closed.aborted) {
       const { changed, entries } = declared
+      overdue = []
       await pause(clock, graceMs, closed)
+      overdue = entries
       const places = unwrittenAccess(catalog, entries).map(({ place }) => place)
       if (places.length > 0 && !closed.aborted)
         log.warn('ACL objects declared in the files of this server have not been applied', {
           at: places.slice(0, maxNamed).join(', '),
           count: places.length,
-          hint: 'the leader applies only its own files: give all servers the same ACL files',
+          hint,
         })
       await Promise.race([changed, untilEnded(closed)])
     }

@@ -80,7 +80,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager
     if (!settings.log.json) io.out(bannerOf(daemon, config))
     output.release()
     logs.root.child('agent').info('muster agent running!')
-    manager.started(logs.root.child('agent'))
+    manager.started(logs.root.child('agent'), () => daemon.problems.summary())
     return await untilStopped(daemon, logs, lifecycle)
   } catch (error) {
     output.release()

@@ -8,9 +8,11 @@ const variables = ['NOTIFY_SOCKET', 'WATCHDOG_USEC', 'WATCHDOG_PID'] as const
 
 /** Timeout for one notification, in milliseconds. */
 const messageTimeout = 10_000
+const statusIntervalMs = 3000
 
 /**
- * Notifies the service manager, if it asks for that: readiness once, then periodic watchdog pings. If the event loop
+ * Notifies the service manager, if it asks for that: readiness once, then periodic watchdog pings and changes of the
+ * agent's problems. If the event loop
  * stalls, the pings stop and the manager restarts the process. Node.js cannot write to Unix datagram sockets, so this
  * runs `systemd-notify`.
  */
@@ -21,7 +23,9 @@ export class ServiceManager {
   /** Milliseconds between watchdog pings; 0 disables them. */
   readonly #interval: number
   #timer: Timer | undefined
+  #statusTimer: Timer | undefined
   #log: Logger | undefined
+  #problems = (): string => ''
 
   /**
    * Removes the sd_notify variables from `env`, so that child processes do not notify on the agent's behalf. Otherwise
@@ -39,18 +43,22 @@ export class ServiceManager {
   /**
    * Reports that the agent has started, whether or not other servers are up. Call it again with the new logger after an
    * in-process restart.
+   * @param problems returns a summary of the current problems, or '' if there are none
    */
-  started(log: Logger): void {
+  started(log: Logger, problems: () => string): void {
     if (this.#env.NOTIFY_SOCKET === undefined) return
     const isFirst = this.#log === undefined
     this.#log = log
+    this.#problems = problems
     if (!isFirst) return
     void this.#notify('READY=1')
+    this.#scheduleStatus('')
     if (this.#interval > 0) this.#scheduleWatchdog()
   }
 
   close(): void {
     this.#timer?.cancel()
+    this.#statusTimer?.cancel()
     this.#closed.abort()
   }
 
@@ -58,6 +66,15 @@ export class ServiceManager {
     this.#timer = this.#clock.after(this.#interval, () => {
       void this.#notify('WATCHDOG=1')
       this.#scheduleWatchdog()
+    })
+  }
+
+  #scheduleStatus(shown: string): void {
+    this.#statusTimer = this.#clock.after(statusIntervalMs, () => {
+      const problems = this.#problems()
+      if (problems !== shown)
+        void this.#notify(`STATUS=${problems === '' ? 'No problems' : `Problems: ${problems}. Run "muster doctor".`}`)
+      this.#scheduleStatus(problems)
     })
   }
 

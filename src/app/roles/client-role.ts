@@ -129,6 +129,7 @@ function openMembership(deps: RoleDeps, pool: ServerPool, onLeft: () => void): C
     log: log.child('cluster'),
   })
   opened.add('membership', () => membership.close())
+  deps.problems.add(() => membership.problems())
   const monitor = pool.monitor({ members: () => membership.members().length, log: log.child('cluster') })
   opened.add('server monitor', () => {
     monitor.close()

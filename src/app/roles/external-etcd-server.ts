@@ -1,7 +1,8 @@
 import type { Catalog } from '../../catalog/index.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { TlsFiles } from '../../lib/net/certificates/tls-settings.js'
-import { readTlsFiles, type KeyMaterial } from '../../lib/tls/index.js'
+import { expiriesOf, readTlsFiles, type KeyMaterial } from '../../lib/tls/index.js'
+import { EtcdFailures } from '../problems/etcd-failures.js'
 import { openSharedCatalog, openQuorum, statusSourceFrom } from './shared-catalog.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
 import type { RoleDeps } from './role.js'
@@ -14,8 +15,15 @@ export function externalKind(deps: RoleDeps): ServerKind {
   const { ca, pair } = readEtcdTls({ caFile, caPath: '', certFile, keyFile })
   const tls = { ...(ca !== undefined && { ca: ca.join('') }), ...pair }
   const full = { is: false }
+  const failures = new EtcdFailures(deps.clock, deps.log.child('store'))
+  const expiries = expiriesOf({ ca, cert: pair?.cert }, settings.etcd)
+  deps.problems.add(
+    () => failures.problems(),
+    () => expiries(deps.clock.now()).map(one => ({ ...one, remedy: `${one.remedy}; then restart the agent` })),
+  )
   const connection = {
     endpoints,
+    onOutcome: failures.observe.bind(failures),
     ...(Object.keys(tls).length > 0 && { tls }),
     ...(user !== '' && { auth: { user, password } }),
   }
@@ -28,7 +36,7 @@ export function externalKind(deps: RoleDeps): ServerKind {
   deps.opened.add('store', () => store.close())
   const catalog: Catalog = openSharedCatalog(deps, Promise.resolve(store))
   const quorum = openQuorum(deps, catalog)
-  const standing = statusSourceFrom(() => ({
+  const standing = statusSourceFrom(deps, () => ({
     // The external etcd elects its own Raft leader, so a server knows only whether etcd responds.
     state: undefined,
     led: true,

@@ -16,6 +16,7 @@ import { openLmdbStore, type Store, type Snapshot } from '../../store/index.js'
 import { storeFolder } from '../lifecycle/data-dir.js'
 import { openSharedCatalog, openQuorum, statusSourceFrom } from './shared-catalog.js'
 import type { RoleDeps } from './role.js'
+import { etcdProcessProblems, quotaProblems } from '../problems/server-problems.js'
 import { selfServer } from '../cluster/self-info.js'
 import type { ServerKind } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
@@ -35,6 +36,10 @@ export function raftKind(deps: RoleDeps): ServerKind {
   })
   store.resolve(formation.store)
   registerRaftMetrics(deps, formation)
+  deps.problems.add(
+    etcdProcessProblems(process),
+    quotaProblems(() => formation.size, deps.settings.etcd.quotaBytes),
+  )
   startFailover(deps, formation, process)
   const quorum = openQuorum(deps, catalog)
   return {
@@ -135,7 +140,7 @@ function raftStatusSource(
   quorum: Quorum,
   full: { readonly is: boolean },
 ): ReadinessSource {
-  return statusSourceFrom(() => ({
+  return statusSourceFrom(deps, () => ({
     state: formation.state,
     led: formation.leader.address !== '',
     silence: quorum.silence,

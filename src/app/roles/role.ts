@@ -21,6 +21,7 @@ import type { AgentRpc } from '../cluster/agent-rpc.js'
 import type { Closers } from '../lifecycle/closers.js'
 import type { Identities } from '../cluster/identity.js'
 import type { DeclaredAccessFiles } from '../acl/declared-access.js'
+import type { ProblemList } from '../problems/problem-list.js'
 import type { RateLimitedViews } from '../cluster/rate-limited-views.js'
 
 export interface RoleDeps {
@@ -38,6 +39,7 @@ export interface RoleDeps {
   readonly refusals: DenialTracker
   readonly log: Logger
   readonly metrics: Metrics
+  readonly problems: ProblemList
   readonly opened: Closers
   /** Called when servers appear or recover, so that this node's entries are synced again. */
   readonly serversChanged: () => void

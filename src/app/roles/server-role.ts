@@ -42,6 +42,7 @@ import { openWan, withWan } from '../cluster/server-wan.js'
 import type { Role, RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
+import { replicationProblems } from '../problems/server-problems.js'
 import { warnOfUnappliedAcls } from '../acl/unapplied-acl-warning.js'
 
 /** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
@@ -74,7 +75,7 @@ export function serverRole(deps: RoleDeps, kind: ServerKind): Role {
   const queriesOf = queriesFor(deps, catalog, wan, callers)
   const views = serverRemoteViews(deps, wan, hubOptionsOf(catalog, callers))
   registerHandlers(deps, kind, { membership, wan, views, queriesOf, rights: callers })
-  if (kind.store !== 'own') monitorDeclaredAcls(deps, catalog)
+  if (kind.store !== 'own') monitorAcls(deps, catalog)
   return {
     catalog,
     membership: withWan(membership, wan),
@@ -260,10 +261,11 @@ const tokenPermissionsOf = (
     ? new TokenPermissions({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })
     : undefined
 
-/** Only the leader writes declared ACL objects, from its own files, which may differ from this server's. */
-function monitorDeclaredAcls({ settings, declaredAccess, clock, log, opened }: RoleDeps, catalog: Catalog): void {
+function monitorAcls({ settings, declaredAccess, clock, log, problems, opened }: RoleDeps, catalog: Catalog): void {
   if (!settings.acl.enabled) return
-  const telling = warnOfUnappliedAcls({ catalog, declared: declaredAccess, clock, log: log.child('acl') })
+  problems.add(replicationProblems(catalog, settings.primaryDatacenter))
+  // Only the leader writes declared ACL objects, from its own files, which may differ from this server's.
+  const telling = warnOfUnappliedAcls({ catalog, declared: declaredAccess, clock, log: log.child('acl'), problems })
   opened.add('look at declared access', () => {
     telling.close()
   })

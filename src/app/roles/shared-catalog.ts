@@ -3,6 +3,7 @@ import { Quorum, serverReadiness, serverUnheard, type ServerFacts, type Readines
 import { errorMessage, type MusterError } from '../../lib/errors.js'
 import type { Store } from '../../store/index.js'
 import { DeduplicatingLog } from '../../lib/telemetry/index.js'
+import { readinessProblems } from '../problems/server-problems.js'
 import type { RoleDeps } from './role.js'
 
 /** Opens the catalog of a server that shares its store with other servers. */
@@ -23,10 +24,14 @@ export function openSharedCatalog({ settings, clock, log, opened }: RoleDeps, st
   return catalog
 }
 
-export const statusSourceFrom = (facts: () => ServerFacts): ReadinessSource => ({
-  standing: () => Promise.resolve(serverReadiness(facts())),
-  unheard: () => serverUnheard(facts()),
-})
+/** Reports a server's readiness on request, and in the list of problems. */
+export function statusSourceFrom({ problems, settings }: RoleDeps, facts: () => ServerFacts): ReadinessSource {
+  problems.add(readinessProblems(facts, settings.datacenter))
+  return {
+    standing: () => Promise.resolve(serverReadiness(facts())),
+    unheard: () => serverUnheard(facts()),
+  }
+}
 
 /** Starts polling whether a quorum responds. */
 export function openQuorum({ clock, opened }: RoleDeps, catalog: Catalog): Quorum {

@@ -2,7 +2,7 @@ import { errorMessage } from '../../lib/errors.js'
 import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
 import { version } from '../../version.js'
 import type { Client } from '../api/client.js'
-import type { DoctorResult, DoctorContext } from './types.js'
+import type { DoctorResult, AgentContext } from './types.js'
 
 /** Checks whether the agent responds, and returns a diagnostic if it does not. */
 export async function probeAgent(
@@ -19,7 +19,7 @@ export async function probeAgent(
 }
 
 /** Checks that the agent is ready and runs the installed version. */
-export async function examineAgent({ client, answers }: DoctorContext): Promise<readonly DoctorResult[]> {
+export async function examineAgent({ client, answers }: AgentContext): Promise<readonly DoctorResult[]> {
   if (!answers) return []
   const ready = await client.request('GET', '/v1/agent/ready')
   const { Reason: reason } = fieldsOf(tryParseJson(ready.body))

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { TlsFiles } from '../../lib/net/certificates/tls-settings.js'
-import { readTlsFiles } from '../../lib/tls/index.js'
+import { expiriesOf, readTlsFiles } from '../../lib/tls/index.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
 const day = 86_400_000
@@ -9,10 +9,30 @@ const day = 86_400_000
 /** Warn this many days before expiry, since renewal may involve other people. */
 const expiryWarningDays = 14
 
-/** Checks that the configured certificates are usable and not about to expire. */
-export function examineCertificates({ settings: { tls } }: DoctorContext): readonly DoctorResult[] {
+/** Checks that the configured certificates and CAs are usable and not about to expire. */
+export function examineCertificates({ settings: { tls, etcd, mirror } }: DoctorContext): readonly DoctorResult[] {
   const uses = [tls.https, tls.internalRpc].filter(({ certFile }) => certFile !== '')
-  return [...new Map(uses.map(files => [files.certFile, files])).values()].map(examine)
+  const cas = [tls.https, tls.internalRpc, ...[etcd, mirror].map(({ caFile }) => ({ caFile, caPath: '' }))]
+  return [
+    ...[...new Map(uses.map(files => [files.certFile, files])).values()].map(examine),
+    ...[...new Map(cas.map(files => [files.caFile + files.caPath, files])).values()].flatMap(examineCas),
+  ]
+}
+
+function examineCas({ caFile, caPath }: Pick<TlsFiles, 'caFile' | 'caPath'>): readonly DoctorResult[] {
+  const topic = 'certificates'
+  try {
+    const files = { caFile, caPath, certFile: '', keyFile: '' }
+    return expiriesOf(
+      readTlsFiles(files),
+      files,
+    )(Date.now()).map(({ code, cause, remedy }) => ({
+      ...{ topic, found: cause, remedy },
+      state: code === 'certificate-expired' ? 'bad' : 'warning',
+    }))
+  } catch (error) {
+    return [{ topic, state: 'warning', found: errorMessage(error) }]
+  }
 }
 
 function examine(files: TlsFiles): DoctorResult {

@@ -14,17 +14,13 @@ import { examineEtcd } from './etcd.js'
 import { examineClock, examineDisk, examineFileLimits } from './machine.js'
 import { examineNames } from './dns.js'
 import { examinePorts } from './ports.js'
-import { examineSources } from './sources.js'
-import { examineSync } from './sync.js'
+import { examineProblems } from './problems.js'
 import type { Examination, DoctorResult } from './types.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
 import { styled, type Style } from '../output/style.js'
 
 const examinations: readonly Examination[] = [
-  examineAgent,
-  examineSync,
-  examineSources,
   examinePorts,
   examineNames,
   examineEtcd,
@@ -37,7 +33,7 @@ const examinations: readonly Examination[] = [
 export const command: Command = {
   usage: 'doctor [options] [PATH...]',
   description:
-    'Checks for common problems with the configuration files, the agent, its container engine, its ports, DNS forwarding, etcd, certificates, disk, limits and the clock. Suggests a fix for each and changes nothing. Reads the files in /etc/muster unless you specify other paths.',
+    'Lists the current problems of the agent. Also checks, with or without an agent, the configuration files, the ports, DNS forwarding, etcd, certificates, disk, limits and the clock. Suggests a fix for each and changes nothing. Reads the files in /etc/muster unless you specify other paths.',
   exits: [
     [0, 'no problems found, except possibly warnings'],
     [1, 'a problem was found'],
@@ -60,17 +56,21 @@ export const command: Command = {
     )
     const agent = await probeAgent(client)
     const findings = [...inFiles, ...(agent.finding === undefined ? [] : [agent.finding])]
+    const context = { client, answers: agent.answers }
+    findings.push(...(await examineAgent(context)), ...(await examineProblems(context)))
+    const reported = new Set(findings.map(({ found }) => found))
     if (settings !== undefined)
       for (const examine of examinations)
-        findings.push(...(await examine({ settings, client, answers: agent.answers })))
+        findings.push(...(await examine({ ...context, settings })).filter(({ found }) => !reported.has(found)))
     if (asJson)
       printJson(
         io,
-        findings.map(({ topic, state, found, remedy = '' }) => ({
+        findings.map(({ topic, state, found, remedy = '', code }) => ({
           Topic: topic,
           State: state,
           Found: found,
           Remedy: remedy,
+          ...(code !== undefined && { Code: code }),
         })),
       )
     else for (const one of findings) io.out(lines(one, io))
@@ -84,9 +84,9 @@ const marks: Readonly<Record<DoctorResult['state'], readonly [word: string, styl
   bad: ['bad', 'red'],
 }
 
-function lines({ topic, state, found, remedy }: DoctorResult, { color }: Io): string {
+function lines({ topic, state, found, remedy, code }: DoctorResult, { color }: Io): string {
   const [word, style] = marks[state]
   const mark = word.padEnd('warning'.length)
-  const first = `${color ? styled(style, mark) : mark}  ${topic}: ${found}\n`
+  const first = `${color ? styled(style, mark) : mark}  ${topic}: ${found}${code === undefined ? '' : ` [${code}]`}\n`
   return remedy === undefined ? first : `${first}${' '.repeat(mark.length + 2)}${remedy}\n`
 }

@@ -1,7 +1,7 @@
 import { tryParseJson } from '../../lib/data/plain-data.js'
 import { count } from '../../lib/text/count.js'
 import { printable } from '../../lib/text/printable.js'
-import type { DoctorContext, DoctorResult } from './types.js'
+import type { AgentContext, DoctorResult } from './types.js'
 
 /** An entry of `/v1/agent/sources`. */
 interface Source {
@@ -14,7 +14,7 @@ interface Source {
 }
 
 /** Reports whether the agent reaches its container engine, and the containers that it cannot register. */
-export async function examineSources({ client, answers }: DoctorContext): Promise<readonly DoctorResult[]> {
+export async function examineSources({ client, answers }: AgentContext): Promise<readonly DoctorResult[]> {
   if (!answers) return []
   const { status, body } = await client.request('GET', '/v1/agent/sources')
   const sources = status === 200 ? tryParseJson(body) : undefined

@@ -1,15 +1,15 @@
 import { denialText, distinctDenials, readDenials } from '../services/sync-denials.js'
-import type { DoctorResult, DoctorContext } from './types.js'
+import type { DoctorResult, AgentContext } from './types.js'
 
 const unchecked: DoctorResult = {
   topic: 'sync',
   state: 'warning',
-  found: 'this token cannot see whether the servers deny services of the agent',
+  found: 'this token cannot see the problems of the agent, nor whether the servers deny its services',
   remedy: 'pass a token that may read the agent, its node and its services, with -token-file',
 }
 
 /** Reports the entries that the agent may not write to the catalog. */
-export async function examineSync({ client, answers }: DoctorContext): Promise<readonly DoctorResult[]> {
+export async function examineSync({ client, answers }: AgentContext): Promise<readonly DoctorResult[]> {
   if (!answers) return []
   const denials = distinctDenials(await readDenials(client))
   if (denials.length === 0 && (await client.request('GET', '/v1/agent/self')).status === 403) return [unchecked]

@@ -8,14 +8,19 @@ export interface DoctorResult {
   readonly state: 'good' | 'warning' | 'bad'
   readonly found: string
   readonly remedy?: string
+  /** Set for an entry of the agent's list of problems. */
+  readonly code?: string
+}
+
+export interface AgentContext {
+  readonly client: Client
+  readonly answers: boolean
 }
 
 /** What the examinations know about the agent. */
-export interface DoctorContext {
+export interface DoctorContext extends AgentContext {
   /** The settings that an agent would load from the files. */
   readonly settings: Settings
-  readonly client: Client
-  readonly answers: boolean
 }
 
 /** Checks one aspect without changing anything. Omits what cannot be observed from this machine. */

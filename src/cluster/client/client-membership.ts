@@ -3,6 +3,7 @@ import type { Caller } from '../../acl/model/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import type { RpcRequirements, RpcCaller, RpcClient, RpcServer } from '../rpc/index.js'
 import { clientTags } from '../member-tags.js'
@@ -70,6 +71,7 @@ const handshakeAccess: RpcRequirements = {
   },
   shows: 'nothing secret',
 }
+const joinHint = 'check that a server is running and reachable, or join one with "muster join ADDRESS"'
 /** Timeout in ms for a graceful leave. After it the agent exits anyway, and servers mark it as failed. */
 const leaveTimeoutMs = 5000
 /** Timeout in ms for announcing a restart to one server. */
@@ -161,7 +163,7 @@ export class ClientMembership implements Membership, ReadinessSource {
         heard: [self().id],
         ...(since !== undefined && { since }),
         reason: `no server is responding: ${errorMessage(error)}`,
-        hint: 'check that a server is running and reachable, or join one with "muster join ADDRESS"',
+        hint: joinHint,
       }
     }
   }
@@ -170,6 +172,15 @@ export class ClientMembership implements Membership, ReadinessSource {
     if (this.connected) return undefined
     const since = this.#heartbeats.lastAnswer
     return { ...(since !== undefined && { since }), heard: [this.#options.self().id] }
+  }
+
+  problems(): readonly Problem[] {
+    const { failure, lastAnswer: since } = this.#heartbeats
+    if (failure === undefined) return []
+    const cause = `no server accepts the heartbeats of this agent: ${failure.reason}`
+    return [
+      { code: 'no-servers', subject: this.#options.self().datacenter, cause, remedy: failure.hint ?? joinHint, since },
+    ]
   }
 
   /** Whether a server accepted the last heartbeat. */

@@ -35,6 +35,7 @@ export class Heartbeats {
   readonly #options: HeartbeatsOptions
   #timer: Timer | undefined
   #misses = 0
+  #lastFailure: Heartbeats['failure']
   #responses = 0
   #lastResponseAt: number | undefined
   readonly #failures: DeduplicatingLog
@@ -50,6 +51,11 @@ export class Heartbeats {
   /** Wall-clock time of the last response in ms, or undefined if there was none since startup. */
   get lastAnswer(): number | undefined {
     return this.#lastResponseAt
+  }
+
+  /** Why the last heartbeat failed; undefined if it did not. */
+  get failure(): { readonly reason: string; readonly hint: string | undefined } | undefined {
+    return this.#misses === 0 ? undefined : this.#lastFailure
   }
 
   /** Whether the last heartbeat succeeded. */
@@ -126,6 +132,7 @@ export class Heartbeats {
     const text = errorMessage(error)
     // The hint of an ACL denial names the rule that the agent token lacks.
     const hint = error instanceof MusterError ? error.hint : undefined
+    this.#lastFailure = { reason: text, hint }
     this.#failures.tell('warn', 'no server accepted the heartbeat of this agent', text, {
       error: text,
       ...(hint !== undefined && { hint }),

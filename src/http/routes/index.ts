@@ -8,6 +8,7 @@ import { agentControlRoutes } from './agent/control.js'
 import { agentHealthRoutes } from './agent/health.js'
 import { agentMetricsRoutes } from './agent/metrics.js'
 import { agentMonitorRoutes } from './agent/monitor.js'
+import { agentProblemRoutes } from './agent/problems.js'
 import { agentSelfRoutes } from './agent/self.js'
 import { agentServicesRoutes } from './agent/services.js'
 import { agentStreamRoutes } from './agent/stream.js'
@@ -40,6 +41,7 @@ const areas: readonly ((deps: Deps) => readonly Route[])[] = [
   agentServicesRoutes,
   agentCheckReportRoutes,
   agentCheckHistoryRoutes,
+  agentProblemRoutes,
   agentSyncRoutes,
   agentSourcesRoutes,
   agentDnsRoutes,

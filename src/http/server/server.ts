@@ -85,6 +85,7 @@ export interface HttpServerOptions {
   /** Queries this agent's DNS server; absent if DNS is disabled. */
   readonly lookUp?: LookUp | undefined
   readonly templates?: TemplateReports | undefined
+  readonly problems?: Deps['problems']
   /** The web UI; absent if it is disabled. */
   readonly page?: WebUi | undefined
   /** Overrides the default limits on large responses that clients have not read yet. */
@@ -182,6 +183,7 @@ class AgentHttpServer implements HttpServer {
       lookUp: options.lookUp,
       page: options.page,
       templates: options.templates,
+      problems: options.problems,
     }
     this.#prepared = prepare(settings, this.#deps.log)
     const local = options.forward?.views && new ViewReads(this.#deps, options.forward.views, readsParts)

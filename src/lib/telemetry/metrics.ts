@@ -6,7 +6,7 @@ import { Histogram, secondsBounds } from './histogram.js'
 import { SampleAggregator, intervalMilliseconds, counterAggregate, type Aggregate } from './metric-intervals.js'
 import { runtimeGauges } from './runtime-metrics.js'
 import type { GaugeValue, IntervalMetrics } from './statsd.js'
-import type { Counter, Distribution, Gauge, InfoGauge, LabeledValues, Metrics } from './types.js'
+import type { Counter, Distribution, Gauge, RequestGauge, LabeledValues, Metrics } from './types.js'
 
 export interface MetricsOptions {
   /** Prefix of all names: `consul` gives `consul.dns.queries` and `consul_dns_queries`. */
@@ -143,12 +143,11 @@ class MetricsRegistry implements Metrics {
       new PromGauge({
         name: this.#promName(name),
         help,
-        labelNames: [labelled.label],
+        labelNames: [labelled.label, ...(labelled.derived === undefined ? [] : [labelled.derived.label])],
         registers: [this.#registry],
         collect() {
           this.reset()
-          const { label, read } = made.labelled
-          for (const [value, figure] of Object.entries(read())) this.set({ [label]: value }, figure)
+          for (const { labels, value } of gaugeValues(made)) this.set(labels, value)
         },
       })
       return made
@@ -160,19 +159,19 @@ class MetricsRegistry implements Metrics {
     return this.#getOrCreate(name, DistributionInstrument, () => new DistributionInstrument(help, atOnce))
   }
 
-  async prometheus(extra: readonly InfoGauge[] = []): Promise<string> {
+  async prometheus(extra: readonly RequestGauge[] = []): Promise<string> {
     const histograms = [...this.#instruments].flatMap(([name, made]) =>
       made instanceof DistributionInstrument ? [`\n${made.histogram.text(this.#promName(name), made.help)}`] : [],
     )
     const registry = new Registry()
     for (const { name, help, labelNames, series } of extra) {
       const gauge = new PromGauge({ name: this.#promName(name), help, labelNames, registers: [registry] })
-      for (const labels of series) gauge.set(labels, 1)
+      for (const { labels, value } of series) gauge.set(labels, value)
     }
     return (await Registry.merge([this.#registry, registry]).metrics()) + histograms.join('')
   }
 
-  json(extra: readonly InfoGauge[] = []): Promise<Readonly<Record<string, unknown>>> {
+  json(extra: readonly RequestGauge[] = []): Promise<Readonly<Record<string, unknown>>> {
     const { start, counters, samples } = this.#last ?? this.#currentInterval()
     const list = (figures: Aggregates): unknown[] =>
       Object.entries(figures).map(([Name, figure]) => ({ Name, ...figure, Labels: {} }))
@@ -184,7 +183,7 @@ class MetricsRegistry implements Metrics {
         : []
     })
     const infos = extra.flatMap(({ name, series }) =>
-      series.map(labels => ({ name: `${this.#options.prefix}.${host}${name}`, value: 1, labels })),
+      series.map(one => ({ name: `${this.#options.prefix}.${host}${name}`, ...one })),
     )
     const gauges = [...this.#gauges(host), ...totals, ...infos].map(({ name, value, labels }) => ({
       Name: name,
@@ -271,8 +270,11 @@ class MetricsRegistry implements Metrics {
 /** Returns a gauge's current values; empty for other instruments. */
 function gaugeValues(made: Instrument): readonly Pick<GaugeValue, 'value' | 'labels'>[] {
   if (made instanceof LabeledGaugeInstrument) {
-    const { label, read } = made.labelled
-    return Object.entries(read()).map(([of, value]) => ({ value, labels: { [label]: of } }))
+    const { label, derived, read } = made.labelled
+    return Object.entries(read()).map(([of, value]) => ({
+      value,
+      labels: { [label]: of, ...(derived && { [derived.label]: derived.of(of) }) },
+    }))
   }
   const value = made instanceof GaugeInstrument ? made.now() : Number.NaN
   return Number.isNaN(value) ? [] : [{ value, labels: {} }]

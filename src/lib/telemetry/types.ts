@@ -54,6 +54,8 @@ export interface Distribution {
 /** A metric's values by label value, read at each collection. */
 export interface LabeledValues {
   readonly label: string
+  /** A second label, whose value follows from the first. */
+  readonly derived?: { readonly label: string; readonly of: (value: string) => string }
   readonly read: () => Readonly<Record<string, number>>
 }
 
@@ -71,15 +73,15 @@ export interface Metrics {
    */
   distribution(name: string, help: string, atOnce?: () => number): Distribution
   /** Prometheus text format 0.0.4. */
-  prometheus(extra?: readonly InfoGauge[]): Promise<string>
+  prometheus(extra?: readonly RequestGauge[]): Promise<string>
   /** Returns `{Timestamp,Gauges,Points,Counters,Samples}` for `/v1/agent/metrics`. */
-  json(extra?: readonly InfoGauge[]): Promise<Readonly<Record<string, unknown>>>
+  json(extra?: readonly RequestGauge[]): Promise<Readonly<Record<string, unknown>>>
 }
 
-/** A gauge for one response only. Each series has the value 1. */
-export interface InfoGauge {
+/** A gauge for one response only, because its series depend on the caller. */
+export interface RequestGauge {
   readonly name: string
   readonly help: string
   readonly labelNames: readonly string[]
-  readonly series: readonly Readonly<Record<string, string>>[]
+  readonly series: readonly { readonly labels: Readonly<Record<string, string>>; readonly value: number }[]
 }

@@ -1,4 +1,5 @@
 export { createCertificate, type Issuer } from './certificate.js'
+export { expiriesOf } from './expiry.js'
 export { newKey } from './new-key.js'
 export { CertificateReloader } from './certificate-reloader.js'
 export { TlsAcceptor } from './tls-acceptor.js'

@@ -4,7 +4,7 @@ import { useLive } from '../live/live.js'
 import { LoadedData } from '../components/loaded-data.js'
 import { token } from '../session.js'
 import { texts } from '../texts.js'
-import type { Check, Configuration, Member, ServiceSummary, Source } from '../types.js'
+import type { AgentProblem, Check, Configuration, Member, ServiceSummary } from '../types.js'
 import { Members, type ServerHealth } from './members.js'
 import { Problems, problemsOf } from './problems.js'
 import { SyncDenials, useSyncDenials } from './sync-denials.js'
@@ -36,7 +36,7 @@ export function Overview() {
   const members = useLive<readonly Member[]>(isElsewhere ? '/v1/agent/members?wan=1' : '/v1/agent/members')
   const leader = useLive<string>(withQuery('/v1/status/leader', inDatacenter))
   const config = useLive<Configuration>(isElsewhere ? undefined : '/v1/agent/config')
-  const sources = useLive<readonly Source[]>(isElsewhere ? undefined : '/v1/agent/sources')
+  const own = useLive<readonly AgentProblem[]>(isElsewhere ? undefined : '/v1/agent/problems')
   const health = useLive<ClusterHealth>(withQuery('/v1/operator/autopilot/health', inDatacenter))
   const denials = useSyncDenials()
   const failing = [critical, warning].flatMap(live => (live.state === 'ready' ? live.data : []))
@@ -49,14 +49,13 @@ export function Overview() {
   const leaderAddress = leader.state === 'ready' ? leader.data : ''
   const problems = problemsOf({
     hasLeader: leaderAddress !== '' || leader.state !== 'ready',
-    config: config.state === 'ready' ? config.data : undefined,
-    sources: sources.state === 'ready' ? sources.data : [],
+    ofAgent: own.state === 'ready' ? own.data : [],
     agents,
     servers,
     checks: checks.slice(0, maxChecks),
     agentChecks,
   })
-  const awaited = [critical, warning, members, ...(isElsewhere ? [] : [config])].find(one => one.state === 'loading')
+  const awaited = [critical, warning, members, ...(isElsewhere ? [] : [own])].find(one => one.state === 'loading')
   return (
     <>
       <h1>{overview.title}</h1>

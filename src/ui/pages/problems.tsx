@@ -2,7 +2,7 @@ import { datacenter, linkTo } from '../address.js'
 import { StatusMark } from '../components/status.js'
 import { Ago } from '../components/time.js'
 import { texts } from '../texts.js'
-import type { Check, Configuration, Member, Source, Status } from '../types.js'
+import type { AgentProblem, Check, Member, Status } from '../types.js'
 import { nodeOf, type ServerHealth } from './members.js'
 
 const { overview } = texts
@@ -18,8 +18,7 @@ export interface Problem {
 /** The datacenter state loaded so far. */
 export interface ProblemSources {
   readonly hasLeader: boolean
-  readonly config: Configuration | undefined
-  readonly sources: readonly Source[]
+  readonly ofAgent: readonly AgentProblem[]
   readonly agents: readonly Member[]
   readonly servers: readonly ServerHealth[]
   readonly checks: readonly Check[]
@@ -29,17 +28,16 @@ export interface ProblemSources {
 /** Returns all problems, critical ones first and then by breadth of impact. */
 export function problemsOf({
   hasLeader,
-  config,
-  sources,
+  ofAgent,
   agents,
   servers,
   checks,
   agentChecks,
 }: ProblemSources): readonly Problem[] {
   const all = [
-    ...(hasLeader ? [] : [noLeader()]),
-    ...(config === undefined ? [] : configProblems(config)),
-    ...sources.flatMap(sourceProblems),
+    ...(hasLeader || ofAgent.some(({ Code }) => Code === 'no-leader') ? [] : [noLeader()]),
+    // Denied syncs have a notice of their own, with a command to copy.
+    ...ofAgent.filter(({ Code }) => !/^sync-.*denied$/.test(Code)).map(agentProblem),
     ...agents.filter(({ Status }) => Status === 4).map(member => memberProblem(member, agentChecks)),
     ...agents.filter(({ Absence }) => Absence?.Reason === 'silent').map(silentProblem),
     ...servers.filter(({ Healthy, SerfStatus }) => !Healthy && SerfStatus === 'alive').map(serverProblem),
@@ -119,42 +117,22 @@ function checkProblem({ Node, CheckID, Name, Status, Output, ServiceName, Servic
   }
 }
 
-/** An unreachable container engine, and containers whose labels are invalid. */
-function sourceProblems({ Endpoint, Reachable, Error: error = '', UnreachableSince, Diagnostics }: Source) {
-  const unreachable: Problem = {
-    status: 'critical',
-    title: overview.engineUnreachable(Endpoint),
-    more: `${error}. ${overview.engineHint}`,
-    since: UnreachableSince,
-    link: linkTo(['files', 'settings'], { q: 'sources.docker' }),
-  }
-  const containers = Diagnostics.map(({ Origin, Severity, Text }): Problem => ({
+function agentProblem(problem: AgentProblem): Problem {
+  const { Code, Severity, Subject, Cause, Remedy, Since } = problem
+  return {
     status: Severity === 'error' ? 'critical' : 'warning',
-    title: Origin,
-    more: Text,
-    link: linkTo(['services']),
-  }))
-  return Reachable ? containers : [unreachable, ...containers]
+    title: overview.problemTitles[Code]?.(Subject) ?? Subject,
+    more: `${Cause} - ${Remedy}`,
+    since: Since,
+    link: detailsOf(problem),
+  }
 }
 
-/** Config diagnostics, such as invalid files and expiring certificates, and settings that require a restart. */
-function configProblems({ Files, LastReload }: Configuration): readonly Problem[] {
-  // A diagnostic may refer to a directory, which has no lines.
-  const hasLines = (file: string): boolean => Files.some(({ Path }) => Path === file)
-  return [
-    ...LastReload.Diagnostics.map(({ Severity, File: file, Line: line, Message, Hint, Since }): Problem => ({
-      status: Severity === 'error' ? 'critical' : 'warning',
-      title: file === undefined ? Message : `${file}${line === undefined || !hasLines(file) ? '' : `:${line}`}`,
-      more: [...(file === undefined ? [] : [Message]), ...(Hint === undefined ? [] : [Hint])].join(' - '),
-      since: Since,
-      link: linkTo(['files'], { file, line: line?.toString() }),
-    })),
-    ...LastReload.NeedsRestart.map(({ Key, Running, Written, Since }): Problem => ({
-      status: 'warning',
-      title: overview.waiting(Key),
-      more: overview.waitingValues(JSON.stringify(Running), JSON.stringify(Written)),
-      since: Since,
-      link: linkTo(['files', 'settings'], { q: Key }),
-    })),
-  ]
+function detailsOf({ Code, Subject, File: file, Line: line }: AgentProblem): string {
+  if (Code.startsWith('config-')) return linkTo(['files'], { file, line: line?.toString() })
+  if (Code.startsWith('template-')) return linkTo(['templates'])
+  if (Code.startsWith('certificate-')) return linkTo(['files', 'settings'], { q: Subject })
+  if (Code === 'restart-required') return linkTo(['files', 'settings'], { q: Subject })
+  if (Code === 'source-unreachable') return linkTo(['files', 'settings'], { q: 'sources.docker' })
+  return linkTo([Code.startsWith('source-') ? 'services' : 'nodes'])
 }

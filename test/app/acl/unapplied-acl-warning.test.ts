@@ -3,6 +3,8 @@ import { Catalog } from '../../../src/catalog/index.js'
 import { initializeAcls, type DeclaredAclEntry } from '../../../src/acl/store/index.js'
 import { declareAccess } from '../../../src/acl/store/commands/declare.js'
 import { deferred } from '../../../src/lib/async/deferred.js'
+import { ProblemList } from '../../../src/app/problems/problem-list.js'
+import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { warnOfUnappliedAcls } from '../../../src/app/acl/unapplied-acl-warning.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
@@ -30,7 +32,8 @@ t.test('a server says when nobody writes what its files declare', async t => {
     changed = deferred()
   }
   const log = new RecordingLog()
-  const telling = warnOfUnappliedAcls({ catalog, declared, clock, log })
+  const problems = new ProblemList(new RecordingMetrics())
+  const telling = warnOfUnappliedAcls({ catalog, declared, clock, log, problems })
   const [ops] = declared.entries
   if (ops !== undefined)
     await catalog.execute(
@@ -47,11 +50,14 @@ t.test('a server says when nobody writes what its files declare', async t => {
   rewrite(policy('ops', 1), policy('more', 5))
   await clock.advance(9000)
   t.strictSame(log.lines, [], 'it is given time')
+  t.equal(problems.summary(), '')
   await clock.advance(60_000)
   t.match(log.lines, [{ level: 'warn', fields: { at: 'conf/acl.hcl:5', count: 1 } }])
   t.equal(log.lines.length, 1)
+  t.equal(problems.summary(), 'acl-unapplied')
   rewrite()
   await clock.advance(60_000)
+  t.equal(problems.summary(), '')
   telling.close()
   t.equal(log.lines.length, 1)
 })

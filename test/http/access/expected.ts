@@ -148,6 +148,7 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
   'GET /v1/agent/plan': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/templates': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/dns': [{ takes: may('agent:read n1') }],
+  'GET /v1/agent/problems': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/sources': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/config': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/config/file': [{ takes: may('agent:read n1'), gives: told(404) }],

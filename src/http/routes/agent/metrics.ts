@@ -1,12 +1,13 @@
 import type { Writable } from 'node:stream'
 import type { EndSignal } from '../../../lib/async/end-signal.js'
 import { pause } from '../../../lib/async/pause.js'
-import { intervalMilliseconds, type InfoGauge } from '../../../lib/telemetry/index.js'
+import { intervalMilliseconds, type RequestGauge } from '../../../lib/telemetry/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { visibleDenials } from '../../access/sync-denials.js'
 import { json, text, type ApiResponse } from '../../response/api-response.js'
 import type { Deps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
+import { healthGauges } from '../../serializers/health-gauges.js'
 
 /**
  * `/metrics`, the default scrape path, serves the Prometheus text format. `/v1/agent/metrics` serves JSON, or the
@@ -71,7 +72,7 @@ async function streamMetrics(deps: Deps, request: ApiRequest, sink: Writable, en
   void deps.revocations.keepFresh(request.caller, ended)
   for (;;) {
     await pause(deps.clock, intervalMilliseconds, ended)
-    const report = await deps.metrics.json([deniedGauge(deps, request)])
+    const report = await deps.metrics.json(await gaugesFor(deps, request))
     if (ended.aborted) break
     if (!sink.writableNeedDrain) sink.write(`${JSON.stringify(report)}\n`)
   }
@@ -79,22 +80,32 @@ async function streamMetrics(deps: Deps, request: ApiRequest, sink: Writable, en
 }
 
 const metricsOf = async (deps: Deps, request: ApiRequest): Promise<ApiResponse> =>
-  wantsPrometheus(request) ? prometheus(deps, request) : json(await deps.metrics.json([deniedGauge(deps, request)]))
+  wantsPrometheus(request) ? prometheus(deps, request) : json(await deps.metrics.json(await gaugesFor(deps, request)))
 
 const prometheus = async (deps: Deps, request: ApiRequest): Promise<ApiResponse> =>
-  text(await deps.metrics.prometheus([deniedGauge(deps, request)]), 200, [], 'text/plain; version=0.0.4; charset=utf-8')
+  text(
+    await deps.metrics.prometheus(await gaugesFor(deps, request)),
+    200,
+    [],
+    'text/plain; version=0.0.4; charset=utf-8',
+  )
+
+/** Built for each request, since their labels name services that the caller may not be allowed to read. */
+const gaugesFor = async (deps: Deps, request: ApiRequest): Promise<readonly RequestGauge[]> => [
+  deniedGauge(deps, request),
+  ...(await healthGauges(deps, request.caller)),
+]
 
 /** Most series of `sync.denied`. `sync.refused` counts all denied entries. */
 const maxDeniedSeries = 100
 
-/** Built for each request, since its labels name services that the caller may not be allowed to read. */
-const deniedGauge = ({ agent }: Deps, { caller }: ApiRequest): InfoGauge => ({
+const deniedGauge = ({ agent }: Deps, { caller }: ApiRequest): RequestGauge => ({
   name: 'sync.denied',
   help: 'an entry of this node that the servers deny, with the required permission and the command that fixes it',
   labelNames: ['kind', 'id', 'service', 'permission', 'fix'],
   series: visibleDenials(agent, caller)
     .slice(0, maxDeniedSeries)
-    .map(({ kind, id, service, permission, fix }) => ({ kind, id, service, permission, fix })),
+    .map(({ kind, id, service, permission, fix }) => ({ labels: { kind, id, service, permission, fix }, value: 1 })),
 })
 
 function wantsPrometheus(request: ApiRequest): boolean {

@@ -1,7 +1,7 @@
 import { sensitiveHeaders } from 'node:http2'
 import { MalformedMessage } from '../../../lib/data/protobuf.js'
 import { storeClosed } from '../../errors.js'
-import { isAuthDisabled, isAuthError } from './protocol/failures.js'
+import { detailsOf, isAccessFault, isAuthDisabled, isAuthError } from './protocol/failures.js'
 import { Call, type CallEvents } from '../../../lib/grpc/call.js'
 import { GrpcFault, grpcCode } from '../../../lib/grpc/fault.js'
 import { Link } from './link.js'
@@ -145,6 +145,9 @@ export class EtcdChannel {
           response = decode(method, bytes)
         },
         end: fault => {
+          // A login alone does not show that the user has the permissions.
+          if (fault === undefined ? method.path !== methods.authenticate.path : isAccessFault(fault))
+            this.#connection.onOutcome?.(endpoint, fault && detailsOf(fault))
           if (fault !== undefined) reject(fault)
           else if (response === undefined) reject(new GrpcFault(grpcCode.internal, 'no message'))
           else {

@@ -1,6 +1,6 @@
 import type { Counter, Gauge } from '../../../lib/telemetry/index.js'
 import { isSameEtcd, baseArguments } from './arguments.js'
-import { ChildReports, startError } from './child-reports.js'
+import { startError, type ChildReports } from './child-reports.js'
 import type { Report, StartFailure } from './state-machine/actions.js'
 import type { ExitDetails } from './state-machine/events.js'
 import type { ChildProcess } from './state-machine/phases.js'
@@ -27,6 +27,7 @@ export interface ChildEffectsDeps {
   readonly held: LockedDirectory
   readonly renumbering: Renumbering
   readonly credentials: PeerCredentials
+  readonly reports: ChildReports
   /** Called with each new state, after the metrics are updated. */
   readonly stateChanged: (state: EtcdState) => void
 }
@@ -41,9 +42,9 @@ export class EtcdChildEffects implements ChildEffects {
   #versionReadAt = -Infinity
 
   constructor(deps: ChildEffectsDeps) {
-    const { log, clock, metrics } = deps.options
+    const { metrics } = deps.options
     this.#deps = deps
-    this.#reports = new ChildReports(log, clock)
+    this.#reports = deps.reports
     this.#restarts = metrics.counter('etcd.restarts', 'Restarts of the local etcd after it exited on its own.')
     this.#up = metrics.gauge('etcd.up', '1 while the local etcd serves clients.')
     this.#up.set(0)

@@ -2,6 +2,7 @@ import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { DeduplicatingLog, type Logger } from '../../../lib/telemetry/index.js'
 import type { Report, StartFailure } from './state-machine/actions.js'
+import type { EtcdProcess } from './types.js'
 import { lineText, type EtcdLine } from './logs/log-line.js'
 
 /** Number of etcd log lines included in a crash report. */
@@ -9,6 +10,7 @@ const maxReportedLines = 10
 
 /** Logs the lifecycle events of the agent's etcd. */
 export class ChildReports {
+  lastFailure: EtcdProcess['lastFailure']
   readonly #log: Logger
   readonly #failures: DeduplicatingLog
 
@@ -33,11 +35,13 @@ export class ChildReports {
         return
       case 'given-up': {
         const { reason, hint } = report.cause
+        this.lastFailure = report.cause
         this.#log.error('etcd exited and will not be restarted', { reason, hint, lines: lastTexts(report.lines) })
         return
       }
       case 'crashed': {
         const { cause, delayMs } = report
+        this.lastFailure = cause
         this.#failures.tell('error', 'etcd exited; restarting', `${cause.reason} ${delayMs}`, {
           reason: cause.reason,
           ...(cause.hint !== undefined && { hint: cause.hint }),
@@ -48,6 +52,7 @@ export class ChildReports {
       }
       case 'not-launched': {
         const reason = errorMessage(report.error)
+        this.lastFailure = { reason, hint: report.error instanceof MusterError ? report.error.hint : undefined }
         this.#failures.tell('error', 'etcd cannot be started', reason, { reason })
       }
     }

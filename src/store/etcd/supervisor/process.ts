@@ -7,6 +7,7 @@ import { openEtcdAdmin, type PauseWrites, type EtcdAdmin } from '../../index.js'
 import { peerUrlOf } from './arguments.js'
 import { queryPeerPort, clusterVersion } from './http-probes.js'
 import { EtcdChildEffects } from './child-effects.js'
+import { ChildReports } from './child-reports.js'
 import { mayStart } from './state-machine/next.js'
 import { publicState } from './state-machine/phases.js'
 import { ChildRunner } from './state-machine/runner.js'
@@ -47,6 +48,7 @@ class EtcdChild implements EtcdProcess {
   readonly #credentials: PeerCredentials
   readonly #members: KnownMembers
   readonly #renumbering: Renumbering
+  readonly #reports: ChildReports
   readonly #runner: ChildRunner
   readonly #listeners: ((state: EtcdState) => void)[] = []
   #writePauser: PauseWrites = () => Promise.resolve(() => undefined)
@@ -74,7 +76,6 @@ class EtcdChild implements EtcdProcess {
     const credentials = new PeerCredentials({ options, ownUrls: () => members.ownUrls })
     const held = new LockedDirectory(directory, clock, log)
     const connection = { endpoints: [this.endpoint] }
-    const prober = openEtcdAdmin(connection, { timeout: milliseconds(probeTimeoutMs) })
     const admin = withStartupFallback(openEtcdAdmin(connection), {
       isWaiting: () => this.state === 'starting',
       restored: () => held.heard?.restored,
@@ -88,7 +89,7 @@ class EtcdChild implements EtcdProcess {
       options,
       peerUrl,
       socket: socket.path,
-      admin: prober,
+      admin: openEtcdAdmin(connection, { timeout: milliseconds(probeTimeoutMs) }),
       held,
       members,
       renumbering,
@@ -101,7 +102,9 @@ class EtcdChild implements EtcdProcess {
       held,
       renumbering,
       credentials,
+      reports: (this.#reports = new ChildReports(log, clock)),
       stateChanged: state => {
+        if (state === 'running') this.#reports.lastFailure = undefined
         if (state !== 'starting') this.#restarted?.()
         for (const run of this.#listeners) run(state)
       },
@@ -126,6 +129,9 @@ class EtcdChild implements EtcdProcess {
   }
   get state(): EtcdState {
     return publicState(this.#runner.phase)
+  }
+  get lastFailure(): EtcdProcess['lastFailure'] {
+    return this.#reports.lastFailure
   }
   get lastMembers(): readonly KnownPeer[] {
     return this.#members.list

@@ -26,6 +26,8 @@ export interface EtcdProcess {
   /** Whether the data directory holds a member's data already. */
   readonly hasData: boolean
   readonly state: EtcdState
+  /** Why etcd exited on its own or could not be started; undefined once it runs again. */
+  readonly lastFailure?: { readonly reason: string; readonly hint?: string | undefined } | undefined
   readonly isDamaged: boolean
   /** The `unix:///...` URL that clients connect to. */
   readonly endpoint: string

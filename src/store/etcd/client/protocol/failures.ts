@@ -24,6 +24,12 @@ export const isAuthDisabled = (fault: unknown): boolean => detailsOf(fault) === 
 
 const wasNotSent = (fault: unknown): boolean => fault instanceof GrpcFault && !fault.sent
 
+/** The endpoint cannot be connected to, or rejects the user. A call's own deadline says nothing about that. */
+export const isAccessFault = (fault: unknown): boolean =>
+  (wasNotSent(fault) && codeOf(fault) !== grpcCode.deadline)
+  || isAuthError(fault)
+  || /^(authentication failed|permission denied)/.test(detailsOf(fault))
+
 /** The member rejects a request before proposing it, because of its own state. */
 const memberUnfit = /^(no leader|not capable|rpc not supported for learner|raft proposal dropped)/
 

@@ -1,0 +1,32 @@
+import type { AgentApi } from '../../agent/index.js'
+import { ConfigFilter } from '../../http/index.js'
+import type { Problem } from '../../lib/problem.js'
+import type { ProblemSource } from './problem-list.js'
+
+/** The diagnostics of the last reload, and the settings that wait for a restart. */
+export const configProblems =
+  (agent: AgentApi): ProblemSource =>
+  caller => {
+    const { lastReload } = agent
+    if (lastReload.diagnostics.length + lastReload.needsRestart.length === 0) return []
+    const { diagnostics, needsRestart, files } = new ConfigFilter(caller, agent).reload(lastReload)
+    // A diagnostic may be about a directory, which has no lines.
+    const paths = new Set(files.map(({ path }) => path))
+    const inFiles = diagnostics
+      .filter(({ code }) => code !== 'certificate-expiry')
+      .map(({ severity, at, message, hint, since }): Problem => ({
+        code: severity === 'error' ? 'config-error' : 'config-warning',
+        subject: at === undefined ? 'the configuration' : paths.has(at.file) ? `${at.file}:${at.line}` : at.file,
+        cause: message,
+        remedy: hint ?? 'correct the file; "muster validate" shows the line',
+        ...{ since, at },
+      }))
+    const waiting = needsRestart.map(({ key, running, written, since }): Problem => ({
+      code: 'restart-required',
+      subject: key,
+      cause: `running with ${JSON.stringify(running)}, but the file specifies ${JSON.stringify(written)}`,
+      remedy: 'restart the agent to apply it',
+      since,
+    }))
+    return [...inFiles, ...waiting]
+  }

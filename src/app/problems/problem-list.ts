@@ -1,0 +1,44 @@
+import type { Caller } from '../../acl/model/access.js'
+import { unrestrictedCaller } from '../../acl/policy/index.js'
+import { problemSeverities, type Problem, type ProblemCode } from '../../lib/problem.js'
+import type { Metrics } from '../../lib/telemetry/index.js'
+
+/**
+ * Returns the current problems of one part, as far as the caller may see them. Computes them from state, so that none
+ * outlives its cause.
+ */
+export type ProblemSource = (caller: Caller) => readonly Problem[]
+
+/** The one list that the API, `doctor`, the web UI, the metric and systemd's status line read. */
+export class ProblemList {
+  readonly #sources: ProblemSource[] = []
+
+  constructor(metrics: Metrics) {
+    metrics.gauges('problems', 'Current problems of this agent; "muster doctor" gives their causes and remedies', {
+      label: 'code',
+      derived: { label: 'severity', of: code => problemSeverities[code as ProblemCode] },
+      read: () => Object.fromEntries(this.#counts()),
+    })
+  }
+
+  add(...sources: readonly ProblemSource[]): void {
+    this.#sources.push(...sources)
+  }
+
+  /** Errors come first. */
+  of(caller: Caller): readonly Problem[] {
+    const rank = ({ code }: Problem): number => Number(problemSeverities[code] !== 'error')
+    return this.#sources.flatMap(source => source(caller)).sort((a, b) => rank(a) - rank(b))
+  }
+
+  /** One line that names only codes, since every local user can read it. '' without problems. */
+  summary(): string {
+    return [...this.#counts()].map(([code, count]) => (count === 1 ? code : `${code} (${count})`)).join(', ')
+  }
+
+  #counts(): ReadonlyMap<ProblemCode, number> {
+    const counts = new Map<ProblemCode, number>()
+    for (const { code } of this.of(unrestrictedCaller)) counts.set(code, (counts.get(code) ?? 0) + 1)
+    return counts
+  }
+}

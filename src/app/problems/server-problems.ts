@@ -1,0 +1,53 @@
+import type { Catalog } from '../../catalog/index.js'
+import { serverReadiness, type ServerFacts } from '../../cluster/index.js'
+import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
+import type { ProblemSource } from './problem-list.js'
+
+/** The share of its quota from which etcd is nearly full. */
+const nearQuota = 0.8
+
+/** Why a server cannot write. */
+export const readinessProblems =
+  (facts: () => ServerFacts, datacenter: string): ProblemSource =>
+  () => {
+    const now = facts()
+    const readiness = serverReadiness(now)
+    if (readiness.writable) return []
+    const { reason: cause, hint: remedy, since } = readiness
+    const isOnlyFull = serverReadiness({ ...now, full: false }).writable
+    return [
+      { subject: datacenter, cause, remedy, ...(isOnlyFull ? { code: 'etcd-full' } : { code: 'no-leader', since }) },
+    ]
+  }
+
+/** Why a server's own etcd is not running. */
+export const etcdProcessProblems =
+  (process: Pick<EtcdProcess, 'lastFailure' | 'endpoint'>): ProblemSource =>
+  () => {
+    const { lastFailure, endpoint: subject } = process
+    if (lastFailure === undefined) return []
+    const remedy = lastFailure.hint ?? 'see etcd/etcd.log in the data directory'
+    return [{ code: 'etcd-unreachable', subject, cause: `etcd is not running: ${lastFailure.reason}`, remedy }]
+  }
+
+/** @param size returns the bytes in use, if known */
+export const quotaProblems =
+  (size: () => number | undefined, quota: number): ProblemSource =>
+  () => {
+    const share = (size() ?? 0) / quota
+    if (share <= nearQuota) return []
+    const cause = `etcd has used ${Math.round(share * 100)}% of its quota`
+    const remedy = 'delete unused keys, or raise the quota on all servers and restart them one at a time'
+    return [{ code: 'etcd-near-quota', subject: 'store.etcd.quota', cause, remedy }]
+  }
+
+/** Whether the last round of ACL replication from the primary datacenter failed. */
+export const replicationProblems =
+  (catalog: Pick<Catalog, 'aclCopies'>, primary: string): ProblemSource =>
+  () => {
+    const { lastError = 0, lastSuccess = 0, reason = '' } = catalog.aclCopies.get(primary) ?? {}
+    if (lastError <= lastSuccess) return []
+    const cause = `changes to its ACLs, revocations included, do not arrive here: ${reason}`
+    const remedy = 'check the connection to that datacenter, and that the replication token has acl = "write"'
+    return [{ code: 'acl-replication-failing', subject: primary, cause, remedy }]
+  }

@@ -1,0 +1,53 @@
+import { originText, type Agent, type Persistence } from '../../agent/index.js'
+import { visibleDenials } from '../../http/index.js'
+import type { Problem } from '../../lib/problem.js'
+import { count } from '../../lib/text/count.js'
+import type { ProblemSource } from './problem-list.js'
+
+/** A change that waits longer for the catalog is a problem, in milliseconds. An election takes less. */
+const maxLagMs = 30_000
+
+/** The entries that the servers deny. A check that is denied for the same reason as its service is left out. */
+export const deniedSyncProblems =
+  (agent: Agent): ProblemSource =>
+  caller => {
+    const denials = visibleDenials(agent, caller)
+    const causes = new Set(denials.flatMap(one => (one.kind === 'service' ? `${one.service}\n${one.reason}` : [])))
+    return denials
+      .filter(({ kind, service, reason }) => kind !== 'check' || !causes.has(`${service}\n${reason}`))
+      .map(({ kind, id, origin, permission, reason, fix }): Problem => {
+        const subject = `${kind} ${JSON.stringify(id)}`
+        const declared = origin === undefined ? '' : ` (${originText(origin)})`
+        const cause = `${subject}${declared} is not synced to the catalog, which requires ${permission}: ${reason}`
+        // The servers register a member's node themselves, so only its metadata is missing.
+        return { code: kind === 'node' ? 'sync-node-denied' : 'sync-denied', subject, cause, remedy: fix }
+      })
+  }
+
+export const syncLagProblems =
+  (agent: Pick<Agent, 'syncLagMs' | 'settings'>): ProblemSource =>
+  () =>
+    agent.syncLagMs < maxLagMs
+      ? []
+      : [
+          {
+            code: 'sync-behind',
+            subject: agent.settings.nodeName,
+            cause: `changes to its services or checks have waited ${Math.round(agent.syncLagMs / 1000)} s for the catalog`,
+            remedy: 'fix the other problems first; the log has the reason after "failed to sync local state"',
+          },
+        ]
+
+export const unsavedProblems =
+  (persistence: Pick<Persistence, 'unsaved'>, dataDir: string): ProblemSource =>
+  () =>
+    persistence.unsaved() === 0
+      ? []
+      : [
+          {
+            code: 'registrations-unsaved',
+            subject: dataDir,
+            cause: `${count(persistence.unsaved(), 'registration')} cannot be persisted, and would be lost at a restart`,
+            remedy: 'free space on that disk, and check that the agent may write to it',
+          },
+        ]

@@ -1,0 +1,23 @@
+import { revealTo } from '../../http/index.js'
+import type { Problem } from '../../lib/problem.js'
+import type { DeclaredTemplates } from '../declared-templates.js'
+import type { ProblemSource } from './problem-list.js'
+
+/** Templates that fail, or that wait for a missing key. */
+export const templateProblems =
+  (templates: Pick<DeclaredTemplates, 'statuses'>): ProblemSource =>
+  caller => {
+    const reveal = revealTo(caller)
+    return templates
+      .statuses()
+      .flatMap(({ destination: subject, origin, state, lastError, waitingFor }): readonly Problem[] => {
+        if (state === 'failed') {
+          const cause = lastError === undefined ? 'it failed' : reveal(lastError.message)
+          const remedy = `correct the template at ${origin}, or what it depends on; "muster template status" has the details`
+          return [{ code: 'template-failed', subject, cause, remedy }]
+        }
+        if (state !== 'waiting') return []
+        const cause = `it is not written until this exists: ${waitingFor.map(reveal).join(', ')}`
+        return [{ code: 'template-waiting', subject, cause, remedy: `create it, or use keyOrDefault at ${origin}` }]
+      })
+  }

@@ -1,0 +1,23 @@
+import type { Views } from '../../cluster/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { Problem } from '../../lib/problem.js'
+import type { ProblemSource } from './problem-list.js'
+
+/** Older views are a problem, in milliseconds. A change of server or an election takes less. */
+const maxAgeMs = 10_000
+
+/** @param views by datacenter; '' is the agent's `own` */
+export const viewProblems =
+  (views: ReadonlyMap<string, Pick<Views, 'age'>>, own: string, clock: Clock): ProblemSource =>
+  () =>
+    [...views].flatMap(([datacenter, view]): Problem | [] => {
+      const age = view.age()
+      if (age < maxAgeMs || !Number.isFinite(age)) return []
+      return {
+        code: 'views-stale',
+        subject: datacenter || own,
+        cause: `DNS and blocking queries are served from data that is ${Math.round(age / 1000)} s old`,
+        remedy: 'check that the servers of this datacenter are reachable and have a leader',
+        since: clock.now() - age,
+      }
+    })

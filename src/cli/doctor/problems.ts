@@ -1,0 +1,44 @@
+import { tryParseJson } from '../../lib/data/plain-data.js'
+import { printable } from '../../lib/text/printable.js'
+import { examineSources } from './sources.js'
+import { examineSync } from './sync.js'
+import type { AgentContext, DoctorResult } from './types.js'
+
+/** An entry of `/v1/agent/problems`. */
+interface Problem {
+  readonly Code: string
+  readonly Severity: string
+  readonly Subject: string
+  readonly Cause: string
+  readonly Remedy: string
+}
+
+/** The topics that differ from the first word of a code. */
+const topics: Readonly<Record<string, string>> = {
+  config: 'configuration',
+  restart: 'configuration',
+  certificate: 'certificates',
+  source: 'docker',
+  no: 'cluster',
+}
+
+/** Reports the agent's own list of problems. */
+export async function examineProblems(context: AgentContext): Promise<readonly DoctorResult[]> {
+  if (!context.answers) return []
+  const { status, body } = await context.client.request('GET', '/v1/agent/problems')
+  const problems = status === 200 ? tryParseJson(body) : undefined
+  const sources = await examineSources(context)
+  // An older agent has no list, and a token without agent:read sees only denied syncs.
+  if (!Array.isArray(problems)) return [...(await examineSync(context)), ...sources]
+  return [
+    ...sources.filter(({ state }) => state === 'good'),
+    ...(problems as readonly Problem[]).map(({ Code: code, Severity, Subject, Cause, Remedy }): DoctorResult => {
+      const [word = ''] = code.split('-')
+      const found = printable(
+        Cause.includes(` ${Subject} `) || Cause.startsWith(Subject) ? Cause : `${Subject}: ${Cause}`,
+      )
+      const state = Severity === 'error' ? 'bad' : 'warning'
+      return { topic: topics[word] ?? printable(word), state, found, remedy: printable(Remedy), code: printable(code) }
+    }),
+  ].sort((a, b) => a.topic.localeCompare(b.topic))
+}

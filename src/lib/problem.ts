@@ -1,0 +1,40 @@
+/** Every kind of problem and its severity. Each has an entry in the troubleshooting chapter. */
+export const problemSeverities = {
+  'config-error': 'error',
+  'config-warning': 'warning',
+  'restart-required': 'warning',
+  'certificate-expiring': 'warning',
+  'certificate-expired': 'error',
+  'sync-denied': 'error',
+  'sync-node-denied': 'warning',
+  'sync-behind': 'error',
+  'registrations-unsaved': 'error',
+  'template-failed': 'error',
+  'template-waiting': 'warning',
+  'source-unreachable': 'error',
+  'source-error': 'error',
+  'source-warning': 'warning',
+  'views-stale': 'warning',
+  'no-servers': 'error',
+  'no-leader': 'error',
+  'etcd-unreachable': 'error',
+  'etcd-near-quota': 'warning',
+  'etcd-full': 'error',
+  'acl-unapplied': 'warning',
+  'acl-replication-failing': 'error',
+} as const
+
+export type ProblemCode = keyof typeof problemSeverities
+
+/** Something that is wrong with an agent now. */
+export interface Problem {
+  readonly code: ProblemCode
+  /** What is affected, such as a file, a setting or an endpoint. */
+  readonly subject: string
+  readonly cause: string
+  readonly remedy: string
+  /** Unix milliseconds, if known. */
+  readonly since?: number | undefined
+  /** The position in a config file, if the problem is in one. */
+  readonly at?: { readonly file: string; readonly line: number } | undefined
+}

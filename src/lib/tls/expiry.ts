@@ -1,0 +1,54 @@
+import { X509Certificate } from 'node:crypto'
+import type { TlsFiles } from '../net/certificates/tls-settings.js'
+import type { Problem } from '../problem.js'
+
+const dayMs = 86_400_000
+/** Days before the expiry from which to warn. A CA takes longer to replace, since every agent needs the new one. */
+const warningDays = { certificate: 14, ca: 30 }
+/** A certificate with a shorter lifetime in days is renewed by a program, so only its last tenth counts. */
+const shortLifetimeDays = 7
+/** A larger bundle is a system's, which often holds expired CAs that nobody uses. */
+const maxOwnCas = 10
+
+/** PEM texts, which may each hold several certificates. */
+export interface Certificates {
+  readonly ca?: readonly string[] | undefined
+  readonly cert?: string | undefined
+}
+
+/**
+ * Returns a function that lists the certificates and CAs that have expired or expire soon at a time in Unix
+ * milliseconds. The certificates are parsed once.
+ */
+export function expiriesOf(
+  { ca = [], cert = '' }: Certificates,
+  { caFile, caPath = '', certFile = '' }: Pick<TlsFiles, 'caFile'> & Partial<TlsFiles>,
+): (now: number) => readonly Problem[] {
+  const [chain, cas] = [parse(cert), ca.flatMap(parse)]
+  const isIssuer = (one: X509Certificate): boolean => chain.some(issued => issued.checkIssued(one))
+  const watched = [
+    ...chain.map((one, at) => ({ one, subject: certFile, isCa: at > 0, isNeeded: true })),
+    ...cas
+      .filter(one => cas.length <= maxOwnCas || isIssuer(one))
+      .map(one => ({ one, subject: caFile || caPath, isCa: true, isNeeded: cas.length === 1 || isIssuer(one) })),
+  ].map(({ one, ...rest }) => {
+    const [from, until] = [Date.parse(one.validFrom), Date.parse(one.validTo)]
+    const days = rest.isCa ? warningDays.ca : until - from > shortLifetimeDays * dayMs ? warningDays.certificate : 0
+    const name = rest.isCa ? `the CA "${one.subject.replaceAll('\n', ', ')}"` : 'the certificate'
+    return { ...rest, name, until, warnsAt: until - Math.max(days * dayMs, rest.isCa ? 0 : (until - from) / 10) }
+  })
+  return now =>
+    watched
+      .filter(({ warnsAt }) => now > warnsAt)
+      .map(({ subject, name, until, isCa, isNeeded }) => ({
+        code: now >= until && isNeeded ? 'certificate-expired' : 'certificate-expiring',
+        subject,
+        cause: `${name} in ${subject} ${now >= until ? 'expired' : 'expires'} at ${new Date(until).toISOString()}`,
+        remedy: isCa
+          ? 'add a new CA on all agents, replace the certificates that the old one signed, and then remove it'
+          : 'replace the file with a renewed certificate',
+      }))
+}
+
+const parse = (pem: string): readonly X509Certificate[] =>
+  (pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(one => new X509Certificate(one))

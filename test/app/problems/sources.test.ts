@@ -1,0 +1,81 @@
+import fs from 'node:fs'
+import t from 'tap'
+import { unrestrictedCaller as caller } from '../../../src/acl/policy/index.js'
+import { EtcdFailures } from '../../../src/app/problems/etcd-failures.js'
+import { etcdProcessProblems, quotaProblems, readinessProblems } from '../../../src/app/problems/server-problems.js'
+import { syncLagProblems, unsavedProblems } from '../../../src/app/problems/sync-problems.js'
+import { viewProblems } from '../../../src/app/problems/view-problems.js'
+import { problemSeverities, type Problem } from '../../../src/lib/problem.js'
+import { expiriesOf } from '../../../src/lib/tls/index.js'
+import { settingsWith } from '../../http/support/settings.js'
+import { testAuthority } from '../../support/authority.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { RecordingLog } from '../../support/recording-log.js'
+
+const named = (problems: readonly Problem[]) => problems.map(({ code, subject }) => `${code} ${subject}`)
+
+void t.test('the troubleshooting chapter has every code, with its severity', async t => {
+  const rows = fs.readFileSync('docs/troubleshooting.md', 'utf8').matchAll(/^\| `([a-z-]+)` \| (error|warning) \| \S/gm)
+  t.strictSame(Object.fromEntries([...rows].map(([, code, severity]) => [code, severity])), problemSeverities)
+})
+
+void t.test('a condition is a problem from its threshold on', async t => {
+  const clock = new FakeClock()
+  const facts = { state: undefined, led: true, silence: 0, loaded: true, full: false, now: 0, heard: [] }
+  const server = (changed: object) => readinessProblems(() => ({ ...facts, ...changed }), 'dc1')
+  const views = (age: number) => viewProblems(new Map([['', { age: () => age }]]), 'dc1', clock)
+  const lag = (syncLagMs: number) => syncLagProblems({ syncLagMs, settings: settingsWith({ nodeName: 'n1' }) })
+  const table = [
+    [server({}), []],
+    [server({ full: true }), ['etcd-full dc1']],
+    [server({ full: true, silence: 5000 }), ['no-leader dc1']],
+    [views(9000), []],
+    [views(Infinity), []],
+    [views(10_000), ['views-stale dc1']],
+    [lag(29_000), []],
+    [lag(30_000), ['sync-behind n1']],
+    [quotaProblems(() => undefined, 100), []],
+    [quotaProblems(() => 81, 100), ['etcd-near-quota store.etcd.quota']],
+    [unsavedProblems({ unsaved: () => 0 }, 'data'), []],
+    [unsavedProblems({ unsaved: () => 1 }, 'data'), ['registrations-unsaved data']],
+    [etcdProcessProblems({ endpoint: 'e' }), []],
+    [etcdProcessProblems({ endpoint: 'e', lastFailure: { reason: 'killed' } }), ['etcd-unreachable e']],
+  ] as const
+  for (const [at, [source, expected]] of table.entries()) t.strictSame(named(source(caller)), expected, `row ${at}`)
+})
+
+void t.test('etcd counts as unreachable after two seconds of failures, until any endpoint responds', async t => {
+  const [clock, log] = [new FakeClock(), new RecordingLog()]
+  const failures = new EtcdFailures(clock, log)
+  failures.observe('a', 'ECONNREFUSED')
+  await clock.advance(2000)
+  t.strictSame([failures.problems(), log.lines], [[], []], 'one failure says nothing about the time since')
+  failures.observe('b', 'authentication failed, invalid user ID or password')
+  t.match(failures.problems(), [{ subject: 'a' }, { subject: 'b', remedy: /store\.etcd\.user/ }])
+  t.match(log.lines, [{ level: 'warn', fields: { endpoint: 'b' } }])
+  failures.observe('c', undefined)
+  t.strictSame(failures.problems(), [])
+})
+
+void t.test('certificates and CAs are reported before and after they expire', async t => {
+  const day = 86_400_000
+  // Both CAs expire in nine days.
+  const [own, other] = [testAuthority(), testAuthority('Other CA')]
+  const files = { caFile: 'ca', certFile: 'cert' }
+  const after = (days: number, lifetime: number, ca: readonly string[] = []) =>
+    named(expiriesOf({ ca, cert: own.sign('a', lifetime).cert }, files)(Date.now() + (days - 1) * day))
+  const table = [
+    [after(320, 365), []],
+    [after(330, 365), ['certificate-expiring cert']],
+    [after(75, 90), []],
+    [after(77, 90), ['certificate-expiring cert']],
+    [after(4, 5), []],
+    [after(4.6, 5), ['certificate-expiring cert']],
+    [after(6, 5), ['certificate-expired cert']],
+    [after(-21, 365, [own.ca]), []],
+    [after(1, 365, [own.ca]), ['certificate-expiring ca']],
+    [after(11, 365, [other.ca + own.ca]), ['certificate-expiring ca', 'certificate-expired ca']],
+    [after(11, 365, [other.ca.repeat(11) + own.ca]), ['certificate-expired ca']],
+  ] as const
+  for (const [at, [found, expected]] of table.entries()) t.strictSame(found, expected, `row ${at}`)
+})

@@ -1,0 +1,22 @@
+import t from 'tap'
+import { unrestrictedCaller } from '../../src/acl/policy/index.js'
+import { healthGauges } from '../../src/http/serializers/health-gauges.js'
+import { serve } from './support/serve.js'
+
+void t.test('beyond 2,000 services, the healthy ones are omitted and counted', async t => {
+  const { agent, catalog, put } = await serve(t, { server: true })
+  const service = (Service: string) => ({ Service: { Verb: 'set', Node: 'n', Service: { ID: Service, Service } } })
+  const Check = { Name: 'c', ServiceID: 'zz', Status: 'critical' }
+  await put('/v1/catalog/register', { Node: 'n', Address: '192.0.2.1' })
+  for (let from = 0; from < 2000; from += 50)
+    await put(
+      '/v1/txn',
+      Array.from({ length: 50 }, (_, at) => service(`s${from + at}`)),
+    )
+  await put('/v1/catalog/register', { Node: 'n', Address: '192.0.2.1', Service: { Service: 'zz' }, Check })
+  const gauges = await healthGauges({ agent, catalog }, unrestrictedCaller)
+  const series = (name: string) => gauges.find(one => one.name === name)?.series ?? []
+  t.equal(series('catalog.service_instances').length, 2000)
+  t.strictSame(series('catalog.service_healthy_instances')[0], { labels: { service_name: 'zz' }, value: 0 })
+  t.strictSame(series('health.omitted')[0], { labels: { kind: 'services' }, value: 1 })
+})
