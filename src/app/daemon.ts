@@ -270,6 +270,7 @@ function createServers(
     problems,
     page: openWebUi(settings),
     lookUp: settings.ports.dns < 0 ? undefined : (name, type) => lookUp(dns, name, type),
+    traceDns: name => dns.trace(name),
     internalEvents: event => {
       remoteExec?.take(event)
     },

@@ -1,4 +1,4 @@
-import { answerSet, failure, noSuchName, noData, type ZoneQuestion } from './cache/answer-sets.js'
+import { answerSet, failure, noSuchName, noData, type AnswerObserver, type ZoneQuestion } from './cache/answer-sets.js'
 import type { LookupContext } from './lookup-context.js'
 import { isEmptyNonTerminal } from './empty-names.js'
 import { readName, type NamedQuestion } from './names.js'
@@ -27,7 +27,7 @@ const maxDepth = 3
 export type Resolution = AnswerSet | 'outside' | 'nameless'
 
 /** Answers a question from the catalog. */
-export function resolve(gathering: LookupContext, query: Query): Resolution {
+export function resolve(gathering: LookupContext, query: Query, observer?: AnswerObserver): Resolution {
   const named = readName(query.labels, query.type, gathering.profile)
   const zone = 'zone' in named ? named.zone : gathering.profile.domain
   const ask: ZoneQuestion = {
@@ -36,6 +36,7 @@ export function resolve(gathering: LookupContext, query: Query): Resolution {
     type: query.type,
     edns: query.edns !== undefined,
     depth: maxDepth,
+    observer,
   }
   const found = answer(gathering, ask, named)
   const resolution = typeof found === 'string' ? found : withEmptyNames(gathering, ask, named, found)

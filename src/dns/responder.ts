@@ -4,6 +4,7 @@ import { errorMessage, MusterError } from '../lib/errors.js'
 import type { Settings } from '../config/index.js'
 import { DeduplicatingLog, type Logger } from '../lib/telemetry/index.js'
 import { AnswerCache } from './cache/answer-cache.js'
+import type { AnswerObserver } from './cache/answer-sets.js'
 import { echoSubnet, subnetAddress } from './wire/client-subnet.js'
 import type { DnsCounters } from './counters.js'
 import { encodeBareHeader, encodeMessage } from './wire/encode.js'
@@ -46,6 +47,7 @@ interface DnsRequest {
   readonly transport: Transport
   readonly client: string
   readonly key: string | undefined
+  readonly observe?: (context: LookupContext) => AnswerObserver
 }
 
 /** Maximum fetch rounds for one question: a name may lead to a prepared query, whose instances lead to more names. */
@@ -67,6 +69,10 @@ export class Responder {
     this.#repeats = new DeduplicatingLog(deps.log, deps.clock)
     this.#profile = profileOf(settings)
     deps.recursors.update(settings)
+  }
+
+  get profile(): Profile {
+    return this.#profile
   }
 
   update(settings: Settings): void {
@@ -114,6 +120,28 @@ export class Responder {
     return counts.timed(() => this.#attempt(requested))
   }
 
+  /**
+   * Answers a well-formed query as for a local TCP client, and reports each attempt to `observe`. It considers every
+   * instance of a large service, and gives SERVFAIL instead of forwarding the query.
+   */
+  async observe(packet: Buffer, observe: NonNullable<DnsRequest['observe']>): Promise<Buffer> {
+    const layout = newLayout()
+    scanQuery(packet, layout)
+    return this.#attempt({
+      query: readQuery(packet, layout),
+      transport: 'tcp',
+      client: '127.0.0.1',
+      key: undefined,
+      observe,
+    })
+  }
+
+  /** Milliseconds since the entries of a datacenter, '' for the local one, were last known to be current. */
+  age(datacenter: string): number {
+    const { sources, freshness } = this.#deps
+    return sources.views?.partial(datacenter) === true ? sources.views.age(datacenter) : (freshness?.age() ?? 0)
+  }
+
   /** Client input must never crash the process, so any exception is logged and becomes SERVFAIL. */
   #attempt(requested: DnsRequest): Buffer | Promise<Buffer> {
     const failed = (thrown: unknown): Buffer => {
@@ -156,19 +184,20 @@ export class Responder {
   }
 
   #fromCatalog(requested: DnsRequest, learned: FetchedData, round: number): Buffer | Promise<Buffer> {
-    const { query, client } = requested
+    const { query, client, observe } = requested
     const subnet = query.edns?.subnet === undefined ? undefined : subnetAddress(query.edns.subnet)
     const { sources, clock, random } = this.#deps
+    const maxAnswers = observe ? Infinity : maxAnswersOf(limitsFor(query, requested.transport, this.#profile))
     const gathering = new LookupContext(
       sources,
       this.#profile,
       clock.now(),
       random,
-      { address: client, subnet, maxAnswers: maxAnswersOf(limitsFor(query, requested.transport, this.#profile)) },
+      { address: client, subnet, maxAnswers },
       learned,
       resolveInside,
     )
-    const resolution = resolve(gathering, query)
+    const resolution = resolve(gathering, query, observe?.(gathering))
     const complete =
       gathering.wantedNames.size === 0 && gathering.wantedQueries.size === 0 && gathering.wantedViews.size === 0
     if (gathering.wantedViews.size > 0 && round >= maxRounds) return this.#emptyAnswer(query, rcode.SERVFAIL)
@@ -238,8 +267,8 @@ export class Responder {
     return order => writeAnswer(set, order, query, limits, this.#profile, subnet)
   }
 
-  #recurse({ query, transport }: DnsRequest, reason: 'outside' | 'nameless'): Buffer | Promise<Buffer> {
-    if (!this.#profile.recursionAvailable)
+  #recurse({ query, transport, observe }: DnsRequest, reason: 'outside' | 'nameless'): Buffer | Promise<Buffer> {
+    if (!this.#profile.recursionAvailable || observe !== undefined)
       return reason === 'outside'
         ? this.#refuse(query)
         : this.#emptyAnswer(query, rcode.SERVFAIL, { recursionAvailable: true })

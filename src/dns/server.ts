@@ -9,6 +9,7 @@ import type { DnsAccess, DnsViews, OwnEntries, PreparedQueries } from './lookup-
 import { Recursors } from './recursors.js'
 import { Responder, type Freshness, type Transport } from './responder.js'
 import { TcpListener } from './tcp.js'
+import { traceName, type NameTrace } from './trace.js'
 import { UdpListener } from './udp.js'
 
 export interface DnsServerDeps {
@@ -55,6 +56,8 @@ export interface DnsServer {
   update(settings: Settings): void
   /** Answers a query from within this process; undefined if it gets no response. */
   answer(packet: Buffer, transport: Transport, client: string): Buffer | undefined | Promise<Buffer>
+  /** Looks up a name, which may be abbreviated, and returns the entries behind the answers. */
+  trace(name: string): Promise<NameTrace>
   /** Stops answering and releases the sockets. */
   close(): Promise<void>
 }
@@ -124,6 +127,11 @@ class Listeners implements DnsServer {
 
   answer(packet: Buffer, transport: Transport, client: string): Buffer | undefined | Promise<Buffer> {
     return this.#responder.respond(packet, transport, client, true)
+  }
+
+  trace(name: string): Promise<NameTrace> {
+    const isTokenInvalid = (): boolean => this.#deps.access?.isTokenInvalid === true
+    return traceName({ responder: this.#responder, isTokenInvalid }, name)
   }
 
   update(settings: Settings): void {

@@ -1,7 +1,7 @@
 import type { Caller } from '../acl/model/access.js'
 import type { Problem } from '../lib/problem.js'
 import type { AgentApi } from '../agent/index.js'
-import type { CatalogReads, CatalogWrites, RemoteDatacenters } from '../catalog/index.js'
+import type { CatalogReads, CatalogWrites, Instance, Node, RemoteDatacenters } from '../catalog/index.js'
 import type { TokenPermissions, PermissionWatch } from '../acl/store/index.js'
 import type {
   EventLog,
@@ -50,6 +50,17 @@ export interface DnsAnswer {
 
 /** Queries this agent's DNS server in process. `type` is `A`, `AAAA`, `SRV`, `TXT` or `ANY`. */
 export type LookUp = (name: string, type: string) => Promise<DnsAnswer>
+
+/** What DNS answers for a name, and from which entries; `NameTrace` in dns/trace.ts describes the fields. */
+export interface DnsTrace extends Readonly<
+  Record<'name' | 'kind' | 'subject' | 'tag' | 'port' | 'datacenter', string>
+> {
+  readonly types: readonly string[]
+  readonly failure: 'token' | 'no-data' | 'recursors' | undefined
+  readonly instances: readonly { readonly instance: Instance; readonly types: readonly string[] }[]
+  readonly node: Node | undefined
+  readonly age: number
+}
 
 /** The agent's templates. */
 export interface TemplateReports {
@@ -102,6 +113,7 @@ export interface Deps {
   readonly ask: (request: InternalRequest, signal: AbortSignal) => Promise<InternalResponse>
   /** Undefined if DNS is disabled. */
   readonly lookUp: LookUp | undefined
+  readonly traceDns?: ((name: string) => Promise<DnsTrace>) | undefined
   readonly templates?: TemplateReports | undefined
   readonly problems?: { of(caller: Caller): readonly Problem[] } | undefined
   /** The web UI; undefined if it is disabled. */

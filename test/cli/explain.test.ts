@@ -89,7 +89,7 @@ t.test('the explanation agrees with DNS', async t => {
     out: /not in DNS: neither[^]*did you mean "db"[^]*dbs\.json:\d+:\d+ error unknown-key/,
   })
   for (const name of ['db.service.test', 'primary.db.service.dc1.test.', '_db._tcp.service.test'])
-    t.match(await explain(agent, name), { code: 1, err: /is a DNS name[^]*muster explain db\n/ })
+    t.match(await explain(agent, name), { code: 0, out: /^\S+\.test is in DNS: [13] of 6 instances/ })
   t.match(await muster(['explain'], { agent }), { code: 1, err: /exactly one service name/ })
   t.match(await muster(['plan', '-config-expand-env'], { agent }), { code: 1, err: /runs without -config-expand-env/ })
 })
@@ -123,7 +123,10 @@ t.test('with ACLs, it names the denied sync and the decision for the DNS token',
   const partial = '10000000-0000-4000-8000-000000000004'
   await grant(partial, 'partial', 'service "web" { policy = "read" }')
   for (const token of ['', partial]) {
-    t.match(await explain(agent, 'web', token), { code: 1, out: /^web.service.consul may be in DNS: your token/ })
+    t.match(await explain(agent, 'web', token), {
+      code: 1,
+      out: /^web.service.consul may be in DNS \(unknown\): your token/,
+    })
     t.equal((await explained(agent, 'web', token)).InDNS, null)
   }
   t.match(await explain(agent, 'web', reader), {

@@ -1,7 +1,6 @@
 import { anonymousAccessor } from '../../acl/model/access.js'
 import { MusterError } from '../../lib/errors.js'
 import { hostPort } from '../../lib/net/host-port.js'
-import { count } from '../../lib/text/count.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import { printable } from '../../lib/text/printable.js'
 import { Client } from '../api/client.js'
@@ -10,20 +9,21 @@ import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
 import { age } from '../services/check-lines.js'
-import { explain, type Explanation, type InstanceExplanation } from './explanation.js'
+import { explain, summary, type Explanation, type InstanceExplanation } from './explanation.js'
 import { collectFacts, type TagCheckRow } from './facts.js'
 
 export const command: Command = {
-  usage: 'explain [options] SERVICE',
+  usage: 'explain [options] NAME',
   description:
-    'Explains why a service is or is not in the DNS answers of the agent. For each instance, shows where it is declared, whether it is synced, its checks with their last change, maintenance, priority, the ACL decision for the DNS token, and the names that resolve to it.',
+    'Explains why a name is or is not in the DNS answers of the agent. NAME is a service, `TAG.SERVICE`, or any DNS name. For each instance, shows where it is declared, whether it is synced, its checks with their last change, maintenance, priority, the ACL decision for the DNS token, and the names that resolve to it.',
   exits: [
-    [0, 'at least one instance is in DNS'],
-    [1, 'unknown, because a request to the agent failed or your token may not read the instances'],
-    [2, 'no instance is in DNS'],
+    [0, 'an A, AAAA, SRV or PTR query for the name gets records'],
+    [1, 'unknown, because a request failed, the agent has no data, or your token may not read the instances'],
+    [2, 'the name is not in DNS'],
   ],
   examples: [
     ['muster explain web', 'why does web.service.consul not resolve?'],
+    ['muster explain primary.db.service.dc2.consul', 'a tag in another datacenter'],
     ['muster explain -format=json web', 'for scripts'],
   ],
   interspersed: true,
@@ -32,15 +32,13 @@ export const command: Command = {
     const json = wantsJson(flags)
     const [name = '', ...more] = flags.positional
     if (name === '' || more.length > 0)
-      throw new MusterError('USAGE', 'exactly one service name is required', { hint: 'e.g. muster explain web' })
-    const explanation = explain(name, await collectFacts(await Client.connect(flags, io), name))
-    const [, service] = /(?:^|\.)_?([^._][^.]*)(?:\._tcp)?\.service\../i.exec(name) ?? []
-    if (service !== undefined && explanation.Instances.length === 0)
-      throw new MusterError('USAGE', `"${name}" is a DNS name, not a service name`, {
-        hint: `run muster explain ${service}`,
+      throw new MusterError('USAGE', 'exactly one service name or DNS name is required', {
+        hint: 'e.g. muster explain web',
       })
+    const facts = await collectFacts(await Client.connect(flags, io), name)
+    const explanation = explain(facts)
     if (json) printJson(io, explanation)
-    else io.out(text(explanation, Date.now()))
+    else io.out(text(summary(facts), explanation, Date.now()))
     if (explanation.InDNS === null) return 1
     return explanation.InDNS ? 0 : 2
   },
@@ -48,17 +46,9 @@ export const command: Command = {
 
 const lines = (all: readonly string[]): string => all.map(line => `${printable(line)}\n`).join('')
 
-function summary({ Service, Name, InDNS, Instances }: Explanation): string {
-  if (InDNS === null) return `${Name} may be in DNS: your token may not read all of its instances`
-  if (Instances.length === 0)
-    return `${Name} is not in DNS: neither the catalog nor this agent has a service "${Service}"`
-  const answered = Instances.filter(one => one.InDNS).length
-  return `${Name} is ${InDNS ? '' : 'not '}in DNS: ${answered} of ${count(Instances.length, 'instance')}`
-}
-
-function text(explanation: Explanation, now: number): string {
+function text(verdict: string, explanation: Explanation, now: number): string {
   const { Instances, Notes } = explanation
-  const head = lines([summary(explanation), ...Notes.map(note => `Note: ${note}`)])
+  const head = lines([verdict, ...Notes.map(note => `Note: ${note}`)])
   return [head, ...Instances.map(one => instanceText(one, explanation, now))].join('\n')
 }
 
@@ -83,7 +73,7 @@ function instanceText(instance: InstanceExplanation, { DNSToken = '' }: Explanat
   ]
   const where = `${ID} on ${Node || 'this node'} at ${hostPort(Address, Port)}`
   return (
-    lines([`${where} is ${instance.InDNS ? '' : 'not '}in DNS`])
+    lines([`${where} ${instance.InDNS === null ? 'may be' : instance.InDNS ? 'is' : 'is not'} in DNS`])
     + table(sections.flatMap(([label, values]) => values.map((value, i) => [i === 0 ? `  ${label}:` : '', value])))
   )
 }

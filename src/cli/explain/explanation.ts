@@ -1,10 +1,12 @@
-// Applies the rules of DNS to the facts about a service. Pure.
+// Explains the verdict of DNS with the facts about a service. Pure.
 import { defaultPriority } from '../../catalog/model/service-options.js'
 import { sameData } from '../../lib/data/plain-data.js'
+import { count } from '../../lib/text/count.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import { checkText, isMaintenance, type CheckRow } from '../services/check-lines.js'
 import type { DnsFacts, Facts, InstanceFacts, ServiceRow, TagCheckRow } from './facts.js'
+import type { DnsVerdict } from './verdict.js'
 
 export interface DnsName {
   readonly Name: string
@@ -17,7 +19,8 @@ export interface InstanceExplanation {
   readonly Node: string
   readonly Address: string
   readonly Port: number
-  readonly InDNS: boolean
+  /** null if unknown. */
+  readonly InDNS: boolean | null
   /** Why it is not in DNS. */
   readonly Reasons: readonly string[]
   /** '' if unknown, and then `OriginUnknown` says why. */
@@ -38,7 +41,7 @@ export interface InstanceExplanation {
 export interface Explanation {
   readonly Service: string
   readonly Name: string
-  /** null if that depends on instances that the caller's token may not read. */
+  /** null if unknown. */
   readonly InDNS: boolean | null
   /** The accessor ID of the DNS token; omitted without ACLs. */
   readonly DNSToken?: string
@@ -46,51 +49,143 @@ export interface Explanation {
   readonly Notes: readonly string[]
 }
 
-export function explain(name: string, { instances, isPartial, dns, notes }: Facts): Explanation {
-  const domain = dns?.Domain ?? 'consul'
-  const reasons = new Map(instances.map(one => [one, reasonsAgainst(one, dns)]))
-  const answered = instances.filter(one => reasons.get(one)?.length === 0)
-  const names = new Map(answered.map(one => [one, namesOf(one.service, domain)]))
-  // Each name selects its own instances, and so has its own best priority.
-  const best = new Map<string, number>()
-  for (const [{ service }, own] of names)
-    for (const one of own) best.set(one, Math.min(best.get(one) ?? Infinity, priorityOf(service)))
+export function explain(facts: Facts): Explanation {
+  const { verdict, instances, dns } = facts
+  const names = namesByInstance(facts)
   return {
-    Service: name,
-    Name: `${name.toLowerCase()}.service.${domain}`,
-    InDNS: answered.length > 0 || (isPartial && !excludesAll(name, dns) ? null : false),
+    Service: facts.service,
+    Name: verdict.Name,
+    InDNS: verdict.InDNS,
     ...(dns?.Token && { DNSToken: dns.Token.AccessorID }),
     Instances: instances.map(instance => {
       const { node, nodeAddress, service, declared, checks } = instance
-      const problem = syncProblem(instance)
+      const problem = facts.isComplete || instance.isInCatalog || instance.denial ? syncProblem(instance) : undefined
       const isKnown = typeof declared !== 'string'
       return {
         ID: service.ID,
         Node: node,
         Address: service.Address || nodeAddress,
         Port: service.Port,
-        InDNS: names.has(instance),
-        Reasons: reasons.get(instance) ?? [],
+        ...instanceVerdict(instance, facts),
         ...(isKnown ? { Origin: declared.Origin ?? '' } : { Origin: '', OriginUnknown: declared }),
-        Synced: isKnown ? problem === undefined : null,
+        Synced: problem === undefined ? (isKnown && instance.isInCatalog ? true : null) : false,
         ...(problem !== undefined && { SyncProblem: problem }),
         Priority: priorityOf(service),
         Maintenance: checks.filter(isMaintenance).map(maintenanceText),
         Checks: checks.filter(check => !isMaintenance(check)).map(checkResult),
         TagsFromChecks: (isKnown ? declared.TagsFromChecks : undefined) ?? {},
         ACL: aclDecision(instance, dns),
-        Names: (names.get(instance) ?? []).map(Name => ({
-          Name,
-          InAddressAnswers: best.get(Name) === priorityOf(service),
-        })),
+        Names: names.get(instance) ?? [],
       }
     }),
-    Notes: notes,
+    Notes: [...verdictNotes(facts), ...facts.notes],
   }
 }
 
-const excludesAll = (name: string, dns: DnsFacts | undefined): boolean =>
-  dns?.Enabled === false || dns?.Token?.Valid === false || dns?.Token?.DeniedServices.includes(name) === true
+const isAnswered = ({ types = [] }: InstanceFacts): boolean => types.length > 0
+
+/** DNS decides. The other facts only supply the reasons. */
+function instanceVerdict(instance: InstanceFacts, facts: Facts): Pick<InstanceExplanation, 'InDNS' | 'Reasons'> {
+  if (isAnswered(instance)) return { InDNS: true, Reasons: [] }
+  const { InDNS, Kind, Cause } = facts.verdict
+  if (instance.types !== undefined)
+    return { InDNS: false, Reasons: ['its address is neither an IP address nor a host name that DNS can return'] }
+  const Reasons = reasonsAgainst(instance, facts)
+  if (Reasons.length > 0) return { InDNS: false, Reasons }
+  // The caller may be unable to read the node of an instance that only this agent shows.
+  if (InDNS === null || (InDNS && !instance.isInCatalog)) return { InDNS: null, Reasons }
+  if (Cause !== '') return { InDNS: false, Reasons: [causes[Cause]] }
+  const possible = [
+    ...(Kind === 'query' ? ['the prepared query does not select it'] : []),
+    ...(facts.dns === undefined ? ['the DNS token may not read it'] : []),
+    ...(facts.dns === undefined && instance.checks.some(({ Status }) => Status === 'warning')
+      ? ['dns_config.only_passing is set']
+      : []),
+  ]
+  return {
+    InDNS: false,
+    Reasons: [possible.join(', or ') || 'the data that DNS answers from does not have it as healthy'],
+  }
+}
+
+const causes = {
+  'permission': 'your token may not read everything that the name stands for',
+  'disabled': 'DNS is disabled on this agent',
+  'token': 'the DNS token was deleted or has expired',
+  'no-data': 'DNS answers SERVFAIL, because the agent cannot get the data from a server',
+  'recursors': 'the agent forwards this name to its recursors',
+  'older-agent':
+    'this agent is too old to report its verdict; upgrade it, or use a token with agent:read and a name in its domain',
+}
+
+/** Why a name without instances is not in DNS. */
+const absences: Readonly<Record<string, (facts: Facts) => string>> = {
+  service: ({ service, verdict: { Datacenter } }) =>
+    Datacenter === ''
+      ? `neither the catalog nor this agent has a service "${service}"`
+      : `there is no datacenter "${Datacenter}" with a service "${service}"`,
+  query: ({ verdict: { Subject, Datacenter } }) =>
+    Datacenter === ''
+      ? `no prepared query "${Subject}" returns an instance`
+      : "DNS runs only the prepared queries of the agent's own datacenter",
+  node: ({ verdict }) =>
+    `there is no node "${verdict.Subject}" that has a valid address and that the DNS token may read`,
+  reverse: () => 'no node or service that the DNS token may read has this address',
+  outside: ({ verdict }) => `it is not in the domain "${verdict.Domain}"`,
+  invalid: () => 'a DNS name has at most 253 characters, in labels of 1 to 63',
+}
+
+/** The verdict in one line. */
+export function summary(facts: Facts): string {
+  const {
+    verdict: { Name, InDNS, Cause, Kind },
+    instances,
+  } = facts
+  const head = `${Name} ${InDNS === null ? 'may be' : InDNS ? 'is' : 'is not'} in DNS`
+  if (Cause !== '') return `${head}${InDNS === null ? ' (unknown)' : ''}: ${causes[Cause]}`
+  if (instances.length > 0 && instances.some(isAnswered) === InDNS)
+    return `${head}: ${instances.filter(isAnswered).length} of ${count(instances.length, 'instance')}`
+  if (InDNS === true || (Kind === 'service' && !facts.isComplete && facts.verdict.Datacenter === '')) return head
+  return `${head}: ${absences[Kind]?.(facts) ?? 'DNS has no name of this form'}`
+}
+
+/** Younger data is normal between two heartbeats. */
+const minNotedAgeSeconds = 5
+
+function verdictNotes({ verdict: { AgeSeconds, InDNS, Instances }, isComplete }: Facts): readonly string[] {
+  const types = [...new Set(Instances.flatMap(({ Types }) => Types))]
+  const age = AgeSeconds < 0 ? 'since the agent started' : `for ${AgeSeconds}s`
+  const isOld =
+    InDNS === true
+      ? AgeSeconds < 0 || AgeSeconds >= minNotedAgeSeconds
+      : Instances.length > 0 && AgeSeconds >= minNotedAgeSeconds
+  return [
+    ...(isOld ? [`DNS answers from data that no server has confirmed ${age}`] : []),
+    ...(isComplete && types.length > 0 && !types.includes('A')
+      ? [`only ${types.join(' and ')} queries get records, not A queries`]
+      : []),
+  ]
+}
+
+/** Returns the requested name for each instance in DNS, and for a plain service name also its longer forms. */
+function namesByInstance({ verdict, instances, service }: Facts): ReadonlyMap<InstanceFacts, readonly DnsName[]> {
+  const { Name: requested, Domain } = verdict
+  const isPlain = requested === `${service.toLowerCase()}.service.${Domain}`
+  const names = new Map(instances.filter(isAnswered).map(one => [one, isPlain ? longerNames(one.service, Domain) : []]))
+  // Each name selects its own instances, and so has its own best priority.
+  const best = new Map<string, number>()
+  for (const [{ service }, own] of names)
+    for (const one of own) best.set(one, Math.min(best.get(one) ?? Infinity, priorityOf(service)))
+  return new Map(
+    [...names].map(([one, own]) => [
+      one,
+      [
+        { Name: requested, InAddressAnswers: one.types?.some(type => type !== 'SRV') === true },
+        ...own.map(Name => ({ Name, InAddressAnswers: best.get(Name) === priorityOf(one.service) })),
+      ],
+    ]),
+  )
+}
 
 const priorityOf = ({ Priority = defaultPriority }: ServiceRow): number => Priority
 
@@ -102,18 +197,20 @@ const checkResult = ({ CheckID, Name, Status, Output, StatusSince }: CheckRow) =
 const maintenanceText = (check: CheckRow): string =>
   `the ${check.ServiceID === '' ? 'node' : 'service'} is in maintenance: ${firstLine(checkText(check))}`
 
-function reasonsAgainst(instance: InstanceFacts, dns: DnsFacts | undefined): readonly string[] {
+function reasonsAgainst(instance: InstanceFacts, { dns, verdict, isComplete }: Facts): readonly string[] {
   const { service, isInCatalog, checks } = instance
   const failing = checks.flatMap(check => {
     if (isMaintenance(check)) return maintenanceText(check)
     const what = `the ${check.ServiceID === '' ? "node's " : ''}check ${check.CheckID} is ${check.Status}`
     if (check.Status === 'critical') return what
-    return check.Status !== 'passing' && dns?.OnlyPassing === true ? `${what}, and dns_config.only_passing is set` : []
+    return check.Status !== 'passing' && verdict.Kind !== 'query' && dns?.OnlyPassing === true
+      ? `${what}, and dns_config.only_passing is set`
+      : []
   })
   return [
-    ...(dns?.Enabled === false ? ['DNS is disabled on this agent'] : []),
-    ...(isLabel(service.Service) ? [] : ['its name is not a DNS label']),
-    ...(isInCatalog ? [] : ['it is not in the catalog']),
+    ...(verdict.Cause === 'disabled' ? [causes.disabled] : []),
+    ...selectionReasons(service, verdict),
+    ...(isInCatalog || (!isComplete && instance.denial === undefined) ? [] : ['it is not in the catalog']),
     ...aclReasons(instance, dns),
     ...failing,
   ]
@@ -122,7 +219,7 @@ function reasonsAgainst(instance: InstanceFacts, dns: DnsFacts | undefined): rea
 function aclReasons({ service, node }: InstanceFacts, dns: DnsFacts | undefined): readonly string[] {
   if (dns?.Token === undefined) return []
   const { Valid, DeniedServices, DeniedNodes } = dns.Token
-  if (!Valid) return ['the DNS token was deleted or has expired']
+  if (!Valid) return [causes.token]
   return [
     ...(DeniedServices.includes(service.Service) ? [`the DNS token lacks service:read on "${service.Service}"`] : []),
     ...(DeniedNodes.some(one => sameName(one, node)) ? [`the DNS token lacks node:read on "${node}"`] : []),
@@ -136,7 +233,7 @@ function aclDecision(instance: InstanceFacts, dns: DnsFacts | undefined): Instan
 
 function syncProblem({ service, declared, isInCatalog, denial }: InstanceFacts): string | undefined {
   if (denial !== undefined) return `the servers deny it, as it requires ${denial.Permission}; fix: ${denial.Fix}`
-  if (!isInCatalog) return 'the catalog does not have it yet, or your token may not read its node'
+  if (!isInCatalog) return 'the catalog does not have it yet'
   if (typeof declared === 'string') return undefined
   const valueOf = (row: ServiceRow, key: keyof ServiceRow) => (key === 'Tags' ? (row.Tags ?? []) : row[key])
   const keys = ['Address', 'Port', 'Ports', 'Tags', 'Priority'] as const
@@ -144,15 +241,33 @@ function syncProblem({ service, declared, isInCatalog, denial }: InstanceFacts):
   return differing.length === 0 ? undefined : `the catalog differs from its agent in ${differing.join(', ')}`
 }
 
-/** DNS compares any characters, but a dot would start another label. */
-const isLabel = (text: string): boolean => text !== '' && !text.includes('.') && Buffer.byteLength(text) <= 63
+/** DNS compares bytes, and a dot would start another label. */
+const isLabel = (text: string): boolean => /^[ -~]{1,63}$/.test(text) && !text.includes('.')
 
-function namesOf({ Service, Tags, Ports = [] }: ServiceRow, domain: string): readonly string[] {
-  const tags = (Tags ?? []).filter(tag => tag.split('.').every(isLabel))
+function longerNames({ Service, Tags, Ports = [] }: ServiceRow, domain: string): readonly string[] {
+  // `_v1._web.service` would be read as the service `v1`.
+  const tags = (Tags ?? []).filter(
+    tag => tag.split('.').every(isLabel) && !(Service.startsWith('_') && /^_[^.]*$/.test(tag)),
+  )
   const names = [
-    `${Service}.service`,
     ...tags.map(tag => `${tag}.${Service}.service`),
     ...Ports.flatMap(({ Name }) => [`${Service}.service.${Name}.port`, `_${Name}._tcp.${Service}.service`]),
   ]
-  return [...new Set(names.map(name => `${name}.${domain}`.toLowerCase()))]
+  return [...new Set(names.map(name => `${name}.${domain}`.toLowerCase()))].filter(name => name.length <= 253)
+}
+
+function selectionReasons(
+  { Service, Tags, Ports = [] }: ServiceRow,
+  { Kind, Subject, Tag, Port }: DnsVerdict,
+): readonly string[] {
+  if (Kind === 'query') return []
+  if (!sameName(Service, Subject)) return ['its name is not a DNS label']
+  const hasTag =
+    Tag === ''
+    || (Tags ?? []).some(one => sameName(one, Tag))
+    || Ports.some(({ Name }) => Tag.startsWith(`_${Name.toLowerCase()}._`))
+  return [
+    ...(hasTag ? [] : [`it has no tag ${Tag.startsWith('_') ? 'or port ' : ''}"${Tag}"`]),
+    ...(Port === '' || Ports.some(({ Name }) => sameName(Name, Port)) ? [] : [`it has no port "${Port}"`]),
+  ]
 }

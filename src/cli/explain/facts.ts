@@ -1,12 +1,14 @@
-// Collects from the HTTP API what decides whether a service is in DNS.
+// Collects from the HTTP API the verdict of DNS on a name, and the facts that explain it.
 import { serfHealthCheckId, silentAgentOutput } from '../../catalog/model/health.js'
+import { verdictOfOlderAgent } from '../../compat/dns-verdict.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { sameName } from '../../lib/text/same-name.js'
-import type { Client, Query } from '../api/client.js'
+import { unexpected, type Client, type Query } from '../api/client.js'
 import type { CheckRow } from '../services/check-lines.js'
 import { readDenials, type Denial } from '../services/sync-denials.js'
+import type { DnsVerdict, SelectedInstance } from './verdict.js'
 
 const concurrency = 16
 /** How many instances on other nodes are looked up on their agents. */
@@ -42,6 +44,8 @@ export interface InstanceFacts {
   readonly declared: ServiceRow | string
   readonly checks: readonly CheckRow[]
   readonly denial: Denial | undefined
+  /** The query types that return it; undefined if DNS does not select it. */
+  readonly types: readonly string[] | undefined
 }
 
 /** `/v1/agent/dns` */
@@ -59,9 +63,12 @@ export interface DnsFacts {
 }
 
 export interface Facts {
+  readonly verdict: DnsVerdict
+  /** '' if the name stands for none. */
+  readonly service: string
   readonly instances: readonly InstanceFacts[]
-  /** Whether the caller's token may hide instances. */
-  readonly isPartial: boolean
+  /** False if the caller's token or an outage may hide instances. */
+  readonly isComplete: boolean
   /** Undefined without agent:read, or on an older agent. */
   readonly dns: DnsFacts | undefined
   /** What could not be found out, and possible reasons why there is no instance. */
@@ -81,67 +88,132 @@ const optional = <Body>(client: Client, path: string, query: Query = {}): Promis
     throw error
   })
 
-/** @throws MusterError if the agent or the catalog is unreachable */
-export async function collectFacts(client: Client, name: string): Promise<Facts> {
-  // DNS answers from the local copy of the catalog too, also without a leader.
-  const [{ headers, bytes }, services, checks, denials] = await Promise.all([
-    client.download(`/v1/health/service/${encodeURIComponent(name)}`, { stale: '' }),
-    client.get<Record<string, ServiceRow>>('/v1/agent/services'),
-    client.get<Record<string, CheckRow>>('/v1/agent/checks'),
-    readDenials(client),
-  ])
-  const health = JSON.parse(bytes.toString('utf8')) as readonly HealthRow[]
+async function readVerdict(client: Client, name: string): Promise<DnsVerdict> {
+  const response = await client.request('GET', '/v1/agent/dns/verdict', { name })
+  if (response.status === 404) return verdictOfOlderAgent(client, name)
+  if (response.status !== 200) throw unexpected(response)
+  return JSON.parse(response.body) as DnsVerdict
+}
+
+/** Returns the service behind a name; '' if there is none, or the token may not read the prepared query. */
+async function serviceOf(client: Client, { Kind, Subject, Instances }: DnsVerdict): Promise<string> {
+  if (Kind !== 'query') return Kind === 'service' ? Subject : ''
+  if (Instances[0] !== undefined) return Instances[0].Service
+  const path = `/v1/query/${encodeURIComponent(Subject.replace(/^_(.+)\._[^.]+$/, '$1'))}/explain`
+  const found = await optional<{ Query: { Service: { Service: string } } }>(client, path, { stale: '' })
+  return found?.Query.Service.Service ?? ''
+}
+
+interface Listing {
+  readonly rows: readonly HealthRow[]
+  readonly isPartial: boolean
+  /** Why the catalog could not be read. */
+  readonly error?: string
+}
+
+/** Reads stale data, as DNS does. DNS may have data even when this fails. */
+async function readHealth(client: Client, service: string, dc: string): Promise<Listing> {
+  if (service === '') return { rows: [], isPartial: false }
+  const path = `/v1/health/service/${encodeURIComponent(service)}`
+  const response = await client.request('GET', path, { stale: '', ...(dc !== '' && { dc }) })
+  const { status, headers, body } = response
+  if (status !== 200) return { rows: [], isPartial: false, error: unexpected(response).message }
   // A request without a token gets only the hint.
   const isPartial = 'x-consul-results-filtered-by-acls' in headers || 'x-muster-hint' in headers
-  const own = Object.values(services).filter(({ Service }) => sameName(Service, name))
+  return { rows: JSON.parse(body) as readonly HealthRow[], isPartial }
+}
+
+/** @throws MusterError if the agent is unreachable or rejects the token */
+export async function collectFacts(client: Client, typed: string): Promise<Facts> {
+  const verdict = await readVerdict(client, typed)
+  const found = await serviceOf(client, verdict)
+  const service = sameName(found, typed) ? typed : found
+  const { Datacenter: dc, Name } = verdict
+  // A service may have a name that DNS reads differently, such as `a.b`.
+  const literal = service !== typed && Name === `${typed.toLowerCase()}.service.${verdict.Domain}` ? typed : ''
+  const [listing, misread] = await Promise.all([readHealth(client, service, dc), readHealth(client, literal, '')])
+  const health = [...listing.rows, ...misread.rows]
+  const { instances, dns } = await describeInstances(client, verdict, [service, literal], health)
+  const isPartial = listing.isPartial || verdict.Cause === 'permission'
+  const isAbsent = instances.length === 0 && verdict.Kind === 'service' && verdict.Cause === '' && dc === ''
+  const notes = [
+    ...silentNotes(health),
+    ...(listing.error === undefined ? [] : [`the catalog could not be read: ${listing.error}`]),
+    ...(dns === undefined && instances.length > 0 && verdict.Cause !== 'older-agent'
+      ? ['showing the DNS settings and the DNS token requires agent:read']
+      : []),
+    ...(isPartial && verdict.Kind === 'service'
+      ? [`to see every instance, use a token with service:read on "${service}" and node:read`]
+      : []),
+    ...(isAbsent && !isPartial && listing.error === undefined ? await absenceNotes(client, service) : []),
+  ]
+  return { verdict, service, instances, isComplete: !isPartial && listing.error === undefined, dns, notes }
+}
+
+/** Joins the instances in the catalog, in DNS and on this agent. */
+async function describeInstances(
+  client: Client,
+  { Datacenter, Instances: selected }: DnsVerdict,
+  serviceNames: readonly string[],
+  health: readonly HealthRow[],
+): Promise<Pick<Facts, 'instances' | 'dns'>> {
+  const isLocal = Datacenter === ''
+  const [services = {}, checks = {}, denials] = await Promise.all([
+    isLocal ? optional<Record<string, ServiceRow>>(client, '/v1/agent/services') : undefined,
+    optional<Record<string, CheckRow>>(client, '/v1/agent/checks'),
+    readDenials(client),
+  ])
+  const own = Object.values(services).filter(({ Service }) => serviceNames.some(name => sameName(Service, name)))
   const localChecks = Object.values(checks)
-  const names = [name, ...own.map(one => one.Service), ...health.map(one => one.Service.Service)]
-  const nodes = health.map(({ Node }) => Node.Node)
   const { status, body } = await client.request('GET', '/v1/agent/dns', {
-    services: [...new Set(names)],
-    nodes: [...new Set(nodes)],
+    services: [...new Set([...own, ...health.map(one => one.Service)].map(one => one.Service))],
+    nodes: [...new Set(health.map(({ Node }) => Node.Node))],
   })
   const dns = status === 200 ? (JSON.parse(body) as DnsFacts) : undefined
-  // Such an agent also ignores `?node=`, and would describe its own service.
-  const isOld = status === 404
+  // An agent without that route also ignores `?node=`, and would describe its own service.
+  const mayLookUp = status !== 404 && isLocal
   const self = dns?.Node ?? localChecks[0]?.Node
-  const ownOf = ({ Node, Service }: HealthRow) =>
-    sameName(Node.Node, self ?? '') ? own.find(({ ID }) => ID === Service.ID) : undefined
+  const ownOf = (node: string, id: string) => (sameName(node, self ?? '') ? own.find(({ ID }) => ID === id) : undefined)
   const denialOf = (id: string) =>
     denials.find(({ Kind, ID }) => (Kind === 'check' ? checks[ID]?.ServiceID : Kind === 'service' && ID) === id)
+  const checksOf = (id: string) => localChecks.filter(({ ServiceID }) => ServiceID === '' || ServiceID === id)
+  const pending = new Map(selected.map(one => [`${one.Node}\0${one.ID}`, one]))
   let lookups = 0
   const listed = await mapConcurrently(health, concurrency, async (row): Promise<InstanceFacts> => {
-    const local = ownOf(row)
-    const declared = local ?? (isOld || ++lookups > maxRemoteLookups ? 'not looked up' : await declaredOn(client, row))
-    const { Node, Service: service, Checks } = row
+    const {
+      Node: { Node: node, Address: nodeAddress },
+      Service: service,
+      Checks,
+    } = row
+    const types = pending.get(`${node}\0${service.ID}`)?.Types
+    pending.delete(`${node}\0${service.ID}`)
+    const local = ownOf(node, service.ID)
+    const declared =
+      local ?? (!mayLookUp || ++lookups > maxRemoteLookups ? 'not looked up' : await declaredOn(client, row))
     const denial = local && denialOf(local.ID)
-    return { node: Node.Node, nodeAddress: Node.Address, service, isInCatalog: true, declared, checks: Checks, denial }
+    return { node, nodeAddress, service, isInCatalog: true, declared, checks: Checks, denial, types }
   })
-  const found = new Set(listed.filter(({ node }) => sameName(node, self ?? node)).map(({ service }) => service.ID))
+  const onlyInDns = [...pending.values()].map(one => factsFromDns(one, ownOf(one.Node, one.ID), checksOf(one.ID)))
+  const known = [...listed, ...onlyInDns]
+  const found = new Set(known.filter(({ node }) => sameName(node, self ?? node)).map(({ service }) => service.ID))
   const unlisted = own
     .filter(({ ID }) => !found.has(ID))
     .map(service => ({
-      node: self ?? '',
-      nodeAddress: '',
-      service,
-      isInCatalog: false,
-      declared: service,
-      checks: localChecks.filter(({ ServiceID }) => ServiceID === '' || ServiceID === service.ID),
-      denial: denialOf(service.ID),
+      ...{ node: self ?? '', nodeAddress: '', service, isInCatalog: false, declared: service },
+      ...{ checks: checksOf(service.ID), denial: denialOf(service.ID), types: undefined },
     }))
-  const instances = [...listed, ...unlisted]
-  const notes = [
-    ...silentNotes(health),
-    ...(dns === undefined
-      ? [
-          `the DNS settings and the DNS token were not checked, which requires ${isOld ? 'a newer agent' : 'agent:read'}`,
-        ]
-      : []),
-    ...(isPartial ? [`to see every instance, use a token with service:read on "${name}" and node:read`] : []),
-    ...(instances.length === 0 && !isPartial ? await absenceNotes(client, name) : []),
-  ]
-  return { instances, isPartial, dns, notes }
+  return { instances: [...known, ...unlisted], dns }
 }
+
+/** Describes an instance that only DNS has, as in an outage. `own` and `checks` apply if it is on this agent. */
+const factsFromDns = (
+  { Node: node, Types: types, ...row }: SelectedInstance,
+  own: ServiceRow | undefined,
+  checks: readonly CheckRow[],
+): InstanceFacts => ({
+  ...{ node, nodeAddress: row.Address, service: own ?? { ...row, Tags: null }, checks: own ? checks : [] },
+  ...{ isInCatalog: true, declared: 'not looked up', denial: undefined, types },
+})
 
 const isSilent = ({ Checks }: HealthRow): boolean =>
   Checks.some(({ CheckID, Output }) => CheckID === serfHealthCheckId && Output === silentAgentOutput)

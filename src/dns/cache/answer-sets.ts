@@ -1,6 +1,15 @@
+import type { Instance, Node } from '../../catalog/index.js'
 import type { LookupContext } from '../lookup-context.js'
 import { rcode } from '../wire/protocol.js'
 import { unitsOf, type AnswerSet, type DnsRecord } from '../records/records.js'
+
+/** Learns which entries an answer is built from. */
+export interface AnswerObserver {
+  onNode(node: Node): void
+  /** The healthy instances that the name selects, and their datacenter in lowercase; '' for the local one. */
+  onSelected(instances: readonly Instance[], datacenter: string): void
+  onRecord(instance: Instance): void
+}
 
 /**
  * The question being resolved: its name in the original case, its type, whether the client uses EDNS, and how many more
@@ -12,6 +21,8 @@ export interface ZoneQuestion {
   readonly type: number
   readonly edns: boolean
   readonly depth: number
+  /** Not passed on to the names that are followed. */
+  readonly observer?: AnswerObserver | undefined
 }
 
 /** Creates a set; omitted fields get their defaults. */

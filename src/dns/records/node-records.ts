@@ -23,6 +23,7 @@ export function answerNode(
   const node = gathering.node(named.datacenter, named.node)
   // For other types Consul does not check whether the node exists.
   if (node === undefined) return usual ? noSuchName(gathering, ask) : noData(gathering, ask)
+  ask.observer?.onNode(node)
   const ttl = gathering.profile.nodeTtl
   const wan = !gathering.isLocal(named.datacenter) && gathering.profile.translateWanAddresses
   const place = classifyTarget(ask, type => nodeDnsAddress(node, type, wan))

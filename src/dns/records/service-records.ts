@@ -72,6 +72,7 @@ function answerInstances(
     shuffle,
   }: Pick<AnswerContext, 'ttl' | 'datacenter' | 'port'> & { readonly shuffle: boolean },
 ): AnswerSet {
+  ask.observer?.onSelected(healthy, datacenter)
   if (healthy.length === 0) return noSuchName(gathering, ask)
   // Only SRV records can tell the client which instances are backups.
   const instances = ask.type === recordType.SRV ? healthy : bestPriority(healthy)
@@ -85,7 +86,11 @@ function answerInstances(
     wan: !local && gathering.profile.translateWanAddresses,
   }
   const unitsOf = (unitOf: (instance: Instance) => Unit | undefined): readonly Unit[] =>
-    sampleUnits(gathering, instances, shuffle, unitOf)
+    sampleUnits(gathering, instances, shuffle, instance => {
+      const unit = unitOf(instance)
+      if (unit !== undefined) ask.observer?.onRecord(instance)
+      return unit
+    })
   const parts = { shuffled: shuffle, isCounted: true }
   if (ask.type === recordType.SRV) {
     const units = unitsOf(instance => srvUnit(shared, instance))

@@ -84,6 +84,8 @@ export interface HttpServerOptions {
   readonly certificates?: CertificateReloader | undefined
   /** Queries this agent's DNS server; absent if DNS is disabled. */
   readonly lookUp?: LookUp | undefined
+  /** Looks up a name in this agent's DNS server, even if that does not listen. */
+  readonly traceDns?: Deps['traceDns']
   readonly templates?: TemplateReports | undefined
   readonly problems?: Deps['problems']
   /** The web UI; absent if it is disabled. */
@@ -181,6 +183,7 @@ class AgentHttpServer implements HttpServer {
       unread: new UnreadResponses(options.unreadLimits),
       ask: (request, signal) => this.#endpoints.local(request, signal),
       lookUp: options.lookUp,
+      traceDns: options.traceDns,
       page: options.page,
       templates: options.templates,
       problems: options.problems,

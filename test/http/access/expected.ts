@@ -148,6 +148,8 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
   'GET /v1/agent/plan': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/templates': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/dns': [{ takes: may('agent:read n1') }],
+  // What it shows to whom is in test/cli/explain-verdicts.test.ts.
+  'GET /v1/agent/dns/verdict': [{ ask: '/v1/agent/dns/verdict?name=web', takes: 'anybody', gives: told(404) }],
   'GET /v1/agent/problems': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/sources': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/config': [{ takes: may('agent:read n1') }],

@@ -26,6 +26,9 @@ export interface SharedAgent {
 /** Empty here, since the tokens of tenants may write their services. */
 const deniedSyncs = '/v1/agent/sync'
 
+/** Requires a name as a parameter; test/cli/explain-verdicts.test.ts checks what it shows to whom. */
+const dnsVerdict = '/v1/agent/dns/verdict'
+
 /** Shows the rules of the caller's own token, which may name what they deny. */
 const ownRules = '/v1/internal/acl/rights'
 
@@ -107,7 +110,8 @@ export async function lookForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] 
   for (const tenant of tenants) for (const request of belongings(tenant)) await ask(tenant, request)
   for (const { path, isFiltered } of readable) {
     // Counts hold no names to recognise.
-    if (!isFiltered || path === deniedSyncs || ofOthers.includes(path) || path.endsWith('/counts')) continue
+    if (!isFiltered || [deniedSyncs, dnsVerdict].includes(path) || ofOthers.includes(path) || path.endsWith('/counts'))
+      continue
     const shows = async (name: string): Promise<boolean> => {
       const request = { path: `${path.replace('*', name)}?recurse`, named: [name] }
       return (await ask(tenants[0], request)).isOwn || (await ask(tenants[1], request)).isOwn

@@ -3,8 +3,9 @@ import { agentRead } from '../../access/agent-requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { Deps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
+import { dnsVerdict } from './dns-verdict.js'
 
-/** `/v1/agent/dns`: what decides this agent's DNS answers, apart from the catalog. */
+/** `/v1/agent/dns`: what decides this agent's DNS answers, and whether a name has any. */
 export const agentDnsRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/dns',
@@ -20,6 +21,20 @@ export const agentDnsRoutes = (deps: Deps): readonly Route[] => [
       needs: agentRead(deps),
       shows: 'nothing secret',
       answer: request => describeDns(deps, request),
+    },
+  },
+  {
+    path: '/v1/agent/dns/verdict',
+    accepts: 'local',
+    whileNotReady: true,
+    GET: {
+      summary: 'Check whether a name is in DNS',
+      details:
+        "Runs A, AAAA and SRV queries, or a PTR query, in the agent's DNS server. `InDNS` is true if one gets records, and null if that is unknown. `Cause` is empty if the catalog decides, or else `permission` (of the caller), `disabled`, `token` (the DNS token is invalid), `no-data` or `recursors`. `Instances` are the healthy ones that the name selects, each with the query `Types` that return it. `AgeSeconds` is the time since a server confirmed the data, or -1 if none has.",
+      parameters: { name: 'A DNS name, with or without the domain, or `[TAG.]SERVICE`. Required.' },
+      needs: { decidedInside: 'the verdict is unknown unless the token may read what the name stands for' },
+      shows: ['node', 'service'],
+      answer: request => dnsVerdict(deps, request),
     },
   },
 ]

@@ -1,0 +1,29 @@
+/** A healthy instance that a name selects. */
+export interface SelectedInstance {
+  readonly Node: string
+  readonly ID: string
+  readonly Service: string
+  readonly Address: string
+  readonly Port: number
+  /** The query types that get a record for it. */
+  readonly Types: readonly string[]
+}
+
+/** `/v1/agent/dns/verdict`: what the agent's DNS server answers for a name, as far as the token may know. */
+export interface DnsVerdict {
+  readonly Name: string
+  readonly Domain: string
+  /** `service`, `query`, `node`, `reverse`, `address`, `outside`, `unknown` or `invalid`. */
+  readonly Kind: string
+  readonly Subject: string
+  readonly Tag: string
+  readonly Port: string
+  /** '' for the agent's own. */
+  readonly Datacenter: string
+  readonly InDNS: boolean | null
+  /** Why the catalog does not decide; `older-agent` never comes from an agent. */
+  readonly Cause: '' | 'permission' | 'disabled' | 'token' | 'no-data' | 'recursors' | 'older-agent'
+  /** -1 if no server has confirmed the data since the agent started. */
+  readonly AgeSeconds: number
+  readonly Instances: readonly SelectedInstance[]
+}

@@ -1,0 +1,117 @@
+import type { Instance, Node } from '../catalog/index.js'
+import type { AnswerObserver } from './cache/answer-sets.js'
+import type { LookupContext } from './lookup-context.js'
+import type { Responder } from './responder.js'
+import { completeName, nameParts, parseLabels, type NameParts } from './typed-name.js'
+import { headerSize, rcode, recordClass, recordType } from './wire/protocol.js'
+
+/** What DNS answers for a name, and from which entries. It is filtered by the DNS token only. */
+export interface NameTrace extends NameParts {
+  /** The full name, in lowercase. */
+  readonly name: string
+  /** The query types that get records. */
+  readonly types: readonly string[]
+  /**
+   * Why a query was not answered from the catalog. `token`: the DNS token is invalid. `no-data`: the agent lacks the
+   * data. `recursors`: they would answer.
+   */
+  readonly failure: 'token' | 'no-data' | 'recursors' | undefined
+  /** The healthy instances that the name selects, each with the query types that get a record for it. */
+  readonly instances: readonly { readonly instance: Instance; readonly types: readonly string[] }[]
+  readonly node: Node | undefined
+  /** The datacenter of the entries, after any failover; '' for the local one. */
+  readonly datacenter: string
+  /** Milliseconds since the entries were last known to be current. */
+  readonly age: number
+}
+
+/** Records the entries behind the answer to one query. */
+class Recorder implements AnswerObserver {
+  context: LookupContext | undefined
+  datacenter: string | undefined
+  node: Node | undefined
+  selected: readonly Instance[] = []
+  readonly answered = new Set<Instance>()
+
+  /** Called for each attempt; the last one yields the answer. */
+  readonly begin = (context: LookupContext): AnswerObserver => {
+    this.context = context
+    this.selected = []
+    this.answered.clear()
+    return this
+  }
+
+  onNode(node: Node): void {
+    this.node = node
+  }
+
+  onSelected(instances: readonly Instance[], datacenter: string): void {
+    this.selected = instances
+    this.datacenter = datacenter
+  }
+
+  onRecord(instance: Instance): void {
+    this.answered.add(instance)
+  }
+}
+
+interface TraceDeps {
+  readonly responder: Pick<Responder, 'observe' | 'age' | 'profile'>
+  readonly isTokenInvalid: () => boolean
+}
+
+/** Sends A, AAAA and SRV queries for a name through the responder, or a PTR query for a reverse name. */
+export async function traceName(deps: TraceDeps, typed: string): Promise<NameTrace> {
+  const { profile } = deps.responder
+  const name = completeName(typed, profile)
+  const labels = parseLabels(name)
+  const parts = nameParts(labels, profile)
+  const types = parts.kind === 'reverse' ? (['PTR'] as const) : (['A', 'AAAA', 'SRV'] as const)
+  const results =
+    labels === undefined || parts.kind === 'outside'
+      ? []
+      : await Promise.all(types.map(type => runQuery(deps, labels, type)))
+  const answered = results.filter(({ hasRecords }) => hasRecords)
+  const instances = new Map<string, { instance: Instance; types: string[] }>()
+  for (const { type, hasRecords, recorder } of results)
+    for (const instance of recorder.selected) {
+      const key = `${instance.node.node}\0${instance.service.id}`
+      const entry = instances.get(key) ?? { instance, types: [] }
+      if (hasRecords && recorder.answered.has(instance)) entry.types.push(type)
+      instances.set(key, entry)
+    }
+  const found = results.find(({ recorder }) => recorder.selected.length > 0)?.recorder.datacenter ?? parts.datacenter
+  const datacenter = found === profile.datacenter.toLowerCase() ? '' : found
+  return {
+    ...parts,
+    name: name.toLowerCase(),
+    types: answered.map(({ type }) => type),
+    failure: failureOf(deps, parts, results),
+    instances: [...instances.values()],
+    node: results[0]?.recorder.node,
+    datacenter,
+    age: parts.kind === 'query' ? 0 : deps.responder.age(datacenter),
+  }
+}
+
+type QueryResult = Awaited<ReturnType<typeof runQuery>>
+
+async function runQuery({ responder }: TraceDeps, labels: readonly string[], type: keyof typeof recordType) {
+  const header = Buffer.alloc(headerSize)
+  // One question.
+  header.writeUInt16BE(1, 4)
+  const name = labels.map(label => String.fromCharCode(label.length) + label).join('')
+  const end = Buffer.from([0, 0, recordType[type], 0, recordClass.IN])
+  const recorder = new Recorder()
+  const answer = await responder.observe(Buffer.concat([header, Buffer.from(name, 'latin1'), end]), recorder.begin)
+  return { type, recorder, code: answer.readUInt16BE(2) & 0xf, hasRecords: answer.readUInt16BE(6) > 0 }
+}
+
+function failureOf(deps: TraceDeps, { kind }: NameParts, results: readonly QueryResult[]): NameTrace['failure'] {
+  const failed = results.find(({ code }) => code === rcode.SERVFAIL)
+  const forwarded = deps.responder.profile.recursionAvailable ? 'recursors' : undefined
+  if (failed === undefined) return kind === 'outside' ? forwarded : undefined
+  if (deps.isTokenInvalid()) return 'token'
+  // An unknown address gets SERVFAIL too.
+  return kind === 'reverse' && failed.recorder.context?.unavailable === false ? forwarded : 'no-data'
+}
