@@ -4,26 +4,33 @@ import { MusterError, errorMessage } from '../lib/errors.js'
 import { pause } from '../lib/async/pause.js'
 import { untilClosed } from '../lib/async/until-closed.js'
 import type { Settings } from '../config/index.js'
-import { endMirroring, mirrorConsul } from '../backup/consul/index.js'
+import { endMirroring, mirrorConsul, type ConsulApi } from '../backup/consul/index.js'
 import { DeduplicatingLog, type Logger } from '../lib/telemetry/index.js'
 import { readTlsFiles } from '../lib/tls/index.js'
+import type { MirrorProtection } from './mirror-protection.js'
 
 interface MirroringDeps {
   readonly settings: Settings
   readonly catalog: Catalog
+  readonly protection: MirrorProtection
   readonly clock: Clock
   readonly log: Logger
 }
 
 /** Retry delay in milliseconds. */
 const retryAfter = 5000
+/** The pause between protection checks as a multiple of their duration, since each lists the whole source. */
+const checkPauseFactor = 50
 /** Maximum number of keys, nodes or services listed in a log line. */
 const maxNamed = 5
 
 /** Leader task that mirrors the configured Consul cluster. If none is configured, it ends any previous mirroring. */
 export const startMirroring = (deps: MirroringDeps): { close(): void } =>
   untilClosed(async closed => {
-    const { catalog, clock, log, settings } = deps
+    const { catalog, clock, log, settings, protection } = deps
+    closed.addEventListener('abort', () => {
+      protection.clear()
+    })
     const repeats = new DeduplicatingLog(log, clock)
     while (!closed.aborted) {
       try {
@@ -31,18 +38,57 @@ export const startMirroring = (deps: MirroringDeps): { close(): void } =>
           await endMirroring(catalog)
           return
         }
-        await mirror(deps, closed)
+        await mirrorIfProtected(deps, closed)
       } catch (error) {
         if (closed.aborted) return
         logMirrorError(repeats, 'catalog', error)
-        await pause(clock, retryAfter, closed)
       }
+      await pause(clock, retryAfter, closed)
     }
   })
 
-function mirror({ settings, catalog, clock, log }: MirroringDeps, closed: AbortSignal): Promise<void> {
-  const { address, token, caFile, kvPrefixes } = settings.mirror
+async function mirrorIfProtected(deps: MirroringDeps, closed: AbortSignal): Promise<void> {
+  const { address, token, caFile } = deps.settings.mirror
   const caCert = readTlsFiles({ caFile, caPath: '', certFile: '', keyFile: '' }).ca?.join('') ?? ''
+  const source = { address, token, caCert }
+  if (!(await deps.protection.check(source, false, closed))) return
+  const monitor = monitorProtection(deps, source)
+  closed.addEventListener('abort', monitor.close)
+  try {
+    await mirror(deps, source, closed)
+  } finally {
+    closed.removeEventListener('abort', monitor.close)
+    monitor.close()
+  }
+}
+
+/** Repeats the check while the mirror runs, because the ACLs of either cluster may change. */
+const monitorProtection = (
+  { protection, clock, log }: MirroringDeps,
+  source: ConsulApi,
+): { readonly close: () => void } =>
+  untilClosed(async closed => {
+    const repeats = new DeduplicatingLog(log, clock)
+    await pause(clock, retryAfter, closed)
+    while (!closed.aborted) {
+      const startedAt = clock.monotonic()
+      let rest = retryAfter
+      try {
+        await protection.check(source, true, closed)
+        rest = Math.max(rest, checkPauseFactor * (clock.monotonic() - startedAt))
+      } catch (error) {
+        if (!closed.aborted) logMirrorError(repeats, 'ACL check', error)
+      }
+      await pause(clock, rest, closed)
+    }
+  })
+
+function mirror(
+  { settings, catalog, clock, log }: MirroringDeps,
+  source: ConsulApi,
+  closed: AbortSignal,
+): Promise<void> {
+  const { address, kvPrefixes } = settings.mirror
   const repeats = new Map<string, DeduplicatingLog>()
   const repeatsOf = (part: string): DeduplicatingLog => {
     const told = repeats.get(part) ?? new DeduplicatingLog(log, clock)
@@ -52,7 +98,7 @@ function mirror({ settings, catalog, clock, log }: MirroringDeps, closed: AbortS
   return mirrorConsul(
     {
       catalog,
-      source: { address, token, caCert },
+      source,
       prefixes: kvPrefixes,
       clock,
       onCopied: (part, { objects, left }) => {

@@ -1,8 +1,10 @@
 import fs from 'node:fs'
 import t, { type Test } from 'tap'
 import { Client, pick } from '../../client/src/index.js'
+import { anonymousAccessor } from '../../src/acl/model/access.js'
 import { startAgent, type AgentProcess } from '../support/agent-process.js'
 import { consulProgram, consulToken, startConsul, withoutConsul, type Consul } from '../support/consul.js'
+import { consulToMigrate } from '../support/consul-to-migrate.js'
 import { muster } from '../support/muster.js'
 import { runDocument } from '../support/shell-document.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
@@ -160,6 +162,18 @@ void t.test('a Consul is mirrored while it changes, dies, comes back, and hides 
   await until('it is followed again', async () => (await keys()) === 'app/big\napp/flag\nlast\nnewer\nodd /ä%\n')
 })
 
+void t.test('what Consul protects is not copied into an agent without ACLs', { skip }, async t => {
+  const consul = await filledConsul(t)
+  await consul.api('PUT', '/v1/acl/policy', { Name: 'dns', Rules: 'node_prefix "" { policy = "read" }' })
+  await consul.api('PUT', `/v1/acl/token/${anonymousAccessor}`, { Policies: [{ Name: 'dns' }] })
+  const [agent, run] = await ownAgent(t, { acl: {}, mirror: { address: consul.address, token: consulToken } })
+  await until('the mirror refuses', () => /not mirroring Consul.* to read keys, services, but/.test(agent.output()))
+  const args = ['import', `-from=${consul.address}`, `-from-token=${consulToken}`]
+  t.match(await run(args), { code: 1, err: /keys \(app\/big.*services \(db\), prepared queries \(near-db\)/ })
+  t.match(await run(['kv', 'get', 'app/flag']), { code: 1 })
+  t.match(await run([...args, '-allow-unprotected']), { code: 0, out: /keys: 3 added/ })
+})
+
 void t.test('the client package speaks with a Consul', { skip }, async t => {
   const consul = await filledConsul(t)
   const client = new Client({ address: consul.address, token: consulToken })
@@ -201,31 +215,11 @@ void t.test('the client package speaks with a Consul', { skip }, async t => {
   await until('the loss is known', () => second.signal.aborted)
 })
 
-/** What the page finds: a Consul of one server, with an agent on another machine. */
-const asThePageSays = `
-for address in 10 20 31; do ip address add 192.0.2.$address/32 dev lo; done
-ln -s ${consulProgram ?? ''} .programs/consul
-mkdir consul.d
-cat > consul.d/consul.hcl <<'HCL'
-bind_addr = "192.0.2.31"
-client_addr = "192.0.2.31"
-retry_join = ["192.0.2.10"]
-HCL
-echo '{"service": {"name": "web", "port": 80}}' > consul.d/web.json
-consul agent -server -bootstrap-expect=1 -bind=192.0.2.10 -client=192.0.2.10 -data-dir=old -node=old-1 > old.log 2>&1 &
-until consul kv put -http-addr=http://192.0.2.10:8500 app/flag on; do sleep 0.2; done
-curl -sf -X PUT -d '{"Node": "legacy-db", "Address": "192.0.2.7",
-  "Service": {"Service": "postgres", "Port": 5432, "Weights": {"Passing": 5, "Warning": 1}}}' \
-  http://192.0.2.10:8500/v1/catalog/register
-consul agent -config-dir=consul.d -data-dir=consul-data -node=app-1 > consul.log 2>&1 &
-until consul catalog nodes -http-addr=http://192.0.2.10:8500 -service=web | grep app-1; do sleep 0.2; done
-`
-
 void t.test('every step of docs/coming-from-consul.md, and the way back', { skip }, async t => {
   const page = fs.readFileSync('docs/coming-from-consul.md', 'utf8')
   // What an archive has that is left out differs from one version of Consul to the next.
-  const own = page.replace(/( \| tail) -3\n[^]*?(?=```)/, '$1 -1\n   ... records ...: internal Consul bookkeeping\n')
+  const own = page.replace(/( \| tail) -4\n[^]*?(?=```)/, '$1 -1\n   ... records ...: internal Consul bookkeeping\n')
   const file = `${temporaryDirectory(t)}/page.md`
   fs.writeFileSync(file, own)
-  await runDocument(t, file, asThePageSays)
+  await runDocument(t, file, `ln -s ${consulProgram ?? ''} .programs/consul\n${consulToMigrate}`)
 })

@@ -32,6 +32,7 @@ import { registerCertificateHandler } from '../../cluster/rpc/index.js'
 import { startAclReplication } from '../acl/acl-replication.js'
 import { initializeServerAcls, startAclLeaderTask } from '../acl/acl-leader-task.js'
 import { startMirroring } from '../mirror-consul.js'
+import { MirrorProtection } from '../mirror-protection.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
 import { openProbeKey } from '../cluster/probe-key.js'
@@ -62,14 +63,15 @@ export function serverRole(deps: RoleDeps, kind: ServerKind): Role {
   const { settings } = deps
   const { catalog } = kind
   const wan: Wan = openWan(deps, catalog, () => membership)
-  const membership = openClusterMembership(deps, kind, wan)
+  const rights = tokenPermissionsOf(deps, catalog)
+  const callers = rights && serverPermissionsOf(deps, kind, rights, wan)
+  const mirror = new MirrorProtection({ ...deps, catalog, callers, log: deps.log.child('mirror') })
+  const membership = openClusterMembership(deps, kind, wan, mirror)
   const batch = openCoordinateBatch(deps, catalog)
   const coordinates = openCoordinates(deps, membership, update => {
     batch.add(update)
     return Promise.resolve()
   })
-  const rights = tokenPermissionsOf(deps, catalog)
-  const callers = rights && serverPermissionsOf(deps, kind, rights, wan)
   deps.calls.key.follow(() => catalog.clusterKey.get())
   if (callers !== undefined) deps.calls.access.decideBy(callers)
   const queriesOf = queriesFor(deps, catalog, wan, callers)
@@ -94,6 +96,7 @@ export function serverRole(deps: RoleDeps, kind: ServerKind): Role {
       ofDatacenters: () => wan.coordinates(),
     },
     others: wan.remote,
+    mirror,
     ...keyringsOf(deps, membership, wan),
     ...(rights && { rights }),
     ...(callers && { callers }),
@@ -193,7 +196,12 @@ const callersOf = ({ catalog, store }: ServerKind, permissions: TokenPermissions
   }
 }
 
-function openClusterMembership(deps: RoleDeps, kind: ServerKind, wan: Wan): ClusterMembership {
+function openClusterMembership(
+  deps: RoleDeps,
+  kind: ServerKind,
+  wan: Wan,
+  protection: MirrorProtection,
+): ClusterMembership {
   const { settings, nodeId, calls, tokens, clock, random, log, opened } = deps
   const membership = new ClusterMembership({
     self: () => listedServer(selfServer(settings, nodeId, calls.server), settings),
@@ -223,7 +231,7 @@ function openClusterMembership(deps: RoleDeps, kind: ServerKind, wan: Wan): Clus
           log: log.child('acl'),
         }),
       () => startAclReplication({ settings, catalog: kind.catalog, wan, tokens, clock, log: log.child('acl') }),
-      () => startMirroring({ settings, catalog: kind.catalog, clock, log: log.child('mirror') }),
+      () => startMirroring({ settings, catalog: kind.catalog, protection, clock, log: log.child('mirror') }),
       ...(kind.leaderTasks ?? []),
     ],
   })

@@ -1,4 +1,4 @@
-import { readStoredRules } from '../../acl/policy/index.js'
+import { readStoredRules, type DefaultPolicy } from '../../acl/policy/index.js'
 import { Catalog, type Command, type SavedEntry } from '../../catalog/index.js'
 import { closeBootstrap, initializeAcls } from '../../acl/store/index.js'
 import { anonymousAccessor } from '../../acl/model/access.js'
@@ -12,6 +12,8 @@ import { isObject, type Fields } from '../../lib/data/plain-data.js'
 import { consulType, readConsulRecord, type ConsulRecord } from '../snapshot/index.js'
 import { openMemoryStore } from '../../store/index.js'
 import { recordImporters, skippedTypes, type RecordImporter, type ImportContext } from './consul-importers.js'
+import type { CopiedObject } from './protection.js'
+import { findExposedInSnapshot } from './snapshot-exposure.js'
 import { SkippedRecordList, formatSkipped, shortList, type SkippedRecords } from './skipped-records.js'
 
 /** Fields common to all object types that need no import. */
@@ -64,18 +66,27 @@ export interface ConsulEntries {
   readonly hasAccess: boolean
   /** Nodes that a Consul agent managed. They are removed unless a muster agent takes them over. */
   readonly agentNodes: readonly string[]
+  /** What the snapshot's ACLs protect, but the destination would serve without a token. */
+  readonly exposed: readonly CopiedObject[]
+}
+
+interface Destination {
+  readonly clock: Clock
+  /** '' for any. */
+  readonly datacenter: string
+  /** Omitted if its ACLs are disabled. */
+  readonly defaultPolicy?: DefaultPolicy
 }
 
 /**
  * Converts the records of a Consul snapshot to catalog entries. Runs each object through its regular write command
  * against an in-memory catalog, so the result is what muster itself would store. Objects that a command rejects are
  * skipped, with the reason.
- * @param datacenter the target datacenter; '' for any
  * @throws MusterError SNAPSHOT_INVALID for an unreadable record
  */
 export async function consulEntries(
   records: readonly ConsulRecord[],
-  { clock, datacenter }: { readonly clock: Clock; readonly datacenter: string },
+  { clock, datacenter, defaultPolicy }: Destination,
 ): Promise<ConsulEntries> {
   const store = openMemoryStore({ clock })
   const catalog = await Catalog.open({ store, clock })
@@ -93,7 +104,10 @@ export async function consulEntries(
     const agentNodes = [...catalog.nodes.all()]
       .map(({ node }) => node)
       .filter(node => catalog.checks.get(node, serfHealthCheckId) !== undefined)
-    return { entries: (await catalog.save()).entries, leftOut: leftOut.all, hasAccess, agentNodes }
+    const exposed = hasAccess
+      ? await findExposedInSnapshot(catalog, defaultPolicy, { datacenter: terms.source || datacenter, now: terms.now })
+      : []
+    return { entries: (await catalog.save()).entries, leftOut: leftOut.all, hasAccess, agentNodes, exposed }
   } finally {
     catalog.close()
     await store.close()

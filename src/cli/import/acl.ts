@@ -1,6 +1,6 @@
 import { readRules, readStoredRules, ruleText } from '../../acl/policy/index.js'
 import { anonymousAccessor } from '../../acl/model/access.js'
-import { nameVariable } from '../../backup/consul/index.js'
+import { nameVariable, tokenSecrets } from '../../backup/consul/index.js'
 import { text } from '../../lib/data/field-values.js'
 import { MusterError } from '../../lib/errors.js'
 import { fieldsOf, isObject, objectsOf, sameData, type Fields } from '../../lib/data/plain-data.js'
@@ -168,6 +168,7 @@ const isManagement = ({ Policies }: Fields): boolean => names(Policies).some(({ 
 const tokens: ImportKind = {
   title: 'tokens',
   read: readTokens,
+  reveals: () => [tokenSecrets],
   // Two clusters with the same initial management secret each chose an accessor for it.
   isEquivalent: ({ content: wanted }, { content: present }) =>
     wanted.SecretID !== undefined

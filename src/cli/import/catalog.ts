@@ -1,4 +1,4 @@
-import { queryProblem } from '../../backup/consul/index.js'
+import { queryProblem, tokenSecrets } from '../../backup/consul/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { text } from '../../lib/data/field-values.js'
 import { grouped } from '../../lib/data/grouped.js'
@@ -88,7 +88,18 @@ async function hasAgent(client: Client, node: string): Promise<boolean> {
 }
 
 /** External nodes with their services and checks. */
-export const nodes: ImportKind = { title: 'nodes without an agent', read: readNodes, write: writeNode }
+export const nodes: ImportKind = {
+  title: 'nodes without an agent',
+  read: readNodes,
+  reveals: ({ name, content }) => [
+    { resource: 'node', name },
+    ...Object.values(fieldsOf(content.services)).map(one => ({
+      resource: 'service' as const,
+      name: text(fieldsOf(one).Service),
+    })),
+  ],
+  write: writeNode,
+}
 
 /** Prepared queries. Those bound to a session are skipped because the session does not exist in the destination. */
 export const queries: ImportKind = {
@@ -107,6 +118,7 @@ export const queries: ImportKind = {
         ? []
         : [{ name, id: text(query.ID), content: query.Token === '<hidden>' ? without(content, 'Token') : content }]
     }),
+  reveals: ({ name, content }) => [{ resource: 'query', name }, ...(text(content.Token) === '' ? [] : [tokenSecrets])],
   write: async (client, { content }, standing) => {
     if (standing !== undefined) await client.put(`/v1/query/${standing.id}`, {}, content)
     else await post(client, '/v1/query', content)

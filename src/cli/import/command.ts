@@ -28,6 +28,11 @@ export const command: Command = {
       help: 'ACL token for the source cluster (default: the value of -token)',
     },
     { name: 'plan', type: 'bool', help: 'show what would be written without writing it' },
+    {
+      name: 'allow-unprotected',
+      type: 'bool',
+      help: 'copy data that requires a token in the source even if the destination serves it without one',
+    },
     formatFlag,
     ...clientFlags,
   ],
@@ -37,7 +42,7 @@ export const command: Command = {
     const json = wantsJson(flags)
     const report = await importAll(
       { from: await Client.connect(flagsOfSource(flags), io), to: await Client.connect(flags, io) },
-      isTrial,
+      { isTrial, allowUnprotected: flagIsSet(flags, 'allow-unprotected') },
     )
     if (json) printJson(io, reportJson(report))
     else for (const outcome of report.outcomes) io.out(summary(outcome, isTrial))

@@ -1,15 +1,18 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { sameData } from '../../lib/data/plain-data.js'
-import { SkippedRecordList } from '../../backup/consul/index.js'
+import { SkippedRecordList, type CopiedObject } from '../../backup/consul/index.js'
 import type { Client } from '../api/client.js'
 import { accessKinds, canReadAll } from './acl.js'
 import { nodes, queries, reportMesh } from './catalog.js'
-import type { ImportItem, ImportKind } from './types.js'
+import { ImportProtection } from './protection.js'
+import type { ClusterPair, ImportItem, ImportKind } from './types.js'
 import { compareKeys, writeKeys } from './keys.js'
 
-export interface ClusterPair {
-  readonly from: Client
-  readonly to: Client
+interface ImportOptions {
+  /** Compare only. */
+  readonly isTrial: boolean
+  /** Copy protected data even if the destination serves it without a token. */
+  readonly allowUnprotected: boolean
 }
 
 interface Step {
@@ -44,24 +47,33 @@ export interface Report {
 /**
  * Copies data between clusters: adds missing objects, replaces those that differ and deletes nothing. A repeated run
  * writes only what changed. Everything except KV keys is read and compared before the first write.
- * @param isTrial compare only
- * @throws MusterError CLI_ANSWER if a read fails, CLI_UNREACHABLE
+ * @throws MusterError CLI_ANSWER if a read fails, CLI_UNREACHABLE, IMPORT_UNPROTECTED
  */
-export async function importAll(sides: ClusterPair, isTrial: boolean): Promise<Report> {
+export async function importAll(sides: ClusterPair, { isTrial, allowUnprotected }: ImportOptions): Promise<Report> {
   const leftOut = new SkippedRecordList()
   const now = Date.now()
   const mayMiss = !(await canReadAll(sides.from))
   const steps: Step[] = []
-  for (const kind of [...(await sharedAccess(sides, leftOut)), nodes, queries]) {
+  const revealed: (readonly CopiedObject[])[] = []
+  const access = await sharedAccess(sides, leftOut)
+  for (const kind of [...access, nodes, queries]) {
     const wanted = await read('-from', kind, () => kind.read({ client: sides.from, leftOut, now }))
     const present = await read('here', kind, () =>
       kind.read({ client: sides.to, leftOut: new SkippedRecordList(), now }),
     )
     steps.push(compare(kind, wanted, present))
+    revealed.push(wanted.flatMap(item => kind.reveals?.(item) ?? []))
   }
   await reportMesh({ client: sides.from, leftOut, now })
   const faults: WriteFailure[] = []
-  if (!isTrial) for (const step of steps) await write(sides.to, step, faults)
+  const isOpen = allowUnprotected || (await hasNoAcls(sides.from))
+  const protection = isOpen ? undefined : await ImportProtection.open(sides, revealed.flat())
+  await protection?.beforeWrites(access.length > 0)
+  if (!isTrial)
+    for (const step of steps) {
+      await write(sides.to, step, faults)
+      if (step.kind === access.at(-1)) await protection?.afterAcls()
+    }
   const keys = await importKeys(sides, isTrial, leftOut, faults)
   const refused = new Set(faults.map(({ title, name }) => `${title}\n${name}`))
   const outcomes = [...steps.map(outcomeOf), keys].map(({ title, added, changed, same }) => {
@@ -71,12 +83,13 @@ export async function importAll(sides: ClusterPair, isTrial: boolean): Promise<R
   return { outcomes, leftOut, faults, mayMiss }
 }
 
+const hasNoAcls = async (client: Client): Promise<boolean> =>
+  (await client.request('GET', '/v1/acl/policies')).status === 401
+
 /** Returns the ACL kinds if both clusters have ACLs enabled. If only the source does, reports them as skipped. */
 async function sharedAccess({ from, to }: ClusterPair, leftOut: SkippedRecordList): Promise<readonly ImportKind[]> {
-  const isOff = async (client: Client): Promise<boolean> =>
-    (await client.request('GET', '/v1/acl/policies')).status === 401
-  if (await isOff(from)) return []
-  if (!(await isOff(to))) return accessKinds
+  if (await hasNoAcls(from)) return []
+  if (!(await hasNoAcls(to))) return accessKinds
   leftOut.add(
     'list of policies, roles, tokens and auth methods',
     'ACLs are disabled in the destination: set acl.enabled and import again',

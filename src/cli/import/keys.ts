@@ -1,5 +1,5 @@
 import { kvPairs, kvWrite, type KvPair } from '../kv/keys.js'
-import { unexpected, type Client } from '../api/client.js'
+import { unexpected, type Client, type Query } from '../api/client.js'
 
 /** The differences between two clusters for one group of keys. */
 export interface KeyDifference {
@@ -8,16 +8,21 @@ export interface KeyDifference {
   readonly same: number
 }
 
+/** @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
+export async function keyNames(client: Client, query: Query): Promise<readonly string[]> {
+  const response = await client.request('GET', '/v1/kv/', { keys: '', ...query })
+  // 404: there are no keys.
+  if (response.status === 404) return []
+  if (response.status !== 200) throw unexpected(response)
+  return JSON.parse(response.body) as readonly string[]
+}
+
 /**
  * Compares the KV stores of two clusters one top-level folder at a time, to limit memory use.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 export async function* compareKeys(from: Client, to: Client): AsyncGenerator<KeyDifference> {
-  const response = await from.request('GET', '/v1/kv/', { keys: '', separator: '/' })
-  // 404: there are no keys.
-  if (response.status === 404) return
-  if (response.status !== 200) throw unexpected(response)
-  const names = JSON.parse(response.body) as readonly string[]
+  const names = await keyNames(from, { separator: '/' })
   const folders = names.filter(name => name.endsWith('/'))
   for (const folder of folders)
     yield difference(await kvPairs(from, folder, { recurse: '' }), await kvPairs(to, folder, { recurse: '' }))

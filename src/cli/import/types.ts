@@ -1,5 +1,10 @@
 import type { Client } from '../api/client.js'
-import type { SkippedRecordList } from '../../backup/consul/index.js'
+import type { CopiedObject, SkippedRecordList } from '../../backup/consul/index.js'
+
+export interface ClusterPair {
+  readonly from: Client
+  readonly to: Client
+}
 
 /** An object in a form that can be written to another cluster. */
 export interface ImportItem {
@@ -24,6 +29,8 @@ export interface ImportKind {
   readonly title: string
   /** @throws MusterError CLI_ANSWER with the HTTP status */
   readonly read: (reading: ImportReadContext) => Promise<readonly ImportItem[]>
+  /** What a reader of the item gets to see, for comparing its protection. */
+  readonly reveals?: (item: ImportItem) => readonly CopiedObject[]
   /** Whether an object with another name already serves as the wanted one. */
   readonly isEquivalent?: (wanted: ImportItem, present: ImportItem) => boolean
   /**

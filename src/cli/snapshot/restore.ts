@@ -1,3 +1,4 @@
+import { flagIsSet } from '../../lib/process/flags.js'
 import { Client, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { Command } from '../command.js'
@@ -13,12 +14,21 @@ export const command: Command = {
     ['muster snapshot restore backup.snap', 'in this datacenter'],
     ['muster snapshot inspect consul.snap', 'preview what would be skipped in a Consul snapshot'],
   ],
-  flags: [...clientFlags, ...serverFlags],
+  flags: [
+    {
+      name: 'allow-unprotected',
+      type: 'bool',
+      help: 'restore a Consul snapshot with ACLs even if this cluster serves its data without a token',
+    },
+    ...clientFlags,
+    ...serverFlags,
+  ],
   async run(flags, io) {
     const file = fileArgument(flags, io)
     const bytes = await readFile(file)
     await readSnapshot(bytes)
-    const response = await (await Client.connect(flags, io)).request('PUT', '/v1/snapshot', {}, bytes)
+    const query = flagIsSet(flags, 'allow-unprotected') ? { 'allow-unprotected': '' } : {}
+    const response = await (await Client.connect(flags, io)).request('PUT', '/v1/snapshot', query, bytes)
     if (response.status !== 200) throw unexpected(response)
     io.out('Restored snapshot\n')
     const notes = response.headers['x-muster-warning']

@@ -27,6 +27,7 @@ export function resolveMirror(reader: SettingsReader, { server }: Pick<Settings,
     token: reader.text('mirror.token'),
     caFile: reader.text('mirror.ca_file'),
     kvPrefixes: reader.list('mirror.kv_prefixes'),
+    allowUnprotected: reader.flag('mirror.allow_unprotected'),
   }
 }
 

@@ -3,7 +3,13 @@ import { isSecondary } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { version } from '../../version.js'
 import { keepAccess, type Token } from '../../catalog/index.js'
-import { consulEntries, formatSkipped, SkippedRecordList, restoreNotes } from '../../backup/consul/index.js'
+import {
+  consulEntries,
+  exposedNames,
+  formatSkipped,
+  SkippedRecordList,
+  restoreNotes,
+} from '../../backup/consul/index.js'
 import { checkArchive, readArchive, writeArchive, type ConsulRecord } from '../../backup/snapshot/index.js'
 import { freshness } from '../parameters.js'
 import { aborted } from '../request/aborted.js'
@@ -32,6 +38,10 @@ export const snapshotRoutes = (deps: Deps): readonly Route[] => [
     },
     PUT: {
       summary: 'Restore the state from a snapshot',
+      parameters: {
+        'allow-unprotected':
+          'Restore a Consul snapshot with ACLs even if this cluster serves its data without a token.',
+      },
       body: 'The archive.',
       needs: { resource: 'acl', access: 'write' },
       shows: 'nothing secret',
@@ -122,8 +132,9 @@ class Restores {
   }
 
   /** Returns warnings for the operator. */
-  async #restore({ upload, callerNow }: ApiRequest): Promise<readonly string[]> {
+  async #restore({ upload, callerNow, query }: ApiRequest): Promise<readonly string[]> {
     const { agent, catalog, log, settings } = this.#deps
+    const allowUnprotected = query.flag('allow-unprotected', 'Invalid value for allow-unprotected: use true or false')
     const saved = await withUpload(settings().dataDir, upload(), async (pieces, file) => {
       await checkArchive(pieces, { limit: stateLimit })
       return readArchive(file(), { limit: stateLimit })
@@ -131,7 +142,9 @@ class Restores {
     // The upload may have taken minutes.
     await callerNow()
     const { entries, notes } =
-      saved.writer === 'muster' ? { entries: saved.records, notes: [] } : await this.#entriesOf(saved.records)
+      saved.writer === 'muster'
+        ? { entries: saved.records, notes: [] }
+        : await this.#entriesOf(saved.records, allowUnprotected)
     const tokens = [...catalog.tokens.all()]
     const revision = await catalog.restore(entries)
     if (!isSecondary(settings())) await catalog.execute(completeBuiltinPolicies)
@@ -145,17 +158,35 @@ class Restores {
       revision,
     })
     for (const note of notes) log.warn('warning about the restored Consul snapshot', { note })
-    return lost.length === 0 ? notes : [lostTokensNote(lost), ...notes]
+    const isUnenforced = !settings().acl.enabled && [...catalog.tokens.all()].length > 0
+    if (isUnenforced) log.warn(unenforcedNote)
+    return [...(isUnenforced ? [unenforcedNote] : []), ...(lost.length === 0 ? [] : [lostTokensNote(lost)]), ...notes]
   }
 
   /** A snapshot from a Consul without ACLs has no ACL data, so this datacenter's is retained. */
-  async #entriesOf(records: readonly ConsulRecord[]) {
+  async #entriesOf(records: readonly ConsulRecord[], allowUnprotected: boolean) {
     const { catalog, clock, settings } = this.#deps
-    const read = await consulEntries(records, { clock, datacenter: settings().datacenter })
+    const { datacenter, acl } = settings()
+    const read = await consulEntries(records, {
+      clock,
+      datacenter,
+      ...(acl.enabled && { defaultPolicy: acl.defaultPolicy }),
+    })
+    if (read.exposed.length > 0 && !allowUnprotected)
+      throw new MusterError(
+        'SNAPSHOT_UNPROTECTED',
+        `the snapshot is from a Consul with ACLs, but this cluster would serve ${exposedNames(read.exposed)} without a token; nothing was restored`,
+        {
+          status: 409,
+          hint: 'enable ACLs with default_policy "deny" first, or pass -allow-unprotected (?allow-unprotected in the API)',
+        },
+      )
     const entries = read.hasAccess ? read.entries : keepAccess(read.entries, (await catalog.save()).entries)
     return { entries, notes: restoreNotes(read) }
   }
 }
+
+const unenforcedNote = 'the snapshot has ACL tokens, but ACLs are disabled here: anyone can read and change its data'
 
 /** Agents may still use tokens that were created after the snapshot. */
 function lostTokensNote(lost: readonly Token[]): string {

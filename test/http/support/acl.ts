@@ -10,7 +10,7 @@ import { ask, Logins } from '../../../src/acl/auth/index.js'
 
 const nobody = { call: () => Promise.reject(new Error('there is no other agent')) }
 
-/** Access control over a catalog, where nothing is allowed that no rule allows. */
+/** Access control over a catalog, whose default policy is deny unless the settings enable ACLs with another. */
 export function aclFor(
   t: Test,
   catalog: Catalog,
@@ -21,7 +21,8 @@ export function aclFor(
     closing.abort()
   })
   const now = (): number => systemClock.now()
-  const rights = new TokenPermissions({ state: catalog, datacenter, defaultPolicy: 'deny', now })
+  const defaultPolicy = acl.enabled ? acl.defaultPolicy : 'deny'
+  const rights = new TokenPermissions({ state: catalog, datacenter, defaultPolicy, now })
   const refusals = new DenialTracker(now, () => undefined)
   return {
     acl: {

@@ -169,6 +169,6 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
     quotaBytes: 4 * 1024 ** 3,
   },
   sources: { docker: { enabled: false, host: '', registerAll: false, internal: false, tags: [], token: '' } },
-  mirror: { address: '', token: '', caFile: '', kvPrefixes: [''] },
+  mirror: { address: '', token: '', caFile: '', kvPrefixes: [''], allowUnprotected: false },
   ...parts,
 })

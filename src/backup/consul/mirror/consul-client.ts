@@ -29,11 +29,25 @@ const responseTimeoutMs = 60_000
 const maxBytes = 400 * 1024 * 1024
 
 interface ConsulRequest {
-  readonly method: 'GET' | 'PUT'
+  readonly method: 'GET' | 'POST' | 'PUT'
   readonly path: string
   readonly body?: string
   readonly timeoutMs: number
 }
+
+export const nodesPath = '/v1/internal/ui/nodes'
+
+export const keysPath = (prefix: string): string => `/v1/kv/${prefix.split('/').map(encodeURIComponent).join('/')}`
+
+/** Every Consul cluster has at least its server nodes, so the token cannot read them. */
+export const noNodesError = ({ address }: ConsulApi): MusterError =>
+  new MusterError('MIRROR_REFUSED', `${address} shows no nodes`, {
+    hint: 'set mirror.token to a token from that Consul cluster that can read nodes and services',
+  })
+
+/** @throws MusterError MIRROR_UNREACHABLE */
+export const postWithoutToken = (api: ConsulApi, path: string, body: string, closing: AbortSignal) =>
+  send({ ...api, token: '' }, { method: 'POST', path, body, timeoutMs: responseTimeoutMs }, closing)
 
 /**
  * Runs a blocking query that returns once there is data newer than `index`.

@@ -16,13 +16,12 @@ import {
 } from '../../../catalog/index.js'
 import { parseExactly, readUint64 } from '../../../lib/data/big-numbers.js'
 import type { Clock } from '../../../lib/async/clock.js'
-import { MusterError } from '../../../lib/errors.js'
 import { text, stringMap } from '../../../lib/data/field-values.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import { pause } from '../../../lib/async/pause.js'
 import { objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { retryDelay } from '../../../lib/async/retry-delay.js'
-import { queryConsul, findMissingObjects, type ConsulApi } from './consul-client.js'
+import { queryConsul, findMissingObjects, keysPath, nodesPath, noNodesError, type ConsulApi } from './consul-client.js'
 import { checkOf, serviceOf } from '../consul-objects.js'
 import { localityFromJson } from '../../../catalog/model/locality.js'
 
@@ -163,12 +162,12 @@ export async function mirrorConsul(deps: MirrorDeps, closed: AbortSignal): Promi
   )
   if (locked.length > 0) onLocked(locked)
   await Promise.all([
-    replicate(deps, 'nodes', '/v1/internal/ui/nodes', body => copyNodes(deps, closed, body), closed),
+    replicate(deps, 'nodes', nodesPath, body => copyNodes(deps, closed, body), closed),
     ...prefixes.map(prefix =>
       replicate(
         deps,
         `keys below ${JSON.stringify(prefix)}`,
-        `/v1/kv/${prefix.split('/').map(encodeURIComponent).join('/')}?recurse`,
+        `${keysPath(prefix)}?recurse`,
         body => copyKeys(deps, prefix, closed, body),
         closed,
       ),
@@ -233,11 +232,7 @@ async function replicate(
 
 async function copyNodes({ catalog, source }: MirrorDeps, closed: AbortSignal, body = '[]'): Promise<RoundResult> {
   const shown = JSON.parse(body) as readonly Fields[]
-  // Every Consul cluster has at least its server nodes.
-  if (shown.length === 0)
-    throw new MusterError('MIRROR_REFUSED', `${source.address} shows no nodes`, {
-      hint: 'set mirror.token to a token from that Consul cluster that can read nodes and services',
-    })
+  if (shown.length === 0) throw noNodesError(source)
   const hidden: Unlisted[] = []
   let left = 0
   for (const node of shown) {
