@@ -7,12 +7,15 @@ import type { Settings } from '../config/index.js'
 import { endMirroring, mirrorConsul, type ConsulApi } from '../backup/consul/index.js'
 import { DeduplicatingLog, type Logger } from '../lib/telemetry/index.js'
 import { readTlsFiles } from '../lib/tls/index.js'
-import type { MirrorProtection } from './mirror-protection.js'
+import { MirrorProtection, type MirrorProtectionDeps } from './mirror-protection.js'
+import { MirrorFailures } from './problems/mirror-problems.js'
+import type { ProblemList } from './problems/problem-list.js'
 
 interface MirroringDeps {
   readonly settings: Settings
   readonly catalog: Catalog
   readonly protection: MirrorProtection
+  readonly failures: MirrorFailures
   readonly clock: Clock
   readonly log: Logger
 }
@@ -24,12 +27,28 @@ const checkPauseFactor = 50
 /** Maximum number of keys, nodes or services listed in a log line. */
 const maxNamed = 5
 
-/** Leader task that mirrors the configured Consul cluster. If none is configured, it ends any previous mirroring. */
-export const startMirroring = (deps: MirroringDeps): { close(): void } =>
+/** Returns the leader task of the mirror, and adds its problems to the list. */
+export function mirrorTask(
+  deps: MirrorProtectionDeps & { readonly problems: Pick<ProblemList, 'add'> },
+): () => { close(): void } {
+  const [protection, failures] = [new MirrorProtection(deps), new MirrorFailures(deps.settings.mirror.address)]
+  deps.problems.add(() => {
+    const { state, address: subject = '', cause = '', remedy = '' } = protection.condition ?? {}
+    return [
+      ...(state === undefined ? [] : [{ code: `mirror-${state}` as const, subject, cause, remedy }]),
+      ...failures.problems(),
+    ]
+  })
+  return () => startMirroring({ ...deps, protection, failures })
+}
+
+/** Mirrors the configured Consul cluster. If none is configured, it ends any previous mirroring. */
+const startMirroring = (deps: MirroringDeps): { close(): void } =>
   untilClosed(async closed => {
-    const { catalog, clock, log, settings, protection } = deps
+    const { catalog, clock, log, settings, protection, failures } = deps
     closed.addEventListener('abort', () => {
       protection.clear()
+      failures.clear()
     })
     const repeats = new DeduplicatingLog(log, clock)
     while (!closed.aborted) {
@@ -41,7 +60,7 @@ export const startMirroring = (deps: MirroringDeps): { close(): void } =>
         await mirrorIfProtected(deps, closed)
       } catch (error) {
         if (closed.aborted) return
-        logMirrorError(repeats, 'catalog', error)
+        reportError(failures, repeats, 'catalog', error)
       }
       await pause(clock, retryAfter, closed)
     }
@@ -51,7 +70,9 @@ async function mirrorIfProtected(deps: MirroringDeps, closed: AbortSignal): Prom
   const { address, token, caFile } = deps.settings.mirror
   const caCert = readTlsFiles({ caFile, caPath: '', certFile: '', keyFile: '' }).ca?.join('') ?? ''
   const source = { address, token, caCert }
-  if (!(await deps.protection.check(source, false, closed))) return
+  const mayCopy = await deps.protection.check(source, false, closed)
+  deps.failures.clear()
+  if (!mayCopy) return
   const monitor = monitorProtection(deps, source)
   closed.addEventListener('abort', monitor.close)
   try {
@@ -64,7 +85,7 @@ async function mirrorIfProtected(deps: MirroringDeps, closed: AbortSignal): Prom
 
 /** Repeats the check while the mirror runs, because the ACLs of either cluster may change. */
 const monitorProtection = (
-  { protection, clock, log }: MirroringDeps,
+  { protection, failures, clock, log }: MirroringDeps,
   source: ConsulApi,
 ): { readonly close: () => void } =>
   untilClosed(async closed => {
@@ -75,16 +96,17 @@ const monitorProtection = (
       let rest = retryAfter
       try {
         await protection.check(source, true, closed)
+        failures.succeeded('ACL check')
         rest = Math.max(rest, checkPauseFactor * (clock.monotonic() - startedAt))
       } catch (error) {
-        if (!closed.aborted) logMirrorError(repeats, 'ACL check', error)
+        if (!closed.aborted) reportError(failures, repeats, 'ACL check', error)
       }
       await pause(clock, rest, closed)
     }
   })
 
 function mirror(
-  { settings, catalog, clock, log }: MirroringDeps,
+  { settings, catalog, failures, clock, log }: MirroringDeps,
   source: ConsulApi,
   closed: AbortSignal,
 ): Promise<void> {
@@ -103,12 +125,14 @@ function mirror(
       clock,
       onCopied: (part, { objects, left }) => {
         repeatsOf(part).over()
+        failures.succeeded(part)
         log.info('mirrored data from Consul', { address, part, objects, ownHere: left })
       },
       onFault: (part, error) => {
-        logMirrorError(repeatsOf(part), part, error)
+        reportError(failures, repeatsOf(part), part, error)
       },
       onHidden: (part, names) => {
+        failures.hidden(part, names.length)
         const told = repeatsOf(`hidden ${part}`)
         if (names.length === 0) told.over()
         else
@@ -135,7 +159,8 @@ function mirror(
   )
 }
 
-function logMirrorError(repeats: DeduplicatingLog, part: string, error: unknown): void {
+function reportError(failures: MirrorFailures, repeats: DeduplicatingLog, part: string, error: unknown): void {
+  failures.failed(part, error)
   const reason = errorMessage(error)
   repeats.tell('warn', 'failed to mirror Consul; retrying', reason, {
     part,

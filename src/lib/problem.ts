@@ -22,6 +22,10 @@ export const problemSeverities = {
   'etcd-full': 'error',
   'acl-unapplied': 'warning',
   'acl-replication-failing': 'error',
+  'mirror-failing': 'error',
+  'mirror-incomplete': 'warning',
+  'mirror-refused': 'error',
+  'mirror-unprotected': 'error',
 } as const
 
 export type ProblemCode = keyof typeof problemSeverities

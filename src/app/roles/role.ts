@@ -23,7 +23,6 @@ import type { Identities } from '../cluster/identity.js'
 import type { DeclaredAccessFiles } from '../acl/declared-access.js'
 import type { ProblemList } from '../problems/problem-list.js'
 import type { RateLimitedViews } from '../cluster/rate-limited-views.js'
-import type { MirrorCondition } from '../mirror-protection.js'
 
 export interface RoleDeps {
   readonly settings: Settings
@@ -58,8 +57,6 @@ export interface Role {
   readonly forward: Forwarding
   readonly places?: ServerCoordinates
   readonly others?: RemoteDatacenters
-  /** The status of the Consul mirror. Absent on a client agent. */
-  readonly mirror?: { readonly condition: MirrorCondition | undefined }
   /** Operates on the keyrings of all agents. Absent if traffic is plaintext or the request is forwarded. */
   readonly keyrings?: KeyringOperator
   /** Source of user events; defaults to the catalog. */

@@ -31,8 +31,7 @@ import { DnsPermissions, queryResultFilter } from '../../dns/index.js'
 import { registerCertificateHandler } from '../../cluster/rpc/index.js'
 import { startAclReplication } from '../acl/acl-replication.js'
 import { initializeServerAcls, startAclLeaderTask } from '../acl/acl-leader-task.js'
-import { startMirroring } from '../mirror-consul.js'
-import { MirrorProtection } from '../mirror-protection.js'
+import { mirrorTask } from '../mirror-consul.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
 import { openProbeKey } from '../cluster/probe-key.js'
@@ -65,7 +64,7 @@ export function serverRole(deps: RoleDeps, kind: ServerKind): Role {
   const wan: Wan = openWan(deps, catalog, () => membership)
   const rights = tokenPermissionsOf(deps, catalog)
   const callers = rights && serverPermissionsOf(deps, kind, rights, wan)
-  const mirror = new MirrorProtection({ ...deps, catalog, callers, log: deps.log.child('mirror') })
+  const mirror = mirrorTask({ ...deps, catalog, callers, log: deps.log.child('mirror') })
   const membership = openClusterMembership(deps, kind, wan, mirror)
   const batch = openCoordinateBatch(deps, catalog)
   const coordinates = openCoordinates(deps, membership, update => {
@@ -96,7 +95,6 @@ export function serverRole(deps: RoleDeps, kind: ServerKind): Role {
       ofDatacenters: () => wan.coordinates(),
     },
     others: wan.remote,
-    mirror,
     ...keyringsOf(deps, membership, wan),
     ...(rights && { rights }),
     ...(callers && { callers }),
@@ -200,7 +198,7 @@ function openClusterMembership(
   deps: RoleDeps,
   kind: ServerKind,
   wan: Wan,
-  protection: MirrorProtection,
+  mirror: () => { close(): void },
 ): ClusterMembership {
   const { settings, nodeId, calls, tokens, clock, random, log, opened } = deps
   const membership = new ClusterMembership({
@@ -231,7 +229,7 @@ function openClusterMembership(
           log: log.child('acl'),
         }),
       () => startAclReplication({ settings, catalog: kind.catalog, wan, tokens, clock, log: log.child('acl') }),
-      () => startMirroring({ settings, catalog: kind.catalog, protection, clock, log: log.child('mirror') }),
+      mirror,
       ...(kind.leaderTasks ?? []),
     ],
   })

@@ -102,7 +102,8 @@ void t.test('the log and the list say why an external etcd cannot be used, and t
   await once(etcd, 'listening')
   const endpoint = `https://127.0.0.1:${(etcd.address() as AddressInfo).port}`
   const { ca } = writePem(temporaryDirectory(t), { ca: testAuthority().ca })
-  const agent = await startAgent(t, { conf: { 'a.json': { store: { etcd: { endpoints: [endpoint], ca_file: ca } } } } })
+  const conf = { 'a.json': { store: { etcd: { endpoints: [endpoint], ca_file: ca } } } }
+  const agent = await startAgent(t, { conf, flags: freePorts })
   const find = (code: string) => until(code, async () => (await problemsOf(agent)).find(({ Code }) => Code === code))
   t.match(await find('etcd-unreachable'), { Subject: endpoint, Cause: /certificate/, Remedy: /ca_file/ })
   t.match(await find('certificate-expiring'), { Subject: ca, Cause: /the CA "CN=Test CA" in \S+ expires at/ })
@@ -112,4 +113,9 @@ void t.test('the log and the list say why an external etcd cannot be used, and t
 void t.test('a client agent reports that it has no server', async t => {
   const agent = await startAgent(t, { flags: [...freePorts, '-retry-join=127.0.0.1:1'] })
   t.match(await until('it is listed', async () => (await problemsOf(agent))[0]), { Code: 'no-servers', Subject: 'dc1' })
+})
+
+void t.test('a mirror reports that its source is unreachable', async t => {
+  const agent = await startAgent(t, { dev: true, conf: { 'a.json': { mirror: { address: 'http://127.0.0.1:1' } } } })
+  t.match(await untilCodes(agent, 'mirror-failing'), [{ Subject: 'http://127.0.0.1:1', Cause: /ECONNREFUSED/ }])
 })

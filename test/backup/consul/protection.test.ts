@@ -2,8 +2,9 @@ import fs from 'node:fs'
 import t, { type Test } from 'tap'
 import { anonymousAccessor } from '../../../src/acl/model/access.js'
 import { initializeAcls, TokenPermissions } from '../../../src/acl/store/index.js'
-import { startMirroring } from '../../../src/app/mirror-consul.js'
-import { MirrorProtection } from '../../../src/app/mirror-protection.js'
+import { unrestrictedCaller } from '../../../src/acl/policy/index.js'
+import { mirrorTask } from '../../../src/app/mirror-consul.js'
+import { ProblemList } from '../../../src/app/problems/problem-list.js'
 import type { Settings } from '../../../src/config/index.js'
 import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
 import { master, serveAcl, type ServedAcl } from '../../http/acl/served.js'
@@ -11,6 +12,7 @@ import { serve, type Served } from '../../http/support/serve.js'
 import { settingsWith } from '../../http/support/settings.js'
 import { commandLine } from '../../support/command-line.js'
 import { RecordingLog } from '../../support/recording-log.js'
+import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { until } from '../../support/until.js'
 
 const readAll = (...kinds: readonly string[]): string =>
@@ -54,8 +56,9 @@ function mirror(t: Test, source: Served, target: Served, more: Partial<Settings[
     ? new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy, now: Date.now })
     : undefined
   const deps = { settings, catalog, clock: fastClock, log: new RecordingLog() }
-  const protection = new MirrorProtection({ ...deps, callers, tokens: { default: defaultToken } })
-  const task = startMirroring({ ...deps, protection })
+  const problems = new ProblemList(new RecordingMetrics())
+  const task = mirrorTask({ ...deps, callers, problems, tokens: { default: defaultToken } })()
+  const problem = () => problems.of(unrestrictedCaller).find(({ code }) => /refused|unprotected/.test(code))
   const stop = (): void => {
     task.close()
   }
@@ -63,8 +66,8 @@ function mirror(t: Test, source: Served, target: Served, more: Partial<Settings[
   const copied = (key = 'db/password'): Promise<unknown> =>
     until(`${key} is copied`, () => catalog.kv.get(key) !== undefined && catalog.nodes.find('ext') !== undefined)
   const reports = (state: string | undefined): Promise<unknown> =>
-    until(`the state is ${state}`, () => protection.condition?.state === state)
-  return { protection, log: deps.log, stop, copied, reports }
+    until(`the state is ${state}`, () => problem()?.code.replace('mirror-', '') === state)
+  return { problem, log: deps.log, stop, copied, reports }
 }
 
 const openDestinations: Readonly<Record<string, (t: Test) => Promise<Served>>> = {
@@ -86,13 +89,13 @@ for (const [why, open] of Object.entries(openDestinations))
     const [source, mirrored, imported] = await Promise.all([filled(cluster(t)), open(t), open(t)])
     const refused = mirror(t, source, mirrored)
     await refused.reports('refused')
-    t.match(refused.protection.condition, { cause: /requires a token to read/, remedy: /mirror.allow_unprotected/ })
-    t.notMatch(JSON.stringify(refused.protection.condition), /db\/password/)
+    t.match(refused.problem(), { cause: /requires a token to read/, remedy: /mirror.allow_unprotected/ })
+    t.notMatch(JSON.stringify(refused.problem()), /db\/password/)
     t.match(JSON.stringify(refused.log.lines), /not mirroring Consul/)
     t.notMatch(JSON.stringify(refused.log.lines), master)
     t.strictSame([isEmpty(mirrored), mirrored.catalog.mirror.get()], [true, undefined])
     refused.stop()
-    t.equal(refused.protection.condition, undefined, 'a previous leader reports nothing')
+    t.equal(refused.problem(), undefined, 'a previous leader reports nothing')
     await mirror(t, source, mirrored, { allowUnprotected: true }).copied()
 
     for (const flags of [[], ['-plan']])
@@ -118,9 +121,9 @@ for (const [why, open] of Object.entries(equalPairs))
     const [source, target] = await Promise.all([filled(starting), opening])
     t.match(await importInto(target, source), { code: 0, out: /keys: 1 added/ })
     await source.ok('PUT', '/v1/kv/next', 'x')
-    const { copied, protection } = mirror(t, source, target)
+    const { copied, problem } = mirror(t, source, target)
     await copied('next')
-    t.equal(protection.condition, undefined)
+    t.equal(problem(), undefined)
   })
 
 t.test('an import considers the anonymous token that it replaces', async t => {
@@ -135,14 +138,14 @@ t.test('an import considers the anonymous token that it replaces', async t => {
 
 t.test('a mirror waits until ACLs are bootstrapped, and considers the default token', async t => {
   const [source, target] = await Promise.all([filled(cluster(t)), serveAcl(t, denyByDefault, false)])
-  const { reports, copied, protection, stop } = mirror(t, source, target)
+  const { reports, copied, problem, stop } = mirror(t, source, target)
   await reports('refused')
-  t.match(protection.condition?.cause, /anyone can still bootstrap/)
+  t.match(problem()?.cause, /anyone can still bootstrap/)
   await target.catalog.execute(
     initializeAcls({ now: Date.now(), initial: { accessor: master.replace('5', '6'), secret: master } }),
   )
   await copied()
-  t.equal(protection.condition, undefined)
+  t.equal(problem(), undefined)
   stop()
   await mirror(t, source, await cluster(t), {}, master).reports('refused')
 })
@@ -156,7 +159,7 @@ t.test('a mirror that has run continues and reports the problem', async t => {
   await source.ok('PUT', '/v1/kv/db/next', 'x')
   const upgraded = mirror(t, source, target, { kvPrefixes })
   await upgraded.copied('db/next')
-  t.equal(upgraded.protection.condition?.state, 'unprotected')
+  t.equal(upgraded.problem()?.code, 'mirror-unprotected')
   t.match(JSON.stringify(upgraded.log.lines), /serves protected data from Consul/)
   upgraded.stop()
   await mirror(t, source, target).reports('refused')
