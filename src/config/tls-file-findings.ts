@@ -1,10 +1,8 @@
 import { errorCode, MusterError } from '../lib/errors.js'
-import type { TlsFiles } from '../lib/net/certificates/tls-settings.js'
+import { noTlsFiles, type TlsSettings } from '../lib/net/certificates/tls-settings.js'
 import { tlsFileErrorCodes, readTlsFiles } from '../lib/tls/index.js'
 import type { Settings } from './settings.js'
 import type { Diagnostic, Origin } from './types.js'
-
-const noFiles: TlsFiles = { caFile: '', caPath: '', certFile: '', keyFile: '' }
 
 /**
  * Loads the TLS files that the settings name, as the start does. Unusable content is an error. A file that is absent or
@@ -15,17 +13,18 @@ export function tlsFileFindings(
   origin: (key: string) => Origin | undefined,
   reported: readonly Diagnostic[],
 ): readonly Diagnostic[] {
-  const uses: readonly (readonly [prefixes: readonly string[], files: Partial<TlsFiles>])[] = [
+  const uses: readonly (readonly [prefixes: readonly string[], files: Partial<TlsSettings>])[] = [
     [['tls.https.', 'tls.defaults.', ''], tls.https],
     [['tls.internal_rpc.', 'tls.defaults.', ''], tls.internalRpc],
     [['store.etcd.'], etcd.endpoints.length > 0 ? etcd : {}],
     [['mirror.'], server && mirror.address !== '' ? mirror : {}],
   ]
-  const findings = uses.flatMap(([prefixes, { caFile = '', caPath = '', certFile = '', keyFile = '' }]) =>
+  const findings = uses.flatMap(([prefixes, settings]) =>
+    // The CAs and the certificate are loaded separately, so that both can be reported.
     [
-      { caFile, caPath },
-      { certFile, keyFile },
-    ].flatMap(files => load({ ...noFiles, ...files }, prefixes, origin)),
+      { certFile: '', keyFile: '' },
+      { caFile: '', caPath: '' },
+    ].flatMap(without => load({ ...noTlsFiles, ...settings, ...without }, prefixes, origin)),
   )
   return [...new Map(findings.map(finding => [`${finding.key} ${finding.message}`, finding])).values()].filter(
     ({ code, key }) => !reported.some(one => one.code === code && one.key === key),
@@ -33,7 +32,7 @@ export function tlsFileFindings(
 }
 
 function load(
-  files: TlsFiles,
+  files: TlsSettings,
   prefixes: readonly string[],
   origin: (key: string) => Origin | undefined,
 ): readonly Diagnostic[] {

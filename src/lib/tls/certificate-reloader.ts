@@ -1,15 +1,10 @@
 import { X509Certificate } from 'node:crypto'
 import { statSync } from 'node:fs'
-import {
-  createSecureContext,
-  DEFAULT_CIPHERS,
-  type SecureContext,
-  type SecureContextOptions,
-  type TlsOptions,
-} from 'node:tls'
+import { createSecureContext, type SecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
 import { isDeepStrictEqual } from 'node:util'
 import { MusterError } from '../errors.js'
-import { tlsVersions, type ListenerTls, type TlsFiles, type TlsSettings } from '../net/certificates/tls-settings.js'
+import type { ListenerTls, TlsFiles, TlsSettings } from '../net/certificates/tls-settings.js'
+import { protocolOptions } from './protocol-options.js'
 import { filesBelow, readTlsFiles } from './read-files.js'
 import { systemCas } from './system-cas.js'
 
@@ -99,21 +94,11 @@ function optionsOf(settings: CertificateSettings): HandshakeOptions {
   return {
     ...(ca !== undefined && { ca: [...ca] }),
     ...pair,
-    minVersion: settings.tlsMinVersion,
-    ciphers: ciphersOf(settings),
+    ...protocolOptions(settings),
     honorCipherOrder: true,
     requestCert: settings.verifyIncoming === true,
     rejectUnauthorized: settings.verifyIncoming === true,
   }
-}
-
-/** Node.js offers TLS 1.3 only if its suites are listed with the others. */
-const tls13Suites = ['TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256', 'TLS_AES_128_GCM_SHA256']
-
-function ciphersOf({ tlsMinVersion, tlsCipherSuites }: TlsSettings): string {
-  const suites = tlsCipherSuites.length === 0 ? DEFAULT_CIPHERS : [...tls13Suites, ...tlsCipherSuites].join(':')
-  // Versions below 1.2 sign with SHA-1, which OpenSSL rejects at its default security level.
-  return tlsMinVersion === tlsVersions.tls10 || tlsMinVersion === tlsVersions.tls11 ? `${suites}:@SECLEVEL=0` : suites
 }
 
 /** Returns a string that changes whenever one of the files does. */

@@ -1,10 +1,12 @@
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { createSecureContext } from 'node:tls'
 import { tryDecodeText } from '../text/decode-text.js'
 import { MusterError, errorCode, errorMessage } from '../errors.js'
 import { certificateChain, trustAnchors } from '../text/pem-certificates.js'
 import type { TlsFiles } from '../net/certificates/tls-settings.js'
+import { protocolOptions, type ProtocolSettings } from './protocol-options.js'
 
 /** The trusted CAs and the own certificate and key, in PEM; undefined if not configured. */
 export interface KeyMaterial {
@@ -31,13 +33,15 @@ const errorFactory =
     new MusterError(code, `${before}: ${reason}`, options)
 
 /**
- * Reads the configured files. As in Consul, a certificate or key without the other is ignored.
+ * Reads the configured files and checks that OpenSSL accepts them. As in Consul, a certificate or key without the other
+ * is ignored.
  * @throws MusterError with a code from {@link tlsFileErrorCodes}
  */
-export function readTlsFiles({ caFile, caPath, certFile, keyFile }: TlsFiles): KeyMaterial {
+export function readTlsFiles(settings: TlsFiles & ProtocolSettings): KeyMaterial {
+  const { caFile, caPath, certFile, keyFile } = settings
   return {
     ca: caFile !== '' ? [readCaFile(caFile, 'TLS_CA_FILE')] : caPath !== '' ? readFolder(caPath) : undefined,
-    pair: certFile !== '' && keyFile !== '' ? readPair(certFile, keyFile) : undefined,
+    pair: certFile !== '' && keyFile !== '' ? readPair(certFile, keyFile, settings) : undefined,
   }
 }
 
@@ -77,7 +81,7 @@ function readCaFile(file: string, code: FileErrorCode): string {
   }
 }
 
-function readPair(certFile: string, keyFile: string): { cert: string; key: string } {
+function readPair(certFile: string, keyFile: string, protocol: ProtocolSettings): { cert: string; key: string } {
   const failed = 'Failed to load cert/key pair'
   const [ofCert, ofKey] = [errorFactory('TLS_CERT_FILE', failed), errorFactory('TLS_KEY_FILE', failed)]
   const cert = readChain(certFile, ofCert)
@@ -85,6 +89,14 @@ function readPair(certFile: string, keyFile: string): { cert: string; key: strin
   if (!new X509Certificate(cert).checkPrivateKey(privateKey(key, keyFile, ofKey))) {
     throw ofKey('tls: private key does not match public key', {
       hint: `the file ${keyFile} is not the key of the first certificate in ${certFile}`,
+    })
+  }
+  try {
+    createSecureContext({ cert, key, ...protocolOptions(protocol) })
+  } catch (cause) {
+    throw ofCert(`OpenSSL rejects the certificate in ${certFile}: ${errorMessage(cause)}`, {
+      cause,
+      hint: 'every certificate in the file needs a P-256 key or an RSA key of at least 2048 bits, and a SHA-256 signature or better',
     })
   }
   return { cert, key }
