@@ -1,5 +1,5 @@
 import { createServer, isIPv6, type AddressInfo, type Server, type Socket } from 'node:net'
-import { errorMessage } from '../lib/errors.js'
+import { containExceptions } from '../lib/net/contain-exceptions.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import type { Responder } from './responder.js'
 
@@ -61,8 +61,8 @@ export class TcpListener {
       server.once('error', reject)
       server.listen({ port, host: address, ipv6Only: isIPv6(address), exclusive: true }, () => {
         server.removeListener('error', reject)
-        server.on('error', error => {
-          log.warn('DNS socket error', { address, port, reason: errorMessage(error) })
+        containExceptions(server, reason => {
+          log.warn('DNS socket error', { address, port, reason })
         })
         resolve(new TcpListener(server, sockets, address, (server.address() as AddressInfo).port))
       })

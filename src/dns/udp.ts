@@ -1,6 +1,7 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv6 } from 'node:net'
 import { errorMessage } from '../lib/errors.js'
+import { containExceptions } from '../lib/net/contain-exceptions.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import type { Responder } from './responder.js'
 
@@ -34,8 +35,8 @@ export class UdpListener {
       socket.once('error', reject)
       socket.bind({ port, address, exclusive: true }, () => {
         socket.removeListener('error', reject)
-        socket.on('error', error => {
-          log.warn('DNS socket error', { address, port, reason: errorMessage(error) })
+        containExceptions(socket, reason => {
+          log.warn('DNS socket error', { address, port, reason })
         })
         growReceiveBuffer(socket, log)
         serve(socket, responder)

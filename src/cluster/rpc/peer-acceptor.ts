@@ -15,6 +15,8 @@ export interface PeerAcceptorDeps {
   readonly admit: (socket: Socket) => void
   /** Called for each connection that fails authentication. */
   readonly refused: (reason: MusterError, caller: string) => void
+  /** Called with an exception that a listener of a TLS connection threw. */
+  readonly threw: (error: string) => void
   readonly clock: Clock
 }
 
@@ -54,6 +56,7 @@ export class PeerAcceptor {
         },
       },
       handshakeMs,
+      threw: deps.threw,
       enter: socket => {
         this.#acceptTls(socket)
       },

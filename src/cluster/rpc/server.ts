@@ -6,6 +6,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
 import { End } from '../../lib/async/end-signal.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import { containExceptions } from '../../lib/net/contain-exceptions.js'
 import { networks } from '../../lib/net/networks.js'
 import { pause } from '../../lib/async/pause.js'
 import { DeduplicatingLog, type Logger, type Metrics } from '../../lib/telemetry/index.js'
@@ -205,6 +206,7 @@ class ClusterPort implements RpcServer {
         this.#receive(which, request, response)
       },
     )
+    containExceptions(server, this.#logException)
     const { admit } = new ConnectionLimit(networks(allowed), () => this.#perClient)
     const entrance = this.#createAcceptor(server, which, admit)
     if (entrance === undefined) server.on('connection', admit)
@@ -221,10 +223,8 @@ class ClusterPort implements RpcServer {
         resolve()
       })
     })
-    this.#options.log.info(which === 'lan' ? 'listening for cluster RPCs' : 'listening for WAN RPCs', {
-      address: bind,
-      port: portOf(server),
-    })
+    const message = which === 'lan' ? 'listening for cluster RPCs' : 'listening for WAN RPCs'
+    this.#options.log.info(message, { address: bind, port: portOf(server) })
     return { server, entrance }
   }
 
@@ -237,10 +237,15 @@ class ClusterPort implements RpcServer {
       // Only servers communicate across datacenters.
       trusted: which === 'wan' ? 'remote-servers' : 'agents',
       admit,
+      threw: this.#logException,
       refused: (reason, caller) => {
         this.#logRejection(which, reason, caller)
       },
     })
+  }
+
+  readonly #logException = (error: string): void => {
+    this.#refusals.tell('error', 'failed to serve a cluster connection', error, { error })
   }
 
   #logRejection(which: RpcPort, { code, message, hint }: MusterError, caller: string): void {

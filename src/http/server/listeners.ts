@@ -4,6 +4,7 @@ import type { RequestListener, Server } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import { containExceptions } from '../../lib/net/contain-exceptions.js'
 import { listenErrorHint } from '../../lib/net/listen-hint.js'
 import type { Settings } from '../../config/index.js'
 import { TlsAcceptor, type CertificateReloader } from '../../lib/tls/index.js'
@@ -29,6 +30,8 @@ export interface ListenerHandlers {
   /** Responds to a plaintext connection that was not admitted. */
   readonly refuse: (socket: Socket) => void
   readonly handshakeFailed: (reason: string, client: string) => void
+  /** Called with an exception that a listener threw. */
+  readonly failed: (error: string) => void
 }
 
 export interface Listener {
@@ -60,6 +63,7 @@ export async function openListeners(
       if (ports[scheme] < 0) continue
       for (const address of addresses[scheme]) {
         const server = createApiServer(settings, handlers.request)
+        containExceptions(server, handlers.failed)
         const acceptor = scheme === 'http' ? undefined : attachTlsAcceptor(server, settings, handlers, certificates)
         if (acceptor === undefined) server.on('connection', admitPlaintext(handlers))
         open.push({ server, acceptor, address: await listen(server, scheme, address, settings) })
@@ -102,7 +106,7 @@ const admitPlaintext =
 function attachTlsAcceptor(
   server: Server,
   settings: Settings,
-  { admit, handshakeFailed }: ListenerHandlers,
+  { admit, handshakeFailed, failed }: ListenerHandlers,
   certificates: CertificateReloader,
 ): TlsAcceptor {
   // Give the server's own listener, which parses requests, the TLS sockets instead of the raw ones.
@@ -116,6 +120,7 @@ function attachTlsAcceptor(
     },
     clearText: rejectPlaintext,
     failed: handshakeFailed,
+    threw: failed,
   })
   server.on('connection', (socket: Socket) => {
     if (admit(socket)) acceptor.take(socket)

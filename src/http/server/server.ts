@@ -231,6 +231,9 @@ class AgentHttpServer implements HttpServer {
       refuse: socket => {
         this.#connections.refuse(socket)
       },
+      failed: error => {
+        refusals.tell('error', 'failed to serve an HTTP connection', error, { error })
+      },
       handshakeFailed: (reason, client) => {
         failed.add()
         const fault = clientCertificateError(reason)

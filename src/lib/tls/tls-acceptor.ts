@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
+import { containExceptions } from '../net/contain-exceptions.js'
 import type { HandshakeOptions, CertificateReloader } from './certificate-reloader.js'
 
 export interface TlsAcceptorDeps {
@@ -12,6 +13,8 @@ export interface TlsAcceptorDeps {
   readonly clearText: (socket: Socket, first: Buffer) => void
   /** Called for failed handshakes. `reason` is the code or message from OpenSSL or Node. */
   readonly failed: (reason: string, client: string) => void
+  /** Called with an exception that a listener of a TLS connection threw. */
+  readonly threw: (error: string) => void
 }
 
 /** The handshake record type, which is the first byte of every TLS connection. */
@@ -81,6 +84,7 @@ export class TlsAcceptor {
       },
       this.#deps.enter,
     )
+    containExceptions(tls, this.#deps.threw)
     tls.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) => {
       // For a rejected client certificate, the error reports only that the connection closed.
       const reason = socket.authorizationError?.toString() ?? error.code ?? error.message

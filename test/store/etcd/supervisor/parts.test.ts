@@ -318,7 +318,7 @@ void t.test(
       member.close()
     })
     const { port } = member.address() as { port: number }
-    const proxy = await PeerProxy.open(0)
+    const proxy = await PeerProxy.open(0, new RecordingLog())
     t.teardown(() => {
       proxy.close()
     })

@@ -1,7 +1,9 @@
 import http from 'node:http'
 import net, { type AddressInfo } from 'node:net'
 import { pipeline, type Duplex } from 'node:stream'
+import { containExceptions } from '../../../../lib/net/contain-exceptions.js'
 import { parseHostPort } from '../../../../lib/net/host-port.js'
+import type { Logger } from '../../../../lib/telemetry/index.js'
 
 const dialTimeoutMs = 5000
 
@@ -33,8 +35,11 @@ export class PeerProxy {
   }
 
   /** Listens on the port, or on any free port if it is 0. Rejects with the system error. */
-  static open(port: number): Promise<PeerProxy> {
+  static open(port: number, log: Logger): Promise<PeerProxy> {
     const proxy = new PeerProxy()
+    containExceptions(proxy.#server, error => {
+      log.warn('failed to forward a Raft connection', { error })
+    })
     return new Promise((resolve, reject) => {
       proxy.#server.once('error', reject)
       proxy.#server.listen(port, '127.0.0.1', () => {

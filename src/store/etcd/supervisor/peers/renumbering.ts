@@ -71,7 +71,7 @@ export class Renumbering {
       this.#own.listens,
       own.filter(url => hostOf(url) !== this.#own.reached && hostOf(url) !== this.#own.listens).reverse(),
     )
-    this.#proxy = await PeerProxy.open(0)
+    this.#proxy = await PeerProxy.open(0, this.#log)
     this.#route()
     this.#log.info(
       'addresses of servers have changed; using the previous ones until the cluster has stored the new ones',
@@ -84,7 +84,7 @@ export class Renumbering {
   async adopt(proxyPort: number | undefined): Promise<boolean> {
     if (proxyPort === undefined) return true
     try {
-      this.#proxy = await PeerProxy.open(proxyPort)
+      this.#proxy = await PeerProxy.open(proxyPort, this.#log)
       this.#route()
       return true
     } catch {
