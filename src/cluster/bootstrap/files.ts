@@ -1,6 +1,6 @@
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
-import { removeFileSync, replaceFileSync } from '../../lib/fs/durable-files.js'
+import { moveAsideSync, removeFileSync, replaceFileSync } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 
 /** File access for cluster formation. Names are relative to the data directory and use `/` as the separator. */
@@ -22,6 +22,11 @@ export interface FormationFiles {
    * @throws the system error
    */
   remove(name: string): void
+  /**
+   * Renames a directory to the unused name `to`, or `to` with a number, and returns the new path.
+   * @throws the system error
+   */
+  moveAside(name: string, to: string): string
 }
 
 /** Returns file access for a directory, which is created on the first write. */
@@ -37,5 +42,6 @@ export function directoryFiles(directory: string): FormationFiles {
     remove: name => {
       removeFileSync(where(name))
     },
+    moveAside: (name, to) => moveAsideSync(where(name), where(to)),
   }
 }

@@ -1,6 +1,7 @@
 import {
   constants,
   closeSync,
+  existsSync,
   fsyncSync,
   openSync,
   readdirSync,
@@ -143,6 +144,19 @@ export function removeFileSync(file: string): void {
     throw error
   }
   flushFolderSync(path.dirname(file))
+}
+
+/**
+ * Durably renames a file or directory to `to` in the same directory, or to `to-2` and so on if that name is taken.
+ * Returns the new path.
+ * @throws the system error
+ */
+export function moveAsideSync(from: string, to: string): string {
+  let target = to
+  for (let number = 2; existsSync(target); number++) target = `${to}-${number}`
+  renameSync(from, target)
+  flushFolderSync(path.dirname(target))
+  return target
 }
 
 /**

@@ -19,6 +19,8 @@ class MemoryFiles implements FormationFiles {
   readonly texts = new Map<string, string>()
   /** Thrown by the next write. */
   fault: Error | undefined
+  /** The error code of writes in a subdirectory. */
+  readonly readOnly = new Map<string, string>()
 
   path(name: string): string {
     return `/data/${name}`
@@ -27,13 +29,28 @@ class MemoryFiles implements FormationFiles {
     return this.texts.get(name)
   }
   replace(name: string, text: string): void {
+    this.#assertWritable(name)
     const { fault } = this
     this.fault = undefined
     if (fault !== undefined) throw fault
     this.texts.set(name, text)
   }
   remove(name: string): void {
+    this.#assertWritable(name)
     this.texts.delete(name)
+  }
+  moveAside(name: string, to: string): string {
+    for (const [file, text] of [...this.texts].filter(([one]) => one.startsWith(`${name}/`))) {
+      this.texts.delete(file)
+      this.texts.set(to + file.slice(name.length), text)
+    }
+    this.readOnly.delete(name)
+    return this.path(to)
+  }
+
+  #assertWritable(name: string): void {
+    const code = this.readOnly.get(name.split('/')[0] ?? '')
+    if (code !== undefined) throw Object.assign(new Error(`${code}: cannot write ${name}`), { code })
   }
 }
 

@@ -104,7 +104,7 @@ const rows: readonly (readonly [State, Event, string])[] = [
   [
     states.recovering,
     { type: 'recovered', cluster: 'c1', at: 1 },
-    `serving: ${becoming}, delete-recovery-file, answer, forget-failures, run tend`,
+    `serving: delete-recovery-file, ${becoming}, answer, forget-failures, run tend`,
   ],
   [states.recovering, { type: 'superseded' }, afresh],
   [states.recovering, { type: 'failed', job: 'recover', error }, 'halted: answer'],

@@ -1,4 +1,4 @@
-import { MusterError, errorCode, errorMessage } from '../../../lib/errors.js'
+import { MusterError } from '../../../lib/errors.js'
 import { hostPort, parseHostPort } from '../../../lib/net/host-port.js'
 import { lanAddress, raftAddress } from '../../addresses.js'
 import { wasRemoved } from '../join/join-raft.js'
@@ -6,46 +6,9 @@ import { pause } from '../../../lib/async/pause.js'
 import { watchUntil, type MemberContext } from '../member-context.js'
 import { methods } from '../../server-messages.js'
 import { isFurther, type Position } from './position.js'
-import { readSurvivors, type SurvivingServer } from './recovery-file.js'
+import { isSelf } from './recovery-request.js'
+import type { SurvivingServer } from './recovery-file.js'
 import { MessageReader } from '../../rpc/index.js'
-
-/** Relative to the data directory. */
-const recoveryFile = 'raft/peers.json'
-
-/**
- * Returns the surviving servers listed in `raft/peers.json`, or undefined if the file does not exist.
- * @throws MusterError CLUSTER_RECOVERY_FILE
- */
-export function survivors({
-  files,
-  self,
-}: Pick<MemberContext, 'files' | 'self'>): readonly SurvivingServer[] | undefined {
-  const file = files.path(recoveryFile)
-  let text: string | undefined
-  try {
-    text = files.read(recoveryFile)
-  } catch (error) {
-    if (errorCode(error) === 'ENOTDIR') return undefined
-    throw new MusterError('CLUSTER_RECOVERY_FILE', `cannot read ${file}: ${errorMessage(error)}`, {
-      hint: 'make it readable for the agent, or delete it',
-      cause: error,
-    })
-  }
-  if (text === undefined) return undefined
-  const listed = readSurvivors(file, text)
-  if (!listed.some(survivor => isSelf(survivor, self))) {
-    throw new MusterError(
-      'CLUSTER_RECOVERY_FILE',
-      `${file} does not list this server: ${raftAddress(self)}, id ${self.id}`,
-      { hint: 'list every surviving server, or delete the file' },
-    )
-  }
-  return listed
-}
-
-export const deleteRecoveryFile = ({ files }: Pick<MemberContext, 'files'>): void => {
-  files.remove(recoveryFile)
-}
 
 /**
  * Recovers from the loss of a majority, as a last resort. The surviving servers agree on which has the most complete
@@ -132,6 +95,3 @@ async function fetchPosition(
     return undefined
   }
 }
-
-const isSelf = ({ id, address }: SurvivingServer, self: MemberContext['self']): boolean =>
-  id === self.id || address === raftAddress(self)

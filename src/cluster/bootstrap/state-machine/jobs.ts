@@ -5,7 +5,8 @@ import { bootstrapCluster } from '../discovery/bootstrap-cluster.js'
 import { pause } from '../../../lib/async/pause.js'
 import { releaseMembership, leaveCluster } from '../join/leave-cluster.js'
 import { startOver, type MemberContext } from '../member-context.js'
-import { recover, survivors } from '../recovery/recover-cluster.js'
+import { recover } from '../recovery/recover-cluster.js'
+import { survivors } from '../recovery/recovery-request.js'
 import { awaitVote, resume, isReplaceable } from '../join/resume.js'
 import type { Effects } from './runner.js'
 import type { Disk, Outcome } from './event.js'
@@ -117,7 +118,7 @@ const endJobs = ({ life, group, raft }: EffectDeps, stop: { readonly begun: Prom
  * Reads the persisted state at startup.
  * @throws MusterError CLUSTER_RECOVERY_FILE if `raft/peers.json` is unusable
  */
-async function readDisk(life: Pick<MemberContext, 'files' | 'self' | 'process' | 'record'>): Promise<Disk> {
+async function readDisk(life: Pick<MemberContext, 'files' | 'self' | 'process' | 'record' | 'log'>): Promise<Disk> {
   const { process, record } = life
   // Let the caller register its handlers first.
   await Promise.resolve()

@@ -27,7 +27,8 @@ import type { Step, Job } from './action.js'
  */
 const starting: Row<'starting'> = {
   'disk-read': (_, { disk: { hasData, listed, cluster, decided, moved } }) => {
-    if (!hasData) {
+    // The data of an interrupted bootstrap may be an incomplete import, which must not be recovered.
+    if (!hasData || (decided && cluster === undefined)) {
       const useless: readonly Step[] =
         listed === undefined
           ? []
@@ -45,7 +46,6 @@ const starting: Row<'starting'> = {
       return go({ phase: 'searching' }, ...useless, ...lost, settleCall('start'), search)
     }
     if (listed !== undefined) return go({ phase: 'recovering', position: undefined }, run({ do: 'recover', listed }))
-    if (decided && cluster === undefined) return go({ phase: 'searching' }, settleCall('start'), search)
     if (moved) return go({ phase: 'moving', cluster }, run({ do: 'announce-address' }))
     return go({ phase: 'resuming', cluster }, { do: 'tell-addresses' }, run({ do: 'resume' }))
   },
@@ -56,7 +56,11 @@ const starting: Row<'starting'> = {
 
 const recovering: Row<'recovering'> = {
   'position-known': (state, { position }) => go({ ...state, position }),
-  'recovered': (_, event) => serve(event, { do: 'delete-recovery-file' }, settleCall('start')),
+  'recovered': (_, event) => {
+    // The file goes before the first write is accepted, so that no later start repeats the recovery.
+    const { state, actions } = serve(event, settleCall('start'))
+    return go(state, { do: 'delete-recovery-file' }, ...actions)
+  },
   'superseded': () =>
     rejoinFromScratch('another server performed the recovery from raft/peers.json', { atStart: true, recovered: true }),
   'failed': halt,

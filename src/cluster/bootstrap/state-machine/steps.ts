@@ -2,7 +2,7 @@ import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
 import type { EffectDeps } from './effect-deps.js'
 import type { MemberContext } from '../member-context.js'
-import { deleteRecoveryFile } from '../recovery/recover-cluster.js'
+import { deleteRecoveryFile } from '../recovery/recovery-request.js'
 import type { Effects } from './runner.js'
 
 type Steps = Effects['steps']

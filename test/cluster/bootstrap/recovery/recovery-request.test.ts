@@ -1,0 +1,48 @@
+import t from 'tap'
+import { MemoryServers, type MemoryServer } from '../memory-servers.js'
+
+/** Returns the survivor of three servers, with a recovery file in a directory where writes fail with `code`. */
+async function survivor(world: MemoryServers, code: string): Promise<MemoryServer> {
+  const all = await world.cluster(3)
+  const server = world.leader(all)
+  for (const one of all) await one.kill()
+  server.files.texts.set('raft/peers.json', `["${server.host}:8300"]`)
+  server.files.readOnly.set('raft', code)
+  return server
+}
+
+void t.test('a recovery file in a directory of another user works, and only once', async t => {
+  const world = new MemoryServers()
+  const server = (await survivor(world, 'EACCES')).start()
+  await world.settle(server.formation.started)
+  await world.agree([server])
+  t.strictSame(server.starts, ['alone'])
+  await server.stop()
+  await world.agree([server.start()])
+  t.strictSame(server.starts, ['again'])
+})
+
+for (const code of ['EROFS', 'EBUSY'])
+  void t.test(`a recovery file that cannot be deleted (${code}) fails the start before etcd runs`, async t => {
+    const world = new MemoryServers()
+    const server = (await survivor(world, code)).start()
+    await t.rejects(world.settle(server.formation.started), {
+      code: 'CLUSTER_RECOVERY_FILE',
+      message: /the recovery was not started/,
+      hint: /chown -R/,
+    })
+    t.strictSame(server.starts, [])
+  })
+
+void t.test('the data of an interrupted bootstrap is not recovered', async t => {
+  const world = new MemoryServers()
+  const server = world.make({ expect: 1 }).start()
+  await world.until('etcd has data', () => server.etcd.hasData)
+  await server.kill()
+  // As if the kill had come before the bootstrap was recorded as complete.
+  server.files.texts.set('servers.json', JSON.stringify({ ...server.facts, cluster: undefined }))
+  server.files.texts.set('raft/peers.json', `["${server.host}:8300"]`)
+  await world.agree([server.start()])
+  t.strictSame(server.starts, ['again', 'found'])
+  t.equal(server.files.read('raft/peers.json'), undefined)
+})
