@@ -96,7 +96,13 @@ export function initialArguments(
     case 'alone':
       return ['--force-new-cluster']
     case 'found':
-      return [`--initial-cluster=${own}`, '--initial-cluster-state=new', `--initial-cluster-token=${token}`]
+      return [
+        `--initial-cluster=${own}`,
+        '--initial-cluster-state=new',
+        `--initial-cluster-token=${token}`,
+        // Overrides the base flag until the restart in `first-revision.ts`.
+        ...(start.revision === undefined ? [] : ['--snapshot-count=1']),
+      ]
     case 'enter': {
       // Members that have not started yet have no name. Any name works, since etcd compares only addresses.
       const others = start.members.filter(({ name, peerUrl }) => name !== ownName && peerUrl !== url)

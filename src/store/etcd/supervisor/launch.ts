@@ -5,6 +5,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { etcdEnvironment, initialArguments, baseArguments } from './arguments.js'
 import type { LaunchedProcess, ProcessExit } from './state-machine/runner.js'
 import { hasEtcdData, removeSocket } from './data/data.js'
+import { prepareDatabase } from './data/first-revision.js'
 import type { LockedDirectory } from './data/locked-directory.js'
 import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peers/peer-credentials.js'
@@ -30,8 +31,10 @@ export async function launchEtcd(
   }: { readonly held: LockedDirectory; readonly renumbering: Renumbering; readonly credentials: PeerCredentials },
 ): Promise<LaunchedProcess> {
   const { program, directory, log } = options
-  if (start.how === 'found' || start.how === 'enter') renumbering.know([])
-  else if (!hasEtcdData(directory))
+  if (start.how === 'found' || start.how === 'enter') {
+    renumbering.know([])
+    await prepareDatabase(directory, start.how === 'found' ? start.revision : undefined)
+  } else if (!hasEtcdData(directory))
     throw new MusterError('ETCD_FAILED', `there is no etcd member data in ${directory}`, {
       hint: 'move the directory aside; the server then rejoins its cluster as a new member',
     })

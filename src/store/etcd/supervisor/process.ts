@@ -13,6 +13,7 @@ import { publicState } from './state-machine/phases.js'
 import { ChildRunner } from './state-machine/runner.js'
 import { probeTimeoutMs } from './state-machine/timing.js'
 import { hasEtcdData, moveDataAside } from './data/data.js'
+import { restartFromSnapshot } from './data/first-revision.js'
 import { EtcdProbes } from './etcd-probes.js'
 import { findEtcds } from './etcd-processes.js'
 import { LockedDirectory } from './data/locked-directory.js'
@@ -151,6 +152,8 @@ class EtcdChild implements EtcdProcess {
         hint: 'stop it before starting it in another mode',
       })
     await this.#runner.start(start)
+    if (start.how === 'found' && start.revision !== undefined)
+      await restartFromSnapshot(this, this.#directory, this.#options.clock)
   }
 
   stop(): Promise<void> {

@@ -6,7 +6,8 @@ import type { EntryPosition } from './data/wal-records.js'
  * How to start an etcd member: `found` bootstraps a cluster, `enter` joins one, and `again` restarts from its own data.
  */
 export type EtcdStart =
-  | { readonly how: 'found' }
+  /** The cluster's first write gets a higher revision than `revision`. */
+  | { readonly how: 'found'; readonly revision?: number }
   | { readonly how: 'enter'; readonly members: readonly { readonly name: string; readonly peerUrl: string }[] }
   | { readonly how: 'again' }
   /**

@@ -12,6 +12,7 @@ const testedVersions = /^3\.[45]\./
 /** The state that a member's write-ahead log describes. */
 interface WalState {
   readonly last: EntryPosition
+  readonly snapshot: EntryPosition | undefined
   readonly state: RaftState
   readonly tail: WalPart
   readonly file: string
@@ -24,6 +25,12 @@ interface WalState {
  */
 export async function lastEntry(directory: string): Promise<EntryPosition | undefined> {
   return (await readLog(directory))?.last
+}
+
+/** Whether etcd's next start loads a committed Raft snapshot instead of the entries before it. */
+export async function startsAtSnapshot(directory: string): Promise<boolean> {
+  const log = await readLog(directory)
+  return log?.snapshot !== undefined && log.snapshot.index > 0 && log.snapshot.index <= log.state.commit
 }
 
 /** Runs {@link commitWholeLog} and logs the result. Rejects with ETCD_FAILED if the WAL cannot be read or written. */
@@ -102,5 +109,5 @@ async function readLog(directory: string): Promise<WalState | undefined> {
   const last = snapshot !== undefined && snapshot.index > (entry?.index ?? 0) ? snapshot : entry
   return last === undefined || state === undefined || tail === undefined
     ? undefined
-    : { last, state, tail: tail.part, file: tail.file }
+    : { last, snapshot, state, tail: tail.part, file: tail.file }
 }

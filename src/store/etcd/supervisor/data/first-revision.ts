@@ -1,0 +1,47 @@
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Clock } from '../../../../lib/async/clock.js'
+import { pause } from '../../../../lib/async/pause.js'
+import { MusterError } from '../../../../lib/errors.js'
+import { replaceFile } from '../../../../lib/fs/durable-files.js'
+import { ensureFolder, tryListFolder } from '../../../../lib/fs/folder.js'
+import { dataFolder } from '../arguments.js'
+import { pollIntervalMs } from '../state-machine/timing.js'
+import type { EtcdProcess } from '../types.js'
+import { hasEtcdData, moveDataAside } from './data.js'
+import { seedDatabase } from './seed-database.js'
+import { startsAtSnapshot } from './wal-recovery.js'
+
+const snapshotFolder = (directory: string): string => join(dataFolder(directory), 'member', 'snap')
+
+/** Prepares the database of a new member: none, or one that starts at `revision`. Call only while no etcd runs. */
+export async function prepareDatabase(directory: string, revision: number | undefined): Promise<void> {
+  if (hasEtcdData(directory)) return
+  const file = join(snapshotFolder(directory), 'db')
+  // A database from an earlier attempt would give this member other revisions than its cluster.
+  if (existsSync(file)) moveDataAside(directory)
+  if (revision === undefined) return
+  ensureFolder(snapshotFolder(directory), 0o700)
+  await replaceFile(file, seedDatabase(revision))
+}
+
+/**
+ * Restarts a seeded etcd from a Raft snapshot. The first revision is not in the Raft log, so a member that replayed the
+ * log would count from 1. After the restart the log begins at the snapshot, and new members receive the database.
+ */
+export async function restartFromSnapshot(
+  etcd: Pick<EtcdProcess, 'state' | 'start' | 'stop'>,
+  directory: string,
+  clock: Clock,
+): Promise<void> {
+  const isUp = (): boolean => etcd.state === 'starting' || etcd.state === 'running'
+  while (isUp() && !tryListFolder(snapshotFolder(directory)).some(name => name.endsWith('.snap')))
+    await pause(clock, pollIntervalMs.starting)
+  const wasUp = isUp()
+  await etcd.stop()
+  if (!wasUp || !(await startsAtSnapshot(directory)))
+    throw new MusterError('ETCD_FAILED', 'etcd stopped before it had written its first Raft snapshot', {
+      hint: `see its log in ${directory}`,
+    })
+  await etcd.start({ how: 'again' })
+}

@@ -1,0 +1,31 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { seedDatabase } from '../../../../../src/store/etcd/supervisor/data/seed-database.js'
+import { openEtcdStore } from '../../../../../src/store/index.js'
+import { until } from '../../../../support/until.js'
+import { newcomer, openChild, type Child } from '../support/child.js'
+
+const revisionOf = async ({ process }: Child): Promise<number> => (await process.admin.status()).revision
+
+void t.test('a new cluster continues from a given revision, and so does a member that joins it', async t => {
+  const revision = 5_000_000_000
+  const first = await openChild(t)
+  await first.process.start({ how: 'found', revision })
+  const store = openEtcdStore({ connection: { endpoints: [first.process.endpoint] }, prefix: 'muster/' })
+  await store.load()
+  const written = await store.commit({ when: [], then: [{ kind: 'put', key: 'a', value: Buffer.from('1') }] })
+  await store.close()
+  t.ok(written.revision > revision)
+
+  const second = await openChild(t, { name: 'n2' })
+  // Left by a bootstrap that was killed before etcd started.
+  const leftover = path.join(second.directory, 'data/member/snap/db')
+  fs.mkdirSync(path.dirname(leftover), { recursive: true })
+  fs.writeFileSync(leftover, seedDatabase(7))
+  await newcomer(t, first, second)
+  const applied = (await first.process.admin.status()).appliedIndex
+  await until('it has caught up', async () => (await second.process.admin.status()).appliedIndex >= applied)
+  t.equal(await revisionOf(second), await revisionOf(first))
+  t.ok(fs.existsSync(path.join(second.directory, 'former-1/member/snap/db')), 'the leftover is moved aside')
+})
