@@ -46,5 +46,6 @@ t.test('a single server can start the join, and an unconfigured agent is not mad
   const first = await (await cluster.add({ name: 'first', role: 'server', expect: 1 })).start()
   await until('the join is accepted', async () => (await first.put(`/v1/agent/join/${second.address}`, '')) === '')
   await until('there are two peers', async () => (await first.get<string[]>('/v1/status/peers')).length === 2)
-  t.strictSame(await second.get('/v1/status/leader'), await first.get('/v1/status/leader'))
+  const leader = await until('the second server knows the leader', () => second.get<string>('/v1/status/leader'))
+  t.equal(leader, await first.get('/v1/status/leader'))
 })
