@@ -34,6 +34,7 @@ import { externalKind } from './roles/external-etcd-server.js'
 import { DeclaredTemplates } from './declared-templates.js'
 import { withAgentToken } from './local-api.js'
 import { openSingleServerStore, singleServerKind } from './roles/single-server.js'
+import { PreviousStore } from './roles/previous-store.js'
 import { agentProblems } from './problems/index.js'
 import { ProblemList } from './problems/problem-list.js'
 import { raftKind } from './roles/raft-server.js'
@@ -105,6 +106,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
     ...{ settings, tokens, views, refusals, nodeId, calls, identities, clock, random, log, metrics, problems },
     ...{ opened, giveUp, serversChanged },
     declaredAccess: new DeclaredAccessFiles(config.initial.load.declared.access),
+    previous: own === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
   }
   const role = await openRole(deps, own && (await singleServerKind(deps, own)))
   // The directory is not locked until this point, by the store or by etcd.
@@ -317,6 +319,7 @@ async function startComponents(
 
 async function openRole(deps: RoleDeps, own: Awaited<ReturnType<typeof singleServerKind>> | undefined): Promise<Role> {
   if (own !== undefined) return serverRole(deps, own)
+  if (deps.settings.engine !== 'etcd') deps.previous?.passOver()
   switch (deps.settings.engine) {
     case 'external':
       return serverRole(deps, externalKind(deps))

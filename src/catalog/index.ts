@@ -76,3 +76,4 @@ export { authorizeDeregister, authorizeNodeWrite, authorizeRegister } from './ac
 export { guarded } from './acl/guarded.js'
 export { exactNode } from './named-node.js'
 export { decodeKv } from './kv/kv-codec.js'
+export { countWrittenData } from './written-data.js'

@@ -35,9 +35,17 @@ export interface Hello {
   readonly known: readonly ServerInfo[]
 }
 
+/** Describes the catalog that a server has from its time as a single server. Both numbers are 0 if it has none. */
+export interface CatalogSummary {
+  /** The number of records that exist only in that catalog. */
+  readonly records: number
+  readonly revision: number
+}
+
 /**
  * Any agent's response to `join/hello`. `expect` is the number of servers it waits for before bootstrapping (0: it
- * never bootstraps). `carries` means that it has a catalog to seed the cluster with.
+ * never bootstraps). `carries` means that it has a catalog to seed the cluster with. Earlier releases send no
+ * `catalog`.
  */
 export interface HelloResponse {
   readonly self: AgentInfo
@@ -45,6 +53,7 @@ export interface HelloResponse {
   readonly cluster?: string
   readonly expect: number
   readonly carries: boolean
+  readonly catalog?: CatalogSummary
   readonly servers: readonly ServerInfo[]
 }
 
@@ -119,12 +128,14 @@ export function readHello(body: unknown): Hello {
 export function readHelloResponse(body: unknown): HelloResponse {
   const response = new MessageReader(body, 'a handshake response')
   const cluster = response.optionalText('cluster')
+  const catalog = response.has('catalog') ? response.object('catalog') : undefined
   return {
     self: readAgent((body as { readonly self: unknown }).self),
     datacenter: response.text('datacenter'),
     ...(cluster !== undefined && { cluster }),
     expect: response.has('expect') ? response.number('expect') : 0,
     carries: response.has('carries') && response.flag('carries'),
+    ...(catalog && { catalog: { records: catalog.number('records'), revision: catalog.number('revision') } }),
     servers: response.list('servers', maxServers, readServer),
   }
 }

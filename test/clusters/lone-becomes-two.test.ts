@@ -1,4 +1,5 @@
 import t from 'tap'
+import type { ClusterAgent } from '../support/cluster-agent.js'
 import { newCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
 import { rawValue } from './raw-value.js'
@@ -20,6 +21,9 @@ t.test('what a lone server kept in LMDB is there when it becomes one of two', as
   }
   t.equal(await first.put(`/v1/kv/lock?acquire=${session}`, 'held'), 'true')
   await first.put('/v1/catalog/register', { Node: 'far', Address: '192.0.2.1', Service: { Service: 'db', Port: 5432 } })
+  const indexOn = async (agent: ClusterAgent): Promise<number> =>
+    Number((await agent.api('/v1/kv/old/299')).headers.get('x-consul-index'))
+  const before = await indexOn(first)
   await first.stop()
 
   first.expect = 2
@@ -37,6 +41,7 @@ t.test('what a lone server kept in LMDB is there when it becomes one of two', as
   for (const agent of [first, second]) {
     t.equal((await agent.get<string[]>('/v1/kv/old/?keys&consistent')).length, 300, agent.name)
     t.equal(await rawValue(agent, 'old/299'), 'value 299')
+    t.ok((await indexOn(agent)) > before, 'the index does not go back')
     t.match(await agent.get('/v1/kv/lock'), [{ Session: session }])
     t.match(await agent.get('/v1/catalog/service/db'), [{ Node: 'far', ServicePort: 5432 }])
     t.equal((await agent.get<unknown[]>('/v1/catalog/service/web')).length, 1)

@@ -133,6 +133,8 @@ export class MemoryEtcd implements EtcdProcess {
   readonly admin: EtcdAdmin
   /** How it was started, in order. */
   readonly starts: EtcdStart['how'][] = []
+  /** The revision that it was last told to bootstrap at. */
+  firstRevision: number | undefined
   state: EtcdState = 'stopped'
   isDamaged = false
   security: EtcdProcess['security'] = { now: plaintextSecurity, wanted: plaintextSecurity }
@@ -156,6 +158,7 @@ export class MemoryEtcd implements EtcdProcess {
 
   async start(start: EtcdStart): Promise<void> {
     this.starts.push(start.how)
+    if (start.how === 'found') this.firstRevision = start.revision
     this.#become('starting')
     await new Promise<void>(resolve => {
       this.raft.clock.after(startTime, resolve)

@@ -1,8 +1,6 @@
-import fs from 'node:fs'
 import path from 'node:path'
-import fsp from 'node:fs/promises'
 import { deferred } from '../../lib/async/deferred.js'
-import { isSaved, type Catalog } from '../../catalog/index.js'
+import type { Catalog } from '../../catalog/index.js'
 import {
   catalogConfiguration,
   EtcdFailover,
@@ -12,15 +10,13 @@ import {
   type ReadinessSource,
 } from '../../cluster/index.js'
 import { openEtcdProcess, isDiskLow, type EtcdProcess } from '../../store/etcd/supervisor/index.js'
-import { openLmdbStore, type Store, type Snapshot } from '../../store/index.js'
-import { storeFolder } from '../lifecycle/data-dir.js'
+import type { Store } from '../../store/index.js'
 import { openSharedCatalog, openQuorum, statusSourceFrom } from './shared-catalog.js'
 import type { RoleDeps } from './role.js'
 import { etcdProcessProblems, quotaProblems } from '../problems/server-problems.js'
 import { selfServer } from '../cluster/self-info.js'
 import type { ServerKind } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
-import { flushFolder } from '../../lib/fs/durable-files.js'
 
 /** A server in a cluster where each server runs its own etcd. */
 export function raftKind(deps: RoleDeps): ServerKind {
@@ -35,6 +31,11 @@ export function raftKind(deps: RoleDeps): ServerKind {
     if (formation.state.phase === 'member') await (await formation.store).close()
   })
   store.resolve(formation.store)
+  // An imported store has been moved aside by now.
+  formation.store.then(
+    () => deps.previous?.passOver(),
+    () => undefined,
+  )
   registerRaftMetrics(deps, formation)
   deps.problems.add(
     etcdProcessProblems(process),
@@ -105,7 +106,6 @@ function openRaftMembership(
   const { settings, nodeId, calls, clock, log, giveUp } = deps
   const { cluster } = settings
   const peers = sharedPeers(deps, () => catalog)
-  const previous = path.join(settings.dataDir, storeFolder)
   const formation: OpenedFormation = openFormation({
     self: selfServer(settings, nodeId, calls.server),
     dataDir: settings.dataDir,
@@ -125,10 +125,7 @@ function openRaftMembership(
     configuration: catalogConfiguration(catalog, cluster.autopilot),
     holdTimeout: cluster.rpcHoldTimeout,
     memberStatus: id => statusOf(catalog, id),
-    ...(fs.existsSync(previous) && {
-      importFrom: () => readSingleServerSnapshot(previous),
-      importDone: () => moveAside(previous),
-    }),
+    ...(deps.previous && { previous: deps.previous }),
   })
   return formation
 }
@@ -159,27 +156,4 @@ function raftStatusSource(
 function statusOf(catalog: Catalog, id: string) {
   const state = catalog.members.get(id)?.state
   return state === 'left' ? undefined : state
-}
-
-/**
- * Returns a snapshot of a single server's store for the cluster that it bootstraps, without the entries that apply only
- * to the single server. Returns undefined if there is nothing to import.
- */
-async function readSingleServerSnapshot(directory: string): Promise<Snapshot | undefined> {
-  const store = await openLmdbStore({ directory })
-  try {
-    const { revision, entries } = await store.load()
-    const kept = entries.filter(({ key }) => isSaved(key))
-    return kept.length === 0 ? undefined : { revision, entries: kept }
-  } finally {
-    await store.close()
-  }
-}
-
-/** Renames the store directory to `<directory>.imported` after a successful import. */
-async function moveAside(directory: string): Promise<void> {
-  if (!fs.existsSync(directory)) return
-  await fsp.rm(`${directory}.imported`, { recursive: true, force: true })
-  await fsp.rename(directory, `${directory}.imported`)
-  await flushFolder(path.dirname(directory))
 }

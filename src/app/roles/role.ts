@@ -23,10 +23,13 @@ import type { Identities } from '../cluster/identity.js'
 import type { DeclaredAccessFiles } from '../acl/declared-access.js'
 import type { ProblemList } from '../problems/problem-list.js'
 import type { RateLimitedViews } from '../cluster/rate-limited-views.js'
+import type { PreviousStore } from './previous-store.js'
 
 export interface RoleDeps {
   readonly settings: Settings
   readonly nodeId: string
+  /** Undefined on a single server, and on an agent that never was one. */
+  readonly previous: PreviousStore | undefined
   readonly calls: AgentRpc
   readonly identities: Identities
   readonly clock: Clock

@@ -6,7 +6,7 @@ import { votedIn } from './formation-record.js'
 import { ServerGroup } from './discovery/server-group.js'
 import { Learners } from './join/learners.js'
 import { localServerStatus } from './member-rpcs.js'
-import type { MemberContext } from './member-context.js'
+import { carriesData, type MemberContext } from './member-context.js'
 import { methods, readServerRaftStatus, type ServerRaftStatus } from '../server-messages.js'
 import type { FormationOptions } from './options.js'
 import { LocalEtcdMember } from './raft/local-member.js'
@@ -70,7 +70,8 @@ export function createFormationDeps(options: FormationOptions, onLook: () => voi
     () => ({
       cluster: votedIn(group.record.facts),
       expect: options.expect,
-      carries: options.importFrom !== undefined,
+      carries: carriesData(options),
+      catalog: options.previous?.summary ?? { records: 0, revision: 0 },
     }),
     announceAddresses,
   )
@@ -104,8 +105,7 @@ const createMemberContext = (
         options.process.setWritePauser(brake)
       },
     }),
-  importFrom: options.importFrom,
-  importDone: options.importDone,
+  previous: options.previous,
 })
 
 /** Builds the cluster-wide operations, which run automatically on the leader and at an operator's request elsewhere. */

@@ -1,5 +1,5 @@
 import type { Clock } from '../../lib/async/clock.js'
-import type { EtcdAdmin, Snapshot, Store } from '../../store/index.js'
+import type { EtcdAdmin, Store } from '../../store/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import type { RpcClient } from '../rpc/index.js'
@@ -8,6 +8,7 @@ import { pause } from '../../lib/async/pause.js'
 import type { KnownLanServers } from './discovery/known-servers.js'
 import type { FormationFiles } from './files.js'
 import type { FormationRecord } from './formation-record.js'
+import type { PreviousCatalog } from './options.js'
 import type { LocalEtcdMember } from './raft/local-member.js'
 
 /** Dependencies shared by bootstrapping, joining and recovery. */
@@ -27,9 +28,12 @@ export interface MemberContext {
   readonly token: () => string
   readonly newToken: () => string
   readonly openStore: () => Promise<Store>
-  readonly importFrom: (() => Promise<Snapshot | undefined>) | undefined
-  readonly importDone: (() => Promise<void>) | undefined
+  readonly previous: PreviousCatalog | undefined
 }
+
+/** Whether the server has single-server data that would be lost if it did not bootstrap the cluster. */
+export const carriesData = ({ previous }: { readonly previous?: PreviousCatalog | undefined }): boolean =>
+  (previous?.summary.records ?? 0) > 0
 
 /** Polls the local etcd until `holds` is true. Returns false on abort or after `ms`. */
 export async function watchUntil(

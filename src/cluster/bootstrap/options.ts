@@ -5,9 +5,21 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import type { ConfigurationStore } from './autopilot/index.js'
 import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import type { RpcClient, RpcServer } from '../rpc/index.js'
+import type { CatalogSummary } from '../server-messages.js'
 import type { MemberStatus, ServerInfo } from '../types.js'
 import type { FormationFiles } from './files.js'
 import type { RetryJoin } from '../join.js'
+
+/** The catalog that a server has from its time as a single server. */
+export interface PreviousCatalog {
+  readonly summary: CatalogSummary
+  read(): Promise<Snapshot>
+  /**
+   * Called after the import so that the source can be moved aside. Called again after a crash, when the source may
+   * already be gone.
+   */
+  imported(): void
+}
 
 export interface FormationOptions {
   readonly self: ServerInfo
@@ -38,12 +50,7 @@ export interface FormationOptions {
   /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus?: (id: string) => MemberStatus | undefined
   /** Set if this server has a single-server catalog. The bootstrap server imports it into the new cluster. */
-  readonly importFrom?: () => Promise<Snapshot | undefined>
-  /**
-   * Called after the import so that the source can be moved aside. Called again after a crash, when the source may
-   * already be gone.
-   */
-  readonly importDone?: () => Promise<void>
+  readonly previous?: PreviousCatalog
   /** Whether the etcd at a Raft address (`ip:port`) responds. Defaults to a network probe. */
   readonly etcdResponds?: (address: string) => Promise<boolean>
   /** How long a request waits for a leader, in milliseconds. */

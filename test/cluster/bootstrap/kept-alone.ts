@@ -1,3 +1,4 @@
+import type { FormationOptions } from '../../../src/cluster/index.js'
 import { revision, type Snapshot } from '../../../src/store/index.js'
 
 const count = 250
@@ -12,3 +13,13 @@ export const keptAlone: Snapshot = {
     modified: revision(i + 1),
   })),
 }
+
+type Previous = NonNullable<FormationOptions['previous']>
+
+/** Returns the formation option for a server that has {@link keptAlone}. */
+export const previousCatalog = (overrides: Partial<Previous> = {}): Previous => ({
+  summary: { records: count, revision: count },
+  read: () => Promise.resolve(keptAlone),
+  imported: () => undefined,
+  ...overrides,
+})

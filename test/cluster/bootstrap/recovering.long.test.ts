@@ -3,7 +3,7 @@ import path from 'node:path'
 import t from 'tap'
 import { loopbackAddress } from '../../support/loopback-address.js'
 import { until } from '../../support/until.js'
-import { keptAlone } from './kept-alone.js'
+import { keptAlone, previousCatalog } from './kept-alone.js'
 import { TestServers, type TestServer } from './test-servers.js'
 
 function writeSurvivors(server: TestServer, text: string): string {
@@ -122,11 +122,12 @@ t.test('what a server kept alone goes into the cluster that it founds, whatever 
   const one = await (await servers.make({ expect: 2 })).start()
   const two = await servers.make({
     expect: 2,
-    importFrom: () => (failures-- > 0 ? Promise.reject(new Error('the disk is slow')) : Promise.resolve(keptAlone)),
-    importDone: () => {
-      done++
-      return Promise.resolve()
-    },
+    previous: previousCatalog({
+      read: () => (failures-- > 0 ? Promise.reject(new Error('the disk is slow')) : Promise.resolve(keptAlone)),
+      imported: () => {
+        done++
+      },
+    }),
   })
   await two.start()
   await two.formation.join([one.address])
@@ -146,7 +147,10 @@ t.test('a founder that stopped half-way begins anew', async t => {
   const servers = new TestServers(t)
   const one = await servers.make({ expect: 2 })
   const two = await (await servers.make({ expect: 2 })).start()
-  await one.start({ importFrom: () => Promise.reject(new Error('the disk is slow')), startJoin: [two.address] })
+  await one.start({
+    previous: previousCatalog({ read: () => Promise.reject(new Error('the disk is slow')) }),
+    startJoin: [two.address],
+  })
   await until('the import failed', () =>
     one.log.messages('warn').some(message => message.startsWith('failed to join or maintain')),
   )
@@ -156,6 +160,6 @@ t.test('a founder that stopped half-way begins anew', async t => {
     { decided: (one.facts.founding as { decided?: boolean }).decided, cluster: one.facts.cluster },
     { decided: true, cluster: undefined },
   )
-  await one.start({ importFrom: () => Promise.resolve(undefined) })
+  await one.start({ previous: previousCatalog() })
   await servers.agree([one, two])
 })

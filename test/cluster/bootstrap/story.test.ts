@@ -1,6 +1,6 @@
 import t from 'tap'
 import type { MemoryCluster } from '../../support/memory-etcd.js'
-import { keptAlone } from './kept-alone.js'
+import { keptAlone, previousCatalog } from './kept-alone.js'
 import { MemoryServers, type MemoryServer } from './memory-servers.js'
 
 /** The clusters that servers are voters of; one that nobody has data of any more is gone. */
@@ -272,11 +272,12 @@ t.test('a catalog that was kept alone goes into the cluster that its server foun
   let done = 0
   const [one, two] = [world.make({ expect: 2 }).start(), world.make({ expect: 2 })]
   two.start({
-    importFrom: () => (attempts++ === 0 ? Promise.reject(new Error('the disk is slow')) : Promise.resolve(keptAlone)),
-    importDone: () => {
-      done++
-      return Promise.resolve()
-    },
+    previous: previousCatalog({
+      read: () => (attempts++ === 0 ? Promise.reject(new Error('the disk is slow')) : Promise.resolve(keptAlone)),
+      imported: () => {
+        done++
+      },
+    }),
   })
   await world.settle(two.formation.join([one.host]))
   await world.agree([one, two])

@@ -31,7 +31,8 @@ async function importSnapshot({ entries }: Snapshot, store: Store): Promise<numb
  * client reads until the record marks it complete, so an attempt interrupted by a crash is discarded and repeated.
  */
 export async function bootstrapCluster(life: MemberContext): Promise<string> {
-  const { process, member, record, log, importFrom, importDone } = life
+  const { process, member, record, log, contacts, previous, self } = life
+  const others = contacts.answering()
   if (process.hasData) {
     // The etcd of a killed agent may still be running. Adopt it first, since only then can it be stopped.
     await process.start({ how: 'again' }).catch((error: unknown) => {
@@ -39,12 +40,14 @@ export async function bootstrapCluster(life: MemberContext): Promise<string> {
     })
     await startOver(life)
   }
-  await process.start({ how: 'found' })
+  // Clients of any of the single servers may be waiting with one of its indexes.
+  const revision = Math.max(previous?.summary.revision ?? 0, ...others.map(({ catalog }) => catalog?.revision ?? 0))
+  await process.start({ how: 'found', ...(revision > 0 && { revision }) })
   member.start()
   if (!(await watchUntil(life, () => member.leader.self)))
     throw new MusterError('CLUSTER_CLOSED', 'the server is stopping')
   const cluster = member.status?.cluster ?? ''
-  const snapshot = await importFrom?.()
+  const snapshot = await previous?.read()
   if (snapshot !== undefined) {
     const store = await life.openStore()
     try {
@@ -57,6 +60,12 @@ export async function bootstrapCluster(life: MemberContext): Promise<string> {
   }
   record.set({ cluster, peerUrl: process.peerUrl, entering: undefined, removed: undefined })
   log.info('bootstrapped the cluster', { cluster })
-  await importDone?.()
+  const unused = others.filter(({ carries }) => carries).map(({ info }) => info.name)
+  if (unused.length > 0)
+    log.warn('the single-server catalogs of other servers are not imported', {
+      used: `the catalog of server ${self.name}`,
+      unused: unused.join(', '),
+      hint: 'each stays in store/ in the data directory of its server, whose log explains how to import it',
+    })
   return cluster
 }

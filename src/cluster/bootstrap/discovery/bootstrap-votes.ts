@@ -1,3 +1,5 @@
+import type { CatalogSummary } from '../../server-messages.js'
+
 /**
  * Elects exactly one bootstrap server among servers that know each other and belong to no cluster. The functions are
  * pure: they take events and return actions.
@@ -17,21 +19,22 @@ export interface BootstrapRecord {
 
 export interface BootstrapState {
   readonly self: string
-  /** It has a single-server catalog to import into the cluster. */
-  readonly carries: boolean
+  /** The number of records that it has to import into the cluster. */
+  readonly records: number
   readonly record: BootstrapRecord
   /** The servers that voted for this server's current token. */
   readonly granted: ReadonlySet<string>
 }
 
 /**
- * A server that currently responds. `cluster` is set if it belongs to one. `expect` is 0 if it only joins and never
- * bootstraps.
+ * A server that currently responds. `cluster` is set if it belongs to one. `expect` is 0 if it has no
+ * `bootstrap_expect`.
  */
 export interface Reachable {
   readonly id: string
   readonly expect: number
   readonly carries: boolean
+  readonly catalog?: CatalogSummary
   readonly cluster?: string
 }
 
@@ -54,9 +57,9 @@ export type BootstrapAction =
 
 export type VoteResponse = { readonly promised: true } | { readonly promised: false; readonly to: string }
 
-export const initialBootstrapState = (self: string, carries: boolean, record: BootstrapRecord): BootstrapState => ({
+export const initialBootstrapState = (self: string, records: number, record: BootstrapRecord): BootstrapState => ({
   self,
-  carries,
+  records,
   record,
   granted: new Set(),
 })
@@ -99,7 +102,8 @@ export function handleVoteRequest(
   asking: { readonly id: string; readonly carries: boolean },
   token: string,
 ): { readonly founding: BootstrapState; readonly answer: VoteResponse } {
-  const { self, carries, record } = founding
+  const { self, record } = founding
+  const carries = founding.records > 0
   const from = asking.id
   const promise = record.promise
   if (promise?.to === from && promise.token === token) return { founding, answer: { promised: true } }
@@ -132,10 +136,28 @@ export function withdrawVote(founding: BootstrapState, to: string, token: string
 }
 
 /** Whether this server should be the candidate: enough servers respond, and no eligible one takes precedence. */
-function isBootstrapServer({ self, carries }: BootstrapState, { expect, reachable, known }: PeerSnapshot): boolean {
+function isBootstrapServer(founding: BootstrapState, around: PeerSnapshot): boolean {
+  const { self, records } = founding
+  const { reachable, known } = around
+  const expect = expectedServers(founding, around)
   if (expect === 0 || reachable.length + 1 < votesNeeded(expect, known)) return false
-  return reachable.every(other => other.expect === 0 || isBefore({ id: self, carries }, other))
+  const bySize = allReportCatalogs(around)
+  return reachable.every(other => {
+    const larger = bySize ? records - (other.catalog?.records ?? 0) : 0
+    if (larger !== 0) return larger > 0
+    return (other.expect === 0 && !(bySize && other.carries)) || isBefore({ id: self, carries: records > 0 }, other)
+  })
 }
+
+/** Servers of earlier releases do not compare sizes. Next to one, no server does, or each could wait for the other. */
+const allReportCatalogs = ({ reachable }: PeerSnapshot): boolean =>
+  reachable.every(({ catalog }) => catalog !== undefined)
+
+/** A server with data but no `bootstrap_expect` uses that of the others, who would bootstrap without its data. */
+const expectedServers = ({ records }: BootstrapState, around: PeerSnapshot): number =>
+  around.expect === 0 && records > 0 && allReportCatalogs(around)
+    ? Math.max(0, ...around.reachable.map(({ expect }) => expect))
+    : around.expect
 
 const begin = (founding: BootstrapState, token: string): BootstrapState => ({
   ...founding,
@@ -159,7 +181,8 @@ function collectVotes(
   return { founding, actions: [{ do: 'ask', ids, token: founding.record.promise?.token ?? '' }] }
 }
 
-function decide(founding: BootstrapState, { expect, known }: PeerSnapshot): BootstrapState {
-  const enough = expect > 0 && founding.granted.size + 1 >= votesNeeded(expect, known)
+function decide(founding: BootstrapState, around: PeerSnapshot): BootstrapState {
+  const expect = expectedServers(founding, around)
+  const enough = expect > 0 && founding.granted.size + 1 >= votesNeeded(expect, around.known)
   return enough ? { ...founding, record: { ...founding.record, decided: true } } : founding
 }

@@ -10,6 +10,7 @@ import {
   maxServers,
   readHello,
   readHelloResponse,
+  type CatalogSummary,
   type Hello,
   type HelloResponse,
 } from '../../server-messages.js'
@@ -19,6 +20,7 @@ export interface Introduction {
   readonly cluster: string | undefined
   readonly expect: number
   readonly carries: boolean
+  readonly catalog: CatalogSummary
 }
 
 export interface KnownLanServersOptions {
@@ -46,6 +48,7 @@ interface KnownServerEntry {
   otherAddresses: ServerInfo[]
   expect: number
   carries: boolean
+  catalog: CatalogSummary | undefined
   cluster: string | undefined
   /** Time of the last contact in monotonic milliseconds, or undefined if there was none since startup. */
   heard: number | undefined
@@ -103,11 +106,12 @@ export class KnownLanServers {
   answering(): readonly (Reachable & { readonly info: ServerInfo })[] {
     return [...this.#contacts.values()]
       .filter(({ answering }) => answering)
-      .map(({ info, expect, carries, cluster }) => ({
+      .map(({ info, expect, carries, catalog, cluster }) => ({
         id: info.id,
         info,
         expect,
         carries,
+        ...(catalog !== undefined && { catalog }),
         ...(cluster !== undefined && { cluster }),
       }))
   }
@@ -145,6 +149,7 @@ export class KnownLanServers {
       ...(own.cluster !== undefined && { cluster: own.cluster }),
       expect: own.expect,
       carries: own.carries,
+      catalog: own.catalog,
       servers: this.list().slice(0, maxServers),
     }
   }
@@ -269,7 +274,7 @@ export class KnownLanServers {
   }
 
   /** Records a server's response, which overrides what others reported about it. */
-  #recordResponse(info: ServerInfo, { expect, carries, cluster }: HelloResponse): void {
+  #recordResponse(info: ServerInfo, { expect, carries, catalog, cluster }: HelloResponse): void {
     const contact = this.#upsert(info)
     if (contact === undefined) return
     const moved = !same(contact.info, info)
@@ -279,6 +284,7 @@ export class KnownLanServers {
       otherAddresses: [],
       expect,
       carries,
+      catalog,
       cluster,
       heard: this.#options.clock.monotonic(),
       answering: true,
@@ -305,6 +311,7 @@ export class KnownLanServers {
       otherAddresses: [],
       expect: 0,
       carries: false,
+      catalog: undefined,
       cluster: undefined,
       heard: undefined,
       answering: false,

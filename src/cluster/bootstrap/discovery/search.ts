@@ -9,7 +9,7 @@ import {
   type BootstrapAction,
   type PeerSnapshot,
 } from './bootstrap-votes.js'
-import type { MemberContext } from '../member-context.js'
+import { carriesData, type MemberContext } from '../member-context.js'
 import { methods } from '../../server-messages.js'
 import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
 import { MessageReader } from '../../rpc/index.js'
@@ -84,8 +84,8 @@ export class Search {
   }
 
   #load(): BootstrapState {
-    const { self, importFrom, record } = this.#context
-    return initialBootstrapState(self.id, importFrom !== undefined, record.facts.founding)
+    const { self, previous, record } = this.#context
+    return initialBootstrapState(self.id, previous?.summary.records ?? 0, record.facts.founding)
   }
 
   #peers(): Omit<PeerSnapshot, 'token'> {
@@ -94,11 +94,12 @@ export class Search {
   }
 
   async #requestVote(id: string, token: string): Promise<void> {
-    const { self, newToken, importFrom, process, log } = this.#context
+    const { self, newToken, process, log } = this.#context
+    const carries = carriesData(this.#context)
     try {
       const etcd = await process.programVersion()
       const response = new MessageReader(
-        await this.#call(id, methods.promise, { from: self.id, carries: importFrom !== undefined, token, etcd }),
+        await this.#call(id, methods.promise, { from: self.id, carries, token, etcd }),
         'the response to a bootstrap vote request',
       )
       if (!response.has('cluster') && response.flag('promised'))

@@ -2,7 +2,7 @@ import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { ServerInfo } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
 import { pause } from '../../../lib/async/pause.js'
-import { startOver, watchUntil, type MemberContext } from '../member-context.js'
+import { carriesData, startOver, watchUntil, type MemberContext } from '../member-context.js'
 import { methods, maxServers, readRaftJoinResponse } from '../../server-messages.js'
 import { MessageReader } from '../../rpc/index.js'
 
@@ -58,11 +58,12 @@ export async function becomeVoter(life: MemberContext): Promise<string | undefin
   await watchUntil(life, () => over() || voting(), timingMs.vote)
   if (!voting() || over()) return undefined
   const cluster = member.status?.cluster ?? ''
+  const founder = life.contacts.others().find(({ id }) => id === record.facts.founding.promise?.to)
   record.set({ cluster, entering: undefined, removed: undefined, founding: {} })
   log.info('joined Raft as a voter', { cluster })
-  if (life.importFrom !== undefined)
+  if (carriesData(life))
     log.warn('the single-server catalog is not imported: the cluster already has a catalog', {
-      hint: 'it stays in the data directory',
+      used: founder === undefined ? 'the catalog of the existing cluster' : `the catalog of server ${founder.name}`,
     })
   return cluster
 }

@@ -40,7 +40,7 @@ function logSteps({ log, clock }: MemberContext): LogSteps {
 }
 
 function recordSteps({ life, search, announceAddresses }: EffectDeps): RecordSteps {
-  const { record, process, log, importDone } = life
+  const { record, process, log, previous } = life
   return {
     'record': ({ change }) => {
       record.set(change)
@@ -57,9 +57,11 @@ function recordSteps({ life, search, announceAddresses }: EffectDeps): RecordSte
     'tell-addresses': announceAddresses,
     'finish-import': () => {
       if (record.facts.founding.decided !== true) return
-      void importDone?.().catch((error: unknown) => {
+      try {
+        previous?.imported()
+      } catch (error) {
         log.error('failed to move the single-server store aside', { error: errorMessage(error) })
-      })
+      }
     },
   }
 }

@@ -28,7 +28,7 @@ const around = (
   ),
 })
 const at = (self: string, record: BootstrapRecord = {}, carries = false): BootstrapState =>
-  initialBootstrapState(self, carries, record)
+  initialBootstrapState(self, Number(carries), record)
 
 t.test('what a server does as things stand', async t => {
   const promised = { promise: { to: 'a', token: 't1' } }
@@ -43,6 +43,15 @@ t.test('what a server does as things stand', async t => {
       [{ do: 'ask', ids: ['a', 'c'], token: 'fresh' }],
     ],
     ['it never founds itself', at('a'), around(['b', 'c'], 0), []],
+    [
+      'a larger catalog does not count next to a server of an earlier release',
+      at('b', {}, true),
+      around([
+        { id: 'a', carries: true },
+        { id: 'c', catalog: { records: 0, revision: 0 } },
+      ]),
+      [],
+    ],
     ['another brings a catalog', at('a'), around(['b', { id: 'c', carries: true }]), []],
     ['it brings a catalog', at('b', {}, true), around(['a', 'c']), [{ do: 'ask', ids: ['a', 'c'], token: 'fresh' }]],
     ['alone is enough', at('a'), around([], 1), [{ do: 'found' }]],
@@ -145,7 +154,7 @@ class World {
   }
 
   restart(id: string): void {
-    this.servers.set(id, initialBootstrapState(id, id === this.carrier, this.disks.get(id) ?? {}))
+    this.servers.set(id, initialBootstrapState(id, Number(id === this.carrier), this.disks.get(id) ?? {}))
   }
   crash(id: string): void {
     this.servers.delete(id)

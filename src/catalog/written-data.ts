@@ -1,0 +1,49 @@
+import { anonymousAccessor } from '../acl/model/access.js'
+import type { AccessKind } from '../acl/policy/index.js'
+import { sameName } from '../lib/text/same-name.js'
+import { builtinPolicy } from './acl/management.js'
+import { declaredPosition } from './acl/origins.js'
+import type { Token } from './acl/types.js'
+import type { CatalogReads } from './api.js'
+
+/** The agent that a catalog belongs to. `initialToken` is the secret of its configured management token, or ''. */
+export interface CatalogOwner {
+  readonly id: string
+  readonly name: string
+  readonly initialToken: string
+}
+
+/**
+ * Counts, by kind, what would be lost with a single server's catalog. Omits what its agent creates again: its own node
+ * with its services and checks, and ACL objects that are built in, configured or replicated.
+ */
+export function countWrittenData(catalog: CatalogReads, owner: CatalogOwner): Readonly<Record<string, number>> {
+  const nodes = [...catalog.nodes.all()]
+  const counts = {
+    'keys': [...catalog.kv.keysBelow('')].length,
+    'other nodes': nodes.filter(({ id, node }) => !sameName(id, owner.id) && !sameName(node, owner.name)).length,
+    'sessions': catalog.sessions.all().length,
+    'prepared queries': catalog.queries.all().length,
+    'ACL objects': countAclObjects(catalog, owner),
+  }
+  return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0))
+}
+
+function countAclObjects(catalog: CatalogReads, { initialToken }: CatalogOwner): number {
+  const isSecondary = catalog.aclCopies.all().length > 0
+  const isWritten = (token: Token): boolean =>
+    token.accessor === anonymousAccessor
+      ? !isSecondary && token.modified !== token.created
+      : token.secret !== initialToken && (token.local || !isSecondary)
+  const unlessReplicated = <Row>(rows: readonly Row[]): readonly Row[] => (isSecondary ? [] : rows)
+  const ids: Record<AccessKind, readonly string[]> = {
+    'token': catalog.tokens.all().flatMap(token => (isWritten(token) ? token.accessor : [])),
+    'policy': unlessReplicated(catalog.policies.all()).flatMap(({ id }) => (builtinPolicy(id) ? [] : id)),
+    'role': unlessReplicated(catalog.roles.all()).map(({ id }) => id),
+    'auth-method': catalog.authMethods.all().map(({ name }) => name),
+    'binding-rule': catalog.bindingRules.all().map(({ id }) => id),
+  }
+  return (Object.keys(ids) as AccessKind[]).flatMap(kind =>
+    ids[kind].filter(id => declaredPosition(catalog, kind, id) === undefined),
+  ).length
+}

@@ -1,0 +1,55 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { PreviousStore } from '../../src/app/roles/previous-store.js'
+import { Catalog, kvPut } from '../../src/catalog/index.js'
+import { systemClock as clock } from '../../src/lib/async/clock.js'
+import { openLmdbStore } from '../../src/store/index.js'
+import { settingsWith } from '../http/support/settings.js'
+import { RecordingLog } from '../support/recording-log.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
+
+async function writeStore(dataDir: string, keys: readonly string[]): Promise<void> {
+  const store = await openLmdbStore({ directory: path.join(dataDir, 'store') })
+  const catalog = await Catalog.open({ store, clock })
+  for (const key of keys) await catalog.execute(kvPut({ key, value: Buffer.from('x'), flags: 0n }))
+  catalog.close()
+  await store.close()
+}
+
+const inspect = (dataDir: string, log = new RecordingLog()) =>
+  PreviousStore.inspect({ settings: { ...settingsWith(), dataDir }, nodeId: 'id', clock, log })
+
+void t.test('unused data is reported until its directory is removed; an empty store is not', async t => {
+  const dataDir = temporaryDirectory(t)
+  const log = new RecordingLog()
+  t.equal(await inspect(dataDir), undefined)
+  await writeStore(dataDir, [])
+  ;(await inspect(dataDir, log))?.passOver()
+  t.strictSame(log.lines, [])
+
+  await writeStore(dataDir, ['a', 'b'])
+  const previous = await inspect(dataDir, log)
+  t.strictSame([previous?.summary, previous?.unused], [{ records: 2, revision: 3 }, undefined])
+  previous?.passOver()
+  const directory = path.join(dataDir, 'store')
+  t.match(log.lines, [{ level: 'warn', fields: { directory, contents: 'keys: 2', remedy: /muster import/ } }])
+  fs.rmSync(directory, { recursive: true })
+  t.equal(previous?.unused, undefined)
+})
+
+void t.test('a store that cannot be read counts as having data', async t => {
+  const dataDir = temporaryDirectory(t)
+  await writeStore(dataDir, [])
+  fs.truncateSync(path.join(dataDir, 'store/data.mdb'))
+  t.equal((await inspect(dataDir))?.summary.records, 1)
+})
+
+void t.test('an imported store does not replace an earlier one', async t => {
+  const dataDir = temporaryDirectory(t)
+  for (const key of ['first', 'second']) {
+    await writeStore(dataDir, [key])
+    ;(await inspect(dataDir))?.imported()
+  }
+  t.strictSame(fs.readdirSync(dataDir).sort(), ['store.imported', 'store.imported-2'])
+})
