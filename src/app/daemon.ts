@@ -34,6 +34,7 @@ import { externalKind } from './roles/external-etcd-server.js'
 import { DeclaredTemplates } from './declared-templates.js'
 import { withAgentToken } from './local-api.js'
 import { openSingleServerStore, singleServerKind } from './roles/single-server.js'
+import type { MoveFailures } from './roles/move-failures.js'
 import { PreviousStore } from './roles/previous-store.js'
 import { agentProblems } from './problems/index.js'
 import { ProblemList } from './problems/problem-list.js'
@@ -43,6 +44,7 @@ import { serverRole } from './roles/server-role.js'
 export interface DaemonOptions {
   readonly config: StartConfig
   readonly logs: LogHub
+  readonly moveFailures: MoveFailures
   readonly clock: Clock
   /** In [0, 1). */
   readonly random: () => number
@@ -108,7 +110,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
     declaredAccess: new DeclaredAccessFiles(config.initial.load.declared.access),
     previous: own === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
   }
-  const role = await openRole(deps, own && (await singleServerKind(deps, own)))
+  const role = await openRole(deps, options, own && (await singleServerKind(deps, own)))
   // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
   config.persistLastGood()
@@ -135,13 +137,10 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
 }
 
 /** Returns the role's membership, extended with the joins that restart the agent in another role. */
-function openMembership(
-  { membership, catalog }: Role,
-  deps: RoleDeps,
-  { config, startAnew }: DaemonOptions,
-): Membership {
+function openMembership({ membership, catalog }: Role, deps: RoleDeps, options: DaemonOptions): Membership {
+  const { startAnew } = options
   const { server, engine, lone } = deps.settings
-  if (server && engine !== 'etcd') acceptSecondServer(deps, config, startAnew)
+  if (server && engine !== 'etcd') acceptSecondServer({ ...options, ...deps, catalog })
   noteMissingEtcd(deps)
   return lone ? unassignedRoleMembership(membership, { ...deps, catalog, startAnew }) : membership
 }
@@ -317,7 +316,11 @@ async function startComponents(
   await templates.start()
 }
 
-async function openRole(deps: RoleDeps, own: Awaited<ReturnType<typeof singleServerKind>> | undefined): Promise<Role> {
+async function openRole(
+  deps: RoleDeps,
+  options: DaemonOptions,
+  own: Awaited<ReturnType<typeof singleServerKind>> | undefined,
+): Promise<Role> {
   if (own !== undefined) return serverRole(deps, own)
   if (deps.settings.engine !== 'etcd') deps.previous?.passOver()
   switch (deps.settings.engine) {
@@ -326,7 +329,7 @@ async function openRole(deps: RoleDeps, own: Awaited<ReturnType<typeof singleSer
     case 'etcd':
       // Fail early if the etcd executable is missing, rather than after the servers have agreed to bootstrap.
       await etcdVersion(deps.settings.etcd.program)
-      return serverRole(deps, raftKind(deps))
+      return serverRole(deps, raftKind(deps, options))
     default:
       return clientRole(deps)
   }

@@ -22,7 +22,12 @@ export { registerSyncHandlers, remoteSyncTarget } from './client/sync.js'
 export { registerTokenHandler, RemoteTokenResolver } from './client/token-resolver.js'
 export { upstreams } from './client/upstreams.js'
 export { openFormation } from './bootstrap/open-formation.js'
-export { registerSecondServerHandler, decideToBootstrap } from './bootstrap/discovery/second-server.js'
+export {
+  abandonBootstrap,
+  decideToBootstrap,
+  isBootstrapping,
+  registerSecondServerHandler,
+} from './bootstrap/discovery/second-server.js'
 export type { OpenedFormation } from './bootstrap/etcd-formation.js'
 export type { CatalogSummary } from './server-messages.js'
 export type { FormationOptions } from './bootstrap/options.js'

@@ -6,6 +6,8 @@ import { report, type Settings } from '../../config/index.js'
 import { createLogHub, type Logger, type LogHub } from '../../lib/telemetry/index.js'
 import { banner } from './banner.js'
 import { startDaemon, type Daemon } from '../daemon.js'
+import { goBack, isClusterOnlyError } from '../roles/back-to-single-server.js'
+import { MoveFailures } from '../roles/move-failures.js'
 import { EarlyLog } from './early-log.js'
 import { BufferedOutput } from './buffered-output.js'
 import { writePidFile } from './pid-file.js'
@@ -27,9 +29,10 @@ export interface DaemonIo {
 export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number> {
   ignoreOutputErrors()
   const manager = new ServiceManager(process.env, systemClock)
+  const moveFailures = new MoveFailures(systemClock)
   try {
     for (;;) {
-      const outcome = await runOnce(flags, io, manager)
+      const outcome = await runOnce(flags, io, { manager, moveFailures })
       if (outcome !== 'anew') return outcome
     }
   } finally {
@@ -37,8 +40,15 @@ export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number
   }
 }
 
+/** What outlives a restart in another role. */
+interface AcrossRestarts {
+  readonly manager: ServiceManager
+  readonly moveFailures: MoveFailures
+}
+
 /** Runs the agent once. Resolves with the exit code, or 'anew' if the agent must restart in another role. */
-async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager): Promise<number | 'anew'> {
+async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: AcrossRestarts): Promise<number | 'anew'> {
+  const { manager, moveFailures } = shared
   const early = new EarlyLog()
   const lifecycle = new Lifecycle(early.child('agent'))
   const config = tryConfig(flags, early, io)
@@ -62,6 +72,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager
     const daemon = await startDaemon({
       config,
       logs,
+      moveFailures,
       clock: systemClock,
       random: Math.random,
       stop: () => {
@@ -84,6 +95,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, manager: ServiceManager
     return await untilStopped(daemon, logs, lifecycle)
   } catch (error) {
     output.release()
+    if (isClusterOnlyError(error) && goBack({ config, logs, moveFailures }, error)) return 'anew'
     printError(error, io)
     return 1
   } finally {

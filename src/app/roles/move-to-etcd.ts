@@ -1,17 +1,30 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { registerSecondServerHandler, decideToBootstrap, type ServerInfo } from '../../cluster/index.js'
+import type { Catalog } from '../../catalog/index.js'
+import {
+  abandonBootstrap,
+  registerSecondServerHandler,
+  decideToBootstrap,
+  type ServerInfo,
+} from '../../cluster/index.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { hostPort } from '../../lib/net/host-port.js'
-import type { Settings } from '../../config/index.js'
-import { etcdVersion, isListenable } from '../../store/etcd/supervisor/index.js'
+import { etcdVersion, isListenable, maxRequestBytes } from '../../store/etcd/supervisor/index.js'
 import { DeduplicatingLog } from '../../lib/telemetry/index.js'
 import { storeFolder } from '../lifecycle/data-dir.js'
 import { moveMarker } from '../lifecycle/role-file.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
+import type { MoveFailures } from './move-failures.js'
 import type { RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
+
+interface MoveDeps extends RoleDeps {
+  readonly catalog: Catalog
+  readonly config: StartConfig
+  readonly moveFailures: MoveFailures
+  readonly startAnew: () => void
+}
 
 /** Time for the response to be sent before the agent restarts. */
 const responseMs = 100
@@ -21,16 +34,21 @@ const responseMs = 100
  * imports its LMDB store into etcd. The decision is persisted first, so a killed agent completes the move at its next
  * start. Servers that cannot do this reject the caller with the reason.
  */
-export function acceptSecondServer(deps: RoleDeps, config: StartConfig, restart: () => void): void {
-  const { settings, nodeId, calls, clock } = deps
+export function acceptSecondServer(deps: MoveDeps): void {
+  const { settings, nodeId, calls, clock, startAnew } = deps
   const log = deps.log.child('cluster')
+  try {
+    if (settings.engine === 'lmdb') abandonBootstrap(settings.dataDir)
+  } catch (error) {
+    log.warn('cannot clear the record of an incomplete bootstrap', { error: errorMessage(error) })
+  }
   const rejections = new DeduplicatingLog(log, clock)
   const move = async (joiner: ServerInfo): Promise<void> => {
-    await checkCanMove(settings, config)
+    await checkCanMove(deps)
     decideToBootstrap(settings.dataDir, nodeId)
     replaceFileSync(moveMarker(settings.dataDir), '')
     log.info('a second server is joining; restarting to move the catalog to etcd', { server: joiner.name })
-    clock.after(responseMs, restart)
+    clock.after(responseMs, startAnew)
   }
   let moving: Promise<void> | undefined
   registerSecondServerHandler(
@@ -49,10 +67,12 @@ export function acceptSecondServer(deps: RoleDeps, config: StartConfig, restart:
 }
 
 /** Rejects with anything that would stop the agent from serving again after the restart. */
-async function checkCanMove(settings: Settings, config: StartConfig): Promise<void> {
+async function checkCanMove({ settings, config, catalog, moveFailures }: MoveDeps): Promise<void> {
   if (settings.engine === 'external') throw cannot('it uses an external etcd', 'give all servers the same store.etcd')
   if (settings.dev) throw cannot('it runs with -dev', 'start it with -server -bootstrap and a -data-dir')
   if (settings.lone) throw cannot('it is not configured as a server', 'restart it with -server -bootstrap')
+  const failure = moveFailures.blocking
+  if (failure !== undefined) throw cannot(`its move to etcd failed: ${failure.cause}`, failure.remedy)
   const { settings: next, diagnostics } = config.preview({ etcd: true, role: 'server' })
   if (next === undefined) {
     const { message = '', hint = '' } = diagnostics.find(({ severity }) => severity === 'error') ?? {}
@@ -64,6 +84,11 @@ async function checkCanMove(settings: Settings, config: StartConfig): Promise<vo
   const { size } = fs.statSync(path.join(settings.dataDir, storeFolder, 'data.mdb'))
   if (size > next.etcd.quotaBytes)
     throw cannot(`its store of ${size} bytes exceeds store.etcd.quota`, 'raise store.etcd.quota')
+  for (const { key, value } of catalog.kv.below('')) {
+    if (value.length < maxRequestBytes) continue
+    const found = `its key ${JSON.stringify(key)} has ${value.length} bytes`
+    throw cannot(`${found}, and etcd accepts fewer than ${maxRequestBytes}`, 'delete the key, or make it smaller')
+  }
 }
 
 const cannot = (reason: string, hint: string): MusterError => new MusterError('CLUSTER_JOIN_FAILED', reason, { hint })

@@ -12,28 +12,42 @@ import {
 import { openEtcdProcess, isDiskLow, type EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import type { Store } from '../../store/index.js'
 import { openSharedCatalog, openQuorum, statusSourceFrom } from './shared-catalog.js'
+import { goBack, type GoBackDeps } from './back-to-single-server.js'
 import type { RoleDeps } from './role.js'
 import { etcdProcessProblems, quotaProblems } from '../problems/server-problems.js'
 import { selfServer } from '../cluster/self-info.js'
 import type { ServerKind } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
 
+type MoveDeps = GoBackDeps & { readonly startAnew: () => void }
+
 /** A server in a cluster where each server runs its own etcd. */
-export function raftKind(deps: RoleDeps): ServerKind {
+export function raftKind(deps: RoleDeps, move: MoveDeps): ServerKind {
   const { opened } = deps
   const full = { is: false }
   const store = deferred<Store>()
   const process = openProcess(deps)
   const catalog = openSharedCatalog(deps, store.promise)
-  const formation = openRaftMembership(deps, process, catalog, full)
+  move.moveFailures.started()
+  const formation: OpenedFormation = openRaftMembership(deps, process, catalog, full, error => {
+    if (deps.previous === undefined) return
+    move.moveFailures.attemptFailed(error)
+    if (!move.moveFailures.isLasting || !goBack(move, error)) return
+    // No further attempt may start while the other components close, which awaits this too.
+    formation.close().catch(() => undefined)
+    move.startAnew()
+  })
   opened.add('place among the servers', () => formation.close())
   opened.add('store', async () => {
     if (formation.state.phase === 'member') await (await formation.store).close()
   })
   store.resolve(formation.store)
-  // An imported store has been moved aside by now.
   formation.store.then(
-    () => deps.previous?.passOver(),
+    () => {
+      move.moveFailures.succeeded()
+      // An imported store has been moved aside by now.
+      deps.previous?.passOver()
+    },
     () => undefined,
   )
   registerRaftMetrics(deps, formation)
@@ -102,6 +116,7 @@ function openRaftMembership(
   process: EtcdProcess,
   catalog: Catalog,
   full: { is: boolean },
+  onBootstrapFailed: (error: unknown) => void,
 ): OpenedFormation {
   const { settings, nodeId, calls, clock, log, giveUp } = deps
   const { cluster } = settings
@@ -115,6 +130,7 @@ function openRaftMembership(
     startJoin: cluster.startJoin,
     retryJoin: { addresses: cluster.retryJoin, interval: cluster.retryInterval, maxAttempts: cluster.retryMax },
     onJoinExhausted: giveUp,
+    onBootstrapFailed,
     rejoinAfterLeave: cluster.rejoinAfterLeave,
     token: () => settings.acl.tokens.initialManagement || deps.tokens.agent,
     server: calls.server,

@@ -106,6 +106,7 @@ const createMemberContext = (
       },
     }),
   previous: options.previous,
+  onBootstrapFailed: options.onBootstrapFailed,
 })
 
 /** Builds the cluster-wide operations, which run automatically on the leader and at an operator's request elsewhere. */

@@ -29,6 +29,7 @@ export interface MemberContext {
   readonly newToken: () => string
   readonly openStore: () => Promise<Store>
   readonly previous: PreviousCatalog | undefined
+  readonly onBootstrapFailed: ((error: unknown) => void) | undefined
 }
 
 /** Whether the server has single-server data that would be lost if it did not bootstrap the cluster. */

@@ -51,6 +51,8 @@ export interface FormationOptions {
   readonly memberStatus?: (id: string) => MemberStatus | undefined
   /** Set if this server has a single-server catalog. The bootstrap server imports it into the new cluster. */
   readonly previous?: PreviousCatalog
+  /** Called after each failed attempt to bootstrap, once its etcd has stopped and its data is gone. */
+  readonly onBootstrapFailed?: (error: unknown) => void
   /** Whether the etcd at a Raft address (`ip:port`) responds. Defaults to a network probe. */
   readonly etcdResponds?: (address: string) => Promise<boolean>
   /** How long a request waits for a leader, in milliseconds. */

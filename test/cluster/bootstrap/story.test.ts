@@ -281,11 +281,7 @@ t.test('a catalog that was kept alone goes into the cluster that its server foun
   })
   await world.settle(two.formation.join([one.host]))
   await world.agree([one, two])
-  t.strictSame(
-    [one.starts, two.starts],
-    [['enter'], ['found', 'again', 'found']],
-    'whatever its id, and anew after a failure',
-  )
+  t.strictSame([one.starts, two.starts], [['enter'], ['found', 'found']], 'whatever its id, and anew after a failure')
   const store = await one.formation.store
   t.equal((await store.load()).entries.length, keptAlone.entries.length)
   t.ok(done >= 1)

@@ -1,9 +1,14 @@
+import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { startOver, watchUntil, type MemberContext } from '../member-context.js'
-import type { Snapshot, Store } from '../../../store/index.js'
+import type { EtcdStart } from '../../../store/etcd/supervisor/index.js'
+import type { Entry, Snapshot, Store } from '../../../store/index.js'
 
 /** Limits per import transaction, well below etcd's. */
 const maxPerTransaction = { writes: 100, bytes: 512 * 1024 }
+
+/** How long a new etcd may take to start, and again to elect itself. */
+const startTimeoutMs = 20_000
 
 /**
  * Writes a snapshot into an empty store and resolves with the number of entries. It need not be atomic: no client reads
@@ -18,12 +23,20 @@ async function importSnapshot({ entries }: Snapshot, store: Store): Promise<numb
       if (at > from && bytes + size > maxPerTransaction.bytes) break
       bytes += size
     }
-    await store.commit({
-      when: [],
-      then: entries.slice(from, at).map(({ key, value }) => ({ kind: 'put', key, value })),
-    })
+    await importEntries(entries.slice(from, at), store)
   }
   return entries.length
+}
+
+async function importEntries(entries: readonly Entry[], store: Store): Promise<void> {
+  try {
+    await store.commit({ when: [], then: entries.map(({ key, value }) => ({ kind: 'put', key, value })) })
+  } catch (cause) {
+    const [entry] = entries
+    if (entry === undefined || !(cause instanceof MusterError) || cause.code !== 'STORE_TOO_LARGE') throw cause
+    const message = `the entry ${JSON.stringify(entry.key)} of ${entry.value.length} bytes is too large for etcd`
+    throw new MusterError(cause.code, message, { cause, hint: 'delete it, or make it smaller' })
+  }
 }
 
 /**
@@ -31,21 +44,53 @@ async function importSnapshot({ entries }: Snapshot, store: Store): Promise<numb
  * client reads until the record marks it complete, so an attempt interrupted by a crash is discarded and repeated.
  */
 export async function bootstrapCluster(life: MemberContext): Promise<string> {
-  const { process, member, record, log, contacts, previous, self } = life
-  const others = contacts.answering()
+  const { process, member, log, signal } = life
   if (process.hasData) {
     // The etcd of a killed agent may still be running. Adopt it first, since only then can it be stopped.
-    await process.start({ how: 'again' }).catch((error: unknown) => {
+    await startEtcd(life, { how: 'again' }).catch((error: unknown) => {
       log.debug('etcd failed to start from the interrupted bootstrap', { reason: errorMessage(error) })
     })
     await startOver(life)
   }
+  try {
+    return await createCluster(life)
+  } catch (error) {
+    // With ETCD_LOCKED, the data belongs to another agent.
+    if (signal.aborted || (error instanceof MusterError && error.code === 'ETCD_LOCKED')) throw error
+    member.stop()
+    await process.stop()
+    try {
+      // An incomplete copy would take up space, and keep the agent from starting as a single server.
+      process.discard({ erase: true })
+    } catch (cause) {
+      log.warn('failed to delete the etcd data of a failed bootstrap', { error: errorMessage(cause) })
+    }
+    life.onBootstrapFailed?.(error)
+    throw error
+  }
+}
+
+async function startEtcd({ process, clock }: MemberContext, start: EtcdStart): Promise<void> {
+  const starting = process.start(start).then(() => true)
+  if (await waitAtMost(clock, startTimeoutMs, starting)) return
+  await Promise.allSettled([process.stop(), starting])
+  throw tooSlow('start')
+}
+
+const tooSlow = (step: string): MusterError =>
+  new MusterError('ETCD_FAILED', `etcd did not ${step} within ${startTimeoutMs / 1000} s`, {
+    hint: 'see its log in etcd/ in the data directory',
+  })
+
+async function createCluster(life: MemberContext): Promise<string> {
+  const { process, member, record, log, contacts, previous, self, signal } = life
+  const others = contacts.answering()
   // Clients of any of the single servers may be waiting with one of its indexes.
   const revision = Math.max(previous?.summary.revision ?? 0, ...others.map(({ catalog }) => catalog?.revision ?? 0))
-  await process.start({ how: 'found', ...(revision > 0 && { revision }) })
+  await startEtcd(life, { how: 'found', ...(revision > 0 && { revision }) })
   member.start()
-  if (!(await watchUntil(life, () => member.leader.self)))
-    throw new MusterError('CLUSTER_CLOSED', 'the server is stopping')
+  if (!(await watchUntil(life, () => member.leader.self, startTimeoutMs)))
+    throw signal.aborted ? new MusterError('CLUSTER_CLOSED', 'the server is stopping') : tooSlow('elect itself')
   const cluster = member.status?.cluster ?? ''
   const snapshot = await previous?.read()
   if (snapshot !== undefined) {

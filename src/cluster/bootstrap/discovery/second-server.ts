@@ -40,3 +40,22 @@ export function decideToBootstrap(dataDir: string, nodeId: string): void {
     left: undefined,
   })
 }
+
+/**
+ * Whether this server has decided to bootstrap a cluster and has not completed that. Until it has, its etcd accepts
+ * neither clients nor members.
+ * @throws MusterError CLUSTER_RECORD
+ */
+export function isBootstrapping(dataDir: string): boolean {
+  const { founding, cluster } = FormationRecord.open(directoryFiles(dataDir)).facts
+  return founding.decided === true && cluster === undefined
+}
+
+/**
+ * Withdraws the decision for an incomplete bootstrap, on a server that runs as a single server instead. It would
+ * otherwise bootstrap without votes when it is next configured for a cluster.
+ * @throws MusterError CLUSTER_RECORD, or the system error
+ */
+export function abandonBootstrap(dataDir: string): void {
+  if (isBootstrapping(dataDir)) FormationRecord.open(directoryFiles(dataDir)).set({ founding: {} })
+}

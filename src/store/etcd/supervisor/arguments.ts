@@ -31,7 +31,7 @@ export const raftTiming = (multiplier: number): { readonly heartbeat: number; re
  * Maximum transaction size. etcd 3.4 writes larger ones to its WAL, but on restart it rejects a record of 10 MiB or
  * more as corrupt (`maxWALEntrySizeLimit` in `wal/decoder.go`), which makes all of its data unusable.
  */
-const maxRequestBytes = 10 * 1024 * 1024 - 4096
+export const maxRequestBytes = 10 * 1024 * 1024 - 4096
 
 /**
  * Returns the flags for every etcd start. All other flags have etcd's defaults; there is no TCP port for clients or

@@ -1,5 +1,6 @@
 export { isListenable } from './peers/can-listen.js'
-export { hasEtcdData } from './data/data.js'
+export { maxRequestBytes } from './arguments.js'
+export { discardEtcdData, hasEtcdData } from './data/data.js'
 export type { EtcdProcessOptions } from './options.js'
 export type { PeerSecurity } from './peers/peer-security.js'
 export { openEtcdProcess } from './process.js'

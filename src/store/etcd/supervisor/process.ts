@@ -12,10 +12,9 @@ import { mayStart } from './state-machine/next.js'
 import { publicState } from './state-machine/phases.js'
 import { ChildRunner } from './state-machine/runner.js'
 import { probeTimeoutMs } from './state-machine/timing.js'
-import { hasEtcdData, moveDataAside } from './data/data.js'
+import { discardEtcdData, etcdRunningError, hasEtcdData } from './data/data.js'
 import { restartFromSnapshot } from './data/first-revision.js'
 import { EtcdProbes } from './etcd-probes.js'
-import { findEtcds } from './etcd-processes.js'
 import { LockedDirectory } from './data/locked-directory.js'
 import { EtcdCompactor } from './data/compactor.js'
 import { KnownMembers } from './data/known-members.js'
@@ -193,13 +192,9 @@ class EtcdChild implements EtcdProcess {
     return this.hasData ? lastEntry(this.#directory) : undefined
   }
 
-  discard(): void {
-    if (findEtcds(this.#directory).length > 0 || !mayStart(this.#runner.phase)) {
-      throw new MusterError('ETCD_FAILED', 'cannot move the data aside while etcd is running', {
-        hint: 'stop it first',
-      })
-    }
-    moveDataAside(this.#directory)
+  discard(options?: { readonly erase: boolean }): void {
+    if (!mayStart(this.#runner.phase)) throw etcdRunningError()
+    discardEtcdData(this.#directory, options)
     this.#members.forget()
   }
 

@@ -72,9 +72,9 @@ export interface EtcdProcess {
   lastEntry(): Promise<EntryPosition | undefined>
   /**
    * Moves the member's data aside, retaining one old copy, so that it can join a cluster as a new member. Call only
-   * while stopped.
+   * while stopped. With `erase`, deletes the data instead.
    */
-  discard(): void
+  discard(options?: { readonly erase: boolean }): void
 }
 
 /**

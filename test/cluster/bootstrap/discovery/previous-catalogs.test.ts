@@ -1,4 +1,5 @@
 import t from 'tap'
+import { deferred } from '../../../../src/lib/async/deferred.js'
 import { previousCatalog } from '../kept-alone.js'
 import { MemoryServers, type MemoryServer } from '../memory-servers.js'
 
@@ -40,4 +41,29 @@ void t.test('indexes continue from the highest revision, and unused data is repo
   t.equal(servers[2]?.etcd.firstRevision, 900)
   const used = 'the catalog of server s3'
   t.strictSame(servers.map(warnings), [[], [{ used, unused: undefined }], [{ used, unused: 's2' }]])
+})
+
+void t.test('a failed import is reported after etcd has stopped, and leaves no data', async t => {
+  const world = new MemoryServers()
+  const reported: unknown[] = []
+  const error = new Error('the disk is full')
+  const server: MemoryServer = world.make({
+    expect: 1,
+    previous: previousCatalog({ read: () => Promise.reject(error) }),
+    onBootstrapFailed: cause => reported.push([cause, server.etcd.state, server.etcd.hasData, server.facts.cluster]),
+  })
+  server.start()
+  await world.until('it has failed', () => reported.length > 0)
+  t.strictSame(reported, [[error, 'stopped', false, undefined]])
+})
+
+void t.test('an etcd that never starts fails the attempt', async t => {
+  const world = new MemoryServers()
+  const reported: unknown[] = []
+  const server = world.make({ expect: 1, onBootstrapFailed: cause => reported.push(cause) }).start()
+  const stopped = deferred<undefined>()
+  server.etcd.start = () => stopped.promise
+  server.etcd.stop = () => Promise.resolve(stopped.resolve(undefined))
+  await world.until('it has failed', () => reported.length > 0)
+  t.match(reported, [{ message: 'etcd did not start within 20 s' }])
 })

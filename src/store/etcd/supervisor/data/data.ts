@@ -1,7 +1,9 @@
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { MusterError } from '../../../../lib/errors.js'
 import { flushFolderSync } from '../../../../lib/fs/durable-files.js'
 import { dataFolder, socketName } from '../arguments.js'
+import { findEtcds } from '../etcd-processes.js'
 import { forgetMembers } from './member-file.js'
 
 /** Whether an etcd directory holds a member's data. Like etcd, this checks for a write-ahead log. */
@@ -24,6 +26,22 @@ export function moveDataAside(directory: string): void {
   forgetMembers(directory)
   for (const one of previous) rmSync(join(directory, `former-${one}`), { recursive: true, force: true })
 }
+
+/**
+ * Moves the data aside, or deletes it with `erase`.
+ * @throws MusterError ETCD_FAILED if an etcd is using it, or the system error
+ */
+export function discardEtcdData(directory: string, { erase = false } = {}): void {
+  if (findEtcds(directory).length > 0) throw etcdRunningError()
+  if (erase) {
+    rmSync(dataFolder(directory), { recursive: true, force: true })
+    flushFolderSync(directory)
+    forgetMembers(directory)
+  } else moveDataAside(directory)
+}
+
+export const etcdRunningError = (): MusterError =>
+  new MusterError('ETCD_FAILED', 'cannot move the data aside while etcd is running', { hint: 'stop it first' })
 
 /** Removes the socket left by a killed etcd, on which etcd 3.4 fails. Call only while no etcd runs. */
 export const removeSocket = (directory: string): void => {

@@ -1,0 +1,35 @@
+import t from 'tap'
+import { MoveFailures } from '../../src/app/roles/move-failures.js'
+
+const error = new Error('the disk is full')
+
+void t.test('an error is lasting after three attempts or 15 seconds', async t => {
+  let now = 100_000
+  const failures = new MoveFailures({ monotonic: () => now })
+  const fail = (): boolean => {
+    failures.attemptFailed(error)
+    return failures.isLasting
+  }
+  failures.started()
+  t.strictSame([fail(), fail(), fail()], [false, false, true])
+  failures.started()
+  t.equal(fail(), false)
+  now += 15_000
+  t.equal(fail(), true)
+  t.match(failures.last, { cause: 'the disk is full', wentBack: false })
+  failures.succeeded()
+  t.equal(failures.last, undefined)
+})
+
+void t.test('the delay before the next move doubles up to an hour', async t => {
+  let now = 0
+  const failures = new MoveFailures({ monotonic: () => now })
+  const minutes = Array.from({ length: 8 }, () => {
+    const from = now
+    failures.wentBack(error)
+    while (failures.blocking !== undefined) now += 60_000
+    return (now - from) / 60_000
+  })
+  t.strictSame(minutes, [1, 2, 4, 8, 16, 32, 60, 60])
+  t.equal(failures.last?.wentBack, true, 'it is reported until a move succeeds')
+})
