@@ -58,6 +58,9 @@ const sources: Readonly<Record<string, string>> = {
   'Nesting of a YAML value': 'consumers/template/formats/yaml-parse maxNesting',
   'Argument of a query, `file` or `env`': 'consumers/template/queries/query maxArgumentBytes',
   'Queries of one template': 'consumers/template/renderer maxQueries',
+  'Persisted record of what a template could read, at 5 bytes for each entry':
+    'consumers/template/baseline maxPersistedLength',
+  'Missing keys, and filtered queries, in the status of a template': 'consumers/template/renderer maxReported',
   'Checks and commands of templates that run at once': 'consumers/template/commands maxProcesses',
   "Output of a template's check or command": 'consumers/template/commands maxOutputBytes',
   'File size for a diff in a plan': 'consumers/template/preview maxDiffBytes',

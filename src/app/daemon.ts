@@ -252,6 +252,7 @@ function createServers(
     api: () => http,
     clock,
     lastGood: config.persistence.templateSources,
+    baselines: config.persistence.templateBaselines,
     log: log.child('template'),
     metrics,
   })

@@ -17,6 +17,7 @@ interface Deps {
   readonly api: () => Pick<HttpServer, 'get'>
   readonly clock: Clock
   readonly lastGood: LastGoodStore
+  readonly baselines: LastGoodStore
   readonly log: Logger
   readonly metrics: Metrics
 }
@@ -59,23 +60,33 @@ export class DeclaredTemplates {
     await this.#templates?.close()
   }
 
-  async #update(readsSources: boolean): Promise<void> {
-    const { agent, lastGood } = this.#deps
+  async #update(isRequested: boolean): Promise<void> {
+    const { agent, lastGood, baselines } = this.#deps
     const templates = this.#templates ?? (agent.declared.templates.size === 0 ? undefined : await this.#load())
     if (this.#isClosed) return
     if (templates === undefined) for (const { path } of lastGood.all()) lastGood.set(path, undefined)
-    if (readsSources) templates?.readSources()
+    for (const { path } of baselines.all()) if (!agent.declared.templates.has(path)) baselines.set(path, undefined)
+    if (isRequested) templates?.reload()
     templates?.update(agent.declared.templates)
   }
 
   #load(): Promise<Templates> {
-    const { agent, clock, lastGood, log } = this.#deps
+    const { agent, clock, lastGood, baselines, log } = this.#deps
+    const persisted = new Map(baselines.all().map(({ path, text }) => [path, text]))
     return (this.#loading ??= import('../consumers/template/index.js').then(
       ({ Templates }) =>
         (this.#templates = new Templates({
           api: (path, token, signal) => this.#get(withToken(path, token), signal),
           clock,
           lastGood,
+          baselines: {
+            get: destination => persisted.get(destination),
+            set: (destination, text) => {
+              persisted.delete(destination)
+              baselines.set(destination, text)
+            },
+          },
+          howToAccept: () => 'run "muster reload"',
           log,
           env: process.env,
           nodeName: agent.settings.nodeName,

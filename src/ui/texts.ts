@@ -305,6 +305,7 @@ export const texts = {
     rendered: 'rendered',
     neverRendered: 'not rendered yet',
     waitingFor: 'Waiting for',
+    filtered: 'ACLs hide entries of',
     lastError: 'Last error',
     command: (error: string) => `The command ${error === '' ? 'succeeded' : error}`,
     redacted: "Details are omitted, because your token cannot read all of the template's data.",

@@ -101,6 +101,39 @@ t.test('an agent plans, renders and reports templates without leaking their data
   await holds('db', 'hunter2\nmore\n')
 })
 
+t.test('a token that loses a permission does not shorten a file, also after a restart', async t => {
+  const own = await startAgent(t, {
+    conf: { 'acl.json': { acl: { enabled: true, default_policy: 'deny', tokens: { initial_management: root } } } },
+  })
+  const write = (route: string, body: unknown) =>
+    own.api(`/v1/${route}?token=${root}`, { method: 'PUT', body: JSON.stringify(body) })
+  const policy = (prefix: string) => ({ Name: 'lb', Rules: `key_prefix "${prefix}" { policy = "read" }` })
+  const { ID } = (await (await write('acl/policy', policy('lb/'))).json()) as { readonly ID: string }
+  await write('acl/token', { SecretID: reader, Policies: [{ ID }] })
+  for (const key of ['a', 'b']) await write(`kv/lb/${key}`, 1)
+  const contents = '{{range ls "lb/"}}{{.Key}}{{end}}'
+  writeConf(path.join(own.conf, 'lb.json'), { template: { contents, destination: file('lb'), token: reader } })
+  fs.writeFileSync(file('lb.ctmpl'), contents)
+  const once = ['template', '-once', '-consul-token', reader, '-template', `${file('lb.ctmpl')}:${file('lb-once')}`]
+  t.equal((await muster(once, { agent: own })).code, 0)
+  await holds('lb', 'ab')
+  await write(`acl/policy/${ID}`, policy('lb/a'))
+  await own.stop()
+  const options = { agent: await own.restart(), env: { CONSUL_HTTP_TOKEN: root } }
+  const status = await until('the template fails', async () => {
+    const { out } = await muster(['template', 'status'], options)
+    return out.includes('ACLs now hide') && out
+  })
+  t.match(status, /failed[^]*Filtered: +ACLs hide entries of prefix "lb\/"[^]*run "muster reload" to accept/)
+  t.match(await muster(once, options), { code: 1, err: `delete ${file('.lb-once.muster-acl')} to accept` })
+  await Promise.all([holds('lb', 'ab'), holds('lb-once', 'ab')])
+  await muster(['reload'], options)
+  await holds('lb', 'a')
+  fs.rmSync(file('.lb-once.muster-acl'))
+  await muster(once, options)
+  await holds('lb-once', 'a')
+})
+
 t.test('validate reports errors in declarations and in the templates themselves', async t => {
   const validate = async (value: unknown): Promise<string> => {
     const { err, out } = await muster(['validate', '-'], { input: JSON.stringify(value) })

@@ -29,6 +29,7 @@ export interface Restored {
 export interface Persistence {
   readonly lastGood: LastGoodStore
   readonly templateSources: LastGoodStore
+  readonly templateBaselines: LastGoodStore
   restore(): Restored
   putService(definition: ServiceDefinition): Promise<void>
   deleteService(id: string): Promise<void>
@@ -53,13 +54,15 @@ export interface Persistence {
 /**
  * Opens the agent's state in `dataDir`: `registered/journal` for API registrations, `checks/state/journal` for check
  * states, and `config/last-good` and `config/last-good-templates` for the last valid content of definition files and of
- * the sources of templates.
+ * the sources of templates. `config/template-baselines` has what the token of each template could read.
  */
 export function openPersistence(dataDir: string, clock: Clock, log: Logger): Persistence {
   const registered = new EntryLog(join(dataDir, 'registered', 'journal'), clock, log)
   const statuses = new Journal(join(dataDir, 'checks', 'state', 'journal'), clock, log)
   const texts = new Journal(join(dataDir, 'config', 'last-good'), clock, log)
   const sources = new Journal(join(dataDir, 'config', 'last-good-templates'), clock, log)
+  const baselines = new Journal(join(dataDir, 'config', 'template-baselines'), clock, log)
+  const files = [registered, statuses, texts, sources, baselines]
   const legacy = legacyRegistrations(dataDir, log)
   const migrated = [
     ...legacy.services.map(Service => [servicePrefix + Service.id, { Source: 'remote', Service }] as const),
@@ -74,6 +77,7 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
   return {
     lastGood: textsIn(texts),
     templateSources: textsIn(sources),
+    templateBaselines: textsIn(baselines),
     restore: () => ({
       ...found,
       statuses: new Map(
@@ -101,10 +105,10 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     },
     unsaved: () => registered.unsaved,
     close: async () => {
-      await Promise.all([registered.close(), statuses.close(), texts.close(), sources.close()])
+      await Promise.all(files.map(file => file.close()))
     },
     discard: async () => {
-      await Promise.all([registered.discard(), statuses.discard(), texts.discard(), sources.discard()])
+      await Promise.all(files.map(file => file.discard()))
     },
   }
 }
@@ -153,6 +157,7 @@ export function noPersistence(): Persistence {
   return {
     lastGood: textsInMemory(),
     templateSources: textsInMemory(),
+    templateBaselines: textsInMemory(),
     restore: () => ({ services: [], checks: [], statuses: new Map() }),
     putService: done,
     deleteService: done,

@@ -34,6 +34,10 @@ export class Client {
     })
   }
 
+  get hasToken(): boolean {
+    return this.#settings.token !== ''
+  }
+
   /** Returns a copy that uses another token. */
   holding(token: string): Client {
     return new Client({ ...this.#settings, token }, this.#reportHint)

@@ -12,6 +12,7 @@ import { createLogHub, type Logger } from '../../lib/telemetry/index.js'
 import { Client } from '../api/client.js'
 import type { Command } from '../command.js'
 import type { Io } from '../output/io.js'
+import { baselineFile, baselineFiles } from './baseline-files.js'
 import { ConnectionPool } from './connection-pool.js'
 import { templateFlags } from './flags.js'
 import { connectionSettings, readSettings, retryPolicy, signalsOf, type TemplateSettings } from './settings.js'
@@ -84,7 +85,12 @@ async function render(given: ParsedFlags, initial: TemplateSettings, log: Logger
   const signals = signalsOf(flags)
   let wanted = initial.templates
   let client = new Client(await connectionSettings(flags, io), () => undefined)
-  const pool = new ConnectionPool((...request) => get(client, ...request), commandClock)
+  let usesAcls = false
+  const pool = new ConnectionPool(async (...request) => {
+    const response = await get(client, ...request)
+    usesAcls ||= response.usesAcls
+    return response
+  }, commandClock)
   const exit = deferred<number>()
   const unfinished = new Set(wanted.keys())
   const templates: Templates = new Templates({
@@ -93,6 +99,8 @@ async function render(given: ParsedFlags, initial: TemplateSettings, log: Logger
       once,
       watchesSources: !once,
       retry: retryPolicy(flags),
+      baselines: baselineFiles(() => usesAcls, log),
+      howToAccept: destination => (once ? `delete ${baselineFile(destination)}` : `send ${signals.reload}`),
       print: flagIsSet(flags, 'dry') ? printer(io) : undefined,
     },
     onEvent: (event, destination) => {
@@ -106,7 +114,7 @@ async function render(given: ParsedFlags, initial: TemplateSettings, log: Logger
   const reload = async (): Promise<void> => {
     const settings = readSettings(given, io)
     client = new Client(await connectionSettings(settings.flags, io), () => undefined)
-    templates.readSources()
+    templates.reload()
     templates.update((wanted = settings.templates))
   }
   const onReload = (): void => {
@@ -138,18 +146,13 @@ const printer =
     io.out(output)
   }
 
-async function get(client: Client, ...[target, token, signal]: Parameters<TemplateApi>): ReturnType<TemplateApi> {
+async function get(client: Client, ...[target, token, signal]: Parameters<TemplateApi>) {
   const [path = '', search] = target.split('?')
   const query = Object.fromEntries(new URLSearchParams(search))
   const limited = limitedSignal(signal, 'index' in query ? timeoutMs.blocking : timeoutMs.immediate)
   try {
-    const { status, body, headers } = await (token === '' ? client : client.holding(token)).request(
-      'GET',
-      path,
-      query,
-      undefined,
-      limited.signal,
-    )
+    const caller = token === '' ? client : client.holding(token)
+    const { status, body, headers } = await caller.request('GET', path, query, undefined, limited.signal)
     const header = (name: string): string => String(headers[name] ?? '')
     return {
       status,
@@ -157,6 +160,7 @@ async function get(client: Client, ...[target, token, signal]: Parameters<Templa
       index: header('x-consul-index'),
       hint: header('x-muster-hint'),
       isFiltered: header('x-consul-results-filtered-by-acls') === 'true',
+      usesAcls: caller.hasToken || header('x-consul-default-acl-policy') === 'deny',
     }
   } finally {
     limited.release()

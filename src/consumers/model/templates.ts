@@ -35,6 +35,8 @@ export interface TemplateStatus {
   readonly lastError: { readonly at: number; readonly message: GuardedText } | undefined
   /** The missing keys that hold the template back. */
   readonly waitingFor: readonly GuardedText[]
+  /** The queries whose results ACLs have filtered. */
+  readonly filtered: readonly GuardedText[]
   readonly isCommandPending: boolean
   readonly lastCommand: { readonly at: number; readonly failure: string; readonly output: GuardedText } | undefined
 }
@@ -45,7 +47,7 @@ export interface TemplatePreview {
   readonly origin: string
   /** A unified diff against the destination; '' if the file would not change or cannot be rendered. */
   readonly diff: GuardedText
-  /** Why the template cannot be rendered; undefined if it can. */
+  /** Why the file would not be written; undefined if it would. */
   readonly problem: { readonly isError: boolean; readonly message: GuardedText } | undefined
 }
 

@@ -34,9 +34,15 @@ export interface QueryFailure {
   readonly isTransient: boolean
 }
 
+export interface QueryResult {
+  readonly value: unknown
+  /** Whether ACLs hid some entries. */
+  readonly isFiltered: boolean
+}
+
 /** The current state of a query. It keeps its last result while it fails. */
 export class Input {
-  result: { readonly value: unknown } | undefined
+  result: QueryResult | undefined
   failure: QueryFailure | undefined
   readonly listeners = new Set<() => void>()
   readonly stop = new AbortController()
@@ -118,7 +124,7 @@ export class Inputs {
   #followFile({ path, parse }: Query, input: Input): void {
     const read = (): void => {
       try {
-        input.update({ value: parse(readBytes(path, maxStringBytes)) }, undefined)
+        input.update({ value: parse(readBytes(path, maxStringBytes)), isFiltered: false }, undefined)
       } catch (error) {
         const reason =
           error instanceof MusterError ? 'not a regular file, or too large' : (errorCode(error) ?? 'invalid path')
@@ -132,12 +138,14 @@ export class Inputs {
   async #followApi({ path, parse, pollInterval }: Query, token: string, input: Input): Promise<void> {
     let value: unknown
     let body: string | undefined
+    let isFiltered = false
     const source: WatchSource = {
       get: async (target, signal) => {
         const response = validated(await this.#api(target, token, signal))
         const latest = response.status === 404 ? '' : response.body
         if (latest !== body) value = parse(latest)
         body = latest
+        isFiltered = response.isFiltered === true
         return response
       },
     }
@@ -153,11 +161,13 @@ export class Inputs {
         },
         onResponse: () => {
           // A changed result is delivered below.
-          if (input.result !== undefined && input.result.value === value) input.update(input.result, undefined)
+          const { result } = input
+          if (result === undefined || result.value !== value) return
+          input.update(result.isFiltered === isFiltered ? result : { value, isFiltered }, undefined)
         },
       },
     )
-    for await (const _ of live.results(input.stop.signal)) input.update({ value }, undefined)
+    for await (const _ of live.results(input.stop.signal)) input.update({ value, isFiltered }, undefined)
   }
 }
 

@@ -4,7 +4,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import type { GuardedText, TemplateStatus } from '../model/templates.js'
 import type { CommandResult } from './commands.js'
 import { originOf } from './compile.js'
-import type { Failure } from './renderer.js'
+import type { Failure, Rendering } from './renderer.js'
 
 export interface StatusDeps {
   readonly clock: Clock
@@ -20,6 +20,7 @@ export class JobStatus {
   readonly #deps: StatusDeps
   #failure: Failure | undefined
   #waitingFor: readonly GuardedText[] = []
+  #filtered: readonly GuardedText[] = []
   #lastRender: number | undefined
   #lastWrite: number | undefined
   #lastError: TemplateStatus['lastError']
@@ -48,13 +49,15 @@ export class JobStatus {
       lastWrite: this.#lastWrite,
       lastError: this.#lastError,
       waitingFor: this.#waitingFor,
+      filtered: this.#filtered,
       isCommandPending: this.#isCommandPending,
       lastCommand: this.#lastCommand,
     }
   }
 
   /** @param isCurrent whether the destination now holds the output */
-  rendered(isCurrent: boolean, failure: Failure | undefined, waitingFor: readonly GuardedText[]): void {
+  rendered(isCurrent: boolean, failure: Failure | undefined, rendering?: Rendering): void {
+    const { waitingFor = [], filtered = [] } = rendering ?? {}
     const { log, clock, onEvent } = this.#deps
     const destination = this.#destination
     if (isCurrent) this.#lastRender = clock.now()
@@ -65,6 +68,7 @@ export class JobStatus {
       log.warn('template is waiting for data that does not exist', { destination, missing })
     this.#failure = failure
     this.#waitingFor = waitingFor
+    this.#filtered = filtered
     onEvent('status', destination)
   }
 

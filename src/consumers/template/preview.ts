@@ -3,9 +3,10 @@ import type { DeclaredTemplate } from '../../config/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { lineDiff } from '../../lib/text/line-diff.js'
 import { unclassified, type GuardedText, type TemplatePreview } from '../model/templates.js'
+import type { Baseline } from './baseline.js'
 import { originOf, type Compiled } from './compile.js'
 import { statDestination } from './destination.js'
-import { Renderer, unguarded, type RendererDeps, type Rendering } from './renderer.js'
+import { extended, Renderer, unguarded, type RendererDeps, type Rendering } from './renderer.js'
 
 const timeoutMs = 10_000
 /** Size of the files that are compared. */
@@ -16,6 +17,7 @@ export async function previewTemplate(
   declared: DeclaredTemplate,
   compiled: Compiled,
   deps: RendererDeps,
+  baseline: Baseline | undefined,
 ): Promise<TemplatePreview> {
   const { definition } = declared
   const renderer = new Renderer(definition, deps, () => undefined)
@@ -29,13 +31,15 @@ export async function previewTemplate(
     problem: undefined,
   }
   try {
-    const rendering = await renderer.render(compiled)
+    const rendering = await renderer.render(compiled, baseline)
     if (rendering?.output === undefined) return { ...preview, problem: problemOf(rendering) }
+    const held = rendering.hidden && extended(rendering.hidden, ', so only a second reload would replace the file')
     const text = await diffOf(definition.destination, rendering.output)
     // No rule covers the template's own text, or whatever the file holds now.
     const redacted =
       text === '' ? '' : 'The file would change. The diff requires acl:write and read permission on its data.\n'
-    return { ...preview, diff: { text, redacted, reads: [unclassified, ...rendering.reads] } }
+    const diff = { text, redacted, reads: [unclassified, ...rendering.reads] }
+    return { ...preview, diff, problem: held && { isError: false, message: held } }
   } catch (error) {
     return { ...preview, problem: { isError: true, message: unguarded(errorMessage(error)) } }
   } finally {

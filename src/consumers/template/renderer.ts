@@ -3,6 +3,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { deferred } from '../../lib/async/deferred.js'
 import { fail, TemplateError, toText, type Steps } from '../../lib/go-template/index.js'
 import { unclassified, type DataRead, type GuardedText } from '../model/templates.js'
+import type { Baseline, QueryResults } from './baseline.js'
 import type { Compiled } from './compile.js'
 import type { RenderContext } from './functions/context.js'
 import { createScratch } from './functions/scratch.js'
@@ -11,7 +12,7 @@ import type { Query } from './queries/query.js'
 
 /** Distinct queries of one template. */
 const maxQueries = 20_000
-/** Missing keys that are reported for one template. */
+/** Missing keys, and filtered queries, that are reported for one template. */
 const maxReported = 20
 
 export interface RendererDeps {
@@ -36,15 +37,28 @@ export interface Rendering {
   readonly failure: Failure | undefined
   readonly waitingFor: readonly GuardedText[]
   readonly reads: readonly DataRead[]
+  readonly results: QueryResults
+  /** The queries whose results ACLs have filtered. */
+  readonly filtered: readonly GuardedText[]
+  /** Set if the output must not replace a file, because ACLs now hide entries that the baseline has. */
+  readonly hidden: GuardedText | undefined
 }
 
 export const unguarded = (text: string): GuardedText => ({ text, redacted: text, reads: [] })
+
+export const extended = ({ text, redacted, reads }: GuardedText, suffix: string): GuardedText => ({
+  text: text + suffix,
+  redacted: redacted + suffix,
+  reads,
+})
 
 export const templateFailure = (error: TemplateError): Failure => ({
   message: unguarded(error.text),
   isTransient: false,
   isInTemplate: true,
 })
+
+const nothingRead = { waitingFor: [], reads: [], results: new Map(), filtered: [], hidden: undefined }
 
 /** Renders one template, and stays subscribed to the queries that it used last. */
 export class Renderer {
@@ -65,7 +79,7 @@ export class Renderer {
   /**
    * Executes the template until no query is still loading. Resolves to undefined once closed. Calls must not overlap.
    */
-  async render({ template, bytes }: Compiled): Promise<Rendering | undefined> {
+  async render({ template, bytes }: Compiled, baseline?: Baseline): Promise<Rendering | undefined> {
     for (;;) {
       const pass = new Pass(this.#definition, this.#deps, query => this.#inputOf(query))
       const result = await this.#execute(
@@ -76,8 +90,8 @@ export class Renderer {
       if (pass.loading.length === 0 || isOverLimit) {
         this.#release(key => isOverLimit || !pass.used.has(key))
         return isOverLimit
-          ? { output: undefined, failure: templateFailure(result), waitingFor: [], reads: [] }
-          : pass.rendering(result, bytes)
+          ? { ...nothingRead, output: undefined, failure: templateFailure(result) }
+          : pass.rendering(result, bytes, baseline)
       }
       const { promise, resolve } = deferred<unknown>()
       this.#stopWaiting = () => {
@@ -175,7 +189,7 @@ class Pass implements RenderContext {
   }
 
   /** While data is missing, an error is most likely a consequence and is not reported. */
-  rendering(result: string | TemplateError, source: string): Rendering {
+  rendering(result: string | TemplateError, source: string, baseline: Baseline | undefined): Rendering {
     const reads = [...this.used.values()].flatMap(({ query }) => query.reads)
     if (this.#readsEnv) reads.push(unclassified)
     const describe = ({ kind, argument }: Query, format = (name: string): string => name, detail = ''): GuardedText => {
@@ -185,16 +199,24 @@ class Pass implements RenderContext {
       return { text, reads, redacted: format(isLiteral ? name : `${kind} with a computed name`) }
     }
     const waitingFor = [...this.#missing.values()].map(query => describe(query))
+    const results = new Map([...this.used].flatMap(([key, { result }]) => (result ? [[key, result] as const] : [])))
+    const filtered = [...this.used.values()].filter(({ result }) => result?.isFiltered === true).slice(0, maxReported)
+    const hidden = this.used.get(baseline?.findHidden(results) ?? '')?.query
+    const read = {
+      ...{ waitingFor, reads, results },
+      filtered: filtered.map(({ query }) => describe(query)),
+      hidden: hidden && describe(hidden, name => `ACLs now hide entries of ${name} from the token`),
+    }
     const isComplete = !this.#lacksResult && waitingFor.length === 0
     if (isComplete && result instanceof TemplateError)
-      return { output: undefined, failure: templateFailure(result), waitingFor, reads }
+      return { ...read, output: undefined, failure: templateFailure(result) }
     const failed = this.#failed
     const failure = failed && {
       message: describe(failed.query, name => `cannot read ${name}: ${failed.failure.reason}`, failed.failure.detail),
       isTransient: failed.failure.isTransient,
     }
     const output = isComplete && typeof result === 'string' ? Buffer.from(result, 'latin1') : undefined
-    return { output, failure, waitingFor, reads }
+    return { ...read, output, failure }
   }
 
   #use(query: Query): Pick<Input, 'result' | 'failure'> {

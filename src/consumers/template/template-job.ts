@@ -6,13 +6,22 @@ import { retryDelay } from '../../lib/async/retry-delay.js'
 import { errorMessage } from '../../lib/errors.js'
 import { TemplateError } from '../../lib/go-template/index.js'
 import { checkedFile, unclassified, type DataRead, type TemplateStatus } from '../model/templates.js'
+import type { Baseline } from './baseline.js'
 import type { Commands } from './commands.js'
 import { compileBytes, compileTemplate, type Compiled } from './compile.js'
 import { Destination } from './destination.js'
 import type { FilePoller } from './file-poller.js'
 import type { GoodSources } from './good-sources.js'
 import { JobStatus, type StatusDeps } from './job-status.js'
-import { Renderer, templateFailure, unguarded, type Failure, type RendererDeps } from './renderer.js'
+import {
+  extended,
+  Renderer,
+  templateFailure,
+  unguarded,
+  type Failure,
+  type RendererDeps,
+  type Rendering,
+} from './renderer.js'
 
 /** Delays before a failed write or check is tried again with the same data. */
 const retryMs = { min: 1000, max: 10_000 }
@@ -24,6 +33,8 @@ export interface JobDeps extends RendererDeps, StatusDeps {
   readonly goodSources: GoodSources
   /** Limits concurrent file operations, which share a thread pool with the rest of the process. */
   readonly disk: PQueue
+  /** Tells the operator how to accept a result that ACLs have shortened. */
+  readonly howToAccept: (destination: string) => string
   /** Stop after the first output. */
   readonly once?: boolean
   /** Receives each changed output instead of the destination. No check or command runs. */
@@ -34,6 +45,7 @@ export interface JobDeps extends RendererDeps, StatusDeps {
 export class TemplateJob {
   /** Replaced when the declaration moves; the definition stays the same. */
   declared: DeclaredTemplate
+  readonly baseline: Baseline
   readonly #deps: JobDeps
   readonly #stop = new AbortController()
   readonly #renderer: Renderer
@@ -44,6 +56,7 @@ export class TemplateJob {
   #compiled: Compiled | undefined
   #sourceError: TemplateError | undefined
   #reads: readonly DataRead[] = [unclassified]
+  #isHeld = false
   #isDue = false
   #pass: Promise<void> | undefined
   #timer: Timer | undefined
@@ -55,10 +68,11 @@ export class TemplateJob {
   #printed: Buffer | undefined
 
   /** @param predecessor resolves when the previous job for this destination has stopped */
-  constructor(declared: DeclaredTemplate, deps: JobDeps, predecessor: Promise<void> | undefined) {
+  constructor(declared: DeclaredTemplate, deps: JobDeps, baseline: Baseline, predecessor: Promise<void> | undefined) {
     const { definition } = declared
     const { signal } = this.#stop
     this.declared = declared
+    this.baseline = baseline
     this.#deps = deps
     this.#status = new JobStatus(definition.destination, deps)
     this.#destination = new Destination(definition)
@@ -97,6 +111,18 @@ export class TemplateJob {
   /** The text that is in use, as a byte string. */
   get sourceBytes(): string | undefined {
     return this.#compiled?.bytes
+  }
+
+  /** Whether the file is not replaced because ACLs now hide entries. */
+  get isHeld(): boolean {
+    return this.#isHeld
+  }
+
+  /** Writes a file that is held. A loss that has not been reported yet is not accepted. */
+  acceptFiltered(): void {
+    if (!this.#isHeld) return
+    this.baseline.replace(new Map())
+    this.#schedule()
   }
 
   /** Compiles the source if it has changed. If it is invalid, the previous version stays in use. */
@@ -156,11 +182,8 @@ export class TemplateJob {
   #begin(work: () => Promise<void>): void {
     this.#pass = work()
       .catch((error: unknown) => {
-        this.#status.rendered(
-          false,
-          { message: unguarded(`internal error: ${errorMessage(error)}`), isTransient: false },
-          [],
-        )
+        const message = unguarded(`internal error: ${errorMessage(error)}`)
+        this.#status.rendered(false, { message, isTransient: false })
       })
       .then(() => {
         this.#pass = undefined
@@ -173,18 +196,27 @@ export class TemplateJob {
     this.#changedAt = undefined
     this.#timer?.cancel()
     const sourceFailure = this.#sourceError && templateFailure(this.#sourceError)
-    const rendering = this.#compiled && (await this.#renderer.render(this.#compiled))
+    const rendering = this.#compiled && (await this.#renderer.render(this.#compiled, this.baseline))
     const output = rendering?.output
-    const writeFailure = output && (await this.#write(output, rendering?.reads ?? []))
+    const held = rendering && output && this.#held(rendering)
+    this.#isHeld = held !== undefined
+    const writeFailure = held ?? (rendering && output && (await this.#write(output, rendering)))
     if (this.#stop.signal.aborted) return
     this.#writeFailures = writeFailure === undefined ? 0 : this.#writeFailures + 1
     if (writeFailure !== undefined && this.#changedAt === undefined)
       this.#scheduleIn(retryDelay(retryMs, this.#writeFailures))
     const isCurrent = output !== undefined && writeFailure === undefined
-    this.#status.rendered(isCurrent, sourceFailure ?? writeFailure ?? rendering?.failure, rendering?.waitingFor ?? [])
+    this.#status.rendered(isCurrent, sourceFailure ?? writeFailure ?? rendering?.failure, rendering)
   }
 
-  async #write(output: Buffer, reads: readonly DataRead[]): Promise<Failure | undefined> {
+  #held({ hidden }: Rendering): Failure | undefined {
+    const { destination } = this.declared.definition
+    if (hidden === undefined || this.#deps.print !== undefined || !fs.existsSync(destination)) return undefined
+    const remedy = `restore the token's permissions, or ${this.#deps.howToAccept(destination)} to accept the new result`
+    return { message: extended(hidden, `, so the file was not replaced; ${remedy}`), isTransient: false }
+  }
+
+  async #write(output: Buffer, { reads, results }: Rendering): Promise<Failure | undefined> {
     const { disk, print } = this.#deps
     const destination = this.#destination
     if (print !== undefined) {
@@ -198,6 +230,7 @@ export class TemplateJob {
       if (differs) failure = await this.#check(reads)
       if (failure === undefined) this.#reads = reads
       if (differs && failure === undefined) await this.#commit()
+      if (failure === undefined) this.baseline.replace(results)
     } catch (error) {
       failure = { message: unguarded(`cannot write the file: ${errorMessage(error)}`), isTransient: false }
     }

@@ -4,6 +4,7 @@ import type { DeclaredTemplate, Diagnostic, LastGoodStore } from '../../config/i
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { TemplateError } from '../../lib/go-template/index.js'
 import type { TemplatePreview, TemplateStatus } from '../model/templates.js'
+import { Baseline, type BaselineStore } from './baseline.js'
 import { Commands } from './commands.js'
 import { compileTemplate, templateDiagnostics } from './compile.js'
 import { FilePoller } from './file-poller.js'
@@ -20,13 +21,16 @@ export interface TemplatesOptions extends Omit<
   readonly retry?: RetryPolicy
   /** Persists the last valid version of each source, for a restart while it is broken. */
   readonly lastGood?: LastGoodStore
-  /** Whether a change to a source file takes effect without {@link Templates.readSources}. */
+  /** Persists what each template could read, for a restart after its token has lost a permission. */
+  readonly baselines?: BaselineStore
+  /** Whether a change to a source file takes effect without {@link Templates.reload}. */
   readonly watchesSources: boolean
 }
 
 /** The running templates of an agent or of `muster template`, by destination. */
 export class Templates {
   readonly #deps: JobDeps
+  readonly #baselines: BaselineStore | undefined
   readonly #jobs = new Map<string, TemplateJob>()
   /** Jobs that were replaced or removed and may still be writing. */
   readonly #stopping = new Map<string, Promise<void>>()
@@ -35,6 +39,7 @@ export class Templates {
     const { api, clock, env, retry = defaultRetry, watchesSources } = options
     const files = new FilePoller(clock)
     let turn = Promise.resolve()
+    this.#baselines = options.baselines
     this.#deps = {
       ...options,
       inputs: new Inputs(api, files, clock, retry),
@@ -61,22 +66,29 @@ export class Templates {
 
   /** Starts new and changed templates, stops removed ones and leaves the rest alone. */
   update(wanted: ReadonlyMap<string, DeclaredTemplate>): void {
+    const previous = new Map(this.#jobs)
     for (const [destination, job] of this.#jobs) {
       const declared = wanted.get(destination)
       if (declared !== undefined && isSame(declared, job.declared)) job.declared = declared
       else this.#stop(destination, job)
     }
     this.#deps.goodSources.keepOnly([...wanted.values()].map(({ definition }) => definition))
-    for (const [destination, declared] of wanted)
-      if (!this.#jobs.has(destination))
-        this.#jobs.set(destination, new TemplateJob(declared, this.#deps, this.#stopping.get(destination)))
+    for (const [destination, declared] of wanted) {
+      if (this.#jobs.has(destination)) continue
+      const baseline = previous.get(destination)?.baseline ?? new Baseline(destination, this.#baselines)
+      this.#jobs.set(destination, new TemplateJob(declared, this.#deps, baseline, this.#stopping.get(destination)))
+    }
   }
 
-  readSources(): void {
-    for (const job of this.#jobs.values()) job.readSource()
+  /** Handles a reload that an operator requested: reads the sources, and accepts results that ACLs have shortened. */
+  reload(): void {
+    for (const job of this.#jobs.values()) {
+      job.acceptFiltered()
+      job.readSource()
+    }
   }
 
-  /** Validates the wanted templates, and renders those that differ from the running ones. */
+  /** Validates the wanted templates, and renders those that a reload would change. */
   async plan(
     wanted: ReadonlyMap<string, DeclaredTemplate>,
   ): Promise<{ readonly previews: readonly TemplatePreview[]; readonly diagnostics: readonly Diagnostic[] }> {
@@ -87,8 +99,8 @@ export class Templates {
       const job = this.#jobs.get(destination)
       const compiled = compileTemplate(declared)
       if (compiled instanceof TemplateError) diagnostics.push(...templateDiagnostics(declared))
-      else if (job?.sourceBytes !== compiled.bytes || !isSame(declared, job.declared))
-        previews.push(previewTemplate(declared, compiled, this.#deps))
+      else if (job?.sourceBytes !== compiled.bytes || !isSame(declared, job.declared) || job.isHeld)
+        previews.push(previewTemplate(declared, compiled, this.#deps, job?.isHeld === true ? undefined : job?.baseline))
     }
     return { previews: await Promise.all(previews), diagnostics }
   }

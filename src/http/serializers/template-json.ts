@@ -25,8 +25,8 @@ const timeJson = (at: number | undefined): string | null => (at === undefined ? 
 
 /** An entry of `/v1/agent/templates`. */
 export function templateJson(status: TemplateStatus, reveal: Reveal) {
-  const { lastError: error, lastCommand: command, waitingFor } = status
-  const guarded = [...waitingFor, error?.message, command?.output].filter(one => one !== undefined)
+  const { lastError: error, lastCommand: command, waitingFor, filtered } = status
+  const guarded = [...waitingFor, ...filtered, error?.message, command?.output].filter(one => one !== undefined)
   return {
     Destination: status.destination,
     Source: status.source,
@@ -36,6 +36,7 @@ export function templateJson(status: TemplateStatus, reveal: Reveal) {
     LastWrite: timeJson(status.lastWrite),
     LastError: error === undefined ? null : { At: timeJson(error.at), Message: reveal(error.message) },
     WaitingFor: waitingFor.map(reveal),
+    FilteredByACLs: filtered.map(reveal),
     CommandPending: status.isCommandPending,
     LastCommand:
       command === undefined

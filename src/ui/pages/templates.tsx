@@ -13,6 +13,7 @@ interface Template {
   readonly LastRender: string | null
   readonly LastError: { readonly At: string; readonly Message: string } | null
   readonly WaitingFor: readonly string[]
+  readonly FilteredByACLs: readonly string[]
   readonly CommandPending: boolean
   readonly LastCommand: { readonly At: string; readonly Error: string; readonly Output: string } | null
   readonly Redacted: boolean
@@ -67,6 +68,11 @@ function OneTemplate({ template }: { readonly template: Template }) {
       {WaitingFor.length > 0 && (
         <p>
           {words.waitingFor} <code>{WaitingFor.join(', ')}</code>
+        </p>
+      )}
+      {template.FilteredByACLs.length > 0 && (
+        <p>
+          {words.filtered} <code>{template.FilteredByACLs.join(', ')}</code>
         </p>
       )}
       {LastError !== null && <Output title={words.lastError} at={LastError.At} text={LastError.Message} />}

@@ -113,6 +113,7 @@ export class Rig {
       watchesSources: true,
       retry: { min: 10, max: 10, attempts: 3 },
       onEvent: () => undefined,
+      howToAccept: () => 'reload',
       ...this.#options,
     })
   }

@@ -13,7 +13,7 @@ export const agentTemplateRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'Show the status of the templates',
       details:
-        '`State` is `loading`, `waiting`, `ok` or `failed`. `Redacted` is true if the output of a command or a computed key name is omitted, because the token cannot read all the data of the template.',
+        '`State` is `loading`, `waiting`, `ok` or `failed`. `FilteredByACLs` names up to 20 queries of which the token of the template cannot read every entry. `Redacted` is true if the output of a command or a computed key name is omitted, because the token cannot read all the data of the template.',
       needs: agentRead(deps),
       shows: 'nothing secret',
       answer: ({ caller }) => {

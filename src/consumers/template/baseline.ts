@@ -1,0 +1,82 @@
+import { hash } from 'node:crypto'
+import { crc32 } from 'node:zlib'
+import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
+import { List, Struct } from '../../lib/go-template/index.js'
+import type { QueryResult } from './inputs.js'
+
+/** Characters that are persisted for one template: about five for each entry, and twenty for each query. */
+const maxPersistedLength = 4 * 1024 * 1024
+
+/** Persists baselines by destination. */
+export interface BaselineStore {
+  get(destination: string): string | undefined
+  /** Undefined deletes it. Does not throw. */
+  set(destination: string, text: string | undefined): void
+}
+
+/** The results that one rendering used, by request path. */
+export type QueryResults = ReadonlyMap<string, QueryResult>
+
+/**
+ * The entries that a template's unfiltered queries had when its file was last current. Paths and entries may be
+ * secret, so it holds only their hashes.
+ */
+export class Baseline {
+  readonly #destination: string
+  readonly #store: BaselineStore | undefined
+  #entries: Readonly<Record<string, unknown>>
+
+  constructor(destination: string, store: BaselineStore | undefined) {
+    this.#destination = destination
+    this.#store = store
+    this.#entries = fieldsOf(tryParseJson(store?.get(destination) ?? ''))
+  }
+
+  /** Returns the path of a query that ACLs now filter, and that has lost entries. */
+  findHidden(results: QueryResults): string | undefined {
+    for (const [path, result] of results) {
+      const before = result.isFiltered ? this.#entries[keyOf(path)] : undefined
+      if (typeof before !== 'string') continue
+      const now = new Set(unpack(packedEntries(result)))
+      if (unpack(before).some(entry => !now.has(entry))) return path
+    }
+    return undefined
+  }
+
+  replace(results: QueryResults): void {
+    const pairs = [...results].flatMap(([path, result]) =>
+      result.isFiltered || packedEntries(result) === '' ? [] : [[keyOf(path), packedEntries(result)] as const],
+    )
+    this.#entries = Object.fromEntries(pairs)
+    const text = JSON.stringify(this.#entries)
+    this.#store?.set(this.#destination, pairs.length === 0 || text.length > maxPersistedLength ? undefined : text)
+  }
+}
+
+const keyOf = (path: string): string => hash('sha256', path, 'base64url').slice(0, 16)
+
+const packed = new WeakMap<QueryResult, string>()
+
+/** The sorted checksums of a result's entries, in base64. */
+function packedEntries(result: QueryResult): string {
+  const known = packed.get(result)
+  if (known !== undefined) return known
+  const checksums = Uint32Array.from(entriesOf(result.value), entry => crc32(identityOf(entry))).sort()
+  const text = Buffer.from(checksums.buffer).toString('base64')
+  packed.set(result, text)
+  return text
+}
+
+function unpack(text: string): readonly number[] {
+  const bytes = Buffer.from(text, 'base64')
+  return Array.from({ length: bytes.length >> 2 }, (_, at) => bytes.readUInt32LE(4 * at))
+}
+
+/** The instances, services, nodes or keys of a result. Those of a single node are its services. */
+function entriesOf(value: unknown): readonly unknown[] {
+  if (value instanceof Struct) return entriesOf(value.fields?.Services)
+  return value instanceof List ? value.items : Array.isArray(value) ? value : []
+}
+
+const identityOf = (entry: unknown): string =>
+  entry instanceof Struct ? JSON.stringify(['Node', 'ID', 'Name', 'Path'].map(name => entry.fields?.[name])) : ''

@@ -1,0 +1,98 @@
+import fs from 'node:fs'
+import t from 'tap'
+import { instance, Rig } from './support.js'
+
+const web = '/v1/health/service/web'
+const out = { contents: '{{range service "web"}}{{.ID}}{{end}}' }
+const filtered = { isFiltered: true }
+const instances = (ids: string) => Array.from(ids, id => instance('a', id))
+const failed = (rig: Rig) => rig.status('out', ({ state }) => state === 'failed')
+
+t.jobs = 4
+
+const kinds: readonly (readonly [name: string, contents: string, path: string, body: (ids: string) => unknown])[] = [
+  ['service "web"', out.contents, web, instances],
+  [
+    'service "web@far"',
+    '{{range service "web@far"}}{{.Node}}{{end}}',
+    `${web}?dc=far`,
+    ids => Array.from(ids, node => instance(node, 'web')),
+  ],
+  ['query "q"', '{{range query "q"}}{{.ID}}{{end}}', '/v1/query/q/execute', ids => ({ Nodes: instances(ids) })],
+  [
+    'services',
+    '{{range services}}{{.Name}}{{end}}',
+    '/v1/catalog/services',
+    ids => Object.fromEntries(Array.from(ids, id => [id, []])),
+  ],
+  ['nodes', '{{range nodes}}{{.Node}}{{end}}', '/v1/catalog/nodes', ids => Array.from(ids, Node => ({ Node }))],
+  [
+    'node',
+    '{{with node}}{{range .Services}}{{.ID}}{{end}}{{end}}',
+    '/v1/catalog/node/a',
+    ids => ({ Node: { Node: 'a' }, Services: Object.fromEntries(Array.from(ids, ID => [ID, { ID }])) }),
+  ],
+  [
+    'prefix "p"',
+    '{{range tree "p"}}{{.Key}}{{end}}',
+    '/v1/kv/p?recurse=',
+    ids => Array.from(ids, id => ({ Key: `p/${id}` })),
+  ],
+]
+
+for (const [name, contents, path, body] of kinds)
+  t.test(`the file stays when ACLs start to hide an entry of ${name}`, async t => {
+    const rig = new Rig(t)
+    rig.api.set(path, body('ab'))
+    rig.declare({ out: { contents } })
+    await rig.holds('out', 'ab')
+    rig.api.set(path, body('bc'), filtered)
+    const { lastError, isTransient } = await failed(rig)
+    t.match(lastError?.message.redacted, `ACLs now hide entries of ${name} from the token, so the file was not`)
+    t.strictSame([rig.read('out'), isTransient], ['ab', false])
+    rig.templates.reload()
+    const status = await rig.status('out', ({ state }) => state === 'ok')
+    t.strictSame([rig.read('out'), status.filtered.map(({ text }) => text)], ['bc', [name]])
+  })
+
+t.test('a query that was already filtered follows removals, until it is unfiltered again', async t => {
+  const rig = new Rig(t)
+  rig.api.set(web, instances('abc'))
+  rig.declare({ out })
+  await rig.holds('out', 'abc')
+  rig.api.set(web, instances('abc'), filtered)
+  await rig.status('out', status => status.filtered.length === 1 && status.state === 'ok')
+  rig.api.set(web, instances('ab'), filtered)
+  await rig.holds('out', 'ab')
+  rig.api.set(web, instances('ab'))
+  await rig.status('out', status => status.filtered.length === 0)
+  rig.api.set(web, instances('a'), filtered)
+  await failed(rig)
+  t.equal(rig.read('out'), 'ab')
+  rig.api.set(web, instances('b'))
+  await rig.holds('out', 'b')
+})
+
+t.test('the file stays across a restart and a change of the token, but a missing one is written', async t => {
+  const baselines = new Map<string, string | undefined>()
+  const rig = new Rig(t, { baselines })
+  rig.api.set(web, instances('ab'))
+  rig.declare({ out })
+  await rig.status('out', ({ state }) => state === 'ok')
+  await rig.restart()
+  rig.api.set(web, instances('a'), filtered)
+  rig.declare({ out })
+  rig.templates.reload()
+  await failed(rig)
+  t.equal(rig.read('out'), 'ab', 'a reload does not accept what was not reported')
+  const { previews } = await rig.templates.plan(rig.declared({ out }))
+  t.match(previews[0]?.diff.text, /^-ab$[^]*^\+a$/m)
+  rig.declare({ out: { ...out, token: 'other' } })
+  await failed(rig)
+  t.equal(rig.read('out'), 'ab')
+  await rig.restart()
+  fs.rmSync(rig.path('out'))
+  rig.declare({ out })
+  await rig.status('out', ({ state }) => state === 'ok')
+  t.strictSame([rig.read('out'), [...baselines.values()]], ['a', [undefined]])
+})
