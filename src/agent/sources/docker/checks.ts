@@ -46,6 +46,10 @@ export function confineCheck(check: CheckDefinition, network: Network): CheckDef
     throw new MusterError('scripts-disabled', 'script checks from containers require enable_script_checks', {
       hint: 'use a HEALTHCHECK, which runs inside the container',
     })
+  if (kind.type === 'os_service')
+    throw new MusterError('scripts-disabled', 'os_service checks from containers require enable_script_checks', {
+      hint: 'they read the state of units on the host; declare this check in a file',
+    })
   if (kind.type !== 'http') return check
   const { body, headers, json } = kind.expect ?? {}
   const isPlain =

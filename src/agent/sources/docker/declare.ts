@@ -11,7 +11,9 @@ import {
 } from '../../../config/index.js'
 import { isObject, type Fields } from '../../../lib/data/plain-data.js'
 import { errorMessage, MusterError } from '../../../lib/errors.js'
+import { printable } from '../../../lib/text/printable.js'
 import { confineCheck, containerCheck, locateCheck } from './checks.js'
+import { assertHarmless } from './confine-service.js'
 import { composeServiceLabel, type Container } from './container.js'
 import { containerKind } from './kind.js'
 import { flagLabel, flatService, overlay, portProtocol, serviceLabel } from './labels.js'
@@ -62,7 +64,9 @@ export function declareContainer(container: Container, owner: Container, setting
     assertAtMost(drafts.length, maxServices, 'services')
     return drafts.flatMap(draft => attempt(diagnostics, () => define(draft, { ...context, network })))
   })
-  const distinct = new Map(diagnostics.map(one => [one.message, { ...one, at: origin }]))
+  const distinct = new Map(
+    diagnostics.map(one => [one.message, { ...one, message: printable(one.message), at: origin }]),
+  )
   return {
     services: definitions.map(definition => {
       const health = containerCheck(container, definition, settings.checkOutputMaxSize)
@@ -137,6 +141,7 @@ function define(draft: Draft, context: Context) {
   diagnostics.push(...defined.diagnostics)
   const { definition } = defined
   if (definition === undefined) return []
+  assertHarmless(definition)
   if (containerKind.allowsScripts(settings)) return [definition]
   const checks = definition.checks.map(check => confineCheck(check, network))
   const tagChecks = definition.tagChecks?.map(({ tag, check }) => ({ tag, check: confineCheck(check, network) }))

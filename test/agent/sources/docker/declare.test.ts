@@ -4,6 +4,7 @@ import { declareContainer } from '../../../../src/agent/sources/docker/declare.j
 import type { Settings } from '../../../../src/config/index.js'
 import { versionPrefix } from '../../../../src/lib/docker/client.js'
 import { dockerHost, parseDockerHost } from '../../../../src/lib/docker/endpoint.js'
+import { isPrintable } from '../../../../src/lib/text/printable.js'
 import { settingsWith } from '../../../http/support/settings.js'
 import { inspected, type ContainerSpec } from '../../../support/scripted-engine.js'
 
@@ -229,6 +230,45 @@ t.test('a label gains nothing on the host', async t => {
     ['own', 'own', ['warning no-effect']],
   )
   t.strictSame(declare(web({ 'muster.tags': '${HOME}' })).definitions[0]?.tags, ['${HOME}'])
+})
+
+t.test('an image cannot add lines to a file, or take the traffic of other instances', async t => {
+  const ttl = { ttl: '5s' }
+  const cases: readonly (readonly [ContainerSpec, string])[] = [
+    [json({ id: 'a\nb' }), 'the service ID contains a control character (U+000A)'],
+    [json({ name: 'a\rb', id: 'a' }), 'the name contains a control character (U+000D)'],
+    [json({ tags: ['a\u2028'] }), 'a tag contains a control'],
+    [web({ 'muster.tags': '["a\\u0000"]' }), 'a tag contains a control'],
+    [json({ tags_from_checks: { 'a\nb': { tcp: 'true', interval: '5s' } } }), 'a tag contains a control'],
+    [json({ address: 'a\u0085' }), 'the address contains a control'],
+    [json({ meta: { a: '\u001b[2J' } }), 'the metadata contains a control'],
+    [json({ ports: [{ name: 'a\nb', port: 80, default: true }] }), 'a port name contains a control'],
+    [json({ locality: { region: 'a', zone: 'a\nb' } }), 'the locality contains a control'],
+    [json({ check: { ...ttl, name: 'a\nb' } }), 'a check name contains a control'],
+    [{ ports, env: { SERVICE_ID: 'a\tb' } }, 'the service ID contains a control'],
+    [{ ports, labels: { SERVICE_NAME: 'a', SERVICE_TEAM: 'a\nb' } }, 'the metadata contains a control'],
+    [json({ id: 'a b' }), 'the service ID contains a blank (U+0020)'],
+    [json({ name: 'a b' }), 'the service ID contains a blank'],
+    [json({ check: { ...ttl, id: 'a\u00a0b' } }), 'a check ID contains a blank'],
+    [json({ address: '192.0.2.1:1 backup' }), 'the address contains a blank'],
+    [json({ socket_path: '/a b' }), 'the address contains a blank'],
+    [json({ tagged_addresses: { wan: { address: 'a b' } } }), 'a tagged address contains a blank'],
+    [json({ name: 'Consul' }), '"consul" belongs to the servers'],
+    [{ ports, env: { SERVICE_NAME: 'consul' } }, '"consul" belongs to the servers'],
+    [json({ priority: 0 }), 'priority is 0; a container may use 1 or more'],
+    [{ ports, labels: { 'SERVICE_NAME': 'a', 'muster.priority': '0' } }, 'priority is 0'],
+  ]
+  for (const [spec, message] of cases) {
+    const { places, diagnostics } = declare(spec, { enableScriptChecks: true })
+    t.strictSame([places, diagnostics[0]?.severity], [[], 'error'], message)
+    t.match(diagnostics[0]?.message, message)
+    t.ok(diagnostics.every(one => isPrintable(one.message)))
+  }
+  const allowed = json({ priority: 2, tags: ['a b', 'é'], meta: { a: 'b c' }, check: { ...ttl, name: 'a b' } })
+  t.strictSame(declare(allowed).places, ['web :8080'])
+  const unit = json({ check: { os_service: 'ssh', interval: '5s' } })
+  t.strictSame(declare(unit).problems, ['error scripts-disabled'])
+  t.equal(declare(unit, { enableScriptChecks: true }).check?.kind.type, 'os_service')
 })
 
 t.test('a bad label is a diagnostic', async t => {
