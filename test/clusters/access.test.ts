@@ -1,3 +1,5 @@
+import fs from 'node:fs'
+import path from 'node:path'
 import t from 'tap'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { newCluster } from '../support/cluster.js'
@@ -121,6 +123,23 @@ void t.test('three servers and a client agent where everything is denied that no
       const { Tokens: tokens, Unanswered: unanswered } = await missing(agent)
       return tokens[0]?.Rules.split('\n').sort().join('\n') === lacked && unanswered.length === 0
     })
+
+  // A template on the client agent learns from the server that its result is filtered.
+  const policy = (prefix: string) => ({ Name: 'lb', Rules: `key_prefix "${prefix}" { policy = "read" }` })
+  const { ID } = await put<{ readonly ID: string }>(c1, '/v1/acl/policy', root, policy('lb/'))
+  const lb = await token({ Policies: [{ ID }] })
+  for (const key of ['a', 'b']) await put(c1, `/v1/kv/lb/${key}`, root, 1)
+  const destination = path.join(c1.conf, '..', 'lb')
+  const template = { contents: '{{range ls "lb/"}}{{.Key}}{{end}}', destination, token: lb.SecretID }
+  c1.write('lb.json', { template })
+  const templateIs = (state: string) =>
+    until(`the template is ${state}`, async () =>
+      (await ask(c1, '/v1/agent/templates', root)).body.includes(`"State":"${state}"`),
+    )
+  await templateIs('ok')
+  await put(c1, `/v1/acl/policy/${ID}`, root, policy('lb/a'))
+  await templateIs('failed')
+  t.equal(fs.readFileSync(destination, 'utf8'), 'ab')
 
   // A stranger on the cluster port.
   for (const [method, body] of [

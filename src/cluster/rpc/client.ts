@@ -119,6 +119,7 @@ class PooledRpcClient implements RpcClient {
       index: response.header('x-consul-index') ?? '',
       body: response.body,
       ...(hint !== undefined && { hint }),
+      ...(response.header('x-consul-results-filtered-by-acls') === 'true' && { isFiltered: true }),
     }
   }
 

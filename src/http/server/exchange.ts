@@ -100,7 +100,11 @@ export const inProcessExchange = (
       : text(
           response.body,
           response.status,
-          [...(response.index === '' ? [] : ['X-Consul-Index', response.index]), ...hintHeaders(response.hint)],
+          [
+            ...(response.index === '' ? [] : ['X-Consul-Index', response.index]),
+            ...(response.isFiltered === true ? ['X-Consul-Results-Filtered-By-ACLs', 'true'] : []),
+            ...hintHeaders(response.hint),
+          ],
           'application/json',
         )
   },
