@@ -115,6 +115,9 @@ const sources: Readonly<Record<string, string>> = {
     'agent/sources/docker/declare maxLabels',
   'Their total size': 'agent/sources/docker/declare maxLabelBytes',
   'Services of a container': 'agent/sources/docker/declare maxServices',
+  'Their definitions as JSON, in which a shared label counts for each':
+    'agent/sources/docker/declare maxDefinitionBytes',
+  'Regular expressions in the `expect` of its checks': 'agent/sources/docker/declare maxExpressions',
   "Checks of a container's service": 'agent/sources/docker/declare maxChecks',
   'Services of all containers': 'agent/sources/docker/conflicts maxServices',
   'Diagnostics of a container': 'agent/sources/docker/declare maxDiagnostics',

@@ -31,16 +31,19 @@ export function serviceValueFromText(path: readonly string[], text: string): unk
 /**
  * Validates and completes a service. `definition` is undefined if any diagnostic is an error.
  * @param adapt edits the service once it has canonical keys and matches the schema
+ * @param maxDiagnostics errors come first; masking each one is costly
  */
 export function defineService(
   value: Fields,
   adapt: (written: WrittenService) => WrittenService,
   limits: Limits,
+  maxDiagnostics: number,
 ): { definition: ServiceDefinition | undefined; diagnostics: readonly Diagnostic[] } {
   const text = JSON.stringify({ service: value })
   const { ok, written, diagnostics } = readContent('', text, 'json')
   const { definition, problems = [] } =
     ok && written.service !== undefined ? completeService(adapt(written.service), limits) : {}
   const found = problems.map(({ path, ...rest }) => ({ ...rest, key: dotted(['service', ...path]) }))
-  return { definition, diagnostics: maskDiagnostics([...diagnostics, ...found], [text]) }
+  const all = [...diagnostics, ...found].sort((a, b) => a.severity.localeCompare(b.severity))
+  return { definition, diagnostics: maskDiagnostics(all.slice(0, maxDiagnostics), [text]) }
 }

@@ -31,7 +31,11 @@ import { candidatePorts, placeService } from './service-address.js'
 const maxLabelBytes = 64 * 1024
 const maxLabels = 512
 const maxServices = 128
+/** Of all services of a container, as JSON. A label that applies to each of them counts each time. */
+const maxDefinitionBytes = 256 * 1024
 const maxChecks = 16
+/** Regular expressions in the checks of a container. Each can take milliseconds to compile. */
+const maxExpressions = 32
 const maxDiagnostics = 10
 
 /** A service, and the check that mirrors the state of its container. */
@@ -54,14 +58,15 @@ export const originOf = (name: string): Origin => ({ file: `docker:${name}`, lin
 export function declareContainer(container: Container, owner: Container, settings: Settings): ContainerDeclarations {
   const origin = originOf(container.name)
   const diagnostics: Diagnostic[] = []
-  const context = { container, settings, diagnostics }
+  const context = { container, settings, diagnostics, counted: { expressions: 0 } }
   const definitions = attempt(diagnostics, () => {
     if (flagLabel(container, 'ignore') === true) return []
     const name = container.labels['muster.network']
     const internal = flagLabel(container, 'internal') ?? (name !== undefined || settings.sources.docker.internal)
     const network = { owner, internal, name, nodeAddress: settings.advertiseAddr }
     const drafts = draftsOf({ ...context, network })
-    assertAtMost(drafts.length, maxServices, 'services')
+    const bytes = Buffer.byteLength(JSON.stringify(drafts.map(({ value }) => value)))
+    assertAtMost(bytes, maxDefinitionBytes, 'bytes of service definitions')
     return drafts.flatMap(draft => attempt(diagnostics, () => define(draft, { ...context, network })))
   })
   const distinct = new Map(
@@ -81,6 +86,7 @@ interface Context {
   readonly network: Network
   readonly settings: Settings
   readonly diagnostics: Diagnostic[]
+  readonly counted: { expressions: number }
 }
 
 /** Turns any error into a diagnostic, so that one container cannot harm the others. */
@@ -119,9 +125,10 @@ function draftsOf({ container, network, settings, diagnostics }: Context): reado
     const candidates = candidatePorts({ ...network, owner: container })
     const all = settings.sources.docker.registerAll && (network.internal || publishedPorts(container).length > 0)
     const drafts = registratorServices(container, candidates, { all, node: settings.nodeName })
+    assertAtMost(drafts.length, maxServices, 'services')
     if (drafts.length > 0) diagnostics.push(...unknownCheckKeys(container))
     if (drafts.length > 0 || Object.keys(flat).length === 0 || isIgnored(container, candidates))
-      return drafts.map(draft => ({ ...draft, value: polled(amended(draft.value)) }))
+      return drafts.map(build => build()).map(draft => ({ ...draft, value: polled(amended(draft.value)) }))
   }
   return [{ value: polled(amended({ name: container.labels[composeServiceLabel] ?? imageName(container.image) })) }]
 }
@@ -137,7 +144,7 @@ function polled(service: Fields): Fields {
 function define(draft: Draft, context: Context) {
   const { container, settings, network, diagnostics } = context
   const { value, protocol = portProtocol(container) } = draft
-  const defined = defineService(value, written => adapt(written, protocol, context), settings)
+  const defined = defineService(value, written => adapt(written, protocol, context), settings, maxDiagnostics)
   diagnostics.push(...defined.diagnostics)
   const { definition } = defined
   if (definition === undefined) return []
@@ -150,11 +157,14 @@ function define(draft: Draft, context: Context) {
 
 /** Fills in what only the engine and the agent know: the ID, the address, the ports on the host, and the token. */
 function adapt(written: WrittenService, protocol: string | undefined, context: Context): WrittenService {
-  const { container, settings, diagnostics } = context
+  const { container, settings, diagnostics, counted } = context
   const { tags, token } = settings.sources.docker
   const tagged = Object.entries(written.tags_from_checks ?? {})
   const checks = [written.check ?? [], written.checks ?? [], tagged.map(([, check]) => check)].flat()
   assertAtMost(checks.length, maxChecks, 'checks for one service')
+  const expressions = checks.flatMap(({ expect }) => [expect?.body ?? [], Object.values(expect?.headers ?? {})].flat())
+  if (expressions.length > 0)
+    assertAtMost((counted.expressions += expressions.length), maxExpressions, 'expressions in expect')
   if ([written, ...checks].some(entry => (entry.token ?? '') !== ''))
     diagnostics.push({
       severity: 'warning',

@@ -1,5 +1,6 @@
 import { MusterError } from '../../../lib/errors.js'
 import type { Attachment, Container, ContainerPort } from './container.js'
+import { portIndex } from './port-index.js'
 
 /** What a container asks for, and whose network it uses: its own, or that of `container:ID`. */
 export interface Network {
@@ -64,9 +65,9 @@ export function place(network: Network, ports: readonly number[], protocol: stri
 /** The engine binds a port once for each address family, at times to different numbers. The node's family wins. */
 function bindingFor({ owner, nodeAddress }: Network, inner: number, protocol: string | undefined) {
   const { bindings = [] } =
-    owner.ports.find(
-      one => one.port === inner && one.bindings.length > 0 && (protocol ?? one.protocol) === one.protocol,
-    ) ?? {}
+    portIndex(owner)
+      .byInner.get(inner)
+      ?.find(one => one.bindings.length > 0 && (protocol ?? one.protocol) === one.protocol) ?? {}
   const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1'
   const rank = (address: string): number =>
     2 * Number(isLoopback(address)) + Number(address.includes(':') !== nodeAddress.includes(':'))
@@ -91,12 +92,10 @@ export function isOwnTarget({ owner, nodeAddress }: Network, host: string, port:
   const isThisNode = [loopback, '::1', 'localhost', nodeAddress].includes(host)
   // With host networking, the container can send such a request itself.
   if (owner.networkMode === 'host') return isThisNode
-  const isBound = ({ protocol, bindings }: ContainerPort): boolean =>
-    protocol === 'tcp'
-    && bindings.some(
-      one =>
-        one.port === port
-        && (wildcards.has(one.address) ? isThisNode : one.address === host.replace('localhost', loopback)),
-    )
-  return owner.attachments.some(({ ipv4, ipv6 }) => host === ipv4 || host === ipv6) || owner.ports.some(isBound)
+  const isBound = (portIndex(owner).byHost.get(port) ?? []).some(
+    ({ inner, address }) =>
+      inner.protocol === 'tcp'
+      && (wildcards.has(address) ? isThisNode : address === host.replace('localhost', loopback)),
+  )
+  return owner.attachments.some(({ ipv4, ipv6 }) => host === ipv4 || host === ipv6) || isBound
 }

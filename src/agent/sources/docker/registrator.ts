@@ -50,12 +50,21 @@ const settingsOf = (container: Container): readonly Setting[] => [
 const namesPort = (setting: Setting, { port, protocol }: InnerPort): boolean =>
   port >= (setting.port ?? Infinity) && port <= (setting.lastPort ?? 0) && (setting.protocol ?? protocol) === protocol
 
+/** Returns a test for whether any of the settings applies to a port. It does not scan them, since ports can be many. */
+function anyAppliesTo(settings: readonly Setting[]): (port: InnerPort) => boolean {
+  if (settings.length === 0) return () => false
+  if (settings.some(({ port }) => port === undefined)) return () => true
+  const tableOf = (protocol: string | undefined): number => (protocol === 'tcp' ? 0 : protocol === 'udp' ? 1 : 2)
+  // One table for each protocol, and one for the settings that name none.
+  const tables = [0, 1, 2].map(() => new Uint8Array(100_000))
+  for (const { port, lastPort = 0, protocol } of settings) tables[tableOf(protocol)]?.fill(1, port, lastPort + 1)
+  return ({ port, protocol }) => tables[2]?.[port] === 1 || tables[tableOf(protocol)]?.[port] === 1
+}
+
 /** Whether `IGNORE` leaves out the container, or each of these ports. */
 export function isIgnored(container: Container, candidates: readonly InnerPort[]): boolean {
-  const ignores = settingsOf(container).filter(({ key }) => key === 'ignore')
-  return (candidates.length > 0 ? candidates : [noPort]).every(port =>
-    ignores.some(one => one.port === undefined || namesPort(one, port)),
-  )
+  const ignores = anyAppliesTo(settingsOf(container).filter(({ key }) => key === 'ignore'))
+  return (candidates.length > 0 ? candidates : [noPort]).every(ignores)
 }
 
 /** A misspelled key would otherwise leave a service without its check, and so always passing. */
@@ -73,25 +82,27 @@ export const unknownCheckKeys = (container: Container): readonly Diagnostic[] =>
 export const imageName = (image: string): string => image.replace(/^.*\//, '').replace(/[:@].*/, '')
 
 /**
- * Returns a service for each port that has opted in, or with `all` for each candidate.
+ * Returns a function that builds the service of each port that has opted in, or with `all` of each candidate, so that
+ * the caller can count them first.
  * @param candidates the ports to consider, besides those that a setting names
  */
 export function registratorServices(
   container: Container,
   candidates: readonly InnerPort[],
   { all, node }: { readonly all: boolean; readonly node: string },
-): readonly Draft[] {
+): readonly (() => Draft)[] {
   const settings = settingsOf(container)
   const ports = [...candidates]
-  for (const { port, lastPort, protocol, key } of settings)
-    if (key === 'name' && port !== undefined && port === lastPort && !ports.some(one => one.port === port))
-      ports.push({ port, protocol: protocol ?? 'tcp' })
+  const numbers = new Set(ports.map(({ port }) => port))
+  for (const { port, lastPort, protocol, key } of settings) {
+    if (key !== 'name' || port === undefined || port !== lastPort || numbers.has(port)) continue
+    numbers.add(port)
+    ports.push({ port, protocol: protocol ?? 'tcp' })
+  }
   const general = valuesOf(settings.filter(({ port }) => port === undefined))
-  return (ports.length > 0 ? ports : [noPort]).flatMap(({ port, protocol }, index) => {
+  const build = ({ port, protocol }: InnerPort, index: number): Draft => {
     const own = valuesOf(settings.filter(one => namesPort(one, { port, protocol })))
     const values = { ...general, ...own }
-    const isWanted = (all && port > 0) || Object.keys(values).some(key => declaring.test(key))
-    if (!isWanted || values.ignore !== undefined) return []
     const portPart = `${port === 0 ? '' : `:${port}`}${protocol === 'tcp' ? '' : `:${protocol}`}`
     // registrator skips a port that is only named, so such a port must not change the names and IDs of the others.
     const isGroup = (index < candidates.length ? candidates : ports).length > 1
@@ -105,8 +116,13 @@ export function registratorServices(
       enable_tag_override: serviceValueFromText(['enable_tag_override'], values.enable_tag_override ?? 'false'),
       check: checkOf(values),
     }
-    return [{ value, protocol }]
-  })
+    return { value, protocol }
+  }
+  const optsIn = anyAppliesTo(settings.filter(({ key }) => declaring.test(key)))
+  const ignores = anyAppliesTo(settings.filter(({ key }) => key === 'ignore'))
+  return (ports.length > 0 ? ports : [noPort]).flatMap((one, index) =>
+    ((all && one.port > 0) || optsIn(one)) && !ignores(one) ? [() => build(one, index)] : [],
+  )
 }
 
 const settingsIn = (pairs: Readonly<Record<string, string>>): readonly Setting[] =>

@@ -2,6 +2,7 @@ import type { WrittenService } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Locate } from './checks.js'
 import { place, publishedPorts, type Network } from './placement.js'
+import { portIndex } from './port-index.js'
 import type { InnerPort } from './registrator.js'
 
 /** The ports that can be a service without being named. */
@@ -50,9 +51,9 @@ export function placeService(
 }
 
 /** A declared port of the host stands for the inner port that is published there. */
-function innerPort(port: number, { owner: { ports } }: Network): number {
-  if (ports.some(one => one.port === port)) return port
-  return ports.find(({ bindings }) => bindings.some(binding => binding.port === port))?.port ?? port
+function innerPort(port: number, { owner }: Network): number {
+  const { byInner, byHost } = portIndex(owner)
+  return byInner.has(port) ? port : (byHost.get(port)?.[0]?.inner.port ?? port)
 }
 
 function onlyPort(network: Network): number {

@@ -38,6 +38,8 @@ function declare(
   }
 }
 
+const many = <Item>(length: number, item: (i: number) => Item) => Array.from({ length }, (_, i) => item(i + 1))
+const exposed = (count: number) => Object.fromEntries(many(count, i => [`${i}/tcp`, []]))
 const ports = { '80/tcp': [8080] }
 const two = { '80/tcp': [8080], '443/tcp': [8443] }
 const web = (labels: Record<string, string> = {}, spec: ContainerSpec = {}): ContainerSpec => ({
@@ -272,7 +274,7 @@ t.test('an image cannot add lines to a file, or take the traffic of other instan
 })
 
 t.test('a bad label is a diagnostic', async t => {
-  const many = <Item>(length: number, item: (i: number) => Item) => Array.from({ length }, (_, i) => item(i + 1))
+  const headers = Object.fromEntries(many(32, i => [`h${i}`, 'x']))
   const cases: readonly (readonly [ContainerSpec, RegExp])[] = [
     [{ labels: { 'muster.service': '{ name: web }' } }, /^muster\.service:1:9: /],
     [{ labels: { 'muster.service': '{}, "checks": []' } }, /^muster\.service:1:/],
@@ -295,6 +297,11 @@ t.test('a bad label is a diagnostic', async t => {
     [web(Object.fromEntries(many(600, i => [`muster.meta.${i}`, 'x']))), /at most 512/],
     [json({ checks: many(17, () => ({ ttl: '5s' })) }), /17 checks/],
     [{ env: { SERVICE_NAME: 'x' }, ports: Object.fromEntries(many(129, i => [`${i}/tcp`, [i]])) }, /129 services/],
+    [
+      { labels: { SERVICE_NAME: 'x', SERVICE_TAGS: 'x'.repeat(3000) }, ports: exposed(100) },
+      /bytes of service definitions, at most 262144/,
+    ],
+    [json({ checks: many(2, () => ({ http: '/', interval: '5s', expect: { headers } })) }), /64 expressions/],
   ]
   for (const [spec, message] of cases) {
     const { places, diagnostics } = declare(spec)
@@ -305,6 +312,25 @@ t.test('a bad label is a diagnostic', async t => {
   const { diagnostics } = declare(json({ check: { http: 'ftp://user:opensesame@host/', interval: '5s' } }))
   t.match(diagnostics, [{ code: 'bad-url' }])
   t.notMatch(JSON.stringify(diagnostics), /opensesame/)
+})
+
+t.test('the cost of a container does not grow with its ports times its labels', async t => {
+  const ports = exposed(20_000)
+  const labels = (key: (i: number) => string) => Object.fromEntries(many(500, i => [`SERVICE_${key(i)}`, 'x']))
+  const cost = (spec: ContainerSpec) => {
+    const before = process.cpuUsage()
+    const { places, diagnostics } = declare({ ...spec, ports })
+    return { services: places.length, message: diagnostics[0]?.message, micros: process.cpuUsage(before).user }
+  }
+  const [meta, rejected, ranges] = [
+    cost({ labels: labels(i => `K${i}`) }),
+    cost({ labels: { ...labels(i => `K${i}`), SERVICE_NAME: 'x' } }),
+    cost({ labels: { ...labels(i => `1-19998_K${i}`), 'SERVICE_1-19998_IGNORE': '1', 'SERVICE_NAME': 'x' } }),
+  ]
+  t.strictSame([meta.services, rejected.services, ranges.services], [0, 0, 2])
+  t.match(rejected.message, /20000 services, at most 128/)
+  // CPU time, which a busy machine does not stretch. Building each port first takes ten times this limit.
+  t.ok(meta.micros + rejected.micros + ranges.micros < 3_000_000)
 })
 
 t.test('the state of the container is a check', async t => {

@@ -1,0 +1,24 @@
+// An image can expose every port, so no lookup scans the list.
+import { grouped } from '../../../lib/data/grouped.js'
+import type { Container, ContainerPort } from './container.js'
+
+interface PortIndex {
+  /** The entries of a port inside the container, one for each protocol. */
+  readonly byInner: ReadonlyMap<number, readonly ContainerPort[]>
+  /** The entries that are published on a port of the host. */
+  readonly byHost: ReadonlyMap<number, readonly { readonly inner: ContainerPort; readonly address: string }[]>
+}
+
+const indexes = new WeakMap<Container['ports'], PortIndex>()
+
+export function portIndex({ ports }: Container): PortIndex {
+  const index = indexes.get(ports) ?? {
+    byInner: grouped(ports, ({ port }) => port),
+    byHost: grouped(
+      ports.flatMap(inner => inner.bindings.map(binding => ({ ...binding, inner }))),
+      ({ port }) => port,
+    ),
+  }
+  indexes.set(ports, index)
+  return index
+}
