@@ -1,5 +1,6 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { deferred } from '../../lib/async/deferred.js'
+import { pause } from '../../lib/async/pause.js'
 import { retryDelay, type RetryDelays } from '../../lib/async/retry-delay.js'
 import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
 import { maxStringBytes } from '../../lib/go-template/index.js'
@@ -138,15 +139,21 @@ export class Inputs {
   async #followApi({ path, parse, pollInterval }: Query, token: string, input: Input): Promise<void> {
     let value: unknown
     let body: string | undefined
+    let index = ''
     let isFiltered = false
+    let mustReread = false
     const source: WatchSource = {
       get: async (target, signal) => {
+        if (mustReread) await pause(this.#clock, this.#retry.min, signal)
         const response = validated(await this.#api(target, token, signal))
         const latest = response.status === 404 ? '' : response.body
         if (latest !== body) value = parse(latest)
         body = latest
         isFiltered = response.isFiltered === true
-        return response
+        // New permissions end a wait on a client agent, but show only in a request that does not block.
+        mustReread = isFiltered && response.index === index && target !== path && pollInterval === undefined
+        index = response.index
+        return mustReread ? { ...response, index: '' } : response
       },
     }
     const live = liveQuery(

@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import fs from 'node:fs'
 import t from 'tap'
 import { instance, Rig } from './support.js'
@@ -71,6 +72,27 @@ t.test('a query that was already filtered follows removals, until it is unfilter
   t.equal(rig.read('out'), 'ab')
   rig.api.set(web, instances('b'))
   await rig.holds('out', 'b')
+})
+
+t.test('a filtered result is read again when a wait ends without a change', async t => {
+  // As on a client agent: new permissions end the wait with the old result, and do not move the index.
+  const responses = [
+    { index: '1', body: 'ab' },
+    { index: '2', body: 'a', ...filtered },
+    { index: '2', body: 'a', ...filtered },
+    { index: '2', body: 'abc' },
+  ]
+  let waits = 0
+  const rig: Rig = new Rig(t, {
+    api: async (path, _token, signal) => {
+      if (path.includes('index=2') && ++waits > 1) await once(signal, 'abort')
+      const { body = '', index = '', ...rest } = responses.shift() ?? {}
+      return { status: 200, index, body: JSON.stringify(instances(body)), ...rest }
+    },
+  })
+  rig.declare({ out })
+  await rig.holds('out', 'abc')
+  t.equal(responses.length, 0)
 })
 
 t.test('the file stays across a restart and a change of the token, but a missing one is written', async t => {
