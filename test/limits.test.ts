@@ -119,6 +119,12 @@ const sources: Readonly<Record<string, string>> = {
     'agent/sources/docker/declare maxDefinitionBytes',
   'Regular expressions in the `expect` of its checks': 'agent/sources/docker/declare maxExpressions',
   "Checks of a container's service": 'agent/sources/docker/declare maxChecks',
+  'Checks of a container that run at once, and as many of its `tags_from_checks`':
+    'checks/container-limits containerConcurrency',
+  "Response headers in a container's HTTP check": 'checks/container-limits containerHeaderBytes',
+  "Response body in a container's HTTP check": 'checks/kinds/http/compare-response maxBodyBytes',
+  "Response in a container's gRPC check": 'checks/container-limits containerMessageBytes',
+  "Output of a container's check beyond `output_max_size`": 'checks/container-limits containerExtraOutputBytes',
   'Services of all containers': 'agent/sources/docker/conflicts maxServices',
   'Diagnostics of a container': 'agent/sources/docker/declare maxDiagnostics',
   'Diagnostics in `/v1/agent/sources`': 'agent/sources/docker/source maxReportedDiagnostics',

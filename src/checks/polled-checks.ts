@@ -3,6 +3,9 @@ import { deferred, type Deferred } from '../lib/async/deferred.js'
 import { End } from '../lib/async/end-signal.js'
 import { errorMessage } from '../lib/errors.js'
 import type { CheckDefinition } from '../config/index.js'
+import { firstBytes } from '../lib/http/first-bytes.js'
+import { containerConcurrency, containerExtraOutputBytes } from './container-limits.js'
+import { RunQueue } from './run-queue.js'
 import { runPolledCheck } from './runners.js'
 import { redefine } from './redefine.js'
 import { Schedule, type Scheduled } from './schedule.js'
@@ -39,6 +42,8 @@ class Polled implements Scheduled {
   stopped = false
   /** Aborts the run in progress. */
   run: End | undefined
+  /** Where it last ran or waited. */
+  queue: RunQueue<Polled> | undefined
   /** The check that replaced this one and became due before this one's last run had finished. */
   successor: Polled | undefined
   constructor(definition: CheckDefinition, options: PolledOptions) {
@@ -47,16 +52,16 @@ class Polled implements Scheduled {
   }
 }
 
-/** Schedules polled checks. Runs of one check never overlap, and total concurrency is bounded. */
+/** Schedules polled checks. Runs of one check never overlap, and concurrency is bounded. */
 export class PolledChecks {
   readonly #deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls'>
   readonly #report: (definition: CheckDefinition, result: CheckResult) => void
   readonly #runCheck: typeof runPolledCheck
   readonly #checks = new Map<string, Polled>()
   readonly #schedule: Schedule<Polled>
-  readonly #concurrency: number
-  /** Checks that are due but waiting for the concurrency limit. */
-  readonly #waiting: Polled[] = []
+  readonly #shared: RunQueue<Polled>
+  /** By container ID, while one of its checks runs. */
+  readonly #containerQueues = new Map<string, RunQueue<Polled>>()
   /** Stopped checks whose last run has not finished, by ID. */
   readonly #ending = new Map<string, Polled>()
   #running = 0
@@ -74,7 +79,7 @@ export class PolledChecks {
     this.#schedule = new Schedule<Polled>(deps.clock, check => {
       this.#begin(check)
     })
-    this.#concurrency = deps.concurrency
+    this.#shared = new RunQueue(deps.concurrency)
   }
 
   /** `known` means that the check has a restored status, so its first run is not urgent. */
@@ -96,6 +101,7 @@ export class PolledChecks {
     check.stopped = true
     if (!check.hasRun) this.#waitingForFirst--
     this.#schedule.remove(check)
+    check.queue?.cancel(check)
     if (check.run === undefined) return
     this.#ending.set(id, check)
     check.run.abort()
@@ -121,13 +127,23 @@ export class PolledChecks {
   #begin(check: Polled): void {
     if (check.stopped) return
     const before = this.#ending.get(check.definition.id)
-    if (before !== undefined) before.successor = check
-    else if (this.#running >= this.#concurrency) this.#waiting.push(check)
-    else void this.#run(check)
+    if (before !== undefined) {
+      before.successor = check
+      return
+    }
+    const { container } = check.definition
+    check.queue = container === undefined ? this.#shared : this.#queueOf(container)
+    if (check.queue.enter(check)) void this.#run(check, container)
+  }
+
+  #queueOf(container: string): RunQueue<Polled> {
+    const queue = this.#containerQueues.get(container) ?? new RunQueue(containerConcurrency)
+    this.#containerQueues.set(container, queue)
+    return queue
   }
 
   /** Allocates only one promise per run, since there are hundreds per second. */
-  async #run(check: Polled): Promise<void> {
+  async #run(check: Polled, container: string | undefined): Promise<void> {
     this.#running++
     if (!check.hasRun) {
       check.hasRun = true
@@ -137,7 +153,10 @@ export class PolledChecks {
     let result: CheckResult
     try {
       const { outputMaxSize } = check.definition
-      result = await this.#runCheck(check.options, { signal: run, outputMaxSize, tls: this.#deps.tls })
+      const ofContainer = container !== undefined
+      result = await this.#runCheck(check.options, { signal: run, outputMaxSize, tls: this.#deps.tls, ofContainer })
+      if (ofContainer)
+        result = { ...result, output: firstBytes(result.output, outputMaxSize + containerExtraOutputBytes) }
     } catch (error) {
       result = {
         status: 'critical',
@@ -149,7 +168,7 @@ export class PolledChecks {
     this.#running--
     if (check.stopped) this.#ended(check)
     else this.#handleResult(check, result)
-    this.#beginWaiting()
+    this.#runNext(check.queue, container)
   }
 
   #handleResult(check: Polled, result: CheckResult): void {
@@ -166,12 +185,10 @@ export class PolledChecks {
     if (check.successor !== undefined) this.#begin(check.successor)
   }
 
-  #beginWaiting(): void {
-    while (this.#running < this.#concurrency) {
-      const next = this.#waiting.shift()
-      if (next === undefined) break
-      this.#begin(next)
-    }
+  #runNext(queue: RunQueue<Polled> | undefined, container: string | undefined): void {
+    const next = queue?.leave()
+    if (next !== undefined) void this.#run(next, container)
+    else if (container !== undefined && queue?.isIdle === true) this.#containerQueues.delete(container)
     if (this.#running === 0) this.#allEnded?.resolve()
   }
 }

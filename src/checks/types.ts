@@ -28,6 +28,8 @@ export interface RunContext {
   readonly signal: EndSignal
   readonly outputMaxSize: number
   readonly tls: CheckTls
+  /** Whether a container declares the check, so that lower limits apply. */
+  readonly ofContainer?: boolean
 }
 
 /** A check type that polls its target. Each has its own file and an entry in `kinds.ts`. */

@@ -231,3 +231,35 @@ void t.test('runs of one check never overlap, whatever is started, replaced and 
   )
   t.end()
 })
+
+void t.test('hanging checks of a container delay neither other containers nor the rest', async t => {
+  const { clock, began, reports, start, checks } = setup({
+    concurrency: 2,
+    took: address => (address.startsWith('hangs') ? 60_000 : 0),
+  })
+  const startIn = (container: string, id: string): void => {
+    checks.redefine({ ...start(id, 1_000_000, true), container })
+  }
+  for (let i = 0; i < 20; i++) startIn('a', `hangs${i}`)
+  startIn('b', 'other')
+  start('file', 1_000_000, true)
+  await clock.advance(1000)
+  t.strictSame([began.length, reports.map(({ id }) => id).sort()], [18, ['file', 'other']])
+  await clock.advance(130_000)
+  t.equal(reports.length, 22, 'the waiting ones run later')
+  await checks.close()
+})
+
+void t.test("the whole output of a container's check is limited", async t => {
+  const clock = new FakeClock()
+  const outputs: string[] = []
+  const checks = new PolledChecks(
+    { clock, random: () => 0, concurrency: 1, tls: plainTls },
+    (_, { output }) => outputs.push(output),
+    (_, { ofContainer }) => Promise.resolve({ status: 'passing', output: `${ofContainer} `.repeat(1000) }),
+  )
+  checks.start(definition(someTcp(1000), { container: 'a', outputMaxSize: 1 }), someTcp(1000), true)
+  await clock.advance(1)
+  t.strictSame(outputs, [`${'true '.repeat(205)} ... (captured 1025 of 5000 bytes)`])
+  await checks.close()
+})

@@ -1,6 +1,7 @@
 // Translates one container to services. Pure.
 import {
   defineService,
+  type CheckDefinition,
   type DeclaredCheck,
   type DeclaredService,
   type Diagnostic,
@@ -149,9 +150,12 @@ function define(draft: Draft, context: Context) {
   const { definition } = defined
   if (definition === undefined) return []
   assertHarmless(definition)
-  if (containerKind.allowsScripts(settings)) return [definition]
-  const checks = definition.checks.map(check => confineCheck(check, network))
-  const tagChecks = definition.tagChecks?.map(({ tag, check }) => ({ tag, check: confineCheck(check, network) }))
+  const confined = (check: CheckDefinition): CheckDefinition => ({
+    ...(containerKind.allowsScripts(settings) ? check : confineCheck(check, network)),
+    container: container.id,
+  })
+  const checks = definition.checks.map(confined)
+  const tagChecks = definition.tagChecks?.map(({ tag, check }) => ({ tag, check: confined(check) }))
   return [{ ...definition, checks, ...(tagChecks && { tagChecks }) }]
 }
 

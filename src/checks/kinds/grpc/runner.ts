@@ -8,7 +8,8 @@ import { lookUp } from '../../../lib/net/host-resolver.js'
 import { MalformedMessage, Reader, Writer } from '../../../lib/data/protobuf.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
-import type { CheckTls, PolledKind } from '../../types.js'
+import { containerMessageBytes } from '../../container-limits.js'
+import type { RunContext, PolledKind } from '../../types.js'
 
 /*
  * The two messages of grpc.health.v1: `HealthCheckRequest { string service = 1 }` and
@@ -46,17 +47,17 @@ const servingStatusName = (status: number): string =>
 type Options = Parameters<PolledKind<'grpc'>['run']>[0]
 
 /** The default of gRPC clients. */
-const maxMessageBytes = 4 * 1024 * 1024
+const defaultMessageBytes = 4 * 1024 * 1024
 
 /** Calls grpc.health.v1.Health/Check: SERVING is passing, anything else critical. */
 export const grpc: PolledKind<'grpc'> = {
   type: 'grpc',
-  async run(options, { signal, tls }) {
+  async run(options, context) {
     const at = await readAddress(options.address, 'tcp')
     if (typeof at === 'string') return { status: 'critical', output: at }
     const target = options.service === '' ? options.address : `${options.address}/${options.service}`
-    const ended = await withDeadline<number | GrpcFault>(signal, options.timeout, done =>
-      checkHealth(options, at, tls, done),
+    const ended = await withDeadline<number | GrpcFault>(context.signal, options.timeout, done =>
+      checkHealth(options, at, context, done),
     )
     if (ended === 1) return { status: 'passing', output: `gRPC check ${target}: success` }
     const result = typeof ended === 'string' ? new GrpcFault(grpcCode.deadline, 'timed out') : ended
@@ -72,7 +73,7 @@ export const grpc: PolledKind<'grpc'> = {
 function checkHealth(
   options: Options,
   at: HostPort,
-  tls: CheckTls,
+  { tls, ofContainer = false }: RunContext,
   done: (result: number | GrpcFault) => void,
 ): () => void {
   const name = options.useTls ? options.tlsServerName || tls.serverName() : options.tlsServerName
@@ -96,6 +97,7 @@ function checkHealth(
     // The header allows eight digits.
     'grpc-timeout': `${Math.min(Math.ceil(options.timeout), 99_999_999)}m`,
   }
+  const maxMessageBytes = ofContainer ? containerMessageBytes : defaultMessageBytes
   let status: number | undefined
   new Call(
     connection,

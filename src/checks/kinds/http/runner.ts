@@ -2,15 +2,16 @@ import { Agent, request as requestPlain, type ClientRequest, type IncomingMessag
 import { Agent as SecureAgent, request as requestSecure } from 'node:https'
 import { urlToHttpOptions } from 'node:url'
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
-import { errorMessage } from '../../../lib/errors.js'
+import { errorCode, errorMessage } from '../../../lib/errors.js'
 import { lookUp } from '../../../lib/net/host-resolver.js'
 import { portOf } from '../../../lib/http/http-url.js'
 import { afterRedirect, maxRedirects, redactUrl, target, type Hop } from '../../../lib/http/redirect.js'
 import { TailBuffer } from '../../../lib/process/tail-buffer.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { dialError, networkReason } from '../../../lib/net/dial-error.js'
+import { containerHeaderBytes } from '../../container-limits.js'
 import { expectedName } from '../../dial-target.js'
-import type { CheckResult, CheckTls, PolledKind } from '../../types.js'
+import type { CheckResult, PolledKind, RunContext } from '../../types.js'
 import { acceptsStatus, maxBodyBytes, missedExpectation, needsBody } from './compare-response.js'
 
 type Options = Parameters<PolledKind<'http'>['run']>[0]
@@ -36,14 +37,14 @@ interface StatusLine {
  */
 export const http: PolledKind<'http'> = {
   type: 'http',
-  async run(options, { signal, outputMaxSize, tls }) {
+  async run(options, context) {
     const what = `HTTP ${options.method} ${redactUrl(options.url)}:`
-    const exchange = new Exchange(options, tls, new TailBuffer(outputMaxSize))
+    const exchange = new Exchange(options, context)
     const started = performance.now()
-    const ended = await withDeadline<Ended>(signal, options.timeout, done => exchange.start(done))
+    const ended = await withDeadline<Ended>(context.signal, options.timeout, done => exchange.start(done))
     const { answer } = exchange
     if (answer !== undefined) {
-      const { status, note } = evaluate(options, answer, exchange.bodyStart, performance.now() - started)
+      const { status, note } = evaluate(options, context, answer, exchange.bodyStart(), performance.now() - started)
       return { status, output: `${what} ${answer.code} ${answer.phrase}${note} Output: ${exchange.body()}` }
     }
     if (ended === 'timeout' || ended === 'aborted') {
@@ -64,13 +65,15 @@ interface Ended {
 /** Returns the status of a response, and what the output says about the expectations. */
 function evaluate(
   { expect }: Options,
+  { ofContainer = false }: RunContext,
   { code, headers = {} }: StatusLine,
-  body: readonly Buffer[],
+  body: Buffer,
   latency: number,
 ): { readonly status: CheckResult['status']; readonly note: string } {
   const status = expect?.status === undefined ? statusOf(code) : 'passing'
   if (expect === undefined || status !== 'passing') return { status, note: '' }
-  const missed = missedExpectation(expect, { code, headers, body: Buffer.concat(body), latency })
+  // Expressions are cached by this object, and grow with what they search. A copy is freed after the run.
+  const missed = missedExpectation(ofContainer ? { ...expect } : expect, { code, headers, body, latency })
   const keys = Object.keys(expect).join(', ').replace('maxLatency', 'max_latency')
   return missed === undefined
     ? { status, note: keys && `, as expected (${keys}).` }
@@ -85,17 +88,23 @@ function statusOf(code: number): CheckResult['status'] {
 /** One run: sends the request, follows redirects and collects the body of the final response. */
 class Exchange {
   readonly #options: Options
-  readonly #tls: CheckTls
+  readonly #context: RunContext
   readonly #tail: TailBuffer
   answer: StatusLine | undefined
-  /** The first chunks of the body, if the expectations need them. */
-  readonly bodyStart: Buffer[] = []
+  /** One buffer, since a chunk of one byte takes hundreds. */
+  #start = Buffer.alloc(0)
+  #bodyBytes = 0
   #current: ClientRequest | undefined
 
-  constructor(options: Options, tls: CheckTls, tail: TailBuffer) {
+  constructor(options: Options, context: RunContext) {
     this.#options = options
-    this.#tls = tls
-    this.#tail = tail
+    this.#context = context
+    this.#tail = new TailBuffer(context.outputMaxSize)
+  }
+
+  /** Returns the start of the body, if the expectations need it. */
+  bodyStart(): Buffer {
+    return this.#start.subarray(0, this.#bodyBytes)
   }
 
   /** Returns the last bytes read from the response body. */
@@ -114,7 +123,7 @@ class Exchange {
       }
     }
     const send = (hop: Hop, redirectsLeft: number): void => {
-      const request = (this.#current = open(hop, this.#options, this.#tls))
+      const request = (this.#current = open(hop, this.#options, this.#context))
       // A request that was replaced by a redirect may still emit an error.
       request.on('error', error => {
         if (request === this.#current) done(this.#broken(hop, error))
@@ -151,13 +160,15 @@ class Exchange {
       phrase: response.statusMessage ?? '',
       ...(expect.headers !== undefined && { headers: response.headersDistinct }),
     }
-    let bytes = 0
     response.on('data', (chunk: Buffer) => {
       this.#tail.push(chunk)
-      if (!needsBody(expect)) return
-      this.bodyStart.push(chunk)
-      bytes += chunk.length
-      if (bytes > maxBodyBytes) done({})
+      const end = this.#bodyBytes + chunk.length
+      if (needsBody(expect)) {
+        if (end > this.#start.length) this.#start = Buffer.concat([this.#start], 2 * end)
+        chunk.copy(this.#start, this.#bodyBytes)
+      }
+      this.#bodyBytes = end
+      if (end > maxBodyBytes && (needsBody(expect) || this.#context.ofContainer === true)) done({})
     })
     response.on('end', () => {
       done({})
@@ -172,6 +183,8 @@ class Exchange {
    * is used.
    */
   #broken(hop: Hop, error: Error): Ended {
+    if (errorCode(error) === 'HPE_HEADER_OVERFLOW')
+      return { message: `the response headers are larger than ${headerLimit(this.#context)} bytes` }
     this.answer ??= statusLine(error)
     return { message: requestError(hop, error) }
   }
@@ -185,7 +198,11 @@ function statusLine(error: Error): StatusLine | undefined {
   return code === undefined ? undefined : { code: Number(code), phrase }
 }
 
-function open(hop: Hop, options: Options, { context, serverName }: CheckTls): ClientRequest {
+const headerLimit = ({ ofContainer = false }: RunContext): number =>
+  ofContainer ? containerHeaderBytes : maxHeaderSize
+
+function open(hop: Hop, options: Options, run: RunContext): ClientRequest {
+  const { context, serverName } = run.tls
   const { url, host } = hop.url
   const { path = '/', auth } = urlToHttpOptions(url)
   const common = {
@@ -199,7 +216,7 @@ function open(hop: Hop, options: Options, { context, serverName }: CheckTls): Cl
     // Be as lenient as Go's client: accept bare line feeds, Content-Length with chunked encoding, and control
     // characters.
     insecureHTTPParser: true,
-    maxHeaderSize,
+    maxHeaderSize: headerLimit(run),
   }
   if (url.protocol === 'http:') return requestPlain({ ...common, agent })
   // A separate variable, because Node's request types lack `secureContext`.

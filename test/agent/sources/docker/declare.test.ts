@@ -222,6 +222,7 @@ t.test('a label gains nothing on the host', async t => {
     t.match(checked(check), { check: undefined, problems: ['error scripts-disabled'] })
   const tagged = (check: object) => declare(json({ tags_from_checks: { primary: { interval: '5s', ...check } } }))
   t.hasStrict(tagged({ http: '/primary' }).definitions[0]?.tagChecks?.[0]?.check, {
+    container: 'id',
     outputMaxSize: 0,
     kind: { url: 'http://127.0.0.1:8080/primary' },
   })
@@ -270,7 +271,7 @@ t.test('an image cannot add lines to a file, or take the traffic of other instan
   t.strictSame(declare(allowed).places, ['web :8080'])
   const unit = json({ check: { os_service: 'ssh', interval: '5s' } })
   t.strictSame(declare(unit).problems, ['error scripts-disabled'])
-  t.equal(declare(unit, { enableScriptChecks: true }).check?.kind.type, 'os_service')
+  t.hasStrict(declare(unit, { enableScriptChecks: true }).check, { container: 'id', kind: { type: 'os_service' } })
 })
 
 t.test('a bad label is a diagnostic', async t => {

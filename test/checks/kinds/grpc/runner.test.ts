@@ -10,6 +10,7 @@ const check = (
   address: string,
   service = '',
   more: { useTls?: boolean; tlsSkipVerify?: boolean; tlsServerName?: string; timeout?: number } = {},
+  ofContainer = false,
 ): Promise<CheckResult> =>
   kinds.grpc.run(
     {
@@ -23,8 +24,11 @@ const check = (
       timeout: 3000,
       ...more,
     },
-    context(),
+    { ...context(), ofContainer },
   )
+
+/** Stands for a response that repeats SERVING a hundred times. */
+const large = -1
 
 /** A gRPC server with a health service: it knows '' (serving), `down` (not serving) and `silent` (never answers). */
 async function serve(t: Test, credentials = grpc.ServerCredentials.createInsecure()): Promise<number> {
@@ -37,13 +41,15 @@ async function serve(t: Test, credentials = grpc.ServerCredentials.createInsecur
         responseStream: false,
         requestSerialize: encodeHealthRequest,
         requestDeserialize: (bytes: Buffer) => ({ service: bytes.subarray(2).toString() }),
-        responseSerialize: (status: number) => Buffer.from([0x08, status]),
+        responseSerialize: (status: number) =>
+          status === large ? Buffer.alloc(200, '\b\x01') : Buffer.from([0x08, status]),
         responseDeserialize: decodeServingStatus,
       },
     },
     {
       Check: (call: grpc.ServerUnaryCall<{ service: string }, number>, callback: grpc.sendUnaryData<number>) => {
         if (call.request.service === '') callback(null, 1)
+        else if (call.request.service === 'large') callback(null, large)
         else if (call.request.service === 'down') callback(null, 2)
         else if (call.request.service !== 'silent')
           callback({ code: grpc.status.NOT_FOUND, details: 'unknown service' })
@@ -70,6 +76,8 @@ void t.test('statuses', async t => {
     status: 'critical',
     output: `gRPC check ${at}/other: rpc error: code = NOT_FOUND desc = unknown service`,
   })
+  t.equal((await check(at, 'large')).status, 'passing')
+  t.match(await check(at, 'large', {}, true), { status: 'critical', output: /a message of 200 bytes/ })
   t.match(await check(at, 'silent', { timeout: 150 }), { status: 'critical', output: /DEADLINE_EXCEEDED/ })
   t.match(await check('127.0.0.1:1'), { status: 'critical', output: /UNAVAILABLE.*ECONNREFUSED/ })
   t.match(await check('127.0.0.1'), { status: 'critical', output: /not an address/ })

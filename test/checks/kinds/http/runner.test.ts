@@ -321,3 +321,19 @@ void t.test('https', async t => {
     'the name asked for is that of the URL or tls_server_name, never the Host header',
   )
 })
+
+void t.test("a container's check reads a limited part of the response", async t => {
+  const port = await serve(t, (request, response) => {
+    if (request.url === '/headers') response.setHeader('x', 'a'.repeat(66_000)).end()
+    else response.write('a'.repeat(300_000))
+  })
+  const url = `http://127.0.0.1:${port}`
+  const run = (path: string) =>
+    kinds.http.run(options(url + path, { timeout: 3_600_000 }), { ...context(1), ofContainer: true })
+  t.strictSame(await run('/headers'), {
+    status: 'critical',
+    output: `HTTP GET ${url}/headers: the response headers are larger than 65536 bytes`,
+  })
+  t.equal((await check(`${url}/headers`)).status, 'passing')
+  t.strictSame(await run('/endless'), { status: 'passing', output: `HTTP GET ${url}/endless: 200 OK Output: a` })
+})
