@@ -5,6 +5,7 @@ import t from 'tap'
 import { validateText } from '../../src/config/index.js'
 import { readContent } from '../../src/config/read/content.js'
 import { withoutSecretValues } from '../../src/lib/syntax/secret-spans.js'
+import { redactUrl } from '../../src/lib/http/redirect.js'
 import { SecretValues } from '../../src/lib/text/secret-values.js'
 import { withoutRequestSecrets } from '../../src/lib/text/secret-words.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
@@ -142,6 +143,7 @@ t.test('masking', async t => {
 t.test('a variable is a secret where a URL, header or argument holds one', async t => {
   const cases = {
     'http://u:${V}@host/': true,
+    'http://u:a@b/${V}@host/': true,
     'http://host/?a=${NAME}&token=${V}': true,
     'curl -H "Authorization: Bearer ${V}" ${NAME}': true,
     'http://${V:-u}@${NAME}:${PORT}/?a=${V}': false,
@@ -161,7 +163,18 @@ t.test('the name in a reference is not taken for the key of a secret', async t =
   }
 })
 
-t.test('a password with an at sign is masked whole', async t => {
-  t.equal(withoutRequestSecrets('GET http://u:p@ss@host/a@b'), 'GET http://u:<hidden>@host/a@b')
-  t.equal(withoutSecretValues('http = "http://u:p@ss@host/a@b"'), 'http = "http://u:****@host/a@b"')
+t.test('the password of a URL is masked whole, whatever it contains', async t => {
+  for (const password of ['p@ss', 'p@ss/word', 'pa/ss', 'p/a@s?s#w', '8080/a@b', "it's@a/b", '/@/', 'a?token=b@c']) {
+    for (const user of ['u', '', 'me@example.com']) {
+      const url = (text: string): string => `http://${user}:${text}@host:81/a`
+      t.equal(withoutRequestSecrets(`GET ${url(password)} by a@b`), `GET ${url('<hidden>')} by a@b`)
+      t.equal(redactUrl(url(`${password} "`)), url('xxxxx'))
+      const line = (text: string): string => `{http:"${url(text)}",notes:"a@b"}`
+      t.notMatch(withoutSecretValues(line(password)), password)
+      t.match(withoutSecretValues(line(password)), `{http:"http://${user}:${'*'.repeat(password.length)}`)
+    }
+  }
+  for (const url of ['http://host:8080/a@b', 'http://[::1]:80/a@b', 'http://u@host/a:b@c', 'http://${H}:${P}/a@b'])
+    t.strictSame([withoutRequestSecrets(url), redactUrl(url), withoutSecretValues(url)], [url, url, url])
+  t.equal(withoutRequestSecrets('http://a:80/,http://u:p@b'), 'http://a:80/,http://u:<hidden>@b')
 })

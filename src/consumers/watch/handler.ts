@@ -4,7 +4,7 @@ import { readHttpUrl } from '../../lib/http/http-url.js'
 import { jsonText } from '../../lib/json/write.js'
 import { limitedSignal } from '../../lib/async/limited-signal.js'
 import { runProcess } from '../../lib/process/process.js'
-import { afterRedirect, maxRedirects, target, type Hop } from '../../lib/http/redirect.js'
+import { afterRedirect, errorWithoutHost, maxRedirects, redactUrl, target, type Hop } from '../../lib/http/redirect.js'
 import type { WatchHandler } from './types.js'
 
 /** Bytes of handler output retained for the log. */
@@ -57,7 +57,7 @@ async function callUrl(
   signal: AbortSignal,
 ): Promise<string> {
   // Log only the host: logs get shared for troubleshooting, and a webhook's path often contains its secret.
-  const where = originOf(handler.url)
+  const where = originOf(redactUrl(handler.url))
   const limited = limitedSignal(signal, handler.timeout)
   try {
     const first = { url: target(handler.url), method: handler.method, headers: headersOf(handler, index), body }
@@ -73,7 +73,8 @@ async function callUrl(
         { cause: error },
       )
     }
-    throw new MusterError('WATCH_HANDLER', `${where} cannot be called: ${errorMessage(error)}`, { cause: error })
+    const reason = errorWithoutHost(handler.url, error) ?? errorMessage(error)
+    throw new MusterError('WATCH_HANDLER', `${where} cannot be called: ${reason}`, { cause: error })
   } finally {
     limited.release()
   }

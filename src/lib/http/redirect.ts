@@ -1,3 +1,5 @@
+import { errorCode } from '../errors.js'
+import { urlPasswords } from '../text/url-passwords.js'
 import { isSameOrigin, readHttpUrl, type HttpUrl } from './http-url.js'
 
 /** One request in a redirect chain. Header names are lowercase. */
@@ -70,6 +72,21 @@ export function target(text: string, base?: HttpUrl): HttpUrl {
   )
 }
 
+/** In a text that is one URL, blanks and quotes do not end the password. */
+const passwordIn = (url: string) => (url.includes('@') ? urlPasswords(url.replace(/[\s"']/g, '_'))[0] : undefined)
+
 export function redactUrl(text: string): string {
-  return text.includes('@') ? text.replace(/^([a-z]+:\/\/[^/@:]*):[^/@]*@(?:[^/?#@]*@)*/i, '$1:xxxxx@') : text
+  const span = passwordIn(text)
+  return span === undefined ? text : `${text.slice(0, span[0])}xxxxx${text.slice(span[1])}`
+}
+
+/**
+ * Describes a failed request without its host, if that may be a part of the password, as in `user:a@b/c@host`.
+ * Returns undefined for any other URL.
+ */
+export function errorWithoutHost(url: string, error: unknown): string | undefined {
+  const span = passwordIn(url)
+  return span === undefined || !/[/?#\\]/.test(url.slice(...span))
+    ? undefined
+    : `${errorCode(error) ?? 'the request failed'}; in a password, write "/" as %2F, "?" as %3F and "#" as %23`
 }

@@ -1,6 +1,7 @@
 // Finds secrets in JSON, JSON5 and HCL source without parsing it, because the files that get quoted are the broken
 // ones. It tolerates one typo in a key, separator or value, and masks too much rather than too little.
 import { secretWords } from '../text/secret-words.js'
+import { urlPasswords } from '../text/url-passwords.js'
 
 /** Start and end offset of a secret. */
 type Span = readonly [number, number]
@@ -67,13 +68,8 @@ const tokensValue = /[:=]\s*|dns\w?["']?(?:\s*\S){0,2}?\s*(?=["'])/g
 const inCommentLine = /(?<=^[ \t]*(?:#|\/\/).{0,200})(?![[<]).*/my
 const heredoc = /<<-?(\w{1,64})\r?\n/y
 
-/** Secrets inside other values; the first group is the secret. */
-const embedded: readonly RegExp[] = [
-  // Program arguments and URL parameters.
-  new RegExp(`[-?&](?:${secretWords})[\\w-]{0,64}(?:=|[ \\t]+|["']\\s*,\\s*["'])([^\\s"'&]+)`, 'dgi'),
-  // The password in a URL.
-  /:\/\/[^\s/:@"']*:([^\s/@"']+(?:@[^\s/@?#"']*)*)@/dg,
-]
+/** The secret in a program argument or URL parameter is the first group. */
+const embedded = new RegExp(`[-?&](?:${secretWords})[\\w-]{0,64}(?:=|[ \\t]+|["']\\s*,\\s*["'])([^\\s"'&]+)`, 'dgi')
 
 /** Most tokens are UUIDs, whatever key they are under. */
 const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gi
@@ -129,9 +125,8 @@ function secretSpans(source: string): readonly Span[] {
     lastEnds.set(memo, end)
     spans.push([kind === 'bare' || kind === '<' ? start : start + 1, end])
   }
-  for (const pattern of embedded)
-    for (const { indices } of source.matchAll(pattern)) if (indices?.[1] !== undefined) spans.push(indices[1])
-  return spans
+  for (const { indices } of source.matchAll(embedded)) if (indices?.[1] !== undefined) spans.push(indices[1])
+  return [...spans, ...urlPasswords(source)]
 }
 
 /** Returns the secrets in a piece of a configuration file. With `uuids`, every UUID counts as one. */

@@ -1,3 +1,5 @@
+import { withoutUrlPasswords } from './url-passwords.js'
+
 /** Regular expression source for the names of keys and fields that hold secrets. Match it case-insensitively. */
 export const secretWords = 'token|secret|passw|encrypt|credential|authorization|cookie|private.?key|api.?key'
 
@@ -13,8 +15,10 @@ const tokenPath = new RegExp(
 )
 const parameter = new RegExp(`([?&;][\\w-]{0,32}(?:${secretWords})(?:ord|d|s|_?id)?=)[^&\\s"']+`, 'gi')
 const header = /(\b(?:x-consul-token|authorization)["']?\s*[:=]\s*["']?(?:(?:bearer|basic)\s+)?)[^\s"',}]+/gi
-const userInfo = /(:\/\/[^/\s:@]*:)[^/\s@]+(?:@[^/\s@?#"']*)*(?=@)/g
 
 /** Replaces the secrets in URLs (path, query, password) and HTTP headers that a message quotes. */
 export const withoutRequestSecrets = (message: string): string =>
-  [tokenPath, parameter, header, userInfo].reduce((text, pattern) => text.replace(pattern, `$1${hidden}`), message)
+  [tokenPath, parameter, header].reduce(
+    (text, pattern) => text.replace(pattern, `$1${hidden}`),
+    withoutUrlPasswords(message, hidden),
+  )

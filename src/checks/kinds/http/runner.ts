@@ -5,7 +5,14 @@ import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { errorCode, errorMessage } from '../../../lib/errors.js'
 import { lookUp } from '../../../lib/net/host-resolver.js'
 import { portOf } from '../../../lib/http/http-url.js'
-import { afterRedirect, maxRedirects, redactUrl, target, type Hop } from '../../../lib/http/redirect.js'
+import {
+  afterRedirect,
+  errorWithoutHost,
+  maxRedirects,
+  redactUrl,
+  target,
+  type Hop,
+} from '../../../lib/http/redirect.js'
 import { TailBuffer } from '../../../lib/process/tail-buffer.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { dialError, networkReason } from '../../../lib/net/dial-error.js'
@@ -186,7 +193,7 @@ class Exchange {
     if (errorCode(error) === 'HPE_HEADER_OVERFLOW')
       return { message: `the response headers are larger than ${headerLimit(this.#context)} bytes` }
     this.answer ??= statusLine(error)
-    return { message: requestError(hop, error) }
+    return { message: errorWithoutHost(this.#options.url, error) ?? requestError(hop, error) }
   }
 }
 

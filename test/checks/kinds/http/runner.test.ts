@@ -98,6 +98,8 @@ void t.test('what is sent', async t => {
 void t.test('a password in the URL does not show in the output', async t => {
   const result = await check('http://me:se@cr@et@127.0.0.1:1/')
   t.equal(result.output, 'HTTP GET http://me:xxxxx@127.0.0.1:1/: dial tcp 127.0.0.1:1: connect: connection refused')
+  const { output } = await check('http://me:se@127.0.0.1:1/et@host/')
+  t.match(output, /^HTTP GET http:\/\/me:xxxxx@host\/: ECONNREFUSED; in a password, write "\/" as %2F[^1]*$/)
 })
 
 void t.test('only the last bytes of a large body are kept', async t => {
