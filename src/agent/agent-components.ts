@@ -88,10 +88,9 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
       random: deps.random,
       aliases,
       concurrency: checkConcurrency,
+      secrets: deps.initial.load.secrets,
       reports: {
-        report: (id, status, output) => {
-          report(id, status, deps.initial.load.secrets.mask(output))
-        },
+        report,
         reap: (serviceId, checkId) => {
           reapService({ local, registrations, log }, serviceId, checkId)
         },

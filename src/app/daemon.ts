@@ -309,7 +309,7 @@ async function startComponents(
   rememberRole(config.settings)
   opened.add('agent', () => agent.close())
   await startAgent(agent, role, log.child('agent'))
-  const watches = new Watches({ source: http, log: log.child('watch'), clock })
+  const watches = new Watches({ source: http, log: log.child('watch'), clock, secrets: agent.expansion.secrets })
   opened.add('watches', () => watches.close())
   if (remoteExec !== undefined) opened.add('jobs of other agents', () => remoteExec.close())
   runDeclaredWatches(agent, watches, log.child('watch'))

@@ -89,6 +89,7 @@ export class DeclaredTemplates {
           howToAccept: () => 'run "muster reload"',
           log,
           env: process.env,
+          secrets: agent.expansion.secrets,
           nodeName: agent.settings.nodeName,
           watchesSources: agent.settings.autoReloadConfig,
           onEvent: event => this.#counts[event]++,

@@ -4,6 +4,7 @@ import { End } from '../lib/async/end-signal.js'
 import { errorMessage } from '../lib/errors.js'
 import type { CheckDefinition } from '../config/index.js'
 import { firstBytes } from '../lib/http/first-bytes.js'
+import { noSecrets } from '../lib/text/secret-values.js'
 import { containerConcurrency, containerExtraOutputBytes } from './container-limits.js'
 import { RunQueue } from './run-queue.js'
 import { runPolledCheck } from './runners.js'
@@ -54,7 +55,7 @@ class Polled implements Scheduled {
 
 /** Schedules polled checks. Runs of one check never overlap, and concurrency is bounded. */
 export class PolledChecks {
-  readonly #deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls'>
+  readonly #deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls' | 'secrets'>
   readonly #report: (definition: CheckDefinition, result: CheckResult) => void
   readonly #runCheck: typeof runPolledCheck
   readonly #checks = new Map<string, Polled>()
@@ -69,7 +70,7 @@ export class PolledChecks {
   #waitingForFirst = 0
 
   constructor(
-    deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls' | 'concurrency'>,
+    deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls' | 'concurrency' | 'secrets'>,
     report: (definition: CheckDefinition, result: CheckResult) => void,
     ask: typeof runPolledCheck = runPolledCheck,
   ) {
@@ -153,10 +154,14 @@ export class PolledChecks {
     let result: CheckResult
     try {
       const { outputMaxSize } = check.definition
+      const { tls, secrets = noSecrets } = this.#deps
       const ofContainer = container !== undefined
-      result = await this.#runCheck(check.options, { signal: run, outputMaxSize, tls: this.#deps.tls, ofContainer })
+      result = await this.#runCheck(check.options, { signal: run, outputMaxSize, tls, secrets, ofContainer })
       if (ofContainer)
-        result = { ...result, output: firstBytes(result.output, outputMaxSize + containerExtraOutputBytes) }
+        result = {
+          ...result,
+          output: firstBytes(secrets.mask(result.output), outputMaxSize + containerExtraOutputBytes),
+        }
     } catch (error) {
       result = {
         status: 'critical',

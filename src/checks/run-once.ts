@@ -2,6 +2,7 @@ import type { CheckDefinition, Settings } from '../config/index.js'
 import { End, type EndSignal } from '../lib/async/end-signal.js'
 import { errorMessage } from '../lib/errors.js'
 import { noTlsFiles } from '../lib/net/certificates/tls-settings.js'
+import type { SecretMask } from '../lib/text/secret-values.js'
 import { CertificateReloader } from '../lib/tls/index.js'
 import { runPolledCheck } from './runners.js'
 import type { CheckResult, CheckTls } from './types.js'
@@ -13,6 +14,7 @@ import type { CheckResult, CheckTls } from './types.js'
  */
 export function runOnce(
   { enableAgentTlsForChecks: usesAgentTls, internalRpc, serverName }: Settings['tls'],
+  secrets: SecretMask,
   interrupted: EndSignal,
 ): (check: CheckDefinition) => Promise<CheckResult | undefined> {
   const certificates = new CertificateReloader(usesAgentTls ? internalRpc : noTlsFiles)
@@ -25,7 +27,7 @@ export function runOnce(
   return async ({ kind, outputMaxSize }) => {
     if (!('interval' in kind) || interrupted.aborted) return undefined
     try {
-      return await runPolledCheck(kind, { signal, outputMaxSize, tls })
+      return await runPolledCheck(kind, { signal, outputMaxSize, tls, secrets })
     } catch (error) {
       return { status: 'critical', output: `the check could not be run: ${errorMessage(error)}` }
     }

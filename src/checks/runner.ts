@@ -1,6 +1,8 @@
 import { checkKinds, type KindName } from './schema/index.js'
 import type { CheckStatus } from '../catalog/model/health.js'
+import { firstBytes } from '../lib/http/first-bytes.js'
 import { sameData } from '../lib/data/plain-data.js'
+import { noSecrets, type SecretMask } from '../lib/text/secret-values.js'
 import type { CheckDefinition } from '../config/index.js'
 import { AliasChecks } from './kinds/alias/runner.js'
 import { PolledChecks } from './polled-checks.js'
@@ -13,6 +15,7 @@ export const createCheckRunner = (deps: RunnerDependencies): CheckRunner => new 
 
 class Runner implements CheckRunner {
   readonly #reports: CheckReports
+  readonly #secrets: SecretMask
   readonly #definitions = new Map<string, CheckDefinition>()
   readonly #counts = Object.fromEntries(checkKinds.map(({ name }) => [name, 0])) as Record<KindName, number>
   readonly #polled: PolledChecks
@@ -26,6 +29,7 @@ class Runner implements CheckRunner {
       this.#report(definition, result)
     }
     this.#reports = deps.reports
+    this.#secrets = deps.secrets ?? noSecrets
     this.#polled = new PolledChecks(deps, report)
     this.#ttl = new TtlChecks(deps.clock, report)
     this.#alias = new AliasChecks(deps.clock, deps.aliases, report)
@@ -38,7 +42,8 @@ class Runner implements CheckRunner {
     if (this.#closed) return
     if (definition.kind.type === 'container') {
       this.stop(definition.id)
-      this.#reports.report(definition.id, definition.kind.status, definition.kind.output)
+      const output = firstBytes(this.#secrets.mask(definition.kind.output), definition.outputMaxSize)
+      this.#reports.report(definition.id, definition.kind.status, output)
       return
     }
     const before = this.#definitions.get(definition.id)
@@ -73,7 +78,7 @@ class Runner implements CheckRunner {
   }
 
   heartbeat(checkId: string, status: CheckStatus, output: string): void {
-    this.#ttl.heartbeat(checkId, status, output)
+    this.#ttl.heartbeat(checkId, status, this.#secrets.mask(output))
   }
 
   ttlDeadline(checkId: string): number | undefined {
@@ -111,7 +116,7 @@ class Runner implements CheckRunner {
 
   #report(definition: CheckDefinition, { status, output }: CheckResult): void {
     this.#reaper.observed(definition.id, status)
-    this.#reports.report(definition.id, status, output)
+    this.#reports.report(definition.id, status, this.#secrets.mask(output))
   }
 }
 

@@ -2,6 +2,7 @@ import type { SecureContext } from 'node:tls'
 import type { KindName, PolledName, PolledOptions } from './schema/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import type { EndSignal } from '../lib/async/end-signal.js'
+import type { SecretMask } from '../lib/text/secret-values.js'
 import type { CheckStatus } from '../catalog/model/health.js'
 import type { CheckDefinition } from '../config/index.js'
 
@@ -28,6 +29,8 @@ export interface RunContext {
   readonly signal: EndSignal
   readonly outputMaxSize: number
   readonly tls: CheckTls
+  /** Must be masked before anything is shortened. */
+  readonly secrets?: SecretMask | undefined
   /** Whether a container declares the check, so that lower limits apply. */
   readonly ofContainer?: boolean
 }
@@ -100,4 +103,6 @@ export interface RunnerDependencies {
   readonly aliases: AliasSource
   readonly tls: CheckTls
   readonly concurrency: number
+  /** Masked in every output. */
+  readonly secrets?: SecretMask
 }

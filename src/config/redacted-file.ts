@@ -4,6 +4,8 @@ import { withoutSecretValues } from '../lib/syntax/secret-spans.js'
 
 /** Maximum bytes returned: far more than a typical config file, but still cheap to display. */
 const maxShown = 256 * 1024
+/** Read beyond the cut, so that a secret that it splits is recognized. */
+const lookahead = 16 * 1024
 
 /**
  * Reads a config file with its secrets masked. `cut` is true if it was truncated, and `hash` is the SHA-256 of the
@@ -16,10 +18,13 @@ export async function readRedactedFile(
   try {
     file = await fs.open(path)
     if (!(await file.stat()).isFile()) return undefined
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(maxShown + 1), 0, maxShown + 1, 0)
-    const hash = createHash('sha256').update(buffer.subarray(0, bytesRead)).digest('hex')
+    const { buffer, bytesRead } = await file.read({ buffer: Buffer.alloc(maxShown + lookahead), position: 0 })
+    const hash = createHash('sha256')
+      .update(buffer.subarray(0, Math.min(bytesRead, maxShown + 1)))
+      .digest('hex')
     const cut = bytesRead > maxShown
-    return { text: withoutSecretValues(buffer.toString('utf8', 0, Math.min(bytesRead, maxShown))), cut, hash }
+    const { length } = buffer.toString('utf8', 0, Math.min(bytesRead, maxShown))
+    return { text: withoutSecretValues(buffer.toString('utf8', 0, bytesRead)).slice(0, length), cut, hash }
   } catch {
     return undefined
   } finally {

@@ -3,6 +3,7 @@ import { chmod, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import t from 'tap'
 import { kinds, type CheckResult } from '../../src/checks/index.js'
+import { SecretValues } from '../../src/lib/text/secret-values.js'
 import { until } from '../support/until.js'
 import { context, plainTls } from './definition.js'
 
@@ -140,4 +141,12 @@ void t.test('os_service', async t => {
     output: 'cannot ask systemd about "ok": there is no systemctl in $PATH',
     bypassThresholds: true,
   })
+})
+
+void t.test("a secret is masked before a script's output is truncated", async t => {
+  const secrets = new SecretValues()
+  secrets.add('open-sesame')
+  const options = { type: 'script', args: ['echo', 'open-sesame!'], interval: 10_000, timeout: 10_000 } as const
+  const { output } = await kinds.script.run(options, { ...context(6), secrets })
+  t.equal(output, 'Captured 6 of 13 bytes\n...\n<hidden>!\n')
 })

@@ -67,7 +67,7 @@ export const command: Command = {
     if (diagnostics.length > 0)
       io.err(report('text', { diagnostics, files: files.map(file => file.path), sourceOf: tryReadFile }))
     if (settings === undefined || diagnostics.some(({ severity }) => severity === 'error')) return 2
-    const run = runOnce(settings.tls, io.interrupted)
+    const run = runOnce(settings.tls, secrets, io.interrupted)
     const results = await mapConcurrently(
       checksIn(declared),
       concurrency,

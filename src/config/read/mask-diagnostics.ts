@@ -24,6 +24,7 @@ export function maskDiagnostics(
   expanded?: SecretValues,
 ): readonly Diagnostic[] {
   const files = [...new Set(sources)].map(text => ({ text, lines: new LineMap(text) }))
+  const forms = diagnostics.length === 0 ? [] : (expanded?.forms ?? [])
   return diagnostics.map(diagnostic => {
     const { at, code, key, message, hint } = diagnostic
     if (referenceCodes.has(code)) return diagnostic
@@ -32,7 +33,7 @@ export function maskDiagnostics(
       // In a file that does not parse, the key of a UUID may be unrecognizable.
       return secretsIn(text.slice(Math.max(offset - reach, 0), offset + reach), { uuids: code === 'syntax' })
     })
-    const secrets = [...written, ...(expanded?.forms ?? [])]
+    const secrets = [...written, ...forms]
     const mask = (text: string): string => maskParts(withoutRequestSecrets(expanded?.mask(text) ?? text), secrets)
     return {
       ...diagnostic,

@@ -4,6 +4,7 @@ import { closingController } from '../../lib/async/closing-controller.js'
 import { pause } from '../../lib/async/pause.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { runProcess, type ProcessEnd } from '../../lib/process/process.js'
+import type { SecretMask } from '../../lib/text/secret-values.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import type { DataRead, TemplateStatus } from '../model/templates.js'
 
@@ -40,13 +41,15 @@ interface SharedCommand {
 export class Commands {
   readonly #clock: Clock
   readonly #env: NodeJS.ProcessEnv
+  readonly #secrets: SecretMask
   readonly #queue = new PQueue({ concurrency: maxProcesses })
   readonly #shared = new Map<string, SharedCommand>()
   readonly #closing = closingController()
 
-  constructor(clock: Clock, env: NodeJS.ProcessEnv) {
+  constructor(clock: Clock, env: NodeJS.ProcessEnv, secrets: SecretMask) {
     this.#clock = clock
     this.#env = env
+    this.#secrets = secrets
   }
 
   /** Runs a program once. `failure` is '' if it succeeded. */
@@ -58,7 +61,7 @@ export class Commands {
     return this.#queue.add(async () => {
       if (signal.aborted) return { failure: failureOf({ type: 'aborted' }, timeout), output: '' }
       const limits = { signal, timeout, outputMaxSize: maxOutputBytes, env: this.#env, leavesChildren: true }
-      const { how, output } = await runProcess(args, limits)
+      const { how, output } = await runProcess(args, { ...limits, secrets: this.#secrets })
       return { failure: failureOf(how, timeout), output: output.text().trim() }
     })
   }

@@ -4,6 +4,7 @@ import { pause } from '../../lib/async/pause.js'
 import { retryDelay, type RetryDelays } from '../../lib/async/retry-delay.js'
 import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
 import { maxStringBytes } from '../../lib/go-template/index.js'
+import type { SecretMask } from '../../lib/text/secret-values.js'
 import { liveQuery, type WatchSource } from '../watch/index.js'
 import { readBytes, type FilePoller } from './file-poller.js'
 import type { Query } from './queries/query.js'
@@ -84,13 +85,15 @@ export class Inputs {
   readonly #files: FilePoller
   readonly #clock: Clock
   readonly #retry: RetryPolicy
+  readonly #secrets: SecretMask
   readonly #inputs = new Map<string, Input>()
 
-  constructor(api: TemplateApi, files: FilePoller, clock: Clock, retry: RetryPolicy) {
+  constructor(api: TemplateApi, files: FilePoller, clock: Clock, retry: RetryPolicy, secrets: SecretMask) {
     this.#api = api
     this.#files = files
     this.#clock = clock
     this.#retry = retry
+    this.#secrets = secrets
   }
 
   get size(): number {
@@ -145,7 +148,7 @@ export class Inputs {
     const source: WatchSource = {
       get: async (target, signal) => {
         if (mustReread) await pause(this.#clock, this.#retry.min, signal)
-        const response = validated(await this.#api(target, token, signal))
+        const response = validated(await this.#api(target, token, signal), this.#secrets)
         const latest = response.status === 404 ? '' : response.body
         if (latest !== body) value = parse(latest)
         body = latest
@@ -182,12 +185,15 @@ export class Inputs {
  * ACLs remove entries from a result silently. If that leaves nothing, the token is probably the wrong one, and the
  * result must not empty a file.
  */
-function validated(response: ApiResponse): ApiResponse {
+function validated(response: ApiResponse, secrets: SecretMask): ApiResponse {
   const { status, body, hint = '', isFiltered = false } = response
   if (status !== 200 && status !== 404) {
     const reason =
       status !== 403 ? `status ${status}` : body.includes('ACL not found') ? 'ACL not found' : 'permission denied'
-    throw new MusterError('TEMPLATE_QUERY', reason, { status, hint: `${body.slice(0, 500).trim()} ${hint}`.trim() })
+    throw new MusterError('TEMPLATE_QUERY', reason, {
+      status,
+      hint: `${secrets.mask(body, 0, 500).trim()} ${hint}`.trim(),
+    })
   }
   if ((isFiltered || hint !== '') && emptyResult.test(body))
     throw new MusterError('TEMPLATE_QUERY', 'ACLs hide the whole result from the token', { status: 403, hint })

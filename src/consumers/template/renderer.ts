@@ -193,7 +193,7 @@ class Pass implements RenderContext {
     const reads = [...this.used.values()].flatMap(({ query }) => query.reads)
     if (this.#readsEnv) reads.push(unclassified)
     const describe = ({ kind, argument }: Query, format = (name: string): string => name, detail = ''): GuardedText => {
-      const name = argument === '' ? kind : `${kind} ${JSON.stringify(toText(argument.slice(0, 600)))}`
+      const name = argument === '' ? kind : `${kind} ${JSON.stringify(toText(argument))}`
       const isLiteral = argument === '' || source.includes(`"${argument}"`) || source.includes(`\`${argument}\``)
       const text = format(name) + (detail === '' ? '' : ` (${detail})`)
       return { text, reads, redacted: format(isLiteral ? name : `${kind} with a computed name`) }

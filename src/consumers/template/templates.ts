@@ -3,6 +3,7 @@ import PQueue from 'p-queue'
 import type { DeclaredTemplate, Diagnostic, LastGoodStore } from '../../config/index.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { TemplateError } from '../../lib/go-template/index.js'
+import { noSecrets, type SecretMask } from '../../lib/text/secret-values.js'
 import type { TemplatePreview, TemplateStatus } from '../model/templates.js'
 import { Baseline, type BaselineStore } from './baseline.js'
 import { Commands } from './commands.js'
@@ -18,6 +19,8 @@ export interface TemplatesOptions extends Omit<
   'inputs' | 'commands' | 'sources' | 'goodSources' | 'disk' | 'takeTurn'
 > {
   readonly api: TemplateApi
+  /** Masked in what is shortened for the status. */
+  readonly secrets?: SecretMask
   readonly retry?: RetryPolicy
   /** Persists the last valid version of each source, for a restart while it is broken. */
   readonly lastGood?: LastGoodStore
@@ -36,14 +39,14 @@ export class Templates {
   readonly #stopping = new Map<string, Promise<void>>()
 
   constructor(options: TemplatesOptions) {
-    const { api, clock, env, retry = defaultRetry, watchesSources } = options
+    const { api, clock, env, retry = defaultRetry, secrets = noSecrets, watchesSources } = options
     const files = new FilePoller(clock)
     let turn = Promise.resolve()
     this.#baselines = options.baselines
     this.#deps = {
       ...options,
-      inputs: new Inputs(api, files, clock, retry),
-      commands: new Commands(clock, env),
+      inputs: new Inputs(api, files, clock, retry, secrets),
+      commands: new Commands(clock, env, secrets),
       sources: watchesSources ? files : undefined,
       goodSources: new GoodSources(options.lastGood),
       disk: new PQueue({ concurrency: 8 }),

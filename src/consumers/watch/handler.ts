@@ -4,6 +4,7 @@ import { readHttpUrl } from '../../lib/http/http-url.js'
 import { jsonText } from '../../lib/json/write.js'
 import { limitedSignal } from '../../lib/async/limited-signal.js'
 import { runProcess } from '../../lib/process/process.js'
+import { noSecrets, type SecretMask } from '../../lib/text/secret-values.js'
 import { afterRedirect, errorWithoutHost, maxRedirects, redactUrl, target, type Hop } from '../../lib/http/redirect.js'
 import type { WatchHandler } from './types.js'
 
@@ -21,18 +22,26 @@ export async function runHandler(
   data: unknown,
   index: string,
   signal: AbortSignal,
+  secrets = noSecrets,
 ): Promise<string> {
   const body = jsonText(data)
   return handler.type === 'script'
-    ? runScript(handler.args, body, index, signal)
-    : callUrl(handler, body, index, signal)
+    ? runScript(handler.args, body, index, signal, secrets)
+    : callUrl(handler, body, index, signal, secrets)
 }
 
-async function runScript(args: readonly string[], body: string, index: string, signal: AbortSignal): Promise<string> {
+async function runScript(
+  args: readonly string[],
+  body: string,
+  index: string,
+  signal: AbortSignal,
+  secrets: SecretMask,
+): Promise<string> {
   const { how, output } = await runProcess(args, {
     signal,
     timeout: scriptTimeoutMs,
     outputMaxSize: maxOutputBytes,
+    secrets,
     input: `${body}\n`,
     env: { ...process.env, CONSUL_INDEX: index },
   })
@@ -55,13 +64,15 @@ async function callUrl(
   body: string,
   index: string,
   signal: AbortSignal,
+  secrets: SecretMask,
 ): Promise<string> {
   // Log only the host: logs get shared for troubleshooting, and a webhook's path often contains its secret.
   const where = originOf(redactUrl(handler.url))
   const limited = limitedSignal(signal, handler.timeout)
   try {
     const first = { url: target(handler.url), method: handler.method, headers: headersOf(handler, index), body }
-    const { status, text } = await requestWithRedirects(first, handler.tlsSkipVerify, limited.signal)
+    const { status, text: whole } = await requestWithRedirects(first, handler.tlsSkipVerify, limited.signal)
+    const text = secrets.mask(whole, Math.max(whole.length - maxOutputBytes, 0))
     if (status >= 200 && status < 300) return text
     throw new MusterError('WATCH_HANDLER', `${where} responded with status ${status}`, { hint: text })
   } catch (error) {
@@ -103,7 +114,7 @@ async function requestWithRedirects(
         dispatcher: agent,
         signal,
       })
-      const text = (await body.text()).slice(-maxOutputBytes)
+      const text = await body.text()
       const { location } = answered
       const next =
         left === 0 ? undefined : afterRedirect(hop, statusCode, typeof location === 'string' ? location : undefined)

@@ -2,6 +2,7 @@ import type { WatchPlan, WatchSource } from './types.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import type { SecretMask } from '../../lib/text/secret-values.js'
 import { runHandler } from './handler.js'
 import { handlerInputs, liveQuery } from './live-query.js'
 
@@ -60,17 +61,16 @@ interface WatchDependencies {
   readonly source: WatchSource
   readonly log: Logger
   readonly clock: Clock
+  /** Masked in the output of handlers. */
+  readonly secrets?: SecretMask
 }
 
 /**
  * Runs one watch until `signal` is aborted: queries, runs the handler if the data changed, and repeats. The next query
  * starts only after the handler finishes, so runs of a slow handler never pile up.
  */
-async function runWatch(
-  plan: WatchPlan,
-  { source, log, clock }: WatchDependencies,
-  signal: AbortSignal,
-): Promise<void> {
+async function runWatch(plan: WatchPlan, deps: WatchDependencies, signal: AbortSignal): Promise<void> {
+  const { source, log, clock } = deps
   const failures = new DeduplicatingLog(log, clock)
   const query = liveQuery(plan.query, {
     source,
@@ -84,12 +84,18 @@ async function runWatch(
     },
   })
   for await (const { data, index } of handlerInputs(plan.query, query.results(signal)))
-    await handle(plan, data, index, log, signal)
+    await handle(plan, data, index, deps, signal)
 }
 
-async function handle(plan: WatchPlan, data: unknown, index: string, log: Logger, signal: AbortSignal): Promise<void> {
+async function handle(
+  plan: WatchPlan,
+  data: unknown,
+  index: string,
+  { log, secrets }: WatchDependencies,
+  signal: AbortSignal,
+): Promise<void> {
   try {
-    const output = await runHandler(plan.handler, data, index, signal)
+    const output = await runHandler(plan.handler, data, index, signal, secrets)
     log.debug('watch handler ran', { watch: plan.label, output })
   } catch (error) {
     if (signal.aborted) return

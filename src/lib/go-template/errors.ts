@@ -51,4 +51,6 @@ export function suggest(name: string, candidates: Iterable<string>): string | un
 }
 
 /** Quotes a piece of the template for a message. */
-export const quoted = (bytes: string): string => JSON.stringify(toText(bytes.slice(0, 64)))
+export const quoted = (bytes: string): string =>
+  // A part of a secret would not be recognized and masked.
+  bytes.length > 64 ? `(${bytes.length} bytes)` : JSON.stringify(toText(bytes))

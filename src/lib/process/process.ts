@@ -1,5 +1,6 @@
 import { Socket } from 'node:net'
 import type { EndSignal } from '../async/end-signal.js'
+import type { SecretMask } from '../text/secret-values.js'
 import { spawn, type ChildProcess } from './spawn.js'
 import { TailBuffer } from './tail-buffer.js'
 import { withDeadline } from '../async/with-deadline.js'
@@ -20,6 +21,8 @@ export interface ProcessLimits {
   readonly timeout: number
   /** Bytes. */
   readonly outputMaxSize: number
+  /** Masked in the output. */
+  readonly secrets?: SecretMask | undefined
   /** Standard input; none if omitted. */
   readonly input?: string
   /** Defaults to this process's environment. */
@@ -38,7 +41,7 @@ const drainMs = 100
  */
 export async function runProcess(args: readonly string[], limits: ProcessLimits): Promise<ProcessEnd> {
   const { input, env = process.env } = limits
-  const output = new TailBuffer(limits.outputMaxSize)
+  const output = new TailBuffer(limits.outputMaxSize, limits.secrets)
   let child: ChildProcess
   try {
     child = spawn(args[0] ?? '', args.slice(1), {

@@ -2,7 +2,6 @@ import { pino } from 'pino'
 import type { Clock } from '../async/clock.js'
 import { formatText, levelOf, severity, type LogRecord } from './log-format.js'
 import { LogFile, type LogFileOptions } from './log-file.js'
-import { fieldsOf } from '../data/plain-data.js'
 import type { SecretValues } from '../text/secret-values.js'
 import { cleanFields, scrub } from './redact.js'
 import type { Logger, LogHub, LogLevel, LogLine } from './types.js'
@@ -216,11 +215,10 @@ class ComponentLogger implements Logger {
 
   #log(level: LogLevel, message: string, fields: Readonly<Record<string, unknown>> | undefined): void {
     if (!this.#pino.isLevelEnabled(level)) return
-    const cleaned = fields === undefined ? {} : cleanFields(fields)
-    const clean = fieldsOf(this.#secrets?.maskAll(cleaned) ?? cleaned)
+    const clean = fields === undefined ? {} : cleanFields(fields, this.#secrets)
     this.#pino[level](
       this.#component === undefined ? clean : { '@module': this.#component, ...clean },
-      scrub(this.#secrets?.mask(message) ?? message),
+      scrub(message, this.#secrets),
     )
   }
 }

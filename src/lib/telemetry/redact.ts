@@ -1,4 +1,5 @@
 import { errorCode } from '../errors.js'
+import { noSecrets, type SecretMask } from '../text/secret-values.js'
 import { secretWords, withoutRequestSecrets } from '../text/secret-words.js'
 
 /** Replaces secrets in the log. */
@@ -12,21 +13,22 @@ const maxTextLength = 8192
 const maxDepth = 4
 const maxEntries = 64
 
-/** Masks the secrets in URLs and headers, and truncates at 8 KB so that a request cannot flood the log. */
-export function scrub(text: string): string {
-  const short = text.length > maxTextLength ? `${text.slice(0, maxTextLength)}... (${text.length} characters)` : text
-  return withoutRequestSecrets(short)
+/** Masks `secrets` and those in URLs and headers, and truncates at 8 KB so that a request cannot flood the log. */
+export function scrub(text: string, secrets = noSecrets): string {
+  // Only the end of a URL's password reveals what it is, so the search goes beyond the cut.
+  const masked = withoutRequestSecrets(secrets.mask(text, 0, 2 * maxTextLength))
+  return text.length > maxTextLength ? `${masked.slice(0, maxTextLength)}... (${text.length} characters)` : masked
 }
 
 /**
  * Sanitizes log fields: hides secrets, converts errors to messages, limits depth and length, and converts values that
  * JSON cannot represent.
  */
-export function cleanFields(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
-  return cleanObject(fields, maxDepth)
+export function cleanFields(fields: Readonly<Record<string, unknown>>, secrets = noSecrets): Record<string, unknown> {
+  return cleanObject(fields, maxDepth, secrets)
 }
 
-function cleanObject(object: object, depth: number): Record<string, unknown> {
+function cleanObject(object: object, depth: number, secrets: SecretMask): Record<string, unknown> {
   const clean: Record<string, unknown> = {}
   let left = maxEntries
   for (const [name, value] of Object.entries(object)) {
@@ -35,7 +37,7 @@ function cleanObject(object: object, depth: number): Record<string, unknown> {
       clean['...'] = 'more were left out'
       break
     }
-    clean[name] = isSecret(name, value) ? hidden : cleanValue(value, depth)
+    clean[name] = isSecret(name, value) ? hidden : cleanValue(value, depth, secrets)
   }
   return clean
 }
@@ -44,10 +46,10 @@ function cleanObject(object: object, depth: number): Record<string, unknown> {
 const isSecret = (name: string, value: unknown): boolean =>
   secretName.test(name) && !accessor.test(name) && value !== '' && typeof value !== 'boolean'
 
-function cleanValue(value: unknown, depth: number): unknown {
+function cleanValue(value: unknown, depth: number, secrets: SecretMask): unknown {
   switch (typeof value) {
     case 'string':
-      return scrub(value)
+      return scrub(value, secrets)
     case 'bigint':
     case 'symbol':
       return String(value)
@@ -59,17 +61,18 @@ function cleanValue(value: unknown, depth: number): unknown {
       return value
   }
   if (value === null) return null
-  if (value instanceof Error) return describe(value)
+  if (value instanceof Error) return scrub(describe(value), secrets)
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? 'no date' : value.toISOString()
   if (ArrayBuffer.isView(value)) return `${value.byteLength} bytes`
   if (depth === 0) return Array.isArray(value) ? `${value.length} entries` : 'object'
-  if (value instanceof Map) return cleanObject(Object.fromEntries(value as Map<PropertyKey, unknown>), depth - 1)
-  if (value instanceof Set) return cleanArray([...value], depth - 1)
-  return Array.isArray(value) ? cleanArray(value, depth - 1) : cleanObject(value, depth - 1)
+  if (value instanceof Map)
+    return cleanObject(Object.fromEntries(value as Map<PropertyKey, unknown>), depth - 1, secrets)
+  if (value instanceof Set) return cleanArray([...value], depth - 1, secrets)
+  return Array.isArray(value) ? cleanArray(value, depth - 1, secrets) : cleanObject(value, depth - 1, secrets)
 }
 
-function cleanArray(values: readonly unknown[], depth: number): unknown[] {
-  const clean = values.slice(0, maxEntries).map(value => cleanValue(value, depth))
+function cleanArray(values: readonly unknown[], depth: number, secrets: SecretMask): unknown[] {
+  const clean = values.slice(0, maxEntries).map(value => cleanValue(value, depth, secrets))
   return values.length > maxEntries ? [...clean, `... ${values.length - maxEntries} more`] : clean
 }
 
@@ -81,5 +84,5 @@ function describe(error: Error): string {
     const message = at.message === '' ? at.name : at.message
     parts.push(code === undefined || message.includes(code) ? message : `${message} (${code})`)
   }
-  return scrub(parts.join(': '))
+  return parts.join(': ')
 }

@@ -1,16 +1,18 @@
 import { keepNewest } from '../data/keep-newest.js'
 import { isObject } from '../data/plain-data.js'
+import { base64Forms, textForms } from './secret-forms.js'
 
 const hidden = '<hidden>'
 /** A shorter secret is masked only where it is a whole value, since it occurs by chance in any text. */
 const shortestEmbedded = 4
-const shortestLine = 8
-const maxForms = 10_000
+const maxForms = 30_000
 
 /** Values that must not be shown under any key. A replaced secret stays, since it may still be in use. */
 export class SecretValues {
   readonly #forms = new Set<string>()
-  #longestFirst: readonly string[] | undefined
+  readonly #base64 = new Set<string>()
+  #embedded: readonly string[] = []
+  #reach = 0
 
   get isEmpty(): boolean {
     return this.#forms.size === 0
@@ -18,33 +20,60 @@ export class SecretValues {
 
   /** Each secret as it may appear in messages and URLs. */
   get forms(): readonly string[] {
-    return (this.#longestFirst ??= [...this.#forms].sort((a, b) => b.length - a.length))
+    return [...this.#forms]
+  }
+
+  /** How many bytes beyond a cut {@link mask} must see. */
+  get reach(): number {
+    return this.#reach
   }
 
   add(value: string): void {
     const secret = value.trim()
     if (secret === '') return
-    const quoted = JSON.stringify(secret).slice(1, -1)
-    // Unlike encodeURI, these accept any string.
-    const url = new URL('http://host/')
-    url.pathname = url.search = `/${secret}`
-    // A diff puts a mark before each line.
-    const lines = secret.split(/\r?\n/).filter(line => line.length >= shortestLine)
-    for (const form of [...lines, secret, secret.toLowerCase(), quoted, url.pathname.slice(1), url.search.slice(2)]) {
-      this.#forms.delete(form)
-      if (form !== '') this.#forms.add(form)
+    for (const [known, forms] of [
+      [this.#forms, textForms(secret)],
+      [this.#base64, base64Forms(secret)],
+    ] as const) {
+      for (const form of forms) {
+        known.delete(form)
+        known.add(form)
+        this.#reach = Math.max(this.#reach, Buffer.byteLength(form))
+      }
+      keepNewest(known, maxForms)
     }
-    keepNewest(this.#forms, maxForms)
-    this.#longestFirst = undefined
+    this.#embedded = []
   }
 
-  mask(text: string): string {
-    if (this.isEmpty) return text
+  /** Returns `text.slice(start, end)` without secrets, including those that the cut splits. */
+  mask(text: string, start = 0, end = text.length): string {
+    if (this.isEmpty || start >= end) return text.slice(start, end)
     if (this.#forms.has(text.trim())) return hidden
-    // Splitting first keeps a later secret from matching inside the replacement.
-    const split = (parts: readonly string[], form: string) => parts.flatMap(part => part.split(form))
-    const found = this.forms.filter(form => form.length >= shortestEmbedded && text.includes(form))
-    return found.reduce(split, [text]).join(hidden)
+    const searched = text.slice(0, end + this.#reach)
+    const spans: (readonly [number, number])[] = []
+    for (const form of this.#searchedForms())
+      for (let at = searched.indexOf(form, start - form.length + 1); at >= 0 && at < end;) {
+        spans.push([at, at + form.length])
+        at = searched.indexOf(form, at + form.length)
+      }
+    let [masked, done] = ['', -1]
+    for (const [from, to] of spans.sort(([a], [b]) => a - b)) {
+      if (from >= done) masked += text.slice(Math.max(done, start), Math.max(from, start)) + hidden
+      done = Math.max(done, to)
+    }
+    return masked + text.slice(Math.max(done, start), end)
+  }
+
+  /** For a text whose rest is unknown: returns its length without the start of a secret at its end. */
+  safeLength(text: string): number {
+    let length = text.length
+    for (const form of this.#searchedForms()) {
+      const head = form.slice(0, shortestEmbedded)
+      let at = text.indexOf(head, text.length - form.length + 1)
+      while (at >= 0 && !form.startsWith(text.slice(at))) at = text.indexOf(head, at + 1)
+      if (at >= 0) length = Math.min(length, at)
+    }
+    return length
   }
 
   /** Masks the strings in JSON data, and with `numbers` also the numbers that are secrets. Keys stay. */
@@ -56,4 +85,15 @@ export class SecretValues {
     if (!isObject(value)) return value
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, this.maskAll(item, { numbers })]))
   }
+
+  #searchedForms(): readonly string[] {
+    if (this.#embedded.length === 0)
+      this.#embedded = [...this.#forms, ...this.#base64].filter(form => form.length >= shortestEmbedded)
+    return this.#embedded
+  }
 }
+
+/** What code that shortens a text needs. */
+export type SecretMask = Pick<SecretValues, 'mask' | 'safeLength' | 'reach'>
+
+export const noSecrets: SecretMask = new SecretValues()

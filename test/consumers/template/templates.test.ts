@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import t from 'tap'
 import { noPersistence } from '../../../src/agent/index.js'
+import { SecretValues } from '../../../src/lib/text/secret-values.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
 import { instance, Rig } from './support.js'
@@ -248,4 +249,23 @@ t.test('options restrict a template', async t => {
   rig.declare(Object.fromEntries(Object.entries(cases).map(([name, [written]]) => [name, written])))
   for (const [name, [, error]] of Object.entries(cases))
     t.match((await rig.status(name, ({ state }) => state === 'failed')).lastError?.message.text, error)
+})
+
+t.test('a status holds no part of a secret', async t => {
+  const secret = 'QZXJ'.repeat(200)
+  const secrets = new SecretValues()
+  secrets.add(secret)
+  const rig = new Rig(t, { secrets })
+  rig.api.set(web, `denied: ${secret}`, { status: 403 })
+  const templates = {
+    query: { contents: listing },
+    command: { contents: 'a', command: `printf '${secret}%4000s' .; false` },
+    name: { contents: `{{${secret}}}` },
+    key: { contents: `{{key "${secret}"}}` },
+  }
+  rig.declare(templates)
+  for (const name of Object.keys(templates)) {
+    const status = await rig.status(name, ({ state }) => state === 'failed' || state === 'waiting')
+    t.notMatch(JSON.stringify(secrets.maskAll(status)), 'QZXJ', name)
+  }
 })

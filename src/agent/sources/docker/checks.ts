@@ -1,7 +1,6 @@
 import { startsProgram } from '../../../checks/schema/index.js'
 import type { CheckDefinition, ContainerHealth, ServiceDefinition, WrittenCheck } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
-import { firstBytes } from '../../../lib/http/first-bytes.js'
 import { readHttpUrl } from '../../../lib/http/http-url.js'
 import { hostPort } from '../../../lib/net/host-port.js'
 import type { Container } from './container.js'
@@ -85,7 +84,7 @@ export function containerCheck(
     serviceId: service.id,
     token: service.token,
     status: result.status,
-    kind: { type: 'container', status: result.status, output: firstBytes(result.output, outputMaxSize) },
+    kind: { type: 'container', ...result },
     successBeforePassing: 0,
     failuresBeforeWarning: 0,
     failuresBeforeCritical: 0,

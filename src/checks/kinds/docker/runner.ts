@@ -17,10 +17,10 @@ type Options = Parameters<PolledKind<'docker'>['run']>[0]
  */
 export const docker: PolledKind<'docker'> = {
   type: 'docker',
-  async run(options, { signal, outputMaxSize }) {
+  async run(options, { signal, outputMaxSize, secrets }) {
     const stop = new AbortController()
     const ended = await withDeadline<CheckResult>(signal, options.timeout, done => {
-      attempt(options, outputMaxSize, stop.signal).then(done, (error: unknown) => {
+      attempt(options, new TailBuffer(outputMaxSize, secrets), stop.signal).then(done, (error: unknown) => {
         done({
           status: 'critical',
           output: `docker: ${error instanceof AggregateError ? networkReason(error) : errorMessage(error)}`,
@@ -36,10 +36,9 @@ export const docker: PolledKind<'docker'> = {
   },
 }
 
-async function attempt(options: Options, outputMaxSize: number, signal: AbortSignal): Promise<CheckResult> {
+async function attempt(options: Options, output: TailBuffer, signal: AbortSignal): Promise<CheckResult> {
   const endpoint = dockerEndpoint(process.env.DOCKER_HOST)
   const exec = await createExec(endpoint, options, signal)
-  const output = new TailBuffer(outputMaxSize)
   const frames = new DockerFrames(chunk => {
     output.push(chunk)
   })

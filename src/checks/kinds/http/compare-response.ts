@@ -1,5 +1,6 @@
 import { isObject, sameData, tryParseJson } from '../../../lib/data/plain-data.js'
 import { compileRegex, type Regex } from '../../../lib/text/regex.js'
+import { noSecrets, type SecretMask } from '../../../lib/text/secret-values.js'
 import { secretWords } from '../../../lib/text/secret-words.js'
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import type { Expectations } from '../../schema/index.js'
@@ -26,17 +27,25 @@ export const acceptsStatus = (status: readonly string[], code: number): boolean 
 export const needsBody = ({ body, json }: Expectations): boolean => body !== undefined || json !== undefined
 
 /** Describes the first expectation that a response misses, and what it has instead. */
-export function missedExpectation(expect: Expectations, response: ReceivedResponse): string | undefined {
+export function missedExpectation(
+  expect: Expectations,
+  response: ReceivedResponse,
+  secrets = noSecrets,
+): string | undefined {
   const { status, maxLatency = Number.POSITIVE_INFINITY } = expect
   if (status !== undefined && !acceptsStatus(status, response.code))
     return `expected status ${status.join(' or ')}, found ${response.code}`
   const duration = (ms: number): string => formatDuration(milliseconds(ms))
   if (response.latency > maxLatency)
     return `expected max_latency ${duration(maxLatency)}, found ${duration(Math.ceil(response.latency))}`
-  return missedHeader(expect, response) ?? missedBody(expect, response) ?? missedJson(expect, response)
+  return (
+    missedHeader(expect, response, secrets)
+    ?? missedBody(expect, response, secrets)
+    ?? missedJson(expect, response, secrets)
+  )
 }
 
-function missedHeader(expect: Expectations, { headers }: ReceivedResponse): string | undefined {
+function missedHeader(expect: Expectations, { headers }: ReceivedResponse, secrets: SecretMask): string | undefined {
   for (const [name, pattern] of Object.entries(expect.headers ?? {})) {
     const values = Object.hasOwn(headers, name.toLowerCase()) ? (headers[name.toLowerCase()] ?? []) : []
     if (values.length === 0) return `expected header ${name}, found none`
@@ -46,30 +55,31 @@ function missedHeader(expect: Expectations, { headers }: ReceivedResponse): stri
     if (values.some(value => value === pattern || regex.test(value.slice(0, share)))) continue
     return new RegExp(secretWords, 'i').test(name)
       ? `expected header ${name} to match, found another value`
-      : `expected header ${name} to match ${quoted(pattern)}, found ${quoted(values.join(', '))}`
+      : `expected header ${name} to match ${quoted(pattern, secrets)}, found ${quoted(values.join(', '), secrets)}`
   }
   return undefined
 }
 
-function missedBody(expect: Expectations, { body }: ReceivedResponse): string | undefined {
+function missedBody(expect: Expectations, { body }: ReceivedResponse, secrets: SecretMask): string | undefined {
   if (expect.body === undefined) return undefined
   const regex = regexOf(expect, expect.body)
   const length = searchLength(regex)
   const text = body.toString('utf8', 0, length)
   if (regex.test(text)) return undefined
   const part = body.length > length ? `the first ${length} bytes of the body` : 'body'
-  return `expected ${part} to match ${quoted(expect.body)}, found ${quoted(text)}`
+  return `expected ${part} to match ${quoted(expect.body, secrets)}, found ${quoted(body.toString(), secrets)}`
 }
 
-function missedJson({ json }: Expectations, { body }: ReceivedResponse): string | undefined {
+function missedJson({ json }: Expectations, { body }: ReceivedResponse, secrets: SecretMask): string | undefined {
   if (json === undefined) return undefined
   if (body.length > maxBodyBytes) return `expected json of at most ${maxBodyBytes} bytes, found a longer body`
   const text = new TextDecoder().decode(body)
   const document = tryParseJson(text)
-  if (document === undefined) return `expected json, found ${quoted(text)}`
+  if (document === undefined) return `expected json, found ${quoted(text, secrets)}`
   for (const [pointer, wanted] of Object.entries(json)) {
     const found = valueAt(document, pointer)
-    if (!sameData(wanted, found)) return `expected json ${pointer} to be ${quoted(wanted)}, found ${described(found)}`
+    if (!sameData(wanted, found))
+      return `expected json ${pointer} to be ${quoted(wanted, secrets)}, found ${described(found, secrets)}`
   }
   return undefined
 }
@@ -86,15 +96,16 @@ const valueAt = (document: unknown, pointer: string): unknown =>
     }, document)
 
 /** Does not serialize objects and lists, which the checked server may nest to any depth. */
-function described(value: unknown): string {
+function described(value: unknown, secrets: SecretMask): string {
   if (value === undefined) return 'nothing'
   if (Array.isArray(value)) return `a list of length ${value.length}`
-  return isObject(value) ? 'an object' : quoted(value)
+  return isObject(value) ? 'an object' : quoted(value, secrets)
 }
 
-function quoted(value: unknown): string {
-  const text = JSON.stringify(typeof value === 'string' ? value.slice(0, maxQuotedLength) : value)
-  return text.length > maxQuotedLength ? `${text.slice(0, maxQuotedLength)}…` : text
+function quoted(value: unknown, secrets: SecretMask): string {
+  const head = (text: string): string => secrets.mask(text, 0, maxQuotedLength)
+  const text = JSON.stringify(typeof value === 'string' ? head(value) : value)
+  return text.length > maxQuotedLength ? `${head(text)}…` : text
 }
 
 const searchLength = (regex: Regex): number => Math.floor(maxMatchCost / regex.cost(0)) - 1

@@ -72,7 +72,7 @@ interface Ended {
 /** Returns the status of a response, and what the output says about the expectations. */
 function evaluate(
   { expect }: Options,
-  { ofContainer = false }: RunContext,
+  { ofContainer = false, secrets }: RunContext,
   { code, headers = {} }: StatusLine,
   body: Buffer,
   latency: number,
@@ -80,7 +80,7 @@ function evaluate(
   const status = expect?.status === undefined ? statusOf(code) : 'passing'
   if (expect === undefined || status !== 'passing') return { status, note: '' }
   // Expressions are cached by this object, and grow with what they search. A copy is freed after the run.
-  const missed = missedExpectation(ofContainer ? { ...expect } : expect, { code, headers, body, latency })
+  const missed = missedExpectation(ofContainer ? { ...expect } : expect, { code, headers, body, latency }, secrets)
   const keys = Object.keys(expect).join(', ').replace('maxLatency', 'max_latency')
   return missed === undefined
     ? { status, note: keys && `, as expected (${keys}).` }
@@ -101,12 +101,13 @@ class Exchange {
   /** One buffer, since a chunk of one byte takes hundreds. */
   #start = Buffer.alloc(0)
   #bodyBytes = 0
+  #hasEnded = false
   #current: ClientRequest | undefined
 
   constructor(options: Options, context: RunContext) {
     this.#options = options
     this.#context = context
-    this.#tail = new TailBuffer(context.outputMaxSize)
+    this.#tail = new TailBuffer(context.outputMaxSize, context.secrets)
   }
 
   /** Returns the start of the body, if the expectations need it. */
@@ -116,7 +117,7 @@ class Exchange {
 
   /** Returns the last bytes read from the response body. */
   body(): string {
-    return this.#tail.text()
+    return this.#tail.text({ hasEnded: this.#hasEnded })
   }
 
   /** Calls `done` when the body ends or the request fails. Returns a function that cancels the run. */
@@ -178,6 +179,7 @@ class Exchange {
       if (end > maxBodyBytes && (needsBody(expect) || this.#context.ofContainer === true)) done({})
     })
     response.on('end', () => {
+      this.#hasEnded = true
       done({})
     })
     response.on('error', () => {

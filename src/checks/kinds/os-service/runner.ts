@@ -11,9 +11,9 @@ const transient = new Set(['activating', 'reloading', 'refreshing', 'maintenance
  */
 export const osService: PolledKind<'os_service'> = {
   type: 'os_service',
-  async run(options, { signal, outputMaxSize }) {
+  async run(options, { signal, outputMaxSize, secrets }) {
     const command = ['systemctl', 'is-active', '--', options.service]
-    const { how, output } = await runProcess(command, { signal, outputMaxSize, timeout: options.timeout })
+    const { how, output } = await runProcess(command, { signal, outputMaxSize, secrets, timeout: options.timeout })
     switch (how.type) {
       case 'exit':
         return byState(options.service, output.text().trim())

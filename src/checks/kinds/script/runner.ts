@@ -6,8 +6,8 @@ import type { PolledKind } from '../../types.js'
 /** Runs a command: exit code 0 is passing, 1 warning, anything else critical. */
 export const script: PolledKind<'script'> = {
   type: 'script',
-  async run(options, { signal, outputMaxSize }) {
-    const { how, output } = await runProcess(options.args, { signal, outputMaxSize, timeout: options.timeout })
+  async run(options, { signal, outputMaxSize, secrets }) {
+    const { how, output } = await runProcess(options.args, { signal, outputMaxSize, secrets, timeout: options.timeout })
     switch (how.type) {
       case 'exit':
         return {
@@ -20,7 +20,7 @@ export const script: PolledKind<'script'> = {
         return { status: 'critical', output: cannotStart(options.args[0] ?? '', how.error), bypassThresholds: true }
       case 'timeout': {
         const first = `Timed out (${formatDuration(milliseconds(options.timeout))}) running check`
-        const text = output.markedText()
+        const text = output.markedText({ hasEnded: false })
         return { status: 'critical', output: text === '' ? first : `${first}\n\n${text}`, bypassThresholds: true }
       }
       case 'aborted':

@@ -1,6 +1,7 @@
 import { connect, type PeerCertificate } from 'node:tls'
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { printable } from '../../../lib/text/printable.js'
+import { noSecrets, type SecretMask } from '../../../lib/text/secret-values.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { certificateError } from '../../../lib/net/certificates/certificate-errors.js'
@@ -27,7 +28,7 @@ interface HandshakeResult {
  */
 export const tls: PolledKind<'tls'> = {
   type: 'tls',
-  async run(options, { signal, tls: { context, serverName } }) {
+  async run(options, { signal, secrets = noSecrets, tls: { context, serverName } }) {
     const at = await readAddress(options.address, 'tcp')
     if (typeof at === 'string') return critical(at)
     const ended = await withDeadline<HandshakeResult | { readonly error: unknown }>(signal, options.timeout, done => {
@@ -56,16 +57,21 @@ export const tls: PolledKind<'tls'> = {
     if (ended === 'timeout' || ended === 'aborted')
       return critical(`dial tcp ${options.address}: timed out after ${formatDuration(milliseconds(options.timeout))}`)
     if ('error' in ended) return critical(dialError('tcp', options.address, ended.error))
-    return evaluateCertificate(ended, options, Date.now())
+    return evaluateCertificate(ended, options, secrets, Date.now())
   },
 }
 
 const critical = (output: string): CheckResult => ({ status: 'critical', output })
 
 /** `now` is in Unix milliseconds. */
-function evaluateCertificate({ certificate, trustError }: HandshakeResult, options: Options, now: number): CheckResult {
+function evaluateCertificate(
+  { certificate, trustError }: HandshakeResult,
+  options: Options,
+  secrets: SecretMask,
+  now: number,
+): CheckResult {
   const end = Date.parse(certificate.valid_to)
-  const what = `The certificate "${nameOf(certificate)}" of ${options.address}`
+  const what = `The certificate "${nameOf(certificate, secrets)}" of ${options.address}`
   if (Number.isNaN(end)) return critical(`${what} does not say when it expires`)
   const until = new Date(end).toISOString().slice(0, 10)
   if (end <= now) return critical(`${what} expired on ${until}`)
@@ -81,7 +87,7 @@ const inDays = (days: number): string =>
   days === 0 ? 'in less than a day' : days === 1 ? 'in 1 day' : `in ${days} days`
 
 /** Returns the common name, or else the first subject alternative name. */
-function nameOf({ subject, subjectaltname: names = '' }: PeerCertificate): string {
+function nameOf({ subject, subjectaltname: names = '' }: PeerCertificate, secrets: SecretMask): string {
   const common = [subject.CN as string | readonly string[] | undefined].flat()[0]
-  return printable(common ?? names.split(', ')[0] ?? '').slice(0, maxNameLength)
+  return secrets.mask(printable(common ?? names.split(', ')[0] ?? ''), 0, maxNameLength)
 }
