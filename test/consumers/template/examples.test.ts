@@ -1,0 +1,38 @@
+import fs from 'node:fs'
+import t from 'tap'
+import { instance, Rig } from './support.js'
+
+const read = (file: string): string => fs.readFileSync(file, 'utf8')
+const filesIn = (folder: string): readonly string[] => fs.readdirSync(folder).map(name => `${folder}/${name}`)
+
+/** The here-documents of the manual that list instances. */
+const inManual = ['README.md', ...filesIn('docs').filter(file => file.endsWith('.md'))].flatMap(file =>
+  Array.from(read(file).matchAll(/<<'?EOF'?\n(.*?)^EOF$/gms), ([, text = '']) => [file, text] as const).filter(
+    ([, text]) => /\{\{.*\bservice "/.test(text),
+  ),
+)
+
+t.test('a registration cannot add lines or words to the file of an example', async t => {
+  const rig = new Rig(t)
+  const Tags = ['lb', 'metrics']
+  const instances = [
+    instance('a', 'good', { Tags }),
+    instance('a', 'a\nadded', { Tags }),
+    instance('a', 'a added', { Tags }),
+    instance('a', 'b', { Tags, Address: '10.0.0.9\nadded' }),
+    instance('a', 'c', { Tags, Address: '10.0.0.9:1 added' }),
+  ]
+  for (const name of ['web', 'shop']) rig.api.set(`/v1/health/service/${name}`, instances)
+  rig.api.set('/v1/catalog/services', { 'web': Tags, 'web\nadded': Tags })
+  rig.api.set('/v1/catalog/nodes', [{ Node: 'a\nadded', Address: '10.0.0.1' }])
+  const examples = [...inManual, ...filesIn('conf.example/templates').map(file => [file, read(file)] as const)]
+  t.ok(inManual.length >= 2)
+  rig.declare(Object.fromEntries(examples.map(([, contents], at) => [at, { contents }])))
+  for (const [at, [file]] of examples.entries()) {
+    await rig.status(String(at), ({ state }) => state === 'ok')
+    const output = rig.read(String(at)) ?? ''
+    t.match(output, '10.0.0.1', file)
+    // Within a JSON string, the text adds nothing.
+    t.notMatch(output.replace(/"(?:[^"\\\n]|\\.)*"/g, ''), /\sadded/, file)
+  }
+})
