@@ -119,7 +119,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   const agent = (running = createAgent(context))
   config.knownServices(() => agent.services().keys())
   const servers = createServers(context, agent, openHttpAcl(role, deps))
-  problems.add(...agentProblems({ agent, config, certificates, templates: servers.templates, views, clock }))
+  problems.add(...agentProblems({ ...options, ...deps, agent, certificates, templates: servers.templates }))
   calls.server.serveApi(servers.http.serve, servers.http.serveBatched)
   propagateSettings(agent, servers, deps, options)
   await startComponents(context, agent, servers, opened)

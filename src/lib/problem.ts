@@ -22,6 +22,8 @@ export const problemSeverities = {
   'etcd-full': 'error',
   'acl-unapplied': 'warning',
   'acl-replication-failing': 'error',
+  'catalog-unused': 'warning',
+  'move-failed': 'error',
   'mirror-failing': 'error',
   'mirror-incomplete': 'warning',
   'mirror-refused': 'error',

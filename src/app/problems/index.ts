@@ -1,41 +1,39 @@
 import type { Agent } from '../../agent/index.js'
-import type { Clock } from '../../lib/async/clock.js'
 import type { AgentCertificates } from '../cluster/certificates.js'
-import type { RateLimitedViews } from '../cluster/rate-limited-views.js'
 import type { DeclaredTemplates } from '../declared-templates.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
+import type { MoveFailures } from '../roles/move-failures.js'
+import type { RoleDeps } from '../roles/role.js'
 import { certificateProblems } from './certificate-problems.js'
 import { configProblems } from './config-problems.js'
+import { moveProblems, unusedCatalogProblems } from './move-problems.js'
 import type { ProblemSource } from './problem-list.js'
 import { sourceProblems } from './source-problems.js'
 import { deniedSyncProblems, syncLagProblems, unsavedProblems } from './sync-problems.js'
 import { templateProblems } from './template-problems.js'
 import { viewProblems } from './view-problems.js'
 
-interface AgentParts {
+interface AgentParts extends Pick<RoleDeps, 'settings' | 'views' | 'previous' | 'clock'> {
   readonly agent: Agent
   readonly config: StartConfig
   readonly certificates: AgentCertificates
   readonly templates: DeclaredTemplates
-  readonly views: RateLimitedViews
-  readonly clock: Clock
+  readonly moveFailures: MoveFailures
 }
 
-/** The sources that every agent has. A role adds its own when it opens. */
-export const agentProblems = ({
-  agent,
-  config,
-  certificates,
-  templates,
-  views,
-  clock,
-}: AgentParts): ProblemSource[] => [
-  configProblems(agent),
-  certificateProblems(certificates, () => agent.settings.tls, clock),
-  deniedSyncProblems(agent),
-  syncLagProblems(agent),
-  unsavedProblems(config.persistence, config.settings.dataDir),
-  templateProblems(templates),
-  sourceProblems(agent),
-  viewProblems(views.all, config.settings.datacenter, clock),
-]
+/** Returns the sources that every agent has. A role adds its own when it opens. */
+export function agentProblems(parts: AgentParts): readonly ProblemSource[] {
+  const { agent, settings, clock } = parts
+  return [
+    configProblems(agent),
+    certificateProblems(parts.certificates, () => agent.settings.tls, clock),
+    deniedSyncProblems(agent),
+    syncLagProblems(agent),
+    unsavedProblems(parts.config.persistence, settings.dataDir),
+    templateProblems(parts.templates),
+    sourceProblems(agent),
+    viewProblems(parts.views.all, settings.datacenter, clock),
+    unusedCatalogProblems(parts.previous),
+    moveProblems(parts.moveFailures, settings.nodeName),
+  ]
+}

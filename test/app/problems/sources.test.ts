@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import t from 'tap'
 import { unrestrictedCaller as caller } from '../../../src/acl/policy/index.js'
 import { EtcdFailures } from '../../../src/app/problems/etcd-failures.js'
+import { moveProblems, unusedCatalogProblems } from '../../../src/app/problems/move-problems.js'
 import { etcdProcessProblems, quotaProblems, readinessProblems } from '../../../src/app/problems/server-problems.js'
 import { syncLagProblems, unsavedProblems } from '../../../src/app/problems/sync-problems.js'
 import { viewProblems } from '../../../src/app/problems/view-problems.js'
@@ -38,6 +39,13 @@ void t.test('a condition is a problem from its threshold on', async t => {
     [quotaProblems(() => 81, 100), ['etcd-near-quota store.etcd.quota']],
     [unsavedProblems({ unsaved: () => 0 }, 'data'), []],
     [unsavedProblems({ unsaved: () => 1 }, 'data'), ['registrations-unsaved data']],
+    [unusedCatalogProblems(undefined), []],
+    [
+      unusedCatalogProblems({ unused: { directory: 'store', contents: 'keys: 1', remedy: '' } }),
+      ['catalog-unused store'],
+    ],
+    [moveProblems({ last: undefined }, 'n1'), []],
+    [moveProblems({ last: { cause: '', remedy: '', wentBack: true } }, 'n1'), ['move-failed n1']],
     [etcdProcessProblems({ endpoint: 'e' }), []],
     [etcdProcessProblems({ endpoint: 'e', lastFailure: { reason: 'killed' } }), ['etcd-unreachable e']],
   ] as const
