@@ -20,12 +20,12 @@ export function previousDataDirs(
   { settings, files }: ConfigLoad,
   flag: string | undefined,
 ): readonly string[] {
-  if (flag !== undefined) return [path.resolve(settings?.dataDir ?? flag)]
+  if (flag !== undefined) return [settings?.dataDir ?? flag]
   const named = (file: LoadedFile): string | undefined =>
     /\bdata_dir["']?\s*[:=]?\s*["']([^"'\n]+)/i.exec(file.hash === '' ? '' : (tryReadFile(file.path) ?? ''))?.[1]
   const all = [readPointer(paths), ...files.map(named).reverse(), settings?.dataDir, 'muster-data']
   const existing = all.flatMap(dir => (dir !== undefined && fs.existsSync(path.join(dir, 'config')) ? dir : []))
-  return [...new Set(existing.map(dir => path.resolve(dir)))]
+  return [...new Set(existing)]
 }
 
 /**

@@ -109,7 +109,7 @@ function restore(dataDirs: readonly string[], attemptIn: (dataDir: string) => At
   for (const dataDir of dataDirs) {
     const attempt = attemptIn(dataDir)
     const { mayStart, settings } = attempt.load
-    if (mayStart && path.resolve(settings?.dataDir ?? '') === dataDir) return attempt
+    if (mayStart && path.resolve(settings?.dataDir ?? '') === path.resolve(dataDir)) return attempt
     void attempt.persistence?.discard()
     if (!mayStart) return attempt
   }
