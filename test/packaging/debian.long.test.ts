@@ -26,6 +26,23 @@ async function files(machine: Machine): Promise<readonly string[]> {
 const property = (machine: Machine, name: string): Promise<string> =>
   machine.get(`systemctl show --property=${name} --value muster`)
 
+/** Root writes files with a umask of 077, so that the agent cannot read them. */
+async function unreadableFiles(t: Test, machine: Machine): Promise<void> {
+  await machine.get('systemctl stop muster')
+  machine.write('/etc/muster/security.json5', '{ acl: { enabled: true, default_policy: "deny" } }')
+  machine.write('/etc/muster/listen.json5', '{ client_addr: "0.0.0.0" }')
+  await machine.get('chmod 600 /etc/muster/security.json5 /etc/muster/00-agent.json5')
+  t.match(await machine.sh('muster validate /etc/muster'), { code: 1, err: /"muster" cannot read .*security\.json5/ })
+  await machine.get('systemctl start muster && muster ready -wait=60s')
+  t.equal(await machine.get('muster kv get greeting'), 'hello', 'the data directory is found')
+  t.match(await machine.get('grep ":2134 " /proc/net/tcp'), /: 0100007F:2134 0{8}:0000/, 'port 8500 stays on loopback')
+  t.match(await machine.sh('muster doctor'), { code: 1, out: /cannot read .*security\.json5.*\[config-error\]/ })
+  await until('systemd shows the problem', async () => (await property(machine, 'StatusText')).includes('config-error'))
+  await machine.get('rm /etc/muster/security.json5 /etc/muster/listen.json5 && chmod 640 /etc/muster/00-agent.json5')
+  await machine.get('muster reload')
+  await until('systemd shows none', async () => (await property(machine, 'StatusText')) === 'No problems')
+}
+
 t.test('the Debian package', async t => {
   const machine = await bootMachine(t)
   const [deb, older] = ['/root/muster.deb', '/root/older.deb']
@@ -55,6 +72,8 @@ t.test('the Debian package', async t => {
       'root:muster:750\nroot:muster:640',
     )
   })
+
+  await t.test('files that the agent cannot read', t => unreadableFiles(t, machine))
 
   await t.test('the unit', async t => {
     machine.write('/etc/muster/dns.json5', '{ ports: { dns: 53 } }')
