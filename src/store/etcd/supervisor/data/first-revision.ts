@@ -4,7 +4,7 @@ import type { Clock } from '../../../../lib/async/clock.js'
 import { pause } from '../../../../lib/async/pause.js'
 import { MusterError } from '../../../../lib/errors.js'
 import { replaceFile } from '../../../../lib/fs/durable-files.js'
-import { ensureFolder, tryListFolder } from '../../../../lib/fs/folder.js'
+import { ensureFolder } from '../../../../lib/fs/folder.js'
 import { dataFolder } from '../arguments.js'
 import { pollIntervalMs } from '../state-machine/timing.js'
 import type { EtcdProcess } from '../types.js'
@@ -35,8 +35,8 @@ export async function restartFromSnapshot(
   clock: Clock,
 ): Promise<void> {
   const isUp = (): boolean => etcd.state === 'starting' || etcd.state === 'running'
-  while (isUp() && !tryListFolder(snapshotFolder(directory)).some(name => name.endsWith('.snap')))
-    await pause(clock, pollIntervalMs.starting)
+  // Only the WAL shows the snapshot in every version: etcd 3.8 writes no file for it. A read may meet a write.
+  while (isUp() && !(await startsAtSnapshot(directory).catch(() => false))) await pause(clock, pollIntervalMs.starting)
   const wasUp = isUp()
   await etcd.stop()
   if (!wasUp || !(await startsAtSnapshot(directory)))
