@@ -19,12 +19,14 @@ for (const [signal, code] of [
 
 /**
  * Runs node with `args`; resolves when it has ended, with exit code or signal, output, what it wrote to descriptor 3
- * (`report`), seconds, and whether it was ended for running longer than `maxSeconds`.
+ * (`report`), seconds, and whether it was ended for running longer than `maxSeconds`. `wrapper` is a command that execs
+ * its arguments.
  */
-export function runProcess(args, { maxSeconds, env = {} }) {
+export function runProcess(args, { maxSeconds, env = {}, wrapper = [] }) {
   return new Promise((resolve, reject) => {
     const begun = performance.now()
-    const child = spawn(process.execPath, args, {
+    const [program, ...words] = [...wrapper, process.execPath, ...args]
+    const child = spawn(program, words, {
       stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
       // Every Node.js that is started would read them, which takes twice as long as the rest of its start.
       env: { ...process.env, NODE_EXTRA_CA_CERTS: '', ...env },

@@ -1,5 +1,6 @@
 // Test files in a process of their own, without tap's runner: that would cost a second of computing for each file.
 import { runProcess } from './process.mjs'
+import { isAvailable } from './programs.mjs'
 import { requirementsOf } from './requirements.mjs'
 import { readTap, showFailure } from './tap-output.mjs'
 
@@ -24,6 +25,7 @@ export async function runTestFiles(names) {
   const ended = await runProcess(['--enable-source-maps', 'tools/test/run-files.mjs'], {
     maxSeconds: limit + graceSeconds,
     env: { TAP: '1', TAP_TIMEOUT: String(limit), TEST_FILES: JSON.stringify(built), ...authoritiesFor(names) },
+    wrapper: needsOwnNetwork(names) ? ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] : [],
   })
   const { failures, noise, skips, complete, failed } = readTap(ended.stdout)
   const reports = new Map(
@@ -72,6 +74,13 @@ const authoritiesFor = names =>
   names.some(name => name.endsWith('.long.test.ts') || requirementsOf(name).requires.includes('npm'))
     ? { NODE_EXTRA_CA_CERTS: process.env.NODE_EXTRA_CA_CERTS ?? '' }
     : {}
+
+/**
+ * Chromium aborts its requests when any interface changes, and other tests add interfaces. They need root, so without
+ * root the browser is safe anyway.
+ */
+const needsOwnNetwork = names =>
+  names.every(name => requirementsOf(name).requires.includes('chromium')) && ['root', 'ip'].every(isAvailable)
 
 function summary({ name, passed, failed, seconds }, fault) {
   const told = `${passed} passed, ${seconds.toFixed(1)} s`
