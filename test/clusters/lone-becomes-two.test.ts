@@ -39,6 +39,8 @@ t.test('what a lone server kept in LMDB is there when it becomes one of two', as
   await cluster.leader()
   await cluster.membersAre({ first: 'alive', second: 'alive' })
   for (const agent of [first, second]) {
+    // A server that joins from a snapshot can take longer to serve than a request waits.
+    await until(`${agent.name} is ready`, async () => (await agent.api('/v1/agent/ready')).ok)
     t.equal((await agent.get<string[]>('/v1/kv/old/?keys&consistent')).length, 300, agent.name)
     t.equal(await rawValue(agent, 'old/299'), 'value 299')
     t.ok((await indexOn(agent)) > before, 'the index does not go back')

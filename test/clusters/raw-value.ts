@@ -1,5 +1,9 @@
 import type { ClusterAgent } from '../support/cluster-agent.js'
 
-/** The value of a key as the leader has it. */
-export const rawValue = async (agent: ClusterAgent, key: string): Promise<string> =>
-  (await agent.api(`/v1/kv/${key}?raw&consistent`)).text()
+/** The value of a key as the leader has it, or '' if there is none. Rejects on an error, so that `until` retries. */
+export async function rawValue(agent: ClusterAgent, key: string): Promise<string> {
+  const response = await agent.api(`/v1/kv/${key}?raw&consistent`)
+  const text = await response.text()
+  if (response.status >= 500) throw new Error(`${agent.name} cannot read ${key}: ${response.status} ${text}`)
+  return text
+}
