@@ -2,6 +2,7 @@ import { startsProgram } from '../checks/schema/index.js'
 import type { CountedReads } from '../lib/data/counted-map.js'
 import { deferred } from '../lib/async/deferred.js'
 import type { EndSignal } from '../lib/async/end-signal.js'
+import { waitAtMost } from '../lib/async/wait-at-most.js'
 import { MusterError } from '../lib/errors.js'
 import type { CheckStatus } from '../catalog/model/health.js'
 import { type CheckDefinition, type Declared, type LoadedFile, type Origin, type Settings } from '../config/index.js'
@@ -30,6 +31,9 @@ import { allChecks, isSingleServer } from '../config/index.js'
 /** Once a change has waited this long for a server, in ms, writes to the agent respond without waiting. */
 const maxSyncWaitMs = 1000
 
+/** How long after its first sync the agent counts as settled even if a tag's check has no result, in ms. */
+const maxSettleMs = 30_000
+
 /** The local agent: this node's services and checks, their config files, and their sync to the catalog. */
 export class Agent implements AgentApi {
   readonly nodeId: string
@@ -37,7 +41,9 @@ export class Agent implements AgentApi {
   readonly #components: AgentComponents
   readonly #settingsListeners: ((settings: Settings) => void)[] = []
   readonly #reloadListeners: ((report: ReloadReport) => void)[] = []
+  readonly #leaveListeners: (() => void)[] = []
   #sources: Sources | undefined
+  #isSettled = false
   #phase: 'starting' | 'syncing' | 'ready' | 'leaving' | 'closed' = 'starting'
 
   /** Nothing runs before {@link start}. */
@@ -118,11 +124,17 @@ export class Agent implements AgentApi {
     if (preparing !== undefined) await preparing
     if (this.#phase === 'closed') return
     const watching = this.#sources.start()
-    this.#components.states.forgetFound()
+    const { tagChecks, restored, states, sync } = this.#components
+    const { clock } = this.#deps
+    const tagsKnown = tagChecks.start(restored.statuses, clock.now())
+    states.forgetFound()
     this.#phase = 'syncing'
-    const synced = this.#components.sync.start().then(() => {
+    const synced = sync.start().then(() => {
       if (this.#phase === 'syncing') this.#phase = 'ready'
       firstSync.resolve()
+      void waitAtMost(clock, maxSettleMs, tagsKnown)
+        .then(() => sync.pushed())
+        .then(() => (this.#isSettled = true))
     })
     await Promise.all([watching, synced])
   }
@@ -140,6 +152,13 @@ export class Agent implements AgentApi {
       case 'closed':
         return { ready: false, reason: 'the agent has stopped', ending: true }
     }
+  }
+
+  settled(): Readiness {
+    const readiness = this.readiness()
+    return !readiness.ready || this.#isSettled
+      ? readiness
+      : { ready: false, reason: 'a check in tags_from_checks has no result yet', restored: true }
   }
 
   async registerService(registration: ServiceRegistration): Promise<void> {
@@ -199,6 +218,17 @@ export class Agent implements AgentApi {
     this.#reloadListeners.push(run)
   }
 
+  onLeave(run: () => void): void {
+    this.#leaveListeners.push(run)
+  }
+
+  /** Persists the tags from checks, which the catalog serves during the grace of an announced restart anyway. */
+  prepareRestart(): void {
+    const { persistence, clock } = this.#deps
+    for (const [id, state] of this.#components.tagChecks.passing(clock.now() + this.settings.restartGrace))
+      persistence.setStatus(id, state)
+  }
+
   /** Reloads after a change to files that the settings refer to. */
   namedFilesChanged(): void {
     this.#components.reloader.reloadInBackground(new Set())
@@ -218,6 +248,7 @@ export class Agent implements AgentApi {
   async leave(): Promise<void> {
     const before = this.#phase
     this.#phase = 'leaving'
+    for (const run of this.#leaveListeners) run()
     // A later sync would register the node again.
     await this.#components.sync.stop()
     try {

@@ -161,6 +161,8 @@ export interface AgentApi extends LocalReads {
   /** Whether references in config files are expanded, and the secrets that they have yielded. */
   readonly expansion: Pick<ConfigLoad, 'expandsEnv' | 'secrets'>
   readiness(): Readiness
+  /** Like `readiness`, but also waits for the first results of `tags_from_checks` to be in the catalog. */
+  settled(): Readiness
   syncDenials(): readonly SyncDenial[]
   /** The enabled sources that read from another program. */
   sources(): readonly SourceStatus[]
@@ -193,6 +195,8 @@ export interface AgentApi extends LocalReads {
   onSettings(run: (settings: Settings) => void): void
   /** Registers a listener that runs after every reload, regardless of outcome, once `declared` is up to date. */
   onReload(run: (report: ReloadReport) => void): void
+  /** Calls `run` when the agent begins to leave, before its entries are removed from the catalog. */
+  onLeave(run: () => void): void
   /** Deregisters this node, then stops the daemon. Resolves when the node has been removed from the catalog. */
   leave(): Promise<void>
 }

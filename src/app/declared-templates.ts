@@ -1,6 +1,6 @@
-import { once } from 'node:events'
-import type { Agent } from '../agent/index.js'
+import type { Agent, Readiness } from '../agent/index.js'
 import type { Templates } from '../consumers/template/index.js'
+import { listsInstances } from '../consumers/model/templates.js'
 import type { HttpServer } from '../http/index.js'
 import { pause } from '../lib/async/pause.js'
 import type { Clock } from '../lib/async/clock.js'
@@ -98,16 +98,19 @@ export class DeclaredTemplates {
   }
 
   /**
-   * The catalog lacks this node's own services before the first sync and while the agent leaves. Templates must not see
-   * that, or every restart would shorten their files.
+   * The catalog lacks this node's own services and tags until the agent has settled, and while it leaves. Templates
+   * must not see that, or every restart would shorten their files.
    */
   async #get(path: string, signal: AbortSignal): ReturnType<HttpServer['get']> {
-    const { agent, api } = this.#deps
-    if (!agent.readiness().ready) await (this.#syncWait ??= this.#waitForSync())
-    const response = agent.readiness().ready ? await api().get(path, signal) : undefined
-    const readiness = agent.readiness()
+    const { agent, api, clock } = this.#deps
+    const current = (): Readiness => (listsInstances(path) ? agent.settled() : agent.readiness())
+    if (!current().ready) await (this.#syncWait ??= this.#waitForSync())
+    const response = current().ready ? await api().get(path, signal) : undefined
+    const readiness = current()
     if (readiness.ready) return response ?? this.#get(path, signal)
-    if (readiness.ending === true && !signal.aborted) await once(signal, 'abort')
+    // A leave may fail, and then the agent goes on.
+    if (readiness.ending === true) await pause(clock, syncWaitMs.limit, signal)
+    if (readiness.ending === true && !signal.aborted) return this.#get(path, signal)
     throw new MusterError('NOT_READY', readiness.reason, { status: 503 })
   }
 
@@ -115,7 +118,7 @@ export class DeclaredTemplates {
     const { agent, clock } = this.#deps
     const end = clock.monotonic() + syncWaitMs.limit
     do await pause(clock, syncWaitMs.poll)
-    while (!agent.readiness().ready && !this.#isClosed && clock.monotonic() < end)
+    while (!agent.settled().ready && !this.#isClosed && clock.monotonic() < end)
     this.#syncWait = undefined
   }
 

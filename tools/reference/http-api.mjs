@@ -75,6 +75,8 @@ read services, granted by [ACL rules](../security.md#acls). List endpoints omit 
 Endpoints that accept \`dc\` are served by the servers of that datacenter. Endpoints that accept \`node\` apply to one agent and are forwarded to that node's agent.
 All other endpoints apply to the agent that receives the request.`,
     parameterTable(common),
+    `With \`settled\`, a request never sees the catalog without the receiving agent's own services. It waits up to 5 seconds for a starting agent, and otherwise
+fails with 503, as it does while the agent leaves. If a leave begins meanwhile, the connection is closed. \`muster template\` uses it.`,
     `## Errors
 
 An error response has a one-line text body, and the \`X-Muster-Hint\` header suggests a fix. Any endpoint can return these statuses:`,

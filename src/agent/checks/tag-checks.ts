@@ -1,6 +1,8 @@
 import type { CheckReports, CheckRunner } from '../../checks/index.js'
+import { deferred } from '../../lib/async/deferred.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { LocalState } from '../local-state.js'
+import type { PersistedStatus } from '../persistence/persisted-format.js'
 import { shownOutput } from './status-log.js'
 
 interface TagChecksDependencies {
@@ -9,9 +11,13 @@ interface TagChecksDependencies {
   readonly log: Logger
 }
 
+/** IDs and tags may contain any character, so only JSON keeps the pair unambiguous. */
+const checkIdOf = (serviceId: string, tag: string): string => JSON.stringify([serviceId, tag])
+
 /**
- * Runs the `tags_from_checks` of all local services. These checks have a runner of their own and are neither synced nor
- * persisted: no client can count them towards health, and a restart begins without their tags.
+ * Runs the `tags_from_checks` of all local services. These checks have a runner of their own and are not synced, so no
+ * client can count them towards health. Their tags survive only an announced restart: after any other stop, another
+ * instance may have taken over the role that a tag stands for.
  */
 export class TagChecks {
   readonly #deps: TagChecksDependencies
@@ -19,6 +25,9 @@ export class TagChecks {
   readonly #running = new Map<string, readonly string[]>()
   readonly #subscription: { close(): void }
   #runner: CheckRunner | undefined
+  /** The checks that {@link start} waits for. */
+  readonly #pending = new Set<string>()
+  readonly #reported = deferred()
 
   constructor(deps: TagChecksDependencies) {
     this.#deps = deps
@@ -27,8 +36,31 @@ export class TagChecks {
     })
   }
 
+  /**
+   * Restores the tags that {@link passing} returned before a restart, unless they have expired. Resolves when each
+   * other check of the current services has a result.
+   */
+  start(persisted: ReadonlyMap<string, PersistedStatus>, now: number): Promise<void> {
+    for (const id of [...this.#running.values()].flat()) {
+      const state = persisted.get(id)
+      if (state === undefined || (state.expires ?? 0) <= now) this.#pending.add(id)
+      else this.#report(id, state.status, state.output)
+    }
+    return this.#pending.size === 0 ? Promise.resolve() : this.#reported.promise
+  }
+
+  /** The passing checks by ID, as states to persist until `expires`. */
+  passing(expires: number): ReadonlyMap<string, PersistedStatus> {
+    const states = new Map<string, PersistedStatus>()
+    for (const serviceId of this.#running.keys())
+      for (const [tag, { status, output }] of this.#deps.local.services().get(serviceId)?.tagStatuses ?? [])
+        if (status === 'passing') states.set(checkIdOf(serviceId, tag), { status, output, reported: true, expires })
+    return states
+  }
+
   async close(): Promise<void> {
     this.#subscription.close()
+    this.#reported.resolve()
     await this.#runner?.close()
   }
 
@@ -36,16 +68,24 @@ export class TagChecks {
     const declared = this.#deps.local.registered(serviceId)?.tagChecks ?? []
     if (declared.length === 0 && !this.#running.has(serviceId)) return
     const runner = (this.#runner ??= this.#deps.createRunner(this.#report))
-    // IDs and tags may contain any character, so only JSON keeps the pair unambiguous.
-    const checks = declared.map(({ tag, check }) => ({ ...check, id: JSON.stringify([serviceId, tag]) }))
+    const checks = declared.map(({ tag, check }) => ({ ...check, id: checkIdOf(serviceId, tag) }))
     const ids = checks.map(({ id }) => id)
-    for (const id of this.#running.get(serviceId) ?? []) if (!ids.includes(id)) runner.stop(id)
+    for (const id of this.#running.get(serviceId) ?? []) {
+      if (ids.includes(id)) continue
+      runner.stop(id)
+      this.#stopWaitingFor(id)
+    }
     for (const check of checks) runner.start(check)
     if (ids.length === 0) this.#running.delete(serviceId)
     else this.#running.set(serviceId, ids)
   }
 
+  #stopWaitingFor(id: string): void {
+    if (this.#pending.delete(id) && this.#pending.size === 0) this.#reported.resolve()
+  }
+
   readonly #report: CheckReports['report'] = (id, status, output) => {
+    this.#stopWaitingFor(id)
     const [service, tag] = JSON.parse(id) as readonly [string, string]
     if (!this.#deps.local.setTagStatus(service, tag, status, output)) return
     const message = status === 'passing' ? 'added a tag whose check passes' : 'removed a tag whose check does not pass'

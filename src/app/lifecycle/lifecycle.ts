@@ -72,8 +72,8 @@ export class Lifecycle {
     })
   }
 
-  async #stopForRestart({ agent: { settings }, membership }: Pick<Daemon, 'agent' | 'membership'>): Promise<void> {
-    const { restartGrace: grace, leaveAfterRestartGrace: leaves } = settings
+  async #stopForRestart({ agent, membership }: Pick<Daemon, 'agent' | 'membership'>): Promise<void> {
+    const { restartGrace: grace, leaveAfterRestartGrace: leaves } = agent.settings
     this.#log.info('stopping for a restart', { signal: 'SIGUSR2', grace: grace / 1000 })
     const announced = membership.announceRestart({ grace, leaves }).then(() => '', errorMessage)
     const failure = (await waitAtMost(systemClock, announceTimeoutMs, announced)) ?? 'no server responded'
@@ -81,6 +81,7 @@ export class Lifecycle {
       this.#log.warn('failed to announce the restart; this node fails unless the agent is back within its lease', {
         error: failure,
       })
+    else agent.prepareRestart()
     this.end('stopped')
   }
 

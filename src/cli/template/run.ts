@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import { Writable } from 'node:stream'
 import { diagnosticLine } from '../../config/index.js'
 import { templateDiagnostics, Templates, type TemplateApi } from '../../consumers/template/index.js'
-import type { TemplateStatus } from '../../consumers/model/templates.js'
+import { listsInstances, type TemplateStatus } from '../../consumers/model/templates.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { deferred } from '../../lib/async/deferred.js'
 import { limitedSignal } from '../../lib/async/limited-signal.js'
@@ -148,7 +148,7 @@ const printer =
 
 async function get(client: Client, ...[target, token, signal]: Parameters<TemplateApi>) {
   const [path = '', search] = target.split('?')
-  const query = Object.fromEntries(new URLSearchParams(search))
+  const query = { ...Object.fromEntries(new URLSearchParams(search)), ...(listsInstances(path) && { settled: '' }) }
   const limited = limitedSignal(signal, 'index' in query ? timeoutMs.blocking : timeoutMs.immediate)
   try {
     const caller = token === '' ? client : client.holding(token)

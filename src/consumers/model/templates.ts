@@ -53,3 +53,6 @@ export interface TemplatePreview {
 
 /** Stands for the path of the new file in a template's `check`. */
 export const checkedFile = '{{.src}}'
+
+/** Whether the result of a query includes the agent's own node and services, which are missing around a restart. */
+export const listsInstances = (path: string): boolean => /^\/v1\/(?:health|catalog)\//.test(path)

@@ -30,6 +30,7 @@ import { openListeners, type BoundAddress, type Listener, type ListenerHandlers 
 import { ViewReads } from './view-reads.js'
 import { Readiness } from '../middleware/readiness.js'
 import { RequestLimiter } from '../middleware/request-limits.js'
+import { withSettledReads } from '../middleware/settled-reads.js'
 import { createFilterWork } from '../reads/item-filter.js'
 import { Reads } from '../reads/reads.js'
 import { ResponseCache } from '../reads/response-cache.js'
@@ -216,7 +217,7 @@ class AgentHttpServer implements HttpServer {
     const failed = metrics.counter('http.failed_handshakes', 'HTTPS connections that failed before the first request')
     const refusals = new DeduplicatingLog(log, this.#options.clock)
     const handlers: ListenerHandlers = {
-      request: this.#fastPath.handle,
+      request: withSettledReads(this.#fastPath.handle, this.#deps),
       admit: socket => {
         if (this.#connections.admit(socket)) return true
         refused.add()

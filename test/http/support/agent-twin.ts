@@ -65,6 +65,13 @@ export class AgentTwin implements AgentApi {
   readiness(): Readiness {
     return this.ready
   }
+  settled(): Readiness {
+    return this.ready
+  }
+  readonly leaveListeners: (() => void)[] = []
+  onLeave(run: () => void): void {
+    this.leaveListeners.push(run)
+  }
   services(): CountedReads<string, LocalService> {
     return this.#services
   }

@@ -1,0 +1,37 @@
+import t from 'tap'
+import { until } from '../support/until.js'
+import { startWebServer } from '../support/web-server.js'
+import { place, startNode } from './node.js'
+
+const declare = (port: number) => ({
+  service: { name: 'db', tags_from_checks: { primary: { http: `http://127.0.0.1:${port}/`, interval: '1h' } } },
+})
+
+t.test('the agent settles when the first result of a tag check is in the catalog', async t => {
+  const { port } = await startWebServer(t)
+  const { agent, catalog } = await startNode(t, place(t, { 'db.json': declare(port) }))
+  const tags = await until('it has settled', () => agent.settled().ready && catalog.services.get('n1', 'db')?.tags)
+  t.strictSame(tags, ['primary'])
+})
+
+for (const [stop, grace, isAnnounced, expected] of [
+  ['an announced restart', '10m', true, ['primary']],
+  ['a restart that outlasts its grace', '1ms', true, []],
+  ['any other stop', '10m', false, []],
+] as const)
+  t.test(`the tags after ${stop} are [${expected.join()}]`, async t => {
+    const server = await startWebServer(t)
+    const at = place(t, { 'db.json': declare(server.port), 'agent.json': { restart_grace: grace } })
+    const first = await startNode(t, at)
+    await until('it has settled', () => first.agent.settled().ready)
+    if (isAnnounced) first.agent.prepareRestart()
+    await first.stop()
+    // The first result is held back, as that of a slow check would be.
+    const { agent, catalog } = await startNode(t, at, {
+      catalog: first.catalog,
+      onRunner: ({ reports }) => Object.assign(reports, { report: () => undefined }),
+    })
+    t.strictSame(catalog.services.get('n1', 'db')?.tags, expected)
+    if (expected.length > 0) await until('it has settled', () => agent.settled().ready)
+    else t.match(agent.settled(), { ready: false, reason: /tags_from_checks/ })
+  })
