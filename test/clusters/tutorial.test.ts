@@ -68,7 +68,7 @@ t.test('the leader leaves, the other keeps quorum; started again, the one that l
   const two = await (
     await cluster.add({ name: 'agent-two', role: 'server', expect: 2, conf: { 'web3.json': web3(8002) } })
   ).start()
-  await one.cli('join', two.address)
+  await until('they have joined', async () => (await one.cli('join', two.address)).code === 0)
   const leader = await cluster.leader()
   const other = leader === one ? two : one
   await cluster.membersAre({ 'agent-one': 'alive', 'agent-two': 'alive' })

@@ -38,7 +38,7 @@ export interface KnownLanServersOptions {
 /**
  * A server counts as `reachable` for this long after the last contact, and is dropped after `forget` without contact.
  */
-const timingMs = { hello: 2000, reachable: 5000, forget: 3_600_000, ignoreForgotten: 120_000 }
+const timingMs = { hello: 2000, join: 5000, reachable: 5000, forget: 3_600_000, ignoreForgotten: 120_000 }
 /** Maximum number of alternative addresses to try if a server does not respond at its current one. */
 const maxAddresses = 4
 
@@ -160,9 +160,9 @@ export class KnownLanServers {
   }
 
   /** Handshakes with the server at an address. Rejects if the RPC fails or the two are incompatible. */
-  async hello(address: string, signal?: AbortSignal): Promise<HelloResponse> {
+  async hello(address: string, signal: AbortSignal, timeout = timingMs.hello): Promise<HelloResponse> {
     const { self, rpc } = this.#options
-    const response = await this.#sendHello(rpc, address, signal)
+    const response = await this.#sendHello(rpc, address, { signal, timeout })
     if (response.self.server && response.self.id !== self.id)
       this.#recordResponse({ ...response.self, server: true }, response)
     return response
@@ -170,17 +170,14 @@ export class KnownLanServers {
 
   /**
    * Handshakes with any agent. If it claims to be a server, repeats the handshake so that it must authenticate as one.
+   * It waits longer than the periodic handshakes, because `muster join` tries only once.
    */
   async greet(address: string, signal: AbortSignal): Promise<void> {
-    const { self } = await this.#sendHello(this.#options.anyone, address, signal)
-    if (self.server) await this.hello(address, signal)
+    const { self } = await this.#sendHello(this.#options.anyone, address, { signal, timeout: timingMs.join })
+    if (self.server) await this.hello(address, signal, timingMs.join)
   }
 
-  async #sendHello(
-    rpc: Pick<RpcClient, 'call'>,
-    address: string,
-    signal: AbortSignal | undefined,
-  ): Promise<HelloResponse> {
+  async #sendHello(rpc: Pick<RpcClient, 'call'>, address: string, options: CallOptions): Promise<HelloResponse> {
     const { self, introduction } = this.#options
     const { cluster } = introduction()
     const hello: Hello = {
@@ -188,7 +185,6 @@ export class KnownLanServers {
       ...(cluster !== undefined && { cluster }),
       known: this.others().slice(0, maxServers),
     }
-    const options: CallOptions = { timeout: timingMs.hello, ...(signal !== undefined && { signal }) }
     const response = readHelloResponse(await rpc.call(address, methods.hello, hello, options))
     this.#assertCompatible(response.self, response.cluster)
     for (const info of response.servers) this.#learnFromOthers(info)
