@@ -51,7 +51,11 @@ void t.test('the same API over TLS, to curl and openssl', async t => {
     code: 0,
     out: /Verify return code: 0 \(ok\)/,
   })
-  t.match((await openssl('-tls1_1')).err, /alert protocol version/, 'older than tls_min_version')
+  t.match(
+    (await openssl('-tls1_1', '-cipher', 'DEFAULT:@SECLEVEL=0')).err,
+    /alert protocol version/,
+    'older than tls_min_version',
+  )
 })
 
 void t.test('a client that speaks no TLS is told so, or gets nothing', async t => {

@@ -96,7 +96,8 @@ const asError = (error: unknown): Error => (error instanceof Error ? error : new
  * Matches the handshake errors seen when the peer responds in plaintext, disconnects on TLS data or has no certificate.
  */
 const isNoTls = ({ code = '', message }: NodeJS.ErrnoException): boolean =>
-  ['ERR_SSL_WRONG_VERSION_NUMBER', 'ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE'].includes(code)
+  // OpenSSL 3.2 renamed SSLV3_ALERT to SSL/TLS_ALERT.
+  /^ERR_SSL_(?:WRONG_VERSION_NUMBER|.*_ALERT_HANDSHAKE_FAILURE)$/.test(code)
   || (code === 'ECONNRESET' && message.includes('before secure TLS'))
 
 const noTls = (cause: Error, { callsFor }: AgentIdentity): MusterError =>
