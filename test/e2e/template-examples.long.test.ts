@@ -27,7 +27,14 @@ const services = [
   { Service: 'spare', ID: 'portless-spare' },
   { Service: 'portless' },
   { Service: 'odd name"', Port: 80 },
-  { Service: 'odd-address', Port: 80, Address: 'a; b' },
+  { Service: 'x'.repeat(1024), Port: 80 },
+  ...['a; b', '192.0.2.2:81', '[::1]', ':', 'fe80::1%eth0', '999.0.0.1', '-', '..', 'no-such-host.invalid'].map(
+    Address => ({ Service: 'odd', ID: Address, Port: 80, Address }),
+  ),
+  { Service: 'odd', ID: 'long label', Port: 80, Address: 'z'.repeat(64) },
+  ...[70_000, -1].map(Port => ({ Service: 'odd', ID: `port ${Port}`, Port })),
+  { Service: 'odd', ID: `"\n${'y'.repeat(1000)}`, Port: 80, Weights: { Passing: 1e15, Warning: 0 } },
+  { Service: 'odd', ID: 'weightless', Port: 80, Weights: { Passing: 0, Warning: 0 } },
 ]
 
 t.test('the real programs accept the example templates, whatever is registered', async t => {

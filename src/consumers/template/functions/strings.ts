@@ -1,4 +1,5 @@
 import { createHash, createHmac } from 'node:crypto'
+import { isIP } from 'node:net'
 import {
   aList,
   anInt,
@@ -128,6 +129,7 @@ export const stringFunctions: Functions = {
     budget.spend(text.length)
     return base64Decode(swapAlphabet(text))
   }),
+  isIP: fixed([aString], (_, text) => !text.includes('%') && isIP(text) !== 0),
   md5sum: digest('md5'),
   sha256Hex: digest('sha256'),
   hmacSHA256Hex: fixed([aString, aString], (_, message, key) =>
