@@ -1,16 +1,18 @@
-import { Composer, isNode, Lexer, Parser, visit, type CST } from 'yaml'
+import { Composer, isNode, Lexer, Parser, visit, YAMLError, type CST } from 'yaml'
 import {
   Dict,
   fail,
   Int,
   List,
   parseFloat64,
+  TemplateError,
   toBytes,
   toText,
   type Budget,
   type Key,
   type Value,
 } from '../../../lib/go-template/index.js'
+import { indentContinuations } from './yaml-continuations.js'
 
 const spellings = (words: string, value: Key) => words.split(' ').map(word => [word, value] as const)
 
@@ -68,6 +70,17 @@ function parseFirstDocument(text: string): unknown {
   return document.toJS({ mapAsMap: true, maxAliasCount: maxAliases })
 }
 
+function parseLeniently(text: string, budget: Budget): unknown {
+  try {
+    return parseFirstDocument(text)
+  } catch (error) {
+    if (!(error instanceof YAMLError)) throw error
+  }
+  const indented = indentContinuations(text, budget)
+  budget.spend(15 * indented.length)
+  return parseFirstDocument(indented)
+}
+
 /** Parses the first document. '' is an empty map. */
 export function parseYaml(bytes: string, budget: Budget): Value {
   if (bytes === '') return new Dict([])
@@ -91,8 +104,9 @@ export function parseYaml(bytes: string, budget: Budget): Value {
   }
   let parsed: unknown
   try {
-    parsed = parseFirstDocument(toText(bytes))
-  } catch {
+    parsed = parseLeniently(toText(bytes), budget)
+  } catch (error) {
+    if (error instanceof TemplateError) throw error
     // The library's messages quote the value.
     return fail('the value is not valid YAML, or has too many aliases or levels')
   }
