@@ -9,6 +9,7 @@ import type { RenderContext } from './functions/context.js'
 import { createScratch } from './functions/scratch.js'
 import type { Input, Inputs, QueryFailure } from './inputs.js'
 import type { Query } from './queries/query.js'
+import { describeIterations } from './range-elements.js'
 
 /** Distinct queries of one template. */
 const maxQueries = 20_000
@@ -52,11 +53,15 @@ export const extended = ({ text, redacted, reads }: GuardedText, suffix: string)
   reads,
 })
 
-export const templateFailure = (error: TemplateError): Failure => ({
-  message: unguarded(error.text),
-  isTransient: false,
-  isInTemplate: true,
-})
+/** @param reads what a reader of the message must be allowed to see, if it is to name the elements of ranges */
+export function templateFailure(error: TemplateError, reads?: readonly DataRead[]): Failure {
+  const { text, redacted } = describeIterations(error.iterations)
+  const message =
+    reads === undefined || text === redacted
+      ? unguarded(error.text + redacted)
+      : { text: error.text + text, redacted: error.text + redacted, reads }
+  return { message, isTransient: false, isInTemplate: true }
+}
 
 const nothingRead = { waitingFor: [], reads: [], results: new Map(), filtered: [], hidden: undefined }
 
@@ -209,7 +214,7 @@ class Pass implements RenderContext {
     }
     const isComplete = !this.#lacksResult && waitingFor.length === 0
     if (isComplete && result instanceof TemplateError)
-      return { ...read, output: undefined, failure: templateFailure(result) }
+      return { ...read, output: undefined, failure: templateFailure(result, reads) }
     const failed = this.#failed
     const failure = failed && {
       message: describe(failed.query, name => `cannot read ${name}: ${failed.failure.reason}`, failed.failure.detail),

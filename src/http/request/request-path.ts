@@ -1,11 +1,11 @@
+import { isAllowedInPath } from '../../lib/text/printable.js'
+
 /** The result of parsing a request target, before routing. */
 export type RequestPath =
   | { readonly kind: 'ok'; readonly raw: string; readonly decoded: string; readonly search: string }
   | { readonly kind: 'moved'; readonly to: string }
   | { readonly kind: 'bad'; readonly reason: string }
 
-// What Go's unicode.IsPrint rejects: control, format and unassigned characters, and all spaces except ASCII space.
-const unprintable = /[\p{C}\p{Zl}\p{Zp}]|(?! )\p{Zs}/u
 const dirty = /\/\/|(?:^|\/)\.{1,2}(?:\/|$)/
 /** Fast path: a path that does not match is printable ASCII and needs no decoding or cleaning. */
 const unusual = /[^ -$&-~]|\/[/.]/
@@ -23,7 +23,7 @@ export function readRequestPath(target: string): RequestPath {
   if (!unusual.test(raw)) return { kind: 'ok', raw, decoded: raw, search }
   const decoded = decode(raw)
   if (decoded === undefined) return { kind: 'bad', reason: 'the path is not valid percent-encoded UTF-8' }
-  if (unprintable.test(decoded)) return { kind: 'bad', reason: 'the path holds unprintable characters' }
+  if (!isAllowedInPath(decoded)) return { kind: 'bad', reason: 'the path holds unprintable characters' }
   if (dirty.test(raw)) return { kind: 'moved', to: clean(raw) + (mark < 0 ? '' : `?${search}`) }
   return { kind: 'ok', raw, decoded, search }
 }

@@ -2,6 +2,7 @@ import { MusterError } from '../errors.js'
 import { LineMap, type LineColumn } from '../syntax/line-map.js'
 import { nearest } from '../text/nearest.js'
 import { toText } from './bytes.js'
+import type { Iteration } from './values.js'
 
 /** A template's text as a byte string, and its name for messages. */
 export interface Source {
@@ -19,6 +20,8 @@ export class TemplateError extends MusterError {
   at: Position | undefined
   /** The function that failed, if any. */
   callee: string | undefined
+  /** Where the enclosing ranges were. This is data, so the message does not have it. */
+  iterations: readonly Iteration[] = []
 
   constructor(message: string, hint?: string) {
     super('TEMPLATE', message, hint === undefined ? {} : { hint })

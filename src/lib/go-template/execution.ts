@@ -4,7 +4,7 @@ import { fail, quoted, suggest, TemplateError, type Source } from './errors.js'
 import { Evaluator, type Variables } from './evaluator.js'
 import { printed } from './format.js'
 import type { Body, Node, Tree } from './nodes.js'
-import { Dict, Int, int, isNil, isTrue, List, typeOf, type Functions, type Value } from './values.js'
+import { Dict, Int, int, isNil, isTrue, List, typeOf, type Functions, type Iteration, type Value } from './values.js'
 
 export interface ExecuteOptions<Context> {
   /** Passed to the functions. */
@@ -34,6 +34,7 @@ export class Execution<Context> {
   readonly #options: ExecuteOptions<Context>
   readonly #budget = new Budget()
   readonly #evaluator: Evaluator<Context>
+  readonly #iterations: Iteration[] = []
   #output = ''
   /** Number of active `include` calls. They run inside an action, which cannot pause. */
   #includes = 0
@@ -42,13 +43,23 @@ export class Execution<Context> {
     this.#source = source
     this.#tree = tree
     this.#options = options
-    const call = { budget: this.#budget, context: options.context, include: this.#include.bind(this) }
+    const call = {
+      budget: this.#budget,
+      context: options.context,
+      include: this.#include.bind(this),
+      iterations: this.#iterations,
+    }
     this.#evaluator = new Evaluator(source, functions, call, options.rejectsMissingKeys === true)
   }
 
   /** Returns the output as a byte string. @throws TemplateError */
   *run(): Steps<string> {
-    yield* this.#body(this.#tree.body, this.#options.dot, [this.#options.dot])
+    try {
+      yield* this.#body(this.#tree.body, this.#options.dot, [this.#options.dot])
+    } catch (error) {
+      if (error instanceof TemplateError) error.iterations = this.#iterations
+      throw error
+    }
     return this.#output
   }
 
@@ -124,17 +135,20 @@ export class Execution<Context> {
     const value = this.#evaluator.pipeline(pipeline, dot, variables)
     const [first, second] = pipeline.slots
     if (value instanceof Int && second !== undefined) fail('a range over an integer sets only one variable')
-    let isEmpty = true
+    let position = 0
     for (const [key, element] of elementsOf(value, this.#budget)) {
-      isEmpty = false
       if (this.#shouldPause()) yield
       this.#budget.spend(3)
       if (first !== undefined) variables[first] = second === undefined ? element : key
       if (second !== undefined) variables[second] = element
-      if ((yield* this.#body(body, element, variables)) === 'break') break
+      // An error leaves the entry in place, for its message.
+      this.#iterations.push({ position: ++position, key, element })
+      const flow = yield* this.#body(body, element, variables)
+      this.#iterations.pop()
+      if (flow === 'break') break
     }
     // In Go, a break in the else branch ends this range, but a continue applies to the enclosing one.
-    return isEmpty && (yield* this.#body(otherwise, dot, variables)) === 'continue' ? 'continue' : undefined
+    return position === 0 && (yield* this.#body(otherwise, dot, variables)) === 'continue' ? 'continue' : undefined
   }
 }
 

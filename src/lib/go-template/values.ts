@@ -12,6 +12,15 @@ export interface Call<Context = unknown> {
   readonly context: Context
   /** Returns the output of a template that was declared with `define`. */
   readonly include: (name: string, dot: Value) => string
+  /** The current iterations of the enclosing ranges, outermost first. */
+  readonly iterations: readonly Iteration[]
+}
+
+/** One pass of a `range`. `position` counts from 1. */
+export interface Iteration {
+  readonly position: number
+  readonly key: Value
+  readonly element: Value
 }
 
 /** @throws TemplateError */

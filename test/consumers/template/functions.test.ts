@@ -26,6 +26,12 @@ api.set('/v1/health/service/web?dc=far&near=_agent', [instance('b', 'f1'), insta
 api.set('/v1/health/service/web?filter=Service.Port+%3D%3D+81', [instance('a', 'w9')])
 api.set('/v1/query/near-web/execute', { Service: 'web', Nodes: [instance('b', 'q2'), instance('a', 'q1')] })
 api.set('/v1/catalog/services', { web: ['z', 'a'], db: ['a'] })
+const oddNames = { 'z.web': 'z.web', 'a b/c@d|e': 'a%20b%2Fc%40d%7Ce', '..': '%2E.', 'é': '%C3%A9', 'a\nb': 'unused' }
+api.set('/v1/catalog/services?dc=odd', Object.fromEntries(Object.keys(oddNames).map(name => [name, []])))
+for (const path of Object.values(oddNames))
+  api.set(`/v1/health/service/${path}`, [instance('a', path, { Tags: ['t'] })])
+api.set('/v1/catalog/nodes?dc=odd', [{ Node: 'a b' }])
+api.set('/v1/catalog/node/a%20b', { Node: { Node: 'a b', Address: 'found' } })
 api.set('/v1/catalog/nodes', [{ Node: 'b' }, { Node: 'a', Meta: { k: 'v' } }])
 api.set('/v1/catalog/node/a', {
   Node: { Node: 'a' },
@@ -57,6 +63,25 @@ const outputs: readonly (readonly [template: string, output: string])[] = [
   [ids('service "web@far~_agent"'), 'f1 f2 '],
   [ids('service "web" "Service.Port == 81"') + ids('service "web" "critical" "Service.Port == 81"'), 'w9 '],
   [ids('query "near-web"'), 'q1 q2 '],
+  ...['service .Name', 'service (print "t." .Name "|any")'].map(
+    query => [`{{range services "@odd"}}${ids(query)}{{end}}`, '%2E. a%20b%2Fc%40d%7Ce z.web %C3%A9 '] as const,
+  ),
+  [`{{range services "@odd"}}{{end}}${ids('service "z.web"')}`, 'w9 w2 '],
+  ['{{range nodes "@odd"}}{{(node .Node).Node.Address}}{{end}}', 'found'],
+  [
+    '{{range split "," "10.0.0.1,::1,10.0.0.1:80,fe80::1%e,256.0.0.1,"}}{{if isIP .}}{{.}} {{end}}{{end}}',
+    '10.0.0.1 ::1 ',
+  ],
+  ...(
+    [
+      ["a: \"x\ny\"\nb: 'it''s\n\nok'", '{"a":"x y","b":"it\'s\\nok"}'],
+      [
+        'a:\n  - b: [1,\n2, # ]\n{c: "]\n"}\n]\n    d: |\n      "x\n      [\n',
+        '{"a":[{"b":[1,2,{"c":"] "}],"d":"\\"x\\n[\\n"}]}',
+      ],
+      ["a: {\r\nb: 1\r\n}\r\nc: it's", '{"a":{"b":1},"c":"it\'s"}'],
+    ] as const
+  ).map(([yaml, output]) => [`{{parseYAML ${JSON.stringify(yaml)} | toJSON}}`, output] as const),
   ['{{range service "web"}}{{.Address}} {{.Tags}} [{{.ServiceMeta.v}}];{{end}}', '10.0.0.1 [z] [];::1 [v1.0 z] [1.0];'],
   ['{{range service "mail"}}{{.Priority}} {{.Ports}};{{end}}', '0 [{smtp 25 true} {imap 143 false}];1 [];'],
   ['{{range (node).Services}}{{.Priority}}{{len .Ports}}{{end}}', '1010'],
@@ -150,6 +175,8 @@ const outputs: readonly (readonly [template: string, output: string])[] = [
 
 const huge = '(printf "%999999s" "")'
 
+const inRanges = '{{range services "@odd"}}{{range service "web"}}{{parseInt .ServiceMeta.v}}{{end}}{{end}}'
+
 const errors: readonly (readonly [template: string, error: RegExp])[] = [
   ['{{servcie "web"}}', /^contents:1:3: unknown function "servcie" \(did you mean service\?\)$/],
   ['{{secret "a"}}', /does not have the function secret .*consul-template/],
@@ -177,6 +204,9 @@ const errors: readonly (readonly [template: string, error: RegExp])[] = [
   [`{{parseYAML "${'- '.repeat(30_000)}"}}`, /too many aliases or levels/],
   ['{{sockaddr "range 99999999}}{{end"}}', /a single pipeline/],
   ['{{parseYAML "&a {<<: *a}"}}', /not valid YAML/],
+  ['{{parseYAML "a: [1,\\n2\\nb: \'c"}}', /not valid YAML/],
+  [`{{parseYAML "${'a: [\\n1]\\n'.repeat(2000)}"}}`, /steps/],
+  [inRanges, /parseInt: .*; in range element 2 of range element 1$/],
   [`{{key ${huge}}}`, /longer than 4096 bytes/],
   ['{{loop 1000000000}}', /steps/],
   [`{{replaceAll " " ${huge} (printf "%999s" "")}}`, /larger than 16 MiB/],
@@ -226,6 +256,14 @@ t.test('the functions give the results of consul-template', async t => {
 
 t.test('misuse and excess are errors', async t => {
   for (const [template, error] of errors) t.match(await resultOf(template), error, template.slice(0, 80))
+})
+
+t.test('an error inside ranges names their elements, for those who may read them', async t => {
+  const { lastError } = await rig.status(String(all.indexOf(inRanges)), ({ state }) => state === 'failed')
+  t.match(lastError?.message, {
+    text: '; in range element 2 (ID "w2", Node "b") of range element 1 (Name "..")',
+    reads: [{ resource: 'service' }],
+  })
 })
 
 t.test('no error quotes a value', async t => {

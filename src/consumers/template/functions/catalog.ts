@@ -1,13 +1,5 @@
-import {
-  aBool,
-  aString,
-  fail,
-  fixed,
-  List,
-  variadic,
-  type Functions,
-  type Struct,
-} from '../../../lib/go-template/index.js'
+import { aBool, aString, fail, fixed, List, Struct, variadic, type Functions } from '../../../lib/go-template/index.js'
+import { isAllowedInPath } from '../../../lib/text/printable.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import { stringField, stringList } from '../queries/catalog-values.js'
 import {
@@ -22,7 +14,7 @@ import {
   servicesQuery,
 } from '../queries/catalog.js'
 import { keyQuery, prefixQuery } from '../queries/kv.js'
-import { nearPattern, partsOf, scopePattern } from '../queries/query.js'
+import { nearPattern, partsWithName, scopePattern } from '../queries/query.js'
 import { read, type RenderCall, type RenderContext } from './context.js'
 
 const serviceForm = new RegExp(
@@ -33,9 +25,19 @@ const knownStates = ['passing', 'warning', 'critical', 'maintenance', 'any']
 const statesIn = (list: string): readonly string[] => list.split(',').map(state => state.trim())
 const isFilter = (argument: string): boolean => statesIn(argument).some(state => /\W/.test(state))
 
+/** These fields of the elements that the enclosing ranges are at, innermost first. */
+function namesInRanges({ iterations, budget }: RenderCall, ...fields: readonly string[]): readonly string[] {
+  budget.spend(10 * iterations.length)
+  return iterations
+    .toReversed()
+    .flatMap(({ element }) => (element instanceof Struct ? fields.map(name => stringField(element, name)) : []))
+}
+
 function service(call: RenderCall, [argument = '', ...more]: readonly string[]): List {
   if (argument === '') return instanceList([])
-  const parts = partsOf(argument, serviceForm, '[TAG.]NAME[@DATACENTER][~NEAR][|STATES]')
+  const names = namesInRanges(call, 'Name', 'Service')
+  const parts = partsWithName(argument, serviceForm, '[TAG.]NAME[@DATACENTER][~NEAR][|STATES]', names)
+  if (!isAllowedInPath(parts.name ?? '')) return instanceList([])
   const states = [parts.states ?? '', ...more.filter(one => !isFilter(one))].flatMap(statesIn).filter(Boolean)
   if (!states.every(state => knownStates.includes(state)))
     fail('the query has an unknown state', `the states are ${knownStates.join(', ')}`)
@@ -87,7 +89,11 @@ export const catalogFunctions: Functions<RenderContext> = {
   services: variadic(aString, [0], (call, args) => read(call, servicesQuery(args.join(''))) ?? new List([])),
   nodes: variadic(aString, [0], (call, args) => read(call, nodesQuery(args.join(''))) ?? new List([])),
   node: variadic(aString, [0], (call, args) => {
-    const query = nodeQuery(args.join(''), () => call.context.nodeName ?? read(call, nodeNameQuery))
+    const query = nodeQuery(
+      args.join(''),
+      namesInRanges(call, 'Node'),
+      () => call.context.nodeName ?? read(call, nodeNameQuery),
+    )
     return query && read(call, query)
   }),
   datacenters: variadic(aBool, [0, 1], (call, [onlyReachable]) => {

@@ -1,5 +1,6 @@
 import { fieldsOf, objectsOf } from '../../../lib/data/plain-data.js'
 import { List, Struct, toBytes, toText } from '../../../lib/go-template/index.js'
+import { isAllowedInPath } from '../../../lib/text/printable.js'
 import type { DataRead } from '../../model/templates.js'
 import {
   instanceValue,
@@ -15,6 +16,8 @@ import {
   nearPattern,
   parseBody,
   partsOf,
+  partsWithName,
+  pathSegment,
   request,
   scopePattern,
   type Parts,
@@ -35,7 +38,7 @@ export const instancesQuery = (
   kind: 'service',
   argument,
   ...request(
-    `/v1/health/service/${parts.name ?? ''}`,
+    `/v1/health/service/${pathSegment(parts.name ?? '')}`,
     parts,
     [allNodes, { resource: 'service', name: parts.name ?? '' }],
     filter === undefined ? {} : { filter: argumentText(filter) },
@@ -96,15 +99,19 @@ export function nodesQuery(argument: string): Query<List> {
 
 const nodeForm = new RegExp(`^(?<name>\\w[\\w.-]*)?${scopePattern}$`)
 
-/** Returns undefined if the argument names no node and `ownName` is not known yet. */
-export function nodeQuery(argument: string, ownName: () => string | undefined): Query<Struct> | undefined {
-  const parts = partsOf(argument, nodeForm, '[NAME][@DATACENTER]')
+/** Returns undefined if no request can name the node, or if it is the agent's and `ownName` is not known yet. */
+export function nodeQuery(
+  argument: string,
+  knownNames: readonly string[],
+  ownName: () => string | undefined,
+): Query<Struct> | undefined {
+  const parts = partsWithName(argument, nodeForm, '[NAME][@DATACENTER]', knownNames)
   const name = parts.name ?? ownName()
-  if (name === undefined) return undefined
+  if (name === undefined || !isAllowedInPath(name)) return undefined
   return {
     kind: 'node',
     argument,
-    ...request(`/v1/catalog/node/${encodeURIComponent(name)}`, parts, [{ resource: 'node', name }, allServices]),
+    ...request(`/v1/catalog/node/${pathSegment(name)}`, parts, [{ resource: 'node', name }, allServices]),
     parse: body => {
       const { Node: node, Services: byId } = fieldsOf(parseBody(body))
       const services = sortBy(objectsOf(Object.values(fieldsOf(byId))).map(nodeServiceValue), 'Service', 'ID')

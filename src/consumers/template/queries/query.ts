@@ -32,6 +32,25 @@ export const argumentText = (argument: string): string =>
 export const partsOf = (argument: string, pattern: RegExp, form: string): Parts =>
   pattern.exec(argumentText(argument))?.groups ?? fail('the query is not valid', `write ${form}`)
 
+const placeholder = '_name_'
+
+/**
+ * Like {@link partsOf}, for a pattern with a `name`. A name from the catalog may contain any character, even the dot
+ * that ends a tag, so one of `knownNames` is taken as it is.
+ */
+export function partsWithName(argument: string, pattern: RegExp, form: string, knownNames: readonly string[]): Parts {
+  for (const name of knownNames.filter(one => /[^\w-]/.test(one) && argument.includes(one)))
+    for (const at of [argument.indexOf(name), argument.lastIndexOf(name)]) {
+      const rest = argument.slice(0, at) + placeholder + argument.slice(at + name.length)
+      const parts = pattern.exec(argumentText(rest))?.groups
+      if (parts?.name === placeholder) return { ...parts, name: argumentText(name) }
+    }
+  return partsOf(argument, pattern, form)
+}
+
+/** Encodes a name as one segment of a path. The agent would redirect the segments `.` and `..`. */
+export const pathSegment = (name: string): string => encodeURIComponent(name).replace(/^\.(?=\.?$)/, '%2E')
+
 const optionNames = ['ns', 'partition', 'peer', 'sameness-group']
 
 /** Returns the path and the reads of a request with the options, datacenter and `near` of an argument. */
