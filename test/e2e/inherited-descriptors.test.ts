@@ -52,9 +52,10 @@ t.test('what a running agent starts gets nothing that the agent holds open', asy
       found.some(({ number, target }) => number === 1 && target === file(`${name}.tmp`)),
       'the listing is one',
     )
-    // Beside its three streams `ls` has the directory open that it reads.
+    // Beside its three streams `ls` has the directory open that it reads. Some builds of OpenSSL leak their
+    // source of random numbers.
     const more = found.filter(
-      ({ number, target }) => number > 2 && target !== '/dev/null' && !/^\/proc\/\d+\/fd$/.test(target),
+      ({ number, target }) => number > 2 && !/^\/(?:dev\/(?:null|urandom)|proc\/\d+\/fd)$/.test(target),
     )
     t.strictSame(
       more.filter(({ target }) => !given.includes(target)),

@@ -43,9 +43,20 @@ async function federation(t: Test) {
     },
   }
   const e1 = await dc1.start('e1', { clock, client })
-  const w1 = await dc2.start('w1')
-  for (const name of ['w2', 'w3']) await dc2.start(name)
-  const s1 = await dc3.start('s1')
+  // A fault works both ways: a ping from a server, which runs on real time, would make it alive again.
+  const start = async (datacenter: TestDatacenter, name: string) => {
+    let own = ''
+    const call: RpcClient['call'] = (address, ...rest) =>
+      address === e1.address && faults.has(own)
+        ? Promise.reject(unreachable(address, false, 'timeout'))
+        : real.call(address, ...rest)
+    const server = await datacenter.start(name, { client: { ...client, call } })
+    own = server.address
+    return server
+  }
+  const w1 = await start(dc2, 'w1')
+  for (const name of ['w2', 'w3']) await start(dc2, name)
+  const s1 = await start(dc3, 's1')
   for (const { catalog } of [w1, s1])
     await catalog.execute(register({ node: 'n', address: '192.0.2.1', service: { name: 'db', port: 5432 } }))
   await sees(w1, ...alive('w1.dc2', 'w2.dc2', 'w3.dc2'))

@@ -1,14 +1,15 @@
+import { generateKeyPairSync } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { createServer as createTlsServer } from 'node:tls'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { kinds, type CheckResult } from '../../../../src/checks/index.js'
 import { checkFromApi, completeCheck } from '../../../../src/config/complete/index.js'
+import { createCertificate } from '../../../../src/lib/tls/index.js'
 import { startAgent } from '../../../support/agent-process.js'
 import { testCertificate, type TestCertificate } from '../../../support/certificate.js'
 import { listening } from '../../../support/listening.js'
-import { run } from '../../../support/run.js'
 import { until } from '../../../support/until.js'
 import { context } from '../../definition.js'
 
@@ -32,12 +33,13 @@ const check = (port: number, more: object = {}): Promise<CheckResult> =>
   )
 
 /** A certificate for `check.test` that ended yesterday. */
-async function expiredCertificate(t: Test): Promise<TestCertificate> {
-  const { cert, key } = await testCertificate('check.test')
-  const file = join(t.testdir({ cert, key }), 'key')
-  const signed = await run('openssl', ['x509', '-in', join(file, '../cert'), '-signkey', file, '-days', '-1'])
-  if (signed.code !== 0) throw new Error(signed.err)
-  return { cert: signed.out, key }
+function expiredCertificate(): TestCertificate {
+  const { privateKey: key } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  const cert = createCertificate({
+    ...{ commonName: 'check.test', names: { dns: ['check.test'] }, key, serial: Buffer.from([1]), kind: 'end' },
+    ...{ notBefore: Date.now() - 2 * day, notAfter: Date.now() - day },
+  })
+  return { cert, key: String(key.export({ type: 'pkcs8', format: 'pem' })) }
 }
 
 const dateOf = (time: number): string => new Date(time).toISOString().slice(0, 10)
@@ -61,7 +63,7 @@ t.test('the days that a certificate has left', async t => {
 })
 
 t.test('a certificate that has expired, is not trusted, or is for others', async t => {
-  const expired = await listening(t, createTlsServer(await expiredCertificate(t)))
+  const expired = await listening(t, createTlsServer(expiredCertificate()))
   const gone = { status: 'critical', output: /^The certificate "check.test" of \S+ expired on \d{4}-\d\d-\d\d$/ }
   t.match(await check(expired), gone, 'accepting any certificate is no reason to accept one that has expired')
   t.match(await check(expired, { tlsSkipVerify: false, criticalDays: 0 }), gone)
