@@ -1,4 +1,4 @@
-# The commands of .ci/run, one step each, on the oldest supported Node.js, the current LTS and the newest release.
+# The lint and all tests, on the oldest supported Node.js, the current LTS and the newest release.
 name: ci
 on:
   push: { branches: [main] }
