@@ -151,7 +151,9 @@ void t.test('no more is decompressed than shows that it is no archive', async t 
       /unexpected data after the last file/,
     ],
   ]
-  for (const [name, bytes, message] of cases) {
+  for (const [name, compressed, message] of cases) {
+    // Longer than what a stream buffers, which is 64 KiB from Node.js 22 on.
+    const bytes = Buffer.concat([compressed, compressed, compressed, compressed])
     let inflated = 0
     let taken = 0
     const pieces = async function* (): AsyncGenerator<Buffer> {
