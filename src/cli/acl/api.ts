@@ -32,7 +32,7 @@ export async function fullId(client: Client, kind: Kind, beginning: string): Pro
   } catch (error) {
     throw aclCommandError(`${words}: ${errorMessage(error)}`, error instanceof MusterError ? error.hint : undefined)
   }
-  const ids = all.map(one => String(one[id])).filter(one => one.startsWith(beginning))
+  const ids = all.map(one => String(one[id])).filter(one => one.toLowerCase().startsWith(beginning.toLowerCase()))
   const [found, another] = ids
   if (found === undefined)
     throw aclCommandError(`${words}: No such ${called} ID with prefix: ${beginning}`, listHint(kind))

@@ -144,12 +144,14 @@ for (const engine of engines(t)) {
     await addPolicy(catalog, 'by-hand')
     const files = new Files()
     // In an order in which each refers to one that comes later.
-    files.write(token('admin', { roles: ['r'] }), rule, method, role('r', ['p']), policy('p'))
+    const declared = { accessor: randomUUID().toUpperCase() }
+    files.write({ ...token('admin', { roles: ['r'] }), ...declared }, rule, method, role('r', ['p']), policy('p'))
     follow('s1', files)
     await until('all are there', () => namesOf(catalog) === holding('admin', 'by-hand', 'ci', 'p', 'r'))
     await until('the binding rule too', () => catalog.bindingRules.all().length === 1)
     const { accessor, secret } = catalog.tokens.all().find(({ description }) => description === 'admin') ?? {}
     t.equal(secret, secrets.get('admin'))
+    t.equal(accessor, declared.accessor)
 
     const id = catalog.policies.named('p')?.id ?? ''
     await refused(catalog, deletePolicy(id), 'the policy "p" is declared at acl.hcl:5: change it there', 409)
@@ -160,7 +162,8 @@ for (const engine of engines(t)) {
     await refused(catalog, destroy, 'the token "admin" is declared at acl.hcl:1: change it there', 409)
 
     secrets.set('admin', randomUUID())
-    files.write(policy('p', 'operator = "read"'), policy('q'), token('admin', { local: true }), policy('by-hand'))
+    const admin = { ...token('admin', { local: true }), accessor: declared.accessor.toLowerCase() }
+    files.write(policy('p', 'operator = "read"'), policy('q'), admin, policy('by-hand'))
     await until('the difference is made', () => namesOf(catalog) === holding('admin', 'by-hand', 'p', 'q'))
     t.match(catalog.policies.get(id), { rules: 'operator = "read"' }, 'the same policy as before')
     t.equal(catalog.tokens.withSecret(secret ?? ''), undefined)

@@ -206,3 +206,16 @@ void t.test('why somebody may do something or not', async t => {
   t.equal((await call('GET', '/v1/acl/explain?resource=key&segment=a&access=write-prefix')).status, 400)
   t.equal((await call('GET', '/v1/acl/explain?resource=nope&access=read')).status, 400)
 })
+
+void t.test('an accessor ID retains its letter case, and is found in any case', async t => {
+  const { ok, call } = await serveAcl(t)
+  const AccessorID = 'ABCDEF00-0000-4000-8000-00000000000a'
+  const lower = AccessorID.toLowerCase()
+  const { SecretID } = await ok('PUT', '/v1/acl/token', { AccessorID })
+  t.equal((await ok('GET', `/v1/acl/token/${lower}`)).AccessorID, AccessorID)
+  t.equal((await ok('PUT', `/v1/acl/token/${lower}`, { AccessorID, Description: 'd' })).AccessorID, AccessorID)
+  await call('PUT', '/v1/kv/a', '', SecretID)
+  t.match(await ok('GET', `/v1/acl/missing?accessor=${lower}`), { Tokens: [{ AccessorID }] })
+  await ok('DELETE', `/v1/acl/token/${lower}`)
+  t.equal((await ok('PUT', '/v1/acl/token', { AccessorID: lower })).AccessorID, lower)
+})

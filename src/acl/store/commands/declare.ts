@@ -145,7 +145,7 @@ function writeCommand(
     case 'token': {
       const { local, roles } = definition
       const content = { description, ...grantsOf(definition), roles: byName(roles), local, authMethod: '', rules: '' }
-      return putDeclaredToken({ accessor: id, secret: secretOf(definition), ...content }, now)
+      return putDeclaredToken({ accessor: definition.accessor || id, secret: secretOf(definition), ...content }, now)
     }
   }
 }

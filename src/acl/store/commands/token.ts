@@ -40,7 +40,7 @@ export const createToken =
       const expirationTime = expiryOf(request, now, maxLifetime)
       if (request.authMethod !== '') throw invalidAcl('AuthMethod field is disallowed outside of Login')
       const data: TokenData = {
-        accessor: request.accessor === '' ? made.accessor : request.accessor.toLowerCase(),
+        accessor: request.accessor === '' ? made.accessor : request.accessor,
         secret: request.secret === '' ? made.secret : request.secret,
         ...contentOf(state, request),
         local: request.local,
@@ -72,7 +72,8 @@ const replaceToken =
       assertImmutableFields(existing, request)
       const before = withoutRevisions(existing)
       const after: TokenData = { ...before, ...contentOf(state, request) }
-      if (!sameData(before, after)) putToken(draft, after, existing)
+      // The initial management token has a legacy type, which no read shows.
+      if (isLegacy(before) || !sameData({ ...before, type: '' }, after)) putToken(draft, after, existing)
       return existing.accessor
     })(state)
 
@@ -131,8 +132,10 @@ export const putDeclaredToken =
   (request: TokenRequest, now: number): Command<string> =>
   state =>
     drafted(draft => {
-      const { accessor, secret, local } = request
-      const existing = state.tokens.get(accessor)
+      const { secret, local } = request
+      const existing = state.tokens.get(request.accessor)
+      // Earlier releases stored the ID in lowercase.
+      const { accessor } = existing ?? request
       if (existing === undefined) assertFreeId(state, 'AccessorID', accessor)
       if (existing?.secret !== secret) assertFreeId(state, 'SecretID', secret)
       const createTime = existing?.createTime ?? now

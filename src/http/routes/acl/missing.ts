@@ -19,7 +19,8 @@ export const aclMissingRoutes = (deps: Deps): readonly Route[] => [
 ]
 
 async function missing({ catalog }: Deps, { request, rights, refused: gather }: AclCall): Promise<ApiResponse> {
-  const wanted = request.query.first('accessor').toLowerCase()
+  const given = request.query.first('accessor')
+  const wanted = catalog.tokens.get(given)?.accessor ?? given
   const { refused: all, unanswered } = await gather(wanted === '' ? undefined : wanted)
   return json({
     Tokens: [...all].flatMap(([accessor, refused]) => {

@@ -9,6 +9,7 @@ import {
 } from '../../../acl/store/index.js'
 import { isLive, type Token } from '../../../catalog/index.js'
 import { MusterError } from '../../../lib/errors.js'
+import { sameName } from '../../../lib/text/same-name.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import { absentObject, deletedObject } from '../../response/rejections.js'
 import type { Deps } from '../../deps.js'
@@ -126,7 +127,7 @@ async function create({ catalog, clock }: Deps, { request }: AclCall): Promise<A
 async function update({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
   const accessor = required(request.rest, 'Bad request: Missing token ID')
   const given = readToken(request.body)
-  if (given.accessor !== '' && given.accessor !== accessor)
+  if (given.accessor !== '' && !sameName(given.accessor, accessor))
     throw new MusterError('ACL_ID', 'Bad request: Token Accessor ID in URL and payload do not match', { status: 400 })
   const { result } = await catalog.execute(updateToken({ ...given, accessor }, clock.now()))
   return tokenResponse(catalog, result)
