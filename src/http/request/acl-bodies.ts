@@ -83,6 +83,12 @@ const token = object({
   Rules: string,
   Legacy: boolean,
   ...readOnlyFields,
+  // The read-only fields of `?expanded`.
+  ExpandedPolicies: anything,
+  ExpandedRoles: anything,
+  AgentACLDefaultPolicy: anything,
+  AgentACLDownPolicy: anything,
+  ResolvedByAgent: anything,
 })
 
 /**

@@ -32,6 +32,9 @@ const duration: Reader<string | number> = (value, where) => {
 
 const address = object({ Address: string, Port: integer })
 
+/** Accepted and ignored, like the fields that follow them below, so that clients can send back what they read. */
+export const readOnlyFields = { Origin: string, CreateIndex: integer, ModifyIndex: integer }
+
 export const locality = object({ Region: string, Zone: string })
 
 /** An empty peer name means a local entry. */
@@ -40,7 +43,7 @@ export const peerName: Reader<string> = (value, where) => {
   throw decodeFailed(`${where}: muster has no cluster peering`, 'leave PeerName empty')
 }
 
-const serviceFields = {
+export const service = object({
   Kind: string,
   ID: string,
   Service: string,
@@ -60,14 +63,12 @@ const serviceFields = {
   // Service mesh fields have no effect. They are stored so that tools read back what they sent.
   Proxy: map(anything),
   Connect: map(anything),
-  CreateIndex: integer,
-  ModifyIndex: integer,
-}
-
-const service = object(serviceFields)
-
-/** A service in a transaction. Includes the extra fields of a read, since clients often send back what they read. */
-export const transactionService = object({ ...serviceFields, Datacenter: string, ContentHash: string })
+  ...readOnlyFields,
+  Datacenter: string,
+  ContentHash: string,
+  OriginAccessor: string,
+  TagsFromChecks: anything,
+})
 
 const readers: Readonly<Record<KeyValue, Reader<unknown>>> = {
   text: string,
@@ -109,8 +110,9 @@ export const check = object({
   PeerName: peerName,
   Namespace: string,
   Definition: definition,
-  CreateIndex: integer,
-  ModifyIndex: integer,
+  ...readOnlyFields,
+  StatusSince: string,
+  Expect: anything,
 })
 
 const registration = object({
@@ -120,6 +122,8 @@ const registration = object({
   Address: string,
   TaggedAddresses: map(string),
   NodeMeta: map(string),
+  // The name of `NodeMeta` in a read.
+  Meta: map(string),
   Locality: locality,
   PeerName: peerName,
   SkipNodeUpdate: boolean,
@@ -128,6 +132,7 @@ const registration = object({
   Checks: list(check),
   Token: string,
   WriteRequest: object({ Token: string }),
+  ...readOnlyFields,
 })
 
 const deregistration = object({
@@ -154,7 +159,7 @@ export function readRegistration(body: Buffer): RegisterRequest {
     id: given.ID ?? '',
     address: given.Address ?? '',
     taggedAddresses: given.TaggedAddresses ?? null,
-    meta: given.NodeMeta ?? null,
+    meta: given.NodeMeta ?? given.Meta ?? null,
     ...localityFromJson(given.Locality),
     skipNodeUpdate: given.SkipNodeUpdate ?? false,
     checks,

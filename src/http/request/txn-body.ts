@@ -3,7 +3,15 @@ import { base64ErrorOffset } from '../../lib/text/base64.js'
 import { MusterError } from '../../lib/errors.js'
 import { integer, list, map, object, string, type Decoded, type Reader } from './decode.js'
 import { decodedAs, decodeFailed, parseJson } from './json-body.js'
-import { locality, peerName, check, registerCheck, registerService, transactionService } from './registration-body.js'
+import {
+  locality,
+  peerName,
+  check,
+  readOnlyFields,
+  registerCheck,
+  registerService,
+  service,
+} from './registration-body.js'
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
 import { localityFromJson } from '../../catalog/model/locality.js'
 
@@ -43,6 +51,10 @@ const kvOp = object({
   Index: uint64,
   Session: string,
   Namespace: string,
+  // The fields of an entry that was read. `ModifyIndex` is the default of `Index`.
+  LockIndex: integer,
+  CreateIndex: integer,
+  ModifyIndex: uint64,
 })
 
 const nodeOp = object({
@@ -56,12 +68,12 @@ const nodeOp = object({
     Meta: map(string),
     Locality: locality,
     PeerName: peerName,
-    CreateIndex: integer,
+    ...readOnlyFields,
     ModifyIndex: uint64,
   }),
 })
 
-const serviceOp = object({ Verb: string, Node: string, Service: transactionService })
+const serviceOp = object({ Verb: string, Node: string, Service: service })
 
 const checkOp = object({ Verb: string, Check: check })
 
@@ -92,14 +104,14 @@ export function readTransaction(body: Buffer, maxValueSize: number, maxOps: numb
 }
 
 function operation(body: OperationBody, place: number): TxnOp {
-  const { KV: kv, Node: node, Service: service, Check: given } = body
+  const { KV: kv, Node: node, Service: onService, Check: given } = body
   const kinds = Object.keys(body)
   // Reject items with several operations: running only one and reporting success would silently drop the others.
   if (kinds.length > 1) throw parseError(`operation ${place} has both ${kinds[0]} and ${kinds[1]}, one kind is allowed`)
   if (kv !== undefined) return kvOperation(kv)
   if (node !== undefined) return nodeOperation(node)
-  if (service !== undefined) {
-    const { Verb: verb = '', Node: on = '', Service: what = {} } = service
+  if (onService !== undefined) {
+    const { Verb: verb = '', Node: on = '', Service: what = {} } = onService
     return { kind: 'service', verb, node: on, service: registerService(what), index: what.ModifyIndex ?? 0 }
   }
   if (given === undefined) throw parseError(`operation ${place} has none of KV, Node, Service and Check`)
@@ -112,7 +124,8 @@ const kvOperation = ({
   Key: key = '',
   Value: value = Buffer.alloc(0),
   Flags: flags = 0n,
-  Index: index = 0n,
+  ModifyIndex: modified = 0n,
+  Index: index = modified,
   Session: session = '',
 }: KvBody): TxnOp => ({ kind: 'kv', verb, data: { key, value, flags }, index: Number(index), session })
 

@@ -19,6 +19,7 @@ import type { Deps } from '../../deps.js'
 import { filter } from '../../parameters.js'
 import { itemFilter, buildFiltered, type ItemFilter } from '../../reads/item-filter.js'
 import { parseJson } from '../../request/json-body.js'
+import { checkSentBack, serviceSentBack } from '../../request/sent-back.js'
 import { rejectUnknownEntry } from '../../response/rejections.js'
 import type { Source } from '../../response/prepared-body.js'
 import { readWait } from '../../reads/read-options.js'
@@ -82,7 +83,7 @@ const serviceWriteRoutes = (deps: Deps): readonly Route[] => [
     PUT: {
       summary: 'Register a service',
       parameters: { 'replace-existing-checks': 'Remove existing checks of the service that are not in the body.' },
-      body: 'The service definition, with the same keys as in configuration files but in CamelCase.',
+      body: 'The service definition, with the same keys as in configuration files but in CamelCase, or a service as a read returned it. An entry of `TagsFromChecks` that was read retains its definition.',
       needs: serviceRegisterRequirement,
       shows: 'nothing secret',
       answer: request => register(deps, request),
@@ -131,7 +132,7 @@ const checkRoutes = (deps: Deps): readonly Route[] => [
     accepts: 'local',
     PUT: {
       summary: 'Register a check',
-      body: 'The check definition, with the same keys as in configuration files but in CamelCase.',
+      body: 'The check definition, with the same keys as in configuration files but in CamelCase, or a check as a read returned it, which retains its definition unless you add one.',
       needs: checkRegisterRequirement,
       shows: 'nothing secret',
       answer: request => registerCheck(deps, request),
@@ -266,10 +267,14 @@ async function registrant(
 
 async function register({ agent, catalog, settings }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { body, query, caller } = request
-  const definition = serviceFromApi(parseJson(body), settings(), secretOf(query, request.header))
+  const existing = (id: string) => {
+    if (agent.services().has(id)) requireServiceWriteById(caller, agent, id)
+    return agent.services().get(id)?.definition
+  }
+  const given = serviceSentBack(parseJson(body), existing, agent.expansion.secrets)
+  const definition = serviceFromApi(given, settings(), secretOf(query, request.header))
   requireServiceWrite(caller, definition.name)
-  const standing = agent.services().get(definition.id)
-  if (standing !== undefined) requireServiceWriteById(caller, agent, definition.id)
+  if (agent.services().has(definition.id)) requireServiceWriteById(caller, agent, definition.id)
   // Each of the service's checks replaces any check with the same ID, which may belong to another service.
   const { nodeName } = settings()
   for (const check of definition.checks) {
@@ -304,8 +309,13 @@ async function deregister({ agent }: Deps, { rest: id, caller, consul }: ApiRequ
 
 async function registerCheck({ agent, catalog, settings }: Deps, request: ApiRequest): Promise<ApiResponse> {
   const { body, query, caller, header } = request
-  const definition = checkFromApi(parseJson(body), settings(), secretOf(query, header))
   const { nodeName } = settings()
+  const existing = (id: string) => {
+    if (agent.checks().has(id)) requireCheckWrite(caller, agent, nodeName, id)
+    return agent.checks().get(id)?.definition
+  }
+  const given = checkSentBack(parseJson(body), existing, agent.expansion.secrets)
+  const definition = checkFromApi(given, settings(), secretOf(query, header))
   if (definition.serviceId !== '')
     rejectUnknownEntry(request.consul, 'service of a check', definition.serviceId, agent.services())
   requireCheckOwnerWrite(caller, agent, nodeName, definition.serviceId)
