@@ -41,6 +41,14 @@ export interface ConsulVersion {
   readonly unknownBindTypes: readonly string[]
   /** Whether the list of policies includes `builtin/global-read-only`. */
   readonly listsReadOnlyPolicy: boolean
+  /** The key of the name in `TemplateVariables` and `BindVars`. Requests may use either. */
+  readonly nameVariable: 'Name' | 'name'
+  /** Whether a write retains the order of service and node identities. If not, it sorts them. */
+  readonly retainsIdentityOrder: boolean
+  /** The description that the token of `acl.tokens.initial_management` is created with. */
+  readonly initialTokenDescription: string
+  /** Whether a session ID that is no UUID is an error, rather than unknown. */
+  readonly validatesSessionIds: boolean
   /** Returns the body of the 404 response for a path without a route. */
   readonly unknownPath: (path: string) => string
   /** Rejects a request about a service or check that the agent does not have; undefined leaves it to the endpoint. */
@@ -85,6 +93,10 @@ const table: { readonly [Row in keyof ConsulVersion]: readonly [v110: ConsulVers
     maxTokenLifetime: [24 * 3_600_000, Infinity],
     unknownBindTypes: [['policy'], []],
     listsReadOnlyPolicy: [false, true],
+    nameVariable: ['Name', 'name'],
+    retainsIdentityOrder: [false, true],
+    initialTokenDescription: ['Master Token', 'Initial Management Token'],
+    validatesSessionIds: [true, false],
     unknownPath: [
       () => '',
       path =>

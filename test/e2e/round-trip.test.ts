@@ -159,9 +159,12 @@ async function otherTrips({ call, read }: Api): Promise<readonly Trip[]> {
 const content = ({ ModifyIndex: _index, ...rest }: Fields): unknown =>
   JSON.parse(JSON.stringify(rest).replaceAll('"0s"', '""'))
 
+const descriptions = { '1.10': 'Master Token', '1.21': 'Initial Management Token' }
+
 for (const version of consulVersionNames)
   void t.test(`every writable object is accepted as it was read and stays the same, as ${version}`, async t => {
     const [api, { port }] = await Promise.all([start(t, version), startWebServer(t)])
+    t.equal((await api.read('acl/token/self')).Description, descriptions[version])
     const trips = [
       ...(await agentTrips(api, `http://127.0.0.1:${port}`)),
       ...(await catalogTrips(api)),

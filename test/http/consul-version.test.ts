@@ -56,6 +56,21 @@ const rows: readonly Row[] = [
     '500 can only filter by one of policy, role, or',
     '500 can only filter by one of policy, role, serviceName,',
   ],
+  ['GET /v1/session/info/none', '500 failed session lookup', '200 []'],
+  [`GET /v1/session/info/${'x'.repeat(5000)}?index=1&wait=1ms`, '500 failed session lookup', '200 []'],
+  ['PUT /v1/session/renew/none', '500 failed session lookup', "404 Session id 'none' not found"],
+  ['PUT /v1/session/destroy/none', '500 failed session lookup', '200 true'],
+  [
+    'PUT /v1/kv/a?acquire=none',
+    '500 raft apply failed: failed session lookup',
+    '500 raft apply failed: invalid session "none"',
+  ],
+  [
+    'PUT /v1/txn',
+    '409 {"Results":null,"Errors":[{"OpIndex":0,"What":"failed session lookup',
+    '409 {"Results":null,"Errors":[{"OpIndex":0,"What":"invalid session',
+    [{ KV: { Verb: 'lock', Key: 'a', Session: 'none' } }],
+  ],
   ['GET /v1/nope', '404', '404 Invalid URL path: not a recognized HTTP API endpoint'],
   ['GET /nope', '404', '404 Invalid URL path: if attempting'],
   ['PUT /v1/txn', '413 Transaction contains too many operations (128 > 64)', '200', reads(128)],
@@ -85,6 +100,46 @@ for (const [column, consulVersion] of consulVersionNames.entries())
       t.equal(shown(await call(method, path, body)).slice(0, expected.length), expected, request)
     }
   })
+
+void t.test('the variable of a templated policy is spelled as the version spells it, in every response', async t => {
+  for (const [consulVersion, key] of [
+    ['1.10', 'Name'],
+    ['1.21', 'name'],
+  ] as const) {
+    const { call, ok } = await serveAcl(t, { consulVersion })
+    const TemplatedPolicies = [{ TemplateName: 'builtin/service', TemplateVariables: { NAME: 'web' } }]
+    const rule = {
+      AuthMethod: 'm',
+      BindType: 'templated-policy',
+      BindName: 'builtin/service',
+      BindVars: { NAME: 'web' },
+    }
+    await ok('PUT', '/v1/acl/auth-method', method)
+    const objects = { 'token': { TemplatedPolicies }, 'role': { Name: 'r', TemplatedPolicies }, 'binding-rule': rule }
+    for (const [kind, object] of Object.entries(objects)) {
+      const created = await ok('PUT', `/v1/acl/${kind}`, object)
+      const path = `/v1/acl/${kind}/${created.AccessorID ?? created.ID}`
+      const replies = [await call('GET', path), await call('PUT', path, created), await call('GET', `/v1/acl/${kind}s`)]
+      for (const body of [JSON.stringify(created), ...replies.map(shown)]) t.match(body, `:{"${key}":"web"}`, kind)
+    }
+  }
+})
+
+void t.test('1.10 sorts identities, and 1.21 retains their order', async t => {
+  const inOrder = (names: readonly string[]) => ({
+    ServiceIdentities: names.map(ServiceName => ({ ServiceName, Datacenters: names })),
+    NodeIdentities: names.map(NodeName => ({ NodeName, Datacenter: 'dc1' })),
+    TemplatedPolicies: [{ TemplateName: 'builtin/nomad-server' }, { TemplateName: 'builtin/dns' }],
+  })
+  for (const [consulVersion, order] of [
+    ['1.10', 'a b'],
+    ['1.21', 'b a'],
+  ] as const) {
+    const { ok } = await serveAcl(t, { consulVersion })
+    t.match(await ok('PUT', '/v1/acl/token', inOrder(['b', 'a'])), inOrder(order.split(' ')))
+    t.match(await ok('PUT', '/v1/acl/role', { Name: 'r', ...inOrder(['b', 'a']) }), inOrder(order.split(' ')))
+  }
+})
 
 void t.test('without ACLs, 1.21 also rejects unknown IDs', async t => {
   const { put } = await serve(t, { consulVersion: '1.21' })

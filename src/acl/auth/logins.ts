@@ -98,6 +98,7 @@ function bindingsFor(
   const bound = rules
     .filter(({ selector }) => selects(selector, type, identity))
     .map(rule => ({ type: rule.bindType, template: rule.bindName, name: boundName(rule, identity) }))
+    .sort((a, b) => compareText(a.template, b.template) || compareText(a.name, b.name))
   const named = (wanted: BindingRule['bindType']): readonly string[] => [
     ...new Set(bound.flatMap(({ type: bindType, name }) => (bindType === wanted ? [name] : []))),
   ]

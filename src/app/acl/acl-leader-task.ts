@@ -6,6 +6,7 @@ import { errorMessage, MusterError } from '../../lib/errors.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { isSecondary, type Settings } from '../../config/index.js'
+import { consulVersions } from '../../consul-version.js'
 import { assertSelector } from '../../acl/auth/index.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { logFields, readSecretFile, type DeclaredAccessFiles } from './declared-access.js'
@@ -30,8 +31,9 @@ export async function initializeServerAcls({ settings, catalog, clock }: AclInit
   await catalog.execute(initializeClusterKey(randomBytes(32).toString('base64url')))
   if (isSecondary(settings)) return
   const secret = acl.tokens.initialManagement
+  const initial = secret !== '' && { initial: { accessor: randomUUID(), secret } }
   await catalog.execute(
-    initializeAcls({ now: clock.now(), ...(secret !== '' && { initial: { accessor: randomUUID(), secret } }) }),
+    initializeAcls({ now: clock.now(), consul: consulVersions[settings.consulVersion], ...initial }),
   )
 }
 

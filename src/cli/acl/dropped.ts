@@ -22,7 +22,7 @@ const itemNames = (value: unknown): readonly string[] =>
 function itemName(item: unknown): string {
   if (!isObject(item)) return String(item)
   const { Name, ServiceName, NodeName, Datacenter, TemplateName, TemplateVariables } = item
-  return [Name, ServiceName, NodeName, Datacenter, TemplateName, fieldsOf(TemplateVariables).Name]
+  return [Name, ServiceName, NodeName, Datacenter, TemplateName, ...Object.values(fieldsOf(TemplateVariables))]
     .filter(part => typeof part === 'string')
     .join(':')
 }

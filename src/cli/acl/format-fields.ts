@@ -2,7 +2,7 @@ import { flagIsSet, type ParsedFlags, type FlagSpec } from '../../lib/process/fl
 import { printable } from '../../lib/text/printable.js'
 import { printJson, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
-import type { Links, Meta } from './objects.js'
+import { variableName, type Links, type Meta } from './objects.js'
 
 export const metaFlag: FlagSpec = { name: 'meta', type: 'bool', help: 'show indexes and hashes too' }
 
@@ -46,7 +46,7 @@ export const linkLines = (links: Links): readonly string[] => [
   ...titled(
     'Templated Policies',
     (links.TemplatedPolicies ?? []).map(one => {
-      const name = one.TemplateVariables?.Name ?? ''
+      const name = variableName(one.TemplateVariables) ?? ''
       return `${one.TemplateName}${name === '' ? '' : ` (Name: ${name})`} (Datacenters: ${datacenterList(one.Datacenters)})`
     }),
   ),

@@ -1,4 +1,12 @@
-import type { AuthMethod, BindingRule, Policy, PolicyTemplate, Role, Token } from './objects.js'
+import {
+  variableName,
+  type AuthMethod,
+  type BindingRule,
+  type Policy,
+  type PolicyTemplate,
+  type Role,
+  type Token,
+} from './objects.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
 import type { Io } from '../output/io.js'
 import { indented, lines, linkLines, metaPairs, printObjects, formatGoTime } from './format-fields.js'
@@ -102,7 +110,7 @@ const rulePairs = (rule: BindingRule, withMeta: boolean): readonly (readonly [st
   ['Description', rule.Description],
   ['BindType', rule.BindType],
   ['BindName', rule.BindName],
-  ...given('BindVars', rule.BindVars?.Name === undefined ? undefined : `Name=${rule.BindVars.Name}`),
+  ...given('BindVars', rule.BindVars && `Name=${variableName(rule.BindVars) ?? ''}`),
   ['Selector', rule.Selector],
   ...metaPairs(rule, withMeta),
 ]

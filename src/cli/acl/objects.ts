@@ -25,9 +25,17 @@ export interface NodeIdentity {
   readonly Datacenter: string
 }
 
+/** The spelling depends on the agent's Consul version. */
+interface Variables {
+  readonly Name?: string
+  readonly name?: string
+}
+
+export const variableName = (variables: Variables | undefined): string | undefined => variables?.Name ?? variables?.name
+
 export interface TemplatedPolicy {
   readonly TemplateName: string
-  readonly TemplateVariables?: { readonly Name?: string }
+  readonly TemplateVariables?: Variables
   readonly Datacenters?: readonly string[]
 }
 
@@ -82,7 +90,7 @@ export interface BindingRule extends Meta {
   readonly Description: string
   readonly BindType: string
   readonly BindName: string
-  readonly BindVars?: { readonly Name?: string }
+  readonly BindVars?: Variables
   readonly Selector: string
 }
 

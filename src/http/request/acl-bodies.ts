@@ -1,6 +1,7 @@
 import type { PermissionQuery } from '../../acl/policy/index.js'
 import type { AuthMethodRequest, BindingRuleRequest, RoleRequest, TokenRequest } from '../../acl/store/index.js'
 import type { PolicyData } from '../../catalog/index.js'
+import type { ConsulVersion } from '../../consul-version.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { milliseconds, parseDuration, type Duration } from '../../lib/time/duration.js'
 import {
@@ -50,7 +51,8 @@ const grants = {
   ),
 }
 
-const grantsOf = (given: Decoded<typeof grants>) => ({
+const grantsOf = (given: Decoded<typeof grants>, consul: ConsulVersion) => ({
+  retainsOrder: consul.retainsIdentityOrder,
   policies: (given.Policies ?? []).map(linkOf),
   serviceIdentities: (given.ServiceIdentities ?? []).map(one => ({
     service: one.ServiceName ?? '',
@@ -95,14 +97,14 @@ const token = object({
  * Parses the body of a token create or update.
  * @throws MusterError 400
  */
-export function readToken(body: Buffer): TokenRequest {
+export function readToken(body: Buffer, consul: ConsulVersion): TokenRequest {
   const given = decodedAs('Bad request: Token decoding failed: ', () => decodeBody(body, token))
   const { ExpirationTTL: ttl, ExpirationTime: at } = given
   return {
     accessor: given.AccessorID ?? '',
     secret: given.SecretID ?? '',
     description: given.Description ?? '',
-    ...grantsOf(given),
+    ...grantsOf(given, consul),
     roles: (given.Roles ?? []).map(linkOf),
     local: given.Local ?? false,
     authMethod: given.AuthMethod ?? '',
@@ -111,6 +113,9 @@ export function readToken(body: Buffer): TokenRequest {
     ...(at !== undefined && { expirationTime: at }),
   }
 }
+
+/** @throws MusterError 400 */
+export const isLocalToken = (body: Buffer): boolean => decodeBody(body, token).Local ?? false
 
 const policy = object({
   ID: string,
@@ -142,13 +147,13 @@ const role = object({ ID: string, Name: string, Description: string, ...grants, 
  * Parses a role; `id` is '' if absent.
  * @throws MusterError 400
  */
-export function readRole(body: Buffer): RoleRequest {
+export function readRole(body: Buffer, consul: ConsulVersion): RoleRequest {
   const given = decodedAs('Bad request: Role decoding failed: ', () => decodeBody(body, role))
   return {
     id: given.ID ?? '',
     name: given.Name ?? '',
     description: given.Description ?? '',
-    ...grantsOf(given),
+    ...grantsOf(given, consul),
   }
 }
 

@@ -20,6 +20,15 @@ export function rejectionOf(error: MusterError, consul: ConsulVersion, isBootstr
   return { status, message: consul.reworded.get(message) ?? message }
 }
 
+/** Rewords the error of a lock by a session whose ID is no UUID, for a version to which that is merely unknown. */
+export const lockErrorText = (consul: ConsulVersion, message: string, session: string): string =>
+  consul.validatesSessionIds
+    ? message
+    : message.replace(
+        /^(raft apply failed: )?failed session lookup: .*/s,
+        (_, prefix = '') => `${String(prefix)}invalid session ${JSON.stringify(session)}`,
+      )
+
 /** @throws MusterError if the agent has no such entry and the version rejects that */
 export function rejectUnknownEntry(
   consul: ConsulVersion,

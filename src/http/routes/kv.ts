@@ -13,6 +13,7 @@ import {
 import { maxUint64 } from '../../lib/data/big-numbers.js'
 import { MusterError } from '../../lib/errors.js'
 import { json, type ApiResponse } from '../response/api-response.js'
+import { lockErrorText } from '../response/rejections.js'
 import type { Deps } from '../deps.js'
 import { waiting } from '../parameters.js'
 import type { Query } from '../request/query.js'
@@ -139,11 +140,14 @@ function keys(
   })
 }
 
-function put({ catalog }: Deps, { rest, query, body }: ApiRequest): Promise<ApiResponse> {
+function put({ catalog }: Deps, { rest, query, body, consul }: ApiRequest): Promise<ApiResponse> {
   const key = required(rest, noKey)
   rejectConflictingFlags(query, ['cas', 'acquire', 'release'])
   const data: KvData = { key, value: body, flags: query.has('flags') ? parseUint(query.first('flags')) : 0n }
-  return catalog.execute(putCommand(data, query)).then(toResponse)
+  return catalog.execute(putCommand(data, query)).then(toResponse, (error: unknown) => {
+    if (!(error instanceof MusterError) || error.code !== 'KV_SESSION') throw error
+    throw new MusterError(error.code, lockErrorText(consul, error.message, query.first('acquire')))
+  })
 }
 
 const toResponse = ({ result }: { readonly result: boolean }): ApiResponse => json(result)

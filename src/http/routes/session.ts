@@ -163,8 +163,8 @@ function requireSessionWrite(catalog: Pick<CatalogReads, 'sessions'>, { caller }
   if (session !== undefined) checkPermission(caller, 'session', 'write', { found: session.node, by: id })
 }
 
-function sessionId({ rest }: ApiRequest): string {
+function sessionId({ rest, consul }: ApiRequest): string {
   const id = required(rest, 'Missing session')
-  assertSessionId(id)
+  if (consul.validatesSessionIds) assertSessionId(id)
   return id
 }

@@ -12,6 +12,7 @@ import {
 } from '../../catalog/index.js'
 import { builtResponse, type ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
+import { lockErrorText } from '../response/rejections.js'
 import type { Deps } from '../deps.js'
 import { freshness } from '../parameters.js'
 import { readOptions } from '../reads/read-options.js'
@@ -54,9 +55,15 @@ async function transact(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
     sizeOf: (result: TxnResult): number =>
       isResultVisible(result, aclFilter) ? resultSize(result, datacenter, request.pretty) : hiddenResultSize,
   }
+  const reworded = ({ opIndex, what }: { readonly opIndex: number; readonly what: string }) => {
+    const op = ops[opIndex]
+    return { opIndex, what: op?.kind === 'kv' ? lockErrorText(request.consul, what, op.session) : what }
+  }
   const respond = async (outcome: TxnOutcome, more?: object, headers?: HeaderList): Promise<ApiResponse> => {
     const shown =
-      'errors' in outcome ? outcome : { results: outcome.results.filter(one => isResultVisible(one, aclFilter)) }
+      'errors' in outcome
+        ? { errors: outcome.errors.map(reworded) }
+        : { results: outcome.results.filter(one => isResultVisible(one, aclFilter)) }
     // The size was checked before the commit; an applied transaction always gets its results.
     return builtResponse(await reads.serialize(request, txnContent(shown, datacenter, more), Infinity), headers)
   }

@@ -11,6 +11,7 @@ import {
   type Role,
   type Token,
 } from '../../catalog/index.js'
+import type { ConsulVersion } from '../../consul-version.js'
 import { formatDuration } from '../../lib/time/duration.js'
 
 /** Lookups for policy and role names, and for the file positions of declared objects. */
@@ -46,6 +47,7 @@ function grantsJson(
   { policies, serviceIdentities, nodeIdentities, templatedPolicies }: Grants,
   names: LinkNames,
   roles: readonly string[],
+  { nameVariable }: ConsulVersion,
 ) {
   return {
     ...optionalList('Policies', links(policies, names.policies)),
@@ -62,7 +64,7 @@ function grantsJson(
       'TemplatedPolicies',
       templatedPolicies.map(one => ({
         TemplateName: one.template,
-        ...(one.name !== '' && { TemplateVariables: { Name: one.name } }),
+        ...(one.name !== '' && { TemplateVariables: { [nameVariable]: one.name } }),
         ...datacenters(one.datacenters),
       })),
     ),
@@ -74,11 +76,11 @@ const indexes = ({ created, modified }: { readonly created: number; readonly mod
   ModifyIndex: modified,
 })
 
-export const tokenJson = (token: Token, names: LinkNames, showsSecret: boolean) => ({
+export const tokenJson = (token: Token, names: LinkNames, showsSecret: boolean, consul: ConsulVersion) => ({
   AccessorID: token.accessor,
   SecretID: showsSecret ? token.secret : hidden,
   Description: token.description,
-  ...grantsJson(token, names, token.roles),
+  ...grantsJson(token, names, token.roles, consul),
   Local: token.local,
   ...(token.login !== undefined && { AuthMethod: token.login.method }),
   ...(token.expirationTime !== undefined && { ExpirationTime: time(token.expirationTime) }),
@@ -90,8 +92,8 @@ export const tokenJson = (token: Token, names: LinkNames, showsSecret: boolean) 
 })
 
 /** List form of a token: a legacy token is flagged and its rules are omitted. */
-export function tokenStubJson(token: Token, names: LinkNames, showsSecret: boolean) {
-  const { Rules: rules, ...stub } = tokenJson(token, names, showsSecret)
+export function tokenStubJson(token: Token, names: LinkNames, showsSecret: boolean, consul: ConsulVersion) {
+  const { Rules: rules, ...stub } = tokenJson(token, names, showsSecret, consul)
   return rules === undefined ? stub : { ...stub, Legacy: true }
 }
 
@@ -117,11 +119,11 @@ export const policyStubJson = (policy: Policy, state: Origins) => ({
   ...indexes(policy),
 })
 
-export const roleJson = (role: Role, names: LinkNames) => ({
+export const roleJson = (role: Role, names: LinkNames, consul: ConsulVersion) => ({
   ID: role.id,
   Name: role.name,
   Description: role.description,
-  ...grantsJson(role, names, []),
+  ...grantsJson(role, names, [], consul),
   ...originJson(names, 'role', role.id),
   Hash: contentHash(role),
   ...indexes(role),
@@ -144,14 +146,14 @@ export function authMethodJson(method: AuthMethod, state: Origins) {
   return { ...stub, Config: method.config, CreateIndex, ModifyIndex }
 }
 
-export const bindingRuleJson = (rule: BindingRule, state: Origins) => ({
+export const bindingRuleJson = (rule: BindingRule, state: Origins, { nameVariable }: ConsulVersion) => ({
   ID: rule.id,
   Description: rule.description,
   AuthMethod: rule.authMethod,
   Selector: rule.selector,
   BindType: rule.bindType,
   BindName: rule.bindName,
-  ...(rule.bindVars !== undefined && { BindVars: { Name: rule.bindVars.name } }),
+  ...(rule.bindVars !== undefined && { BindVars: { [nameVariable]: rule.bindVars.name } }),
   ...originJson(state, 'binding-rule', rule.id),
   ...indexes(rule),
 })

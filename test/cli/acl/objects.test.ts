@@ -311,3 +311,18 @@ t.test('an update keeps what it was not told to change, and warns of what it rem
   t.equal(await run(`binding-rule update -id ${rule.ID} -description u`), '')
   t.match(stub.asked.at(-1), '"BindType":"role"')
 })
+
+t.test('shows the variable of a templated policy as Consul 1.21 spells it', async t => {
+  const templated = (name: string) => ({ TemplateName: 'builtin/service', TemplateVariables: { name } })
+  const stub = await startApiStub(t, {
+    [`GET /v1/acl/token/${accessor}`]: { body: { ...token, TemplatedPolicies: [templated('web')] } },
+    [`PUT /v1/acl/token/${accessor}`]: { body: { ...token, TemplatedPolicies: [templated('db')] } },
+    [`GET /v1/acl/binding-rule/${rule.ID}`]: { body: { ...rule, BindVars: { name: 'web' } } },
+  })
+  const run = (line: string) => runCommand(stub, ['acl', ...line.split(' ')])
+  t.match(await run(`token update -id ${accessor} -replace-templated-policy builtin/service -var name:db`), {
+    out: /builtin\/service \(Name: db\)/,
+    err: /removed TemplatedPolicies "builtin\/service:web"/,
+  })
+  t.match((await run(`binding-rule read -id ${rule.ID}`)).out, /BindVars: +Name=web/)
+})

@@ -77,7 +77,7 @@ void t.test('a login binds policies and templated policies', async t => {
     )
   await bind({ BindType: 'policy', BindName: 'team/${value.app}' })
   t.match(await login('db'), { status: 403 }, 'a policy that does not exist grants nothing')
-  const templated = { BindType: 'templated-policy', BindName: 'builtin/service', BindVars: { Name: '${value.app}' } }
+  const templated = { BindType: 'templated-policy', BindName: 'builtin/service', BindVars: { name: '${value.app}' } }
   t.match((await bind(templated)).json(), templated)
   await bind({ BindType: 'templated-policy', BindName: 'builtin/dns' })
   const token = (await login('Web')).json() as Readonly<Record<string, string>>
@@ -85,7 +85,7 @@ void t.test('a login binds policies and templated policies', async t => {
     Policies: [{ Name: 'team/web' }],
     TemplatedPolicies: [
       { TemplateName: 'builtin/dns' },
-      { TemplateName: 'builtin/service', TemplateVariables: { Name: 'web' } },
+      { TemplateName: 'builtin/service', TemplateVariables: { name: 'web' } },
     ],
   })
   await ok('PUT', '/v1/kv/a', '', token.SecretID)

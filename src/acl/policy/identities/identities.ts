@@ -1,4 +1,3 @@
-import { compareText } from '../../../lib/text/text-order.js'
 import { isIdentityName } from '../../model/identity-names.js'
 
 /** Grants what a service needs to register and to discover others. An empty `datacenters` means all datacenters. */
@@ -50,14 +49,12 @@ export function nodeIdentityError({ node, datacenter }: NodeIdentity, holder: 't
   return "Node identity has an invalid name. Only alphanumeric characters, '-' and '_' are allowed"
 }
 
-/** Deduplicates service identities, merging their datacenters, and sorts them by name. */
+/** Deduplicates service identities, merging their datacenters. */
 export function joinServiceIdentities(identities: readonly ServiceIdentity[]): readonly ServiceIdentity[] {
   const joined = new Map<string, readonly string[]>()
   for (const { service, datacenters } of identities)
     joined.set(service, joinDatacenters(joined.get(service), datacenters))
-  return [...joined]
-    .map(([service, datacenters]) => ({ service, datacenters }))
-    .sort((a, b) => compareText(a.service, b.service))
+  return [...joined].map(([service, datacenters]) => ({ service, datacenters }))
 }
 
 /** Returns the union of two datacenter lists. An empty list means all datacenters. */
@@ -66,11 +63,11 @@ export function joinDatacenters(
   datacenters: readonly string[],
 ): readonly string[] {
   if (others?.length === 0 || datacenters.length === 0) return []
-  return [...new Set([...(others ?? []), ...datacenters])].sort(compareText)
+  return [...new Set([...(others ?? []), ...datacenters])]
 }
 
-/** Deduplicates node identities and sorts them by name. */
+/** Deduplicates node identities. */
 export function joinNodeIdentities(identities: readonly NodeIdentity[]): readonly NodeIdentity[] {
   const joined = new Map(identities.map(identity => [`${identity.node}\0${identity.datacenter}`, identity]))
-  return [...joined.values()].sort((a, b) => compareText(a.node, b.node) || compareText(a.datacenter, b.datacenter))
+  return [...joined.values()]
 }

@@ -1,4 +1,3 @@
-import { compareText } from '../../../lib/text/text-order.js'
 import { joinDatacenters, nodeRules, serviceRules } from './identities.js'
 import { isIdentityName } from '../../model/identity-names.js'
 
@@ -90,12 +89,12 @@ export function templatedPolicyError(
   return undefined
 }
 
-/** Deduplicates templated policies, merging their datacenters, and sorts them by template and name. */
+/** Deduplicates templated policies, merging their datacenters. */
 export function joinTemplatedPolicies(uses: readonly TemplatedPolicy[]): readonly TemplatedPolicy[] {
   const joined = new Map<string, TemplatedPolicy>()
   for (const use of uses) {
     const key = `${use.template}\0${use.name}`
     joined.set(key, { ...use, datacenters: joinDatacenters(joined.get(key)?.datacenters, use.datacenters) })
   }
-  return [...joined.values()].sort((a, b) => compareText(a.template, b.template) || compareText(a.name, b.name))
+  return [...joined.values()]
 }

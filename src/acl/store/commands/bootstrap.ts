@@ -2,6 +2,7 @@ import { builtinPolicies } from '../../../catalog/acl/management.js'
 import { invalidAcl, permissionDenied } from '../../../catalog/acl/names.js'
 import { anonymousAccessor } from '../../model/access.js'
 import { anonymousSecret, managementPolicyId, type TokenData } from '../../../catalog/acl/types.js'
+import { consulVersions, type ConsulVersion } from '../../../consul-version.js'
 import type { Revision } from '../../../store/index.js'
 import type { CatalogReads, Command } from '../../../catalog/api.js'
 import { noValue } from '../../../catalog/fields.js'
@@ -40,6 +41,8 @@ export interface AclInitOptions {
   readonly now: number
   /** The initial management token from the configuration, with an accessor ID to use if it is new. */
   readonly initial?: TokenIds
+  /** Decides the description of a new initial management token. */
+  readonly consul?: ConsulVersion
 }
 
 /**
@@ -48,13 +51,13 @@ export interface AclInitOptions {
  * written.
  */
 export const initializeAcls =
-  ({ now, initial }: AclInitOptions): Command<boolean> =>
+  ({ now, initial, consul = consulVersions['1.10'] }: AclInitOptions): Command<boolean> =>
   state =>
     drafted(draft => {
       putBuiltinPolicies(draft, state)
       if (state.tokens.get(anonymousAccessor) === undefined) putToken(draft, anonymousToken(now))
       if (initial !== undefined && state.tokens.withSecret(initial.secret) === undefined) {
-        putToken(draft, { ...managementToken(initial, 'Master Token', now), type: 'management' })
+        putToken(draft, { ...managementToken(initial, consul.initialTokenDescription, now), type: 'management' })
         if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
       }
       return draft.size > 0

@@ -9,6 +9,7 @@ import {
   type ServiceIdentity,
   type TemplatedPolicy,
 } from '../../policy/index.js'
+import { compareText } from '../../../lib/text/text-order.js'
 import { invalidAcl } from '../../../catalog/acl/names.js'
 import type { Grants } from '../../../catalog/acl/types.js'
 
@@ -24,17 +25,19 @@ export interface GrantsRequest {
   readonly serviceIdentities: readonly ServiceIdentity[]
   readonly nodeIdentities: readonly NodeIdentity[]
   readonly templatedPolicies: readonly TemplatedPolicy[]
+  /** Do not sort the identities. Tools compare them with what they sent. */
+  readonly retainsOrder?: boolean
 }
 
 /** Maximum links of each kind per token or role. Typical use is about ten. */
 const maxLinks = 1000
 
 /**
- * Validates, deduplicates and sorts the identities and templated policies of a token or role.
+ * Validates and deduplicates the identities and templated policies of a token or role.
  * @throws MusterError ACL_INVALID with Consul's message
  */
 export function resolveIdentities(
-  { serviceIdentities, nodeIdentities, templatedPolicies }: Omit<GrantsRequest, 'policies'>,
+  { serviceIdentities, nodeIdentities, templatedPolicies, retainsOrder = false }: Omit<GrantsRequest, 'policies'>,
   holder: 'token' | 'role',
   isLocal = false,
 ): Omit<Grants, 'policies'> {
@@ -44,12 +47,22 @@ export function resolveIdentities(
   throwFirstError(serviceIdentities.map(identity => serviceIdentityError(identity, holder, isLocal)))
   throwFirstError(nodeIdentities.map(identity => nodeIdentityError(identity, holder)))
   throwFirstError(templatedPolicies.map(use => templatedPolicyError(use, holder, isLocal)))
-  return {
+  const joined = {
     serviceIdentities: joinServiceIdentities(serviceIdentities),
     nodeIdentities: joinNodeIdentities(nodeIdentities),
     templatedPolicies: joinTemplatedPolicies(templatedPolicies),
   }
+  return retainsOrder ? joined : { ...joined, ...sorted(joined) }
 }
+
+const sorted = ({ serviceIdentities, nodeIdentities }: Omit<Grants, 'policies'>) => ({
+  serviceIdentities: serviceIdentities
+    .map(({ service, datacenters }) => ({ service, datacenters: [...datacenters].sort(compareText) }))
+    .sort((a, b) => compareText(a.service, b.service)),
+  nodeIdentities: [...nodeIdentities].sort(
+    (a, b) => compareText(a.node, b.node) || compareText(a.datacenter, b.datacenter),
+  ),
+})
 
 /**
  * Resolves links to unique IDs, in the given order.

@@ -4,7 +4,7 @@ import { isUuid } from '../../../lib/text/uuid.js'
 import { isLive } from '../../../catalog/acl/token-validity.js'
 import { aclNotFound, assertDescription, invalidAcl } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'
-import type { Token, TokenData } from '../../../catalog/acl/types.js'
+import type { Grants, Token, TokenData } from '../../../catalog/acl/types.js'
 import type { CatalogReads, Command } from '../../../catalog/api.js'
 import { withoutRevisions } from '../../../catalog/fields.js'
 import { uuidError } from '../../../catalog/uuid-error.js'
@@ -201,7 +201,7 @@ export const isLegacy = ({ type, rules, policies, roles, serviceIdentities, node
 function contentOf(
   state: CatalogReads,
   request: TokenRequest,
-): Pick<TokenData, 'description' | 'roles' | 'type' | 'rules' | keyof GrantsRequest> {
+): Pick<TokenData, 'description' | 'roles' | 'type' | 'rules' | keyof Grants> {
   const policies = resolveLinks('policy', request.policies, state.policies)
   const roles = resolveLinks('role', request.roles, state.roles)
   const identities = resolveIdentities(request, 'token', request.local)

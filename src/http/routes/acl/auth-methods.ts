@@ -11,7 +11,7 @@ import {
 } from '../../../acl/store/index.js'
 import { invalidAcl } from '../../../catalog/index.js'
 import { isSecondary } from '../../../config/index.js'
-import { laterVersionHint } from '../../../consul-version.js'
+import { laterVersionHint, type ConsulVersion } from '../../../consul-version.js'
 import { MusterError } from '../../../lib/errors.js'
 import { compareText } from '../../../lib/text/text-order.js'
 import { assertSelector } from '../../../acl/auth/index.js'
@@ -163,7 +163,7 @@ function listRules({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRe
   const method = request.query.first('authmethod')
   return reads.unshared(request, catalog.bindingRules.topics.all(), () => {
     const found = catalog.bindingRules.all().filter(({ authMethod }) => method === '' || authMethod === method)
-    return mappedJsonList(found, rule => bindingRuleJson(rule, catalog))
+    return mappedJsonList(found, rule => bindingRuleJson(rule, catalog, request.consul))
   })
 }
 
@@ -173,7 +173,7 @@ function showRule({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRes
     const rule = catalog.bindingRules.get(id)
     return rule === undefined
       ? absentObject(request.consul, 'binding rule')
-      : builtJson(JSON.stringify(bindingRuleJson(rule, catalog)))
+      : builtJson(JSON.stringify(bindingRuleJson(rule, catalog, request.consul)))
   })
 }
 
@@ -181,7 +181,7 @@ async function createRule({ catalog }: Deps, request: ApiRequest): Promise<ApiRe
   const given = ruleIn(request)
   assertSameId(given.id, '')
   const { result } = await catalog.execute(createBindingRule({ ...given, id: randomUUID() }, assertSelector))
-  return ruleResponse(catalog, result)
+  return ruleResponse(catalog, result, request.consul)
 }
 
 async function updateRule({ catalog }: Deps, request: ApiRequest): Promise<ApiResponse> {
@@ -189,7 +189,7 @@ async function updateRule({ catalog }: Deps, request: ApiRequest): Promise<ApiRe
   const given = ruleIn(request)
   assertSameId(given.id, id)
   const { result } = await catalog.execute(updateBindingRule({ ...given, id }, assertSelector))
-  return ruleResponse(catalog, result)
+  return ruleResponse(catalog, result, request.consul)
 }
 
 function ruleIn({ body, consul }: ApiRequest): ReturnType<typeof readBindingRule> {
@@ -207,10 +207,10 @@ async function removeRule({ catalog }: Deps, { rest, consul }: ApiRequest): Prom
   return deletedObject(consul, 'binding rule', (await catalog.execute(deleteBindingRule(required(rest, noId)))).result)
 }
 
-function ruleResponse(catalog: Deps['catalog'], id: string): ApiResponse {
+function ruleResponse(catalog: Deps['catalog'], id: string, consul: ConsulVersion): ApiResponse {
   const rule = catalog.bindingRules.get(id)
   if (rule === undefined) throw deletedAfterWrite('binding rule')
-  return json(bindingRuleJson(rule, catalog))
+  return json(bindingRuleJson(rule, catalog, consul))
 }
 
 const deletedAfterWrite = (what: string): MusterError =>

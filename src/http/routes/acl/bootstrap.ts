@@ -37,7 +37,7 @@ async function bootstrap({ catalog, clock, settings }: Deps, { request }: AclCal
   if (resetFile !== undefined && written !== undefined) await rm(resetFile, { force: true })
   const token = catalog.tokens.get(result)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
-  return json({ ID: token.secret, ...tokenJson(token, catalog, true) })
+  return json({ ID: token.secret, ...tokenJson(token, catalog, true, request.consul) })
 }
 
 /** Parses the reset file. Content that is not a number counts as a wrong index. */

@@ -1,7 +1,7 @@
 import { invalidAcl } from '../../../catalog/index.js'
 import { isSecondary } from '../../../config/index.js'
 import type { Deps } from '../../deps.js'
-import { readToken } from '../../request/acl-bodies.js'
+import { isLocalToken } from '../../request/acl-bodies.js'
 import type { Operation } from '../../route.js'
 
 /**
@@ -52,7 +52,7 @@ export function aclHomes({ settings, catalog }: Pick<Deps, 'settings' | 'catalog
 /** Whether a body describes a local token. An invalid body counts as local, so that the handler reports the error. */
 function isLocal(body: Buffer): boolean {
   try {
-    return readToken(body).local
+    return isLocalToken(body)
   } catch {
     return true
   }

@@ -44,5 +44,5 @@ async function login({ catalog, clock }: Deps, { request, logins }: AclCall): Pr
   const { result } = await catalog.execute(createLoginToken(bound, ids, clock.now()))
   const token = catalog.tokens.get(result)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
-  return json(tokenJson(token, catalog, true))
+  return json(tokenJson(token, catalog, true, request.consul))
 }

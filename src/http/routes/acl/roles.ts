@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { createRole, deleteRole, updateRole } from '../../../acl/store/index.js'
 import type { Role } from '../../../catalog/index.js'
+import type { ConsulVersion } from '../../../consul-version.js'
 import { MusterError } from '../../../lib/errors.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import { absentObject, deletedObject } from '../../response/rejections.js'
@@ -67,7 +68,7 @@ function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespons
   const policy = request.query.first('policy').toLowerCase()
   return reads.unshared(request, catalog.roles.topics.all(), () => {
     const found = catalog.roles.all().filter(({ policies }) => policy === '' || policies.includes(policy))
-    return mappedJsonList(found, role => roleJson(role, catalog))
+    return mappedJsonList(found, role => roleJson(role, catalog, request.consul))
   })
 }
 
@@ -81,21 +82,21 @@ function show(
     const role = find(text)
     return role === undefined
       ? absentObject(request.consul, 'role')
-      : builtJson(JSON.stringify(roleJson(role, catalog)))
+      : builtJson(JSON.stringify(roleJson(role, catalog, request.consul)))
   })
 }
 
-async function create({ catalog }: Deps, { body }: ApiRequest): Promise<ApiResponse> {
-  const given = readRole(body)
+async function create({ catalog }: Deps, { body, consul }: ApiRequest): Promise<ApiResponse> {
+  const given = readRole(body, consul)
   assertSameId(given.id, '')
-  return roleResponse(catalog, (await catalog.execute(createRole({ ...given, id: randomUUID() }))).result)
+  return roleResponse(catalog, (await catalog.execute(createRole({ ...given, id: randomUUID() }))).result, consul)
 }
 
-async function update({ catalog }: Deps, { body, rest }: ApiRequest): Promise<ApiResponse> {
+async function update({ catalog }: Deps, { body, rest, consul }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing role ID')
-  const given = readRole(body)
+  const given = readRole(body, consul)
   assertSameId(given.id, id)
-  return roleResponse(catalog, (await catalog.execute(updateRole({ ...given, id }))).result)
+  return roleResponse(catalog, (await catalog.execute(updateRole({ ...given, id }))).result, consul)
 }
 
 function assertSameId(given: string, id: string): void {
@@ -108,8 +109,8 @@ async function remove({ catalog }: Deps, { rest, consul }: ApiRequest): Promise<
   return deletedObject(consul, 'role', (await catalog.execute(deleteRole(id))).result)
 }
 
-function roleResponse(catalog: Deps['catalog'], id: string): ApiResponse {
+function roleResponse(catalog: Deps['catalog'], id: string, consul: ConsulVersion): ApiResponse {
   const role = catalog.roles.get(id)
   if (role === undefined) throw new MusterError('ACL_GONE', 'the role was deleted immediately after it was written')
-  return json(roleJson(role, catalog))
+  return json(roleJson(role, catalog, consul))
 }

@@ -8,6 +8,7 @@ import {
   updateToken,
 } from '../../../acl/store/index.js'
 import { isLive, type Token } from '../../../catalog/index.js'
+import type { ConsulVersion } from '../../../consul-version.js'
 import { MusterError } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
@@ -95,7 +96,7 @@ function list({ catalog, clock, reads }: Deps, call: AclCall): Promise<ApiRespon
   return reads.unshared(request, catalog.tokens.topics.all(), caller => {
     const showsSecrets = canReadSecrets({ caller })
     const found = catalog.tokens.all().filter(token => isLive(catalog, token, clock.now()) && isClientWaiting(token))
-    return mappedJsonList(found, token => tokenStubJson(token, catalog, showsSecrets))
+    return mappedJsonList(found, token => tokenStubJson(token, catalog, showsSecrets, request.consul))
   })
 }
 
@@ -119,24 +120,24 @@ function wantedTokens({ query }: AclCall['request']): (token: Token) => boolean 
 
 async function create({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
   const { result } = await catalog.execute(
-    createToken(readToken(request.body), newTokenIds(), clock.now(), request.consul.maxTokenLifetime),
+    createToken(readToken(request.body, request.consul), newTokenIds(), clock.now(), request.consul.maxTokenLifetime),
   )
-  return tokenResponse(catalog, result)
+  return tokenResponse(catalog, result, request.consul)
 }
 
 async function update({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
   const accessor = required(request.rest, 'Bad request: Missing token ID')
-  const given = readToken(request.body)
+  const given = readToken(request.body, request.consul)
   if (given.accessor !== '' && !sameName(given.accessor, accessor))
     throw new MusterError('ACL_ID', 'Bad request: Token Accessor ID in URL and payload do not match', { status: 400 })
   const { result } = await catalog.execute(updateToken({ ...given, accessor }, clock.now()))
-  return tokenResponse(catalog, result)
+  return tokenResponse(catalog, result, request.consul)
 }
 
 async function clone({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
   const description = readCloneDescription(request.body)
   const { result } = await catalog.execute(cloneToken(request.rest, description, newTokenIds(), clock.now()))
-  return tokenResponse(catalog, result)
+  return tokenResponse(catalog, result, request.consul)
 }
 
 async function remove({ catalog }: Deps, { request, secret }: AclCall): Promise<ApiResponse> {
@@ -145,10 +146,10 @@ async function remove({ catalog }: Deps, { request, secret }: AclCall): Promise<
 }
 
 /** Returns a token that was just written, including its secret. */
-function tokenResponse(catalog: Deps['catalog'], accessor: string): ApiResponse {
+function tokenResponse(catalog: Deps['catalog'], accessor: string, consul: ConsulVersion): ApiResponse {
   const token = catalog.tokens.get(accessor)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
-  return json(tokenJson(token, catalog, true))
+  return json(tokenJson(token, catalog, true, consul))
 }
 
 function show(deps: Deps, call: AclCall): Promise<ApiResponse> {
@@ -171,15 +172,16 @@ function self(deps: Deps, call: AclCall): Promise<ApiResponse> {
 
 /** Returns a token's JSON. `?expanded` adds its policies and roles, and the default and down policies. */
 function tokenReadJson({ catalog, settings }: Deps, call: AclCall, token: Token, showsSecret: boolean): object {
-  const plain = tokenJson(token, catalog, showsSecret)
-  if (!call.request.query.has('expanded')) return plain
+  const { consul, query } = call.request
+  const plain = tokenJson(token, catalog, showsSecret, consul)
+  if (!query.has('expanded')) return plain
   const roles = token.roles.flatMap(id => catalog.roles.get(id) ?? [])
   const ids = new Set([token, ...roles].flatMap(({ policies }) => policies))
   const policies = [...ids].flatMap(id => catalog.policies.get(id) ?? [])
   return {
     ...plain,
     ExpandedPolicies: policies.map(policy => policyJson(policy, catalog)),
-    ExpandedRoles: roles.map(role => roleJson(role, catalog)),
+    ExpandedRoles: roles.map(role => roleJson(role, catalog, consul)),
     AgentACLDefaultPolicy: call.defaultPolicy,
     AgentACLDownPolicy: call.downPolicy,
     ResolvedByAgent: settings().nodeName,

@@ -83,17 +83,17 @@ t.test('faults of identities, in the words of Consul', async () => {
   assert.equal(nodeIdentityError({ node: 'a_b-1', datacenter: 'dc1' }, 'token'), undefined)
 })
 
-t.test('identities stand once each, in order', async () => {
+t.test('identities are deduplicated and retain their order', async () => {
   const web = (...datacenters: readonly string[]) => ({ service: 'web', datacenters })
   assert.deepEqual(joinServiceIdentities([web('dc2'), { service: 'api', datacenters: [] }, web('dc1')]), [
+    { service: 'web', datacenters: ['dc2', 'dc1'] },
     { service: 'api', datacenters: [] },
-    { service: 'web', datacenters: ['dc1', 'dc2'] },
   ])
   assert.deepEqual(joinServiceIdentities([web('dc2'), web(), web('dc1')]), [web()])
   const node = (name: string) => ({ node: name, datacenter: 'dc1' })
-  assert.deepEqual(joinNodeIdentities([node('n9'), node('n8'), node('n9')]), [node('n8'), node('n9')])
+  assert.deepEqual(joinNodeIdentities([node('n9'), node('n8'), node('n9')]), [node('n9'), node('n8')])
   const use = (...datacenters: readonly string[]) => ({ template: 'builtin/service', name: 'a', datacenters })
-  assert.deepEqual(joinTemplatedPolicies([use('b'), use('a')]), [use('a', 'b')])
+  assert.deepEqual(joinTemplatedPolicies([use('b'), use('a')]), [use('b', 'a')])
 })
 
 t.test('every template gives rules that can be read', async () => {
