@@ -1,4 +1,6 @@
 import t from 'tap'
+import { deferred } from '../../src/lib/async/deferred.js'
+import { FakeClock } from '../support/fake-clock.js'
 import { MusterError } from '../../src/lib/errors.js'
 import { ask } from './support/ask.js'
 import { operatorIds as ids, OperatorTwin } from './support/operator-twin.js'
@@ -34,6 +36,24 @@ t.test('Raft: voters, removal, transfer of leadership', async t => {
   t.strictSame(operator.told, [`remove ${ids[1]}`, `lead ${ids[1]}`, 'lead anyone'])
   t.match(await get('/v1/operator/raft/configuration?stale&consistent'), { status: 400, body: /^Cannot specify/ })
   t.match(await get('/v1/operator/raft/configuration?dc=nowhere'), { status: 500, body: 'No path to datacenter' })
+})
+
+t.test('the Raft configuration of 1.21 does not depend on the health report', async t => {
+  const clock = new FakeClock()
+  const { get, membership } = await serve(t, { consulVersion: '1.21' }, { clock })
+  const operator = (membership.operator = new OperatorTwin())
+  const withoutIndexes = { Servers: [{ LastIndex: 0 }, { LastIndex: 0 }] }
+  operator.health = () => Promise.reject(new MusterError('STORE_NO_LEADER', 'No cluster leader'))
+  t.match((await get('/v1/operator/raft/configuration')).json(), withoutIndexes)
+  const requested = deferred()
+  operator.health = () => {
+    requested.resolve()
+    return new Promise(() => undefined)
+  }
+  const stale = get('/v1/operator/raft/configuration?stale')
+  await requested.promise
+  await clock.advance(1000)
+  t.match((await stale).json(), withoutIndexes)
 })
 
 t.test('autopilot: missing fields get defaults, and cas is checked', async t => {

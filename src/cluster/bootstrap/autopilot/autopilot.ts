@@ -75,7 +75,7 @@ export class Autopilot {
 
   /**
    * Returns the latest health results. A follower does not check periodically, so it checks on demand unless its
-   * results are recent.
+   * results are recent. Results from before a change of the Raft configuration or the leader are never returned.
    */
   async health(): Promise<{
     readonly healthy: boolean
@@ -87,6 +87,9 @@ export class Autopilot {
     if (this.#leading === undefined && age > intervals.silent) this.#examined.clear()
     if (this.#examined.size === 0 || (this.#leading === undefined && age >= intervals.examination))
       await this.#examine()
+    // A check in progress may have begun before the change.
+    if (this.#isOutdated()) await this.#examining
+    if (this.#isOutdated()) await this.#examine()
     const servers = [...this.#examined.values()].map(({ health }) => health)
     return {
       healthy: servers.length > 0 && servers.every(({ healthy }) => healthy),
@@ -105,6 +108,15 @@ export class Autopilot {
     if (this.#leading === undefined || now - this.#leading < 1.1 * time) return true
     const found = this.#examined.get(id)
     return found?.health.healthy === true && now - found.since >= time
+  }
+
+  #isOutdated(): boolean {
+    const present = this.#options.servers().filter(({ id }) => id !== '')
+    const differs = ({ id, leader, voter }: RaftServer): boolean => {
+      const health = this.#examined.get(id)?.health
+      return health?.leader !== leader || health.voter !== voter
+    }
+    return present.length !== this.#examined.size || present.some(differs)
   }
 
   #examine(): Promise<void> {

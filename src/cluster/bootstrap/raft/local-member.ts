@@ -114,6 +114,13 @@ export class LocalEtcdMember {
     return this.#polling
   }
 
+  /** Like {@link look}, but reads the members too, and does not settle for a poll that began earlier. */
+  async refresh(): Promise<void> {
+    await this.#polling
+    this.#polls = 0
+    await this.look()
+  }
+
   async #poll(): Promise<void> {
     const { admin, clock } = this.#options
     const before = {

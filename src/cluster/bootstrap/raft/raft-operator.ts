@@ -42,19 +42,19 @@ export class RaftOperator implements ClusterOperator {
     readonly index: number
     readonly servers: readonly RaftServer[]
   }> {
-    if (!stale) await this.#leader()
+    if (!stale) await this.#catchUp()
     const { member } = this.#options
     return { index: member.status?.raftIndex ?? 0, servers: member.raftServers() }
   }
 
   async removePeer(by: { readonly id: string } | { readonly address: string }): Promise<void> {
-    await this.#leader()
+    await this.#catchUp()
     const { member } = this.#options
-    await member.look()
     const peer = member.raftServers().find(server => ('id' in by ? server.id === by.id : server.address === by.address))
     const what = 'id' in by ? `id "${by.id}"` : `address "${by.address}"`
     if (peer === undefined) throw unknownPeer(what)
     await this.remove(peer.id)
+    await member.refresh()
   }
 
   /**
@@ -62,7 +62,7 @@ export class RaftOperator implements ClusterOperator {
    */
   async remove(id: string): Promise<boolean> {
     const { member, admin } = this.#options
-    await member.look()
+    await member.refresh()
     const target = member.members.find(({ name }) => name === id)
     if (target === undefined || id === '') return false
     const voters = member.members.filter(({ learner }) => !learner)
@@ -86,19 +86,20 @@ export class RaftOperator implements ClusterOperator {
   }
 
   async transferLeader(id: string | undefined): Promise<void> {
-    await this.#leader()
+    await this.#catchUp()
     const { member } = this.#options
     const before = member.leaderNode
     const target = this.#successor(id, before)
     if (target === before) return
     if (before === this.#options.self) await this.moveLeader(target)
     else await this.#callLeader(methods.moveLeader, { to: target })
-    await this.#until(() => member.leader.address !== '' && member.leaderNode !== before)
+    await this.#catchUp(() => member.leaderNode !== before)
   }
 
   /** Transfers leadership. Works only on the leader's etcd. */
   async moveLeader(to: string): Promise<void> {
     const { member, admin } = this.#options
+    await member.refresh()
     const target = member.members.find(({ name }) => name === to)
     if (target === undefined) throw unknownPeer(`id "${to}"`)
     await admin.moveLeader(target.id)
@@ -118,7 +119,7 @@ export class RaftOperator implements ClusterOperator {
     readonly failureTolerance: number
     readonly servers: readonly ServerHealth[]
   }> {
-    await this.#leader()
+    await this.#catchUp()
     const { autopilot, member } = this.#options
     if (member.leader.self) return autopilot.health()
     try {
@@ -135,8 +136,9 @@ export class RaftOperator implements ClusterOperator {
    * Returns the health that the leader serves to other servers.
    * @throws MusterError STORE_NO_LEADER if this server is not the leader
    */
-  ownHealth(): Promise<ClusterHealth> {
-    if (!this.#options.member.leader.self) return Promise.reject(noLeader())
+  async ownHealth(): Promise<ClusterHealth> {
+    await this.#catchUp()
+    if (!this.#options.member.leader.self) throw noLeader()
     return this.#options.autopilot.health()
   }
 
@@ -183,18 +185,21 @@ export class RaftOperator implements ClusterOperator {
     return rpc.call(lanAddress(leader), method, body, { timeout: 10_000 })
   }
 
-  /** Waits for a leader for up to the hold timeout. */
-  async #leader(): Promise<void> {
-    const { member } = this.#options
-    if (member.leader.address === '') await this.#until(() => member.leader.address !== '')
-  }
-
-  async #until(done: () => boolean): Promise<void> {
-    const { member, clock, holdTimeout } = this.#options
+  /**
+   * Updates the cached Raft state with every change that was committed before the call. Repeats that for up to the
+   * hold timeout, until there is a leader and `done` holds.
+   */
+  async #catchUp(done = (): boolean => true): Promise<void> {
+    const { admin, member, clock, holdTimeout } = this.#options
     const end = clock.monotonic() + holdTimeout
     for (;;) {
-      await member.look()
-      if (done()) return
+      // Once a linearizable read succeeds, the local etcd has applied those changes.
+      const isCurrent = await admin.members(true).then(
+        () => true,
+        () => false,
+      )
+      if (isCurrent) await member.refresh()
+      if (isCurrent && member.leader.address !== '' && done()) return
       if (clock.monotonic() >= end) throw noLeader()
       await new Promise<void>(resolve => {
         clock.after(50, resolve)

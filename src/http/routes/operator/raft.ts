@@ -1,4 +1,5 @@
 import type { ClusterOperator, Membership } from '../../../cluster/index.js'
+import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { MusterError } from '../../../lib/errors.js'
 import { empty, json, type ApiResponse } from '../../response/api-response.js'
 import type { Deps } from '../../deps.js'
@@ -13,6 +14,7 @@ export const operatorRaftRoutes = (deps: Deps): readonly Route[] => [
     accepts: 'forwarded',
     GET: {
       summary: 'Show the Raft configuration',
+      details: 'Reflects every completed change, on any server. With `stale`, it also works without a leader.',
       parameters: freshness,
       needs: { resource: 'operator', access: 'read' },
       shows: 'nothing secret',
@@ -57,12 +59,14 @@ export function operatorOf({ operator }: Membership): ClusterOperator {
 }
 
 async function configuration(
-  { membership, settings }: Deps,
+  { membership, settings, clock }: Deps,
   { query, header, consul }: ApiRequest,
 ): Promise<ApiResponse> {
   const { consistency } = readOptions(query, header('cache-control'), settings())
-  const { index, servers } = await operatorOf(membership).raft({ stale: consistency === 'stale' })
-  const indexes = consul.hasRaftIndexes ? await lastIndexes(membership) : undefined
+  const stale = consistency === 'stale'
+  const { index, servers } = await operatorOf(membership).raft({ stale })
+  const reading = consul.hasRaftIndexes ? lastIndexes(membership) : undefined
+  const indexes = await (stale && reading ? waitAtMost(clock, staleWaitMs, reading) : reading)
   return json({
     Servers: servers.map(({ id, node, address, leader, voter }) => ({
       ID: id,
@@ -71,16 +75,22 @@ async function configuration(
       Leader: leader,
       ProtocolVersion: raftProtocol,
       Voter: voter,
-      ...(indexes && { LastIndex: indexes.get(id) ?? 0 }),
+      ...(reading && { LastIndex: indexes?.get(id) ?? 0 }),
     })),
     Index: index,
   })
 }
 
-/** Returns each server's last Raft index by ID. Only the leader knows them, so there are none without one. */
+/** How long a stale read waits for the indexes. The leader may be gone without this server knowing yet. */
+const staleWaitMs = 1000
+
+/** Returns each server's last Raft index by ID. Only the leader knows them, so there are none unless it responds. */
 async function lastIndexes(membership: Membership): Promise<ReadonlyMap<string, number>> {
-  const { servers } = membership.leader() === '' ? { servers: [] } : await operatorOf(membership).health()
-  return new Map(servers.map(({ id, lastIndex }) => [id, lastIndex]))
+  if (membership.leader() === '') return new Map()
+  const health = await operatorOf(membership)
+    .health()
+    .catch(() => undefined)
+  return new Map(health?.servers.map(({ id, lastIndex }) => [id, lastIndex]))
 }
 
 /** The Raft protocol version of Consul servers since 1.0, which Consul clients print. */

@@ -1,0 +1,59 @@
+import t from 'tap'
+import { MemoryServers, type MemoryServer } from './memory-servers.js'
+
+// The clock stands still between a change and the reads, so no server has polled its etcd since.
+
+async function calmCluster(): Promise<readonly [MemoryServers, MemoryServer, MemoryServer, MemoryServer]> {
+  const world = new MemoryServers()
+  const servers = await world.cluster(3)
+  await world.clock.advance(20_000)
+  const leader = world.leader(servers)
+  const [follower, other] = servers.filter(server => server !== leader) as [MemoryServer, MemoryServer]
+  return [world, leader, follower, other]
+}
+
+/** The servers in the Raft configuration and in the health report, with a star for the leader. */
+async function listed(world: MemoryServers, { formation: { operator } }: MemoryServer): Promise<readonly string[]> {
+  const reports = await world.settle(Promise.all([operator.raft({}), operator.health()]))
+  return reports.map(({ servers }) =>
+    servers
+      .map(({ id, leader }) => `${id}${leader ? '*' : ''}`)
+      .sort()
+      .join(),
+  )
+}
+
+const expected = (leader: MemoryServer, ...others: readonly MemoryServer[]): readonly string[] =>
+  Array<string>(2).fill([`${leader.id}*`, ...others.map(({ id }) => id)].sort().join())
+
+void t.test('no server lists a peer after its removal', async t => {
+  const [world, leader, follower, gone] = await calmCluster()
+  await gone.kill()
+  await world.settle(leader.formation.operator.removePeer({ id: gone.id }))
+  t.equal(leader.formation.peers().length, 2)
+  for (const server of [follower, leader]) t.strictSame(await listed(world, server), expected(leader, follower))
+})
+
+void t.test('a peer that another server has just removed is unknown', async t => {
+  const [world, leader, follower, gone] = await calmCluster()
+  await gone.kill()
+  await world.settle(leader.formation.operator.removePeer({ id: gone.id }))
+  await t.rejects(world.settle(follower.formation.operator.transferLeader(gone.id)), { code: 'CLUSTER_UNKNOWN_PEER' })
+})
+
+void t.test('every server lists the new leader after a transfer, and can transfer again', async t => {
+  const [world, leader, next, other] = await calmCluster()
+  await world.settle(leader.formation.operator.transferLeader(next.id))
+  for (const server of [leader, other, next]) t.strictSame(await listed(world, server), expected(next, leader, other))
+  await world.settle(next.formation.operator.transferLeader(leader.id))
+  await world.settle(other.formation.operator.transferLeader(next.id))
+  t.strictSame(await listed(world, leader), expected(next, leader, other))
+})
+
+void t.test('without a quorum, only a stale read lists the servers', async t => {
+  const [world, leader, follower, other] = await calmCluster()
+  await Promise.all([follower.kill(), other.kill()])
+  const { operator } = leader.formation
+  await t.rejects(world.settle(operator.raft({})), { code: 'STORE_NO_LEADER', message: 'No cluster leader' })
+  t.equal((await operator.raft({ stale: true })).servers.length, 3)
+})
