@@ -41,6 +41,8 @@ export class Agent implements AgentApi {
   readonly #components: AgentComponents
   readonly #settingsListeners: ((settings: Settings) => void)[] = []
   readonly #reloadListeners: ((report: ReloadReport) => void)[] = []
+  readonly #closed = deferred()
+  readonly closed = this.#closed.promise
   readonly #leaveListeners: (() => void)[] = []
   #sources: Sources | undefined
   #isSettled = false
@@ -273,7 +275,7 @@ export class Agent implements AgentApi {
       this.#components.tagChecks.close(),
     ])
     this.#components.aliases.close()
-    await this.#deps.persistence.close()
+    await this.#deps.persistence.close().finally(this.#closed.resolve)
   }
 
   /** Waits for the write to disk and the sync together. */

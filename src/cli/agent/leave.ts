@@ -8,7 +8,7 @@ import type { Command } from '../command.js'
 
 const pollMs = 100
 const probeTimeoutMs = 1000
-/** Far more than the default of `performance.leave_drain_time`. */
+/** An agent of an earlier release responds before `performance.leave_drain_time`, whose default is far less. */
 const maxWaitMs = 30_000
 
 export const command: Command = {

@@ -12,6 +12,13 @@ void t.test('a second signal ends the drain time', async t => {
   t.equal(await agent.stop('SIGTERM'), 1)
 })
 
+void t.test('the response to a leave follows the drain time, and then the port is closed', async t => {
+  const agent = await startAgent(t, { conf: { 'agent.json': { performance: { leave_drain_time: '500ms' } } } })
+  t.equal((await agent.api('/v1/agent/leave', { method: 'PUT' })).status, 200)
+  await t.rejects(agent.api('/v1/status/leader'))
+  await until('it has exited', () => agent.child.exitCode === 0)
+})
+
 void t.test('signals that are no concern of an agent', async t => {
   const agent = await startAgent(t, { dev: true })
   agent.child.kill('SIGPIPE')

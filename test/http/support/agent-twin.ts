@@ -47,6 +47,7 @@ export class AgentTwin implements AgentApi {
     return this.next
   }
   readonly reloads = []
+  readonly closed = Promise.resolve()
   readonly history = new Map<string, readonly StatusChange[]>()
   readonly expansion = { expandsEnv: false, secrets: new SecretValues() }
   sources(): readonly never[] {

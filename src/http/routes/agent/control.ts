@@ -52,10 +52,12 @@ const membershipRoutes = (deps: Deps): readonly Route[] => [
     whileNotReady: true,
     PUT: {
       summary: 'Leave the cluster and stop',
+      details: 'Responds after `performance.leave_drain_time`, when the agent closes its ports and exits.',
       needs: agentWrite(deps),
       shows: 'nothing secret',
       answer: async () => {
         await deps.agent.leave()
+        await deps.agent.closed
         return empty()
       },
     },
