@@ -10,9 +10,6 @@ import t from 'tap'
 const sources: Readonly<Record<string, string>> = {
   'URL and headers': 'config/resolve/http defaultHeaderBytes',
   'URL and headers of a forwarded request': 'cluster/rpc/server maxHeaderBytes',
-  'Time to send the headers': 'http/server/listeners timingMs.headers',
-  'Time to send a request': 'http/server/listeners timingMs.request',
-  'Idle connection': 'http/server/listeners timingMs.idle',
   'Pipelined requests on a connection': 'http/server/pipeline-queue maxInFlight',
   'Request body, unless listed below': 'http/route defaultBodyLimit',
   'Body of a session': 'http/routes/session creationLimit',

@@ -100,6 +100,11 @@ export interface Settings {
     /** Lowercase host names that browsers may use. A leading dot matches all subdomains. */
     readonly allowedHosts: readonly string[]
     readonly maxHeaderBytes: number
+    /** For each of the timeouts, 0 means none. */
+    readonly readHeaderTimeout: Duration
+    readonly readTimeout: Duration
+    readonly writeTimeout: Duration
+    readonly idleTimeout: Duration
   }
   readonly limits: {
     readonly httpMaxConnsPerClient: number

@@ -68,6 +68,17 @@ t.test('nothing written: a lone server on the loopback address, with every defau
   t.end()
 })
 
+t.test('the HTTP timeouts, and a warning for one that cuts off blocking queries', t => {
+  const defaults = { readHeaderTimeout: 10_000, readTimeout: 60_000, writeTimeout: 0, idleTimeout: 120_000 }
+  t.match(settingsOf({}).http, defaults)
+  const http_config = { read_header_timeout: '1s', read_timeout: '2s', write_timeout: '30s', idle_timeout: '4s' }
+  const { settings, messages } = attempt({ http_config }, [])
+  t.match(settings?.http, { readHeaderTimeout: 1000, readTimeout: 2000, writeTimeout: 30_000, idleTimeout: 4000 })
+  t.strictSame(messages, ['a "write_timeout" of 30s cuts off blocking queries that wait longer'])
+  t.strictSame(attempt({ http_config, max_query_time: '20s' }, []).messages, [])
+  t.end()
+})
+
 t.test('frozen all the way down', t => {
   const settings = settingsOf({ node_meta: { a: '1' } })
   const visit = (value: unknown): void => {

@@ -1,3 +1,4 @@
+import { formatDuration, milliseconds, parseDuration, type Duration } from '../../lib/time/duration.js'
 import { quote } from '../read/key-diagnostic.js'
 import { isSingleServer, type Settings } from '../settings.js'
 import { networks } from './cidr.js'
@@ -30,7 +31,27 @@ export function resolveHttp(reader: SettingsReader): Settings['http'] {
     responseHeaders: reader.map('http_config.response_headers'),
     allowedHosts: resolveHosts(reader),
     maxHeaderBytes: reader.number('http_config.max_header_bytes') || defaultHeaderBytes,
+    readHeaderTimeout: reader.duration('http_config.read_header_timeout'),
+    readTimeout: reader.duration('http_config.read_timeout'),
+    writeTimeout: resolveWriteTimeout(reader),
+    idleTimeout: reader.duration('http_config.idle_timeout'),
   }
+}
+
+function resolveWriteTimeout(reader: SettingsReader): Duration {
+  const key = 'http_config.write_timeout'
+  const timeout = reader.duration(key)
+  // A blocking query waits up to a sixteenth longer than it asks for.
+  const longestQuery = ((parseDuration(reader.text('max_query_time')) ?? 0) * 17) / 16
+  if (timeout > 0 && timeout <= longestQuery) {
+    reader.report(key, {
+      severity: 'warning',
+      code: 'bad-value',
+      message: `a "write_timeout" of ${formatDuration(timeout)} cuts off blocking queries that wait longer`,
+      hint: `raise it above ${formatDuration(milliseconds(longestQuery))}, or lower max_query_time`,
+    })
+  }
+  return timeout
 }
 
 /** Requires bare host names, since users may mistakenly add a scheme or port. */

@@ -11,6 +11,7 @@ import { TlsAcceptor, type CertificateReloader } from '../../lib/tls/index.js'
 import { currentResponse } from './pipeline-queue.js'
 import { allowHalfOpenClients } from './half-open.js'
 import { headersTooLarge, isRejected, rawResponse, rejectConnection } from '../../lib/http/reject-connection.js'
+import { timeoutOptions, withWriteTimeout } from './timeouts.js'
 import { clearSocketFile, ownSocketFile } from './unix-socket.js'
 
 /** For a Unix socket, `host` is the path and `port` is 0. */
@@ -40,9 +41,6 @@ export interface Listener {
   /** The TLS acceptor in front of an HTTPS server. */
   readonly acceptor: TlsAcceptor | undefined
 }
-
-/** Timeouts for the headers and the whole request, and how often they are checked, in milliseconds. */
-const timingMs = { headers: 10_000, request: 60_000, idle: 120_000, check: 2_000 }
 
 type Scheme = 'http' | 'https'
 
@@ -77,20 +75,13 @@ export async function openListeners(
 }
 
 /** Creates an API server with the common limits. Does not start listening. */
-function createApiServer({ http: { maxHeaderBytes } }: Settings, response: RequestListener): Server {
+function createApiServer({ http: config }: Settings, response: RequestListener): Server {
   const server = http.createServer(
-    {
-      headersTimeout: timingMs.headers,
-      requestTimeout: timingMs.request,
-      keepAliveTimeout: timingMs.idle,
-      connectionsCheckingInterval: timingMs.check,
-      maxHeaderSize: maxHeaderBytes,
-      noDelay: true,
-    },
-    response,
+    { ...timeoutOptions(config), maxHeaderSize: config.maxHeaderBytes, noDelay: true },
+    withWriteTimeout(response, config),
   )
   server.on('clientError', (error, socket) => {
-    rejectMalformed(error, socket, maxHeaderBytes)
+    rejectMalformed(error, socket, server, config.maxHeaderBytes)
   })
   allowHalfOpenClients(server)
   return server
@@ -176,19 +167,20 @@ function remedy(error: unknown, scheme: Scheme, address: string, path: string | 
 }
 
 /** Responds to bytes that Node.js cannot parse, or closes the connection if a response has already started. */
-function rejectMalformed(error: NodeJS.ErrnoException, socket: Duplex, maxHeaderBytes: number): void {
+function rejectMalformed(error: NodeJS.ErrnoException, socket: Duplex, server: Server, maxHeaderBytes: number): void {
   if (isRejected(socket)) return
   if (error.code === 'ECONNRESET' || !socket.writable || currentResponse(socket)?.headersSent === true) socket.destroy()
   else if (error.code === 'HPE_HEADER_OVERFLOW')
     rejectConnection(socket, headersTooLarge(maxHeaderBytes, 'http_config.max_header_bytes'))
-  else if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT') rejectConnection(socket, timedOut)
+  else if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT') rejectConnection(socket, timedOut(server))
   else rejectConnection(socket, rawResponse('400 Bad Request', ''))
 }
 
-const timedOut = rawResponse(
-  '408 Request Timeout',
-  `Request too slow, max time: ${timingMs.headers / 1000}s for the headers, ${timingMs.request / 1000}s in all.`,
-)
+const timedOut = ({ headersTimeout, requestTimeout }: Server) =>
+  rawResponse(
+    '408 Request Timeout',
+    `Request too slow, max time: ${headersTimeout / 1000}s for the headers, ${requestTimeout / 1000}s in all.`,
+  )
 
 /** Matches Go's response, which Go clients recognize. */
 const plaintextResponse = 'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n'

@@ -77,7 +77,17 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
     soa: { refresh: 3600, retry: 600, expire: 86400, minTtl: undefined },
   },
   recursors: [],
-  http: { blockEndpoints: [], allowWriteHttpFrom: [], responseHeaders: {}, allowedHosts: [], maxHeaderBytes: 65536 },
+  http: {
+    blockEndpoints: [],
+    allowWriteHttpFrom: [],
+    responseHeaders: {},
+    allowedHosts: [],
+    maxHeaderBytes: 65536,
+    readHeaderTimeout: seconds(10),
+    readTimeout: seconds(60),
+    writeTimeout: seconds(0),
+    idleTimeout: seconds(120),
+  },
   limits: {
     httpMaxConnsPerClient: 200,
     kvMaxValueSize: 524288,
