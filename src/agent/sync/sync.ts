@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../lib/async/clock.js'
 import { deferred, type Deferred } from '../../lib/async/deferred.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
-import { MusterError, errorMessage } from '../../lib/errors.js'
+import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { serfHealthCheckId } from '../../catalog/model/health.js'
 import { DeduplicatingLog, type Counter, type Logger, type Metrics } from '../../lib/telemetry/index.js'
 import type { SyncDenial } from '../api.js'
@@ -222,7 +222,8 @@ export class Sync {
       this.#changesWanted = false
       if (this.#state === 'full') this.#fullWanted = false
       this.#lag.begin()
-      const attempt = this.#attempt(this.#state === 'full')
+      // Until a full sync has succeeded, the catalog may lack the service of a changed check, or the reverse.
+      const attempt = this.#attempt(this.#state === 'full' || !this.#syncedFully)
       this.#inFlight = attempt.then(() => undefined)
       const outcome = await attempt
       this.#lag.end(outcome)
@@ -242,11 +243,7 @@ export class Sync {
     this.#services = new Set()
     this.#checks = new Set()
     try {
-      if (full) await this.#compareAll(services, checks)
-      else {
-        const changes = this.#changes(services, checks)
-        if (!isEmpty(changes)) this.#denials.settle(changes, await this.#write(changes, false))
-      }
+      if (full || !(await this.#sendChanges(services, checks))) await this.#compareAll(services, checks)
       this.#repeats.over()
       return 'succeeded'
     } catch (error) {
@@ -260,6 +257,18 @@ export class Sync {
         { full, error: errorMessage(error) },
       )
       return 'failed'
+    }
+  }
+
+  /** Returns false if the catalog has lost the service of a changed check. */
+  async #sendChanges(services: ReadonlySet<string>, checks: ReadonlySet<string>): Promise<boolean> {
+    const changes = this.#changes(services, checks)
+    try {
+      if (!isEmpty(changes)) this.#denials.settle(changes, await this.#write(changes, false))
+      return true
+    } catch (error) {
+      if (errorCode(error) === 'CATALOG_MISSING_SERVICE') return false
+      throw error
     }
   }
 

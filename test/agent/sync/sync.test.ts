@@ -297,6 +297,34 @@ t.test('what could not be pushed is tried with the next change, and by a compari
   t.strictSame(log.messages('warn'), [], 'own changes that came late are no corrections')
 })
 
+t.test('a change before the first full sync does not send a check or a service on its own', async t => {
+  const { clock, local, sync, fault, written, log } = await syncing(t, { remote: true })
+  local.putService(service('web'), api, { replaceChecks: 'none' })
+  local.putCheck(check('up', { serviceId: 'web' }), api)
+  fault.on = true
+  const ready = sync.start()
+  await clock.advance(0)
+  fault.on = false
+  local.setStatus('up', 'passing', '')
+  await sync.pushed()
+  t.strictSame(written(), ['web up'])
+  t.notMatch(JSON.stringify(log.lines), 'Missing service registration')
+  await clock.advance(10_000)
+  await ready
+})
+
+t.test('a check whose service is gone from the catalog brings it back, without an error', async t => {
+  const { catalog, local, sync, log } = await syncing(t, { remote: true })
+  local.putService(service('web'), api, { replaceChecks: 'none' })
+  local.putCheck(check('up', { serviceId: 'web' }), api)
+  await sync.start()
+  await catalog.execute(deregister({ node: 'n1', serviceId: 'web' }))
+  local.setStatus('up', 'passing', '')
+  await sync.pushed()
+  t.equal(catalog.checks.get('n1', 'up')?.status, 'passing')
+  t.strictSame(log.messages('error'), [])
+})
+
 t.test('once a change has waited for a second, nobody waits for the sync', async t => {
   const { clock, local, sync, fault } = await syncing(t)
   await sync.start()
