@@ -4,12 +4,19 @@ import { datacenterOf, readName, type NamedQuestion, type ServiceName } from './
 import { instancesNamed } from './records/service-records.js'
 import { recordType } from './wire/protocol.js'
 
+/**
+ * The reverse name of a network. It counts as a parent whether or not a node is in that network: a client agent cannot
+ * know that, and the answer reveals nothing.
+ */
+const reverseParent = /^(?:(?:(?:25[0-5]|2[0-4]\d|[01]?\d?\d)\.){0,3}in-addr\.|(?:[0-9a-f]\.){0,31}ip6\.)?arpa$/i
+
 /** Whether a name that has no records of its own has names below it. */
 export function isEmptyNonTerminal(context: LookupContext, ask: ZoneQuestion, named: NamedQuestion): boolean {
   if (named.kind === 'node') return context.hasNodeBelow(named.datacenter, named.node)
   if (named.kind === 'service') return hasServiceBelow(context, named)
   // `_tcp.query` is the parent of RFC 2782 names.
   if (named.kind === 'query') return /^_[^.]+$/.test(named.query) && context.isLocal(named.datacenter)
+  if (named.kind === 'reverse') return reverseParent.test(ask.name)
   if (named.kind !== 'unknown') return false
   const labels = ask.name.toLowerCase().split('.')
   // `_web._tcp.consul` has only SRV records.

@@ -67,10 +67,11 @@ function answer(gathering: LookupContext, ask: ZoneQuestion, named: NamedQuestio
       return answerNode(gathering, ask, named)
     case 'address':
       return answerAddress(gathering, ask, named)
-    case 'query':
-      return isForeign(gathering, named.datacenter)
-        ? noSuchName(gathering, ask)
-        : answerQuery(gathering, ask, resolveQuery(gathering, named.query))
+    case 'query': {
+      if (isForeign(gathering, named.datacenter)) return noSuchName(gathering, ask)
+      const outcome = resolveQuery(gathering, named.query)
+      return outcome?.isParent === true ? noData(gathering, ask) : answerQuery(gathering, ask, outcome)
+    }
     case 'apex':
       return answerApex(gathering, ask)
     case 'transfer':
@@ -93,7 +94,7 @@ const unknownAddress = (gathering: LookupContext, ask: ZoneQuestion): Resolution
 function resolveQuery(gathering: LookupContext, name: string): ResolvedQuery | undefined {
   const literal = gathering.query(name)
   const [, bare] = /^_(.+)\._[^.]+$/.exec(name) ?? []
-  return bare === undefined || (literal?.instances.length ?? 0) > 0 ? literal : gathering.query(bare)
+  return bare === undefined || (literal?.instances.length ?? 0) > 0 ? literal : (gathering.query(bare) ?? literal)
 }
 
 /** Only local prepared queries are served; they fail over to other datacenters themselves. */

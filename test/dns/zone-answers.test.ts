@@ -75,6 +75,11 @@ void t.test('names for addresses', async t => {
   t.match(await dns.ask({ name: reverse('10.0.0.2'), type: 'PTR' }), { rcode: 'SERVFAIL', ra: true, aa: false })
   const current = await startDns(t, { settings: { consulVersion: '1.21' } })
   t.match(await current.ask({ name: reverse('10.0.0.2'), type: 'PTR' }), { rcode: 'NXDOMAIN', authorities: [/ SOA /] })
+  const rcodeOf = async (name: string) => (await current.ask({ name, type: 'PTR' })).rcode
+  for (const parent of ['', 'in-addr.', '10.in-addr.', '0.0.10.IN-ADDR.', 'ip6.', '8.b.d.0.1.0.0.2.ip6.'])
+    t.equal(await rcodeOf(`${parent}arpa`), 'NOERROR', parent)
+  for (const other of ['home', '256.in-addr', 'x.10.in-addr', '1.2.0.0.10.in-addr', '10.ip6', `${'0.'.repeat(32)}ip6`])
+    t.equal(await rcodeOf(`${other}.arpa`), 'NXDOMAIN', other)
   await dns.register({ node: 'late', address: '10.0.0.2' })
   t.match(await dns.ask({ name: reverse('10.0.0.2'), type: 'PTR' }), { rcode: 'NOERROR', aa: true, answers: [/late/] })
 })

@@ -2,6 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { parseDuration, type Duration } from '../../lib/time/duration.js'
 import type { Instance } from '../types.js'
 import { runQuery, type QueryOutcome, type QueryRunner } from './execute.js'
+import { isTemplate, type PreparedQuery } from './types.js'
 
 /**
  * The client of a DNS query. Prepared queries with `Near: "_ip"` sort by its address. `subnet` is from the EDNS client
@@ -21,6 +22,18 @@ export interface ResolvedQuery {
   readonly ttl: Duration | undefined
   readonly ordered?: boolean
   readonly datacenter?: string
+  /** Set if there are no instances, but the name is the parent of a query's dotted name. */
+  readonly isParent?: boolean
+}
+
+/** Whether a query below the name, also in the form `_NAME._PROTOCOL`, may have results for the caller. */
+function isParent({ catalog, sees }: QueryRunner, name: string): boolean {
+  const mayHaveResults = (query: PreparedQuery): boolean => {
+    const { service, failover } = query.service
+    if (isTemplate(query) || failover.nearestN > 0 || (failover.datacenters?.length ?? 0) > 0) return true
+    return catalog.health.instances(service).some(instance => sees?.(query, instance) !== false)
+  }
+  return [name, name.replace(/\._[^.]+$/, '')].some(domain => catalog.queries.below(domain).some(mayHaveResults))
 }
 
 /** Resolves prepared queries for DNS. `nodeName` is the value of `_agent`. */
@@ -42,7 +55,11 @@ export function preparedQueries(runner: QueryRunner & { readonly nodeName: strin
       }
       try {
         const outcome = runQuery(runner, nameOrId, run)
-        return outcome instanceof Promise ? outcome.then(named) : outcome && named(outcome)
+        const result = (found: QueryOutcome | undefined): ResolvedQuery | undefined =>
+          (found?.instances.length ?? 0) === 0 && isParent(runner, nameOrId)
+            ? { instances: [], ttl: undefined, isParent: true }
+            : found && named(found)
+        return outcome instanceof Promise ? outcome.then(result) : result(outcome)
       } catch (error) {
         // DNS treats a template's ID as an unknown name.
         if (error instanceof MusterError && error.code === 'QUERY_IS_TEMPLATE') return undefined

@@ -5,6 +5,7 @@ import { decodeNode } from '../entry-codec.js'
 import { nodeKey } from '../keys.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { compareText } from '../../lib/text/text-order.js'
+import { parentDomains } from '../parent-domains.js'
 import type { Topic, Topics, Touched } from '../topics.js'
 import type { Node } from '../types.js'
 import { RowStore } from './row-store.js'
@@ -117,14 +118,14 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     this.#ids = undefined
     this.#byId.remove(value.id.toLowerCase(), key)
     for (const address of addressesOf(value)) this.#byAddress.remove(address, key)
-    for (const domain of domainsOf(value)) this.#byDomain.remove(domain, key)
+    for (const domain of parentDomains(value.node)) this.#byDomain.remove(domain, key)
   }
 
   #index(row: Row<Node>): void {
     this.#ids = undefined
     if (row.value.id !== '') this.#byId.put(row.value.id.toLowerCase(), row)
     for (const address of addressesOf(row.value)) this.#byAddress.put(address, row)
-    for (const domain of domainsOf(row.value)) this.#byDomain.put(domain, row)
+    for (const domain of parentDomains(row.value.node)) this.#byDomain.put(domain, row)
   }
 
   #touch(before: Node | undefined, after: Node | undefined, touched: Touched): void {
@@ -150,10 +151,6 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     }
   }
 }
-
-/** `example.com` and `com` for `web1.example.com`; none for a name too long for DNS. */
-const domainsOf = ({ node }: Node): readonly string[] =>
-  node.length > 253 ? [] : [...node.matchAll(/\./g)].map(({ index }) => node.slice(index + 1).toLowerCase())
 
 const addressesOf = (node: Node): ReadonlySet<string> =>
   new Set(

@@ -1,6 +1,7 @@
 import type { Change } from '../../store/index.js'
 import { Index } from '../bucket.js'
 import { queryKey } from '../keys.js'
+import { parentDomains } from '../parent-domains.js'
 import { decodeQuery } from '../queries/query-codec.js'
 import { isTemplate, type PreparedQuery } from '../queries/types.js'
 import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
@@ -15,6 +16,8 @@ export interface QueryReads {
   named(name: string): PreparedQuery | undefined
   /** Returns the template whose name is the longest prefix of `name`. The unnamed template matches everything. */
   templateFor(name: string): PreparedQuery | undefined
+  /** Returns the queries whose name ends in a dot and this domain. */
+  below(domain: string): readonly PreparedQuery[]
   /** Returns the queries bound to a session. */
   ofSession(session: string): readonly PreparedQuery[]
   readonly topics: {
@@ -35,6 +38,7 @@ export class QueryTable implements Table<QueryReads>, QueryReads {
   readonly #byIdTopics: TopicFamily
   readonly #rows = new RowStore<PreparedQuery>(decodeQuery, query => query.id)
   readonly #byName = new Index<PreparedQuery>()
+  readonly #byDomain = new Index<PreparedQuery>()
   readonly #bySession = new Index<PreparedQuery>()
   readonly #templates = new Index<PreparedQuery>()
   /** The distinct lengths of template prefixes, longest first. Only these need to be looked up. */
@@ -54,6 +58,9 @@ export class QueryTable implements Table<QueryReads>, QueryReads {
   }
   named(name: string): PreparedQuery | undefined {
     return this.#byName.values(name.toLowerCase())[0]
+  }
+  below(domain: string): readonly PreparedQuery[] {
+    return this.#byDomain.values(domain.toLowerCase())
   }
   ofSession(session: string): readonly PreparedQuery[] {
     return this.#bySession.values(session.toLowerCase())
@@ -77,12 +84,14 @@ export class QueryTable implements Table<QueryReads>, QueryReads {
       if (before !== undefined) {
         const { key, value } = before
         this.#byName.remove(value.name.toLowerCase(), key)
+        for (const domain of parentDomains(value.name)) this.#byDomain.remove(domain, key)
         this.#bySession.remove(value.session.toLowerCase(), key)
         this.#templates.remove(value.name.toLowerCase(), key)
       }
       if (after !== undefined) {
         const { value } = after
         if (value.name !== '') this.#byName.put(value.name.toLowerCase(), after)
+        for (const domain of parentDomains(value.name)) this.#byDomain.put(domain, after)
         if (value.session !== '') this.#bySession.put(value.session.toLowerCase(), after)
         if (isTemplate(value)) this.#templates.put(value.name.toLowerCase(), after)
       }

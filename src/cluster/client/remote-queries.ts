@@ -29,7 +29,7 @@ const queryAccess: RpcRequirements = {
  * with results filtered for the caller.
  */
 export function registerQueryHandler(
-  server: RpcServer,
+  server: Pick<RpcServer, 'handle'>,
   queriesOf: (nodeName: string, caller: Caller) => LocalQueries,
 ): void {
   server.handle(method, queryAccess, async (body, { who }) => {
@@ -43,7 +43,8 @@ export function registerQueryHandler(
       ? { found: false }
       : {
           found: true,
-          ordered: found.ordered,
+          ordered: found.ordered === true,
+          ...(found.isParent === true && { isParent: true }),
           ...(found.ttl !== undefined && { ttl: found.ttl }),
           ...(found.datacenter !== undefined && { datacenter: found.datacenter }),
           instances: found.instances.slice(0, maxInstances),
@@ -121,6 +122,7 @@ async function fetchResult(
     ordered: response.flag('ordered'),
     ttl: response.has('ttl') ? (response.number('ttl') as Duration) : undefined,
     ...(datacenter !== undefined && { datacenter }),
+    ...(response.has('isParent') && { isParent: response.flag('isParent') }),
   }
 }
 

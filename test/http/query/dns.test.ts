@@ -44,6 +44,10 @@ void t.test('prepared queries by DNS, on the server that agents run', async t =>
     queryData({ id: queryId(5), name: 'near', service: { near: '_ip' } }),
     queryData({ id: queryId(6), name: 'mine', service: { near: '_agent' } }),
     queryData({ id: queryId(7), name: 'nobody', service: { service: 'absent' } }),
+    queryData({ id: queryId(18), name: 'db.EU.prod' }),
+    queryData({ id: queryId(19), name: 'db.idle', service: { service: 'absent' } }),
+    queryData({ id: queryId(20), name: 'db.all' }),
+    queryData({ id: queryId(21), name: 'db.tpl-v8' }),
   ]
   for (const query of queries) await catalog.execute(createQuery(query))
   const log = new RecordingLog()
@@ -77,8 +81,11 @@ void t.test('prepared queries by DNS, on the server that agents run', async t =>
     'all.query.consul 7 SRV 1 1 80 a.node.dc1.consul',
     'all.query.consul 7 SRV 1 1 81 b.node.dc1.consul',
   ])
-  for (const name of ['nobody', 'absent', 'tpl-v9', queryId(4), 'all.query.dc2'].map(label =>
-    label.includes('.') ? `${label}.consul` : `${label}.query.consul`,
+  // A parent may also be a query or match a template without results.
+  for (const parent of ['name', 'prod', 'eu.prod', 'eu.prod._tcp', 'tpl-v8'])
+    t.match(await ask(port, { name: `${parent}.query.consul` }), { rcode: 'NOERROR', answers: EmptyArray }, parent)
+  for (const name of ['nobody', 'absent', 'eu', 'idle', 'prod.query.dc2', 'tpl-v9', queryId(4), 'all.query.dc2'].map(
+    label => (label.includes('.') ? `${label}.consul` : `${label}.query.consul`),
   )) {
     t.match(await ask(port, { name }), { rcode: 'NXDOMAIN', answers: EmptyArray }, name)
   }
