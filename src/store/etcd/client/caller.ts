@@ -30,7 +30,7 @@ export interface EtcdStoreEvent {
 export interface RetryOptions {
   readonly hold?: number
   readonly refuse?: (fault: unknown) => MusterError
-  /** Timeout per attempt. */
+  /** Timeout per attempt, for a large response. An attempt that starts within `hold` gets all of it. */
   readonly timeoutMs?: number
   /** If false, a member without a leader may respond too. */
   readonly needsLeader?: boolean
@@ -60,7 +60,7 @@ export class Caller {
   async ask<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
-    { hold = this.hold, refuse = refused, timeoutMs = attemptTimeoutMs, needsLeader = true }: RetryOptions = {},
+    { hold = this.hold, refuse = refused, timeoutMs, needsLeader = true }: RetryOptions = {},
   ): Promise<Response> {
     const end = this.clock.monotonic() + hold
     for (const pauses = new AttemptBackoff(); ;) {
@@ -68,7 +68,7 @@ export class Caller {
       const endpoint = this.channel.endpoint
       try {
         return await this.channel.call(method, request, {
-          timeout: Math.max(1, Math.min(timeoutMs, end - this.clock.monotonic())),
+          timeout: timeoutMs ?? Math.max(1, Math.min(attemptTimeoutMs, end - this.clock.monotonic())),
           needsLeader,
         })
       } catch (fault) {

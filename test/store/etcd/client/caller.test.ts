@@ -1,0 +1,20 @@
+import t from 'tap'
+import { Caller } from '../../../../src/store/etcd/client/caller.js'
+import { FakeClock } from '../../../support/fake-clock.js'
+import { channelTo, echo, node, respond } from './wire/peers.js'
+
+void t.test('a call with a timeout of its own may take longer than the wait for a leader', async t => {
+  const endpoint = await node(t, {}, stream => {
+    setTimeout(() => {
+      if (!stream.closed) respond(stream, Buffer.from([0, 0, 0, 0, 1, 7]))
+    }, 50)
+  })
+  const caller = new Caller({
+    channel: channelTo(t, endpoint),
+    clock: new FakeClock(),
+    hold: 1,
+    report: () => undefined,
+  })
+  t.strictSame(await caller.ask(echo, Buffer.alloc(0), { timeoutMs: 30_000 }), Buffer.from([7]))
+  await t.rejects(caller.ask(echo, Buffer.alloc(0)), { code: 'STORE_NO_LEADER' })
+})
