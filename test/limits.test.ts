@@ -42,6 +42,7 @@ const sources: Readonly<Record<string, string>> = {
   'Region or zone': 'catalog/model/locality maxBytes',
   "Entries in each part of a check's `expect`": 'checks/kinds/http/expect-schema maxEntries',
   'Body that `expect` compares': 'checks/kinds/http/compare-response maxBodyBytes',
+  'Addresses of a name that a check or another client tries at once': 'lib/net/dial maxAttempts',
   'Entries in `tags_from_checks`': 'config/complete/tag-checks maxTagChecks',
   'Source of a template': 'lib/go-template/template maxSourceBytes',
   'Nesting of blocks and parentheses': 'lib/go-template/pipeline-parser maxNesting',

@@ -1,16 +1,16 @@
-import { isIP } from 'node:net'
+import type { DialTarget, DialTls } from '../lib/net/dial.js'
 import type { HostPort } from '../lib/net/host-port.js'
 import { lookUp } from '../lib/net/host-resolver.js'
+import type { Tls } from './schema/kind.js'
+import type { CheckTls } from './types.js'
 
-/** Returns connect options that try both IPv4 and IPv6 addresses of a name. `timeout` is the total in milliseconds. */
-export const dialTarget = ({ host, port }: HostPort, timeout: number) => ({
-  host,
-  port,
-  lookup: lookUp,
-  autoSelectFamily: true,
-  autoSelectFamilyAttemptTimeout: Math.max(250, Math.floor(timeout / 3)),
+/** Checks resolve names outside the thread pool, so that one silent name server does not fail the others. */
+export const dialTarget = ({ host, port }: HostPort, tls?: DialTls): DialTarget => ({ host, port, tls, lookup: lookUp })
+
+/** Combines the TLS options of a check with those of the agent. */
+export const checkTls = (options: Tls, { context, serverName }: CheckTls, protocol?: 'h2'): DialTls => ({
+  secureContext: context(),
+  serverName: options.tlsServerName || serverName(),
+  rejectUnauthorized: !options.tlsSkipVerify,
+  ...(protocol !== undefined && { ALPNProtocols: [protocol] }),
 })
-
-/** Returns the TLS server name: the configured one, or else the host unless it is an IP address. */
-export const expectedName = (given: string, host: string): string =>
-  given !== '' ? given : isIP(host) === 0 ? host : ''

@@ -1,3 +1,4 @@
+import { portOf } from '../lib/http/http-url.js'
 import { hostPort } from '../lib/net/host-port.js'
 import type { AgentInfo } from './types.js'
 
@@ -8,10 +9,10 @@ export const lanAddress = ({ address, ports }: AgentInfo): string => hostPort(ad
 export const raftAddress = ({ address, ports }: AgentInfo): string => hostPort(address, ports.raft)
 
 /** Returns the `ip:port` of a peer URL, or '' if the URL is invalid. */
-export function peerAddress(url: string): string {
+export function peerAddress(text: string): string {
   try {
-    const { hostname, port, protocol } = new URL(url)
-    return `${hostname}:${port === '' ? (protocol === 'https:' ? '443' : '80') : port}`
+    const url = new URL(text)
+    return `${url.hostname}:${portOf({ url })}`
   } catch {
     return ''
   }

@@ -1,8 +1,8 @@
 import { createSocket } from 'node:dgram'
-import { connect } from 'node:net'
 import { End } from '../lib/async/end-signal.js'
 import { errorMessage } from '../lib/errors.js'
 import { withDeadline } from '../lib/async/with-deadline.js'
+import { dial } from '../lib/net/dial.js'
 
 export interface Upstream {
   readonly text: string
@@ -56,27 +56,26 @@ const queryUdp: SendQuery = (upstream, request, isReply, done) => {
   }
 }
 
-const queryTcp: SendQuery = (upstream, request, isReply, done) => {
-  const socket = connect({ host: upstream.host, port: upstream.port })
-  let received: Buffer = Buffer.alloc(0)
-  socket.on('error', done)
-  socket.on('close', () => {
-    done(new Error('closed the connection'))
-  })
-  socket.on('connect', () => {
+const queryTcp: SendQuery = ({ host, port }, request, isReply, done) =>
+  dial({ host, port }, socket => {
+    if (socket instanceof Error) {
+      done(socket)
+      return
+    }
+    let received: Buffer = Buffer.alloc(0)
+    socket.on('error', done)
+    socket.on('close', () => {
+      done(new Error('closed the connection'))
+    })
+    socket.on('data', data => {
+      received = Buffer.concat([received, data])
+      while (received.length >= 2 && received.length >= 2 + received.readUInt16BE(0)) {
+        const reply = received.subarray(2, 2 + received.readUInt16BE(0))
+        received = received.subarray(2 + reply.length)
+        if (isReply(reply)) done(reply)
+      }
+    })
     const length = Buffer.alloc(2)
     length.writeUInt16BE(request.length)
     socket.write(Buffer.concat([length, request]))
   })
-  socket.on('data', data => {
-    received = Buffer.concat([received, data])
-    while (received.length >= 2 && received.length >= 2 + received.readUInt16BE(0)) {
-      const reply = received.subarray(2, 2 + received.readUInt16BE(0))
-      received = received.subarray(2 + reply.length)
-      if (isReply(reply)) done(reply)
-    }
-  })
-  return () => {
-    socket.destroy()
-  }
-}

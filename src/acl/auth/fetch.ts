@@ -1,6 +1,6 @@
 import { STATUS_CODES } from 'node:http'
 import { seconds } from '../../lib/time/duration.js'
-import { errorCode, errorMessage } from '../../lib/errors.js'
+import { errorMessage } from '../../lib/errors.js'
 import { limitedSignal } from '../../lib/async/limited-signal.js'
 import { trustAnchors } from '../../lib/text/pem-certificates.js'
 import { providerError } from './errors.js'
@@ -36,8 +36,8 @@ const maxReplyBytes = 1024 * 1024
 
 /** Uses a new connection for each request, since logins are rare and certificates may have changed. */
 export const ask: ProviderFetch = async ({ url, caCert, body, bearer }, closing) => {
-  const { Agent, request } = await import('../../lib/http/http-client.js')
-  const agent = new Agent({ connect: caCert === '' ? {} : { ca: trustAnchors(caCert) } })
+  const { Agent, connector, request } = await import('../../lib/http/http-client.js')
+  const agent = new Agent({ connect: connector(caCert === '' ? {} : { ca: trustAnchors(caCert) }) })
   const limit = limitedSignal(closing, timeout)
   try {
     const response = await request(url, {
@@ -56,7 +56,7 @@ export const ask: ProviderFetch = async ({ url, caCert, body, bearer }, closing)
     return { status, statusLine, text: await readText(response.body) }
   } catch (error) {
     if (limit.signal.aborted && !closing.aborted) throw providerError(`no answer within ${timeout / 1000} s`, error)
-    throw providerError(reasonOf(error), error)
+    throw providerError(errorMessage(error), error)
   } finally {
     limit.release()
     await agent.destroy()
@@ -72,10 +72,4 @@ async function readText(body: AsyncIterable<Buffer>): Promise<string> {
     chunks.push(chunk)
   }
   return Buffer.concat(chunks).toString('utf8')
-}
-
-/** Node's connection errors may have a code but no message. */
-function reasonOf(error: unknown): string {
-  const message = errorMessage(error)
-  return message === '' ? (errorCode(error) ?? 'the connection failed') : message
 }

@@ -1,6 +1,8 @@
-import http from 'node:http'
+import type http from 'node:http'
 import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
+import { dialRequest, KeepAliveAgent } from '../../lib/http/dial-request.js'
+import type { DialTls } from '../../lib/net/dial.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
 import { clientSettings, type ClientSettings } from './client-settings.js'
 import type { Io } from '../output/io.js'
@@ -16,11 +18,14 @@ export interface AgentResponse {
 /** Query parameters. Undefined values are omitted. */
 export type Query = Readonly<Record<string, string | readonly string[] | undefined>>
 
+const plainAgent = new KeepAliveAgent()
+
 export class Client {
   readonly #settings: ClientSettings
   /** Reports a hint that explains why a result is empty. */
   readonly #reportHint: (hint: string) => void
   readonly #reportedHints = new Set<string>()
+  readonly #secureAgent = new KeepAliveAgent()
 
   constructor(settings: ClientSettings, tell: (hint: string) => void) {
     this.#settings = settings
@@ -149,21 +154,20 @@ export class Client {
     signal?: AbortSignal,
   ): Promise<http.IncomingMessage> {
     const { target, tls, auth, token } = this.#settings
-    const options: http.RequestOptions = {
+    const secure = target.kind === 'tcp' && target.tls
+    const options = {
+      agent: secure ? this.#secureAgent : plainAgent,
       method,
       path: path + this.#search(query),
       ...(auth !== '' && { auth }),
       ...(signal !== undefined && { signal }),
-      ...(target.kind === 'unix'
-        ? { socketPath: target.path, host: 'localhost' }
-        : { host: target.host, port: target.port }),
       headers: {
         ...(token !== '' && { [tokenHeader]: tokenForHeader(token) }),
         ...(body !== undefined && { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body) }),
       },
     }
-    const secure = target.kind === 'tcp' && target.tls
-    const request = secure ? await openSecure(options, tls) : http.request(options)
+    const place = target.kind === 'unix' ? { socketPath: target.path } : { host: target.host, port: target.port }
+    const request = dialRequest({ ...place, tls: secure ? await dialTls(tls) : undefined }, options)
     return new Promise((resolve, reject) => {
       request.once('response', resolve)
       request.once('error', error => {
@@ -217,16 +221,10 @@ export class Client {
   }
 }
 
-/** Starts an HTTPS request. The TLS modules are imported lazily because most commands use plaintext HTTP. */
-async function openSecure(options: http.RequestOptions, tls: ClientSettings['tls']): Promise<http.ClientRequest> {
-  const [https, { systemCas }] = await Promise.all([import('node:https'), import('../../lib/tls/index.js')])
-  return https.request({
-    ...options,
-    ca: [...(tls.ca ?? systemCas())],
-    ...tls.pair,
-    ...(tls.serverName !== undefined && { servername: tls.serverName }),
-    rejectUnauthorized: tls.verify,
-  })
+/** The TLS modules are imported lazily because most commands use plaintext HTTP. */
+async function dialTls({ ca, pair, serverName, verify }: ClientSettings['tls']): Promise<DialTls> {
+  const { systemCas } = await import('../../lib/tls/index.js')
+  return { ca: [...(ca ?? systemCas())], ...pair, serverName, rejectUnauthorized: verify }
 }
 
 async function readResponseBody(response: http.IncomingMessage): Promise<Buffer> {

@@ -1,3 +1,4 @@
+import { connector } from '../../lib/http/connector.js'
 import type * as HttpClient from '../../lib/http/http-client.js'
 import type { Dispatcher, Pool } from 'undici'
 import type { Clock, Timer } from '../../lib/async/clock.js'
@@ -90,7 +91,7 @@ export class Pools {
     this.#clock = clock
     this.#connect =
       secured === undefined
-        ? { timeout: timingMs.connect, noDelay: true }
+        ? connector({}, timingMs.connect)
         : secureConnector({ ...secured, clock, timeout: timingMs.connect })
     secured?.identity.keyring?.onChange(change => {
       if (change !== 'install') this.#retire()

@@ -1,8 +1,10 @@
-import { connect } from 'node:tls'
+import type { TLSSocket } from 'node:tls'
 import type { buildConnector } from 'undici'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
-import { hostPort } from '../../lib/net/host-port.js'
+import { addressOf } from '../../lib/http/connector.js'
+import { dial, startTls, type DialTls } from '../../lib/net/dial.js'
+import { hostPort, type HostPort } from '../../lib/net/host-port.js'
 import type { AgentIdentity, Trusted } from '../../lib/tls/index.js'
 
 /** This agent's identity and the peers it accepts, so that requests for servers reach only servers. */
@@ -23,8 +25,9 @@ const handshakeTimeoutMs = 10_000
 /** Creates mutually authenticated TLS connections. */
 export const secureConnector =
   (deps: SecureConnectorDeps): buildConnector.connector =>
-  (to, callback) => {
-    const preparing = deps.identity.prepare?.(hostPort(to.hostname, Number(to.port)))
+  (options, callback) => {
+    const to = addressOf(options)
+    const preparing = deps.identity.prepare?.(hostPort(to.host, to.port))
     if (preparing === undefined) open(deps, to, callback)
     else
       preparing.then(
@@ -39,56 +42,65 @@ export const secureConnector =
 
 function open(
   { identity, trusted, timeout, clock }: SecureConnectorDeps,
-  { hostname, port }: buildConnector.Options,
+  to: HostPort,
   callback: buildConnector.Callback,
 ): void {
   let over = false
+  let socket: TLSSocket | undefined
   const fail = (error: Error): void => {
     timer.cancel()
-    if (!socket.writableEnded) socket.destroy()
+    if (socket?.writableEnded !== true) hangUp()
     if (over) return
     over = true
     callback(error, null)
   }
-  const socket = connect({
-    host: hostname,
-    port: Number(port),
-    secureContext: identity.context(trusted),
-    ...(identity.callsFor !== undefined && { servername: identity.callsFor }),
-    // `peerOf` verifies the peer instead, because it can report why verification failed.
-    rejectUnauthorized: false,
-    // An agent may be reachable at addresses that it does not know about.
-    checkServerIdentity: () => undefined,
-  })
   const failAfter = (ms: number, what: string): Timer =>
     clock.after(ms, () => {
       fail(new MusterError('CLUSTER_TIMEOUT', `no ${what} within ${ms} ms`))
     })
-  let timer = failAfter(timeout, 'connection')
-  socket.once('connect', () => {
-    timer.cancel()
-    if (!over) timer = failAfter(handshakeTimeoutMs, 'handshake')
-  })
-  socket.setNoDelay(true)
-  socket.setKeepAlive(true)
-  socket.on('error', (error: Error) => {
-    fail(isNoTls(error) ? noTls(error, identity) : error)
-  })
-  socket.once('secureConnect', () => {
+  const verify = (secure: TLSSocket): void => {
     try {
-      identity.peerOf(socket, trusted, 'called')
+      identity.peerOf(secure, trusted, 'called')
     } catch (error) {
       // Flush the rest of the handshake so that the peer can log who connected.
-      socket.end(() => socket.destroy())
+      secure.end(() => secure.destroy())
       fail(asError(error))
       return
     }
     timer.cancel()
     if (over) return
     over = true
-    callback(null, socket)
+    callback(null, secure)
+  }
+  let timer = failAfter(timeout, 'connection')
+  const hangUp = dial(to, outcome => {
+    try {
+      if (outcome instanceof Error) throw outcome
+      timer.cancel()
+      timer = failAfter(handshakeTimeoutMs, 'handshake')
+      const secure = (socket = startTls(outcome.setKeepAlive(true), to.host, tlsOptions(identity, trusted)))
+      secure.on('error', (error: Error) => {
+        fail(isNoTls(error) ? noTls(error, identity) : error)
+      })
+      secure.once('secureConnect', () => {
+        verify(secure)
+      })
+    } catch (error) {
+      fail(asError(error))
+    }
   })
 }
+
+const tlsOptions = (identity: AgentIdentity, trusted: Trusted): DialTls => ({
+  secureContext: identity.context(trusted),
+  // Without SNI, the peer presents the certificate that it derives from the key.
+  serverName: identity.callsFor,
+  sendsName: identity.callsFor !== undefined,
+  // `peerOf` verifies the peer instead, because it can report why verification failed.
+  rejectUnauthorized: false,
+  // An agent may be reachable at addresses that it does not know about.
+  checkServerIdentity: () => undefined,
+})
 
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
 

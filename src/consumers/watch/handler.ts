@@ -97,8 +97,9 @@ async function requestWithRedirects(
   signal: AbortSignal,
 ): Promise<{ readonly status: number; readonly text: string }> {
   // Loaded lazily, because it takes several megabytes and most agents have no watches.
-  const { Agent, request } = await import('../../lib/http/http-client.js')
-  const agent = new Agent({ connect: { rejectUnauthorized: !tlsSkipVerify }, pipelining: 0, maxHeaderSize: 1 << 20 })
+  const { Agent, connector, request } = await import('../../lib/http/http-client.js')
+  const connect = connector({ rejectUnauthorized: !tlsSkipVerify })
+  const agent = new Agent({ connect, pipelining: 0, maxHeaderSize: 1 << 20 })
   try {
     let hop = first
     for (let left = maxRedirects; ; left--) {

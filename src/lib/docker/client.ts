@@ -1,7 +1,8 @@
 // A client of the Engine API, which Docker and Podman serve.
-import { request, type IncomingMessage } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { fieldsOf, tryParseJson } from '../data/plain-data.js'
 import { MusterError } from '../errors.js'
+import { dialRequest } from '../http/dial-request.js'
 import { networkReason } from '../net/dial-error.js'
 import type { DockerEndpoint } from './endpoint.js'
 
@@ -30,7 +31,7 @@ export async function dockerRequest(
   const method = payload === undefined ? 'GET' : 'POST'
   const headers = { host: 'docker', ...(payload !== undefined && { 'content-type': 'application/json' }) }
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = request({ ...endpoint, method, path, signal, headers, agent: false }, resolve)
+    const sent = dialRequest(endpoint, { method, path, signal, headers }).on('response', resolve)
     sent.on('error', error => {
       const where = 'socketPath' in endpoint ? `unix ${endpoint.socketPath}` : `tcp ${endpoint.host}:${endpoint.port}`
       reject(new Error(`dial ${where}: ${networkReason(error)}`, { cause: error }))

@@ -1,6 +1,7 @@
 import http2 from 'node:http2'
 import type { Socket } from 'node:net'
 import { errorMessage } from '../errors.js'
+import { dial, type DialTarget } from '../net/dial.js'
 import { GrpcFault, grpcCode } from './fault.js'
 
 /** Flow-control windows in bytes. The default of 64 KiB would slow down large responses. */
@@ -36,59 +37,67 @@ export interface PendingCall {
  * stream, so a call without a stream was certainly not sent.
  */
 export class GrpcConnection {
-  readonly #socket: Socket
   readonly #options: ConnectionOptions
-  readonly #session: http2.ClientHttp2Session
+  readonly #hangUp: () => void
+  /** Undefined while it is connecting. */
+  #session: http2.ClientHttp2Session | undefined
   readonly #waiting = new Set<PendingCall>()
   /** Calls in flight and their stream IDs. */
   readonly #open = new Map<PendingCall, number>()
   /** Undefined until the server's settings arrive. */
   #maxStreams: number | undefined
   #isDraining = false
+  #isClosed = false
   /** Whether a call was in flight during the current keep-alive interval. */
   #wasUsed = false
   #timer: NodeJS.Timeout
 
-  /** @param socket may still be connecting */
-  constructor(socket: Socket, options: ConnectionOptions) {
-    this.#socket = socket
+  constructor(target: DialTarget, options: ConnectionOptions) {
     this.#options = options
     this.#timer = setTimeout(() => {
       this.#lose(`no response within ${options.timeoutMs} ms`)
     }, options.timeoutMs)
-    this.#session = http2.connect(options.origin, {
+    this.#hangUp = dial(target, outcome => {
+      if (outcome instanceof Error) this.#lose(errorMessage(outcome))
+      else this.#session = this.#openSession(outcome)
+    })
+  }
+
+  #openSession(socket: Socket): http2.ClientHttp2Session {
+    const session = http2.connect(this.#options.origin, {
       createConnection: () => socket,
       maxSessionMemory,
       settings: { enablePush: false, initialWindowSize: streamWindow },
     })
-    this.#session.on('remoteSettings', ({ maxConcurrentStreams = Infinity }: http2.Settings) => {
-      if (this.#session.destroyed) return
+    session.on('remoteSettings', ({ maxConcurrentStreams = Infinity }: http2.Settings) => {
+      if (session.destroyed) return
       if (this.#maxStreams === undefined) {
         clearTimeout(this.#timer)
-        this.#session.setLocalWindowSize(connectionWindow)
-        this.#watch()
+        session.setLocalWindowSize(connectionWindow)
+        this.#watch(session, socket)
       }
       this.#maxStreams = maxConcurrentStreams
       this.#advance()
     })
-    this.#session.on('goaway', (code: number, lastStreamId: number) => {
+    session.on('goaway', (code: number, lastStreamId: number) => {
       this.#isDraining = true
       // RFC 9113, section 6.8: the server has not processed later streams and never will.
       const fault = notSent(`the server is closing the connection (HTTP/2 error ${code})`)
       for (const [call, id] of this.#open) if (id > lastStreamId) call.failed(fault)
       this.#advance()
     })
-    this.#session.on('error', (error: NodeJS.ErrnoException) => {
+    session.on('error', (error: NodeJS.ErrnoException) => {
       const isOtherProtocol = this.#maxStreams === undefined && error.code === 'ERR_HTTP2_ERROR'
       this.#lose(isOtherProtocol ? 'it does not speak HTTP/2' : errorMessage(error) || (error.code ?? ''))
     })
-    this.#session.on('close', () => {
+    session.on('close', () => {
       this.#lose('the server closed the connection')
     })
+    return session
   }
 
   get isUsable(): boolean {
-    return !this.#isDraining && !this.#session.closed && !this.#session.destroyed
+    return !this.#isClosed && !this.#isDraining && this.#session?.closed !== true && this.#session?.destroyed !== true
   }
 
   /** Opens a stream for the call, synchronously if possible. The call must be released when it ends. */
@@ -106,7 +115,7 @@ export class GrpcConnection {
   /** Classifies a stream that ended without a gRPC status. */
   faultOf({ rstCode }: http2.ClientHttp2Stream, error?: Error): GrpcFault {
     // Node copies a session's error code to its streams, where it says nothing about the individual request.
-    if (this.#session.destroyed) return lost(error?.message ?? 'the server closed the connection')
+    if (this.#session?.destroyed === true) return lost(error?.message ?? 'the server closed the connection')
     if (!rstCode) return new GrpcFault(grpcCode.unknown, 'the response ended without a status')
     const details = `the call was reset (HTTP/2 error ${rstCode})`
     if (rstCode === http2.constants.NGHTTP2_REFUSED_STREAM) return notSent(details)
@@ -119,9 +128,10 @@ export class GrpcConnection {
     this.#open.clear()
     this.#waiting.clear()
     clearTimeout(this.#timer)
-    this.#session.destroy()
+    this.#isClosed = true
+    this.#session?.destroy()
     // The session would wait for an unresponsive server to read what is buffered.
-    this.#socket.destroy()
+    this.#hangUp()
     for (const call of open) call.failed(fault)
     for (const call of waiting) call.failed(unsent)
   }
@@ -136,7 +146,7 @@ export class GrpcConnection {
       this.#waiting.delete(call)
       this.#request(call)
     }
-    if (this.#maxStreams === undefined || this.#session.destroyed) return
+    if (this.#maxStreams === undefined || this.#session?.destroyed !== false) return
     // An idle connection does not keep the process alive.
     if (this.#open.size > 0) this.#session.ref()
     else if (this.#isDraining) this.#session.close()
@@ -146,7 +156,7 @@ export class GrpcConnection {
   #request(call: PendingCall): void {
     let stream: http2.ClientHttp2Stream
     try {
-      if (!this.isUsable) throw new Error('the connection is closed')
+      if (!this.isUsable || this.#session === undefined) throw new Error('the connection is closed')
       stream = this.#session.request(call.headers)
     } catch (error) {
       call.failed(notSent(errorMessage(error)))
@@ -159,22 +169,22 @@ export class GrpcConnection {
   }
 
   /** Also catches a session that Node has stopped reading after a protocol error, for which it emits no event. */
-  #watch(): void {
+  #watch(session: http2.ClientHttp2Session, socket: Socket): void {
     if (this.#options.keepAlive === undefined) return
     const { intervalMs, timeoutMs } = this.#options.keepAlive
-    const before = this.#socket.bytesRead
-    const isSilent = (): boolean => this.#socket.bytesRead === before
+    const before = socket.bytesRead
+    const isSilent = (): boolean => socket.bytesRead === before
     this.#wasUsed = this.#open.size > 0
     const check = (): void => {
       if (isSilent()) this.#lose(`nothing was received for ${intervalMs + timeoutMs} ms`)
-      else this.#watch()
+      else this.#watch(session, socket)
     }
     this.#timer = setTimeout(() => {
-      if (this.#session.destroyed) return
+      if (session.destroyed) return
       if (this.#wasUsed && isSilent()) {
-        this.#session.ping(() => undefined)
+        session.ping(() => undefined)
         this.#timer = setTimeout(check, timeoutMs).unref()
-      } else this.#watch()
+      } else this.#watch(session, socket)
     }, intervalMs).unref()
   }
 }

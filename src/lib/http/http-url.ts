@@ -32,8 +32,8 @@ export function readHttpUrl(text: string, base?: HttpUrl): HttpUrl | undefined {
 export const isSameOrigin = (a: HttpUrl, b: HttpUrl): boolean =>
   a.url.origin === b.url.origin && a.host.toLowerCase() === b.host.toLowerCase()
 
-/** Returns the URL's port, or the scheme's default. */
-export const portOf = ({ url }: HttpUrl): number =>
+/** Returns the URL's port. `URL` drops one that is the scheme's default, so no other default may fill the gap. */
+export const portOf = ({ url }: Pick<HttpUrl, 'url'>): number =>
   url.port !== '' ? Number(url.port) : url.protocol === 'http:' ? 80 : 443
 
 /** Resolves a reference without an authority, such as a path or a query. */
@@ -53,4 +53,5 @@ function readAuthority(text: string): { readonly written: string; readonly zone:
   return inner.includes(':') ? undefined : { written: `${inner}${port}`, zone: '' }
 }
 
-const bareHost = ({ hostname }: URL): string => hostname.replace(/^\[|\]$/g, '')
+/** The host without the brackets of an IPv6 address. */
+export const bareHost = ({ hostname }: URL): string => hostname.replace(/^\[|\]$/g, '')

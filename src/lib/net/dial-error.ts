@@ -13,11 +13,7 @@ const reasons: Readonly<Record<string, string>> = {
 }
 
 /** Describes a network error as Go does, such as `connect: connection refused`. */
-export function networkReason(error: unknown): string {
-  // If a name has several addresses, Node tries each and aggregates the errors.
-  const last: unknown = error instanceof AggregateError ? error.errors.at(-1) : error
-  return reasons[errorCode(last) ?? ''] ?? errorMessage(last)
-}
+export const networkReason = (error: unknown): string => reasons[errorCode(error) ?? ''] ?? errorMessage(error)
 
 /** Formats the output of a check that could not connect: `dial tcp 127.0.0.1:81: connect: connection refused`. */
 export const dialError = (network: 'tcp' | 'udp', address: string, error: unknown): string =>

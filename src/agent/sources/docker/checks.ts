@@ -1,7 +1,7 @@
 import { startsProgram } from '../../../checks/schema/index.js'
 import type { CheckDefinition, ContainerHealth, ServiceDefinition, WrittenCheck } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
-import { readHttpUrl } from '../../../lib/http/http-url.js'
+import { portOf, readHttpUrl } from '../../../lib/http/http-url.js'
 import { hostPort } from '../../../lib/net/host-port.js'
 import type { Container } from './container.js'
 import { isOwnTarget, type Network } from './placement.js'
@@ -56,8 +56,8 @@ export function confineCheck(check: CheckDefinition, network: Network): CheckDef
     && kind.body === ''
     && Object.keys(kind.header).length === 0
     && (body ?? headers ?? json) === undefined
-  const { url, host = '' } = readHttpUrl(kind.url) ?? {}
-  const isOwn = isOwnTarget(network, host, Number(url?.port) || (url?.protocol === 'https:' ? 443 : 80))
+  const url = readHttpUrl(kind.url)
+  const isOwn = url !== undefined && isOwnTarget(network, url.host, portOf(url))
   if (isOwn && (!isPlain || kind.disableRedirects)) return { ...check, kind: { ...kind, disableRedirects: true } }
   if (isPlain) return { ...check, outputMaxSize: 0 }
   throw new MusterError(

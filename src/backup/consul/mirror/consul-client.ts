@@ -91,8 +91,8 @@ async function send(
   { method, path, body: sent, timeoutMs }: ConsulRequest,
   closing: AbortSignal,
 ): Promise<{ readonly status: number; readonly index: number; readonly body: string }> {
-  const { Agent, request } = await import('../../../lib/http/http-client.js')
-  const agent = new Agent({ connect: caCert === '' ? {} : { ca: caCert } })
+  const { Agent, connector, request } = await import('../../../lib/http/http-client.js')
+  const agent = new Agent({ connect: connector(caCert === '' ? {} : { ca: caCert }) })
   const limit = limitedSignal(closing, timeoutMs)
   try {
     const { statusCode, headers, body } = await request(address.replace(/\/$/, '') + path, {

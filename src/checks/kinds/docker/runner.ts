@@ -1,6 +1,5 @@
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { errorMessage } from '../../../lib/errors.js'
-import { networkReason } from '../../../lib/net/dial-error.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
 import { dockerJson, dockerRequest } from '../../../lib/docker/client.js'
 import { dockerEndpoint, type DockerEndpoint } from '../../../lib/docker/endpoint.js'
@@ -23,7 +22,7 @@ export const docker: PolledKind<'docker'> = {
       attempt(options, new TailBuffer(outputMaxSize, secrets), stop.signal).then(done, (error: unknown) => {
         done({
           status: 'critical',
-          output: `docker: ${error instanceof AggregateError ? networkReason(error) : errorMessage(error)}`,
+          output: `docker: ${errorMessage(error)}`,
         })
       })
       return () => {

@@ -1,14 +1,13 @@
-import net from 'node:net'
-import { connect as connectTls } from 'node:tls'
+import { isIPv6 } from 'node:net'
 import { Call } from '../../../lib/grpc/call.js'
 import { GrpcConnection } from '../../../lib/grpc/connection.js'
 import { GrpcFault, grpcCode, grpcCodeName } from '../../../lib/grpc/fault.js'
 import { bracketed, type HostPort } from '../../../lib/net/host-port.js'
-import { lookUp } from '../../../lib/net/host-resolver.js'
 import { MalformedMessage, Reader, Writer } from '../../../lib/data/protobuf.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { containerMessageBytes } from '../../container-limits.js'
+import { checkTls, dialTarget } from '../../dial-target.js'
 import type { RunContext, PolledKind } from '../../types.js'
 
 /*
@@ -76,24 +75,14 @@ function checkHealth(
   { tls, ofContainer = false }: RunContext,
   done: (result: number | GrpcFault) => void,
 ): () => void {
-  const name = options.useTls ? options.tlsServerName || tls.serverName() : options.tlsServerName
-  const servername = name || (net.isIP(at.host) === 0 ? at.host : '')
-  const address = { host: at.host, port: at.port, lookup: lookUp }
-  const socket = options.useTls
-    ? connectTls({
-        ...address,
-        ...(servername !== '' && { servername }),
-        secureContext: tls.context(),
-        rejectUnauthorized: !options.tlsSkipVerify,
-        ALPNProtocols: ['h2'],
-      })
-    : net.connect(address)
+  const secure = options.useTls ? checkTls(options, tls, 'h2') : undefined
+  const name = secure?.serverName ?? options.tlsServerName
   // The check's own deadline comes first, so that every timeout has the same output.
   const timeout = Math.min(options.timeout + 1000, 2 ** 31 - 1)
   const origin = `${options.useTls ? 'https' : 'http'}://localhost`
-  const connection = new GrpcConnection(socket, { name: options.address, origin, timeoutMs: timeout })
+  const connection = new GrpcConnection(dialTarget(at, secure), { name: options.address, origin, timeoutMs: timeout })
   const metadata = {
-    ':authority': name || `${bracketed(at.host.replace(/%.*/, ''))}:${at.port}`,
+    ':authority': (isIPv6(name) ? bracketed(name) : name) || `${bracketed(at.host.replace(/%.*/, ''))}:${at.port}`,
     // The header allows eight digits.
     'grpc-timeout': `${Math.min(Math.ceil(options.timeout), 99_999_999)}m`,
   }

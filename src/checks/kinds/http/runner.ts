@@ -1,9 +1,8 @@
-import { Agent, request as requestPlain, type ClientRequest, type IncomingMessage } from 'node:http'
-import { Agent as SecureAgent, request as requestSecure } from 'node:https'
+import type { ClientRequest, IncomingMessage } from 'node:http'
 import { urlToHttpOptions } from 'node:url'
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { errorCode, errorMessage } from '../../../lib/errors.js'
-import { lookUp } from '../../../lib/net/host-resolver.js'
+import { dialRequest } from '../../../lib/http/dial-request.js'
 import { portOf } from '../../../lib/http/http-url.js'
 import {
   afterRedirect,
@@ -17,7 +16,7 @@ import { TailBuffer } from '../../../lib/process/tail-buffer.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { dialError, networkReason } from '../../../lib/net/dial-error.js'
 import { containerHeaderBytes } from '../../container-limits.js'
-import { expectedName } from '../../dial-target.js'
+import { checkTls, dialTarget } from '../../dial-target.js'
 import type { CheckResult, PolledKind, RunContext } from '../../types.js'
 import { acceptsStatus, maxBodyBytes, missedExpectation, needsBody } from './compare-response.js'
 
@@ -25,11 +24,6 @@ type Options = Parameters<PolledKind<'http'>['run']>[0]
 
 /** Maximum size of response headers in bytes, as in Go's client. */
 const maxHeaderSize = 10 << 20
-
-// No keep-alive, which would hide a server that no longer accepts connections. No TLS session cache either, so each run
-// verifies the certificate.
-const agent = new Agent({ keepAlive: false })
-const secureAgent = new SecureAgent({ keepAlive: false, maxCachedSessions: 0 })
 
 interface StatusLine {
   readonly code: number
@@ -210,14 +204,15 @@ function statusLine(error: Error): StatusLine | undefined {
 const headerLimit = ({ ofContainer = false }: RunContext): number =>
   ofContainer ? containerHeaderBytes : maxHeaderSize
 
+/**
+ * Each run has a new connection: keep-alive would hide a server that no longer accepts connections, and a resumed TLS
+ * session a certificate that is no longer valid.
+ */
 function open(hop: Hop, options: Options, run: RunContext): ClientRequest {
-  const { context, serverName } = run.tls
   const { url, host } = hop.url
   const { path = '/', auth } = urlToHttpOptions(url)
-  const common = {
-    lookup: lookUp,
-    host,
-    port: portOf(hop.url),
+  const tls = url.protocol === 'https:' ? checkTls(options, run.tls) : undefined
+  return dialRequest(dialTarget({ host, port: portOf(hop.url) }, tls), {
     path,
     method: hop.method,
     headers: { host: url.host, ...hop.headers },
@@ -226,22 +221,11 @@ function open(hop: Hop, options: Options, run: RunContext): ClientRequest {
     // characters.
     insecureHTTPParser: true,
     maxHeaderSize: headerLimit(run),
-  }
-  if (url.protocol === 'http:') return requestPlain({ ...common, agent })
-  // A separate variable, because Node's request types lack `secureContext`.
-  const secure = {
-    ...common,
-    agent: secureAgent,
-    secureContext: context(),
-    servername: expectedName(options.tlsServerName || serverName(), host),
-    rejectUnauthorized: !options.tlsSkipVerify,
-  }
-  return requestSecure(secure)
+  })
 }
 
 function requestError(hop: Hop, error: Error): string {
-  const { syscall } =
-    error instanceof AggregateError ? (error.errors.at(-1) as NodeJS.ErrnoException) : (error as NodeJS.ErrnoException)
+  const { syscall } = error as NodeJS.ErrnoException
   if (syscall !== 'connect' && syscall !== 'getaddrinfo') return networkReason(error)
   return dialError('tcp', `${hop.url.url.hostname}:${portOf(hop.url)}`, error)
 }

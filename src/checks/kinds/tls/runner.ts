@@ -1,12 +1,13 @@
-import { connect, type PeerCertificate } from 'node:tls'
+import type { PeerCertificate, TLSSocket } from 'node:tls'
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import { printable } from '../../../lib/text/printable.js'
 import { noSecrets, type SecretMask } from '../../../lib/text/secret-values.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { certificateError } from '../../../lib/net/certificates/certificate-errors.js'
+import { dial } from '../../../lib/net/dial.js'
 import { dialError } from '../../../lib/net/dial-error.js'
-import { dialTarget, expectedName } from '../../dial-target.js'
+import { checkTls, dialTarget } from '../../dial-target.js'
 import type { CheckResult, PolledKind } from '../../types.js'
 
 type Options = Parameters<PolledKind<'tls'>['run']>[0]
@@ -28,37 +29,26 @@ interface HandshakeResult {
  */
 export const tls: PolledKind<'tls'> = {
   type: 'tls',
-  async run(options, { signal, secrets = noSecrets, tls: { context, serverName } }) {
+  async run(options, { signal, secrets = noSecrets, tls: agentTls }) {
     const at = await readAddress(options.address, 'tcp')
     if (typeof at === 'string') return critical(at)
-    const ended = await withDeadline<HandshakeResult | { readonly error: unknown }>(signal, options.timeout, done => {
-      const socket = connect({
-        ...dialTarget(at, options.timeout),
-        secureContext: context(),
-        servername: expectedName(options.tlsServerName || serverName(), at.host),
-        // Accept an untrusted certificate here, so that the output can name it.
-        rejectUnauthorized: false,
-      })
-      socket.once('secureConnect', () => {
-        // Node types this as an Error, but sets a string code.
-        const trustError: unknown = socket.authorizationError
-        done({
-          certificate: socket.getPeerCertificate(),
-          trustError: socket.authorized ? undefined : String(trustError),
-        })
-      })
-      socket.on('error', error => {
-        done({ error })
-      })
-      return () => {
-        socket.destroy()
-      }
-    })
+    const ended = await withDeadline<HandshakeResult | { readonly error: unknown }>(signal, options.timeout, done =>
+      // Accept an untrusted certificate here, so that the output can name it.
+      dial(dialTarget(at, { ...checkTls(options, agentTls), rejectUnauthorized: false }), outcome => {
+        done(outcome instanceof Error ? { error: outcome } : handshakeResult(outcome as TLSSocket))
+      }),
+    )
     if (ended === 'timeout' || ended === 'aborted')
       return critical(`dial tcp ${options.address}: timed out after ${formatDuration(milliseconds(options.timeout))}`)
     if ('error' in ended) return critical(dialError('tcp', options.address, ended.error))
     return evaluateCertificate(ended, options, secrets, Date.now())
   },
+}
+
+function handshakeResult(socket: TLSSocket): HandshakeResult {
+  // Node types this as an Error, but sets a string code.
+  const trustError: unknown = socket.authorizationError
+  return { certificate: socket.getPeerCertificate(), trustError: socket.authorized ? undefined : String(trustError) }
 }
 
 const critical = (output: string): CheckResult => ({ status: 'critical', output })

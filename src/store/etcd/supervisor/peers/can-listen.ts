@@ -1,4 +1,5 @@
 import net from 'node:net'
+import { bareHost, portOf } from '../../../../lib/http/http-url.js'
 
 /**
  * Returns the URLs in `others` that this machine can listen on in addition to `first`, an `ip:port`. Omits duplicates
@@ -33,14 +34,14 @@ export async function isListenable(address: string): Promise<boolean> {
   return server !== undefined
 }
 
-function listen(url: string): Promise<net.Server | undefined> {
-  const { hostname, port } = new URL(url)
+function listen(text: string): Promise<net.Server | undefined> {
+  const url = new URL(text)
   return new Promise(resolve => {
     const server = net.createServer()
     server.once('error', () => {
       resolve(undefined)
     })
-    server.listen({ host: hostname.replace(/^\[|\]$/g, ''), port: Number(port), exclusive: true }, () => {
+    server.listen({ host: bareHost(url), port: portOf({ url }), exclusive: true }, () => {
       resolve(server)
     })
   })

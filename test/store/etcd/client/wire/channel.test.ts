@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import type { ServerHttp2Stream } from 'node:http2'
-import net from 'node:net'
 import fc from 'fast-check'
 import t from 'tap'
 import { Call } from '../../../../../src/lib/grpc/call.js'
 import { GrpcConnection } from '../../../../../src/lib/grpc/connection.js'
 import { prefixed } from '../../../../../src/lib/grpc/message-reader.js'
+import type { DialTarget } from '../../../../../src/lib/net/dial.js'
 import { channelTo, echo, hostile, introduction, node, respond } from './peers.js'
 
 /** Only ends what hangs, on the busiest machine. */
@@ -302,11 +302,11 @@ void t.test('a call that waits for a free stream was not sent', async t => {
 })
 
 void t.test('keep-alive pings close only a silent connection', async t => {
-  const outcome = (socket: net.Socket): Promise<string | undefined> =>
+  const outcome = (target: DialTarget): Promise<string | undefined> =>
     new Promise(resolve => {
       const keepAlive = { intervalMs: 20, timeoutMs: 300 }
       const origin = 'http://localhost'
-      const connection = new GrpcConnection(socket, { name: 'test', origin, timeoutMs: timeout, keepAlive })
+      const connection = new GrpcConnection(target, { name: 'test', origin, timeoutMs: timeout, keepAlive })
       new Call(
         connection,
         { path: echo.path, metadata: {}, timeout, maxMessageBytes: 10 },
@@ -326,10 +326,10 @@ void t.test('keep-alive pings close only a silent connection', async t => {
       if (++pings === 2) respond(stream, Buffer.alloc(0))
     })
   })
-  t.equal(await outcome(net.connect(living.replace('unix://', ''))), undefined)
+  t.equal(await outcome({ socketPath: living.replace('unix://', '') }), undefined)
   const oversizedFrame = Buffer.from('004001000000000001', 'hex')
   for (const answer of [[], oversizedFrame]) {
     const { port } = new URL((await hostile(t, introduction, answer)).endpoint)
-    t.match(await outcome(net.connect(Number(port), '127.0.0.1')), /the connection was lost/)
+    t.match(await outcome({ host: '127.0.0.1', port: Number(port) }), /the connection was lost/)
   }
 })

@@ -1,0 +1,55 @@
+import { Agent, request, type ClientRequest, type ClientRequestArgs, type RequestOptions } from 'node:http'
+import { dial, type DialTarget } from '../net/dial.js'
+
+type Connect = NonNullable<ClientRequestArgs['createConnection']>
+
+/** The idle time of a connection before TCP probes its peer, as with Node's own agent. */
+const keepAliveMs = 1000
+
+/** Reuses the connections of {@link dialRequest} by host and port, so its requests must have the same TLS options. */
+export class KeepAliveAgent extends Agent {
+  constructor() {
+    super({ keepAlive: true, timeout: 5000 })
+  }
+
+  override createConnection(...[options, done]: Parameters<Agent['createConnection']>): undefined {
+    options.createConnection?.(options, done as Parameters<Connect>[1])
+  }
+}
+
+/**
+ * Starts an HTTP or HTTPS request on a connection from {@link dial}. Without `agent`, the connection serves only this
+ * request. Destroying the request also cancels the attempt to connect.
+ */
+export function dialRequest(
+  target: DialTarget,
+  options: Omit<RequestOptions, 'agent'> & { readonly agent?: KeepAliveAgent },
+): ClientRequest {
+  let cancel: ((error: Error) => void) | undefined
+  const createConnection: Connect = (_options, done) => {
+    const fail = done as (error: Error) => void
+    const close = dial(target, outcome => {
+      cancel = undefined
+      if (outcome instanceof Error) fail(outcome)
+      else done(null, options.agent === undefined ? outcome : outcome.setKeepAlive(true, keepAliveMs))
+    })
+    cancel = error => {
+      cancel = undefined
+      close()
+      fail(error)
+    }
+    return undefined
+  }
+  const place = 'socketPath' in target ? { socketPath: target.socketPath } : { host: target.host, port: target.port }
+  const sent = request({ ...place, defaultPort: target.tls === undefined ? 80 : 443, ...options, createConnection })
+  // Node only marks a request that has no socket yet, and waits for one.
+  const destroy = sent.destroy.bind(sent)
+  sent.destroy = error => {
+    destroy(error)
+    cancel?.(error ?? new Error('the request was cancelled'))
+    return sent
+  }
+  return options.signal?.aborted === true
+    ? sent.destroy(new DOMException('the request was aborted', 'AbortError'))
+    : sent
+}
