@@ -2,6 +2,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { hedged } from '../../lib/async/hedged.js'
 import { shuffled } from '../../lib/data/shuffled.js'
 import type { CatalogReads } from '../api.js'
+import { defaultPriority } from '../model/service-options.js'
 import type { Instance, Check } from '../types.js'
 import { lookUp } from './lookup.js'
 import { nearestFirst, originNode, type Origin } from './near.js'
@@ -127,7 +128,7 @@ export function runQuery(
         )
   const outcome = {
     query,
-    instances: run.limit > 0 ? sorted.slice(0, run.limit) : sorted,
+    instances: limited(sorted, run.limit),
     datacenter,
     failovers: 0,
     ordered: origin !== '',
@@ -136,6 +137,12 @@ export function runQuery(
   return others === undefined || targets.length === 0
     ? outcome
     : failOver(outcome, { others, targets, sees, token: query.token || token() }, wanted, run.limit)
+}
+
+/** Returns at most `limit` instances (0 for all), by priority and otherwise in their order. */
+export function limited(instances: readonly Instance[], limit: number): readonly Instance[] {
+  const priorityOf = ({ service }: Instance): number => service.priority ?? defaultPriority
+  return limit > 0 ? instances.toSorted((a, b) => priorityOf(a) - priorityOf(b)).slice(0, limit) : instances
 }
 
 /** Returns a query's local results in random order. */

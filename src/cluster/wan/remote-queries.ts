@@ -1,6 +1,7 @@
 import { ResultFilter } from '../../acl/policy/index.js'
 import {
   readInstances,
+  limited,
   readServiceQuery,
   selectForQuery,
   type CatalogReads,
@@ -60,7 +61,7 @@ export function remoteQueries({
       const found = aclFilter.of(selectForQuery(catalog, wanted, random), ({ node, service }) =>
         aclFilter.canReadInstance(node.node, service.name),
       )
-      return typeof limit === 'number' && limit > 0 ? found.slice(0, limit) : found
+      return limited(found, typeof limit === 'number' ? limit : 0)
     },
   )
   const isDown = (datacenter: string): number => Number(routes.servers(datacenter)[0]?.status !== 'alive')

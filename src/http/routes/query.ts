@@ -93,7 +93,7 @@ function endingsOf(deps: Deps): NonNullable<Route['endings']> {
           ...freshness,
           ...cached,
           near: 'Sort by distance from this node, nearest first; `_agent` is the node of the agent, `_ip` that of the client.',
-          limit: 'Maximum number of instances.',
+          limit: 'Maximum number of instances. Those with the best priority come first.',
           connect: 'Has no effect, since muster has no service mesh.',
         },
         needs: 'nothing',

@@ -51,6 +51,22 @@ void t.test('shuffled, the node asked from first, then cut', async t => {
   t.equal(runQuery(runner(catalog), 'nobody', plainRun), undefined)
 })
 
+void t.test('a limit prefers the best priority, and then the nearest', async t => {
+  const { catalog } = await openCatalog(t)
+  await withNodes(catalog)
+  for (const [node, priority] of [
+    ['n2', 3],
+    ['n3', 2],
+  ] as const)
+    await catalog.execute(register({ node, address: '192.0.2.9', service: { name: 'web', priority } }))
+  const found = async (run: Partial<QueryRun>) =>
+    nodesOf((await runQuery(runner(catalog), 'q', { ...plainRun, ...run }))?.instances)
+  t.equal(await found({ limit: 3 }), 'n4 n1 n3')
+  t.equal(await found({ limit: 1, near: 'n2' }), 'n4')
+  t.equal(await found({ limit: 1, near: 'n1' }), 'n1')
+  t.equal(await found({ near: 'n2' }), 'n2 n3 n4 n1', 'without a limit, the order is by distance alone')
+})
+
 void t.test("?near overrides the query's own Near", async t => {
   const { catalog } = await openCatalog(t)
   await withNodes(catalog, { near: '_agent' })
