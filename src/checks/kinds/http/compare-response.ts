@@ -17,6 +17,8 @@ export interface ReceivedResponse {
   readonly headers: Readonly<Record<string, readonly string[] | undefined>>
   /** The start of the body: more than {@link maxBodyBytes} only if the body is longer than that. */
   readonly body: Buffer
+  /** What is wrong with the response as a whole, such as `broke off`. */
+  readonly defect?: string | undefined
   /** In milliseconds. */
   readonly latency: number
 }
@@ -36,6 +38,11 @@ export function missedExpectation(
   if (status !== undefined && !acceptsStatus(status, response.code))
     return `expected status ${status.join(' or ')}, found ${response.code}`
   const duration = (ms: number): string => formatDuration(milliseconds(ms))
+  const { defect } = response
+  if (defect !== undefined && expect.maxLatency !== undefined)
+    return `expected max_latency ${duration(maxLatency)}, found a response that ${defect}`
+  if (defect !== undefined && (needsBody(expect) || expect.headers !== undefined))
+    return `expected a whole response, found one that ${defect}`
   if (response.latency > maxLatency)
     return `expected max_latency ${duration(maxLatency)}, found ${duration(Math.ceil(response.latency))}`
   return (
@@ -64,10 +71,20 @@ function missedBody(expect: Expectations, { body }: ReceivedResponse, secrets: S
   if (expect.body === undefined) return undefined
   const regex = regexOf(expect, expect.body)
   const length = searchLength(regex)
-  const text = body.toString('utf8', 0, length)
-  if (regex.test(text)) return undefined
-  const part = body.length > length ? `the first ${length} bytes of the body` : 'body'
+  const isCut = body.length > length
+  if ((isCut ? beforeTheEnd(expect, expect.body) : regex).test(body.toString('utf8', 0, length + 1))) return undefined
+  const part = isCut ? `the first ${length} bytes of the body` : 'body'
   return `expected ${part} to match ${quoted(expect.body, secrets)}, found ${quoted(body.toString(), secrets)}`
+}
+
+/** Requires a character after the match, so that `$` does not take a cut for the end of the body. */
+function beforeTheEnd(expect: Expectations, pattern: string): Regex {
+  try {
+    return regexOf(expect, `(?:${pattern})(?s:.)`)
+  } catch {
+    // The pattern is at the size limit, or ends within `\Q`.
+    return regexOf(expect, pattern)
+  }
 }
 
 function missedJson({ json }: Expectations, { body }: ReceivedResponse, secrets: SecretMask): string | undefined {

@@ -12,13 +12,13 @@ import {
   target,
   type Hop,
 } from '../../../lib/http/redirect.js'
-import { TailBuffer } from '../../../lib/process/tail-buffer.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { dialError, networkReason } from '../../../lib/net/dial-error.js'
 import { containerHeaderBytes } from '../../container-limits.js'
 import { checkTls, dialTarget } from '../../dial-target.js'
 import type { CheckResult, PolledKind, RunContext } from '../../types.js'
-import { acceptsStatus, maxBodyBytes, missedExpectation, needsBody } from './compare-response.js'
+import { acceptsStatus, missedExpectation } from './compare-response.js'
+import { ResponseBody } from './response-body.js'
 
 type Options = Parameters<PolledKind<'http'>['run']>[0]
 
@@ -33,8 +33,8 @@ interface StatusLine {
 
 /**
  * Requests a URL: 2xx is passing, 429 warning, any other status critical. The timeout covers redirects, headers and
- * body. Without `expect`, the status code alone decides the result; a truncated, malformed or slow body is reported as
- * far as it was read.
+ * body. Unless `expect` has more than `status`, the status code alone decides the result; a truncated, malformed or
+ * slow body is reported as far as it was read.
  */
 export const http: PolledKind<'http'> = {
   type: 'http',
@@ -45,8 +45,8 @@ export const http: PolledKind<'http'> = {
     const ended = await withDeadline<Ended>(context.signal, options.timeout, done => exchange.start(done))
     const { answer } = exchange
     if (answer !== undefined) {
-      const { status, note } = evaluate(options, context, answer, exchange.bodyStart(), performance.now() - started)
-      return { status, output: `${what} ${answer.code} ${answer.phrase}${note} Output: ${exchange.body()}` }
+      const { status, note } = evaluate(options, context, answer, exchange.body, performance.now() - started)
+      return { status, output: `${what} ${answer.code} ${answer.phrase}${note} Output: ${exchange.body.tail()}` }
     }
     if (ended === 'timeout' || ended === 'aborted') {
       return {
@@ -68,13 +68,14 @@ function evaluate(
   { expect }: Options,
   { ofContainer = false, secrets }: RunContext,
   { code, headers = {} }: StatusLine,
-  body: Buffer,
+  body: ResponseBody,
   latency: number,
 ): { readonly status: CheckResult['status']; readonly note: string } {
   const status = expect?.status === undefined ? statusOf(code) : 'passing'
   if (expect === undefined || status !== 'passing') return { status, note: '' }
+  const response = { code, headers, body: body.start(), defect: body.defect, latency }
   // Expressions are cached by this object, and grow with what they search. A copy is freed after the run.
-  const missed = missedExpectation(ofContainer ? { ...expect } : expect, { code, headers, body, latency }, secrets)
+  const missed = missedExpectation(ofContainer ? { ...expect } : expect, response, secrets)
   const keys = Object.keys(expect).join(', ').replace('maxLatency', 'max_latency')
   return missed === undefined
     ? { status, note: keys && `, as expected (${keys}).` }
@@ -90,28 +91,15 @@ function statusOf(code: number): CheckResult['status'] {
 class Exchange {
   readonly #options: Options
   readonly #context: RunContext
-  readonly #tail: TailBuffer
+  readonly body: ResponseBody
   answer: StatusLine | undefined
-  /** One buffer, since a chunk of one byte takes hundreds. */
-  #start = Buffer.alloc(0)
-  #bodyBytes = 0
-  #hasEnded = false
   #current: ClientRequest | undefined
+  #response: IncomingMessage | undefined
 
   constructor(options: Options, context: RunContext) {
     this.#options = options
     this.#context = context
-    this.#tail = new TailBuffer(context.outputMaxSize, context.secrets)
-  }
-
-  /** Returns the start of the body, if the expectations need it. */
-  bodyStart(): Buffer {
-    return this.#start.subarray(0, this.#bodyBytes)
-  }
-
-  /** Returns the last bytes read from the response body. */
-  body(): string {
-    return this.#tail.text({ hasEnded: this.#hasEnded })
+    this.body = new ResponseBody(options.expect ?? {}, context)
   }
 
   /** Calls `done` when the body ends or the request fails. Returns a function that cancels the run. */
@@ -128,7 +116,9 @@ class Exchange {
       const request = (this.#current = open(hop, this.#options, this.#context))
       // A request that was replaced by a redirect may still emit an error.
       request.on('error', error => {
-        if (request === this.#current) done(this.#broken(hop, error))
+        // A reset or garbage may follow a complete response before its body has been read for the expectations.
+        const isWhole = this.#options.expect !== undefined && this.#response?.complete === true
+        if (request === this.#current && !isWhole) done(this.#broken(hop, error))
       })
       request.on('response', response => {
         attempt(() => {
@@ -152,31 +142,19 @@ class Exchange {
     })
     return () => {
       this.#current?.destroy()
+      this.body.close()
     }
   }
 
   #collect(response: IncomingMessage, done: (ended: Ended) => void): void {
     const { expect = {} } = this.#options
+    this.#response = response
     this.answer = {
       code: response.statusCode ?? 0,
       phrase: response.statusMessage ?? '',
       ...(expect.headers !== undefined && { headers: response.headersDistinct }),
     }
-    response.on('data', (chunk: Buffer) => {
-      this.#tail.push(chunk)
-      const end = this.#bodyBytes + chunk.length
-      if (needsBody(expect)) {
-        if (end > this.#start.length) this.#start = Buffer.concat([this.#start], 2 * end)
-        chunk.copy(this.#start, this.#bodyBytes)
-      }
-      this.#bodyBytes = end
-      if (end > maxBodyBytes && (needsBody(expect) || this.#context.ofContainer === true)) done({})
-    })
-    response.on('end', () => {
-      this.#hasEnded = true
-      done({})
-    })
-    response.on('error', () => {
+    this.body.read(response, () => {
       done({})
     })
   }
@@ -189,6 +167,7 @@ class Exchange {
     if (errorCode(error) === 'HPE_HEADER_OVERFLOW')
       return { message: `the response headers are larger than ${headerLimit(this.#context)} bytes` }
     this.answer ??= statusLine(error)
+    this.body.brokeOff()
     return { message: errorWithoutHost(this.#options.url, error) ?? requestError(hop, error) }
   }
 }

@@ -1,4 +1,5 @@
 import { createServer } from 'node:http'
+import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib'
 import t from 'tap'
 import { kinds } from '../../../../src/checks/index.js'
 import { missedExpectation } from '../../../../src/checks/kinds/http/compare-response.js'
@@ -89,6 +90,56 @@ t.test('against a server', async t => {
   for (const [path, expect, status, output, timeout = '1m'] of cases) {
     const result = await kinds.http.run(http.options({ http: base + path, expect, timeout }), context())
     t.match(result, { status, output: `HTTP GET ${base}${path}: ${output}` }, `${path} ${JSON.stringify(expect)}`)
+  }
+})
+
+t.test('expectations apply to the whole response, decompressed', async t => {
+  const up = '{"status":"UP"}'
+  const long = `ready${'.'.repeat(5_000_000)}!`
+  const bodies: Record<string, readonly [body: Buffer | string, coding?: string]> = {
+    plain: [up],
+    long: [long],
+    gzip: [gzipSync(up), 'GZIP'],
+    deflate: [deflateSync(up), 'deflate'],
+    br: [brotliCompressSync(up), 'br'],
+    bomb: [gzipSync(long), 'gzip'],
+    damaged: [gzipSync(up).subarray(0, -4), 'gzip'],
+    empty: ['', 'gzip'],
+    mislabelled: [up, 'utf-8'],
+  }
+  const server = createServer(({ url = '' }, response) => {
+    const [, name = '', ending] = url.split('/')
+    const [body = '', coding = 'identity'] = bodies[name] ?? []
+    response.setHeader('content-encoding', coding)
+    if (ending === undefined) response.end(body)
+    else response.write(body, () => ending === 'cut' && response.socket?.end())
+  })
+  const base = `http://127.0.0.1:${await listening(t, server)}`
+  const json = { '/status': 'UP' }
+  const timed = { max_latency: '1h' }
+  const cases: [path: string, Expect, missed?: string | undefined, ofContainer?: boolean][] = [
+    ...['gzip', 'deflate', 'br', 'mislabelled'].map((name): [string, Expect] => [name, { json, ...timed }]),
+    ['empty', { body: '^$' }],
+    ['bomb', { body: '^ready', ...timed }],
+    ['long', { body: '^ready', ...timed }],
+    ['plain/cut', { status: [200] }],
+    ['plain/cut', {}],
+    ['bomb', { json }, 'json of at most 262144 bytes'],
+    ['long', { body: '^[^!]*$' }, 'the first'],
+    ['damaged', { json }, 'a whole response, found one that is not valid gzip'],
+    ['plain/cut', { json }, 'a whole response, found one that broke off'],
+    ['gzip/cut', { body: 'UP' }, 'a whole response, found one that broke off'],
+    ['plain/cut', timed, 'max_latency 1h0m0s, found a response that broke off'],
+    ['long/cut', { body: '^ready', ...timed }, 'max_latency 1h0m0s, found a response that broke off'],
+    ['bomb/cut', { body: '^ready', ...timed }, 'max_latency 1h0m0s, found a response that broke off'],
+    ['plain/open', timed, 'max_latency 1h0m0s, found a response that did not end'],
+    ['long', timed, 'max_latency 1h0m0s, found a response that is longer than 262144 bytes', true],
+  ]
+  for (const [path, expect, missed, ofContainer = false] of cases) {
+    const options = http.options({ http: `${base}/${path}`, expect, timeout: path.endsWith('open') ? '1s' : '1m' })
+    const result = await kinds.http.run(options, { ...context(), ofContainer })
+    const wanted = missed === undefined ? { status: 'passing' } : { status: 'critical', output: `expected ${missed}` }
+    t.match(result, wanted, `${path} ${JSON.stringify(expect)}`)
   }
 })
 
