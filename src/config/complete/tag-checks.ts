@@ -1,5 +1,6 @@
 import { kindNamed, type KindName } from '../../checks/schema/index.js'
 import type { WrittenCheck, WrittenService } from '../../generated/types.js'
+import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import type { CheckDefinition, ServiceDefinition, TagCheck } from '../types.js'
 import { buildCheck } from './build-check.js'
 import { serviceId } from './build-service.js'
@@ -43,7 +44,9 @@ export function buildTagChecks(
     if (kind === undefined) return []
     validateUse(check, kind, inside)
     const identity = { id: `service:${service}:tag:${tag}`, name: check.name ?? tag, serviceId: service, token: '' }
-    return [{ tag, check: buildCheck(check, kind, { ...identity, alone: false }, limits) }]
+    const built = buildCheck(check, kind, { ...identity, alone: false }, limits)
+    if (!problems.fatal) validateTimeout(tag, built, inside)
+    return [{ tag, check: built }]
   })
 }
 
@@ -62,6 +65,18 @@ function validateUse(check: WrittenCheck, kind: KindName, problems: Problems): v
   for (const key of healthKeys)
     if ((check[key] ?? '') !== '')
       problems.error([key], 'bad-value', `the check of a tag has no ${key}`, `remove ${key}`)
+}
+
+/** A primary that hangs keeps its tag until the check times out, while its successor gains it within an interval. */
+function validateTimeout(tag: string, { kind }: CheckDefinition, problems: Problems): void {
+  if (!('interval' in kind) || kind.timeout <= kind.interval) return
+  const [timeout, interval] = [kind.timeout, kind.interval].map(ms => formatDuration(milliseconds(ms)))
+  problems.warning(
+    ['timeout'],
+    'slow-tag',
+    `a service that hangs keeps the tag "${tag}" until the timeout of ${timeout}, although the interval is ${interval}`,
+    `set timeout to ${interval} or less`,
+  )
 }
 
 /** Returns every tag that a service can have. */

@@ -31,6 +31,17 @@ t.test('invalid tags_from_checks, in a file and in a request', async t => {
   }
 })
 
+t.test('a timeout above the interval is a warning', async t => {
+  const complete = (more: object) =>
+    completeService({ name: 'db', tags_from_checks: { primary: { ...tcp, ...more } } }, limits)
+  t.match(complete({}), {
+    definition: { name: 'db' },
+    problems: [{ severity: 'warning', message: 'until the timeout of 10s', hint: 'set timeout to 1s or less' }],
+  })
+  t.equal(complete({ timeout: '2s' }).problems.length, 1)
+  for (const more of [{ timeout: '1s' }, { interval: '10s' }]) t.strictSame(complete(more).problems, [])
+})
+
 t.test('these tags count towards the limit on tags', async t => {
   const service = { name: 'db', tags: Array<string>(1024).fill('a'), tags_from_checks: { primary: tcp } }
   t.match(completeService(service, limits).problems, [{ message: '1025 tags' }])

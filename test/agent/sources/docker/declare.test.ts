@@ -220,7 +220,7 @@ t.test('a label gains nothing on the host', async t => {
     t.strictSame(checked({ http: 'http://127.0.0.1:81/', ...more }).problems, ['error foreign-target'])
   for (const check of [{ args: ['true'] }, { script: 'true' }, { args: ['true'], docker_container_id: 'x' }])
     t.match(checked(check), { check: undefined, problems: ['error scripts-disabled'] })
-  const tagged = (check: object) => declare(json({ tags_from_checks: { primary: { interval: '5s', ...check } } }))
+  const tagged = (check: object) => declare(json({ tags_from_checks: { primary: { interval: '1m', ...check } } }))
   t.hasStrict(tagged({ http: '/primary' }).definitions[0]?.tagChecks?.[0]?.check, {
     container: 'id',
     outputMaxSize: 0,
