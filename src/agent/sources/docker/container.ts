@@ -20,9 +20,11 @@ export interface Container {
   readonly id: string
   readonly name: string
   readonly image: string
-  /** Only those that can declare something. The others may hold secrets. */
+  /** Only those that can declare something. The others may hold secrets. Only a `SERVICE_*` value can be empty. */
   readonly labels: Readonly<Record<string, string>>
   readonly variables: Readonly<Record<string, string>>
+  /** Created by `docker compose run`, with the labels of its service. */
+  readonly isOneOff: boolean
   /** `host`, `container:ID`, or the name of a network. */
   readonly networkMode: string
   readonly attachments: readonly Attachment[]
@@ -55,6 +57,7 @@ export function readContainer(id: string, inspected: unknown): Container | undef
     image: textOf(config.Image),
     labels: selected(Object.entries(fieldsOf(config.Labels)), /^(?:muster\.|SERVICE_|com\.docker\.compose\.service$)/),
     variables: selected(variables, /^SERVICE_/),
+    isOneOff: textOf(fieldsOf(config.Labels)['com.docker.compose.oneoff']).toLowerCase() === 'true',
     networkMode: textOf(fieldsOf(HostConfig).NetworkMode),
     attachments: attachmentsOf(network),
     ports: portsOf({ ...fieldsOf(config.ExposedPorts), ...fieldsOf(network.Ports) }),
@@ -69,7 +72,9 @@ export function readContainer(id: string, inspected: unknown): Container | undef
 const selected = (pairs: readonly (readonly unknown[])[], keys: RegExp): Readonly<Record<string, string>> =>
   Object.fromEntries(
     pairs.flatMap(([key, value]) =>
-      keys.test(textOf(key)) && textOf(value) !== '' ? [[textOf(key), textOf(value)]] : [],
+      keys.test(textOf(key)) && typeof value === 'string' && (value !== '' || textOf(key).startsWith('SERVICE_'))
+        ? [[textOf(key), value]]
+        : [],
     ),
   )
 

@@ -60,8 +60,10 @@ export function declareContainer(container: Container, owner: Container, setting
   const origin = originOf(container.name)
   const diagnostics: Diagnostic[] = []
   const context = { container, settings, diagnostics, counted: { expressions: 0 } }
+  let checked = container
   const definitions = attempt(diagnostics, () => {
-    if (flagLabel(container, 'ignore') === true) return []
+    if (container.isOneOff || flagLabel(container, 'ignore') === true) return []
+    if (flagLabel(container, 'healthcheck') === false) checked = { ...container, health: undefined }
     const name = container.labels['muster.network']
     const internal = flagLabel(container, 'internal') ?? (name !== undefined || settings.sources.docker.internal)
     const network = { owner, internal, name, nodeAddress: settings.advertiseAddr }
@@ -75,7 +77,7 @@ export function declareContainer(container: Container, owner: Container, setting
   )
   return {
     services: definitions.map(definition => {
-      const health = containerCheck(container, definition, settings.checkOutputMaxSize)
+      const health = containerCheck(checked, definition, settings.checkOutputMaxSize)
       return { service: { definition, origin }, health: health && { definition: health, origin } }
     }),
     diagnostics: [...distinct.values()].sort((a, b) => a.severity.localeCompare(b.severity)).slice(0, maxDiagnostics),

@@ -6,7 +6,7 @@ import type { Container } from './container.js'
 
 const prefix = 'muster.'
 /** Labels that are not keys of a service. */
-const reserved = new Set(['service', 'network', 'internal', 'ignore'])
+const reserved = new Set(['service', 'network', 'internal', 'ignore', 'healthcheck'])
 
 /** Splits at commas; `\,` is a comma within a tag. */
 export const splitTags = (text: string): readonly string[] =>
@@ -16,7 +16,7 @@ export const splitTags = (text: string): readonly string[] =>
     .filter(tag => tag !== '')
 
 /** @throws MusterError unless the label is absent or a boolean */
-export function flagLabel({ labels }: Container, key: 'internal' | 'ignore'): boolean | undefined {
+export function flagLabel({ labels }: Container, key: 'internal' | 'ignore' | 'healthcheck'): boolean | undefined {
   const text = labels[prefix + key]
   const flag = text === undefined ? undefined : parseBool(text)
   if (text === undefined || flag !== undefined) return flag

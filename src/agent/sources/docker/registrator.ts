@@ -1,5 +1,6 @@
 // The SERVICE_* labels and variables of registrator, translated to service definitions.
 import { serviceValueFromText, type Diagnostic } from '../../../config/index.js'
+import { grouped } from '../../../lib/data/grouped.js'
 import type { Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Container } from './container.js'
@@ -25,6 +26,7 @@ interface Setting {
   readonly protocol: string | undefined
   /** In lower case. */
   readonly key: string
+  /** '' means not given, and overrides like any other value. */
   readonly value: string
 }
 
@@ -41,36 +43,53 @@ const noPort: InnerPort = { port: 0, protocol: 'tcp' }
 export const knownVariables = ({ variables }: Container): readonly Setting[] =>
   settingsIn(variables).filter(({ key }) => declaring.test(key) || otherKnown.test(key))
 
-/** Later ones override earlier ones. */
+/** Later ones override earlier ones, and a label replaces the variable of its name. */
 const settingsOf = (container: Container): readonly Setting[] => [
-  ...knownVariables(container),
+  ...knownVariables(container).filter(({ name }) => !Object.hasOwn(container.labels, name)),
   ...settingsIn(container.labels),
 ]
 
 const namesPort = (setting: Setting, { port, protocol }: InnerPort): boolean =>
   port >= (setting.port ?? Infinity) && port <= (setting.lastPort ?? 0) && (setting.protocol ?? protocol) === protocol
 
-/** Returns a test for whether any of the settings applies to a port. It does not scan them, since ports can be many. */
-function anyAppliesTo(settings: readonly Setting[]): (port: InnerPort) => boolean {
-  if (settings.length === 0) return () => false
-  if (settings.some(({ port }) => port === undefined)) return () => true
-  const tableOf = (protocol: string | undefined): number => (protocol === 'tcp' ? 0 : protocol === 'udp' ? 1 : 2)
-  // One table for each protocol, and one for the settings that name none.
-  const tables = [0, 1, 2].map(() => new Uint8Array(100_000))
-  for (const { port, lastPort = 0, protocol } of settings) tables[tableOf(protocol)]?.fill(1, port, lastPort + 1)
-  return ({ port, protocol }) => tables[2]?.[port] === 1 || tables[tableOf(protocol)]?.[port] === 1
+/** Returns a test for whether one key has a value for a port. It does not scan the settings, since ports can be many. */
+function hasValue(settings: readonly Setting[]): (port: InnerPort) => boolean {
+  const general = Number((settings.findLast(({ port }) => port === undefined)?.value ?? '') !== '')
+  const specific = settings.filter(({ port }) => port !== undefined)
+  if (specific.length === 0) return () => general === 1
+  const tables = new Map<string, Uint8Array>()
+  const tableOf = (wanted: string): Uint8Array => {
+    const table = new Uint8Array(100_000).fill(general)
+    for (const { port, lastPort = 0, protocol = wanted, value } of specific)
+      if (protocol === wanted) table.fill(Number(value !== ''), port, lastPort + 1)
+    tables.set(wanted, table)
+    return table
+  }
+  return ({ port, protocol }) => (tables.get(protocol) ?? tableOf(protocol))[port] === 1
 }
+
+/** Returns a test for whether a port has a key that opts it in. Misspelled keys count as one, which bounds the work. */
+function optInTest(settings: readonly Setting[]): (port: InnerPort) => boolean {
+  const byKey = grouped(
+    settings.filter(({ key }) => declaring.test(key)),
+    ({ key }) => (isMisspelled(key) ? '' : key),
+  )
+  const tests = [...byKey.values()].map(hasValue)
+  return port => tests.some(test => test(port))
+}
+
+const isMisspelled = (key: string): boolean => key.startsWith('check_') && !checkKeys.test(key)
 
 /** Whether `IGNORE` leaves out the container, or each of these ports. */
 export function isIgnored(container: Container, candidates: readonly InnerPort[]): boolean {
-  const ignores = anyAppliesTo(settingsOf(container).filter(({ key }) => key === 'ignore'))
+  const ignores = hasValue(settingsOf(container).filter(({ key }) => key === 'ignore'))
   return (candidates.length > 0 ? candidates : [noPort]).every(ignores)
 }
 
 /** A misspelled key would otherwise leave a service without its check, and so always passing. */
 export const unknownCheckKeys = (container: Container): readonly Diagnostic[] =>
   settingsOf(container)
-    .filter(({ key }) => key.startsWith('check_') && !checkKeys.test(key))
+    .filter(({ key, value }) => value !== '' && isMisspelled(key))
     .map(({ name }) => ({
       severity: 'warning',
       code: 'no-effect',
@@ -94,22 +113,23 @@ export function registratorServices(
   const settings = settingsOf(container)
   const ports = [...candidates]
   const numbers = new Set(ports.map(({ port }) => port))
-  for (const { port, lastPort, protocol, key } of settings) {
-    if (key !== 'name' || port === undefined || port !== lastPort || numbers.has(port)) continue
+  for (const { port, lastPort, protocol, key, value } of settings) {
+    if (key !== 'name' || value === '' || port === undefined || port !== lastPort || numbers.has(port)) continue
     numbers.add(port)
     ports.push({ port, protocol: protocol ?? 'tcp' })
   }
-  const general = valuesOf(settings.filter(({ port }) => port === undefined))
+  const general = settings.filter(({ port }) => port === undefined)
   const build = ({ port, protocol }: InnerPort, index: number): Draft => {
-    const own = valuesOf(settings.filter(one => namesPort(one, { port, protocol })))
-    const values = { ...general, ...own }
+    const own = settings.filter(one => namesPort(one, { port, protocol }))
+    const values = valuesOf([...general, ...own])
     const portPart = `${port === 0 ? '' : `:${port}`}${protocol === 'tcp' ? '' : `:${protocol}`}`
     // registrator skips a port that is only named, so such a port must not change the names and IDs of the others.
     const isGroup = (index < candidates.length ? candidates : ports).length > 1
-    const sharedId = general.id === undefined ? undefined : general.id + (isGroup ? portPart : '')
+    const isShared = (key: string): boolean => isGroup && !own.some(one => one.key === key)
     const value = {
-      name: own.name ?? `${general.name ?? imageName(container.image)}${isGroup ? `-${port}` : ''}`,
-      id: own.id ?? sharedId ?? `${node}:${container.name}${portPart}`,
+      name: `${values.name ?? imageName(container.image)}${isShared('name') ? `-${port}` : ''}`,
+      id:
+        values.id === undefined ? `${node}:${container.name}${portPart}` : values.id + (isShared('id') ? portPart : ''),
       port,
       tags: [...splitTags(values.tags ?? ''), ...(protocol === 'udp' ? ['udp'] : [])],
       meta: Object.fromEntries(Object.entries(values).filter(([key]) => !declaring.test(key) && !otherKnown.test(key))),
@@ -118,8 +138,8 @@ export function registratorServices(
     }
     return { value, protocol }
   }
-  const optsIn = anyAppliesTo(settings.filter(({ key }) => declaring.test(key)))
-  const ignores = anyAppliesTo(settings.filter(({ key }) => key === 'ignore'))
+  const optsIn = optInTest(settings)
+  const ignores = hasValue(settings.filter(({ key }) => key === 'ignore'))
   return (ports.length > 0 ? ports : [noPort]).flatMap((one, index) =>
     ((all && one.port > 0) || optsIn(one)) && !ignores(one) ? [() => build(one, index)] : [],
   )
@@ -135,7 +155,7 @@ const settingsIn = (pairs: Readonly<Record<string, string>>): readonly Setting[]
   })
 
 const valuesOf = (settings: readonly Setting[]): Values =>
-  Object.fromEntries(settings.map(({ key, value }) => [key, value]))
+  Object.fromEntries([...new Map(settings.map(({ key, value }) => [key, value]))].filter(([, value]) => value !== ''))
 
 function checkOf(values: Values): Fields | undefined {
   const target = targetOf(values)

@@ -133,7 +133,20 @@ t.test('a container opts in', async t => {
     [{ ports: two, env: { SERVICE_80_NAME: 'web' } }, ['web :8080', 'shop-443 :8443'], { registerAll: true }],
     [{ ports: { ...ports, '443/tcp': [] }, env: { SERVICE_NAME: 'web' } }, ['web :8080']],
     [{ ports, env: { SERVICE_NAME: 'variable' }, labels: { SERVICE_NAME: 'label' } }, ['label :8080']],
-    [{ ports, env: { SERVICE_NAME: 'variable' }, labels: { SERVICE_NAME: '' } }, ['variable :8080']],
+    [{ ports, env: { SERVICE_NAME: 'variable' }, labels: { SERVICE_NAME: '' } }, []],
+    [{ ports: two, env: { SERVICE_NAME: 'web', SERVICE_443_NAME: '' } }, ['web-80 :8080']],
+    [
+      { ports: two, env: { SERVICE_NAME: 'a', SERVICE_443_NAME: '' } },
+      ['a-80 :8080', 'shop :8443'],
+      { registerAll: true },
+    ],
+    [{ ports: two, env: { SERVICE_NAME: 'web', SERVICE_IGNORE: '1', SERVICE_80_IGNORE: '' } }, ['web-80 :8080']],
+    [{ ports, env: { SERVICE_NAME: 'web', SERVICE_IGNORE: '1' }, labels: { SERVICE_IGNORE: '' } }, ['web :8080']],
+    [{ ports, env: { SERVICE_NAME: 'web', SERVICE_9_NAME: 'x' }, labels: { SERVICE_9_NAME: '' } }, ['web :8080']],
+    [{ ports, env: { SERVICE_NAME: '', SERVICE_CHECK_HTPP: '' }, labels: { 'muster.name': '' } }, []],
+    [web({ 'com.docker.compose.oneoff': 'False' }), ['web :8080']],
+    [web({ 'com.docker.compose.oneoff': 'True', 'muster.prot': '1' }), []],
+    [{ ports, labels: { 'com.docker.compose.oneoff': 'True' }, env: { SERVICE_NAME: 'a' } }, [], { registerAll: true }],
     [{ ports, env: { SERVICE_TAGS: 'a' } }, ['shop :8080']],
     [{ env: { SERVICE_9000_NAME: 'api' } }, ['api 172.17.0.2:9000']],
     [web({}, { env: { SERVICE_NAME: 'other' } }), ['web :8080']],
@@ -168,6 +181,23 @@ t.test("registrator's IDs, tags and metadata", async t => {
   t.strictSame(ids({ ports, env: { SERVICE_ID: 'x' } }), ['x'])
   t.strictSame(ids({ ports: two, env: { SERVICE_ID: 'x' } }), ['x:80', 'x:443'])
   t.strictSame(ids({ ports, env: { SERVICE_ID: 'x', SERVICE_443_NAME: 'tls' } }), ['x', 'x:443'])
+})
+
+t.test('an empty value for a port overrides the general one', async t => {
+  const general = { NAME: 'web', ID: 'x', TAGS: 'a', REGION: 'eu', CHECK_HTTP: '/up', CHECK_TIMEOUT: '1s' }
+  const labels = Object.fromEntries(
+    Object.entries(general).flatMap(([key, value]) => [
+      [`SERVICE_${key}`, value],
+      [`SERVICE_443_${key}`, key === 'NAME' ? 'tls' : ''],
+    ]),
+  ) as Record<string, string>
+  t.strictSame(
+    declare({ ports: two, labels }).definitions.map(one => [one.id, one.tags, one.meta, one.checks.length]),
+    [
+      ['x:80', ['a'], { region: 'eu' }, 1],
+      ['n1:c1:443', [], {}, 0],
+    ],
+  )
 })
 
 t.test('a misspelled check variable is a warning', async t => {
@@ -344,6 +374,14 @@ t.test('the state of the container is a check', async t => {
   ] as const
   for (const [spec, status, output] of cases)
     t.strictSame(declare(web({}, spec)).health, { type: 'container', status, output })
+})
+
+t.test('a label turns off the HEALTHCHECK, but not the state of the container', async t => {
+  const off = { 'muster.healthcheck': 'false' }
+  t.match(declare(web(off, { health: 'starting' })), { places: ['web :8080'], health: undefined })
+  t.match(declare(web(off, { health: 'healthy', paused: true })).health, { status: 'critical' })
+  t.strictSame(declare({ ports, labels: off }).places, [], 'it does not opt the container in')
+  t.strictSame(declare(web({ 'muster.healthcheck': 'off' })).problems, ['error bad-label'])
 })
 
 t.test('signals, API versions and hosts', async t => {
