@@ -42,6 +42,10 @@ export interface Container {
 
 export const composeServiceLabel = 'com.docker.compose.service'
 
+/** The ID or name of the container whose network namespace this one uses. */
+export const networkOwnerOf = ({ networkMode }: Pick<Container, 'networkMode'>): string | undefined =>
+  /^container:(.+)/.exec(networkMode)?.[1]
+
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
 
 /** Reads the response to an inspect request. Returns undefined unless the container has a process. */
@@ -51,6 +55,12 @@ export function readContainer(id: string, inspected: unknown): Container | undef
   const status = state.Paused === true ? 'paused' : (state.Status ?? (state.Running === true && 'running'))
   if (status !== 'running' && status !== 'paused' && status !== 'stopping') return undefined
   const variables = (Array.isArray(config.Env) ? config.Env : []).map(line => textOf(line).split(/=(.*)/s, 2))
+  const networkMode = textOf(fieldsOf(HostConfig).NetworkMode)
+  const exposed = fieldsOf(config.ExposedPorts)
+  // Podman also lists the ports of the container or pod whose network this one uses.
+  const bound = Object.entries(fieldsOf(network.Ports)).filter(
+    ([port]) => networkOwnerOf({ networkMode }) === undefined || Object.hasOwn(exposed, port),
+  )
   return {
     id,
     name: textOf(Name).replace(/^\//, '') || id.slice(0, 12),
@@ -58,9 +68,9 @@ export function readContainer(id: string, inspected: unknown): Container | undef
     labels: selected(Object.entries(fieldsOf(config.Labels)), /^(?:muster\.|SERVICE_|com\.docker\.compose\.service$)/),
     variables: selected(variables, /^SERVICE_/),
     isOneOff: textOf(fieldsOf(config.Labels)['com.docker.compose.oneoff']).toLowerCase() === 'true',
-    networkMode: textOf(fieldsOf(HostConfig).NetworkMode),
+    networkMode,
     attachments: attachmentsOf(network),
-    ports: portsOf({ ...fieldsOf(config.ExposedPorts), ...fieldsOf(network.Ports) }),
+    ports: portsOf({ ...exposed, ...Object.fromEntries(bound) }),
     state: status,
     health: healthOf(config, state),
     startedAt: Math.max(Date.parse(textOf(state.StartedAt)) || 0, 0),

@@ -66,7 +66,14 @@ export function declareContainer(container: Container, owner: Container, setting
     if (flagLabel(container, 'healthcheck') === false) checked = { ...container, health: undefined }
     const name = container.labels['muster.network']
     const internal = flagLabel(container, 'internal') ?? (name !== undefined || settings.sources.docker.internal)
-    const network = { owner, internal, name, nodeAddress: settings.advertiseAddr }
+    const network = {
+      container,
+      owner,
+      internal,
+      name,
+      nodeAddress: settings.advertiseAddr,
+      nodeAddresses: settings.taggedAddresses,
+    }
     const drafts = draftsOf({ ...context, network })
     const bytes = Buffer.byteLength(JSON.stringify(drafts.map(({ value }) => value)))
     assertAtMost(bytes, maxDefinitionBytes, 'bytes of service definitions')
@@ -124,8 +131,7 @@ function draftsOf({ container, network, settings, diagnostics }: Context): reado
     return [{ value: flat.check === undefined ? amended(label.value) : polled(amended(label.value)) }]
   if (label.diagnostics.length > 0) return []
   if (flat.name === undefined && flat.port === undefined) {
-    // A container that uses the network of another one has only its own exposed ports.
-    const candidates = candidatePorts({ ...network, owner: container })
+    const candidates = candidatePorts(network)
     const all = settings.sources.docker.registerAll && (network.internal || publishedPorts(container).length > 0)
     const drafts = registratorServices(container, candidates, { all, node: settings.nodeName })
     assertAtMost(drafts.length, maxServices, 'services')

@@ -1,20 +1,26 @@
+import { isIP, isIPv6 } from 'node:net'
 import { MusterError } from '../../../lib/errors.js'
 import type { Attachment, Container, ContainerPort } from './container.js'
 import { portIndex } from './port-index.js'
 
 /** What a container asks for, and whose network it uses: its own, or that of `container:ID`. */
 export interface Network {
+  readonly container: Container
   readonly owner: Container
   /** Prefer the container's address to a published port. */
   readonly internal: boolean
   /** The network whose address to use. */
   readonly name: string | undefined
   readonly nodeAddress: string
+  /** The node's tagged addresses. */
+  readonly nodeAddresses: Readonly<Record<string, string>>
+  /** The address that the service declares, if any. */
+  readonly declared?: string
 }
 
 /** Where others reach a service. */
 export interface Placement {
-  /** '' for the node's address. */
+  /** '' for the node's address, and {@link unknownIpv6} if it takes an IPv6 address that the node lacks. */
   readonly address: string
   /** The container's IPv6 address, if `address` is its IPv4 address. */
   readonly ipv6?: string
@@ -23,6 +29,8 @@ export interface Placement {
   /** Translates a port inside the container to the one that goes with `address`. */
   portOf(inner: number): number
 }
+
+export const unknownIpv6 = '::'
 
 const wildcards = new Set(['', '0.0.0.0', '::'])
 const loopback = '127.0.0.1'
@@ -40,14 +48,14 @@ export function place(network: Network, ports: readonly number[], protocol: stri
   const { owner, internal } = network
   const onNode = { address: '', checkAddress: loopback, portOf: (inner: number) => inner }
   if (owner.networkMode === 'host') return onNode
-  const bindingOf = (inner: number) => bindingFor(network, inner, protocol)
+  const bindingOf = (inner: number) => bindingsOf(network, inner, protocol)[0]
   const first = ports[0] === undefined ? undefined : bindingOf(ports[0])
-  const addressOf = (bound: string | undefined) => (bound !== undefined && wildcards.has(bound) ? '' : bound)
-  const address = addressOf(first?.address)
-  if (!internal && address !== undefined && ports.every(port => addressOf(bindingOf(port)?.address) === address))
+  const addressOf = (inner: number) => hostAddress(network, bindingsOf(network, inner, protocol))
+  const address = ports[0] === undefined ? undefined : addressOf(ports[0])
+  if (!internal && first !== undefined && address !== undefined && ports.every(port => addressOf(port) === address))
     return {
       address,
-      checkAddress: address || (first?.address === '::' ? '::1' : loopback),
+      checkAddress: wildcards.has(first.address) ? (first.address === '::' ? '::1' : loopback) : first.address,
       portOf: inner => bindingOf(inner)?.port ?? inner,
     }
   const attachment = attachmentOf(network)
@@ -62,16 +70,33 @@ export function place(network: Network, ports: readonly number[], protocol: stri
   })
 }
 
-/** The engine binds a port once for each address family, at times to different numbers. The node's family wins. */
-function bindingFor({ owner, nodeAddress }: Network, inner: number, protocol: string | undefined) {
+/** The address that goes with the first of a port's bindings. The node's own would be wrong for the other family. */
+function hostAddress({ nodeAddress, nodeAddresses }: Network, bindings: ContainerPort['bindings']): string | undefined {
+  const address = bindings[0]?.address
+  if (address === undefined || !wildcards.has(address)) return address
+  const all = bindings.map(one => one.address)
+  if (!all.includes('0.0.0.0') && !all.includes(''))
+    return isIPv6(nodeAddress) ? nodeAddress : (nodeAddresses.lan_ipv6 ?? unknownIpv6)
+  // Podman writes 0.0.0.0 for both families, so the node's IPv6 address remains the last resort.
+  return !all.includes('::') && isIPv6(nodeAddress) ? (nodeAddresses.lan_ipv4 ?? '') : ''
+}
+
+/**
+ * The engine binds a port once for each address or family, at times to different numbers. The declared address comes
+ * first, and then its family or the node's.
+ */
+function bindingsOf({ owner, nodeAddress, declared = '' }: Network, inner: number, protocol: string | undefined) {
   const { bindings = [] } =
     portIndex(owner)
       .byInner.get(inner)
       ?.find(one => one.bindings.length > 0 && (protocol ?? one.protocol) === one.protocol) ?? {}
   const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1'
+  const wantsIpv6 = isIPv6(isIP(declared) === 0 ? nodeAddress : declared)
   const rank = (address: string): number =>
-    2 * Number(isLoopback(address)) + Number(address.includes(':') !== nodeAddress.includes(':'))
-  return bindings.toSorted((a, b) => rank(a.address) - rank(b.address))[0]
+    declared !== '' && address === declared
+      ? -1
+      : 2 * Number(isLoopback(address)) + Number(isIPv6(address) !== wantsIpv6)
+  return bindings.toSorted((a, b) => rank(a.address) - rank(b.address))
 }
 
 function attachmentOf({ owner: { attachments, networkMode }, name }: Network): Attachment | undefined {

@@ -130,7 +130,7 @@ export function registratorServices(
       name: `${values.name ?? imageName(container.image)}${isShared('name') ? `-${port}` : ''}`,
       id:
         values.id === undefined ? `${node}:${container.name}${portPart}` : values.id + (isShared('id') ? portPart : ''),
-      port,
+      ...(port !== 0 && { port }),
       tags: [...splitTags(values.tags ?? ''), ...(protocol === 'udp' ? ['udp'] : [])],
       meta: Object.fromEntries(Object.entries(values).filter(([key]) => !declaring.test(key) && !otherKnown.test(key))),
       enable_tag_override: serviceValueFromText(['enable_tag_override'], values.enable_tag_override ?? 'false'),

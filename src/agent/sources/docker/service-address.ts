@@ -1,14 +1,16 @@
 import type { WrittenService } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Locate } from './checks.js'
-import { place, publishedPorts, type Network } from './placement.js'
+import { place, publishedPorts, unknownIpv6, type Network } from './placement.js'
 import { portIndex } from './port-index.js'
 import type { InnerPort } from './registrator.js'
 
-/** The ports that can be a service without being named. */
-export function candidatePorts({ owner, internal }: Network): readonly InnerPort[] {
-  const published = publishedPorts(owner)
-  return internal || published.length === 0 ? owner.ports : published
+/** The container's own ports that can be a service without being named. The owner of its network publishes them. */
+export function candidatePorts({ container, owner, internal }: Network): readonly InnerPort[] {
+  const keyOf = ({ port, protocol }: InnerPort): string => `${port}/${protocol}`
+  const onHost = new Set(publishedPorts(owner).map(keyOf))
+  const published = container.ports.filter(one => onHost.has(keyOf(one)))
+  return internal || owner.networkMode === 'host' || published.length === 0 ? container.ports : published
 }
 
 /** Returns the address and ports of a service as others reach it, and where its checks reach the container. */
@@ -21,7 +23,7 @@ export function placeService(
   const isOwnAddress = given.owner.attachments.some(
     ({ ipv4, ipv6 }) => address !== '' && [ipv4, ipv6].includes(address),
   )
-  const network = { ...given, internal: given.internal || isOwnAddress }
+  const network = { ...given, declared: address, internal: given.internal || isOwnAddress }
   const named = (written.ports ?? []).map(one => ({ ...one, port: innerPort(one.port, network) }))
   const declared = written.port ?? (named.find(one => one.default === true) ?? named[0])?.port
   const port = socket === '' ? innerPort(declared ?? onlyPort(network), network) : 0
@@ -35,6 +37,10 @@ export function placeService(
     return { host: where.checkAddress, port: where.portOf(inner ?? port) }
   }
   if (socket !== '') return { placed: {}, locate }
+  if (address === '' && placement.address === unknownIpv6)
+    throw new MusterError('no-address', `port ${port} is published only on IPv6, and the node has no IPv6 address`, {
+      hint: "set the agent's advertise_addr_ipv6 or the label muster.address, or publish the port on IPv4 too",
+    })
   const ipv6 = address === '' ? placement.ipv6 : undefined
   return {
     placed: {
@@ -50,14 +56,20 @@ export function placeService(
   }
 }
 
-/** A declared port of the host stands for the inner port that is published there. */
-function innerPort(port: number, { owner }: Network): number {
-  const { byInner, byHost } = portIndex(owner)
-  return byInner.has(port) ? port : (byHost.get(port)?.[0]?.inner.port ?? port)
+/** A declared port of the host stands for the inner port that is published there, if that is the container's own. */
+function innerPort(port: number, { container, owner }: Network): number {
+  const [own, { byInner, byHost }] = [portIndex(container).byInner, portIndex(owner)]
+  if (own.has(port) || byInner.has(port)) return port
+  return byHost.get(port)?.find(({ inner }) => own.has(inner.port))?.inner.port ?? port
 }
 
 function onlyPort(network: Network): number {
   const [only = 0, ...others] = new Set(candidatePorts(network).map(one => one.port))
+  const { name, ports } = network.owner
+  if (only === 0 && ports.length > 0)
+    throw new MusterError('missing-port', `the container uses the network of ${name}, and exposes no port of its own`, {
+      hint: 'set muster.port to the port that it listens on, or to 0 for none',
+    })
   if (others.length === 0) return only
   throw new MusterError(
     'missing-port',

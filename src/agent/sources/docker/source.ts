@@ -6,7 +6,7 @@ import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
 import type { LocalState } from '../../local-state.js'
 import type { ServiceSource, SourceStatus, UpdateSource } from '../source.js'
 import { settle, type Settled } from './conflicts.js'
-import type { Container } from './container.js'
+import { networkOwnerOf, type Container } from './container.js'
 import { declareContainer, originOf, type ContainerDeclarations } from './declare.js'
 import { containerKind } from './kind.js'
 import { ContainerWatcher } from './watcher.js'
@@ -183,10 +183,12 @@ export class DockerSource implements ServiceSource {
     return translated
   }
 
-  #networkOwner(container: Container): Container {
-    const other = /^container:(.+)/.exec(container.networkMode)?.[1]
+  /** The owner may itself use the network of a third container. */
+  #networkOwner(container: Container, seen = new Set([container])): Container {
+    const other = networkOwnerOf(container)
     if (other === undefined) return container
-    return this.#containers.get(other) ?? [...this.#containers.values()].find(({ name }) => name === other) ?? container
+    const owner = this.#containers.get(other) ?? [...this.#containers.values()].find(({ name }) => name === other)
+    return owner === undefined || seen.has(owner) ? container : this.#networkOwner(owner, seen.add(owner))
   }
 
   /** Logs each diagnostic when it first appears. */

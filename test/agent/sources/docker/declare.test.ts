@@ -8,11 +8,14 @@ import { isPrintable } from '../../../../src/lib/text/printable.js'
 import { settingsWith } from '../../../http/support/settings.js'
 import { inspected, type ContainerSpec } from '../../../support/scripted-engine.js'
 
-type Options = Partial<Settings['sources']['docker'] & Pick<Settings, 'advertiseAddr' | 'enableScriptChecks'>>
+type Options = Partial<
+  Settings['sources']['docker'] & Pick<Settings, 'advertiseAddr' | 'taggedAddresses' | 'enableScriptChecks'>
+>
 
 function declare(
   spec: ContainerSpec,
-  { advertiseAddr = '192.0.2.1', enableScriptChecks = false, ...docker }: Options = {},
+  { advertiseAddr = '192.0.2.1', taggedAddresses = {}, enableScriptChecks = false, ...docker }: Options = {},
+  ownerSpec = spec,
 ) {
   const base = settingsWith()
   const sources = { docker: { ...base.sources.docker, ...docker } }
@@ -20,13 +23,15 @@ function declare(
     ...base,
     nodeName: 'n1',
     advertiseAddr,
+    taggedAddresses,
     enableScriptChecks,
     enableLocalScriptChecks: true,
     sources,
   }
   const container = readContainer('id', inspected('c1', spec))
-  if (container === undefined) throw new Error('not running')
-  const { services, diagnostics } = declareContainer(container, container, settings)
+  const owner = ownerSpec === spec ? container : readContainer('owner', inspected('owner', ownerSpec))
+  if (container === undefined || owner === undefined) throw new Error('not running')
+  const { services, diagnostics } = declareContainer(container, owner, settings)
   const definitions = services.map(({ service }) => service.definition)
   return {
     definitions,
@@ -42,6 +47,7 @@ const many = <Item>(length: number, item: (i: number) => Item) => Array.from({ l
 const exposed = (count: number) => Object.fromEntries(many(count, i => [`${i}/tcp`, []]))
 const ports = { '80/tcp': [8080] }
 const two = { '80/tcp': [8080], '443/tcp': [8443] }
+const onlyIpv6 = { ports: { '80/tcp': [':::81'] } }
 const web = (labels: Record<string, string> = {}, spec: ContainerSpec = {}): ContainerSpec => ({
   ports,
   labels: { 'muster.name': 'web', ...labels },
@@ -65,6 +71,25 @@ t.test('addresses and ports', async t => {
     ['loopback comes last', web({}, { ports: { '80/tcp': ['127.0.0.1:81', '0.0.0.0:82'] } }), ':82'],
     ['an IPv4 node', web({}, { ports: { '80/tcp': [':::81', '0.0.0.0:82'] } }), ':82'],
     ['an IPv6 node', web({}, { ports: { '80/tcp': ['0.0.0.0:82', ':::81'] } }), ':81', { advertiseAddr: 'fd00::1' }],
+    ['only on IPv6', web({}, onlyIpv6), 'fd00::1:81', { taggedAddresses: { lan_ipv6: 'fd00::1' } }],
+    ['only on IPv6, on an IPv6 node', web({}, onlyIpv6), 'fd00::1:81', { advertiseAddr: 'fd00::1' }],
+    ['only on IPv6, at a declared address', web({ 'muster.address': 'fd00::7' }, onlyIpv6), 'fd00::7:81'],
+    [
+      'only on IPv4, on an IPv6 node',
+      web({}, { ports: { '80/tcp': ['0.0.0.0:82'] } }),
+      '192.0.2.1:82',
+      { advertiseAddr: 'fd00::1', taggedAddresses: { lan_ipv4: '192.0.2.1' } },
+    ],
+    [
+      'at the declared family',
+      web({ 'muster.address': 'fd00::7' }, { ports: { '80/tcp': ['0.0.0.0:82', ':::81'] } }),
+      'fd00::7:81',
+    ],
+    [
+      'at the declared one of two addresses',
+      web({ 'muster.address': '192.0.2.8' }, { ports: { '80/tcp': ['192.0.2.7:81', '192.0.2.8:82'] } }),
+      '192.0.2.8:82',
+    ],
     ['only exposed', web({}, { ports: { '80/tcp': [] } }), '172.17.0.2:80'],
     ['another port is published', web({ 'muster.port': '9090' }), '172.17.0.2:9090'],
     ['no port', web({}, { ports: {} }), '172.17.0.2:0'],
@@ -87,6 +112,39 @@ t.test('addresses and ports', async t => {
   }
   const [dual] = declare(web({}, { networks: { both: ['10.0.0.2', 'fd00::2'] } }), { internal: true }).definitions
   t.strictSame(dual?.taggedAddresses?.lan_ipv6, { address: 'fd00::2', port: 80 })
+})
+
+t.test("a container in another one's network has its own port", async t => {
+  const owner = { ports: { '80/tcp': [8080], '9100/tcp': [19100] } }
+  const beside = (labels: Record<string, string>, ...own: number[]): ContainerSpec =>
+    web(labels, { mode: 'container:owner', ports: Object.fromEntries(own.map(port => [`${port}/tcp`, []])) })
+  const named = { 'muster.name': '', 'SERVICE_NAME': 'web' }
+  const cases: readonly (readonly [string, ContainerSpec, string, ContainerSpec?])[] = [
+    ['published by the owner', beside({}, 9100), 'web :19100'],
+    ['not published', beside({}, 9200), 'web 172.17.0.2:9200', { ports }],
+    ['the published one of two', beside({}, 9100, 9200), 'web :19100'],
+    ['the same, by variable', beside(named, 9100, 9200), 'web :19100'],
+    ['by label', beside({ 'muster.port': '80' }), 'web :8080'],
+    ['by its host port', beside({ 'muster.port': '19100' }, 9100), 'web :19100'],
+    ["equal to the owner's host port", beside({ 'muster.port': '8080' }), 'web 172.17.0.2:8080'],
+    ["the owner is on the host's network", beside({}, 9200), 'web :9200', { ...owner, mode: 'host' }],
+    ['unknown', beside({}), 'error missing-port', { ports }],
+    ['unknown, by variable', beside(named), 'error missing-port'],
+    ['none', beside({ 'muster.port': '0' }), 'web 172.17.0.2:0'],
+  ]
+  for (const [name, spec, wanted, other = owner] of cases) {
+    const { places, problems } = declare(spec, {}, other)
+    t.strictSame([...places, ...problems], [wanted], name)
+  }
+  // Podman lists the ports of the whole pod for each of its containers.
+  const inPod = {
+    ...inspected('c1', beside({}, 9100), 'podman'),
+    NetworkSettings: inspected('pod', owner).NetworkSettings,
+  }
+  t.strictSame(
+    readContainer('id', inPod)?.ports.map(({ port }) => port),
+    [9100],
+  )
 })
 
 t.test('named ports share one address', async t => {
@@ -219,7 +277,7 @@ t.test('check targets without a host mean the container', async t => {
     [web({ 'muster.check.http': 'https://:9090/up' }), { url: 'https://172.17.0.2:9090/up' }],
     [web({ 'muster.check.tcp': 'true', 'muster.check.interval': '2s' }), { address: '127.0.0.1:8080', interval: 2000 }],
     [web({ 'muster.check.tcp': 'db.example:5432' }), { address: 'db.example:5432' }],
-    [web({ 'muster.check.tcp': 'true' }, { ports: { '80/tcp': [':::81'] } }), { address: '[::1]:81' }],
+    [web({ 'muster.check.tcp': 'true', 'muster.address': 'fd00::1' }, onlyIpv6), { address: '[::1]:81' }],
     [json({ checks: [{ grpc: ':80/orders', interval: '5s' }] }), { address: '127.0.0.1:8080', service: 'orders' }],
     [
       env({ SERVICE_80_CHECK_HTTP: '/up', SERVICE_CHECK_TCP: '1', SERVICE_CHECK_TIMEOUT: '1s' }),
@@ -319,6 +377,7 @@ t.test('a bad label is a diagnostic', async t => {
     [web({ 'muster.checks': '['.repeat(20_000) + ']'.repeat(20_000) }), /cannot read the labels|nested/],
     [web({ 'muster.internal': 'yes' }), /muster.internal must be true or false/],
     [web({ 'muster.network': 'other' }), /no address in the network "other".*its networks are bridge/],
+    [web({}, onlyIpv6), /port 80 is published only on IPv6.*advertise_addr_ipv6/],
     [web({}, { ports: two }), /several ports: 80, 443/],
     [web({ 'muster.port': '81' }, { mode: 'none' }), /no address at which port 81 is reachable/],
     [web({ 'muster.check.tcp': 'true' }, { ports: {} }), /the check needs a port/],

@@ -255,7 +255,8 @@ t.test('a reload enables, changes and disables the source', async t => {
   engine.start('a', web(1))
   engine.start('plain', { image: 'cache:7', ports: { '6379/tcp': [2] } })
   other.start('b', web(3))
-  other.start('side', { mode: 'container:b', labels: { 'muster.name': 'side' } })
+  other.start('side', { mode: 'container:b', labels: { 'muster.name': 'side', 'muster.port': '80' } })
+  other.start('far', { mode: 'container:side', labels: { 'muster.name': 'far' }, ports: { '80/tcp': [] } })
   const where = place(t)
   const node = await startNode(t, where)
   const reload = async (content: object, wanted: readonly string[]): Promise<void> => {
@@ -267,7 +268,7 @@ t.test('a reload enables, changes and disables the source', async t => {
   await reload(config(engine), ['web:a 1'])
   await node.agent.deregisterService('web:a')
   await reload(config(engine, { register_all: true }), ['n1:plain:6379 2', 'web:a 1'])
-  await reload(config(other), ['side:side 3', 'web:b 3'])
+  await reload(config(other), ['far:far 3', 'side:side 3', 'web:b 3'])
   await reload(config(other, { enabled: false }), [])
   await until('the agent has disconnected', () => engine.subscribers + other.subscribers === 0)
 })
