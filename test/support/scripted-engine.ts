@@ -17,6 +17,8 @@ export interface ContainerSpec {
   /** The IPv4 and IPv6 address in each network. */
   readonly networks?: Readonly<Record<string, readonly [string, string?]>>
   readonly health?: 'starting' | 'healthy' | 'unhealthy'
+  /** The log of the HEALTHCHECK: the time and exit code of each run. */
+  readonly probes?: readonly (readonly [at: number, exitCode: number])[]
   readonly stopSignal?: string
   readonly paused?: boolean
   readonly startedAt?: number
@@ -27,8 +29,9 @@ export function inspected(name: string, spec: ContainerSpec, dialect: Dialect = 
   const { mode = 'bridge', networks = mode === 'bridge' ? { bridge: ['172.17.0.2'] } : {}, ports = {}, health } = spec
   const isPodman = dialect === 'podman'
   const paused = isRunning && spec.paused === true
+  const probes = spec.probes?.map(([at, ExitCode]) => ({ Start: new Date(at).toISOString(), ExitCode, Output: '' }))
   const Log = health === 'starting' ? [] : [{ ExitCode: health === 'healthy' ? 0 : 1, Output: 'probed\n' }]
-  const Health = { Status: isPodman && health === 'starting' ? '' : (health ?? ''), Log }
+  const Health = { Status: isPodman && health === 'starting' ? '' : (health ?? ''), Log: probes ?? Log }
   return {
     Name: `/${name}`,
     State: {
@@ -141,7 +144,13 @@ export class ScriptedEngine {
   emit(id: string, Action: string, Attributes: Readonly<Record<string, string>> = {}): void {
     const event = {
       ...(Action.endsWith('connect')
-        ? { Type: 'network', Actor: { ID: 'net', Attributes: { container: id } } }
+        ? {
+            Type: 'network',
+            Actor:
+              this.#dialect === 'podman'
+                ? { ID: id, Attributes: { network: 'net' } }
+                : { ID: 'net', Attributes: { container: id } },
+          }
         : { Type: 'container', Actor: { ID: id, Attributes } }),
       Action,
       timeNano: ++this.#time * 1e6,

@@ -15,6 +15,16 @@ export interface Attachment {
   readonly ipv6: string
 }
 
+/** The state of a HEALTHCHECK. */
+interface Health {
+  readonly status: string
+  readonly output: string
+  /** The last runs, oldest first, with their start in Unix milliseconds. Some may precede the container's start. */
+  readonly probes: readonly { readonly at: number; readonly hasPassed: boolean }[]
+  /** Consecutive failures that make it unhealthy. */
+  readonly retries: number
+}
+
 /** What the agent retains of a running container. It is the same for all engines and API versions. */
 export interface Container {
   readonly id: string
@@ -32,7 +42,7 @@ export interface Container {
   readonly ports: readonly ContainerPort[]
   readonly state: 'running' | 'paused' | 'stopping'
   /** Undefined without a HEALTHCHECK. */
-  readonly health: { readonly status: string; readonly output: string } | undefined
+  readonly health: Health | undefined
   /** In Unix milliseconds, by the engine's clock; 0 if unknown. */
   readonly startedAt: number
   readonly stopSignal: number
@@ -47,6 +57,8 @@ export const networkOwnerOf = ({ networkMode }: Pick<Container, 'networkMode'>):
   /^container:(.+)/.exec(networkMode)?.[1]
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '')
+
+const timeOf = (value: unknown): number => Math.max(Date.parse(textOf(value)) || 0, 0)
 
 /** Reads the response to an inspect request. Returns undefined unless the container has a process. */
 export function readContainer(id: string, inspected: unknown): Container | undefined {
@@ -73,7 +85,7 @@ export function readContainer(id: string, inspected: unknown): Container | undef
     ports: portsOf({ ...exposed, ...Object.fromEntries(bound) }),
     state: status,
     health: healthOf(config, state),
-    startedAt: Math.max(Date.parse(textOf(state.StartedAt)) || 0, 0),
+    startedAt: timeOf(state.StartedAt),
     stopSignal: signalNumber(config.StopSignal) ?? constants.signals.SIGTERM,
     stopTimeout: 1000 * (typeof config.StopTimeout === 'number' ? Math.max(config.StopTimeout, 0) : 10),
   }
@@ -111,13 +123,20 @@ const portsOf = (ports: Fields): readonly ContainerPort[] =>
     .filter(({ port }) => port > 0)
     .sort((a, b) => a.port - b.port || Number(a.protocol !== 'tcp') - Number(b.protocol !== 'tcp'))
 
-function healthOf(config: Fields, state: Fields): Container['health'] {
+function healthOf(config: Fields, state: Fields): Health | undefined {
   const { Status, Log } = fieldsOf(state.Health)
-  const test = fieldsOf(config.Healthcheck).Test
+  const { Test: test, Retries } = fieldsOf(config.Healthcheck)
   const isConfigured = Array.isArray(test) && test.length > 0 && test[0] !== 'NONE'
   // Podman's status is '' before the first run.
   const status = textOf(Status) || (isConfigured ? 'starting' : 'none')
-  return status === 'none' ? undefined : { status, output: textOf(objectsOf(Log).at(-1)?.Output).trim() }
+  if (status === 'none') return undefined
+  const log = objectsOf(Log)
+  return {
+    status,
+    output: textOf(log.at(-1)?.Output).trim(),
+    probes: log.map(({ Start, ExitCode }) => ({ at: timeOf(Start), hasPassed: ExitCode === 0 })),
+    retries: typeof Retries === 'number' && Retries > 0 ? Retries : 3,
+  }
 }
 
 /** The first real-time signal on Linux. Images with systemd stop on `SIGRTMIN+3`. */

@@ -91,7 +91,9 @@ async function* readEvents(chunks: AsyncIterable<string>): AsyncIterable<Contain
 function eventOf({ Type, Action: action, Actor, timeNano }: Fields): ContainerEvent | undefined {
   const { ID, Attributes } = fieldsOf(Actor)
   const { container, signal } = fieldsOf(Attributes)
-  const id = Type === 'network' ? container : Type === 'container' ? ID : undefined
+  // In a network event, Docker's actor is the network and Podman's the container.
+  const isAttachment = Type === 'network' && (action === 'connect' || action === 'disconnect')
+  const id = isAttachment ? (container ?? ID) : Type === 'container' ? ID : undefined
   if (typeof id !== 'string' || id === '' || typeof action !== 'string' || irrelevant.test(action)) return undefined
   const at = typeof timeNano === 'number' ? timeNano / 1e6 : Infinity
   return { id, action, signal: action === 'kill' ? signalNumber(signal) : undefined, at }

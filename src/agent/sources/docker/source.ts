@@ -122,7 +122,8 @@ export class DockerSource implements ServiceSource {
       this.#schedule()
     }
     const containers = this.#containers
-    this.#watcher = host === undefined ? undefined : new ContainerWatcher({ host, containers, onChange, clock, log })
+    const deps = { containers, onChange, clock, log }
+    this.#watcher = host === undefined ? undefined : new ContainerWatcher({ host, ...deps }, this.#watcher)
     if (host === undefined) containers.clear()
   }
 

@@ -10,6 +10,7 @@ import type { Logger } from '../../../lib/telemetry/index.js'
 import type { SourceStatus } from '../source.js'
 import type { Container } from './container.js'
 import { Engine, type ContainerEvent } from './engine.js'
+import { restoreHealth } from './health.js'
 
 const reconnectDelays = { min: 100, max: 2000 }
 /** The list repairs what lost events left wrong, and reveals an engine that hangs. */
@@ -18,7 +19,7 @@ const retryInspectMs = 1000
 /** Some engines send the headers of the event stream only with the first event. */
 const subscribeWaitMs = 1000
 const concurrentInspections = 8
-/** A container that outlives its stop timeout by this long has ignored the signal, and is evidently meant to run. */
+/** A container that is seen running this long after its stop timeout has ignored the signal, and is meant to run. */
 const stopGraceMs = 300_000
 
 interface WatcherDeps {
@@ -43,9 +44,9 @@ export class ContainerWatcher {
   readonly #closing = new AbortController()
   readonly #loaded = deferred()
   readonly #running: Promise<void>
-  readonly #signals = new Map<string, Signals>()
+  readonly #signals: Map<string, Signals>
   /** Containers whose exit the engine has reported, until an inspection confirms or refutes it. */
-  readonly #exited = new Set<string>()
+  readonly #exited: Set<string>
   readonly #queued = new Set<string>()
   readonly #inspecting = new Set<string>()
   #listed: ReadonlyMap<string, string> = new Map()
@@ -54,8 +55,11 @@ export class ContainerWatcher {
   /** Ends the wait for the next list. */
   #wake = new AbortController()
 
-  constructor(deps: WatcherDeps) {
+  /** @param previous the watcher that this one replaces, which knows the containers that are stopping */
+  constructor(deps: WatcherDeps, previous?: ContainerWatcher) {
     this.#deps = deps
+    this.#signals = new Map(previous && previous.#signals)
+    this.#exited = new Set(previous && previous.#exited)
     this.host = deps.host
     this.#running = this.#run()
   }
@@ -66,16 +70,10 @@ export class ContainerWatcher {
   }
 
   /** Whether the container has been told to stop, or has exited. Other signals, such as SIGHUP, do not count. */
-  isStopping({ id, stopSignal, stopTimeout, startedAt }: Container): boolean {
+  isStopping({ id, stopSignal, startedAt }: Container): boolean {
     if (this.#exited.has(id)) return true
-    return [stopSignal, constants.signals.SIGKILL].some(signal => {
-      const sent = this.#signals.get(id)?.get(signal)
-      return (
-        sent !== undefined
-        && sent.at >= startedAt
-        && this.#deps.clock.monotonic() - sent.received < stopTimeout + stopGraceMs
-      )
-    })
+    const signals = this.#signals.get(id)
+    return [stopSignal, constants.signals.SIGKILL].some(signal => (signals?.get(signal)?.at ?? -1) >= startedAt)
   }
 
   /** Lists and inspects all containers now. */
@@ -194,8 +192,10 @@ export class ContainerWatcher {
     if (engine.signal.aborted) return
     const { containers, clock, onChange } = this.#deps
     const failedBefore = this.errors.delete(id)
-    if (typeof found === 'object') containers.set(id, found)
-    else if (found === undefined || (failedBefore && !this.#listed.has(id))) {
+    if (typeof found === 'object') {
+      containers.set(id, restoreHealth(found, containers.get(id)))
+      this.#forgetIgnoredSignals(found)
+    } else if (found === undefined || (failedBefore && !this.#listed.has(id))) {
       containers.delete(id)
       if (!this.#queued.has(id)) this.#signals.delete(id)
     } else {
@@ -207,5 +207,13 @@ export class ContainerWatcher {
     }
     if (!this.errors.has(id) && !this.#queued.has(id)) this.#exited.delete(id)
     onChange(id)
+  }
+
+  /** Takes an inspection, because time alone does not show that the container still runs. */
+  #forgetIgnoredSignals({ id, stopTimeout }: Container): void {
+    const signals = this.#signals.get(id)
+    const oldest = this.#deps.clock.monotonic() - stopTimeout - stopGraceMs
+    for (const [signal, { received }] of signals ?? []) if (received <= oldest) signals?.delete(signal)
+    if (signals?.size === 0) this.#signals.delete(id)
   }
 }

@@ -1,13 +1,14 @@
 import fc from 'fast-check'
 import t, { type Test } from 'tap'
-import type { Container } from '../../../../src/agent/sources/docker/container.js'
+import { readContainer, type Container } from '../../../../src/agent/sources/docker/container.js'
+import { restoreHealth } from '../../../../src/agent/sources/docker/health.js'
 import { ContainerWatcher } from '../../../../src/agent/sources/docker/watcher.js'
 import { originText } from '../../../../src/agent/index.js'
 import { nodeContents } from '../../../../src/catalog/index.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { propertyRuns } from '../../../support/property-runs.js'
 import { RecordingLog } from '../../../support/recording-log.js'
-import { startEngine, type ContainerSpec, type ScriptedEngine } from '../../../support/scripted-engine.js'
+import { inspected, startEngine, type ContainerSpec, type ScriptedEngine } from '../../../support/scripted-engine.js'
 import { until } from '../../../support/until.js'
 import { service } from '../../definitions.js'
 import { place, startNode } from '../../node.js'
@@ -168,8 +169,74 @@ t.test('the periodic list repairs lost events and failed inspections, and inspec
   t.equal(watcher.errors.size, 0)
   t.equal(engine.requests.filter(url => url.includes('/same/')).length, 1)
   await clock.advance(300_000)
-  t.notOk(isStopping(), 'a container that ignores its stop signal returns')
+  await until('a container that ignores its stop signal has returned', async () => {
+    await clock.advance(1000)
+    return !isStopping()
+  })
 })
+
+t.test('a container that was told to stop does not return while the engine is unreachable', async t => {
+  const engine = await startEngine(t)
+  engine.start('a', web(1))
+  const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
+  const deps = { host: engine.host, containers, clock, log: new RecordingLog(), onChange: () => undefined }
+  const watcher = new ContainerWatcher(deps)
+  t.teardown(() => watcher.close())
+  await watcher.loaded
+  const isStopping = (one = watcher) => [...containers.values()].some(container => one.isStopping(container))
+  engine.kill('a', 15)
+  await until('it is stopping', () => isStopping())
+  await engine.close()
+  await until('the failure is known', () => watcher.failure)
+  await clock.advance(400_000)
+  t.ok(isStopping())
+  const next = new ContainerWatcher({ ...deps, host: `${engine.host}.moved` }, watcher)
+  t.teardown(() => next.close())
+  t.ok(isStopping(next), 'nor when a reload changes the host')
+})
+
+t.test('the health of a container that outlives its engine', async t => {
+  const read = (spec: ContainerSpec) => readContainer('a', inspected('a', { startedAt: 1000, ...spec }))
+  const runs = (...codes: number[]) => codes.map((code, i) => [2000 + i, code] as const)
+  const cases: readonly (readonly [string, ContainerSpec['probes'], string, ContainerSpec?])[] = [
+    ['its last run passed', runs(1, 0), 'healthy'],
+    ['fewer failures than retries', runs(0, 1, 1), 'healthy'],
+    ['as many failures as retries', runs(0, 1, 1, 1), 'unhealthy'],
+    ['it has never passed', runs(1, 1, 1), 'starting'],
+    ['the log is of its previous start', [[500, 0]], 'starting'],
+    ['the engine has lost the log', [], 'healthy', { health: 'healthy', probes: runs(0) }],
+    ['and one run has failed since', [[3000, 1]], 'healthy', { health: 'healthy', probes: runs(0) }],
+    ['the engine has an older log', runs(0), 'unhealthy', { health: 'unhealthy', probes: runs(0, 1, 1, 1) }],
+    ['the container has restarted too', [], 'starting', { health: 'healthy', startedAt: 400 }],
+  ]
+  for (const [name, probes = [], wanted, before] of cases) {
+    const found = read({ health: 'starting', probes })
+    t.equal(found && restoreHealth(found, before && read(before)).health?.status, wanted, name)
+  }
+})
+
+t.test('a restart of the engine with live-restore leaves a healthy container passing', async t => {
+  const engine = await startEngine(t)
+  engine.start('a', web(1, {}, { health: 'healthy' }))
+  const node = await startNode(t, place(t, { 'agent.json': config(engine) }))
+  await engine.close()
+  engine.change('a', 'rename', { health: 'starting', name: 'b' })
+  await engine.listen()
+  await becomes(t, node, ['web:b 1'])
+})
+
+for (const dialect of ['1.52', 'podman'] as const)
+  t.test(`${dialect}: a network event makes the agent inspect its container`, async t => {
+    const engine = await startEngine(t, dialect)
+    engine.start('a', web(1))
+    const containers = new Map<string, Container>()
+    const deps = { containers, clock: new FakeClock(), log: new RecordingLog(), onChange: () => undefined }
+    const watcher = new ContainerWatcher({ host: engine.host, ...deps })
+    t.teardown(() => watcher.close())
+    await watcher.loaded
+    engine.change('a', 'connect', { networks: { back: ['10.1.0.2'] } })
+    await t.resolves(until('it has the address', () => containers.get('a')?.attachments[0]?.ipv4 === '10.1.0.2'))
+  })
 
 t.test('entries stay while the engine is unreachable, and are never persisted', async t => {
   const engine = await startEngine(t)
