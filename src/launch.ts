@@ -3,11 +3,20 @@
 import module from 'node:module'
 import { fileURLToPath } from 'node:url'
 
+// Without a listener, SIGUSR1 opens Node's debugger to all users of the machine.
+process.on('SIGUSR1', () => undefined)
+
 /** Available from Node.js 22.1. */
 const { enableCompileCache } = module as { enableCompileCache?: (directory: string) => unknown }
 
 // The cache is executable code, so it lives next to the program instead of in the shared temporary directory. Node.js
 // runs without it if the directory is not writable.
 enableCompileCache?.(fileURLToPath(new URL('compiled', import.meta.url)))
+
+// The signal may have arrived while Node.js was starting.
+if (process.features.inspector && !/--inspect/.test([process.env.NODE_OPTIONS, ...process.execArgv].join())) {
+  const inspector = await import('node:inspector')
+  if (inspector.url() !== undefined) inspector.close()
+}
 
 await import('./main.js')

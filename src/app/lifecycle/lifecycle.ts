@@ -136,14 +136,11 @@ function listenToSignals(actions: SignalActions): { close(): void } {
   for (const signal of stopSignals) process.on(signal, onStop)
   process.on('SIGHUP', onReload)
   process.on('SIGPIPE', ignore)
-  // Without a listener Node would open its debugger port for all users of the machine.
-  process.on('SIGUSR1', ignore)
   return {
     close: () => {
       for (const signal of stopSignals) process.off(signal, onStop)
       process.off('SIGHUP', onReload)
       process.off('SIGPIPE', ignore)
-      process.off('SIGUSR1', ignore)
     },
   }
 }

@@ -17,6 +17,7 @@ const crashSignals = new Set(['SIGSEGV', 'SIGBUS', 'SIGABRT', 'SIGILL', 'SIGFPE'
 
 /** Takes the paths of the lmdb package and of the store. LMDB's own error codes are negative; the system's are not. */
 const scanScript = `
+process.on('SIGUSR1', () => {}) // It would open the debugger.
 const [, lmdb, path] = process.argv
 const damaged = reason => { console.log(reason); process.exit(${damagedExitCode}) }
 try {
