@@ -1,3 +1,4 @@
+import type { ChildStream } from '../lib/process/pipes.js'
 import { spawn, type ChildProcess } from '../lib/process/spawn.js'
 import { commandClock } from '../lib/async/clock.js'
 import { pause } from '../lib/async/pause.js'
@@ -26,7 +27,7 @@ export interface ChildOptions {
   /**
    * Data for the child's stdin. With `inheritInput`, the child reads the command's stdin instead. Default: no input.
    */
-  readonly input?: string
+  readonly input?: ChildStream<void>
   readonly inheritInput?: boolean
   /** Milliseconds between a termination signal and SIGKILL for the child and its process group. */
   readonly grace?: number
@@ -55,11 +56,9 @@ export function startChild(
   const child = spawn(program, rest, {
     detached: grouped,
     env: { ...env },
-    stdio: [inheritInput ? 'inherit' : input === undefined ? 'ignore' : 'pipe', 'inherit', 'inherit'],
+    stdio: [inheritInput ? 'inherit' : (input?.stdio ?? 'ignore'), 'inherit', 'inherit'],
   })
-  // The child may exit without reading its input.
-  child.stdin?.on('error', () => undefined)
-  child.stdin?.end(input)
+  input?.attach(child)
   let timer: NodeJS.Timeout | undefined
   let killed = false
   const tell = (signal: NodeJS.Signals): void => {

@@ -1,5 +1,6 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { openInput } from '../../lib/process/pipes.js'
 import { jsonText } from '../../lib/json/write.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
 import {
@@ -126,11 +127,10 @@ async function watch(client: Client, query: WatchQuery, flags: ParsedFlags, io: 
       printJson(io, shown, ' '.repeat(4))
       return 0
     }
-    const child = startChild(words, {
-      shell,
-      env: { ...io.env, CONSUL_INDEX: index },
-      input: `${jsonText(shown)}\n`,
-    })
+    const input = await openInput(`${jsonText(shown)}\n`)
+    // The handler would miss a signal that has arrived meanwhile.
+    if (io.interrupted.aborted) return 0
+    const child = startChild(words, { shell, env: { ...io.env, CONSUL_INDEX: index }, input })
     const failure = failureOf(await child.ended)
     if (io.interrupted.aborted || child.wasTold()) return 0
     if (failure !== undefined) {

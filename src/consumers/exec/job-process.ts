@@ -1,8 +1,10 @@
 import fs from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
+import type { Readable } from 'node:stream'
 import type { Clock } from '../../lib/async/clock.js'
 import { errorMessage } from '../../lib/errors.js'
+import { openOutput, untilClosed } from '../../lib/process/pipes.js'
 import { spawn, type ChildProcess } from '../../lib/process/spawn.js'
 import { JobOutput } from './job-output.js'
 import type { Work } from './job.js'
@@ -27,12 +29,15 @@ export interface JobProcess {
  */
 export async function startJob(work: Work, clock: Clock): Promise<JobProcess> {
   const output = new JobOutput(clock)
+  const stdout = await openOutput()
   let folder: string | undefined
   try {
     if (work.type === 'script') folder = await fs.mkdtemp(path.join(os.tmpdir(), 'muster-exec-'))
     const [program = '', ...args] = await commandLineOf(work, folder ?? '')
-    return running(spawn(program, args, { detached: true, stdio: ['ignore', 'pipe', 'pipe'] }), output, folder)
+    const child = spawn(program, args, { detached: true, stdio: ['ignore', stdout.stdio, stdout.stdio] })
+    return running(child, stdout.attach(child), output, folder)
   } catch (error) {
+    stdout.attach(undefined)
     await removeFolder(folder)
     output.push(Buffer.from(`cannot be started: ${errorMessage(error)}\n`))
     output.end()
@@ -40,13 +45,17 @@ export async function startJob(work: Work, clock: Clock): Promise<JobProcess> {
   }
 }
 
-function running(child: ChildProcess, output: JobOutput, folder: string | undefined): JobProcess {
-  const streams = [child.stdout, child.stderr]
+function running(
+  child: ChildProcess,
+  streams: readonly Readable[],
+  output: JobOutput,
+  folder: string | undefined,
+): JobProcess {
   const take = (chunk: Buffer): void => {
     output.push(chunk)
-    if (output.full) for (const stream of streams) stream?.pause()
+    if (output.full) for (const stream of streams) stream.pause()
   }
-  for (const stream of streams) stream?.on('data', take)
+  for (const stream of streams) stream.on('data', take)
   const gone = new Promise<void>(resolve => {
     child.once('exit', () => {
       resolve()
@@ -62,7 +71,8 @@ function running(child: ChildProcess, output: JobOutput, folder: string | undefi
       resolve(notStarted)
     })
     // Wait for "close" instead of "exit": background processes may still write to the output.
-    child.once('close', (code, signal) => {
+    void untilClosed(child, streams).then(() => {
+      const { exitCode: code, signalCode: signal } = child
       resolve(code ?? signalExitBase + (signal === null ? 0 : os.constants.signals[signal]))
     })
   }).finally(async () => {
@@ -73,14 +83,14 @@ function running(child: ChildProcess, output: JobOutput, folder: string | undefi
     ended,
     next: async ms => {
       const piece = await output.next(ms)
-      if (!output.full) for (const stream of streams) stream?.resume()
+      if (!output.full) for (const stream of streams) stream.resume()
       return piece
     },
     kill: async () => {
       killGroup(child)
       await gone
       // A process that left the group could keep the pipes open forever.
-      for (const stream of streams) stream?.destroy()
+      for (const stream of streams) stream.destroy()
       await ended
     },
   }

@@ -60,8 +60,8 @@ export class Commands {
   ): Promise<{ readonly failure: string; readonly output: string }> {
     return this.#queue.add(async () => {
       if (signal.aborted) return { failure: failureOf({ type: 'aborted' }, timeout), output: '' }
-      const limits = { signal, timeout, outputMaxSize: maxOutputBytes, env: this.#env, leavesChildren: true }
-      const { how, output } = await runProcess(args, { ...limits, secrets: this.#secrets })
+      const limits = { signal, timeout, outputMaxSize: maxOutputBytes, env: this.#env, usesPipes: true }
+      const { how, output } = await runProcess(args, { ...limits, secrets: this.#secrets, leavesChildren: 'discard' })
       return { failure: failureOf(how, timeout), output: output.text().trim() }
     })
   }

@@ -43,6 +43,7 @@ async function runScript(
     outputMaxSize: maxOutputBytes,
     secrets,
     input: `${body}\n`,
+    usesPipes: true,
     env: { ...process.env, CONSUL_INDEX: index },
   })
   if (how.type === 'exit' && how.code === 0) return output.text()

@@ -1,6 +1,7 @@
-import { Socket } from 'node:net'
+import type { Readable } from 'node:stream'
 import type { EndSignal } from '../async/end-signal.js'
 import type { SecretMask } from '../text/secret-values.js'
+import { openInput, openOutput, relay, socketOutput, untilClosed, type LaterOutput } from './pipes.js'
 import { spawn, type ChildProcess } from './spawn.js'
 import { TailBuffer } from './tail-buffer.js'
 import { withDeadline } from '../async/with-deadline.js'
@@ -27,8 +28,12 @@ export interface ProcessLimits {
   readonly input?: string
   /** Defaults to this process's environment. */
   readonly env?: NodeJS.ProcessEnv
-  /** Finish when the process exits, and let its background children live even if they hold its output pipes. */
-  readonly leavesChildren?: boolean
+  /** For a user's command, which may open `/dev/stdin`, `/dev/stdout` or `/dev/stderr`. */
+  readonly usesPipes?: boolean
+  /** Finish when the process exits, and let its background children live, also after this process has exited. */
+  readonly leavesChildren?: LaterOutput
+  /** With `leavesChildren`: at the timeout, leave the process itself running too. */
+  readonly outlivesTimeout?: boolean
 }
 
 /** With `leavesChildren`, how long after the exit output is still awaited, in milliseconds. */
@@ -40,59 +45,61 @@ const drainMs = 100
  * child that holds them keeps it running.
  */
 export async function runProcess(args: readonly string[], limits: ProcessLimits): Promise<ProcessEnd> {
-  const { input, env = process.env } = limits
+  const { input, env = process.env, leavesChildren } = limits
   const output = new TailBuffer(limits.outputMaxSize, limits.secrets)
-  let child: ChildProcess
+  const stdin = input === undefined ? undefined : await openInput(input)
+  const stdout = limits.usesPipes === true ? await openOutput() : socketOutput
+  let child: ChildProcess | undefined
+  let streams: readonly Readable[]
   try {
-    child = spawn(args[0] ?? '', args.slice(1), {
-      detached: true,
-      stdio: [input === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe'],
-      env,
-    })
+    if (limits.signal.aborted) return { output, how: { type: 'aborted' } }
+    const stdio = [stdin?.stdio ?? 'ignore', stdout.stdio, stdout.stdio] as const
+    child = spawn(args[0] ?? '', args.slice(1), { detached: true, stdio, env })
   } catch (error) {
     return { output, how: { type: 'no-start', error: error instanceof Error ? error : new Error(String(error)) } }
+  } finally {
+    stdin?.attach(child)
+    streams = stdout.attach(child)
   }
-  const exited = new Promise<void>(resolve => {
-    child.once('exit', () => {
-      resolve()
-    })
-    child.once('error', () => {
-      resolve()
-    })
-  })
-  const keep = (chunk: Buffer): void => {
+  const exited = new Promise(resolve => child.once('exit', resolve).once('error', resolve))
+  const retain = (chunk: Buffer): void => {
     output.push(chunk)
   }
-  child.stdout?.on('data', keep)
-  child.stderr?.on('data', keep)
-  // The process may exit without reading its input.
-  child.stdin?.on('error', () => undefined)
-  child.stdin?.end(input)
-  let drain: NodeJS.Timeout | undefined
-  const ended = await withDeadline<ProcessEnd['how']>(limits.signal, limits.timeout, done => {
+  for (const stream of streams) stream.on('data', retain)
+  const ended = await untilEnd(child, streams, limits)
+  const how = typeof ended === 'string' ? { type: ended } : ended
+  if (typeof ended === 'string' && limits.outlivesTimeout !== true) {
+    killGroup(child)
+    await exited
+    // A grandchild that left the group may hold the pipes open forever.
+    for (const stream of streams) stream.destroy()
+  } else if (leavesChildren !== undefined && how.type !== 'no-start') {
+    child.unref()
+    for (const stream of streams) if (stream.readable) relay(stream.off('data', retain), leavesChildren)
+  }
+  return { output, how }
+}
+
+function untilEnd(child: ChildProcess, streams: readonly Readable[], limits: ProcessLimits) {
+  return withDeadline<ProcessEnd['how']>(limits.signal, limits.timeout, done => {
+    let drain: NodeJS.Timeout | undefined
+    const end = (): void => {
+      const { exitCode: code, signalCode: signal } = child
+      done(code === null ? { type: 'signal', signal: signal ?? 'unknown' } : { type: 'exit', code })
+    }
+    const onExit = (): void => {
+      drain = setTimeout(end, drainMs)
+    }
     child.once('error', error => {
       if (child.pid === undefined) done({ type: 'no-start', error })
     })
-    const end = (code: number | null, signal: string | null): void => {
-      done(code === null ? { type: 'signal', signal: signal ?? 'unknown' } : { type: 'exit', code })
-    }
-    child.once('close', end)
-    if (limits.leavesChildren === true)
-      child.once('exit', (code, signal) => {
-        for (const pipe of [child.stdout, child.stderr]) if (pipe instanceof Socket) pipe.unref()
-        drain = setTimeout(end, drainMs, code, signal)
-      })
+    void untilClosed(child, streams).then(end)
+    if (limits.leavesChildren !== undefined) child.once('exit', onExit)
     return () => {
+      child.off('exit', onExit)
       clearTimeout(drain)
     }
   })
-  if (typeof ended !== 'string') return { output, how: ended }
-  killGroup(child)
-  await exited
-  // A grandchild that left the group may hold the pipes open forever.
-  child.stdout?.destroy()
-  child.stderr?.destroy()
-  return { output, how: { type: ended } }
 }
 
 function killGroup(child: ChildProcess): void {

@@ -1,11 +1,14 @@
 import { spawn as spawnNode, type ChildProcess, type SpawnOptions as NodeSpawnOptions } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
+import type { Readable } from 'node:stream'
 
 export type { ChildProcess }
 
+type Stdio = 'ignore' | 'pipe' | 'inherit' | number | Readable
+
 /** Spawn options. All three standard streams must be specified, and there is no `shell` option. */
 export type SpawnOptions = Pick<NodeSpawnOptions, 'cwd' | 'env' | 'detached'> & {
-  readonly stdio: readonly ['ignore' | 'pipe' | 'inherit', 'pipe' | 'inherit' | number, 'pipe' | 'inherit' | number]
+  readonly stdio: readonly [Stdio, Stdio, Stdio]
 }
 
 /** File descriptors that children must not inherit. See {@link hideFromChildren}. */
@@ -38,8 +41,8 @@ export function spawn(program: string, args: readonly string[], options: SpawnOp
   return spawnNode(program, args, { ...options, stdio: maskHidden(options.stdio) })
 }
 
-function maskHidden(stdio: SpawnOptions['stdio']): ('ignore' | 'pipe' | 'inherit' | number)[] {
-  const all: ('ignore' | 'pipe' | 'inherit' | number)[] = [...stdio]
+function maskHidden(stdio: SpawnOptions['stdio']): Stdio[] {
+  const all: Stdio[] = [...stdio]
   for (const descriptor of hidden) {
     // Holes in the list count as `ignore`: Node leaves those descriptors alone in the child.
     while (all.length <= descriptor) all.push('ignore')

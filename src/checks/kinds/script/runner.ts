@@ -7,7 +7,8 @@ import type { PolledKind } from '../../types.js'
 export const script: PolledKind<'script'> = {
   type: 'script',
   async run(options, { signal, outputMaxSize, secrets }) {
-    const { how, output } = await runProcess(options.args, { signal, outputMaxSize, secrets, timeout: options.timeout })
+    const limits = { signal, outputMaxSize, secrets, timeout: options.timeout, usesPipes: true }
+    const { how, output } = await runProcess(options.args, limits)
     switch (how.type) {
       case 'exit':
         return {
