@@ -12,8 +12,9 @@ import {
   type WatchSource,
 } from '../../consumers/watch/index.js'
 import { failureOf, startChild } from '../child.js'
-import { Client, unexpected, type Query } from '../api/client.js'
+import { Client, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
+import { watchRequest } from '../api/watch-request.js'
 import type { Command } from '../command.js'
 import { printJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
@@ -143,12 +144,8 @@ async function watch(client: Client, query: WatchQuery, flags: ParsedFlags, io: 
 
 const sourceOf = (client: Client, query: WatchQuery): WatchSource => ({
   get: async (target, signal) => {
-    const [path = '', search] = target.split('?')
-    const response = await client.request('GET', path, listsOf(new URLSearchParams(search)), undefined, signal)
+    const response = await watchRequest(client, target, signal)
     if (!isResult(query, response.status)) throw unexpected(response)
     return { ...response, index: String(response.headers['x-consul-index'] ?? '') }
   },
 })
-
-const listsOf = (search: URLSearchParams): Query =>
-  Object.fromEntries([...new Set(search.keys())].map(name => [name, search.getAll(name)]))

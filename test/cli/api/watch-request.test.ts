@@ -1,0 +1,26 @@
+import { once } from 'node:events'
+import t from 'tap'
+import type { Client, Query } from '../../../src/cli/api/client.js'
+import { watchRequest } from '../../../src/cli/api/watch-request.js'
+
+const { signal } = new AbortController()
+
+t.test('a blocking query waits less than a minute', async t => {
+  const queries: unknown[] = []
+  const request = (_method: string, _path: string, query?: Query) => {
+    queries.push(query)
+    return Promise.resolve({ status: 200, headers: {}, body: '' })
+  }
+  for (const search of ['tag=a&tag=b', 'index=1&wait=5m', 'hash=a&wait=4s'])
+    await watchRequest({ request }, `/v1/a?${search}`, signal)
+  t.strictSame(queries, [{ tag: ['a', 'b'] }, { index: ['1'], wait: ['45s'] }, { hash: ['a'], wait: ['4s'] }])
+})
+
+t.test('a silent connection fails shortly after the wait', async t => {
+  const request: Client['request'] = async (_method, _path, _query, _body, limited = signal) => {
+    await once(limited, 'abort')
+    throw new Error('aborted')
+  }
+  const limits = { wait: 10, slack: 10, immediate: 100_000 }
+  await t.rejects(watchRequest({ request }, '/v1/a?index=1&wait=5m', signal, limits), /did not respond within 1s/)
+})
