@@ -250,6 +250,7 @@ function createServers(
   const templates = new DeclaredTemplates({
     agent,
     api: () => http,
+    tokens,
     clock,
     lastGood: config.persistence.templateSources,
     baselines: config.persistence.templateBaselines,

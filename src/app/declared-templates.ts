@@ -4,9 +4,11 @@ import { listsInstances } from '../consumers/model/templates.js'
 import type { HttpServer } from '../http/index.js'
 import { pause } from '../lib/async/pause.js'
 import type { Clock } from '../lib/async/clock.js'
+import { isNonEmpty } from '../lib/data/non-empty.js'
 import { errorMessage, MusterError } from '../lib/errors.js'
 import type { Logger, Metrics } from '../lib/telemetry/index.js'
 import type { DeclaredTemplate, LastGoodStore } from '../config/index.js'
+import type { AgentTokens } from './acl/agent-tokens.js'
 import { withToken } from './local-api.js'
 
 /** How long, and how often, a query checks for the agent's first sync before it fails, in milliseconds. */
@@ -14,7 +16,8 @@ const syncWaitMs = { limit: 5000, poll: 25 }
 
 interface Deps {
   readonly agent: Agent
-  readonly api: () => Pick<HttpServer, 'get'>
+  readonly api: () => Pick<HttpServer, 'get' | 'addresses'>
+  readonly tokens: Pick<AgentTokens, 'default' | 'onSet'>
   readonly clock: Clock
   readonly lastGood: LastGoodStore
   readonly baselines: LastGoodStore
@@ -38,7 +41,12 @@ export class DeclaredTemplates {
 
   /** Starts the declared templates and updates them on each reload. */
   async start(): Promise<void> {
-    const { agent, log } = this.#deps
+    const { agent, log, tokens } = this.#deps
+    let token = tokens.default
+    tokens.onSet(() => {
+      if (token !== tokens.default) this.#templates?.restartQueries()
+      token = tokens.default
+    })
     agent.onReload(({ cause }) => {
       this.#update(cause !== 'file').catch((error: unknown) => {
         log.error('failed to update the templates', { error: errorMessage(error) })
@@ -89,6 +97,7 @@ export class DeclaredTemplates {
           howToAccept: () => 'run "muster reload"',
           log,
           env: process.env,
+          connectionEnv: () => connectionEnv(this.#deps.api().addresses),
           secrets: agent.expansion.secrets,
           nodeName: agent.settings.nodeName,
           watchesSources: agent.settings.autoReloadConfig,
@@ -157,4 +166,12 @@ export class DeclaredTemplates {
       ({ lastError }) => (lastError?.at ?? 0) / 1000,
     )
   }
+}
+
+/** Points commands at this agent, unless the operator has given it an address for them. */
+function connectionEnv(addresses: HttpServer['addresses']): NodeJS.ProcessEnv {
+  const address = addresses.find(({ scheme }) => scheme === 'http') ?? addresses[0]
+  if (address === undefined || isNonEmpty(process.env.CONSUL_HTTP_ADDR)) return {}
+  const url = address.url.replace('//0.0.0.0:', '//127.0.0.1:').replace('//[::]:', '//[::1]:')
+  return { CONSUL_HTTP_ADDR: url.replace(/^http:\/\//, '') }
 }

@@ -103,6 +103,16 @@ export interface DeclaredWatch {
   readonly origin: Origin
 }
 
+/** Which environment variables a command gets. The lists hold globs. */
+export interface EnvRules {
+  /** Whether it inherits none. */
+  readonly isPristine: boolean
+  readonly allowlist: readonly string[]
+  readonly denylist: readonly string[]
+  /** `NAME=VALUE` */
+  readonly custom: readonly string[]
+}
+
 /** In milliseconds. */
 export interface TemplateWait {
   readonly min: number
@@ -122,8 +132,9 @@ export interface TemplateDefinition {
   /** A program and its arguments, in which `checkedFile` stands for the new file. */
   readonly check: readonly string[]
   readonly command: readonly string[]
-  /** In milliseconds. */
+  /** In milliseconds. With 0, the command runs in the background. */
   readonly commandTimeout: number
+  readonly commandEnv: EnvRules
   readonly wait: TemplateWait | undefined
   readonly token: string
   readonly leftDelimiter: string

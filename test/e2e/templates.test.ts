@@ -134,6 +134,26 @@ t.test('a token that loses a permission does not shorten a file, also after a re
   await holds('lb-once', 'a')
 })
 
+t.test('an agent applies a new default token to running queries, and gives commands its address', async () => {
+  const other = uuid(4)
+  await put('acl/policy', { Name: 'other', Rules: 'key "shared/b" { policy = "read" }' })
+  await put('acl/policy', { Name: 'shared', Rules: 'key_prefix "shared/" { policy = "read" }' })
+  await put('acl/token', { SecretID: other, Policies: [{ Name: 'other' }] })
+  await put('acl/token', { SecretID: uuid(5), Policies: [{ Name: 'shared' }] })
+  for (const key of ['a', 'b']) await put(`kv/shared/${key}`, '1')
+  await put('agent/token/default', { Token: other })
+  const template = {
+    ...{ contents: '{{range ls "shared"}}{{.Key}}{{end}}', destination: file('shared') },
+    command: `printf $CONSUL_HTTP_ADDR > ${file('address')}`,
+  }
+  writeConf(path.join(agent.conf, 'shared.json'), { template })
+  await as(root, 'reload')
+  await Promise.all([holds('shared', 'b'), holds('address', `127.0.0.1:${agent.http}`)])
+  await put('agent/token/default', { Token: uuid(5) })
+  await holds('shared', 'ab')
+  await put('agent/token/default', { Token: '' })
+})
+
 t.test('validate reports errors in declarations and in the templates themselves', async t => {
   const validate = async (value: unknown): Promise<string> => {
     const { err, out } = await muster(['validate', '-'], { input: JSON.stringify(value) })
@@ -147,6 +167,7 @@ t.test('validate reports errors in declarations and in the templates themselves'
     [{ templates: [{ destination: 'a' }] }, /either "source" or "contents"/],
     [{ templates: [{ ...one, perms: 644 }] }, /octal mode/],
     [{ templates: [{ ...one, wait: { min: '5s', max: '1s' } }] }, /a larger maximum/],
+    [{ templates: [{ ...one, command_timeout: 30 }] }, /must be a duration.*"30s"/],
     [{ templates: [{ ...one, error_fatal: true }] }, /never stops the agent/],
     [{ templates: [{ ...one, contents: '\n{{end}}' }] }, /unexpected end, at 2:3 of "contents"/],
   ] as const)

@@ -4,8 +4,11 @@ import { checkedFile } from '../../consumers/model/templates.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { quote } from '../read/key-diagnostic.js'
-import type { TemplateDefinition, TemplateWait } from '../types.js'
+import type { EnvRules, TemplateDefinition, TemplateWait } from '../types.js'
 import { Problems, type Problem } from './problem.js'
+
+/** consul-template accepts these keys in every `exec` block, but uses them only for a supervised child. */
+const childKeys = ['enabled', 'reload_signal', 'kill_signal', 'kill_timeout', 'splay']
 
 /** Applies the defaults to a template that passed the schema. Does not read its source. */
 export function completeTemplate(written: WrittenTemplate): {
@@ -17,11 +20,13 @@ export function completeTemplate(written: WrittenTemplate): {
   if (isNonEmpty(written.source) === (contents !== ''))
     problems.error([], 'bad-source', 'a template needs either "source" or "contents"', 'specify one of them')
   if (written.command !== undefined && exec.command !== undefined)
-    problems.error(['command'], 'not-allowed', '"command" and "exec.command" are both set', 'remove one of them')
-  const timeout = parseDuration(exec.timeout ?? written.command_timeout ?? '30s') ?? 0
-  if (timeout <= 0) {
+    problems.warning(['command'], 'ignored-key', '"command" is ignored, because "exec.command" is set', 'remove it')
+  for (const key of childKeys.filter(one => one in exec))
+    problems.warning(['exec', key], 'no-effect', `"${key}" has no effect on the command of a template`, 'remove it')
+  const timeout = parseDuration(String(exec.timeout ?? written.command_timeout ?? '30s')) ?? -1
+  if (timeout < 0) {
     const key = exec.timeout === undefined ? ['command_timeout'] : ['exec', 'timeout']
-    problems.error(key, 'bad-duration', 'the timeout must be above 0')
+    problems.error(key, 'bad-duration', 'the timeout must not be negative')
   }
   const definition: TemplateDefinition = {
     source: absolute(written.source),
@@ -35,13 +40,14 @@ export function completeTemplate(written: WrittenTemplate): {
     check: checkOf(written.check),
     command: commandOf(exec.command ?? written.command),
     commandTimeout: timeout,
+    commandEnv: envRulesOf(exec.env),
     wait: waitOf(written.wait, problems),
     token: written.token ?? '',
     leftDelimiter: written.left_delimiter ?? '',
     rightDelimiter: written.right_delimiter ?? '',
     errorOnMissingKey: written.error_on_missing_key ?? false,
     errorFatal: written.error_fatal,
-    functionDenylist: written.function_denylist ?? [],
+    functionDenylist: listOf(written.function_denylist),
     sandboxPath: absolute(written.sandbox_path),
   }
   if (definition.source === definition.destination)
@@ -50,6 +56,17 @@ export function completeTemplate(written: WrittenTemplate): {
 }
 
 const absolute = (file: string | undefined): string => (isNonEmpty(file) ? path.resolve(file) : '')
+
+/** A string in place of a list is split at commas, as in consul-template. */
+const listOf = (written: string | readonly string[] = []): readonly string[] =>
+  typeof written === 'string' ? written.split(',').filter(isNonEmpty) : written
+
+const envRulesOf = (written: NonNullable<WrittenTemplate['exec']>['env'] = {}): EnvRules => ({
+  isPristine: written.pristine ?? false,
+  allowlist: [written.allowlist, written.whitelist].flatMap(list => listOf(list)),
+  denylist: [written.denylist, written.blacklist].flatMap(list => listOf(list)),
+  custom: listOf(written.custom),
+})
 
 function modeOf(perms: WrittenTemplate['perms'], problems: Problems): number | undefined {
   if (perms === undefined || perms === '' || perms === 0) return undefined

@@ -2,7 +2,7 @@ import type { Stats } from 'node:fs'
 import fs from 'node:fs/promises'
 import path from 'node:path'
 import type { TemplateDefinition } from '../../config/index.js'
-import { errorCode, MusterError } from '../../lib/errors.js'
+import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
 import { flushFolder } from '../../lib/fs/durable-files.js'
 import { kindOf } from '../../lib/fs/small-files.js'
 
@@ -18,6 +18,17 @@ export async function statDestination(file: string): Promise<Stats | undefined> 
   const stats = await fs.stat(file).catch(orMissing)
   if (stats?.isFile() === false) throw new MusterError('TEMPLATE_FILE', `the destination is ${kindOf(stats)}`)
   return stats
+}
+
+async function isMountPoint(file: string): Promise<boolean> {
+  try {
+    const real = path.join(await fs.realpath(path.dirname(file)), path.basename(file))
+    const escaped = real.replace(/[ \t\n\\]/g, one => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`)
+    const mounts = await fs.readFile('/proc/self/mountinfo', 'utf8')
+    return mounts.split('\n').some(line => line.split(' ')[4] === escaped)
+  } catch {
+    return false
+  }
 }
 
 /** Resolves a user or group to its ID; undefined for ''. */
@@ -93,6 +104,14 @@ export class Destination {
       await fs.link(this.#file, `${this.#file}.bak`).catch(orMissing)
     }
     await fs.rename(this.staged, this.#file)
+  }
+
+  /** Describes the error of a write. Never rejects. */
+  async explain(error: unknown): Promise<string> {
+    const isSystemError = !(error instanceof MusterError)
+    return isSystemError && (await isMountPoint(this.#file))
+      ? `${this.#file} is a mount point, which cannot be replaced; mount its directory instead of the single file`
+      : errorMessage(error)
   }
 
   flush(): Promise<void> {

@@ -12,9 +12,12 @@ interface Watched {
   readonly onChange: () => void
   reported: string
   seen: string
+  seenAt: number
+  isReplaced: boolean
+  readonly editMs: number
 }
 
-function signatureOf(file: string): string {
+export function signatureOf(file: string): string {
   try {
     const stats = fs.statSync(file, { throwIfNoEntry: false })
     return stats === undefined ? '' : `${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`
@@ -22,6 +25,8 @@ function signatureOf(file: string): string {
     return ''
   }
 }
+
+const isOtherFile = (a: string, b: string): boolean => a !== '' && b !== '' && a.split(' ')[0] !== b.split(' ')[0]
 
 /** Reports changes to files. Polling also sees replaced symbolic links, bind mounts and missing directories. */
 export class FilePoller {
@@ -33,10 +38,13 @@ export class FilePoller {
     this.#clock = clock
   }
 
-  /** Calls `onChange` after each later change, until `signal` aborts. Read the file after this call. */
-  watch(file: string, onChange: () => void, signal: AbortSignal): void {
+  /**
+   * Calls `onChange` after each later change, until `signal` aborts. Read the file after this call.
+   * @param editMs how long a file must stay the same unless it was replaced in one step
+   */
+  watch(file: string, onChange: () => void, signal: AbortSignal, editMs = 0): void {
     const signature = signatureOf(file)
-    const watched = { file, onChange, reported: signature, seen: signature }
+    const watched = { file, onChange, reported: signature, seen: signature, seenAt: 0, isReplaced: false, editMs }
     this.#watched.add(watched)
     signal.addEventListener('abort', () => {
       this.#watched.delete(watched)
@@ -49,13 +57,18 @@ export class FilePoller {
 
   #schedule(delay: number): void {
     this.#timer = this.#clock.after(delay, () => {
+      const now = this.#clock.monotonic()
       let isSettling = false
       const changed: Watched[] = []
       for (const watched of this.#watched) {
         const signature = signatureOf(watched.file)
-        if (signature !== watched.seen) isSettling = true
-        else if (signature !== watched.reported) changed.push(watched)
-        watched.seen = signature
+        if (signature !== watched.seen) {
+          isSettling = true
+          watched.isReplaced = watched.seen === watched.reported && isOtherFile(watched.seen, signature)
+          watched.seen = signature
+          watched.seenAt = now
+        } else if (signature !== watched.reported && (watched.isReplaced || now >= watched.seenAt + watched.editMs))
+          changed.push(watched)
       }
       this.#schedule(isSettling ? settleMs : intervalMs)
       for (const watched of changed) {

@@ -47,11 +47,19 @@ export class Input {
   result: QueryResult | undefined
   failure: QueryFailure | undefined
   readonly listeners = new Set<() => void>()
-  readonly stop = new AbortController()
-  readonly #loaded = deferred()
+  readonly #follow: (input: Input, signal: AbortSignal) => void
+  #stop = new AbortController()
+  #loaded = deferred()
+  #isLoading = true
+
+  /** @param follow updates the input until `signal` aborts */
+  constructor(follow: (input: Input, signal: AbortSignal) => void) {
+    this.#follow = follow
+    follow(this, this.#stop.signal)
+  }
 
   get isLoading(): boolean {
-    return this.result === undefined && this.failure === undefined
+    return this.#isLoading
   }
 
   /** Resolves at the first result or failure, which listeners are not notified of, or once the input is stopped. */
@@ -67,12 +75,22 @@ export class Input {
     const { isLoading } = this
     this.result = result
     this.failure = failure
+    this.#isLoading = false
     if (isLoading) this.#loaded.resolve()
     else if (!isSame) for (const listener of this.listeners) listener()
   }
 
+  /** Starts the query again. It counts as loading, so that nothing is rendered from the old result unless it fails. */
+  restart(): void {
+    this.#stop.abort()
+    this.#stop = new AbortController()
+    if (!this.#isLoading) this.#loaded = deferred()
+    this.#isLoading = true
+    this.#follow(this, this.#stop.signal)
+  }
+
   close(): void {
-    this.stop.abort()
+    this.#stop.abort()
     this.#loaded.resolve()
   }
 }
@@ -84,7 +102,7 @@ export class Inputs {
   readonly #api: TemplateApi
   readonly #files: FilePoller
   readonly #clock: Clock
-  readonly #retry: RetryPolicy
+  #retry: RetryPolicy
   readonly #secrets: SecretMask
   readonly #inputs = new Map<string, Input>()
 
@@ -117,15 +135,22 @@ export class Inputs {
     return { input, release }
   }
 
-  #start(key: string, query: Query, token: string): Input {
-    const input = new Input()
-    this.#inputs.set(key, input)
-    if (query.kind === 'file') this.#followFile(query, input)
-    else void this.#followApi(query, token, input)
-    return input
+  /** Starts every query again. Subscribers are not notified of the first results. */
+  restart(retry = this.#retry): void {
+    this.#retry = retry
+    for (const input of this.#inputs.values()) input.restart()
   }
 
-  #followFile({ path, parse }: Query, input: Input): void {
+  #start(key: string, query: Query, token: string): Input {
+    const started = new Input((input, signal) => {
+      if (query.kind === 'file') this.#followFile(query, input, signal)
+      else void this.#followApi(query, token, input, signal)
+    })
+    this.#inputs.set(key, started)
+    return started
+  }
+
+  #followFile({ path, parse }: Query, input: Input, signal: AbortSignal): void {
     const read = (): void => {
       try {
         input.update({ value: parse(readBytes(path, maxStringBytes)), isFiltered: false }, undefined)
@@ -135,11 +160,16 @@ export class Inputs {
         input.update(input.result, { reason, detail: '', isTransient: false })
       }
     }
-    this.#files.watch(path, read, input.stop.signal)
+    this.#files.watch(path, read, signal)
     read()
   }
 
-  async #followApi({ path, parse, pollInterval }: Query, token: string, input: Input): Promise<void> {
+  async #followApi(
+    { path, parse, pollInterval }: Query,
+    token: string,
+    input: Input,
+    stop: AbortSignal,
+  ): Promise<void> {
     let value: unknown
     let body: string | undefined
     let index = ''
@@ -149,6 +179,7 @@ export class Inputs {
       get: async (target, signal) => {
         if (mustReread) await pause(this.#clock, this.#retry.min, signal)
         const response = validated(await this.#api(target, token, signal), this.#secrets)
+        signal.throwIfAborted()
         const latest = response.status === 404 ? '' : response.body
         if (latest !== body) value = parse(latest)
         body = latest
@@ -172,12 +203,12 @@ export class Inputs {
         onResponse: () => {
           // A changed result is delivered below.
           const { result } = input
-          if (result === undefined || result.value !== value) return
+          if (stop.aborted || input.isLoading || result === undefined || result.value !== value) return
           input.update(result.isFiltered === isFiltered ? result : { value, isFiltered }, undefined)
         },
       },
     )
-    for await (const _ of live.results(input.stop.signal)) input.update({ value, isFiltered }, undefined)
+    for await (const _ of live.results(stop)) if (!stop.aborted) input.update({ value, isFiltered }, undefined)
   }
 }
 

@@ -20,6 +20,7 @@ export interface RendererDeps {
   readonly inputs: Inputs
   readonly clock: Clock
   readonly env: Readonly<Record<string, string | undefined>>
+  readonly connectionEnv?: () => RendererDeps['env']
   readonly nodeName: string | undefined
   /** Resolves in a later turn of the event loop, to one caller per turn. */
   readonly takeTurn: () => Promise<void>
@@ -156,7 +157,7 @@ class Pass implements RenderContext {
   readonly scratch = createScratch()
   readonly used = new Map<string, { readonly query: Query } & Pick<Input, 'result' | 'failure'>>()
   readonly loading: Input[] = []
-  readonly #env: RendererDeps['env']
+  readonly #deps: RendererDeps
   readonly #inputOf: (query: Query) => Input
   readonly #missing = new Map<string, Query>()
   #failed: { readonly query: Query; readonly failure: QueryFailure } | undefined
@@ -167,7 +168,7 @@ class Pass implements RenderContext {
     this.now = deps.clock.now()
     this.nodeName = deps.nodeName
     this.sandboxPath = sandboxPath
-    this.#env = deps.env
+    this.#deps = deps
     this.#inputOf = inputOf
   }
 
@@ -190,7 +191,8 @@ class Pass implements RenderContext {
 
   env(name: string): string | undefined {
     this.#readsEnv = true
-    return Object.hasOwn(this.#env, name) ? this.#env[name] : undefined
+    const { env, connectionEnv } = this.#deps
+    return [connectionEnv?.() ?? {}, env].find(one => Object.hasOwn(one, name))?.[name]
   }
 
   /** While data is missing, an error is most likely a consequence and is not reported. */

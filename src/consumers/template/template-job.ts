@@ -22,12 +22,20 @@ import {
   type RendererDeps,
   type Rendering,
 } from './renderer.js'
+import type { Rounds } from './rounds.js'
+import { isBeingWritten } from './source-writers.js'
 
 /** Delays before a failed write or check is tried again with the same data. */
 const retryMs = { min: 1000, max: 10_000 }
+/**
+ * A source that was edited in place is read once it has stayed the same for `edit`. While a process has it open for
+ * writing, the wait is `open`, or `first` if there is no earlier version to use meanwhile.
+ */
+const sourceMs = { edit: 2000, open: 60_000, first: 3000, poll: 500 }
 
 export interface JobDeps extends RendererDeps, StatusDeps {
   readonly commands: Commands
+  readonly rounds: Rounds
   /** Undefined if sources are read only on request. */
   readonly sources: FilePoller | undefined
   readonly goodSources: GoodSources
@@ -45,20 +53,25 @@ export interface JobDeps extends RendererDeps, StatusDeps {
 export class TemplateJob {
   /** Replaced when the declaration moves; the definition stays the same. */
   declared: DeclaredTemplate
+  /** Its position among the declared templates. */
+  position = 0
   readonly baseline: Baseline
   readonly #deps: JobDeps
   readonly #stop = new AbortController()
   readonly #renderer: Renderer
   readonly #destination: Destination
   readonly #status: JobStatus
-  readonly #requestCommand: ReturnType<Commands['register']> | undefined
+  readonly #reportWrite: ReturnType<Rounds['register']>
   /** The last version of the source that compiled. */
   #compiled: Compiled | undefined
   #sourceError: TemplateError | undefined
   #reads: readonly DataRead[] = [unclassified]
   #isHeld = false
   #isDue = false
+  #isSourceDue = true
+  #sourceTimer: Timer | undefined
   #pass: Promise<void> | undefined
+  #writing: Promise<unknown> | undefined
   #timer: Timer | undefined
   /** When the first change since the last render arrived. */
   #changedAt: number | undefined
@@ -79,27 +92,21 @@ export class TemplateJob {
     this.#renderer = new Renderer(definition, deps, () => {
       this.#onChange()
     })
-    const owner = {
-      commandTimeout: definition.commandTimeout,
+    const member = {
+      definition,
+      position: () => this.position,
       reads: () => this.#reads,
-      idle: () => this.#pass ?? Promise.resolve(),
+      rendering: () => this.#pass,
+      writing: () => (this.#writeFailures === 0 ? this.#writing : undefined),
     }
-    if (definition.command.length > 0 && deps.print === undefined)
-      this.#requestCommand = deps.commands.register(definition.command, owner, signal)
-    if (definition.source !== '')
-      deps.sources?.watch(
-        definition.source,
-        () => {
-          this.readSource()
-        },
-        signal,
-      )
+    this.#reportWrite = deps.rounds.register(member, signal)
+    if (definition.source !== '') deps.sources?.watch(definition.source, this.readSource, signal, sourceMs.edit)
     this.#begin(async () => {
       await predecessor
       await deps.takeTurn()
       if (signal.aborted) return
-      if (this.#requestCommand !== undefined && fs.existsSync(this.#destination.marker)) this.#oweCommand()
-      this.readSource()
+      const runsCommand = definition.command.length > 0 && deps.print === undefined
+      if (runsCommand && fs.existsSync(this.#destination.marker)) this.#oweCommand()
       await this.#render()
     })
   }
@@ -122,29 +129,42 @@ export class TemplateJob {
   acceptFiltered(): void {
     if (!this.#isHeld) return
     this.baseline.replace(new Map())
-    this.#schedule()
+    this.schedule()
   }
 
-  /** Compiles the source if it has changed. If it is invalid, the previous version stays in use. */
-  readSource(): void {
-    const result = compileTemplate(this.declared, this.#compiled)
-    if (result === this.#compiled && this.#sourceError === undefined) return
-    this.#sourceError = result instanceof TemplateError ? result : undefined
-    if (result instanceof TemplateError) {
-      this.#compiled ??= this.#lastGood()
-    } else {
-      this.#compiled = result
-      this.#deps.goodSources.set(this.declared.definition, result.bytes)
-    }
-    this.#schedule()
+  /** Reads the source again and renders, which also restores a destination that was deleted or changed. */
+  readonly readSource = (): void => {
+    this.#isSourceDue = true
+    this.schedule()
   }
 
   /** Leaves the destination as it is. */
   async close(): Promise<void> {
     this.#stop.abort()
     this.#timer?.cancel()
+    this.#sourceTimer?.cancel()
     this.#renderer.close()
     await this.#pass
+  }
+
+  /** Compiles the source if it has changed. While it is invalid or incomplete, the previous version stays in use. */
+  async #compile(): Promise<void> {
+    const { definition } = this.declared
+    const { goodSources, clock } = this.#deps
+    this.#isSourceDue = false
+    this.#sourceTimer?.cancel()
+    const maxPause = goodSources.get(definition) === undefined ? sourceMs.first : sourceMs.open
+    const isIncomplete = definition.source !== '' && (await isBeingWritten(definition.source, maxPause))
+    if (this.#stop.signal.aborted) return
+    const result = isIncomplete ? undefined : compileTemplate(this.declared, this.#compiled)
+    if (result === undefined) this.#sourceTimer = clock.after(sourceMs.poll, this.readSource)
+    else this.#sourceError = result instanceof TemplateError ? result : undefined
+    if (result === undefined || result instanceof TemplateError) {
+      this.#compiled ??= this.#lastGood()
+    } else if (result !== this.#compiled) {
+      this.#compiled = result
+      goodSources.set(definition, result.bytes)
+    }
   }
 
   #lastGood(): Compiled | undefined {
@@ -158,7 +178,7 @@ export class TemplateJob {
     const { clock } = this.#deps
     const { wait } = this.declared.definition
     if (wait === undefined || wait.min === 0 || !this.#status.hasRendered) {
-      this.#schedule()
+      this.schedule()
       return
     }
     this.#changedAt ??= clock.monotonic()
@@ -169,11 +189,12 @@ export class TemplateJob {
     this.#timer?.cancel()
     if (!this.#stop.signal.aborted)
       this.#timer = this.#deps.clock.after(delay, () => {
-        this.#schedule()
+        this.schedule()
       })
   }
 
-  #schedule(): void {
+  /** Renders as soon as the render in progress has finished. */
+  schedule(): void {
     this.#isDue = true
     const isDone = this.#stop.signal.aborted || (this.#deps.once === true && this.#status.hasRendered)
     if (this.#pass === undefined && !isDone) this.#begin(() => this.#render())
@@ -187,7 +208,7 @@ export class TemplateJob {
       })
       .then(() => {
         this.#pass = undefined
-        if (this.#isDue) this.#schedule()
+        if (this.#isDue) this.schedule()
       })
   }
 
@@ -195,12 +216,13 @@ export class TemplateJob {
     this.#isDue = false
     this.#changedAt = undefined
     this.#timer?.cancel()
+    if (this.#isSourceDue) await this.#compile()
     const sourceFailure = this.#sourceError && templateFailure(this.#sourceError)
     const rendering = this.#compiled && (await this.#renderer.render(this.#compiled, this.baseline))
     const output = rendering?.output
     const held = rendering && output && this.#held(rendering)
     this.#isHeld = held !== undefined
-    const writeFailure = held ?? (rendering && output && (await this.#write(output, rendering)))
+    const writeFailure = held ?? (rendering && output && (await (this.#writing = this.#write(output, rendering))))
     if (this.#stop.signal.aborted) return
     this.#writeFailures = writeFailure === undefined ? 0 : this.#writeFailures + 1
     if (writeFailure !== undefined && this.#changedAt === undefined)
@@ -232,17 +254,18 @@ export class TemplateJob {
       if (differs && failure === undefined) await this.#commit()
       if (failure === undefined) this.baseline.replace(results)
     } catch (error) {
-      failure = { message: unguarded(`cannot write the file: ${errorMessage(error)}`), isTransient: false }
+      failure = { message: unguarded(`cannot write the file: ${await destination.explain(error)}`), isTransient: false }
     }
     if (failure !== undefined) await destination.discard().catch(() => undefined)
     return failure
   }
 
   async #check(reads: readonly DataRead[]): Promise<Failure | undefined> {
-    const { check, commandTimeout } = this.declared.definition
+    const { definition } = this.declared
+    const { check } = definition
     if (check.length === 0) return undefined
     const args = check.map(word => word.replaceAll(checkedFile, () => this.#destination.staged))
-    const { failure, output } = await this.#deps.commands.run(args, commandTimeout, this.#stop.signal)
+    const { failure, output } = await this.#deps.commands.check(args, definition, this.#stop.signal)
     const redacted = `the check ${failure}, so the file was not replaced`
     return failure === ''
       ? undefined
@@ -259,10 +282,9 @@ export class TemplateJob {
   }
 
   #oweCommand(): void {
-    if (this.#requestCommand === undefined) return
     const version = this.#version
-    this.#status.commandRequested()
-    this.#requestCommand(result => {
+    if (this.declared.definition.command.length > 0) this.#status.commandRequested()
+    this.#reportWrite(result => {
       const isSettled = result.failure === '' && version === this.#version
       try {
         // Synchronous, so that it cannot remove the marker of the next write.

@@ -3,24 +3,28 @@ import PQueue from 'p-queue'
 import type { DeclaredTemplate, Diagnostic, LastGoodStore } from '../../config/index.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { TemplateError } from '../../lib/go-template/index.js'
-import { noSecrets, type SecretMask } from '../../lib/text/secret-values.js'
+import { noSecrets } from '../../lib/text/secret-values.js'
 import type { TemplatePreview, TemplateStatus } from '../model/templates.js'
 import { Baseline, type BaselineStore } from './baseline.js'
-import { Commands } from './commands.js'
+import { Commands, type CommandsDeps } from './commands.js'
 import { compileTemplate, templateDiagnostics } from './compile.js'
 import { FilePoller } from './file-poller.js'
 import { GoodSources } from './good-sources.js'
 import { defaultRetry, Inputs, type RetryPolicy, type TemplateApi } from './inputs.js'
 import { previewTemplate } from './preview.js'
+import { Rounds } from './rounds.js'
 import { TemplateJob, type JobDeps } from './template-job.js'
 
-export interface TemplatesOptions extends Omit<
-  JobDeps,
-  'inputs' | 'commands' | 'sources' | 'goodSources' | 'disk' | 'takeTurn'
-> {
+export interface TemplatesOptions
+  extends
+    CommandsDeps,
+    Omit<
+      JobDeps,
+      'inputs' | 'commands' | 'rounds' | 'sources' | 'goodSources' | 'disk' | 'takeTurn' | keyof CommandsDeps
+    > {
   readonly api: TemplateApi
-  /** Masked in what is shortened for the status. */
-  readonly secrets?: SecretMask
+  /** Called once the commands of a change have run, with the monotonic time of its last write. */
+  readonly onChanged?: (writtenAt: number) => void
   readonly retry?: RetryPolicy
   /** Persists the last valid version of each source, for a restart while it is broken. */
   readonly lastGood?: LastGoodStore
@@ -39,14 +43,16 @@ export class Templates {
   readonly #stopping = new Map<string, Promise<void>>()
 
   constructor(options: TemplatesOptions) {
-    const { api, clock, env, retry = defaultRetry, secrets = noSecrets, watchesSources } = options
+    const { api, clock, retry = defaultRetry, secrets = noSecrets, watchesSources } = options
     const files = new FilePoller(clock)
+    const commands = new Commands(options)
     let turn = Promise.resolve()
     this.#baselines = options.baselines
     this.#deps = {
       ...options,
       inputs: new Inputs(api, files, clock, retry, secrets),
-      commands: new Commands(clock, env, secrets),
+      commands,
+      rounds: new Rounds(clock, commands, options.onChanged),
       sources: watchesSources ? files : undefined,
       goodSources: new GoodSources(options.lastGood),
       disk: new PQueue({ concurrency: 8 }),
@@ -76,18 +82,30 @@ export class Templates {
       else this.#stop(destination, job)
     }
     this.#deps.goodSources.keepOnly([...wanted.values()].map(({ definition }) => definition))
-    for (const [destination, declared] of wanted) {
-      if (this.#jobs.has(destination)) continue
+    for (const [position, [destination, declared]] of [...wanted].entries()) {
       const baseline = previous.get(destination)?.baseline ?? new Baseline(destination, this.#baselines)
-      this.#jobs.set(destination, new TemplateJob(declared, this.#deps, baseline, this.#stopping.get(destination)))
+      const job =
+        this.#jobs.get(destination) ?? new TemplateJob(declared, this.#deps, baseline, this.#stopping.get(destination))
+      job.position = position
+      this.#jobs.set(destination, job)
     }
   }
 
-  /** Handles a reload that an operator requested: reads the sources, and accepts results that ACLs have shortened. */
-  reload(): void {
+  /** Starts the running queries again, so that they use the current address and tokens. */
+  restartQueries(): void {
+    this.#deps.inputs.restart()
+    for (const job of this.#jobs.values()) job.schedule()
+  }
+
+  /**
+   * Handles a reload that an operator requested: reads the sources and all data again, restores the destinations, and
+   * accepts results that ACLs have shortened.
+   */
+  reload(retry?: RetryPolicy): void {
+    this.#deps.inputs.restart(retry)
     for (const job of this.#jobs.values()) {
-      job.acceptFiltered()
       job.readSource()
+      job.acceptFiltered()
     }
   }
 
@@ -111,7 +129,7 @@ export class Templates {
   /** Stops all templates and kills their commands, which stay pending for the next start. */
   async close(): Promise<void> {
     for (const [destination, job] of this.#jobs) this.#stop(destination, job)
-    await Promise.all([...this.#stopping.values(), this.#deps.commands.close()])
+    await Promise.all([...this.#stopping.values(), this.#deps.rounds.close()])
   }
 
   #stop(destination: string, job: TemplateJob): void {

@@ -30,7 +30,10 @@ export interface ProcessLimits {
   readonly env?: NodeJS.ProcessEnv
   /** For a user's command, which may open `/dev/stdin`, `/dev/stdout` or `/dev/stderr`. */
   readonly usesPipes?: boolean
-  /** Finish when the process exits, and let its background children live, also after this process has exited. */
+  /**
+   * Finish when the process exits, and let its background children live, also after this process has exited. With
+   * 'stderr', all output is copied there.
+   */
   readonly leavesChildren?: LaterOutput
   /** With `leavesChildren`: at the timeout, leave the process itself running too. */
   readonly outlivesTimeout?: boolean
@@ -38,6 +41,8 @@ export interface ProcessLimits {
 
 /** With `leavesChildren`, how long after the exit output is still awaited, in milliseconds. */
 const drainMs = 100
+/** A longer timer would fire at once. */
+const longestTimerMs = 2 ** 31 - 1
 
 /**
  * Runs an executable without a shell, in its own process group. On timeout or abort, sends SIGKILL to the whole group
@@ -64,6 +69,7 @@ export async function runProcess(args: readonly string[], limits: ProcessLimits)
   const exited = new Promise(resolve => child.once('exit', resolve).once('error', resolve))
   const retain = (chunk: Buffer): void => {
     output.push(chunk)
+    if (leavesChildren === 'stderr') process.stderr.write(chunk)
   }
   for (const stream of streams) stream.on('data', retain)
   const ended = await untilEnd(child, streams, limits)
@@ -81,7 +87,7 @@ export async function runProcess(args: readonly string[], limits: ProcessLimits)
 }
 
 function untilEnd(child: ChildProcess, streams: readonly Readable[], limits: ProcessLimits) {
-  return withDeadline<ProcessEnd['how']>(limits.signal, limits.timeout, done => {
+  return withDeadline<ProcessEnd['how']>(limits.signal, Math.min(limits.timeout, longestTimerMs), done => {
     let drain: NodeJS.Timeout | undefined
     const end = (): void => {
       const { exitCode: code, signalCode: signal } = child

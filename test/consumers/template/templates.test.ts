@@ -140,33 +140,12 @@ t.test('a failed command is retried, also after a restart', async t => {
   t.strictSame(fs.readdirSync(rig.directory).sort(), ['out', 'runs', 'works'])
 })
 
-t.test('a shared command runs once per round, and a hanging one delays no other', async t => {
-  const rig = new Rig(t)
-  const shared = { contents: '{{key "a"}}', command: 'cat $DIR/a $DIR/b >> $DIR/runs' }
-  rig.api.setKey('a', '1')
-  rig.declare({
-    a: shared,
-    b: { ...shared, check: 'sleep 0.2; true' },
-    hangs: { contents: 'a', command: 'sleep 100' },
-    limited: { contents: 'a', exec: { command: ['sleep', '100'], timeout: '50ms' } },
-    daemon: { contents: 'a', command: 'sleep 2 &', command_timeout: '1500ms' },
-  })
-  await rig.holds('runs', '11')
-  rig.api.setKey('a', '2')
-  await rig.holds('runs', '1122')
-  for (const [name, failure] of [
-    ['limited', 'timed out after 50ms'],
-    ['daemon', ''],
-  ] as const)
-    t.equal((await rig.status(name, ({ lastCommand }) => lastCommand !== undefined)).lastCommand?.failure, failure)
-})
-
 t.test('sources and included files are watched, and a broken source keeps its last version', async t => {
   const clock = new FakeClock()
   const rig = new Rig(t, { clock })
   const write = async (name: string, text: string): Promise<void> => {
     fs.writeFileSync(rig.path(name), text)
-    await clock.advance(1000)
+    await clock.advance(3000)
   }
   rig.api.setKey('a', '1')
   await write('in', 'a{{key "a"}}')

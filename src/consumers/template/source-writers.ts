@@ -1,0 +1,56 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { nextTurn } from '../../lib/async/next-turn.js'
+import { tryListFolder } from '../../lib/fs/folder.js'
+import { signatureOf } from './file-poller.js'
+
+/** Descriptors that are examined in one turn of the event loop. */
+const batchSize = 500
+
+let lastScan: Promise<unknown> = Promise.resolve()
+let nextScan: Promise<ReadonlyMap<string, readonly string[]>> | undefined
+
+/** Lists the descriptors in /proc that are open for writing, by file name. Other users' are visible only to root. */
+async function scan(): Promise<ReadonlyMap<string, readonly string[]>> {
+  nextScan = undefined
+  const found = new Map<string, string[]>()
+  let count = 0
+  for (const pid of tryListFolder('/proc').filter(name => /^\d+$/.test(name)))
+    for (const descriptor of tryListFolder(`/proc/${pid}/fd`)) {
+      if (++count % batchSize === 0) await nextTurn()
+      const link = `/proc/${pid}/fd/${descriptor}`
+      try {
+        const target = fs.readlinkSync(link)
+        if (!target.startsWith('/') || (fs.lstatSync(link).mode & fs.constants.S_IWUSR) === 0) continue
+        const name = path.basename(target)
+        found.set(name, found.get(name) ?? [])
+        found.get(name)?.push(link)
+      } catch {
+        // It has been closed.
+      }
+    }
+  return found
+}
+
+/**
+ * Whether a process has a file open for writing, or changes it during the search.
+ * @param maxPause a writer that has not written for this many milliseconds counts as finished
+ */
+export async function isBeingWritten(file: string, maxPause: number): Promise<boolean> {
+  try {
+    const before = signatureOf(file)
+    const { dev, ino, mtimeMs } = fs.statSync(file)
+    if (Math.abs(Date.now() - mtimeMs) > maxPause) return false
+    const name = path.basename(fs.realpathSync(file))
+    // Concurrent callers share a scan, but only one that starts after their call.
+    lastScan = nextScan ??= lastScan.then(nextTurn).then(scan)
+    const isOpen = (await nextScan).get(name)?.some(link => {
+      const stats = fs.statSync(link, { throwIfNoEntry: false })
+      return stats?.dev === dev && stats.ino === ino
+    })
+    return isOpen === true || signatureOf(file) !== before
+  } catch {
+    // Reading the file reports the error.
+    return false
+  }
+}

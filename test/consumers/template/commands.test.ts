@@ -1,0 +1,104 @@
+// @requires coreutils
+import fs from 'node:fs'
+import t from 'tap'
+import { commandEnv } from '../../../src/consumers/template/index.js'
+import { until } from '../../support/until.js'
+import { Rig } from './support.js'
+
+t.jobs = 4
+
+const contents = '{{key "a"}}'
+const waitFor = (name: string): string => `for i in $(seq 600); do test -e $DIR/${name} && break; sleep 0.05; done`
+
+t.test('all files of a change are written, then the commands run once each in the declared order', async t => {
+  const changes: (string | undefined)[] = []
+  const rig: Rig = new Rig(t, { onChanged: () => changes.push(rig.read('runs')) })
+  const prepare = { contents, command: 'value=$(cat $DIR/slow); sleep 0.1; printf "prepare $value " >> $DIR/runs' }
+  const reload = { contents, command: 'printf "reload " >> $DIR/runs' }
+  const slow = { contents, check: 'sleep 0.3; true' }
+  rig.api.setKey('a', '1')
+  rig.declare({ prepare, reload, again: reload, slow })
+  await until('the first round has ended', () => changes.length === 1)
+  rig.declare({ reload, again: reload, prepare, slow })
+  rig.api.setKey('a', '2')
+  await until('the second round has ended', () => changes.length === 2)
+  t.strictSame(changes, ['prepare 1 reload ', 'prepare 1 reload reload prepare 2 '])
+})
+
+t.test('a change during a round gets a whole round of its own', async t => {
+  const rig = new Rig(t)
+  rig.api.setKey('a', '1')
+  rig.declare({
+    first: { contents, command: `printf a >> $DIR/runs; ${waitFor('go')}` },
+    second: { contents, command: 'printf b >> $DIR/runs' },
+  })
+  await rig.holds('runs', 'a')
+  rig.api.setKey('a', '2')
+  await Promise.all([rig.holds('first', '2'), rig.holds('second', '2')])
+  fs.writeFileSync(rig.path('go'), '')
+  await rig.status('second', ({ isCommandPending }) => !isCommandPending)
+  t.equal(rig.read('runs'), 'abab')
+})
+
+t.test('a hanging command does not delay the commands of another change', async t => {
+  const rig = new Rig(t)
+  rig.api.setKey('a', '1')
+  rig.declare({
+    other: { contents, command: 'cat $DIR/other >> $DIR/runs' },
+    hangs: { contents: 'a', command: 'echo > $DIR/started; sleep 100', command_timeout: '100s' },
+  })
+  await rig.holds('started', '\n')
+  rig.api.setKey('a', '2')
+  await rig.holds('runs', '12')
+})
+
+t.test('a hanging command delays the rest of its round until its timeout, and only once', async t => {
+  const rig = new Rig(t)
+  rig.api.setKey('a', '1')
+  rig.declare({
+    hangs: { contents, exec: { command: `test -e $DIR/runs || sleep 100; ${waitFor('second')}`, timeout: '1s' } },
+    other: { contents, command: 'cat $DIR/other >> $DIR/runs; grep -q 2 $DIR/other && touch $DIR/second; true' },
+  })
+  await rig.holds('runs', '1')
+  t.equal(rig.templates.statusOf(rig.path('hangs'))?.lastCommand?.failure, 'timed out after 1s')
+  rig.api.setKey('a', '2')
+  await rig.status('hangs', ({ lastCommand }) => lastCommand?.failure === '')
+  t.equal(rig.read('runs'), '12')
+})
+
+t.test('background processes and a command without a timeout outlive the templates', async t => {
+  const rig = new Rig(t)
+  const late = (name: string): string => `${waitFor('go')}; echo output; echo > $DIR/${name}.done`
+  rig.declare({
+    daemon: { contents: 'a', command: `(${late('daemon')}) &` },
+    endless: { contents: 'a', command: late('endless'), command_timeout: 0 },
+  })
+  for (const name of ['daemon', 'endless']) await rig.status(name, ({ lastCommand }) => lastCommand?.failure === '')
+  await rig.restart()
+  fs.writeFileSync(rig.path('go'), '')
+  await Promise.all([rig.holds('daemon.done', '\n'), rig.holds('endless.done', '\n')])
+})
+
+t.test("commands and the env function get the agent's address", async t => {
+  const rig = new Rig(t, { connectionEnv: () => ({ CONSUL_HTTP_ADDR: 'a:1' }) })
+  const exec = { command: 'echo $CONSUL_HTTP_ADDR $STAGE $OWN > $DIR/env', env: { denylist: 'ST*', custom: ['OWN=x'] } }
+  rig.declare({ out: { contents: '{{env "CONSUL_HTTP_ADDR"}}', exec } })
+  await Promise.all([rig.holds('out', 'a:1'), rig.holds('env', 'a:1 x\n')])
+})
+
+t.test('the rules of an environment', async t => {
+  const none = { isPristine: false, allowlist: [], denylist: [], custom: [] }
+  for (const [rules, expected] of [
+    [{}, { A1: '1', A2: '2', B: '3', AGENT: 'a' }],
+    [
+      { isPristine: true, custom: ['B=x=y'] },
+      { AGENT: 'a', B: 'x=y' },
+    ],
+    [
+      { allowlist: ['A?'], denylist: ['*[2-4]'] },
+      { A1: '1', AGENT: 'a' },
+    ],
+    [{ allowlist: ['[z-a]', '(', 'A.'], custom: ['AGENT=b'] }, { AGENT: 'b' }],
+  ] as const)
+    t.strictSame(commandEnv({ A1: '1', A2: '2', B: '3' }, { AGENT: 'a' }, { ...none, ...rules }), expected)
+})
