@@ -13,8 +13,10 @@ export interface Child {
   readonly ended: Promise<ChildExit>
   /** Whether a termination signal was sent to the child. */
   readonly wasTold: () => boolean
-  /** Terminates the child and its process group, as if the command had received SIGTERM. */
-  stop(): Promise<void>
+  /** Sends a termination signal (default SIGTERM; 0 for none), and SIGKILL after the grace period. */
+  stop(signal?: NodeJS.Signals | 0): Promise<void>
+  /** Sends a signal without starting the grace period. */
+  signal(signal: NodeJS.Signals): void
 }
 
 export interface ChildOptions {
@@ -31,6 +33,11 @@ export interface ChildOptions {
   readonly inheritInput?: boolean
   /** Milliseconds between a termination signal and SIGKILL for the child and its process group. */
   readonly grace?: number
+  /**
+   * The caller decides which signals to send, and they go to the child's process or to its group. The descendants of a
+   * child that handles its termination are left to it.
+   */
+  readonly supervision?: 'process' | 'group'
 }
 
 /** Default grace period in milliseconds, the same as in Consul's CLI. */
@@ -47,7 +54,7 @@ const terminationSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIG
  */
 export function startChild(
   words: readonly string[],
-  { shell, env, input, inheritInput = false, grace = defaultGrace }: ChildOptions,
+  { shell, env, input, inheritInput = false, grace = defaultGrace, supervision }: ChildOptions,
 ): Child {
   const [program = '', ...rest] = shell
     ? [env.SHELL === undefined || env.SHELL === '' ? '/bin/sh' : env.SHELL, '-c', words.join(' ')]
@@ -61,14 +68,18 @@ export function startChild(
   input?.attach(child)
   let timer: NodeJS.Timeout | undefined
   let killed = false
-  const tell = (signal: NodeJS.Signals): void => {
-    send(child, grouped, signal)
-    if (terminationSignals.includes(signal))
+  const reachesGroup = grouped && supervision !== 'process'
+  const tell = (signal: NodeJS.Signals | 0, terminates: boolean): void => {
+    send(child, reachesGroup, signal)
+    if (terminates)
       timer ??= setTimeout(() => {
         killed = send(child, grouped, 'SIGKILL')
       }, grace)
   }
-  for (const signal of forwardedSignals) process.on(signal, tell)
+  const forward = (signal: NodeJS.Signals): void => {
+    tell(signal, terminationSignals.includes(signal))
+  }
+  if (supervision === undefined) for (const signal of forwardedSignals) process.on(signal, forward)
   const ended = new Promise<ChildExit>(resolve => {
     child.once('error', error => {
       if (child.pid === undefined) resolve({ type: 'no-start', error })
@@ -79,19 +90,24 @@ export function startChild(
   })
     .then(async end => {
       // A shell exits at once on the signal, but its children may still run: wait for the whole group.
-      while (timer !== undefined && grouped && !killed && send(child, grouped, 0)) await pause(commandClock, groupPoll)
+      const awaitsGroup = reachesGroup && (supervision === undefined || end.type === 'signal')
+      while (timer !== undefined && awaitsGroup && !killed && send(child, grouped, 0))
+        await pause(commandClock, groupPoll)
       return end
     })
     .finally(() => {
       clearTimeout(timer)
-      for (const signal of forwardedSignals) process.off(signal, tell)
+      for (const signal of forwardedSignals) process.off(signal, forward)
     })
   return {
     ended,
     wasTold: () => timer !== undefined,
-    stop: async () => {
-      tell('SIGTERM')
+    stop: async (signal = 'SIGTERM') => {
+      tell(signal, true)
       await ended
+    },
+    signal: signal => {
+      tell(signal, false)
     },
   }
 }

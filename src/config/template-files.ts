@@ -1,51 +1,116 @@
 import fs from 'node:fs'
 import type { WrittenConfig } from '../generated/types.js'
 import { isObject } from '../lib/data/plain-data.js'
+import { errorMessage } from '../lib/errors.js'
 import { decodeText } from '../lib/text/decode-text.js'
 import { completeTemplate } from './complete/complete-template.js'
 import { diagnosticIn } from './read/content.js'
 import { dotted, listKeys, type Path } from './read/keys.js'
-import { formatOf, listPath, type ListedFile } from './read/listing.js'
+import { formatOf } from './read/listing.js'
 import { maskDiagnostics } from './read/mask-diagnostics.js'
 import { normalize } from './read/normalize.js'
 import { schemaDiagnostics } from './read/schema-diagnostics.js'
-import { parseDocument } from './read/syntax/index.js'
+import { parseDocument, sizeLimit } from './read/syntax/index.js'
+import { listTemplateConfig, skipped, type TemplateConfigFile } from './template-listing.js'
 import type { DeclaredTemplate, Diagnostic, Origin } from './types.js'
 
 /** The content of consul-template's configuration files, for `muster template`. */
 export interface TemplateFiles {
+  /** The files that are in use. */
+  readonly files: readonly string[]
   readonly templates: DeclaredTemplate[]
-  /** All other values by dotted key, such as `consul.address`, in the order in which they were read. */
+  /** All other values by dotted key in lower case, such as `consul.address`, in the order in which they were read. */
   readonly settings: { readonly key: string; readonly value: unknown; readonly at: Origin }[]
   readonly diagnostics: Diagnostic[]
 }
 
-/** Reads files and directories. @throws MusterError ENCODING, or the system error */
-export function readTemplateFiles(paths: readonly string[]): TemplateFiles {
-  const found: TemplateFiles = { templates: [], settings: [], diagnostics: [] }
-  for (const given of paths) {
-    const isFile = fs.statSync(given, { throwIfNoEntry: false })?.isFile() === true
-    const { files, error } = listPath(given, isFile ? (formatOf(given, undefined) ?? 'hcl') : undefined)
-    if (error !== undefined) found.diagnostics.push(error)
-    for (const file of files) {
-      const text = decodeText(fs.readFileSync(file.path), file.path)
-      found.diagnostics.push(...maskDiagnostics(readFile(file, text, found), [text]))
-    }
-  }
-  return found
+interface Options {
+  /** Files whose errors are fatal, whatever their names. */
+  readonly required: readonly string[]
+  /** Configuration text that follows the files. */
+  readonly inline: string
+  readonly validate: (setting: TemplateFiles['settings'][number]) => Diagnostic | undefined
 }
 
-function readFile({ path: file, format }: ListedFile, text: string, found: TemplateFiles): readonly Diagnostic[] {
-  const parsed = parseDocument(file, text, format, listKeys)
+/**
+ * Reads files and directories. A file that is not required is skipped with a warning if it is invalid, or if it
+ * declares the destination of a template in a required one.
+ * @throws MusterError ENCODING, or the system error
+ */
+export function readTemplateFiles(paths: readonly string[], options: Options): TemplateFiles {
+  const diagnostics: Diagnostic[] = []
+  const read = paths
+    .flatMap(given => listTemplateConfig(given, diagnostics))
+    .map(file => ({ ...file, content: contentOf(file, options) }))
+  if (options.inline !== '')
+    read.push({ path: '', isRequired: true, content: parse('CT_LOCAL_CONFIG', options.inline, options) })
+  const destinationsOf = (content: TemplateFiles | string): readonly string[] =>
+    typeof content === 'string' ? [] : content.templates.map(({ definition }) => definition.destination)
+  const taken = new Set(read.flatMap(({ isRequired, content }) => (isRequired ? destinationsOf(content) : [])))
+  const used = read.flatMap(({ path, isRequired, content }) => {
+    const clash = isRequired ? undefined : destinationsOf(content).find(one => taken.has(one))
+    if (typeof content !== 'string' && clash === undefined) return [content]
+    diagnostics.push(skipped(path, typeof content === 'string' ? content : `another file declares ${clash ?? ''}`))
+    return []
+  })
+  return {
+    files: used.flatMap(({ files }) => files),
+    templates: used.flatMap(({ templates }) => templates),
+    settings: used.flatMap(({ settings }) => settings),
+    diagnostics: [...diagnostics, ...used.flatMap(content => content.diagnostics)],
+  }
+}
+
+/** Returns the reason if the file is to be skipped. */
+function contentOf({ path, isRequired }: TemplateConfigFile, options: Options): TemplateFiles | string {
+  const read = (): TemplateFiles => parse(path, decodeText(fs.readFileSync(path), path), options)
+  if (isRequired || options.required.includes(path)) return read()
+  try {
+    if (fs.statSync(path).size > sizeLimit) return 'it is too large for a configuration file'
+    const content = read()
+    const error = content.diagnostics.find(({ severity }) => severity === 'error')
+    // The message may quote the file, which can be anything, such as a key.
+    return error === undefined
+      ? content
+      : `it is not a valid configuration (${error.code} in line ${error.at?.line ?? 1}; "-config ${path}" shows more)`
+  } catch (error) {
+    return errorMessage(error)
+  }
+}
+
+function parse(file: string, text: string, { validate }: Options): TemplateFiles {
+  const found: TemplateFiles = { files: [file], templates: [], settings: [], diagnostics: [] }
+  const diagnostics = [...readInto(found, file, text)]
+  for (const setting of found.settings) {
+    const problem = validate(setting)
+    if (problem !== undefined) diagnostics.push({ ...problem, at: setting.at, key: setting.key })
+  }
+  return { ...found, diagnostics: [...maskDiagnostics(diagnostics, [text])] }
+}
+
+function readInto(found: TemplateFiles, file: string, text: string): readonly Diagnostic[] {
+  // consul-template goes by the content alone. A JSON5 file may begin with a comment.
+  const isJson = /^\s*\{/.test(text) || (formatOf(file, undefined) === 'json' && /^\s*\/[/*]/.test(text))
+  const isTemplate = (key: Path[number] = ''): boolean => /^templates?$/i.test(String(key))
+  const parsed = parseDocument(file, text, isJson ? 'json' : 'hcl', path =>
+    isTemplate(path[0]) ? listKeys(path) : 'unknown',
+  )
   if (!parsed.ok) return parsed.diagnostics
   const { document } = parsed
-  const { template = null, templates = null, ...others } = document.value
+  const entries = Object.entries(document.value)
   const addSetting = (value: unknown, path: Path): void => {
-    if (isObject(value)) for (const [key, inner] of Object.entries(value)) addSetting(inner, [...path, key])
-    else found.settings.push({ key: dotted(path), value, at: { file, ...document.locate(path, 'key') } })
+    const key = dotted(path.filter(step => typeof step === 'string')).toLowerCase()
+    // Of a repeated block, the last one counts.
+    if (Array.isArray(value) && isObject(value.at(-1))) addSetting(value.at(-1), [...path, value.length - 1])
+    else if (isObject(value)) for (const [name, inner] of Object.entries(value)) addSetting(inner, [...path, name])
+    else if (value !== null) found.settings.push({ key, value, at: { file, ...document.locate(path, 'key') } })
   }
-  addSetting(others, [])
-  const { value, findings: spelling, written } = normalize({ template, templates })
+  for (const [key, value] of entries) if (!isTemplate(key)) addSetting(value, [key])
+  const {
+    value,
+    findings: spelling,
+    written,
+  } = normalize(Object.fromEntries(entries.filter(([key]) => isTemplate(key))))
   const places = {
     place: (path: Path, what?: 'key' | 'value'): Origin => ({ file, ...document.locate(written(path), what) }),
     name: (path: Path) => dotted(written(path)),

@@ -13,7 +13,7 @@ import { BufferedOutput } from './buffered-output.js'
 import { writePidFile } from './pid-file.js'
 import { ConfigRejectedError, readStartConfig, type StartConfig } from './read-config.js'
 import { Lifecycle } from './lifecycle.js'
-import { ServiceManager } from './service-manager.js'
+import { ServiceManager } from '../../lib/process/service-manager.js'
 
 /** Where the agent writes before its log is open. */
 export interface DaemonIo {

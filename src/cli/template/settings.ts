@@ -1,4 +1,3 @@
-import os from 'node:os'
 import {
   completeTemplate,
   diagnosticLine,
@@ -8,80 +7,135 @@ import {
   type Diagnostic,
   type TemplateFiles,
 } from '../../config/index.js'
-import { defaultRetry, type RetryPolicy } from '../../consumers/template/index.js'
-import { MusterError } from '../../lib/errors.js'
+import type { RetryPolicy } from '../../consumers/template/index.js'
+import { isNonEmpty } from '../../lib/data/non-empty.js'
+import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, parseFlags, type ParsedFlags } from '../../lib/process/flags.js'
 import { nearest } from '../../lib/text/nearest.js'
-import { parseDuration } from '../../lib/time/duration.js'
-import { clientSettings, type ClientSettings } from '../api/client-settings.js'
 import type { Io } from '../output/io.js'
-import { ineffectiveKeys, templateFlags } from './flags.js'
+import { ineffectiveFlags, ineffectiveKeys, templateFlags } from './flags.js'
+import { execSettings, logSettings, retryPolicy, signalsOf, type ExecSettings, type LogSettings } from './values.js'
 
 export interface TemplateSettings {
   /** The command line, on top of what the files set. */
   readonly flags: ParsedFlags
+  readonly files: readonly string[]
+  /** In the declared order. */
   readonly templates: ReadonlyMap<string, DeclaredTemplate>
+  readonly once: boolean
+  readonly dry: boolean
+  readonly exec: ExecSettings | undefined
+  readonly signals: ReturnType<typeof signalsOf>
+  readonly retry: RetryPolicy
+  readonly log: LogSettings
+  /** '' for none. */
+  readonly pidFile: string
 }
 
 /**
- * Combines the flags and the `-config` files. Prints their diagnostics.
+ * Combines the flags, the `-config` files and consul-template's variables. Prints their diagnostics.
+ * @param previous the settings in use, whose files must not be skipped when they break
  * @throws MusterError USAGE or CLI_SETTINGS
  */
-export function readSettings(given: ParsedFlags, io: Io): TemplateSettings {
-  const files = readTemplateFiles(given.values.get('config') ?? [])
-  const fromFiles = flagsOf(files)
+export function readSettings(given: ParsedFlags, io: Io, previous?: TemplateSettings): TemplateSettings {
+  const files = readTemplateFiles(given.values.get('config') ?? [], {
+    required: previous?.files ?? [],
+    inline: io.env.CT_LOCAL_CONFIG ?? '',
+    validate: settingProblem,
+  })
   for (const diagnostic of files.diagnostics) io.err(`${diagnosticLine(diagnostic)}\n`)
   if (files.diagnostics.some(({ severity }) => severity === 'error'))
     throw new MusterError('CLI_SETTINGS', 'the configuration has errors')
-  const flags = { values: new Map([...fromFiles.values, ...given.values]), positional: [] }
+  for (const { name, help } of ineffectiveFlags) if (given.values.has(name)) io.err(`Warning: -${name} has ${help}\n`)
+  const flags = merged(files.settings, given, io)
+  const dry = flagIsSet(flags, 'dry')
+  const exec = execSettings(flags)
   const templates = new Map<string, DeclaredTemplate>()
   const fromFlags = (given.values.get('template') ?? []).map(text =>
-    templateOf(text, flagIsSet(flags, 'dry') || flagIsSet(flags, 'parse-only')),
+    templateOf(text, dry || flagIsSet(flags, 'parse-only')),
   )
   for (const declared of [...files.templates, ...fromFlags]) {
     const { destination } = declared.definition
-    if (templates.has(destination))
-      throw new MusterError('CLI_SETTINGS', `two templates have the destination ${destination}`)
+    if (templates.delete(destination))
+      io.err(`Warning: two templates have the destination ${destination}; the later one is used\n`)
     templates.set(destination, withDefaults(declared, flags))
   }
-  if (templates.size === 0)
+  if (templates.size === 0 && exec === undefined)
     throw new MusterError('USAGE', 'no template is given', { hint: 'add -template IN:OUT, or -config' })
-  return { flags, templates }
+  return {
+    ...{ flags, files: files.files, templates, dry, once: flagIsSet(flags, 'once'), exec: dry ? undefined : exec },
+    ...{ signals: signalsOf(flags, exec !== undefined), retry: retryPolicy(flags), log: logSettings(flags) },
+    pidFile: flagValue(flags, 'pid-file') ?? '',
+  }
 }
 
-/** Converts the settings in files to flags, and adds diagnostics for those that have none. */
-function flagsOf({ settings, diagnostics }: TemplateFiles): ParsedFlags {
-  const values = new Map<string, string>()
-  const partKeys = /^(?:wait\.(?:enabled|min|max)|consul\.auth\.(?:enabled|username|password))$/
-  for (const { key, value, at } of settings) {
-    const isKnown = partKeys.test(key) || templateFlags.some(flag => flag.key === key)
-    if (isKnown && typeof value !== 'object') values.set(key, `${value as string | number | boolean}`)
-    else if (value !== null && !(key === 'exec.command' && value === ''))
-      diagnostics.push({ ...settingProblem(key, isKnown), at, key })
+type Setting = TemplateFiles['settings'][number]
+
+const otherSpellings: Readonly<Record<string, string>> = {
+  'consul': 'consul.address',
+  'parseonly': 'parse_only',
+  'wait.bool': 'wait.enabled',
+  'exec.env.whitelist': 'exec.env.allowlist',
+  'exec.env.blacklist': 'exec.env.denylist',
+}
+const keyOf = ({ key }: Setting): string => (Object.hasOwn(otherSpellings, key) ? otherSpellings[key] : key) ?? key
+const flagOf = (setting: Setting) => templateFlags.find(({ key }) => key === keyOf(setting))
+const partKeys = /^(?:wait\.(?:enabled|min|max)|consul\.auth\.(?:enabled|username|password))$/
+
+/** Returns the values of the flag for a setting. @throws MusterError USAGE */
+function valuesOf(setting: Setting): readonly string[] {
+  const { value, key } = setting
+  const flag = flagOf(setting)
+  const isList = flag?.repeatable === true
+  if (isList && typeof value === 'string') return value.split(',').filter(isNonEmpty)
+  if (isList || flag?.name === 'exec') {
+    const words = [value].flat()
+    if (words.every(word => typeof word === 'string')) return words
+    throw new MusterError('USAGE', `"${key}" takes a string or a list of strings`)
   }
-  const combine = (key: string, first: string, second: string): void => {
-    if (values.has(`${key}.${first}`) && values.get(`${key}.enabled`) !== 'false')
-      values.set(key, `${values.get(`${key}.${first}`) ?? ''}:${values.get(`${key}.${second}`) ?? ''}`)
-  }
-  combine('wait', 'min', 'max')
-  combine('consul.auth', 'username', 'password')
-  const argv = templateFlags.flatMap(({ name, key = '' }) =>
-    (values.get(key) ?? '') === '' ? [] : `-${name}=${values.get(key) ?? ''}`,
-  )
-  return parseFlags(templateFlags, argv)
+  if (typeof value === 'object') throw new MusterError('USAGE', `"${key}" takes a single value`)
+  const text = `${value as string | number | boolean}`
+  // An empty value unsets a key, but for a signal it means none.
+  if (text === '') return flag?.placeholder === 'SIGNAL' ? [text] : []
+  // Go counts a duration in nanoseconds.
+  if (typeof value === 'number' && (flag?.placeholder === 'DURATION' || /^wait\.m/.test(key))) return [`${text}ns`]
+  return flag === undefined ? [text] : (parseFlags([flag], [`-${flag.name}=${text}`]).values.get(flag.name) ?? [])
 }
 
-function settingProblem(key: string, isKnown: boolean): Diagnostic {
-  if (isKnown) return { severity: 'error', code: 'bad-value', message: `"${key}" takes a single value` }
+/** Converts the settings to flags. A later value replaces an earlier one, except that lists add up. */
+function merged(settings: readonly Setting[], given: ParsedFlags, { env }: Io): ParsedFlags {
+  const values = new Map<string, readonly string[]>()
+  const set = (name: string, list: readonly string[]): void => {
+    const adds = templateFlags.some(flag => flag.name === name && flag.repeatable === true)
+    values.set(name, adds ? [...(values.get(name) ?? []), ...list] : list)
+  }
+  for (const setting of settings)
+    if (flagOf(setting) !== undefined || partKeys.test(keyOf(setting)))
+      set(flagOf(setting)?.name ?? keyOf(setting), valuesOf(setting))
+  const combine = (name: string, key: string, first: string, second: string): void => {
+    const [enabled, a, b = ''] = ['enabled', first, second].map(part => values.get(`${key}.${part}`)?.[0])
+    if (a !== undefined && enabled !== 'false') set(name, [`${a}:${b}`])
+  }
+  combine('wait', 'wait', 'min', 'max')
+  combine('consul-auth', 'consul.auth', 'username', 'password')
+  for (const [name, list] of given.values) set(name, list)
+  const level = [env.CT_LOG, env.CONSUL_TEMPLATE_LOG, env.CONSUL_TEMPLATE_LOG_LEVEL].find(isNonEmpty)
+  if (level !== undefined && values.get('log-level')?.[0] === undefined) set('log-level', [level.trim()])
+  return { values, positional: [] }
+}
+
+function settingProblem(setting: Setting): Diagnostic | undefined {
+  const { key } = setting
+  if (flagOf(setting) !== undefined || partKeys.test(keyOf(setting))) {
+    try {
+      valuesOf(setting)
+      return undefined
+    } catch (error) {
+      return { severity: 'error', code: 'bad-value', message: errorMessage(error) }
+    }
+  }
   if (ineffectiveKeys.test(key))
     return { severity: 'warning', code: 'no-effect', message: `"${key}" has no effect in muster` }
-  if (key.startsWith('exec.'))
-    return {
-      severity: 'error',
-      code: 'unknown-key',
-      message: 'muster does not supervise a child process',
-      hint: 'use consul-template, which works with muster',
-    }
   const near = nearest(
     key,
     templateFlags.flatMap(flag => flag.key ?? []),
@@ -122,67 +176,4 @@ function withDefaults({ definition, origin }: DeclaredTemplate, flags: ParsedFla
       errorFatal: definition.errorFatal ?? flagIsSet(flags, 'template-error-fatal'),
     },
   }
-}
-
-const isSignal = (name: string): name is NodeJS.Signals => Object.hasOwn(os.constants.signals, name)
-
-/** @throws MusterError USAGE */
-export function signalsOf(flags: ParsedFlags): { readonly reload: NodeJS.Signals; readonly kill: NodeJS.Signals } {
-  const signal = (name: string, usual: string, taken: readonly string[]): NodeJS.Signals => {
-    const text = (flagValue(flags, name) ?? '').toUpperCase() || usual
-    if (isSignal(text) && !['SIGKILL', 'SIGSTOP', ...taken].includes(text)) return text
-    throw new MusterError('USAGE', `-${name}: "${text}" is not a signal that is free for this purpose`, {
-      hint: 'write e.g. SIGUSR2',
-    })
-  }
-  const kill = signal('kill-signal', 'SIGINT', [])
-  return { kill, reload: signal('reload-signal', 'SIGHUP', [kill, 'SIGINT', 'SIGTERM']) }
-}
-
-const longestTimerMs = 2 ** 31 - 1
-
-/** @throws MusterError USAGE */
-export function retryPolicy(flags: ParsedFlags): RetryPolicy {
-  const duration = (name: string, usual: number, forZero = 0): number => {
-    const text = flagValue(flags, name)
-    const parsed = text === undefined ? usual : (parseDuration(text) ?? -1)
-    const value = parsed === 0 ? forZero : parsed
-    if (value <= 0) throw new MusterError('USAGE', `-${name}: "${text ?? ''}" is not a duration above 0`)
-    return value
-  }
-  const attempts = Number(flagValue(flags, 'consul-retry-attempts') ?? defaultRetry.attempts)
-  return {
-    min: duration('consul-retry-backoff', defaultRetry.min),
-    max: duration('consul-retry-max-backoff', defaultRetry.max, longestTimerMs),
-    attempts: flagValue(flags, 'consul-retry') === 'false' ? 0 : attempts > 0 ? attempts : Infinity,
-  }
-}
-
-/** Resolves the connection as other commands do, from consul-template's flags. */
-export function connectionSettings(flags: ParsedFlags, io: Io): Promise<ClientSettings> {
-  const value = (name: string): string | undefined => flagValue(flags, `consul-${name}`)
-  const files = {
-    'ca-file': value('ssl-ca-cert'),
-    'ca-path': value('ssl-ca-path'),
-    'client-cert': value('ssl-cert'),
-    'client-key': value('ssl-key') ?? value('ssl-cert'),
-  }
-  const renamed = {
-    ...files,
-    'http-addr': value('addr'),
-    'token': value('token'),
-    'token-file': value('token-file'),
-    'tls-server-name': value('ssl-server-name'),
-  }
-  const usesTls = value('ssl') ?? (Object.values(files).some(file => file !== undefined) ? 'true' : undefined)
-  const variables = {
-    MUSTER_HTTP_SSL: usesTls,
-    MUSTER_HTTP_SSL_VERIFY: value('ssl-verify'),
-    MUSTER_HTTP_AUTH: value('auth'),
-  }
-  const given = (record: Readonly<Record<string, string | undefined>>) =>
-    Object.entries(record).flatMap(([name, text]) => (text === undefined ? [] : [[name, text] as const]))
-  const env = { CONSUL_HTTP_TOKEN: io.env.CONSUL_TOKEN, ...io.env, ...Object.fromEntries(given(variables)) }
-  const values = new Map(given(renamed).map(([name, text]) => [name, [text]]))
-  return clientSettings({ values, positional: [] }, { ...io, env })
 }

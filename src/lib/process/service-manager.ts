@@ -1,7 +1,10 @@
-import type { Clock, Timer } from '../../lib/async/clock.js'
-import { End } from '../../lib/async/end-signal.js'
-import { runProcess, type ProcessEnd } from '../../lib/process/process.js'
-import type { Logger } from '../../lib/telemetry/index.js'
+import type { Clock, Timer } from '../async/clock.js'
+import { End } from '../async/end-signal.js'
+import { runProcess, type ProcessEnd } from './process.js'
+
+interface Logger {
+  warn(message: string, fields: Readonly<Record<string, unknown>>): void
+}
 
 /** Environment variables that a service manager such as systemd sets for sd_notify(3). */
 const variables = ['NOTIFY_SOCKET', 'WATCHDOG_USEC', 'WATCHDOG_PID'] as const

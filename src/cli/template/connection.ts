@@ -1,0 +1,78 @@
+import { listsInstances } from '../../consumers/model/templates.js'
+import type { ApiResponse, TemplateApi } from '../../consumers/template/index.js'
+import { isNonEmpty } from '../../lib/data/non-empty.js'
+import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { clientSettings, type ClientSettings } from '../api/client-settings.js'
+import { Client } from '../api/client.js'
+import { watchRequest } from '../api/watch-request.js'
+import type { Io } from '../output/io.js'
+
+export interface Connection {
+  readonly client: Client
+  /** The variables that point a command at the same agent. */
+  readonly env: Io['env']
+}
+
+/**
+ * Resolves the connection as other commands do, from consul-template's flags.
+ * @throws MusterError CLI_SETTINGS
+ */
+export async function connectionOf(flags: ParsedFlags, io: Io): Promise<Connection> {
+  const value = (name: string): string | undefined => flagValue(flags, `consul-${name}`)
+  const files = {
+    CACERT: value('ssl-ca-cert'),
+    CAPATH: value('ssl-ca-path'),
+    CLIENT_CERT: value('ssl-cert'),
+    CLIENT_KEY: value('ssl-key') ?? value('ssl-cert'),
+  }
+  const hasToken = (value('token') ?? value('token-file')) !== undefined
+  const given = Object.entries({
+    ...files,
+    HTTP_ADDR: value('addr'),
+    HTTP_AUTH: value('auth'),
+    HTTP_SSL: value('ssl') ?? (Object.values(files).some(file => file !== undefined) ? 'true' : undefined),
+    HTTP_SSL_VERIFY: value('ssl-verify'),
+    ...(hasToken && { HTTP_TOKEN: value('token') ?? '', HTTP_TOKEN_FILE: value('token-file') ?? '' }),
+    NAMESPACE: value('namespace'),
+    TLS_SERVER_NAME: value('ssl-server-name'),
+  })
+  const env: Record<string, string> = {}
+  for (const [name, text] of given)
+    for (const key of [`CONSUL_${name}`, `MUSTER_${name}`]) {
+      // An inherited variable is overridden, because it would take precedence.
+      const isNeeded = key in io.env || (key.startsWith('CONSUL_') && text !== '')
+      if (text !== undefined && isNeeded) env[key] = text
+    }
+  const aliases = { CONSUL_HTTP_TOKEN: io.env.CONSUL_TOKEN, CONSUL_HTTP_TOKEN_FILE: io.env.CONSUL_TOKEN_FILE }
+  const all: Io['env'] = { ...aliases, ...io.env, ...env }
+  // Even an empty flag overrides the settings file.
+  const values = new Map(
+    ['token', 'token-file'].flatMap(name => (value(name) === undefined ? [] : [[name, [value(name) ?? '']] as const])),
+  )
+  const settings = await clientSettings({ values, positional: [] }, { ...io, env: all })
+  const address = [all.MUSTER_HTTP_ADDR, all.CONSUL_HTTP_ADDR].find(isNonEmpty) ?? addressOf(settings)
+  return { client: new Client(settings, () => undefined), env: { ...env, CONSUL_HTTP_ADDR: address } }
+}
+
+function addressOf({ target }: ClientSettings): string {
+  if (target.kind === 'unix') return `unix://${target.path}`
+  return `${target.tls ? 'https://' : ''}${target.host.includes(':') ? `[${target.host}]` : target.host}:${target.port}`
+}
+
+export async function get(
+  client: Client,
+  ...[target, token, signal]: Parameters<TemplateApi>
+): Promise<ApiResponse & { readonly usesAcls: boolean }> {
+  const caller = token === '' ? client : client.holding(token)
+  const settled = listsInstances(target) ? `${target.includes('?') ? '&' : '?'}settled` : ''
+  const { status, body, headers } = await watchRequest(caller, target + settled, signal)
+  const header = (name: string): string => String(headers[name] ?? '')
+  return {
+    status,
+    body,
+    index: header('x-consul-index'),
+    hint: header('x-muster-hint'),
+    isFiltered: header('x-consul-results-filtered-by-acls') === 'true',
+    usesAcls: caller.hasToken || header('x-consul-default-acl-policy') === 'deny',
+  }
+}

@@ -1,0 +1,186 @@
+import type { TemplateStatus } from '../../consumers/model/templates.js'
+import { commandEnv, Templates } from '../../consumers/template/index.js'
+import { commandClock } from '../../lib/async/clock.js'
+import { deferred } from '../../lib/async/deferred.js'
+import { errorMessage } from '../../lib/errors.js'
+import { ServiceManager } from '../../lib/process/service-manager.js'
+import type { Io } from '../output/io.js'
+import { baselineFile, baselineFiles } from './baseline-files.js'
+import { ConnectionPool } from './connection-pool.js'
+import { connectionOf, get, type Connection } from './connection.js'
+import type { ProcessFiles } from './process-files.js'
+import type { TemplateSettings } from './settings.js'
+import { forwardedSignals, Supervisor } from './supervisor.js'
+
+interface RunnerDeps {
+  readonly io: Io
+  readonly files: ProcessFiles
+  /** Reads the configuration again. Throws if it is invalid. */
+  readonly reread: (previous: TemplateSettings) => TemplateSettings
+}
+
+/** Whether the template has been rendered, or cannot be, and its command has been tried. */
+const isFinished = ({ state, isTransient, isCommandPending, lastCommand, lastRender }: TemplateStatus): boolean =>
+  (lastRender !== undefined || (state === 'failed' && !isTransient))
+  && (!isCommandPending || (lastCommand?.failure ?? '') !== '')
+
+/** One run of `muster template`: its templates, its child process and its signals. */
+export class Runner {
+  readonly #deps: RunnerDeps
+  readonly #once: boolean
+  readonly #env: NodeJS.ProcessEnv
+  readonly #pool: ConnectionPool
+  readonly #templates: Templates
+  readonly #supervisor: Supervisor
+  readonly #serviceManager: ServiceManager
+  readonly #exit = deferred<number>()
+  #settings: TemplateSettings
+  #connection: Connection
+  #usesAcls = false
+  /** The templates that hold back the child and the readiness; undefined once there are none. */
+  #unfinished: Set<string> | undefined
+  #signals: readonly NodeJS.Signals[] = []
+  #reloading = Promise.resolve()
+  #isStopping = false
+
+  constructor(settings: TemplateSettings, connection: Connection, deps: RunnerDeps) {
+    const { io, files } = deps
+    const { once, dry } = settings
+    const { log } = files
+    this.#deps = deps
+    this.#once = once
+    this.#env = { ...io.env }
+    this.#settings = settings
+    this.#connection = connection
+    this.#serviceManager = new ServiceManager(this.#env, commandClock)
+    this.#supervisor = new Supervisor(commandClock, log)
+    this.#pool = new ConnectionPool(async (...request) => {
+      const response = await get(this.#connection.client, ...request)
+      this.#usesAcls ||= response.usesAcls
+      return response
+    }, commandClock)
+    this.#templates = new Templates({
+      ...{ api: this.#pool.get, clock: commandClock, log, logsData: true, echoes: true, nodeName: undefined },
+      ...{ once, watchesSources: !once, retry: settings.retry, print: dry ? printer(io) : undefined },
+      env: this.#env,
+      connectionEnv: () => this.#connection.env,
+      baselines: baselineFiles(() => this.#usesAcls, log),
+      howToAccept: destination => {
+        const { reload } = this.#settings.signals
+        return once || reload === 'none' ? `delete ${baselineFile(destination)}` : `send ${reload}`
+      },
+      onEvent: (event, destination) => {
+        if (event === 'status') this.#onStatus(destination)
+      },
+      onChanged: writtenAt => {
+        if (!once) this.#supervisor.changed(writtenAt)
+      },
+    })
+  }
+
+  /** Resolves with the exit code. */
+  async run(): Promise<number> {
+    this.#apply()
+    // After `apply`, whose listeners must see first which signal it is.
+    this.#deps.io.interrupted.addEventListener('abort', () => {
+      this.#onSignal('SIGINT')
+    })
+    void this.#supervisor.exited.then(this.#exit.resolve)
+    // A template without queries has nothing else that keeps the process alive.
+    const keepAlive = setInterval(() => undefined, 3_600_000)
+    const code = await this.#exit.promise
+    this.#isStopping = true
+    await this.#supervisor.stop('SIGINT')
+    this.#listenTo([])
+    this.#serviceManager.close()
+    await this.#closeTemplates()
+    clearInterval(keepAlive)
+    return code
+  }
+
+  #closeTemplates(): Promise<void> {
+    this.#pool.close()
+    return this.#templates.close()
+  }
+
+  #apply(): void {
+    const { templates, signals, exec } = this.#settings
+    const own = [signals.kill, this.#once ? 'none' : signals.reload].filter(signal => signal !== 'none')
+    this.#listenTo([...own, 'SIGINT', 'SIGTERM', ...(exec === undefined ? [] : forwardedSignals)])
+    this.#unfinished = new Set(templates.keys())
+    this.#templates.update(templates)
+    for (const destination of templates.keys()) this.#onStatus(destination)
+    this.#continueIfFinished()
+  }
+
+  #listenTo(signals: readonly NodeJS.Signals[]): void {
+    const previous = this.#signals
+    this.#signals = [...new Set(signals)]
+    for (const signal of this.#signals) if (!previous.includes(signal)) process.on(signal, this.#onSignal)
+    for (const signal of previous) if (!signals.includes(signal)) process.off(signal, this.#onSignal)
+  }
+
+  readonly #onSignal = (signal: NodeJS.Signals): void => {
+    const { reload, kill } = this.#settings.signals
+    if (signal === reload && !this.#once) {
+      this.#reloading = this.#reloading.then(() => this.#reload())
+    } else if (![kill, 'SIGINT', 'SIGTERM'].includes(signal)) {
+      this.#supervisor.forward(signal)
+    } else if (!this.#isStopping) {
+      this.#isStopping = true
+      // consul-template sends SIGINT on its kill signal, and forwards any other.
+      void this.#supervisor.stop(signal === kill ? 'SIGINT' : signal).then(code => {
+        this.#exit.resolve(code ?? (this.#once ? 1 : 0))
+      })
+    }
+  }
+
+  async #reload(): Promise<void> {
+    const { io, files, reread } = this.#deps
+    try {
+      const settings = reread(this.#settings)
+      const connection = await connectionOf(settings.flags, io)
+      if (this.#isStopping) return
+      files.update(settings.log, settings.pidFile)
+      this.#settings = settings
+      this.#connection = connection
+      this.#templates.reload(settings.retry)
+      this.#apply()
+      files.log.info('configuration reloaded')
+    } catch (error) {
+      files.log.error('reload failed; the running templates stay', { error: errorMessage(error) })
+    }
+  }
+
+  #onStatus(destination: string): void {
+    const status = this.#templates.statusOf(destination)
+    if (status === undefined) return
+    if (status.isInvalid && this.#settings.templates.get(destination)?.definition.errorFatal === true)
+      this.#exit.resolve(1)
+    else if (isFinished(status) && (this.#once || status.lastRender !== undefined)) {
+      this.#unfinished?.delete(destination)
+      this.#continueIfFinished()
+    }
+  }
+
+  #continueIfFinished(): void {
+    if (this.#unfinished?.size !== 0) return
+    this.#unfinished = undefined
+    const { exec } = this.#settings
+    const hasFailed = this.#templates.statuses().some(({ state }) => state !== 'ok')
+    if (this.#once && (exec === undefined || hasFailed)) {
+      this.#exit.resolve(hasFailed ? 1 : 0)
+      return
+    }
+    if (this.#once) void this.#closeTemplates()
+    this.#supervisor.update(exec && { exec, env: commandEnv(this.#env, this.#connection.env, exec.env) })
+    this.#serviceManager.started(this.#deps.files.log, () => '')
+  }
+}
+
+const printer =
+  (io: Io) =>
+  (destination: string, output: Buffer): void => {
+    io.out(`> ${destination}\n`)
+    io.out(output)
+  }

@@ -1,0 +1,145 @@
+import os from 'node:os'
+import { isDeepStrictEqual } from 'node:util'
+import type { Clock } from '../../lib/async/clock.js'
+import { deferred } from '../../lib/async/deferred.js'
+import { pause } from '../../lib/async/pause.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import { failureOf, startChild, type Child, type ChildExit } from '../child.js'
+import type { Io } from '../output/io.js'
+import type { ExecSettings } from './values.js'
+
+/** Passed on to the child, unless they reload or stop `muster template`. */
+export const forwardedSignals = [
+  ...['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'],
+  ...['SIGALRM', 'SIGWINCH', 'SIGTTIN', 'SIGTTOU'],
+] as const satisfies readonly NodeJS.Signals[]
+
+export interface ChildSpec {
+  readonly exec: ExecSettings
+  readonly env: Io['env']
+}
+
+/** Runs the child of `-exec`, and reloads or restarts it when its files change. */
+export class Supervisor {
+  readonly #clock: Clock
+  readonly #log: Logger
+  readonly #exited = deferred<number>()
+  readonly #stopping = new AbortController()
+  #wanted: ChildSpec | undefined
+  #running: { readonly child: Child; readonly spec: ChildSpec; isEnding: boolean } | undefined
+  #firstStartAt = Infinity
+  #isStale = false
+  #work = Promise.resolve()
+
+  constructor(clock: Clock, log: Logger) {
+    this.#clock = clock
+    this.#log = log
+  }
+
+  /** Resolves with the exit code when the child exits of its own accord. */
+  get exited(): Promise<number> {
+    return this.#exited.promise
+  }
+
+  /** Starts, replaces or stops the child. An equal spec leaves it alone. */
+  update(spec: ChildSpec | undefined): void {
+    this.#wanted = spec
+    this.#work = this.#work.then(() => this.#converge())
+  }
+
+  /** Reloads the child, unless it first started after that monotonic time. */
+  changed(writtenAt: number): void {
+    this.#isStale ||= writtenAt > this.#firstStartAt
+    this.update(this.#wanted)
+  }
+
+  forward(signal: NodeJS.Signals): void {
+    this.#running?.child.signal(signal)
+  }
+
+  /**
+   * Stops the child for good. Resolves with its exit code, or undefined if it has none.
+   * @param fallback the signal to send if no kill signal is configured
+   */
+  async stop(fallback: NodeJS.Signals): Promise<number | undefined> {
+    this.#stopping.abort()
+    const end = await this.#end(fallback)
+    await this.#work
+    return end?.type === 'exit' ? end.code : undefined
+  }
+
+  async #converge(): Promise<void> {
+    const { signal } = this.#stopping
+    const isSame = (): boolean => isDeepStrictEqual(this.#running?.spec, this.#wanted)
+    if (isSame() && !this.#isStale) return
+    const running = this.#running
+    if (running !== undefined) {
+      await pause(this.#clock, Math.random() * running.spec.exec.splay, signal)
+      if (signal.aborted) return
+      const { reloadSignal } = running.spec.exec
+      if (isSame() && reloadSignal !== undefined) {
+        this.#isStale = false
+        this.#log.info('reloading the child process', { signal: reloadSignal })
+        if (reloadSignal !== 'none') running.child.signal(reloadSignal)
+        return
+      }
+      await this.#end('SIGINT')
+    }
+    if (!signal.aborted && this.#wanted !== undefined) this.#start(this.#wanted)
+  }
+
+  #start(spec: ChildSpec): void {
+    const { command, killTimeout, reloadSignal } = spec.exec
+    const script = command.length === 1 && /\S\s+\S/.test(command[0] ?? '') ? command[0] : undefined
+    const words = script === undefined ? command : ['/bin/sh', '-c', shielded(script, reloadSignal)]
+    this.#isStale = false
+    this.#firstStartAt = Math.min(this.#firstStartAt, this.#clock.monotonic())
+    this.#log.info('starting the child process')
+    const child = startChild(words, {
+      ...{ shell: false, env: spec.env, inheritInput: true, grace: killTimeout },
+      supervision: script === undefined ? 'process' : 'group',
+    })
+    const running = (this.#running = { child, spec, isEnding: false })
+    void child.ended.then(end => {
+      this.#running = undefined
+      if (running.isEnding) return
+      this.#stopping.abort()
+      const error = failureOf(end)
+      if (error !== undefined) this.#log.error('the child process failed', { error })
+      this.#exited.resolve(exitCodeOf(end))
+    })
+  }
+
+  async #end(fallback: NodeJS.Signals): Promise<ChildExit | undefined> {
+    const running = this.#running
+    if (running === undefined) return undefined
+    const { killSignal = fallback } = running.spec.exec
+    if (!running.isEnding) void running.child.stop(killSignal === 'none' ? 0 : killSignal)
+    running.isEnding = true
+    const end = await running.child.ended
+    if (end.type === 'signal' && end.signal === 'SIGKILL' && killSignal !== 'SIGKILL')
+      this.#log.warn('the child process did not exit within kill_timeout, and was killed')
+    return end
+  }
+}
+
+const shellWords = /^(?:\w+=.*|[.:!{]|cd|command|eval|exec|exit|export|read|set|source|time|trap|ulimit|umask|wait)$/
+
+/**
+ * Keeps the shell from dying of a signal that is meant for the program: a simple command replaces the shell, and with
+ * any other the shell traps the signals that do not ask it to exit.
+ */
+function shielded(script: string, reloadSignal: ExecSettings['reloadSignal']): string {
+  const line = script.trim()
+  const unquoted = line.replace(/\\.|'[^']*'|"(?:\\.|[^"\\])*"/gs, '_').replace(/[<>]&/g, '>')
+  if (!/[;&|()\n#]/.test(unquoted) && !shellWords.test(unquoted.split(/\s/, 1)[0] ?? '')) return `exec ${line}`
+  const signals = new Set(['SIGHUP', 'SIGUSR1', 'SIGUSR2', reloadSignal ?? 'none'])
+  for (const name of ['none', 'SIGKILL', 'SIGSTOP']) signals.delete(name)
+  return `trap : ${[...signals].map(name => name.slice('SIG'.length)).join(' ')}; ${line}`
+}
+
+/** Follows the convention of shells. */
+function exitCodeOf(end: ChildExit): number {
+  if (end.type === 'exit') return end.code
+  return end.type === 'no-start' ? 127 : 128 + os.constants.signals[end.signal as NodeJS.Signals]
+}

@@ -1,0 +1,104 @@
+import os from 'node:os'
+import type { EnvRules } from '../../config/index.js'
+import { defaultRetry, type RetryPolicy } from '../../consumers/template/index.js'
+import { MusterError } from '../../lib/errors.js'
+import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import type { LogFileOptions, LogLevel } from '../../lib/telemetry/index.js'
+import { parseDuration } from '../../lib/time/duration.js'
+
+/* Converts flags to settings. Each function throws MusterError USAGE for an invalid value. */
+
+/** `none` is consul-template's SIGNULL, or an empty name. */
+export type Signal = NodeJS.Signals | 'none'
+
+const isSignal = (name: string): name is NodeJS.Signals => Object.hasOwn(os.constants.signals, name)
+
+function signalOf(flags: ParsedFlags, name: string): Signal | undefined {
+  const text = flagValue(flags, name)?.toUpperCase()
+  if (text === '' || text === 'SIGNULL') return 'none'
+  if (text === undefined || isSignal(text)) return text
+  throw new MusterError('USAGE', `-${name}: "${text}" is not a signal`, { hint: 'write e.g. SIGUSR2' })
+}
+
+function durationOf(flags: ParsedFlags, name: string, usual: number): number {
+  const text = flagValue(flags, name)
+  const value = text === undefined ? usual : (parseDuration(text) ?? -1)
+  if (value >= 0) return Math.min(value, longestTimerMs)
+  throw new MusterError('USAGE', `-${name}: "${text ?? ''}" is not a duration`, { hint: 'write e.g. 10s' })
+}
+
+const longestTimerMs = 2 ** 31 - 1
+
+/** The signals that reload and stop `muster template` itself. */
+export function signalsOf(flags: ParsedFlags, hasChild: boolean): { readonly reload: Signal; readonly kill: Signal } {
+  const catchable = (name: string, usual: Signal): Signal => {
+    // An empty name frees the signal for a child.
+    const signal = flagValue(flags, name) === '' && !hasChild ? usual : (signalOf(flags, name) ?? usual)
+    return signal === 'SIGKILL' || signal === 'SIGSTOP' ? 'none' : signal
+  }
+  const [reload, kill] = [catchable('reload-signal', 'SIGHUP'), catchable('kill-signal', 'SIGINT')]
+  if (reload === 'none' || ![kill, 'SIGINT', 'SIGTERM'].includes(reload)) return { reload, kill }
+  throw new MusterError('USAGE', `-reload-signal: "${reload}" is not a signal that is free for this purpose`, {
+    hint: 'write e.g. SIGUSR2',
+  })
+}
+
+export function retryPolicy(flags: ParsedFlags): RetryPolicy {
+  const attempts = Number(flagValue(flags, 'consul-retry-attempts') ?? defaultRetry.attempts)
+  return {
+    min: durationOf(flags, 'consul-retry-backoff', 0) || defaultRetry.min,
+    max: durationOf(flags, 'consul-retry-max-backoff', defaultRetry.max) || longestTimerMs,
+    attempts: flagValue(flags, 'consul-retry') === 'false' ? 0 : attempts > 0 ? attempts : Infinity,
+  }
+}
+
+export interface LogSettings {
+  readonly level: LogLevel
+  readonly file: LogFileOptions | undefined
+}
+
+export function logSettings(flags: ParsedFlags): LogSettings {
+  const levels = ['trace', 'debug', 'info', 'warn', 'error'] as const
+  const text = flagValue(flags, 'log-level') ?? 'warn'
+  const level = levels.find(one => one === text.toLowerCase().replace(/^err$/, 'error'))
+  if (level === undefined)
+    throw new MusterError('USAGE', `-log-level: "${text}" is not known`, { hint: `${levels.join(', ')} are allowed` })
+  const path = flagValue(flags, 'log-file') ?? ''
+  const file = {
+    path: path.replace(/\/$/, '/consul-template.log'),
+    rotateBytes: Number(flagValue(flags, 'log-rotate-bytes') ?? 0),
+    rotateDuration: durationOf(flags, 'log-rotate-duration', 0) || 24 * 3_600_000,
+    rotateMaxFiles: Number(flagValue(flags, 'log-rotate-max-files') ?? 0),
+  }
+  return { level, file: path === '' ? undefined : file }
+}
+
+/** The child process of `-exec`. Times are in milliseconds. */
+export interface ExecSettings {
+  /** A program and its arguments, or one command line. */
+  readonly command: readonly string[]
+  readonly env: EnvRules
+  /** Undefined restarts the child. */
+  readonly reloadSignal: Signal | undefined
+  readonly killSignal: Signal | undefined
+  readonly killTimeout: number
+  readonly splay: number
+}
+
+export function execSettings(flags: ParsedFlags): ExecSettings | undefined {
+  const list = (name: string): readonly string[] => flags.values.get(name) ?? []
+  const settings = {
+    command: list('exec'),
+    env: {
+      isPristine: flagIsSet(flags, 'exec-env-pristine'),
+      allowlist: list('exec-env-allowlist'),
+      denylist: list('exec-env-denylist'),
+      custom: list('exec-env-custom'),
+    },
+    reloadSignal: signalOf(flags, 'exec-reload-signal'),
+    killSignal: signalOf(flags, 'exec-kill-signal'),
+    killTimeout: durationOf(flags, 'exec-kill-timeout', 30_000),
+    splay: durationOf(flags, 'exec-splay', 0),
+  }
+  return (settings.command[0] ?? '').trim() === '' ? undefined : settings
+}
