@@ -1,10 +1,8 @@
 import { spawn } from 'node:child_process'
-import { randomBytes, randomUUID } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { consulVersionNames, consulVersions } from '../../src/consul-version.js'
-import { newCluster } from '../support/cluster.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { folderWith } from '../support/conda.js'
 import { loopbackAddress } from '../support/loopback-address.js'
@@ -12,6 +10,7 @@ import { run, type Outcome } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { startWebServer } from '../support/web-server.js'
+import { address, call, management, securedClient } from './secured-client.js'
 
 // Programs that were written for Consul, as their makers release them, with nothing but a client agent's address and a
 // token. Their update checks and cloud fingerprinters are off, so they contact nothing else.
@@ -50,23 +49,6 @@ function start(t: Test, program: string, args: readonly string[], files: Readonl
   }
   t.teardown(kill)
   return { place, output: () => output, kill }
-}
-
-const management = randomUUID()
-const address = (agent: ClusterAgent): string => `${agent.address}:8500`
-
-async function call<Body>(
-  agent: ClusterAgent,
-  path: string,
-  body?: unknown,
-  token: string = management,
-): Promise<Body> {
-  const response = await agent.api(path, {
-    headers: { 'X-Consul-Token': token },
-    ...(body !== undefined && { method: 'PUT', body: typeof body === 'string' ? body : JSON.stringify(body) }),
-  })
-  if (!response.ok) throw new Error(`${path}: ${response.status} ${await response.text()}`)
-  return (await response.json()) as Body
 }
 
 const names = async (agent: ClusterAgent): Promise<readonly string[]> =>
@@ -258,21 +240,6 @@ async function nomadCase(t: Test, agent: ClusterAgent, reported: string): Promis
     await command('system', 'gc')
     return !fs.readFileSync('/proc/mounts', 'utf8').includes(data) && (await logins()).length === 0
   })
-}
-
-/** Starts three servers and a client agent with ACLs and encryption, and returns the client agent. */
-async function securedClient(t: Test, version: string): Promise<ClusterAgent> {
-  const tokens = { initial_management: management, agent: management, config_file_service_registration: management }
-  const acl = { enabled: true, default_policy: 'deny', tokens }
-  const conf = { 'agent.json': { consul_version: version, encrypt: randomBytes(32).toString('base64'), acl } }
-  const cluster = newCluster(t)
-  for (const name of ['s1', 's2', 's3']) await cluster.add({ name, role: 'server', expect: 3, conf })
-  const client = await cluster.add({ name: 'c1', role: 'client', conf })
-  for (const agent of cluster.agents)
-    agent.flags = [...cluster.servers.map(({ address }) => `-retry-join=${address}`), '-retry-interval=1s']
-  await Promise.all(cluster.agents.map(agent => agent.start()))
-  await until('all nodes are registered', async () => (await call<unknown[]>(client, '/v1/catalog/nodes')).length === 4)
-  return client
 }
 
 const skipNomad = (nomad === undefined || process.getuid?.() !== 0) && 'it takes Nomad, and root'

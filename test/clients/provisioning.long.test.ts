@@ -1,0 +1,81 @@
+// @requires python3-consul
+import fs from 'node:fs'
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import { consulVersionNames, consulVersions } from '../../src/consul-version.js'
+import { signingKey } from '../acl/auth/signing.js'
+import type { ClusterAgent } from '../support/cluster-agent.js'
+import { folderWith } from '../support/conda.js'
+import { run } from '../support/run.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
+import { until } from '../support/until.js'
+import { address, call, management, securedClient } from './secured-client.js'
+
+// Tools that compare what they were told to create with what the API returns. They contact nothing but the agent.
+
+const fixture = (name: string): string => path.resolve('test/clients/fixtures', name)
+const key = signingKey('ES256').pem
+const timeout = 300_000
+
+const ansible = await folderWith('ansible', ['ansible-playbook'], ['ansible'])
+async function ansibleCase(t: Test, agent: ClusterAgent, variable: string): Promise<void> {
+  const env = { ANSIBLE_HOME: temporaryDirectory(t), ANSIBLE_NOCOLOR: '1', LC_ALL: 'C.UTF-8' }
+  /** Runs the playbook and checks how many tasks report a change. */
+  const play = async (title: string, edition: number, state: string, changed: number): Promise<void> => {
+    const variables = { agent: agent.address, token: management, key, variable, edition, state }
+    // consul_kv needs the Python client, which Debian has and conda-forge lacks.
+    const python = 'ansible_python_interpreter=/usr/bin/python3'
+    const args = ['-e', JSON.stringify(variables), '-e', python, fixture('playbook.yml')]
+    const { code, out, err } = await run(`${ansible}/ansible-playbook`, args, { env, timeout })
+    t.strictSame([code, Number(/ changed=(\d+)/.exec(out)?.[1])], [0, changed], title, { output: out + err })
+  }
+  await play('the first run creates', 1, 'present', 8)
+  await play('the second run changes nothing', 1, 'present', 0)
+  await play('other values update every object', 2, 'present', 8)
+  await play('the run after that changes nothing', 2, 'present', 0)
+  t.match(await call(agent, '/v1/agent/checks'), { beat: { Notes: 'edition 2', ServiceTags: ['edition-2'] } })
+  await play('the last run deletes', 2, 'absent', 6)
+}
+
+/** Where the provider's package installs it, in the layout of a mirror. */
+const mirror = '../plugins'
+const tofu = await folderWith(
+  'opentofu',
+  ['tofu', `${mirror}/registry.terraform.io/hashicorp/consul`],
+  ['opentofu', 'terraform-provider-consul'],
+)
+async function tofuCase(t: Test, agent: ClusterAgent): Promise<void> {
+  const cwd = temporaryDirectory(t)
+  fs.copyFileSync(fixture('main.tf'), path.join(cwd, 'main.tf'))
+  const env = { HOME: cwd, CONSUL_HTTP_ADDR: address(agent), CONSUL_HTTP_TOKEN: management, TF_VAR_key: key }
+  const command = async (line: string, edition: string, expected: RegExp): Promise<void> => {
+    const args = [...line.split(' '), '-no-color', '-input=false']
+    const { code, out, err } = await run(`${tofu}/tofu`, args, {
+      cwd,
+      env: { ...env, TF_VAR_edition: edition },
+      timeout,
+    })
+    t.ok(code === 0 && expected.test(out), line, { output: out + err })
+  }
+  // With -plugin-dir, it uses no registry.
+  await command(`init -plugin-dir=${tofu}/${mirror}`, '1', /successfully initialized/)
+  await command('apply -auto-approve', '1', /14 added, 0 changed[^]*seen = "c1 dc1 5432"/)
+  await command('plan -detailed-exitcode', '1', /No changes/)
+  await command('apply -auto-approve', '2', /Apply complete/)
+  await command('plan -detailed-exitcode', '2', /No changes/)
+  await command('destroy -auto-approve', '2', /14 destroyed/)
+  await until('the services are gone', async () => Object.keys(await call(agent, '/v1/catalog/services')).length === 1)
+  for (const list of ['kv/?keys', 'query', 'acl/roles', 'acl/auth-methods'])
+    t.strictSame(await call(agent, `/v1/${list}`), [], list)
+}
+
+for (const version of consulVersionNames)
+  void t.test(`through a client agent of a secured cluster, with consul_version ${version}`, async t => {
+    const agent = await securedClient(t, version)
+    await t.test('OpenTofu applies, plans no change, updates and destroys', { skip: tofu === undefined }, t =>
+      tofuCase(t, agent),
+    )
+    await t.test("Ansible's modules change nothing the second time", { skip: ansible === undefined }, t =>
+      ansibleCase(t, agent, consulVersions[version].nameVariable),
+    )
+  })
