@@ -19,7 +19,7 @@ function setUp(t: Test, key: string) {
   const file = (name: string): string => path.join(directory, name)
   const log = (text: string): string => `echo ${text} $(cat out) >> log`
   const traps = `trap '${log('reload')}' HUP; trap '${log('usr1')}' USR1; trap '${log('stop')}; exit 7' INT QUIT`
-  const loop = 'for i in $(seq 1200); do sleep 0.05; done'
+  const loop = 'i=0; while [ $((i += 1)) -lt 1200 ]; do sleep 0.05; done'
   fs.writeFileSync(file('app'), `#!/bin/sh\ncd ${directory}; ${traps}; ${log('start')}; ${loop}\n`, { mode: 0o755 })
   fs.writeFileSync(file('in'), `{{key "${key}"}}`)
   const logs = (...lines: string[]) =>
@@ -63,6 +63,7 @@ t.test("muster exits with the child's code", async t => {
     [['-once', '-exec', `exit $(cat ${file('out')})`], 3],
     [['-exec', 'true; kill -TERM $$'], 143],
     [['-exec', file('missing')], 127],
+    [['-exec', "trap 'exit 5' TERM; kill -TERM $PPID; for i in $(seq 600); do sleep 0.05; done"], 5],
   ] as const)
     t.equal((await musterProcess([...args, ...more], { agent })).code, code)
 })

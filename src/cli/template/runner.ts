@@ -2,6 +2,8 @@ import type { TemplateStatus } from '../../consumers/model/templates.js'
 import { commandEnv, Templates } from '../../consumers/template/index.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { deferred } from '../../lib/async/deferred.js'
+import { untilEnded } from '../../lib/async/end-signal.js'
+import { nextTurn } from '../../lib/async/next-turn.js'
 import { errorMessage } from '../../lib/errors.js'
 import { ServiceManager } from '../../lib/process/service-manager.js'
 import type { Io } from '../output/io.js'
@@ -81,10 +83,12 @@ export class Runner {
   /** Resolves with the exit code. */
   async run(): Promise<number> {
     this.#apply()
-    // After `apply`, whose listeners must see first which signal it is.
-    this.#deps.io.interrupted.addEventListener('abort', () => {
-      this.#onSignal('SIGINT')
-    })
+    // A turn later, so that the listener that knows which signal it is comes first.
+    void untilEnded(this.#deps.io.interrupted)
+      .then(nextTurn)
+      .then(() => {
+        this.#onSignal('SIGINT')
+      })
     void this.#supervisor.exited.then(this.#exit.resolve)
     // A template without queries has nothing else that keeps the process alive.
     const keepAlive = setInterval(() => undefined, 3_600_000)
