@@ -16,7 +16,7 @@ import type { DeclaredTemplate, Diagnostic, Origin } from './types.js'
 
 /** The content of consul-template's configuration files, for `muster template`. */
 export interface TemplateFiles {
-  /** The files that are in use. */
+  /** The files that declare or set something. */
   readonly files: readonly string[]
   readonly templates: DeclaredTemplate[]
   /** All other values by dotted key in lower case, such as `consul.address`, in the order in which they were read. */
@@ -54,7 +54,7 @@ export function readTemplateFiles(paths: readonly string[], options: Options): T
     return []
   })
   return {
-    files: used.flatMap(({ files }) => files),
+    files: used.flatMap(({ files, templates, settings }) => (templates.length + settings.length > 0 ? files : [])),
     templates: used.flatMap(({ templates }) => templates),
     settings: used.flatMap(({ settings }) => settings),
     diagnostics: [...diagnostics, ...used.flatMap(content => content.diagnostics)],

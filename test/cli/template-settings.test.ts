@@ -58,8 +58,10 @@ t.test('dot names, backups and unrelated files are skipped with a warning', asyn
 
 t.test('an error is fatal in a top-level .hcl file, and in any file that is in use', async t => {
   t.throws(() => configured(t, { 'a.hcl': template('a'), 'b.hcl': 'template {' }).read(), /has errors/)
-  const { directory, read } = configured(t, { 'a.hcl': template('a'), 'b': template('b') })
+  const { directory, read } = configured(t, { 'a.hcl': template('a'), 'b': template('b'), 'notes': '' })
   const running = read()
+  fs.writeFileSync(path.join(directory, 'notes'), 'not in use')
+  t.equal(read([], running).templates.size, 2)
   fs.writeFileSync(path.join(directory, 'b'), 'template {')
   t.throws(() => read([], running), /has errors/)
 })

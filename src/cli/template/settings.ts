@@ -98,7 +98,7 @@ function valuesOf(setting: Setting): readonly string[] {
   // An empty value unsets a key, but for a signal it means none.
   if (text === '') return flag?.placeholder === 'SIGNAL' ? [text] : []
   // Go counts a duration in nanoseconds.
-  if (typeof value === 'number' && (flag?.placeholder === 'DURATION' || /^wait\.m/.test(key))) return [`${text}ns`]
+  if (typeof value === 'number' && (flag?.placeholder === 'DURATION' || key.startsWith('wait.m'))) return [`${text}ns`]
   return flag === undefined ? [text] : (parseFlags([flag], [`-${flag.name}=${text}`]).values.get(flag.name) ?? [])
 }
 
