@@ -14,7 +14,7 @@ const { enableCompileCache } = module as { enableCompileCache?: (directory: stri
 enableCompileCache?.(fileURLToPath(new URL('compiled', import.meta.url)))
 
 // The signal may have arrived while Node.js was starting.
-if (process.features.inspector && !/--inspect/.test([process.env.NODE_OPTIONS, ...process.execArgv].join())) {
+if (process.features.inspector && ![process.env.NODE_OPTIONS, ...process.execArgv].join().includes('--inspect')) {
   const inspector = await import('node:inspector')
   if (inspector.url() !== undefined) inspector.close()
 }

@@ -17,7 +17,8 @@ const crashSignals = new Set(['SIGSEGV', 'SIGBUS', 'SIGABRT', 'SIGILL', 'SIGFPE'
 
 /** Takes the paths of the lmdb package and of the store. LMDB's own error codes are negative; the system's are not. */
 const scanScript = `
-process.on('SIGUSR1', () => {}) // It would open the debugger.
+process.on('SIGUSR1', () => {}) // It would open the debugger, or has while Node.js was starting.
+if (process.features.inspector) require('node:inspector').close()
 const [, lmdb, path] = process.argv
 const damaged = reason => { console.log(reason); process.exit(${damagedExitCode}) }
 try {
