@@ -55,7 +55,7 @@ interface Round {
  */
 export class Rounds {
   readonly #clock: Clock
-  readonly #commands: Commands
+  readonly #commands: Pick<Commands, 'command'>
   readonly #onEnd: ((writtenAt: number) => void) | undefined
   readonly #members = new Set<Member>()
   readonly #shared = new Map<string, SharedCommand>()
@@ -66,7 +66,7 @@ export class Rounds {
   readonly #running = new Set<Promise<void>>()
 
   /** @param onEnd called after the commands of a round that wrote a file, with the time of its last write */
-  constructor(clock: Clock, commands: Commands, onEnd?: (writtenAt: number) => void) {
+  constructor(clock: Clock, commands: Pick<Commands, 'command'>, onEnd?: (writtenAt: number) => void) {
     this.#clock = clock
     this.#commands = commands
     this.#onEnd = onEnd

@@ -2,6 +2,9 @@
 import fs from 'node:fs'
 import t from 'tap'
 import { commandEnv } from '../../../src/consumers/template/index.js'
+import { Rounds } from '../../../src/consumers/template/rounds.js'
+import { pause } from '../../../src/lib/async/pause.js'
+import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
 import { Rig } from './support.js'
 
@@ -52,18 +55,41 @@ t.test('a hanging command does not delay the commands of another change', async 
   await rig.holds('runs', '12')
 })
 
-t.test('a hanging command delays the rest of its round until its timeout, and only once', async t => {
+t.test('a hanging command delays the rest of its round until its timeout', async t => {
   const rig = new Rig(t)
-  rig.api.setKey('a', '1')
   rig.declare({
-    hangs: { contents, exec: { command: `test -e $DIR/runs || sleep 100; ${waitFor('second')}`, timeout: '1s' } },
-    other: { contents, command: 'cat $DIR/other >> $DIR/runs; grep -q 2 $DIR/other && touch $DIR/second; true' },
+    hangs: { contents: 'a', exec: { command: ['sleep', '100'], timeout: '200ms' } },
+    other: { contents: 'a', command: 'echo > $DIR/runs' },
   })
-  await rig.holds('runs', '1')
-  t.equal(rig.templates.statusOf(rig.path('hangs'))?.lastCommand?.failure, 'timed out after 1s')
-  rig.api.setKey('a', '2')
-  await rig.status('hangs', ({ lastCommand }) => lastCommand?.failure === '')
-  t.equal(rig.read('runs'), '12')
+  await rig.holds('runs', '\n')
+  t.equal(rig.templates.statusOf(rig.path('hangs'))?.lastCommand?.failure, 'timed out after 200ms')
+})
+
+t.test('a command that has timed out no longer delays the others', async t => {
+  const clock = new FakeClock()
+  const started: string[] = []
+  const command = async (args: readonly string[]) => {
+    const name = args.at(-1) ?? ''
+    started.push(name)
+    if (name === 'hangs') await pause(clock, 30_000)
+    return { failure: name === 'hangs' ? 'timed out' : '', output: '', hasTimedOut: name === 'hangs' }
+  }
+  const rounds = new Rounds(clock, { command })
+  const declared = new Rig(t).declared({ a: { contents, command: 'hangs' }, b: { contents, command: 'other' } })
+  const writes = [...declared.values()].map(({ definition }, position) => {
+    const idle = { reads: () => [], rendering: () => undefined, writing: () => undefined }
+    return rounds.register({ definition, position: () => position, ...idle }, new AbortController().signal)
+  })
+  const change = async (): Promise<void> => {
+    for (const write of writes) write(() => undefined)
+    await clock.advance(100)
+  }
+  await change()
+  t.strictSame(started, ['hangs'])
+  await clock.advance(35_000)
+  t.strictSame(started, ['hangs', 'other', 'hangs'])
+  await change()
+  t.strictSame(started, ['hangs', 'other', 'hangs', 'other'])
 })
 
 t.test('background processes and a command without a timeout outlive the templates', async t => {
