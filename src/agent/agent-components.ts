@@ -128,7 +128,14 @@ export function createSources(
   const settings = () => reloader.settings
   const sources = [
     new FileSource({ ...deps, log, reloader, firstSync }),
-    new DockerSource({ ...deps, log: deps.log.child('docker'), local, settings, dockerHost: process.env.DOCKER_HOST }),
+    new DockerSource({
+      ...deps,
+      log: deps.log.child('docker'),
+      local,
+      settings,
+      dockerHost: process.env.DOCKER_HOST,
+      maintenance: registrations.containerMaintenance,
+    }),
     new ApiSource(registrations, restored),
   ]
   return new Sources(sources, { local, registrations, settings, log })

@@ -4,6 +4,7 @@ import type { CheckDefinition, DeclaredCheck, DeclaredService, ServiceDefinition
 import type { Logger } from '../lib/telemetry/index.js'
 import type { LocalCheck, ServiceRegistration } from './api.js'
 import type { CheckStates } from './checks/check-states.js'
+import { ContainerMaintenance } from './checks/container-maintenance.js'
 import type { LocalState, RestoreStatus, Touched } from './local-state.js'
 import { maintenanceCheckId, maintenanceType } from './checks/maintenance.js'
 import type { PersistedCheck } from './persistence/persisted-format.js'
@@ -24,6 +25,7 @@ export interface RegistrationsDependencies {
  * registrations. A config file takes precedence over an API registration with the same ID.
  */
 export class Registrations {
+  readonly containerMaintenance: ContainerMaintenance
   readonly #deps: RegistrationsDependencies
   readonly #restore: RestoreStatus
   /** Checks of API services that a config file has overridden since startup. They must not be restored. */
@@ -31,6 +33,7 @@ export class Registrations {
 
   constructor(deps: RegistrationsDependencies) {
     this.#deps = deps
+    this.containerMaintenance = new ContainerMaintenance(deps)
     this.#restore = definition => deps.states.restore(definition)
   }
 
@@ -51,7 +54,10 @@ export class Registrations {
       const id =
         entry.Source === 'maintenance' ? maintenanceCheckId(serviceId === '' ? undefined : serviceId) : entry.Check.id
       if (this.#overridden.has(id)) continue
-      if (serviceId !== '' && !local.services().has(serviceId)) {
+      if (entry.Source === 'maintenance' && entry.Container !== undefined) {
+        const { Container: container, Reason: reason, Since: since } = entry
+        this.containerMaintenance.restore(serviceId, { container, reason, since })
+      } else if (serviceId !== '' && !local.services().has(serviceId)) {
         log.warn('dropped a persisted check whose service no longer exists', { check: id, service: serviceId })
         this.#forget(this.#deps.persistence.deleteCheck(id))
       } else if (entry.Source === 'maintenance') {
@@ -80,7 +86,9 @@ export class Registrations {
         this.#forget(persistence.deleteCheck(check.id))
       }
     }
+    const previous = local.registered(definition.id)?.container
     this.#run(local.putService(definition, { source, at: origin }, { replaceChecks: 'own', restore: this.#restore }))
+    this.containerMaintenance.declared(definition.id, previous)
   }
 
   /** Registers a standalone check of a declarative source. Logs and returns false if its service does not exist. */
@@ -107,7 +115,9 @@ export class Registrations {
 
   /** Removes a service that its source no longer declares, unless another source has taken it over. */
   withdrawService(source: SourceKind, id: string): void {
-    if (this.#deps.local.services().get(id)?.origin.source === source) this.#removeService(id)
+    if (this.#deps.local.services().get(id)?.origin.source !== source) return
+    this.containerMaintenance.withdrawing(id)
+    this.#removeService(id)
   }
 
   /** Removes a check that its source no longer declares. */
@@ -196,8 +206,12 @@ export class Registrations {
     local.mark(serviceId, reason)
     // An existing entry with this ID is unchanged, whether it is a marker or an ordinary check.
     const mark = local.checks().get(id)
+    const container = serviceId === undefined ? undefined : local.registered(serviceId)?.container
     if (mark?.type === maintenanceType)
-      await saved(`maintenance marker ${id}`, persistence.putMark(id, serviceId ?? '', mark.notes, mark.since))
+      await saved(
+        `maintenance marker ${id}`,
+        persistence.putMark(id, serviceId ?? '', mark.notes, mark.since, container),
+      )
     return true
   }
 

@@ -81,6 +81,8 @@ export interface ServiceDefinition extends ServiceOptions {
   readonly token: string
   readonly checks: readonly CheckDefinition[]
   readonly tagChecks?: readonly TagCheck[]
+  /** The ID of the container that declares the service. */
+  readonly container?: string
 }
 
 /** An entry of `tags_from_checks`: the service has `tag` while `check` passes. */

@@ -16,11 +16,17 @@ import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
 export type PersistedService = { readonly Source: 'remote'; readonly Service: ServiceDefinition }
 /**
  * A check registered through the API, or a maintenance marker. `ServiceID` is '' for the node. `Since` is in Unix
- * milliseconds and missing in data from older versions.
+ * milliseconds and missing in data from older versions. `Container` is the ID of the container that has the service.
  */
 export type PersistedCheck =
   | { readonly Source: 'remote'; readonly Check: CheckDefinition }
-  | { readonly Source: 'maintenance'; readonly ServiceID: string; readonly Reason: string; readonly Since?: number }
+  | {
+      readonly Source: 'maintenance'
+      readonly ServiceID: string
+      readonly Reason: string
+      readonly Since?: number
+      readonly Container?: string
+    }
 
 /**
  * A check's persisted state. `expires` is the TTL deadline and `since` the last status change (missing in data from
@@ -93,10 +99,10 @@ export function parsePersistedService(value: unknown): ServiceDefinition | undef
 /** Returns undefined if the value is not a valid check entry. */
 export function parsePersistedCheck(value: unknown): PersistedCheck | undefined {
   if (!isObject(value)) return undefined
-  const { Source, ServiceID, Reason, Since, Check } = value
+  const { Source, ServiceID, Reason, Since, Container, Check } = value
   if (Source === 'maintenance')
     return isString(ServiceID) && isString(Reason)
-      ? { Source, ServiceID, Reason, ...(isNumber(Since) && { Since }) }
+      ? { Source, ServiceID, Reason, ...(isNumber(Since) && { Since }), ...(isString(Container) && { Container }) }
       : undefined
   return isCheckDefinition(Check) ? { Source: 'remote', Check } : undefined
 }

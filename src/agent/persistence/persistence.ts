@@ -38,7 +38,13 @@ export interface Persistence {
    * Persists a maintenance marker. `serviceId` is '' for the node. `since` is the start time in Unix milliseconds, if
    * known.
    */
-  putMark(markId: string, serviceId: string, reason: string, since: number | undefined): Promise<void>
+  putMark(
+    markId: string,
+    serviceId: string,
+    reason: string,
+    since: number | undefined,
+    container?: string,
+  ): Promise<void>
   deleteCheck(id: string): Promise<void>
   /** Resolves when all services, checks and maintenance markers are on disk. */
   flush(): Promise<void>
@@ -91,12 +97,13 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
       registered.put(servicePrefix + Service.id, { Source: 'remote', Service } satisfies PersistedService),
     deleteService: id => registered.delete(servicePrefix + id),
     putCheck: Check => registered.put(checkPrefix + Check.id, { Source: 'remote', Check } satisfies PersistedCheck),
-    putMark: (markId, ServiceID, Reason, Since) =>
+    putMark: (markId, ServiceID, Reason, Since, Container) =>
       registered.put(checkPrefix + markId, {
         Source: 'maintenance',
         ServiceID,
         Reason,
         ...(Since !== undefined && { Since }),
+        ...(Container !== undefined && { Container }),
       } satisfies PersistedCheck),
     deleteCheck: id => registered.delete(checkPrefix + id),
     flush: () => registered.flush(),

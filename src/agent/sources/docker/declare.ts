@@ -164,7 +164,7 @@ function define(draft: Draft, context: Context) {
   })
   const checks = definition.checks.map(confined)
   const tagChecks = definition.tagChecks?.map(({ tag, check }) => ({ tag, check: confined(check) }))
-  return [{ ...definition, checks, ...(tagChecks && { tagChecks }) }]
+  return [{ ...definition, container: container.id, checks, ...(tagChecks && { tagChecks }) }]
 }
 
 /** Fills in what only the engine and the agent know: the ID, the address, the ports on the host, and the token. */

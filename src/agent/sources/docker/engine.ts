@@ -47,13 +47,13 @@ export class Engine {
     return new Map(objectsOf(listed).flatMap(one => (typeof one.Id === 'string' ? [[one.Id, summaryOf(one)]] : [])))
   }
 
-  /** Returns undefined if the container is gone or not running. */
-  async inspect(id: string): Promise<Container | undefined> {
+  /** Returns undefined if the container is not running, and null if it does not exist. */
+  async inspect(id: string): Promise<Container | undefined | null> {
     const path = `${this.prefix}/containers/${encodeURIComponent(id)}/json`
     try {
       return readContainer(id, await get(this.endpoint, path, this.signal))
     } catch (error) {
-      if (error instanceof MusterError && error.status === 404) return undefined
+      if (error instanceof MusterError && error.status === 404) return null
       throw error
     }
   }

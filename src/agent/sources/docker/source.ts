@@ -3,6 +3,7 @@ import type { Clock } from '../../../lib/async/clock.js'
 import { pause } from '../../../lib/async/pause.js'
 import { dockerHost } from '../../../lib/docker/endpoint.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
+import type { ContainerMaintenance } from '../../checks/container-maintenance.js'
 import type { LocalState } from '../../local-state.js'
 import type { ServiceSource, SourceStatus, UpdateSource } from '../source.js'
 import { settle, type Settled } from './conflicts.js'
@@ -20,6 +21,7 @@ interface DockerSourceDeps {
   /** The value of DOCKER_HOST. */
   readonly dockerHost: string | undefined
   readonly local: LocalState
+  readonly maintenance: ContainerMaintenance
   readonly clock: Clock
   readonly log: Logger
   readonly metrics: Metrics
@@ -112,7 +114,7 @@ export class DockerSource implements ServiceSource {
 
   /** Starts, replaces or stops the watcher. Known containers stay until a new engine has responded. */
   #configure(): void {
-    const { settings, clock, log } = this.#deps
+    const { settings, maintenance, clock, log } = this.#deps
     const { enabled, host: configured } = settings().sources.docker
     const host = enabled ? dockerHost(configured, this.#deps.dockerHost) : undefined
     if (host === this.#watcher?.host) return
@@ -122,7 +124,7 @@ export class DockerSource implements ServiceSource {
       this.#schedule()
     }
     const containers = this.#containers
-    const deps = { containers, onChange, clock, log }
+    const deps = { containers, onChange, stopped: maintenance, clock, log }
     this.#watcher = host === undefined ? undefined : new ContainerWatcher({ host, ...deps }, this.#watcher)
     if (host === undefined) containers.clear()
   }

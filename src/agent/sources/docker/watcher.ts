@@ -27,6 +27,8 @@ interface WatcherDeps {
   /** The containers by ID. The watcher corrects the map, and leaves it alone while the engine is unreachable. */
   readonly containers: Map<string, Container>
   readonly onChange: (id: string) => void
+  /** Containers that need not run, but whose removal is of interest. */
+  readonly stopped?: { containers(): readonly string[]; containerRemoved(id: string): void }
   readonly clock: Clock
   readonly log: Logger
 }
@@ -152,7 +154,7 @@ export class ContainerWatcher {
   }
 
   async #listRepeatedly(engine: Engine): Promise<never> {
-    const { containers, clock, log, host } = this.#deps
+    const { containers, stopped, clock, log, host } = this.#deps
     for (let isFirst = true; ; isFirst = false) {
       const wake = (this.#wake = new AbortController())
       const listed = await engine.list()
@@ -164,6 +166,7 @@ export class ContainerWatcher {
       for (const [id, summary] of listed) if (before?.get(id) !== summary || !containers.has(id)) this.#queued.add(id)
       for (const id of containers.keys()) if (!listed.has(id)) this.#queued.add(id)
       for (const id of [...this.errors.keys(), ...this.#signals.keys(), ...this.#exited]) this.#queued.add(id)
+      for (const id of stopped?.containers() ?? []) this.#queued.add(id)
       this.#inspectQueued()
       await pause(clock, listIntervalMs, wake.signal)
       engine.signal.throwIfAborted()
@@ -190,12 +193,13 @@ export class ContainerWatcher {
   async #inspect(engine: Engine, id: string): Promise<void> {
     const found = await engine.inspect(id).catch(errorMessage)
     if (engine.signal.aborted) return
-    const { containers, clock, onChange } = this.#deps
+    const { containers, stopped, clock, onChange } = this.#deps
+    if (found === null) stopped?.containerRemoved(id)
     const failedBefore = this.errors.delete(id)
-    if (typeof found === 'object') {
+    if (typeof found === 'object' && found !== null) {
       containers.set(id, restoreHealth(found, containers.get(id)))
       this.#forgetIgnoredSignals(found)
-    } else if (found === undefined || (failedBefore && !this.#listed.has(id))) {
+    } else if (typeof found !== 'string' || (failedBefore && !this.#listed.has(id))) {
       containers.delete(id)
       if (!this.#queued.has(id)) this.#signals.delete(id)
     } else {

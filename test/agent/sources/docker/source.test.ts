@@ -258,8 +258,41 @@ t.test('entries stay while the engine is unreachable, and are never persisted', 
   const last = await startNode(t, where, { catalog: first.catalog })
   t.strictSame(listed(last), [])
   await engine.listen()
-  await becomes(t, last, ['web:a 1 critical', 'web:b 2'])
+  await becomes(t, last, ['web:a 1 critical', 'web:b 2 critical'], 'maintenance waits for the engine')
   t.equal(last.agent.sources()[0]?.failure, undefined)
+})
+
+t.test('maintenance mode lasts as long as its container exists', async t => {
+  const engine = await startEngine(t)
+  const ids = ['a', 'b', 'c']
+  for (const id of ids) engine.start(id, web(1))
+  const where = place(t, { 'agent.json': config(engine) })
+  const first = await startNode(t, where)
+  for (const id of ids) await first.agent.setMaintenance(`web:${id}`, true, 'upgrade')
+  const marker = ({ agent }: Node) => agent.checks().get('_service_maintenance:web:a')
+  const since = marker(first)?.since
+  for (const id of ids) engine.exit(id)
+  await becomes(t, first, [])
+  engine.start('a', web(2))
+  await becomes(t, first, ['web:a 2 critical'], 'across a restart of the container')
+  t.match(marker(first), { notes: 'upgrade', since })
+  engine.exit('b', { remove: true })
+  await until(
+    'the removal is known',
+    () => first.log.messages('info').join().includes('its container was removed'),
+    20_000,
+  )
+  await first.agent.setMaintenance('web:a', false, '')
+  engine.exit('a')
+  await becomes(t, first, [])
+  await first.stop()
+  const node = await startNode(t, where, { catalog: first.catalog })
+  for (const id of ids) engine.start(id, web(3))
+  await becomes(t, node, ['web:a 3', 'web:b 3', 'web:c 3 critical'], 'and of the agent, unless it was disabled')
+  engine.exit('c')
+  await becomes(t, node, ['web:a 3', 'web:b 3'])
+  engine.start('other', web(4, { 'muster.id': 'web:c' }))
+  await becomes(t, node, ['web:a 3', 'web:b 3', 'web:c 4'], 'another container does not inherit it')
 })
 
 t.test('a container takes no ID from a file, a client, the cluster or an older container', async t => {
