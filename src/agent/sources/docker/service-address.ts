@@ -1,6 +1,7 @@
 import type { WrittenService } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Locate } from './checks.js'
+import { networkOwnerOf } from './container.js'
 import { place, publishedPorts, unknownIpv6, type Network } from './placement.js'
 import { portIndex } from './port-index.js'
 import type { InnerPort } from './registrator.js'
@@ -65,8 +66,10 @@ function innerPort(port: number, { container, owner }: Network): number {
 
 function onlyPort(network: Network): number {
   const [only = 0, ...others] = new Set(candidatePorts(network).map(one => one.port))
-  const { name, ports } = network.owner
-  if (only === 0 && ports.length > 0)
+  // The owner is unknown if it is not running.
+  const absent = networkOwnerOf(network.owner)
+  const name = absent?.slice(0, 12) ?? network.owner.name
+  if (only === 0 && (absent !== undefined || network.owner.ports.length > 0))
     throw new MusterError('missing-port', `the container uses the network of ${name}, and exposes no port of its own`, {
       hint: 'set muster.port to the port that it listens on, or to 0 for none',
     })

@@ -136,6 +136,7 @@ t.test("a container in another one's network has its own port", async t => {
     const { places, problems } = declare(spec, {}, other)
     t.strictSame([...places, ...problems], [wanted], name)
   }
+  t.strictSame(declare(beside({})).problems, ['error missing-port'], 'also while the owner is not running')
   // Podman lists the ports of the whole pod for each of its containers.
   const inPod = {
     ...inspected('c1', beside({}, 9100), 'podman'),
