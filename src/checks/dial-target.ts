@@ -1,14 +1,17 @@
 import type { DialTarget, DialTls } from '../lib/net/dial.js'
 import type { HostPort } from '../lib/net/host-port.js'
 import { lookUp } from '../lib/net/host-resolver.js'
-import type { Tls } from './schema/kind.js'
 import type { CheckTls } from './types.js'
 
 /** Checks resolve names outside the thread pool, so that one silent name server does not fail the others. */
 export const dialTarget = ({ host, port }: HostPort, tls?: DialTls): DialTarget => ({ host, port, tls, lookup: lookUp })
 
 /** Combines the TLS options of a check with those of the agent. */
-export const checkTls = (options: Tls, { context, serverName }: CheckTls, protocol?: 'h2'): DialTls => ({
+export const checkTls = (
+  options: { readonly tlsServerName: string; readonly tlsSkipVerify: boolean },
+  { context, serverName }: CheckTls,
+  protocol?: 'h2',
+): DialTls => ({
   secureContext: context(),
   serverName: options.tlsServerName || serverName(),
   rejectUnauthorized: !options.tlsSkipVerify,

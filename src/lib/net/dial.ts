@@ -77,7 +77,7 @@ class Dialing {
   }
 
   #resolve({ host, port }: HostPort): void {
-    const { lookup = systemLookup as LookupFunction } = this.#target
+    const lookup: LookupFunction = this.#target.lookup ?? systemLookup
     this.#guarded(() => {
       lookup(host || 'localhost', { all: true, hints: ADDRCONFIG }, (error, found) => {
         if (error !== null) this.#end(error)

@@ -52,7 +52,7 @@ const settingsOf = (container: Container): readonly Setting[] => [
 const namesPort = (setting: Setting, { port, protocol }: InnerPort): boolean =>
   port >= (setting.port ?? Infinity) && port <= (setting.lastPort ?? 0) && (setting.protocol ?? protocol) === protocol
 
-/** Returns a test for whether one key has a value for a port. It does not scan the settings, since ports can be many. */
+/** Returns a test for whether one key has a value for a port. It scans no settings, since ports can be many. */
 function hasValue(settings: readonly Setting[]): (port: InnerPort) => boolean {
   const general = Number((settings.findLast(({ port }) => port === undefined)?.value ?? '') !== '')
   const specific = settings.filter(({ port }) => port !== undefined)
