@@ -2,7 +2,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { consulVersionNames, consulVersions } from '../../src/consul-version.js'
+import { consulVersionNames, consulVersions, type ConsulVersion } from '../../src/consul-version.js'
 import { signingKey } from '../acl/auth/signing.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { folderWith } from '../support/conda.js'
@@ -15,14 +15,17 @@ import { address, call, management, securedClient } from './secured-client.js'
 
 const fixture = (name: string): string => path.resolve('test/clients/fixtures', name)
 const key = signingKey('ES256').pem
+/** Names of identities; unsorted where the version retains their order. */
+const namesFor = (consul: ConsulVersion) => (consul.retainsIdentityOrder ? ['web', 'db'] : ['db', 'web'])
 const timeout = 300_000
 
 const ansible = await folderWith('ansible', ['ansible-playbook'], ['ansible'])
-async function ansibleCase(t: Test, agent: ClusterAgent, variable: string): Promise<void> {
+async function ansibleCase(t: Test, agent: ClusterAgent, consul: ConsulVersion): Promise<void> {
   const env = { ANSIBLE_HOME: temporaryDirectory(t), ANSIBLE_NOCOLOR: '1', LC_ALL: 'C.UTF-8' }
   /** Runs the playbook and checks how many tasks report a change. */
   const play = async (title: string, edition: number, state: string, changed: number): Promise<void> => {
-    const variables = { agent: agent.address, token: management, key, variable, edition, state }
+    const ofVersion = { names: namesFor(consul), variable: consul.nameVariable }
+    const variables = { agent: agent.address, token: management, key, ...ofVersion, edition, state }
     // consul_kv needs the Python client, which Debian has and conda-forge lacks.
     const python = 'ansible_python_interpreter=/usr/bin/python3'
     const args = ['-e', JSON.stringify(variables), '-e', python, fixture('playbook.yml')]
@@ -44,10 +47,16 @@ const tofu = await folderWith(
   ['tofu', `${mirror}/registry.terraform.io/hashicorp/consul`],
   ['opentofu', 'terraform-provider-consul'],
 )
-async function tofuCase(t: Test, agent: ClusterAgent): Promise<void> {
+async function tofuCase(t: Test, agent: ClusterAgent, consul: ConsulVersion): Promise<void> {
   const cwd = temporaryDirectory(t)
   fs.copyFileSync(fixture('main.tf'), path.join(cwd, 'main.tf'))
-  const env = { HOME: cwd, CONSUL_HTTP_ADDR: address(agent), CONSUL_HTTP_TOKEN: management, TF_VAR_key: key }
+  const env = {
+    HOME: cwd,
+    CONSUL_HTTP_ADDR: address(agent),
+    CONSUL_HTTP_TOKEN: management,
+    TF_VAR_key: key,
+    TF_VAR_names: JSON.stringify(namesFor(consul)),
+  }
   const command = async (line: string, edition: string, expected: RegExp): Promise<void> => {
     const args = [...line.split(' '), '-no-color', '-input=false']
     const { code, out, err } = await run(`${tofu}/tofu`, args, {
@@ -73,9 +82,9 @@ for (const version of consulVersionNames)
   void t.test(`through a client agent of a secured cluster, with consul_version ${version}`, async t => {
     const agent = await securedClient(t, version)
     await t.test('OpenTofu applies, plans no change, updates and destroys', { skip: tofu === undefined }, t =>
-      tofuCase(t, agent),
+      tofuCase(t, agent, consulVersions[version]),
     )
     await t.test("Ansible's modules change nothing the second time", { skip: ansible === undefined }, t =>
-      ansibleCase(t, agent, consulVersions[version].nameVariable),
+      ansibleCase(t, agent, consulVersions[version]),
     )
   })

@@ -46,7 +46,9 @@ t.test(
 
 t.test('a leave right after a join reaches the server', async t => {
   const { cluster, server } = await lone(t)
-  const agent = await (await cluster.add({ name: 'brief', role: 'lone', conf: { 'a.json': { performance: { leave_drain_time: '0s' } } } })).start()
+  const agent = await (
+    await cluster.add({ name: 'brief', role: 'lone', conf: { 'a.json': { performance: { leave_drain_time: '0s' } } } })
+  ).start()
   await agent.put(`/v1/agent/join/${server.address}`)
   await agent.put('/v1/agent/leave')
   const members = await server.get<{ Name: string; Status: number }[]>('/v1/agent/members')
