@@ -38,6 +38,7 @@ const modules = {
       'consumers/watch',
       'consumers/exec',
       'consumers/template',
+      'consumers/model',
       'backup/consul',
       'agent',
       'cluster',

@@ -2,12 +2,18 @@ import { MusterError } from '../errors.js'
 import { LineMap, type LineColumn } from '../syntax/line-map.js'
 import { nearest } from '../text/nearest.js'
 import { toText } from './bytes.js'
-import type { Iteration } from './values.js'
 
 /** A template's text as a byte string, and its name for messages. */
 export interface Source {
   readonly name: string
   readonly bytes: string
+}
+
+/** One pass of a `range`. `position` counts from 1. */
+export interface Iteration {
+  readonly position: number
+  readonly key: unknown
+  readonly element: unknown
 }
 
 export type Position = LineColumn & { readonly file: string }

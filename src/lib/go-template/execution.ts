@@ -1,10 +1,10 @@
 import { Budget, checkSize } from './budget.js'
 import { toText } from './bytes.js'
-import { fail, quoted, suggest, TemplateError, type Source } from './errors.js'
+import { fail, quoted, suggest, TemplateError, type Iteration, type Source } from './errors.js'
 import { Evaluator, type Variables } from './evaluator.js'
 import { printed } from './format.js'
 import type { Body, Node, Tree } from './nodes.js'
-import { Dict, Int, int, isNil, isTrue, List, typeOf, type Functions, type Iteration, type Value } from './values.js'
+import { Dict, Int, int, isNil, isTrue, List, typeOf, type Functions, type Value } from './values.js'
 
 export interface ExecuteOptions<Context> {
   /** Passed to the functions. */

@@ -1,6 +1,6 @@
 export { maxStringBytes, type Budget } from './budget.js'
 export { toBytes, toText } from './bytes.js'
-export { fail, TemplateError } from './errors.js'
+export { fail, TemplateError, type Iteration } from './errors.js'
 export { finish, type Steps } from './execution.js'
 export { formatFloat } from './format-float.js'
 export * from './functions.js'

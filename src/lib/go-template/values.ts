@@ -1,4 +1,5 @@
 import type { Budget } from './budget.js'
+import type { Iteration } from './errors.js'
 
 /**
  * A Go value. Strings are byte strings (see bytes.ts) and numbers are float64. `null` is a nil interface inside a map
@@ -14,13 +15,6 @@ export interface Call<Context = unknown> {
   readonly include: (name: string, dot: Value) => string
   /** The current iterations of the enclosing ranges, outermost first. */
   readonly iterations: readonly Iteration[]
-}
-
-/** One pass of a `range`. `position` counts from 1. */
-export interface Iteration {
-  readonly position: number
-  readonly key: Value
-  readonly element: Value
 }
 
 /** @throws TemplateError */
