@@ -147,7 +147,7 @@ void t.test('import carries the ACL objects of a current Consul, or names those 
   })
   t.match(await importTo(current), { out: /0 replaced, 3 the same\ntokens: 0 added, 0 replaced, 1 the same/ })
   t.match(await current.ok('GET', '/v1/acl/token/self', undefined, id(2)), {
-    TemplatedPolicies: [{ TemplateVariables: { Name: 'web' } }],
+    TemplatedPolicies: [{ TemplateVariables: { name: 'web' } }],
   })
   t.match(await importTo(await serveAcl(t)), {
     code: 1,
