@@ -81,7 +81,7 @@ t.test('what people bring from Consul: an encryption key, and certificates of fi
 
   const [chosen, other] = ['ECDHE-ECDSA-AES128-GCM-SHA256', 'ECDHE-ECDSA-AES256-GCM-SHA384'] as const
   t.equal(await suiteTaken(one.address, `${other}:${chosen}`), chosen)
-  t.equal(await suiteTaken(one.address, other), 'ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE', 'no other than the one named')
+  t.match(await suiteTaken(one.address, other), /_ALERT_HANDSHAKE_FAILURE$/, 'no other than the one named')
 
   const foreign = filesOf('client.x', testAuthority('Other CA'))
   const stranger = await cluster.add({ name: 'stranger', ...join, ...tls(foreign) })

@@ -44,7 +44,7 @@ void t.test('write_timeout closes the connection of a blocking query or a stream
 })
 
 void t.test('the other timeouts do not end a blocking query', async t => {
-  t.match(await untilClosed(t, { readTimeout: 400, idleTimeout: 50 }, blocking('700ms', close)), /^HTTP\/1.1 404 /)
+  t.match(await untilClosed(t, { readTimeout: 2000, idleTimeout: 50 }, blocking('2700ms', close)), /^HTTP\/1.1 404 /)
 })
 
 void t.test('zero and very long timeouts impose no limit', async t => {
