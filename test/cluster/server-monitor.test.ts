@@ -65,9 +65,11 @@ for (const [[a, b, c], waiting, first, moved] of cases) {
 }
 
 void t.test('a blocking query outlasts a restart of every server, but dead ones are tried only once', async t => {
-  for (const [wait, expected] of [
-    [60_000, 'a b a b a'],
-    [3000, 'a b'],
+  for (const [wait, isDown, expected] of [
+    [60_000, true, 'a b a b a'],
+    [3000, true, 'a b'],
+    [3000, false, 'a b a b a'],
+    [10, false, 'a b'],
   ] as const) {
     const clock = new FakeClock()
     const tried: string[] = []
@@ -76,7 +78,7 @@ void t.test('a blocking query outlasts a restart of every server, but dead ones 
       await clock.advance(wait)
       throw unreachable(address, true, new Error('closed'))
     }
-    const route = upstreams({ ask } as unknown as RpcClient, { addresses: () => ['a', 'b'] }, clock)
+    const route = upstreams({ ask } as unknown as RpcClient, { addresses: () => ['a', 'b'], isDown }, clock)
     await route.ask({ method: 'GET', target: '/v1/kv/a?index=1' }, new AbortController().signal)
     t.equal(tried.join(' '), expected)
   }

@@ -10,13 +10,18 @@ export interface Candidates {
   addresses(): readonly string[]
   /** Called when an agent is unreachable. */
   failed?(address: string): void
+  /** False while some agent is known to respond. */
+  readonly isDown?: boolean
 }
 
 /** Maximum agents tried per request. Each unreachable one delays the client by seconds. */
 const maxTries = 5
 
-/** An attempt that took longer, in ms, was a blocking query that had been accepted. */
-const acceptedAfterMs = 10_000
+/**
+ * An attempt that took longer, in ms, was a blocking query that had been accepted. Noticing a silent agent takes
+ * seconds too, which matters only if all of them may be silent.
+ */
+const acceptedAfterMs = { up: 500, unknown: 10_000 }
 
 /**
  * Yields the best candidate that has not been tried. A blocking query may outlast a restart of each of them, so after a
@@ -29,7 +34,8 @@ function* attempts(candidates: Candidates, clock: Clock): Iterable<string> {
     if (address === undefined) return
     const startedAt = clock.monotonic()
     yield address
-    tried = clock.monotonic() - startedAt > acceptedAfterMs ? [address] : [...tried, address]
+    const threshold = candidates.isDown === false ? acceptedAfterMs.up : acceptedAfterMs.unknown
+    tried = clock.monotonic() - startedAt > threshold ? [address] : [...tried, address]
   }
 }
 
