@@ -43,6 +43,25 @@ async function unreadableFiles(t: Test, machine: Machine): Promise<void> {
   await until('systemd shows none', async () => (await property(machine, 'StatusText')) === 'No problems')
 }
 
+async function commands(t: Test, machine: Machine): Promise<void> {
+  const check = { name: 'streams', args: ['sh', '-c', 'echo fine > /dev/stderr'], interval: '1s' }
+  machine.write('/etc/muster/streams.json', JSON.stringify({ enable_local_script_checks: true, check }))
+  await machine.get('systemctl restart muster && muster ready -wait=60s')
+  await until('a check of the hardened unit opens /dev/stderr', async () =>
+    /streams +passing/.test(await machine.get('muster checks')),
+  )
+  await machine.get('rm /etc/muster/streams.json')
+
+  machine.write('/root/in', '{{key "greeting"}}')
+  const unit = 'systemd-run --quiet --unit=rendered -p Type=notify -p NotifyAccess=all'
+  const started = await machine.get(
+    `${unit} muster template -template /root/in:/root/out -exec "sleep 600" && cat /root/out`,
+  )
+  t.equal(started, 'hello', 'muster template counts as started once it has rendered')
+  await machine.get('systemctl stop rendered && rm /root/in /root/out')
+  t.equal((await machine.sh('pidof sleep')).out, '')
+}
+
 t.test('the Debian package', async t => {
   const machine = await bootMachine(t)
   const [deb, older] = ['/root/muster.deb', '/root/older.deb']
@@ -74,6 +93,8 @@ t.test('the Debian package', async t => {
   })
 
   await t.test('files that the agent cannot read', t => unreadableFiles(t, machine))
+
+  await t.test('commands and muster template under systemd', t => commands(t, machine))
 
   await t.test('the unit', async t => {
     machine.write('/etc/muster/dns.json5', '{ ports: { dns: 53 } }')

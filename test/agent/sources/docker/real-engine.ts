@@ -129,6 +129,16 @@ async function lifeCycle(t: Test, scene: Scene): Promise<void> {
   t.match(await engine.call('GET', `${web}/json`), { State: { Running: true } }, 'it left DNS before it ended')
   await engine.call('POST', `${web}/restart`)
   await resolves('web', `127.0.0.1:${await hostPort(scene, web)}`)
+  const id = Object.keys(fieldsOf(tryParseJson(await services()))).join()
+  const maintenance = (enable: boolean) =>
+    agent.api(`/v1/agent/service/maintenance/${id}?enable=${String(enable)}`, { method: 'PUT' })
+  await maintenance(true)
+  await engine.call('POST', `${web}/restart`)
+  const port = await hostPort(scene, web)
+  await until('it has its new port', async () => (await services()).includes(`"Port":${port},`))
+  await resolves('web')
+  await maintenance(false)
+  await resolves('web', `127.0.0.1:${port}`)
   await engine.call('POST', `${web}/stop`)
   await until('the service is gone', async () => (await services()).trim() === '{}')
 }
