@@ -94,6 +94,19 @@ t.test("consul-template's spellings are accepted", async t => {
   t.match(await commandLine(['template', '-version']), { code: 0, out: /^muster v\d/ })
 })
 
+t.test('a duration other than 0 needs a unit', async t => {
+  for (const text of [
+    'command_timeout = 30',
+    'exec { timeout = -1 }',
+    'wait { min = 2 }',
+    'wait { min = 0 max = 9 }',
+  ]) {
+    const { read, err } = configured(t, { 'a.hcl': template('a', text) })
+    t.throws(read)
+    t.match(err(), /error bad-duration/, text)
+  }
+})
+
 t.test('flags override variables, which override files; lists add up', async t => {
   const text = 'exec { command = ["a", "b"] kill_timeout = "1s" splay = "1s" env { whitelist = "A,B" } }'
   const env = { CT_LOCAL_CONFIG: 'exec { kill_timeout = "2s" splay = "2s" }', CONSUL_TEMPLATE_LOG: 'DEBUG' }

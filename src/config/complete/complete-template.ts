@@ -23,10 +23,12 @@ export function completeTemplate(written: WrittenTemplate): {
     problems.warning(['command'], 'ignored-key', '"command" is ignored, because "exec.command" is set', 'remove it')
   for (const key of childKeys.filter(one => one in exec))
     problems.warning(['exec', key], 'no-effect', `"${key}" has no effect on the command of a template`, 'remove it')
-  const timeout = parseDuration(String(exec.timeout ?? written.command_timeout ?? '30s')) ?? -1
+  const timeoutText = String(exec.timeout ?? written.command_timeout ?? '30s')
+  const timeout = parseDuration(timeoutText) ?? -1
   if (timeout < 0) {
     const key = exec.timeout === undefined ? ['command_timeout'] : ['exec', 'timeout']
-    problems.error(key, 'bad-duration', 'the timeout must not be negative')
+    const message = `the timeout must be 0 or a positive duration with a unit, found ${quote(timeoutText)}`
+    problems.error(key, 'bad-duration', message, 'write e.g. "30s"')
   }
   const definition: TemplateDefinition = {
     source: absolute(written.source),

@@ -127,7 +127,6 @@ function toDiagnostic(root: unknown, error: SchemaError): KeyDiagnostic {
       }
     case 'minimum':
     case 'maximum':
-      if (node?.format === 'duration') return wrongType(base, name, node, value)
       return { ...base, code: 'out-of-range', message: `${name} must be ${range(node)}, found ${describe(value)}` }
     default:
       return { ...base, code: 'bad-value', message: `${name} is not allowed to be ${describe(value)}` }
