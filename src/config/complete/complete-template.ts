@@ -27,7 +27,7 @@ export function completeTemplate(written: WrittenTemplate): {
   const timeout = parseDuration(timeoutText) ?? -1
   if (timeout < 0) {
     const key = exec.timeout === undefined ? ['command_timeout'] : ['exec', 'timeout']
-    const message = `the timeout must be 0 or a positive duration with a unit, found ${quote(timeoutText)}`
+    const message = `the timeout must be a duration that is not negative, found ${quote(timeoutText)}`
     problems.error(key, 'bad-duration', message, 'write e.g. "30s"')
   }
   const definition: TemplateDefinition = {
