@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
+import { Network } from '../support/net.js'
 import { run, type Outcome } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
@@ -19,6 +20,8 @@ export interface Machine {
   write(file: string, text: string): void
   /** Copies a file or folder of ours to a place there. */
   copy(ours: string, place: string): void
+  /** Kills all its processes, as a power failure would. */
+  powerOff(): Promise<void>
 }
 
 /** What is on the machine: programs of the tutorial, and those that muster recommends or stands beside. */
@@ -32,40 +35,87 @@ const packages = [
 /** Services that Debian starts with those packages; each test starts the one that it is about. */
 const services = ['etcd', 'dnsmasq', 'unbound', 'named', 'systemd-resolved']
 
+const environment = ['HOME=/root', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin']
+
 /** Boots a machine; it is gone when the test ends. */
 export async function bootMachine(t: Test): Promise<Machine> {
   const base = await debianRoot('debian', [`--include=${packages.join(',')}`], unfinished =>
     must('chroot', [unfinished, 'systemctl', 'disable', ...services]),
   )
-  const root = await layOver(t, base)
-  const options = ['--boot', '--register=no', '--keep-unit', '--private-network', '--console=pipe', '--quiet']
+  return boot(t, await layOver(t, base), '--private-network')
+}
+
+/** A machine on a network with others. */
+export interface FleetMachine extends Machine {
+  readonly name: string
+  readonly address: string
+  /** Powers it off, and boots a newly installed machine with the same name and address. */
+  reinstall(): Promise<FleetMachine>
+}
+
+/** Installed on the machines of a fleet. */
+const fleetPackages = [
+  ...['systemd', 'dbus', 'openssh-server', 'curl', 'bind9-dnsutils', 'iproute2', 'procps'],
+  ...['ansible-core', 'python3-apt', 'python3-cffi-backend'],
+]
+
+/** Only downloaded, with what they recommend, so that `apt install` works without a network. */
+const fleetDownloads = ['etcd-server', 'haproxy', 'nginx', 'dnsmasq', 'prometheus', 'systemd-resolved']
+
+/**
+ * Boots one machine for each host name, on a private network with the addresses 10.0.0.1, 10.0.0.2 and so on. Root can
+ * use ssh between them. They are gone when the test ends.
+ */
+export async function bootMachines(t: Test, names: readonly string[]): Promise<readonly FleetMachine[]> {
+  const base = await debianRoot(`fleet-${fleetDownloads.join('-')}`, [`--include=${fleetPackages.join(',')}`], root =>
+    must('chroot', [root, 'sh', '-ec', fleetSetup]),
+  )
+  const network = await Network.open(names.length, { isolated: true })
+  t.teardown(() => network.close())
+  return Promise.all(
+    network.hosts.map(({ name: namespace, address }, i) => {
+      const name = names[i] ?? ''
+      const install = async (): Promise<FleetMachine> => {
+        const root = await layOver(t, base)
+        fs.writeFileSync(path.join(root, 'etc/hostname'), `${name}\n`)
+        fs.writeFileSync(path.join(root, 'etc/hosts'), `127.0.0.1 localhost\n127.0.1.1 ${name}\n`)
+        const machine = await boot(t, root, `--network-namespace-path=/run/netns/${namespace}`)
+        return { ...machine, name, address, reinstall: () => machine.powerOff().then(install) }
+      }
+      return install()
+    }),
+  )
+}
+
+const fleetSetup = `
+  apt-get update
+  apt-get install --yes --download-only ${fleetDownloads.join(' ')}
+  ssh-keygen -q -t ed25519 -N '' -f /root/.ssh/id_ed25519
+  cp /root/.ssh/id_ed25519.pub /root/.ssh/authorized_keys
+  echo "10.0.0.* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" > /root/.ssh/known_hosts
+  : > /etc/machine-id
+  : > /etc/resolv.conf`
+
+async function boot(t: Test, root: string, network: string): Promise<Machine> {
+  const options = ['--boot', '--register=no', '--keep-unit', network, '--console=pipe', '--quiet']
   const log = fs.openSync(path.join(temporaryDirectory(t), 'log'), 'w')
   const [shell, ...args] = inOwnControlGroups(t)
   const nspawn = spawn(shell, [...args, 'systemd-nspawn', '-D', root, ...options], { stdio: ['ignore', log, log] })
   const ended = new Promise(resolve => nspawn.once('exit', resolve))
-  t.teardown(async () => {
+  const powerOff = async (): Promise<void> => {
+    if (nspawn.exitCode !== null || nspawn.signalCode !== null) return
     // The machine would outlive systemd-nspawn; all of it ends with its first process.
     await run('pkill', ['-KILL', '--parent', String(nspawn.pid)])
     nspawn.kill('SIGKILL')
     await ended
-  })
+  }
+  t.teardown(powerOff)
   // The first child of systemd-nspawn is a helper that ends at once.
   const pid = await until('the machine has a first process', async () =>
     (await run('pgrep', ['--parent', String(nspawn.pid), '--exact', 'systemd'])).out.trim(),
   )
   const sh = (script: string): Promise<Outcome> =>
-    run('nsenter', [
-      '-t',
-      pid,
-      '-a',
-      'env',
-      '-i',
-      'HOME=/root',
-      'PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
-      'sh',
-      '-c',
-      script,
-    ])
+    run('nsenter', ['-t', pid, '-a', 'env', '-i', ...environment, 'sh', '-c', script], { timeout: 600_000 })
   await until('the machine has booted', async () => {
     const { out, err } = await sh('systemctl is-system-running; systemctl --failed --no-legend')
     if (out.trim() !== 'running') throw new Error(out + err)
@@ -73,6 +123,7 @@ export async function bootMachine(t: Test): Promise<Machine> {
   })
   return {
     sh,
+    powerOff,
     get: async script => {
       const { code, out, err } = await sh(script)
       if (code !== 0) throw new Error(`${script}: exit code ${code}\n${out}${err}`)

@@ -17,14 +17,23 @@ export interface Host extends Place {
 export class Network {
   readonly #lan = `muster-${process.pid}-lan`
   readonly #link = `mu${process.pid}t`
-  readonly #subnet = `10.${64 + ((process.pid >> 8) % 64)}.${process.pid & 255}`
+  readonly #isIsolated: boolean
+  readonly #subnet: string
   readonly #hosts: Host[] = []
   #addresses = 0
 
-  /** Sets up `count` hosts. Rejects naming what was refused: root, or CAP_NET_ADMIN and CAP_SYS_ADMIN, are needed. */
-  static async open(count: number): Promise<Network> {
+  private constructor(isIsolated: boolean) {
+    this.#isIsolated = isIsolated
+    this.#subnet = isIsolated ? '10.0.0' : `10.${64 + ((process.pid >> 8) % 64)}.${process.pid & 255}`
+  }
+
+  /**
+   * Sets up `count` hosts. Requires root, or CAP_NET_ADMIN and CAP_SYS_ADMIN.
+   * @param isolated whether the test has no link to the hosts; their addresses then start at 10.0.0.1
+   */
+  static async open(count: number, { isolated = false } = {}): Promise<Network> {
     await removeStale()
-    const network = new Network()
+    const network = new Network(isolated)
     try {
       await network.#build(count)
     } catch (error) {
@@ -118,10 +127,12 @@ export class Network {
     await ip(['netns', 'add', this.#lan])
     await ip(['-n', this.#lan, 'link', 'add', 'br0', 'type', 'bridge'])
     await ip(['-n', this.#lan, 'link', 'set', 'br0', 'up'])
-    await ip(['link', 'add', this.#link, 'type', 'veth', 'peer', 'name', 'test', 'netns', this.#lan])
-    await ip(['-n', this.#lan, 'link', 'set', 'test', 'master', 'br0', 'up'])
-    await ip(['addr', 'add', `${this.ownAddress}/24`, 'dev', this.#link])
-    await ip(['link', 'set', this.#link, 'up'])
+    if (!this.#isIsolated) {
+      await ip(['link', 'add', this.#link, 'type', 'veth', 'peer', 'name', 'test', 'netns', this.#lan])
+      await ip(['-n', this.#lan, 'link', 'set', 'test', 'master', 'br0', 'up'])
+      await ip(['addr', 'add', `${this.ownAddress}/24`, 'dev', this.#link])
+      await ip(['link', 'set', this.#link, 'up'])
+    }
     for (let number = 1; number <= count; number++) {
       const host = this.#host(`muster-${process.pid}-h${number}`)
       await ip(['netns', 'add', host.name])
