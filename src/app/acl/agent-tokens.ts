@@ -8,6 +8,7 @@ export class AgentTokens {
   readonly #persisted: PersistedTokens
   readonly #set: Map<AgentToken, string>
   readonly #listeners = new Set<() => unknown>()
+  readonly #log: Logger
   #configured: Settings['acl']['tokens']
 
   /** @throws MusterError AGENT_TOKENS_FILE if the persisted tokens cannot be read */
@@ -15,18 +16,16 @@ export class AgentTokens {
     this.#configured = settings.acl.tokens
     this.#persisted = new PersistedTokens(settings)
     this.#set = new Map(this.#persisted.all)
-    for (const [kind, secret] of this.#set)
-      if (this.#configured[kind] !== '' && this.#configured[kind] !== secret)
-        log.warn('a token set through the API overrides the configured token', {
-          setting: settingKey(`acl.tokens.${kind}`),
-          hint: 'replace it with muster acl set-agent-token, or set it to "" and restart to use the configured token',
-        })
+    this.#log = log
+    this.#warnOfOverrides()
   }
 
   update(settings: Settings): void {
     const before = this.#configured
     this.#configured = settings.acl.tokens
-    if (!sameData(before, this.#configured)) for (const run of this.#listeners) run()
+    if (sameData(before, this.#configured)) return
+    this.#warnOfOverrides()
+    for (const run of this.#listeners) run()
   }
 
   /**
@@ -84,6 +83,15 @@ export class AgentTokens {
   /** Grants access to this agent while tokens cannot be resolved. */
   get agentRecovery(): string {
     return this.#of('agentRecovery')
+  }
+
+  #warnOfOverrides(): void {
+    for (const [kind, secret] of this.#set)
+      if (this.#configured[kind] !== '' && this.#configured[kind] !== secret)
+        this.#log.warn('a token set through the API overrides the configured token', {
+          setting: settingKey(`acl.tokens.${kind}`),
+          hint: 'replace it with muster acl set-agent-token, or set it to "" and restart to use the configured token',
+        })
   }
 
   #of(kind: AgentToken): string {

@@ -1,28 +1,14 @@
 import { errorMessage } from '../../lib/errors.js'
 import { unmarkedAgentTokens } from '../../compat/unmarked-agent-tokens.js'
 import { unexpected, type Client } from '../api/client.js'
-import type { Links, Token } from './objects.js'
-
-/** The part of `/v1/agent/self` that is used here. */
-interface Self {
-  readonly Config: { readonly NodeName: string; readonly Datacenter: string }
-}
-
-/** Shared by all agents, so that one edit restricts what files may register. */
-const filesPolicy = {
-  Name: 'config-file-services',
-  Description: 'Lets agents register the services in their configuration files',
-  Rules: 'service_prefix "" { policy = "write" }\n',
-}
-
-interface AgentTokenSpec {
-  /** The token's name in the agent API. */
-  readonly kind: 'agent' | 'config_file_service_registration' | 'dns'
-  readonly description: string
-  readonly rights: Links
-  /** Human-readable summary of its permissions. */
-  readonly may: string
-}
+import {
+  agentIdentity,
+  createAgentToken,
+  filesPolicy,
+  prepareAgentTokens,
+  type AgentTokenSpec,
+} from './agent-token-specs.js'
+import type { Token } from './objects.js'
 
 /** Output lines for each token, and whether the agent received all the tokens it needs. */
 export interface ProvisionedTokens {
@@ -36,15 +22,14 @@ export interface ProvisionedTokens {
  * @param client has a management token
  */
 export async function provisionAgentTokens(client: Client): Promise<ProvisionedTokens> {
-  const { NodeName: node, Datacenter: datacenter } = (await client.get<Self>('/v1/agent/self')).Config
+  const { node, datacenter } = await agentIdentity(client)
   const existing = await client.get<readonly Token[]>('/v1/acl/tokens')
   const unmarked = await unmarkedAgentTokens(existing, node, () => client.get('/v1/catalog/datacenters'))
-  await createFilesPolicy(client)
   const lines = [`Tokens that the agent ${node} now uses itself, after a restart too:`]
   let isComplete = true
   const warnings = new Set<string>()
   const replaced: Token[] = []
-  for (const one of agentTokenSpecs(node, datacenter)) {
+  for (const one of await prepareAgentTokens(client, node, datacenter)) {
     const { line, isGiven, warning } = await provisionToken(client, one)
     lines.push(line)
     isComplete &&= isGiven
@@ -58,44 +43,11 @@ export async function provisionAgentTokens(client: Client): Promise<ProvisionedT
   return { lines, isComplete }
 }
 
-/** An existing policy keeps its rules. */
-async function createFilesPolicy(client: Client): Promise<void> {
-  if ((await client.request('GET', `/v1/acl/policy/name/${filesPolicy.Name}`)).status === 200) return
-  const response = await client.request('PUT', '/v1/acl/policy', {}, Buffer.from(JSON.stringify(filesPolicy)))
-  // A concurrent run for another agent may have created it.
-  if (response.status !== 200 && !response.body.includes('already exists')) throw unexpected(response)
-}
-
 async function deleteReplaced(client: Client, { AccessorID, Description }: Token): Promise<string> {
   const response = await client.request('DELETE', `/v1/acl/token/${AccessorID}`)
   return response.status === 200
     ? `   Deleted the replaced token ${AccessorID} (${Description})`
     : `   Warning: the replaced token ${AccessorID} is still valid: ${errorMessage(unexpected(response))}`
-}
-
-function agentTokenSpecs(node: string, datacenter: string): readonly AgentTokenSpec[] {
-  // A later run finds the tokens to delete by this description.
-  const describe = (purpose: string): string => `${purpose} ${node} in ${datacenter} (muster acl agent-tokens)`
-  return [
-    {
-      kind: 'agent',
-      description: describe('agent'),
-      rights: { NodeIdentities: [{ NodeName: node, Datacenter: datacenter }] },
-      may: `registers the node ${node}, sees services`,
-    },
-    {
-      kind: 'config_file_service_registration',
-      description: describe('services in the files of'),
-      rights: { Policies: [{ Name: filesPolicy.Name }] },
-      may: `registers the services in its files, by the policy ${filesPolicy.Name}`,
-    },
-    {
-      kind: 'dns',
-      description: describe('DNS of'),
-      rights: { TemplatedPolicies: [{ TemplateName: 'builtin/dns' }] },
-      may: 'sees all services, nodes and prepared queries',
-    },
-  ]
 }
 
 /** The outcome for one token: its output line and any warning from the agent. */
@@ -115,13 +67,10 @@ export async function setAgentToken(client: Client, kind: string, secret: string
   return typeof warning === 'string' ? warning : undefined
 }
 
-async function provisionToken(
-  client: Client,
-  { kind, description, rights, may }: AgentTokenSpec,
-): Promise<ProvisionResult> {
-  const response = await client.put('/v1/acl/token', {}, { Description: description, ...rights })
-  const token = JSON.parse(response.body) as Token
-  const line = `   ${kind.padEnd(33)} ${token.AccessorID}  ${may}`
+async function provisionToken(client: Client, spec: AgentTokenSpec): Promise<ProvisionResult> {
+  const { kind, summary } = spec
+  const token = await createAgentToken(client, spec)
+  const line = `   ${kind.padEnd(33)} ${token.AccessorID}  ${summary}`
   try {
     const warning = await setAgentToken(client, kind, token.SecretID)
     return { line, isGiven: true, ...(warning !== undefined && { warning }) }

@@ -39,8 +39,8 @@ t.test('the agent gets what it needs itself, and the output says how it goes on 
 
 To restrict what files may register:  muster acl policy update -name config-file-services -rules ...
 
-The same for each other agent, on its machine (or from here with -http-addr=ADDRESS:8500):
-   muster acl agent-tokens -token s0
+For each other agent, create a file and copy it into its configuration directory:
+   muster acl agent-tokens -token s0 -node=NAME > tokens.json
 `,
   )
   t.strictSame(

@@ -1,22 +1,35 @@
+import { flagIsSet, flagValue } from '../../../lib/process/flags.js'
+import { agentTokensFile } from '../agent-tokens-file.js'
 import { provisionAgentTokens } from '../agent-tokens.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
-import { agentFlags } from '../flags.js'
+import { agentFlags, boolFlag, stringFlag } from '../flags.js'
 import { Client } from '../../api/client.js'
 import type { Command } from '../../command.js'
 
 export const command: Command = {
   usage: 'acl agent-tokens [options]',
   description:
-    'Creates and sets the tokens that an agent needs when the default policy is deny: one for its node, one for the services in its config files, and one for DNS. The agent persists them. The shared policy config-file-services also covers services that are added later. Running the command again replaces the tokens and deletes the old ones.',
+    'Creates the tokens that an agent needs when the default policy is deny: one for its node, one for the services in its config files, and one for DNS. The shared policy config-file-services also covers services that are added later. Without -node, the command sets them on the agent that it contacts, which persists them, and deletes its previous ones. With -node, it prints them as a configuration file for that node, so the management token never reaches its machine.',
   examples: [
     ['muster acl agent-tokens -token-file root.token', 'for the local agent'],
-    ['muster acl agent-tokens -token-file root.token -http-addr=n2:8500', 'for a remote agent'],
+    ['muster acl agent-tokens -token-file root.token -node=web1 > tokens.json', 'a file to copy to web1'],
   ],
-  flags: agentFlags,
+  flags: [
+    stringFlag('node', 'NAME', 'print a configuration file with the tokens of this node; existing ones are reused'),
+    boolFlag('replace', 'with -node: create new tokens and delete the previous ones'),
+    ...agentFlags,
+  ],
   rejectsArguments: true,
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Failed to set the agent tokens', async () => {
-      const { lines, isComplete } = await provisionAgentTokens(await Client.connect(flags, io))
+      const node = flagValue(flags, 'node')
+      if (node === '') throw aclCommandError('-node is empty', 'pass the name that "muster members" shows')
+      const client = await Client.connect(flags, io)
+      if (node !== undefined) {
+        io.out(await agentTokensFile(client, node, flagIsSet(flags, 'replace')))
+        return
+      }
+      const { lines, isComplete } = await provisionAgentTokens(client)
       io.out(`${lines.join('\n')}\n`)
       if (!isComplete) throw aclCommandError('The agent lacks a token', 'see the output above for the reason')
     }),

@@ -58,8 +58,8 @@ async function showAgentTokens(client: Client, credential: string, flags: Parsed
 /** @param credential the flag that supplies the management token */
 const otherAgentsHint = (credential: string): readonly string[] => [
   '',
-  'The same for each other agent, on its machine (or from here with -http-addr=ADDRESS:8500):',
-  `   muster acl agent-tokens ${credential}`,
+  'For each other agent, create a file and copy it into its configuration directory:',
+  `   muster acl agent-tokens ${credential} -node=NAME > tokens.json`,
 ]
 
 const readSecret = async (argument: string, io: Io): Promise<string> => (await readDataText(argument, io)).trim()

@@ -1,0 +1,93 @@
+import { createHash } from 'node:crypto'
+import { isIdentityName } from '../../acl/model/identity-names.js'
+import { unexpected, type Client } from '../api/client.js'
+import { putObject } from './api.js'
+import type { Links, Token } from './objects.js'
+
+/** One of the tokens that an agent needs under a default policy of deny. */
+export interface AgentTokenSpec {
+  /** The token's name in the agent API and under `acl.tokens`. */
+  readonly kind: 'agent' | 'config_file_service_registration' | 'dns'
+  /** A later run finds the token by this. */
+  readonly description: string
+  readonly links: Links
+  /** Human-readable summary of its permissions. */
+  readonly summary: string
+}
+
+interface PolicySpec {
+  readonly Name: string
+  readonly Description: string
+  readonly Rules: string
+  readonly Datacenters?: readonly string[]
+}
+
+/** Shared by all agents, so that one edit restricts what files may register. */
+export const filesPolicy: PolicySpec = {
+  Name: 'config-file-services',
+  Description: 'Lets agents register the services in their configuration files',
+  Rules: 'service_prefix "" { policy = "write" }\n',
+}
+
+/** The node name and datacenter of the agent that `client` is connected to. */
+export async function agentIdentity(client: Client): Promise<{ readonly node: string; readonly datacenter: string }> {
+  const { Config } = await client.get<{ Config: { NodeName: string; Datacenter: string } }>('/v1/agent/self')
+  return { node: Config.NodeName, datacenter: Config.Datacenter }
+}
+
+/** Returns the tokens that a node needs, after creating the policies that they link to. */
+export async function prepareAgentTokens(
+  client: Client,
+  node: string,
+  datacenter: string,
+): Promise<readonly AgentTokenSpec[]> {
+  const ownPolicy = isIdentityName(node) ? undefined : nodePolicy(node, datacenter)
+  await ensurePolicy(client, filesPolicy)
+  if (ownPolicy) await ensurePolicy(client, ownPolicy)
+  const describe = (purpose: string): string => `${purpose} ${node} in ${datacenter} (muster acl agent-tokens)`
+  return [
+    {
+      kind: 'agent',
+      description: describe('agent'),
+      links: ownPolicy
+        ? { Policies: [{ Name: ownPolicy.Name }] }
+        : { NodeIdentities: [{ NodeName: node, Datacenter: datacenter }] },
+      summary: `registers the node ${node}, sees services`,
+    },
+    {
+      kind: 'config_file_service_registration',
+      description: describe('services in the files of'),
+      links: { Policies: [{ Name: filesPolicy.Name }] },
+      summary: `registers the services in its files, by the policy ${filesPolicy.Name}`,
+    },
+    {
+      kind: 'dns',
+      description: describe('DNS of'),
+      links: { TemplatedPolicies: [{ TemplateName: 'builtin/dns' }] },
+      summary: 'sees all services, nodes and prepared queries',
+    },
+  ]
+}
+
+export const createAgentToken = (client: Client, { description, links }: AgentTokenSpec): Promise<Token> =>
+  putObject<Token>(client, '/v1/acl/token', { Description: description, ...links })
+
+/** What a node identity grants, for a name that an identity cannot have, such as one with dots or capitals. */
+function nodePolicy(node: string, datacenter: string): PolicySpec {
+  // Policy names allow few characters, so the digest keeps those of similar nodes apart.
+  const digest = createHash('sha256').update(`${datacenter}/${node}`).digest('hex').slice(0, 16)
+  return {
+    Name: `node-${node.replaceAll(/[^\w-]/g, '-').slice(0, 100)}-${digest}`,
+    Description: `Lets the agent ${node} register its node`,
+    Rules: `node ${JSON.stringify(node)} { policy = "write" }\nservice_prefix "" { policy = "read" }\n`,
+    Datacenters: [datacenter],
+  }
+}
+
+/** An existing policy keeps its rules. */
+async function ensurePolicy(client: Client, policy: PolicySpec): Promise<void> {
+  if ((await client.request('GET', `/v1/acl/policy/name/${policy.Name}`)).status === 200) return
+  const response = await client.request('PUT', '/v1/acl/policy', {}, Buffer.from(JSON.stringify(policy)))
+  // A concurrent run for another agent may have created it.
+  if (response.status !== 200 && !response.body.includes('already exists')) throw unexpected(response)
+}

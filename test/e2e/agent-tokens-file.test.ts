@@ -1,0 +1,37 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { startAgent } from '../support/agent-process.js'
+import { muster } from '../support/muster.js'
+import { until } from '../support/until.js'
+
+const root = 'c0ffee00-0000-4000-8000-000000000001'
+
+void t.test('a file of agent tokens works, also for a node name that no identity can have', async t => {
+  const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: root } }
+  const node = 'Web-1.example.com'
+  const agent = await startAgent(t, {
+    flags: [`-node=${node}`],
+    conf: { 'agent.json': { acl }, 'web.json': { service: { name: 'web' } } },
+  })
+  const run = (...args: string[]) => muster(args, { agent, env: { CONSUL_HTTP_TOKEN: root } })
+  const print = async (...args: string[]) => (await run('acl', 'agent-tokens', `-node=${node}`, ...args)).out
+  const statusOf = async (file: string) =>
+    (await agent.api('/v1/acl/token/self', { headers: { 'X-Consul-Token': JSON.parse(file).acl.tokens.agent } })).status
+
+  const file = await print()
+  fs.writeFileSync(path.join(agent.conf, 'tokens.json'), file)
+  await until('the node and its service are synced', async () => (await run('reload')).code === 0)
+  t.equal((await run('ready')).err, '', 'nothing is denied')
+  t.equal(await print(), file, 'a second run prints the same tokens')
+  t.not((await run('acl', 'agent-tokens', '-node=web-1.example.com')).out, file, 'another node gets its own')
+
+  const replaced = await print('-replace')
+  t.strictSame([await statusOf(file), await statusOf(replaced)], [403, 200])
+  t.match(await run('acl', 'agent-tokens'), { code: 0 })
+  fs.writeFileSync(path.join(agent.conf, 'tokens.json'), replaced)
+  await until('the log says that the file has no effect', () =>
+    agent.output().includes('overrides the configured token'),
+  )
+  t.match(await run('acl', 'agent-tokens', '-node='), { code: 1, out: '', err: /-node is empty/ })
+})
