@@ -297,3 +297,24 @@ t.test('services deregister against an agent', async t => {
     err: /web\.json:\d+ and comes back/,
   })
 })
+
+t.test('operator autopilot state -wait succeeds once a server can be stopped safely', async t => {
+  const server = { ID: 'a' }
+  const safe = {
+    Healthy: true,
+    FailureTolerance: 1,
+    Voters: ['a', 'b', 'c'],
+    Servers: { a: server, b: server, c: server },
+  }
+  const responses = [
+    { status: 500, body: 'No cluster leader' },
+    { body: { ...safe, Healthy: false } },
+    { body: { ...safe, Servers: { ...safe.Servers, d: server } } },
+  ]
+  const stub = await startApiStub(t, { 'GET /v1/operator/autopilot/state': () => responses.shift() ?? { body: safe } })
+  t.match(await at(stub, 'operator', 'autopilot', 'state', '-wait=1m'), { code: 0, out: /^Healthy: +true/ })
+  t.strictSame(responses, [])
+  // Autopilot has removed the dead server, so the others count as healthy.
+  responses.push({ body: { ...safe, FailureTolerance: 0 } })
+  t.match(await at(stub, 'operator', 'autopilot', 'state', '-wait=0s'), { code: 1, err: /No server can be stopped/ })
+})

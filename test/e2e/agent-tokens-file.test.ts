@@ -34,4 +34,15 @@ void t.test('a file of agent tokens works, also for a node name that no identity
     agent.output().includes('overrides the configured token'),
   )
   t.match(await run('acl', 'agent-tokens', '-node='), { code: 1, out: '', err: /-node is empty/ })
+
+  await t.test('acl token create writes the secret to a file instead of showing it', async t => {
+    const sink = path.join(agent.directory, 'app.token')
+    const create = (file: string) => run('acl', 'token', 'create', '-service-identity=app', `-token-sink-file=${file}`)
+    t.match(await create(sink), { code: 0, out: /SecretID: +<hidden>/ })
+    t.equal(fs.statSync(sink).mode & 0o777, 0o600)
+    t.match(await muster(['acl', 'token', 'read', '-self', `-token-file=${sink}`], { agent }), { code: 0, out: /app/ })
+    const before = (await run('acl', 'token', 'list')).out
+    t.match(await create(`${sink}/below`), { code: 1, err: /^Cannot write .*below/ })
+    t.equal((await run('acl', 'token', 'list')).out, before, 'no token is left whose secret is lost')
+  })
 })

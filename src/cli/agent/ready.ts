@@ -1,13 +1,13 @@
 import { commandClock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { flagValue } from '../../lib/process/flags.js'
-import { parseDuration } from '../../lib/time/duration.js'
 import { pause } from '../../lib/async/pause.js'
 import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
 import { Client } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { Command } from '../command.js'
 import { consulVersion } from '../api/consul-agent.js'
+import { waitTime } from '../input/wait-flag.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { denialWarnings, readDenials } from '../services/sync-denials.js'
 
@@ -48,10 +48,7 @@ export const command: Command = {
     ...clientFlags,
   ],
   async run(flags, io) {
-    const text = flagValue(flags, 'wait') ?? '0s'
-    const wait = parseDuration(text)
-    if (wait === undefined || wait < 0)
-      throw new MusterError('USAGE', `-wait: "${text}" is not a duration`, { hint: 'write 10s, 1m30s or 500ms' })
+    const wait = waitTime(flags) ?? 0
     const level = flagValue(flags, 'level') ?? 'writable'
     const words = levels.get(level)
     if (words === undefined)

@@ -1,3 +1,6 @@
+import path from 'node:path'
+import { errorMessage } from '../../../lib/errors.js'
+import { replaceFile } from '../../../lib/fs/durable-files.js'
 import { flagIsSet, flagValue } from '../../../lib/process/flags.js'
 import { putObject } from '../api.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
@@ -23,6 +26,11 @@ export const command: Command = {
     stringFlag('secret', 'UUID', 'secret ID of the token (default: random)'),
     boolFlag('local', 'valid in this datacenter only'),
     stringFlag('expires-ttl', 'DURATION', 'lifetime of the token, 1m to 24h (default: no expiration)'),
+    stringFlag(
+      'token-sink-file',
+      'FILE',
+      'write the secret to this file, which only you can read, instead of showing it',
+    ),
     ...grantFlags,
     ...roleFlags,
     ...objectFlags,
@@ -45,6 +53,18 @@ export const command: Command = {
         ...(ttl !== undefined && { ExpirationTTL: ttl }),
         ...links,
       })
-      printObjects(io, flags, token, tokenLines)
+      const sink = flagValue(flags, 'token-sink-file')
+      if (sink !== undefined) await writeSecret(client, token, path.resolve(io.cwd, sink))
+      printObjects(io, flags, sink === undefined ? token : { ...token, SecretID: '<hidden>' }, tokenLines)
     }),
+}
+
+/** Deletes the token if its secret cannot be written, since nobody could use it. */
+async function writeSecret(client: Client, { AccessorID, SecretID }: Token, file: string): Promise<void> {
+  try {
+    await replaceFile(file, SecretID)
+  } catch (error) {
+    await client.request('DELETE', `/v1/acl/token/${AccessorID}`)
+    throw aclCommandError(`Cannot write ${file}: ${errorMessage(error)}`, 'choose another -token-sink-file')
+  }
 }

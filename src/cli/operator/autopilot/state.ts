@@ -1,6 +1,9 @@
+import { commandClock } from '../../../lib/async/clock.js'
+import { pause } from '../../../lib/async/pause.js'
 import { Client } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { Command } from '../../command.js'
+import { waitTime } from '../../input/wait-flag.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
 
 interface Server {
@@ -25,23 +28,53 @@ interface State {
   readonly Servers: Readonly<Record<string, Server>>
 }
 
+const pollMs = 250
+
 export const command: Command = {
   usage: 'operator autopilot state [options]',
   description: 'Shows the health of the servers and how many more can fail before the cluster loses its leader.',
+  exits: [
+    [0, 'the state was shown; with -wait, a server can be stopped safely'],
+    [1, 'the request failed; with -wait, no server can be stopped safely'],
+  ],
   examples: [
     ['muster operator autopilot state', 'as text'],
     ['muster operator autopilot state -format=json', 'for scripts'],
+    ['muster operator autopilot state -wait=2m', 'between two steps of a rolling restart'],
   ],
-  flags: [formatFlag, ...clientFlags, ...serverFlags],
+  flags: [
+    {
+      name: 'wait',
+      type: 'string',
+      placeholder: 'DURATION',
+      help: 'wait until all servers are healthy voters and one of them may fail',
+    },
+    formatFlag,
+    ...clientFlags,
+    ...serverFlags,
+  ],
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await Client.connect(flags, io)
-    const state = await client.get<State>('/v1/operator/autopilot/state')
+    const wait = waitTime(flags)
+    const read = (): Promise<State> => client.get<State>('/v1/operator/autopilot/state')
+    const deadline = performance.now() + (wait ?? 0)
+    while (performance.now() < deadline && !io.interrupted.aborted) {
+      // The agent may be restarting. The last read below reports an error that persists.
+      if (await read().then(toleratesFailure, () => false)) break
+      await pause(commandClock, pollMs, io.interrupted)
+    }
+    const state = await read()
     if (json) printJson(io, state)
     else io.out(pretty(state))
-    return 0
+    if (wait === undefined || toleratesFailure(state)) return 0
+    io.err('No server can be stopped safely: that requires at least three servers, all of them healthy voters.\n')
+    return 1
   },
 }
+
+const toleratesFailure = ({ Healthy, FailureTolerance, Voters, Servers }: State): boolean =>
+  Healthy && FailureTolerance > 0 && Voters.length === Object.keys(Servers).length
 
 const pretty = ({ Healthy, FailureTolerance, Leader, Voters, Servers }: State): string =>
   [
