@@ -14,6 +14,7 @@ import { writePidFile } from './pid-file.js'
 import { ConfigRejectedError, readStartConfig, type StartConfig } from './read-config.js'
 import { Lifecycle } from './lifecycle.js'
 import { ServiceManager } from '../../lib/process/service-manager.js'
+import { sandboxHint } from '../../lib/process/systemd-sandbox.js'
 
 /** Where the agent writes before its log is open. */
 export interface DaemonIo {
@@ -91,7 +92,8 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: AcrossRestarts)
     if (!settings.log.json) io.out(bannerOf(daemon, config))
     output.release()
     logs.root.child('agent').info('muster agent running!')
-    manager.started(logs.root.child('agent'), () => daemon.problems.summary())
+    manager.showProblems(logs.root.child('agent'), () => daemon.problems.summary())
+    manager.started()
     return await untilStopped(daemon, logs, lifecycle)
   } catch (error) {
     output.release()
@@ -142,7 +144,8 @@ function tryLog(config: StartConfig, stream: BufferedOutput, io: DaemonIo): LogH
 
 function printError(error: unknown, io: DaemonIo): void {
   io.err(`==> ${errorMessage(error)}\n`)
-  if (error instanceof MusterError && error.hint !== undefined) io.err(`    ${error.hint}\n`)
+  for (const hint of [error instanceof MusterError ? error.hint : undefined, sandboxHint(error)])
+    if (hint !== undefined) io.err(`    ${hint}\n`)
 }
 
 function openLog({ settings, initial }: StartConfig, stream: BufferedOutput, io: DaemonIo): LogHub {

@@ -15,6 +15,7 @@ import { examineClock, examineDisk, examineFileLimits } from './machine.js'
 import { examineNames } from './dns.js'
 import { examinePorts } from './ports.js'
 import { examineProblems } from './problems.js'
+import { examineTemplateUnits } from './template-units.js'
 import type { Examination, DoctorResult } from './types.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
@@ -28,12 +29,13 @@ const examinations: readonly Examination[] = [
   examineDisk,
   examineFileLimits,
   examineClock,
+  examineTemplateUnits,
 ]
 
 export const command: Command = {
   usage: 'doctor [options] [PATH...]',
   description:
-    'Lists the current problems of the agent. Also checks, with or without an agent, the configuration files, the ports, DNS forwarding, etcd, certificates, disk, limits and the clock. Suggests a fix for each and changes nothing. Reads the files in /etc/muster unless you specify other paths.',
+    'Lists the current problems of the agent. Also checks, with or without an agent, the configuration files, the ports, DNS forwarding, etcd, certificates, disk, limits, the clock and the muster-template units. Suggests a fix for each and changes nothing. Reads the files in /etc/muster unless you specify other paths.',
   exits: [
     [0, 'no problems found, except possibly warnings'],
     [1, 'a problem was found'],

@@ -43,6 +43,7 @@ export class Runner {
   #unfinished: Set<string> | undefined
   #signals: readonly NodeJS.Signals[] = []
   #reloading = Promise.resolve()
+  #hasReloadFailed = false
   #isStopping = false
 
   constructor(settings: TemplateSettings, connection: Connection, deps: RunnerDeps) {
@@ -82,6 +83,7 @@ export class Runner {
 
   /** Resolves with the exit code. */
   async run(): Promise<number> {
+    this.#serviceManager.showProblems(this.#deps.files.log, () => this.#problems())
     this.#apply()
     // A turn later, so that the listener that knows which signal it is comes first.
     void untilEnded(this.#deps.io.interrupted)
@@ -100,6 +102,15 @@ export class Runner {
     await this.#closeTemplates()
     clearInterval(keepAlive)
     return code
+  }
+
+  /** The codes that an agent would report. */
+  #problems(): string {
+    const states = this.#templates.statuses().map(({ state }) => state)
+    const codes = (['failed', 'waiting'] as const)
+      .filter(state => states.includes(state))
+      .map(state => `template-${state}`)
+    return [...codes, ...(this.#hasReloadFailed ? ['config-error'] : [])].join(', ')
   }
 
   #closeTemplates(): Promise<void> {
@@ -150,8 +161,10 @@ export class Runner {
       this.#connection = connection
       this.#templates.reload(settings.retry)
       this.#apply()
+      this.#hasReloadFailed = false
       files.log.info('configuration reloaded')
     } catch (error) {
+      this.#hasReloadFailed = true
       files.log.error('reload failed; the running templates stay', { error: errorMessage(error) })
     }
   }
@@ -178,7 +191,7 @@ export class Runner {
     }
     if (this.#once) void this.#closeTemplates()
     this.#supervisor.update(exec && { exec, env: commandEnv(this.#env, this.#connection.env, exec.env) })
-    this.#serviceManager.started(this.#deps.files.log, () => '')
+    this.#serviceManager.started()
   }
 }
 

@@ -5,6 +5,7 @@ import type { TemplateDefinition } from '../../config/index.js'
 import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
 import { flushFolder } from '../../lib/fs/durable-files.js'
 import { kindOf } from '../../lib/fs/small-files.js'
+import { writeHint } from './privilege-hint.js'
 
 const defaultMode = 0o644
 
@@ -111,7 +112,7 @@ export class Destination {
     const isSystemError = !(error instanceof MusterError)
     return isSystemError && (await isMountPoint(this.#file))
       ? `${this.#file} is a mount point, which cannot be replaced; mount its directory instead of the single file`
-      : errorMessage(error)
+      : errorMessage(error) + writeHint(error)
   }
 
   flush(): Promise<void> {

@@ -4,6 +4,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import type { GuardedText, TemplateStatus } from '../model/templates.js'
 import type { CommandResult } from './rounds.js'
 import { originOf } from './compile.js'
+import { commandHint } from './privilege-hint.js'
 import type { Failure, Rendering } from './renderer.js'
 
 export interface StatusDeps {
@@ -86,7 +87,7 @@ export class JobStatus {
   commandRan(result: CommandResult, isSettled: boolean): void {
     const { log, onEvent } = this.#deps
     const messageOf = ({ failure, output }: CommandResult): GuardedText => {
-      const redacted = `the command ${failure}`
+      const redacted = `the command ${failure}${commandHint(output.text)}`
       return { text: `${redacted}\n${output.text}`.trim(), redacted, reads: output.reads }
     }
     const output = this.#shown(result.output)

@@ -28,6 +28,7 @@ export class ServiceManager {
   #timer: Timer | undefined
   #statusTimer: Timer | undefined
   #log: Logger | undefined
+  #hasStarted = false
   #problems = (): string => ''
 
   /**
@@ -43,19 +44,26 @@ export class ServiceManager {
     for (const name of variables) Reflect.deleteProperty(env, name)
   }
 
+  get isPresent(): boolean {
+    return this.#env.NOTIFY_SOCKET !== undefined
+  }
+
   /**
-   * Reports that the agent has started, whether or not other servers are up. Call it again with the new logger after an
-   * in-process restart.
+   * Shows the problems in the unit's status line from now on. Call it again after an in-process restart.
    * @param problems returns a summary of the current problems, or '' if there are none
    */
-  started(log: Logger, problems: () => string): void {
-    if (this.#env.NOTIFY_SOCKET === undefined) return
-    const isFirst = this.#log === undefined
+  showProblems(log: Logger, problems: () => string): void {
+    if (!this.isPresent) return
     this.#log = log
     this.#problems = problems
-    if (!isFirst) return
+    if (this.#statusTimer === undefined) this.#scheduleStatus('')
+  }
+
+  /** Reports that the process has started, whether or not other servers are up. Only the first call counts. */
+  started(): void {
+    if (!this.isPresent || this.#hasStarted) return
+    this.#hasStarted = true
     void this.#notify('READY=1')
-    this.#scheduleStatus('')
     if (this.#interval > 0) this.#scheduleWatchdog()
   }
 
