@@ -26,7 +26,7 @@ import { isSingleServer, type Settings } from '../config/index.js'
 import { openMetrics } from './open-metrics.js'
 import { openWebUi } from './web-ui-files.js'
 import { openDenials } from './acl/acl-denials.js'
-import { warnIfApiExposed } from './exposed-api-warning.js'
+import { ClientListeners } from './client-listeners.js'
 import { openHttpAcl } from './acl/http-acl.js'
 import type { StartConfig } from './lifecycle/read-config.js'
 import type { Role, RoleDeps } from './roles/role.js'
@@ -45,6 +45,8 @@ export interface DaemonOptions {
   readonly config: StartConfig
   readonly logs: LogHub
   readonly moveFailures: MoveFailures
+  /** Whether a service manager runs the agent, so that the machine may still be booting. */
+  readonly isService: boolean
   readonly clock: Clock
   /** In [0, 1). */
   readonly random: () => number
@@ -289,7 +291,7 @@ function createServers(
  * and templates start last because they use the HTTP API.
  */
 async function startComponents(
-  { options, nodeId, role, membership, metrics }: Context,
+  { options, nodeId, role, membership, metrics, problems }: Context,
   agent: Agent,
   { dns, http, remoteExec, templates }: Servers,
   opened: Closers,
@@ -297,11 +299,13 @@ async function startComponents(
   const { config, logs, clock } = options
   const log = logs.root
   registerClusterMetrics(metrics, membership, role.catalog)
-  await dns.start()
-  opened.add('dns', () => dns.close())
-  await http.start()
-  warnIfApiExposed(config.settings, http, log.child('http'))
-  opened.add('http', () => http.close())
+  const onResolved = (): void => {
+    agent.namedFilesChanged()
+  }
+  const listeners = new ClientListeners({ settings: config.settings, dns, http, clock, log, onResolved })
+  problems.add(listeners.problems)
+  opened.add('listeners', () => listeners.close())
+  await listeners.start(options.isService)
   await role.begin()
   const changes = logChanges({ self: nodeId, membership, catalog: role.catalog, clock, log: log.child('cluster') })
   opened.add('log of members', () => {

@@ -43,15 +43,16 @@ const names: readonly (readonly [string, string])[] = [
 const whole = new Set(['nodeMeta', 'locality', 'taggedAddresses', 'dns.serviceTtl', 'http.responseHeaders'])
 
 /** Settings without a config key: `dev` is only a flag, and the others are derived. */
-const keyless = new Set(['dev', 'engine', 'lone'])
+const keyless = new Set(['dev', 'engine', 'lone', 'writtenAddresses'])
 
 /** Lists every setting with its dotted config key. */
 export function settingParts(settings: Settings): readonly { readonly key: string; readonly value: unknown }[] {
   const parts: { key: string; value: unknown }[] = []
   const visit = (value: unknown, path: string): void => {
+    if (keyless.has(path)) return
     if (isObject(value) && !whole.has(path)) {
       for (const [name, member] of Object.entries(value)) visit(member, path === '' ? name : `${path}.${name}`)
-    } else if (!keyless.has(path)) parts.push({ key: settingKey(path), value })
+    } else parts.push({ key: settingKey(path), value })
   }
   visit(settings, '')
   return parts
@@ -100,6 +101,15 @@ export function withoutSecrets(settings: Settings): Settings {
   }
 }
 
+/** Whether a key differs only because a template has found its address since, which the agent applies by itself. */
+const isLateAddress = (key: string, running: Settings, wanted: Settings): boolean =>
+  (['dns', 'http', 'https'] as const).some(kind => {
+    const { text, isPending } = running.writtenAddresses[kind]
+    return (
+      ['client_addr', `addresses.${kind}`].includes(key) && isPending && text === wanted.writtenAddresses[kind].text
+    )
+  })
+
 /** Lists the changed settings: those that apply immediately, and those that need a restart, with their positions. */
 export function settingsDifference(
   running: Settings,
@@ -111,7 +121,7 @@ export function settingsDifference(
   if (running === wanted) return { live, needsRestart }
   const before = new Map(settingParts(running).map(({ key, value }) => [key, value]))
   for (const { key, value } of settingParts(wanted)) {
-    if (isDeepStrictEqual(before.get(key), value)) continue
+    if (isDeepStrictEqual(before.get(key), value) || isLateAddress(key, running, wanted)) continue
     if (nodeAt(key.split('.'))?.reload === 'live') live.push(key)
     else {
       const at = origin(key)

@@ -149,8 +149,10 @@ export class SettingsLoader {
   #resolve(contents: readonly Content[]): Attempt {
     const relevant = contents.filter(content => content.settings !== undefined)
     const last = this.#attempt
-    if (last?.contents.length === relevant.length && relevant.every((content, i) => content === last.contents[i]))
-      return last
+    const isSame = last?.contents.length === relevant.length && relevant.every((one, i) => one === last.contents[i])
+    // An address template that found nothing may find an address now.
+    const written = Object.values(last?.resolved.settings?.writtenAddresses ?? {})
+    if (isSame && !written.some(({ isPending }) => isPending)) return last
     const merged = this.#merge(relevant)
     this.#attempt = { contents: relevant, merged, resolved: resolve(merged, this.#deps.environment) }
     return this.#attempt

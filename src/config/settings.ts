@@ -7,6 +7,8 @@ import type { Locality } from '../catalog/model/locality.js'
 /** The tokens that an agent uses for its own operations and for requests without a token. */
 export type AgentToken = 'default' | 'agent' | 'agentRecovery' | 'replication' | 'configFileServiceRegistration' | 'dns'
 
+export type ListenerKind = 'dns' | 'http' | 'https'
+
 /**
  * The agent's runtime settings, resolved from defaults, files and flags, and frozen. Keys are the config keys in
  * camelCase; each is documented in schemas/agent.schema.json.
@@ -54,6 +56,8 @@ export interface Settings {
     readonly http: readonly string[]
     readonly https: readonly string[]
   }
+  /** The address settings in `addresses` as they are written, and whether a template in one found no address. */
+  readonly writtenAddresses: Readonly<Record<ListenerKind, { readonly text: string; readonly isPending: boolean }>>
   readonly unixSockets: { readonly user: string; readonly group: string; readonly mode: string }
   /** 0 picks a free port; -1 disables the listener. */
   readonly ports: {

@@ -48,8 +48,11 @@ export interface DnsServer {
   /**
    * Binds every address in `addresses.dns` to `ports.dns`, for both UDP and TCP. Port 0 picks a port that is free on
    * all of them; -1 disables DNS. Rejects with DNS_LISTEN, leaving nothing bound.
+   * @param absent addresses to skip
    */
-  start(): Promise<void>
+  start(absent?: ReadonlySet<string>): Promise<void>
+  /** Binds one more address after `start`. Rejects with DNS_LISTEN. */
+  listen(address: string): Promise<void>
   /** The bound addresses; empty before `start`. */
   readonly addresses: readonly DnsAddress[]
   /** Applies new settings immediately, except for the addresses and port. */
@@ -108,21 +111,32 @@ class Listeners implements DnsServer {
     })
   }
 
-  async start(): Promise<void> {
+  async start(absent: ReadonlySet<string> = new Set()): Promise<void> {
     const { addresses, ports } = this.#deps.settings
     if (ports.dns < 0 || addresses.dns.length === 0) return
-    for (let attempt = 1; this.#listeners.length === 0; attempt++) {
+    await this.#add(addresses.dns.filter(address => !absent.has(address)))
+    this.#counts.start()
+  }
+
+  listen(address: string): Promise<void> {
+    return this.#add([address])
+  }
+
+  async #add(addresses: readonly string[]): Promise<void> {
+    const wanted = this.#listeners[0]?.port ?? this.#deps.settings.ports.dns
+    let bound: readonly Listener[] | undefined
+    for (let attempt = 1; bound === undefined; attempt++) {
       try {
-        this.#listeners = await this.#bindAll(addresses.dns, ports.dns)
+        bound = await this.#bindAll(addresses, wanted)
       } catch (thrown) {
         if (!(thrown instanceof BindFailure)) throw thrown
         // Another process may hold the port on the other transport. Retry only if no port was configured.
-        if (ports.dns !== 0 || thrown.code !== 'EADDRINUSE' || attempt === maxAttempts) throw listenError(thrown)
+        if (wanted !== 0 || thrown.code !== 'EADDRINUSE' || attempt === maxAttempts) throw listenError(thrown)
       }
     }
-    const port = this.#listeners[0]?.port ?? 0
-    this.addresses = addresses.dns.map(address => ({ address, port }))
-    this.#counts.start()
+    const port = bound[0]?.port ?? 0
+    this.#listeners = [...this.#listeners, ...bound]
+    this.addresses = [...this.addresses, ...addresses.map(address => ({ address, port }))]
   }
 
   answer(packet: Buffer, transport: Transport, client: string): Buffer | undefined | Promise<Buffer> {

@@ -32,9 +32,13 @@ export class UdpListener {
           found(null, host, family)
         },
       })
-      socket.once('error', reject)
+      const fail = (error: Error): void => {
+        socket.close()
+        reject(error)
+      }
+      socket.once('error', fail)
       socket.bind({ port, address, exclusive: true }, () => {
-        socket.removeListener('error', reject)
+        socket.removeListener('error', fail)
         containExceptions(socket, reason => {
           log.warn('DNS socket error', { address, port, reason })
         })

@@ -3,6 +3,7 @@ export const problemSeverities = {
   'config-error': 'error',
   'config-warning': 'warning',
   'restart-required': 'warning',
+  'not-listening': 'error',
   'certificate-expiring': 'warning',
   'certificate-expired': 'error',
   'sync-denied': 'error',

@@ -74,6 +74,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: AcrossRestarts)
       config,
       logs,
       moveFailures,
+      isService: manager.isPresent,
       clock: systemClock,
       random: Math.random,
       stop: () => {

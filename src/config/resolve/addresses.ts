@@ -1,6 +1,6 @@
 import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { quote } from '../read/key-diagnostic.js'
-import type { Settings } from '../settings.js'
+import type { ListenerKind, Settings } from '../settings.js'
 import { expandTemplates, privateAddresses, publicIpv6Addresses } from './address-template.js'
 import type { InterfaceAddress } from './interface-address.js'
 import type { SettingsReader } from './settings-reader.js'
@@ -18,7 +18,16 @@ export function resolveAddresses(
   reader: SettingsReader,
   alone: boolean,
   interfaces: Interfaces,
-): Pick<Settings, 'bindAddr' | 'advertiseAddr' | 'advertiseAddrWan' | 'clientAddrs' | 'addresses' | 'taggedAddresses'> {
+): Pick<
+  Settings,
+  | 'bindAddr'
+  | 'advertiseAddr'
+  | 'advertiseAddrWan'
+  | 'clientAddrs'
+  | 'addresses'
+  | 'writtenAddresses'
+  | 'taggedAddresses'
+> {
   const bindAddr = resolveBind(reader, alone, interfaces)
   const advertiseAddr = resolveAdvertise(reader, bindAddr, interfaces)
   const clientAddrs = unique(listenerAddresses(reader, 'client_addr', interfaces, false))
@@ -26,6 +35,10 @@ export function resolveAddresses(
   const listener = (key: string, sockets: boolean): readonly string[] => {
     const own = unique(listenerAddresses(reader, key, interfaces, sockets))
     return own.length > 0 ? own : clientAddrs
+  }
+  const written = (kind: ListenerKind): Settings['writtenAddresses'][ListenerKind] => {
+    const text = reader.text(`addresses.${kind}`) || reader.text('client_addr')
+    return { text, isPending: interfaces !== undefined && expandListener(text, interfaces).isPending }
   }
   return {
     bindAddr,
@@ -37,8 +50,23 @@ export function resolveAddresses(
       http: listener('addresses.http', true),
       https: listener('addresses.https', true),
     },
+    writtenAddresses: { dns: written('dns'), http: written('http'), https: written('https') },
     taggedAddresses: resolveTagged(reader, interfaces),
   }
+}
+
+/** Returns the IP addresses that a listener's setting stands for now, and whether a template in it finds none. */
+export function expandListener(
+  text: string,
+  interfaces: () => readonly InterfaceAddress[],
+): { readonly addresses: readonly string[]; readonly isPending: boolean } {
+  const expanded = text.includes('{{') ? expandTemplates(text, interfaces) : ({ kind: 'text', text } as const)
+  if (expanded.kind !== 'text') return { addresses: [], isPending: true }
+  const addresses = expanded.text
+    .split(/\s+/)
+    .map(stripBrackets)
+    .filter(address => isIP(address) !== 0)
+  return { addresses, isPending: 'warning' in expanded }
 }
 
 /**

@@ -44,29 +44,31 @@ export interface Listener {
 
 type Scheme = 'http' | 'https'
 
-/**
- * Listens on every address in `addresses.http` and `addresses.https`. If one fails, closes those already open.
- * @param certificates for the HTTPS API
- * @throws MusterError HTTP_LISTEN with the address and the cause
- */
+/** Starts listening on one address. Rejects with MusterError HTTP_LISTEN, which has the address and the cause. */
+export type OpenListener = (scheme: Scheme, address: string) => Promise<Listener>
+
+/** @param certificates for the HTTPS API */
+export const listenerOpener =
+  (settings: Settings, handlers: ListenerHandlers, certificates: CertificateReloader): OpenListener =>
+  async (scheme, address) => {
+    const server = createApiServer(settings, handlers.request)
+    containExceptions(server, handlers.failed)
+    const acceptor = scheme === 'http' ? undefined : attachTlsAcceptor(server, settings, handlers, certificates)
+    if (acceptor === undefined) server.on('connection', admitPlaintext(handlers))
+    return { server, acceptor, address: await listen(server, scheme, address, settings) }
+  }
+
+/** Listens on `addresses.http` and `addresses.https`, except for `absent`. If one fails, closes the others. */
 export async function openListeners(
-  settings: Settings,
-  handlers: ListenerHandlers,
-  certificates: CertificateReloader,
+  { ports, addresses }: Settings,
+  openListener: OpenListener,
+  absent: ReadonlySet<string>,
 ): Promise<readonly Listener[]> {
-  const { ports, addresses } = settings
   const open: Listener[] = []
   try {
-    for (const scheme of ['http', 'https'] as const) {
-      if (ports[scheme] < 0) continue
-      for (const address of addresses[scheme]) {
-        const server = createApiServer(settings, handlers.request)
-        containExceptions(server, handlers.failed)
-        const acceptor = scheme === 'http' ? undefined : attachTlsAcceptor(server, settings, handlers, certificates)
-        if (acceptor === undefined) server.on('connection', admitPlaintext(handlers))
-        open.push({ server, acceptor, address: await listen(server, scheme, address, settings) })
-      }
-    }
+    for (const scheme of ['http', 'https'] as const)
+      for (const address of ports[scheme] < 0 ? [] : addresses[scheme])
+        if (!absent.has(address)) open.push(await openListener(scheme, address))
     return open
   } catch (error) {
     for (const { server } of open) server.close()

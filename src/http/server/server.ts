@@ -26,7 +26,14 @@ import type { WebUi } from '../web-ui.js'
 import { Endpoints, type EndpointDeps } from './endpoint.js'
 import type { Forwarding } from '../middleware/forwarding.js'
 import { FastPath } from './fast-path.js'
-import { openListeners, type BoundAddress, type Listener, type ListenerHandlers } from './listeners.js'
+import {
+  listenerOpener,
+  openListeners,
+  type OpenListener,
+  type BoundAddress,
+  type Listener,
+  type ListenerHandlers,
+} from './listeners.js'
 import { ViewReads } from './view-reads.js'
 import { Readiness } from '../middleware/readiness.js'
 import { RequestLimiter } from '../middleware/request-limits.js'
@@ -98,9 +105,12 @@ export interface HttpServerOptions {
 export interface HttpServer {
   /**
    * Listens on all configured addresses, or on none if one fails.
+   * @param absent addresses to skip
    * @throws MusterError HTTP_LISTEN
    */
-  start(): Promise<void>
+  start(absent?: ReadonlySet<string>): Promise<void>
+  /** Listens on one more address after `start`. Rejects with HTTP_LISTEN. */
+  listen(scheme: BoundAddress['scheme'], address: string): Promise<void>
   /** The bound addresses, with the actual port if port 0 was configured. */
   readonly addresses: readonly BoundAddress[]
   /** Applies the reloadable settings: `http_config`, limits and query times. Addresses and ports require a restart. */
@@ -144,6 +154,7 @@ class AgentHttpServer implements HttpServer {
   readonly #fastPath: FastPath
   readonly #endpoints: Endpoints
   readonly #callers: Callers
+  readonly #openListener: OpenListener
   #prepared: Prepared
   #listeners: readonly Listener[] = []
 
@@ -205,13 +216,24 @@ class AgentHttpServer implements HttpServer {
       unread: this.#deps.unread,
     })
     this.#registerMetrics()
+    this.#openListener = this.#listenerOpener()
   }
 
   get addresses(): readonly BoundAddress[] {
     return this.#listeners.map(({ address }) => address)
   }
 
-  async start(): Promise<void> {
+  async start(absent: ReadonlySet<string> = new Set()): Promise<void> {
+    this.#listeners = await openListeners(this.#prepared.settings, this.#openListener, absent)
+    for (const { url } of this.addresses) this.#deps.log.info('the HTTP API is served', { url })
+  }
+
+  async listen(scheme: BoundAddress['scheme'], address: string): Promise<void> {
+    const listener = await this.#openListener(scheme, address)
+    this.#listeners = [...this.#listeners, listener]
+  }
+
+  #listenerOpener(): OpenListener {
     const { metrics, log } = this.#deps
     const refused = metrics.counter('http.refused_connections', 'Connections rejected by the per-client limit')
     const failed = metrics.counter('http.failed_handshakes', 'HTTPS connections that failed before the first request')
@@ -243,8 +265,7 @@ class AgentHttpServer implements HttpServer {
       },
     }
     const certificates = this.#options.certificates ?? new CertificateReloader(this.#prepared.settings.tls.https)
-    this.#listeners = await openListeners(this.#prepared.settings, handlers, certificates)
-    for (const { url } of this.addresses) log.info('the HTTP API is served', { url })
+    return listenerOpener(this.#prepared.settings, handlers, certificates)
   }
 
   readonly serve: ApiListener = (request, response, port) => {

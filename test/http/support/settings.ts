@@ -3,6 +3,8 @@ import { milliseconds, minutes, seconds, hours } from '../../../src/lib/time/dur
 import type { TlsSettings } from '../../../src/lib/net/certificates/tls-settings.js'
 import type { Settings } from '../../../src/config/index.js'
 
+const loopback = { text: '127.0.0.1', isPending: false }
+
 const noCertificates: TlsSettings = {
   caFile: '',
   caPath: '',
@@ -37,6 +39,7 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
   advertiseAddr: '127.0.0.1',
   advertiseAddrWan: '127.0.0.1',
   clientAddrs: ['127.0.0.1'],
+  writtenAddresses: { dns: loopback, http: loopback, https: loopback },
   addresses: { dns: ['127.0.0.1'], http: ['127.0.0.1'], https: [] },
   unixSockets: { user: '', group: '', mode: '' },
   autoEncrypt: { tls: false, allowTls: false },
