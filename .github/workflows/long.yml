@@ -16,13 +16,13 @@ jobs:
       - uses: actions/setup-node@v7
         with: { node-version: 'lts/*', cache: npm }
       - run: npm ci
-      - run: sudo env "PATH=$PATH" npm run test:setup -- --long
       - run: sudo apt-get install -y -qq debian-archive-keyring
       - name: Install Consul, and micromamba, with which tests fetch more programs
         run: |
           conda create --yes --quiet --prefix "$RUNNER_TEMP/conda" --override-channels --channel conda-forge \
             consul micromamba
           sudo ln -s "$RUNNER_TEMP/conda/bin/micromamba" /usr/local/bin/micromamba
+      - run: sudo env "PATH=$PATH" npm run test:setup -- --long
       - name: Copy a second version of etcd out of the etcd project's image
         run: docker cp "$(docker create gcr.io/etcd-development/etcd:v3.5.21):/usr/local/bin/etcd" "$RUNNER_TEMP/etcd"
       - name: Copy the same Node.js for arm64 out of the Node.js project's image

@@ -7,8 +7,11 @@ import { createCertificate, newKey, readIssuer } from '../../src/lib/tls/index.j
 export interface TestAuthority {
   /** Its own certificate, PEM. */
   readonly ca: string
-  /** A certificate for names, localhost and 127.0.0.1, with its key. `days`: how long it is valid from yesterday on. */
-  sign(name: string, days?: number): { readonly cert: string; readonly key: string }
+  /**
+   * A certificate for `name`, localhost, 127.0.0.1 and `addresses`, with its key. `days`: how long it is valid from
+   * yesterday on.
+   */
+  sign(name: string, days?: number, addresses?: readonly string[]): { readonly cert: string; readonly key: string }
 }
 
 const day = 86_400_000
@@ -30,7 +33,7 @@ export function testAuthority(name = 'Test CA'): TestAuthority {
   const issuer = readIssuer(ca, pem(key))
   return {
     ca,
-    sign: (commonName, days = 9) => {
+    sign: (commonName, days = 9, addresses = []) => {
       const own = newKey('P-256')
       const cert = createCertificate({
         kind: 'end',
@@ -39,7 +42,7 @@ export function testAuthority(name = 'Test CA'): TestAuthority {
         serial: randomBytes(8),
         notBefore,
         notAfter: notBefore + days * day,
-        names: { dns: [commonName, 'localhost'], ip: ['127.0.0.1'] },
+        names: { dns: [commonName, 'localhost'], ip: ['127.0.0.1', ...addresses] },
         purposes: ['server', 'client'],
         issuer,
       })

@@ -3,8 +3,15 @@ import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 
-// An ordinary user's PATH often lacks these, and Debian installs haproxy, iptables and nginx there.
-process.env.PATH = `${process.env.PATH}:/usr/sbin:/sbin`
+/** Programs that Debian lacks, by the conda-forge environment that provides them. Only long tests may require them. */
+const environments = [
+  { name: 'kubernetes', programs: ['kube-apiserver', 'kubectl'], packages: ['kubernetes-server', 'kubernetes-client'] },
+].map(environment => ({ ...environment, prefix: path.resolve('node_modules/.cache/muster', environment.name) }))
+
+// An ordinary user's PATH often lacks /usr/sbin and /sbin, where Debian installs haproxy, iptables and nginx.
+process.env.PATH = [process.env.PATH, '/usr/sbin', '/sbin', ...environments.map(({ prefix }) => `${prefix}/bin`)].join(
+  ':',
+)
 
 /** The Debian package of each program. */
 export const packages = {
@@ -60,7 +67,7 @@ const probed = new Map()
 
 /** Whether this machine meets a requirement. Throws for an unknown one. */
 export function isAvailable(name) {
-  if (!(name in packages || name in probes))
+  if (!(name in packages || name in probes || environmentsOf([name]).length > 0))
     throw new Error(`a test requires "${name}", which is not listed in tools/test/programs.mjs`)
   if (!probed.has(name)) probed.set(name, probes[name]?.() ?? onPath(name))
   return probed.get(name)
@@ -69,6 +76,11 @@ export function isAvailable(name) {
 /** The Debian packages that provide these requirements. */
 export function packagesOf(names) {
   return [...new Set(names.flatMap(name => packages[name] ?? []))].sort()
+}
+
+/** The conda-forge environments that provide these requirements. */
+export function environmentsOf(names) {
+  return environments.filter(({ programs }) => programs.some(program => names.includes(program)))
 }
 
 /** Lines that tell the user how to meet the missing requirements. */
@@ -80,6 +92,8 @@ export function remedies(missing) {
       'To install the missing programs on Debian:',
       `  sudo apt-get install --no-install-recommends ${install}`,
     )
+  if (environmentsOf(missing).length > 0)
+    lines.push('To install the missing programs from conda-forge, with micromamba:', '  npm run test:setup -- --long')
   if (missing.includes('root'))
     lines.push(
       'To run the tests that need root (a container also needs CAP_NET_ADMIN and CAP_SYS_ADMIN):',

@@ -2,7 +2,7 @@
 // `npm run test:setup [-- --long]`: installs the missing programs of the system tests, as root on Debian or Ubuntu.
 import fs from 'node:fs'
 import path from 'node:path'
-import { isAvailable, packagesOf, remedies, run } from './programs.mjs'
+import { environmentsOf, isAvailable, packagesOf, remedies, run } from './programs.mjs'
 import { requirementsOf } from './requirements.mjs'
 
 const long = process.argv.includes('--long')
@@ -23,6 +23,12 @@ if (wanted.length > 0) {
   const quiet = { env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive' } }
   run('apt-get', ['update', '-qq'], quiet)
   run('apt-get', ['install', '-y', '-qq', '--no-install-recommends', ...wanted], quiet)
+}
+
+for (const { prefix, packages } of environmentsOf(missing)) {
+  console.log(`Installing ${packages.join(' ')} from conda-forge`)
+  const channel = ['--override-channels', '--channel', 'conda-forge']
+  run('micromamba', ['create', '--yes', '--quiet', '--prefix', prefix, ...channel, ...packages])
 }
 
 /** Debian starts etcd, HAProxy and Prometheus on installation unless this policy forbids it. */
