@@ -42,7 +42,9 @@ export function parseHostPort(
   const bracketed = /^\[([^\]]+)\](?::(\d{1,5}))?$/.exec(text)
   const plain = bracketed ?? /^([^\s:/[\]]+)(?::(\d{1,5}))?$/.exec(text)
   if (plain === null)
-    return /^[0-9a-f:.]+$/i.test(text) && text.includes('::') ? { host: text, port: defaultPort } : undefined
+    return /^[0-9a-f:.]+$/i.test(text) && /::|^(?:\w{1,4}:){7}\w{1,4}$/.test(text)
+      ? { host: text, port: defaultPort }
+      : undefined
   const port = plain[2] === undefined ? defaultPort : Number(plain[2])
   return port > 0 && port < 65536 ? { host: plain[1] ?? '', port } : undefined
 }

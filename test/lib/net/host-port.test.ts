@@ -1,5 +1,5 @@
 import t from 'tap'
-import { splitHostPort } from '../../../src/lib/net/host-port.js'
+import { parseHostPort, splitHostPort } from '../../../src/lib/net/host-port.js'
 import { readAddress, readServices } from '../../../src/lib/net/service-ports.js'
 
 void t.test('addresses', t => {
@@ -46,4 +46,9 @@ void t.test('names of ports', async t => {
   t.strictSame(await read('a:http'), { host: 'a', port: 8000 }, 'the file says more')
   t.match(await read('a:x'), /tcp has no service "x"/)
   t.match(await read('a'), /"a" is not an address/)
+})
+
+void t.test('a bare IPv6 address gets the default port, with or without "::"', async t => {
+  for (const host of ['2001:db8::1', '2001:db8:1:2:3:4:5:6']) t.strictSame(parseHostPort(host, 1), { host, port: 1 })
+  t.equal(parseHostPort('1:2:3', 1), undefined)
 })
