@@ -39,7 +39,7 @@ export class AutoEncryptIdentity implements KeyIdentity {
   #context: SecureContext | undefined
   #cas: readonly { readonly kind: Peer['kind']; readonly publicKey: KeyObject }[] = []
   #renewAt = 0
-  #fetching: Promise<void> | undefined
+  #fetching: { readonly address: string; readonly done: Promise<void> } | undefined
 
   /**
    * @param fetch requests a certificate from the server at an address
@@ -52,10 +52,15 @@ export class AutoEncryptIdentity implements KeyIdentity {
 
   prepare(address: string): Promise<void> | undefined {
     if (this.#options.cert !== undefined && this.#now() < this.#renewAt) return undefined
-    this.#fetching ??= this.#renew(address).finally(() => {
-      this.#fetching = undefined
-    })
-    return this.#fetching
+    this.#fetching ??= {
+      address,
+      done: this.#renew(address).finally(() => {
+        this.#fetching = undefined
+      }),
+    }
+    const { address: issuer, done } = this.#fetching
+    // A join contacts all addresses at once, and the first one may be down or not be a server.
+    return issuer === address ? done : done.catch(() => this.prepare(address))
   }
 
   readonly keysChanged = (): void => {

@@ -1,0 +1,22 @@
+import t from 'tap'
+import { AutoEncryptIdentity } from '../../../src/lib/tls/index.js'
+import { testAuthority } from '../../support/authority.js'
+
+void t.test('an address that issues no certificate does not fail the calls to other addresses', async t => {
+  const authority = testAuthority()
+  const requested: string[] = []
+  const identity = new AutoEncryptIdentity(
+    address => {
+      requested.push(address)
+      if (address === 'down') return Promise.reject(new Error('connection refused'))
+      return Promise.resolve({ ...authority.sign('c1'), servers: authority.ca, members: authority.ca })
+    },
+    () => 0,
+  )
+  const outcomes = await Promise.allSettled(['down', 'down', 's1', 's2'].map(async one => identity.prepare(one)))
+  t.strictSame(
+    outcomes.map(({ status }) => status),
+    ['rejected', 'rejected', 'fulfilled', 'fulfilled'],
+  )
+  t.strictSame(requested, ['down', 's1'])
+})
