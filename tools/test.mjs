@@ -53,10 +53,13 @@ run(process.execPath, ['tools/build.mjs', unit ? '--unit' : '--tests'])
 const durations = JSON.parse(fs.readFileSync(durationsFile, 'utf8'))
 // A unit test that has not been measured is assumed to be short, so that it shares a process.
 for (const file of files) if (requirementsOf(file).unit && !file.endsWith(longEnding)) durations[file] ??= [2, 1]
-const tasks = [
-  ...groupFiles(files, durations).map(names => ({ names, run: () => runTestFiles(names) })),
-  ...replays,
-].map(task => ({ ...task, measured: measuredOf(task.names) }))
+const isolated = files.filter(file => requirementsOf(file).requires.includes('own-network'))
+const others = files.filter(file => !isolated.includes(file))
+const groups = [...groupFiles(others, durations), ...isolated.map(file => [file])]
+const tasks = [...groups.map(names => ({ names, run: () => runTestFiles(names) })), ...replays].map(task => ({
+  ...task,
+  measured: measuredOf(task.names),
+}))
 const collect = (_task, { results: ended, lines }) => {
   console.log(lines.join('\n'))
   results.push(...ended)

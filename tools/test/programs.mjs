@@ -5,6 +5,7 @@ import path from 'node:path'
 
 /** Programs that Debian lacks, by the conda-forge environment that provides them. Only long tests may require them. */
 const environments = [
+  { name: 'moto', programs: ['moto_server'], packages: ['moto', 'flask', 'flask-cors'] },
   { name: 'kubernetes', programs: ['kube-apiserver', 'kubectl'], packages: ['kubernetes-server', 'kubernetes-client'] },
 ].map(environment => ({ ...environment, prefix: path.resolve('node_modules/.cache/muster', environment.name) }))
 
@@ -58,6 +59,8 @@ export const packages = {
 /** Requirements that are not simply a program on the PATH. */
 const probes = {
   'coreutils': () => ['cat', 'mkfifo', 'sha256sum', 'sleep'].every(onPath),
+  // The test runs alone in a network namespace that has only loopback.
+  'own-network': () => ['root', 'ip'].every(isAvailable),
   'python3-consul': () => succeeds('/usr/bin/python3', ['-c', 'import consul']),
   // Root in an unprivileged container can neither create network namespaces nor mount.
   'root': () => process.getuid?.() === 0 && succeeds('unshare', ['--net', '--mount', 'true']),
@@ -94,7 +97,7 @@ export function remedies(missing) {
     )
   if (environmentsOf(missing).length > 0)
     lines.push('To install the missing programs from conda-forge, with micromamba:', '  npm run test:setup -- --long')
-  if (missing.includes('root'))
+  if (missing.includes('root') || missing.includes('own-network'))
     lines.push(
       'To run the tests that need root (a container also needs CAP_NET_ADMIN and CAP_SYS_ADMIN):',
       '  sudo env "PATH=$PATH" npm test',

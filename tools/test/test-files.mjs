@@ -77,10 +77,11 @@ const authoritiesFor = names =>
 
 /**
  * Chromium aborts its requests when any interface changes, and other tests add interfaces. They need root, so without
- * root the browser is safe anyway.
+ * root the browser is safe anyway. A test that requires `own-network` must never reach the host's network.
  */
 const needsOwnNetwork = names =>
-  names.every(name => requirementsOf(name).requires.includes('chromium')) && ['root', 'ip'].every(isAvailable)
+  names.every(name => requirementsOf(name).requires.some(one => one === 'chromium' || one === 'own-network'))
+  && isAvailable('own-network')
 
 function summary({ name, passed, failed, seconds }, fault) {
   const told = `${passed} passed, ${seconds.toFixed(1)} s`
