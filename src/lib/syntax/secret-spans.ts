@@ -1,6 +1,6 @@
 // Finds secrets in JSON, JSON5 and HCL source without parsing it, because the files that get quoted are the broken
 // ones. It tolerates one typo in a key, separator or value, and masks too much rather than too little.
-import { secretWords } from '../text/secret-words.js'
+import { lookupSecretWords, secretWords } from '../text/secret-words.js'
 import { urlPasswords } from '../text/url-passwords.js'
 
 /** Start and end offset of a secret. */
@@ -71,6 +71,27 @@ const heredoc = /<<-?(\w{1,64})\r?\n/y
 /** The secret in a program argument or URL parameter is the first group. */
 const embedded = new RegExp(`[-?&](?:${secretWords})[\\w-]{0,64}(?:=|[ \\t]+|["']\\s*,\\s*["'])([^\\s"'&]+)`, 'dgi')
 
+/**
+ * A secret in a line with an auto-join entry is the first group. Its quotes and its `=` may be missing, so it reaches
+ * to the next pair or the end of the string.
+ */
+const inLookup = new RegExp(
+  String.raw`(?<=(?:^|[\s"'])-{0,2}\w{0,32})(?:${lookupSecretWords})\w{0,32}(?<!file)(?:(?:\\?")?\s*=\s*|\s+(?![\s=]))`
+    + String.raw`((?:\\".*?(?<!\\)\\"|"[^"]*"(?=[\s']))?.*?)(?=\s+[a-z_]+=[^\s="']|\s+[a-z_]+=\\?"\w|(?<!\\)["']\s*(?:[,\]}]|$)|$)`,
+  'dgi',
+)
+
+function lookupSpans(source: string): readonly Span[] {
+  return [...source.matchAll(/.+/g)]
+    .filter(([line]) => /(?:provider|exec|access_key_id)\s*=/.test(line))
+    .flatMap(({ 0: line, index }) =>
+      Array.from(line.matchAll(inLookup), ({ indices }): Span => {
+        const [start, end] = indices?.[1] ?? [0, 0]
+        return [index + start, index + end]
+      }),
+    )
+}
+
 /** Most tokens are UUIDs, whatever key they are under. */
 const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gi
 
@@ -126,7 +147,7 @@ function secretSpans(source: string): readonly Span[] {
     spans.push([kind === 'bare' || kind === '<' ? start : start + 1, end])
   }
   for (const { indices } of source.matchAll(embedded)) if (indices?.[1] !== undefined) spans.push(indices[1])
-  return [...spans, ...urlPasswords(source)]
+  return [...spans, ...lookupSpans(source), ...urlPasswords(source)]
 }
 
 /** Returns the secrets in a piece of a configuration file. With `uuids`, every UUID counts as one. */
