@@ -148,6 +148,13 @@ const sources: Readonly<Record<string, string>> = {
   'Agents with cached views on one server': 'cluster/client/views/view-hub maxStreams',
   'Cached views of one agent': 'cluster/client/views/view-messages maxViews',
   'Keys in the keyring': 'lib/tls/keyring maxKeys',
+  'Addresses contacted from one auto-join lookup': 'auto-join/auto-join maxAddresses',
+  'Characters of the error of a lookup': 'auto-join/auto-join maxFailureLength',
+  'Duration of a request to a cloud provider': 'auto-join/request timeoutMs',
+  'Response of a cloud provider': 'auto-join/request maxResponseBytes',
+  'Pages of that response': 'auto-join/request maxPages',
+  'Duration of an `exec=` program': 'auto-join/exec timeoutMs',
+  'Output of an `exec=` program': 'auto-join/exec maxOutputBytes',
 }
 
 const read = (file: string): string => fs.readFileSync(file, 'utf8')

@@ -108,7 +108,7 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
   const problems = new ProblemList(metrics)
   const deps: RoleDeps = {
     ...{ settings, tokens, views, refusals, nodeId, calls, identities, clock, random, log, metrics, problems },
-    ...{ opened, giveUp, serversChanged },
+    ...{ opened, giveUp, serversChanged, secrets: config.initial.load.secrets },
     declaredAccess: new DeclaredAccessFiles(config.initial.load.declared.access),
     previous: own === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
   }

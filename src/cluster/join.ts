@@ -1,5 +1,6 @@
 import { lookup } from 'node:dns/promises'
 import { isIP } from 'node:net'
+import type { AutoJoin } from '../auto-join/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { MusterError, errorMessage } from '../lib/errors.js'
 import { hostPort, parseHostPort } from '../lib/net/host-port.js'
@@ -28,6 +29,7 @@ export async function joinAddresses(
   const attempts = await Promise.all(
     addresses.map(async address => {
       const place = parseHostPort(address, port)
+      if (address.includes('=')) return [{ address: `${address.split('=')[0] ?? ''}=...`, error: lookupRejected() }]
       if (place === undefined)
         return [{ address, error: new MusterError('CLUSTER_JOIN_FAILED', 'not a valid host[:port]') }]
       try {
@@ -61,6 +63,11 @@ export async function joinAddresses(
   return all.length - failures.length
 }
 
+const lookupRejected = (): MusterError =>
+  new MusterError('CLUSTER_JOIN_FAILED', 'not a valid host[:port]', {
+    hint: 'only retry_join and retry_join_wan accept provider= and exec=',
+  })
+
 const resolveHost = async (host: string): Promise<readonly string[]> =>
   (await lookup(host, { all: true })).map(({ address }) => address)
 
@@ -75,11 +82,17 @@ async function failure(attempt: () => Promise<unknown>): Promise<unknown> {
 
 export interface RetryJoin {
   readonly addresses: readonly string[]
+  /** Finds more addresses for each attempt. */
+  readonly autoJoin?: AutoJoin | undefined
   /** Milliseconds between attempts. */
   readonly interval: number
   /** Attempts before giving up, or 0 for no limit. */
   readonly maxAttempts: number
 }
+
+/** Names what a retried join contacts, for messages. */
+export const joinTargets = (addresses: readonly string[], autoJoin: AutoJoin | undefined): string =>
+  [...addresses, ...(autoJoin === undefined ? [] : ['the addresses from auto-join'])].join(', ')
 
 /**
  * Delay after the first failure, in milliseconds. It is short so that agents that start together find each other
@@ -93,7 +106,7 @@ const firstInterval = 1000
  * attempt, which makes the agent exit.
  */
 export async function retryJoin(
-  { addresses, interval, maxAttempts }: RetryJoin,
+  { addresses, autoJoin, interval, maxAttempts }: RetryJoin,
   join: (addresses: readonly string[]) => Promise<number>,
   {
     clock,
@@ -105,13 +118,15 @@ export async function retryJoin(
     readonly failed: (error: unknown, attempt: number) => void
   },
 ): Promise<number> {
-  for (let attempt = 1; !signal.aborted; attempt++) {
+  const isAborted = (): boolean => signal.aborted
+  for (let attempt = 1; !isAborted(); attempt++) {
     try {
-      return await join(addresses)
+      return await (autoJoin?.join(addresses, join) ?? join(addresses))
     } catch (error) {
+      if (isAborted()) break
       if (maxAttempts > 0 && attempt >= maxAttempts) {
         throw new MusterError('CLUSTER_JOIN_EXHAUSTED', 'agent: max join LAN retry exhausted, exiting', {
-          hint: `none of ${addresses.join(', ')} responded in ${attempt} attempts; last error: ${errorMessage(error)}`,
+          hint: `none of ${joinTargets(addresses, autoJoin)} responded in ${attempt} attempts; last error: ${errorMessage(error)}`,
           cause: error,
         })
       }

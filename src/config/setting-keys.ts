@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { withoutLookupSecrets } from '../auto-join/index.js'
 import { isObject } from '../lib/data/plain-data.js'
 import { nodeAt } from './read/keys.js'
 import type { Settings } from './settings.js'
@@ -73,15 +74,23 @@ const isSecret = (key: string): boolean =>
 /** Replaces secrets in output, as in Consul. */
 const hidden = 'hidden'
 
-const shown = (key: string, value: unknown): unknown => (isSecret(key) && value !== '' ? hidden : value)
+function shown(key: string, value: unknown): unknown {
+  if (key.startsWith('retry_join')) return (value as readonly string[]).map(withoutLookupSecrets)
+  return isSecret(key) && value !== '' ? hidden : value
+}
 
 /** Returns the settings with secrets redacted. */
 export function withoutSecrets(settings: Settings): Settings {
-  const { acl, encryption, etcd, mirror, sources } = settings
+  const { acl, cluster, encryption, etcd, mirror, sources } = settings
   const { tokens } = acl
   const concealed = (secret: string): string => (secret === '' ? '' : hidden)
   return {
     ...settings,
+    cluster: {
+      ...cluster,
+      retryJoin: cluster.retryJoin.map(withoutLookupSecrets),
+      retryJoinWan: cluster.retryJoinWan.map(withoutLookupSecrets),
+    },
     etcd: { ...etcd, password: concealed(etcd.password) },
     mirror: { ...mirror, token: concealed(mirror.token) },
     sources: { docker: { ...sources.docker, token: concealed(sources.docker.token) } },

@@ -212,6 +212,7 @@ export interface Settings {
   readonly cluster: {
     readonly startJoin: readonly string[]
     readonly startJoinWan: readonly string[]
+    /** Addresses and auto-join lookups, which may hold secrets. The same goes for `retryJoinWan`. */
     readonly retryJoin: readonly string[]
     readonly retryJoinWan: readonly string[]
     readonly retryInterval: Duration

@@ -46,12 +46,12 @@ t.test('each key is said to carry over, to do nothing, or to be written otherwis
 
 t.test('what keeps an agent from its start is told first, and by the exit code', async t => {
   const cwd = t.testdir({
-    'cloud.hcl': 'server = true\nretry_join = ["provider=aws tag_key=a tag_value=b"]',
+    'cloud.hcl': 'server = true\nretry_join = ["provider=azure tag_name=a tag_value=b"]',
     'half.json': '{"service": ',
   })
   t.match(await muster(['check-config', 'cloud.hcl'], { cwd }), {
     code: 1,
-    out: /^Must be fixed before an agent can start:\n {2}retry_join +cloud\.hcl:2:1 .*Use a DNS name[^]* server +cloud\.hcl:1:1\n/,
+    out: /^Must be fixed before an agent can start:\n {2}retry_join +cloud\.hcl:2:1 .*exec=PROGRAM[^]* server +cloud\.hcl:1:1\n/,
   })
   t.match(await muster(['check-config', 'half.json'], { cwd }), {
     code: 1,

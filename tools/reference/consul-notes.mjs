@@ -147,8 +147,6 @@ export const commandNotes = {
 
 /** Keys that can prevent an agent from starting, because ignoring them would give a false sense of security. */
 const withKey = 'servers that run etcd also require `encrypt`, which encrypts Raft traffic'
-const cloud =
-  'muster has no cloud auto-join. Use a DNS name that resolves to the servers, list their addresses, or have a script write `{"retry_join": [...]}` to a file in the configuration directory'
 
 export const refusedKeys = {
   'encrypt': 'also accepts a join key (`muster keygen -join`), which does not allow the agent to act as a server',
@@ -159,7 +157,8 @@ export const refusedKeys = {
   'auto_encrypt':
     '`allow_tls` also requires `encrypt`, from which the certificates are derived. The HTTPS API does not use these certificates',
   'tls': `\`verify_*\` of \`defaults\` and \`internal_rpc\`: ${withKey}`,
-  'retry_join': `\`provider=...\` is rejected, because ${cloud}`,
+  'retry_join':
+    '[cloud auto-join](../cloud-auto-join.md) has the providers `aws` (EC2), `gce`, `k8s` and `srv`. Other providers, unknown keys, `credentials_file` and `kubeconfig` are rejected; use `exec=` instead',
   'limits.request_limits':
     'counts HTTP requests instead of RPCs, and treats every method but GET as a write; allows bursts of one second; always rejects with 429, never with 503; `/v1/status`, `/v1/operator` and the calls between agents are exempt',
   'retry_join_wan': 'same as `retry_join`',

@@ -10,15 +10,14 @@ import {
   type WanDirectory,
 } from '../../cluster/index.js'
 import type { RoleDeps } from '../roles/role.js'
+import { openAutoJoin } from './auto-join.js'
 import { selfServer } from './self-info.js'
 
 /** Opens a server's connection to the other datacenters. */
-export function openWan(
-  { settings, nodeId, calls, tokens, clock, random, log, opened }: RoleDeps,
-  catalog: Catalog,
-  membership: () => ClusterMembership,
-): Wan {
+export function openWan(deps: RoleDeps, catalog: Catalog, membership: () => ClusterMembership): Wan {
+  const { settings, nodeId, calls, tokens, clock, random, log, opened } = deps
   const { cluster } = settings
+  const { addresses, autoJoin } = openAutoJoin(deps, 'wan')
   const directory: WanDirectory = catalogDirectory(catalog, cluster.reconnectTimeoutWan)
   const wan = createWan({
     self: () => selfServer(settings, nodeId, calls.server),
@@ -32,7 +31,8 @@ export function openWan(
     client: calls.remote,
     token: () => tokens.replication || tokens.agent,
     startJoin: cluster.startJoinWan,
-    retryJoin: cluster.retryJoinWan,
+    retryJoin: addresses,
+    autoJoin,
     retryInterval: cluster.retryIntervalWan,
     retryMax: cluster.retryMaxWan,
     reconnectTimeout: cluster.reconnectTimeoutWan,

@@ -1,5 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
+import { isLookup } from '../../auto-join/index.js'
 import { hasEtcdData } from '../../store/etcd/supervisor/index.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
@@ -60,7 +61,8 @@ export const becomeClient = (dataDir: string, joined: readonly string[]): void =
  */
 export function rememberRole({ dataDir, dev, server, lone, cluster }: Settings): void {
   if (dev || dataDir === '' || lone) return
-  const configured = [...cluster.startJoin, ...cluster.retryJoin]
+  // A lookup may hold secrets, and must stop running once it is removed from the configuration.
+  const configured = [...cluster.startJoin, ...cluster.retryJoin.filter(entry => !isLookup(entry))]
   writeRoleFile(
     dataDir,
     server

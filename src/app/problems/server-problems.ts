@@ -13,8 +13,9 @@ export const readinessProblems =
     const now = facts()
     const readiness = serverReadiness(now)
     if (readiness.writable) return []
-    const { reason: cause, hint: remedy, since } = readiness
+    const { reason, hint: remedy, since } = readiness
     const isOnlyFull = serverReadiness({ ...now, full: false }).writable
+    const cause = [reason, ...(isOnlyFull ? [] : (now.lookupFailures ?? []))].join('; ')
     return [
       { subject: datacenter, cause, remedy, ...(isOnlyFull ? { code: 'etcd-full' } : { code: 'no-leader', since }) },
     ]

@@ -11,6 +11,7 @@ import {
   upstreams,
 } from '../../cluster/index.js'
 import { joinedThrough } from '../lifecycle/role-file.js'
+import { openAutoJoin } from '../cluster/auto-join.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
 import { openProbeKey } from '../cluster/probe-key.js'
@@ -110,6 +111,7 @@ function openMembership(deps: RoleDeps, pool: ServerPool, onLeft: () => void): C
   const { settings, nodeId, calls, clock, random, log, opened, serversChanged, giveUp } = deps
   const { cluster, dataDir } = settings
   const self = () => selfInfo(settings, nodeId, calls.server)
+  const { addresses, autoJoin } = openAutoJoin(deps, 'lan')
   const membership = new ClientMembership({
     self,
     pool,
@@ -118,7 +120,8 @@ function openMembership(deps: RoleDeps, pool: ServerPool, onLeft: () => void): C
     server: calls.server,
     port: settings.ports.serfLan,
     startJoin: cluster.startJoin,
-    retryJoin: cluster.startJoin.length + cluster.retryJoin.length > 0 ? cluster.retryJoin : joinedThrough(dataDir),
+    retryJoin: cluster.startJoin.length + cluster.retryJoin.length > 0 ? addresses : joinedThrough(dataDir),
+    autoJoin,
     retryInterval: cluster.retryInterval,
     retryMax: cluster.retryMax,
     onServers: serversChanged,

@@ -1,4 +1,5 @@
 import path from 'node:path'
+import type { AutoJoin } from '../../auto-join/index.js'
 import { deferred } from '../../lib/async/deferred.js'
 import type { Catalog } from '../../catalog/index.js'
 import {
@@ -15,6 +16,7 @@ import { openSharedCatalog, openQuorum, statusSourceFrom } from './shared-catalo
 import { goBack, type GoBackDeps } from './back-to-single-server.js'
 import type { RoleDeps } from './role.js'
 import { etcdProcessProblems, quotaProblems } from '../problems/server-problems.js'
+import { openAutoJoin } from '../cluster/auto-join.js'
 import { selfServer } from '../cluster/self-info.js'
 import type { ServerKind } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
@@ -29,7 +31,8 @@ export function raftKind(deps: RoleDeps, move: MoveDeps): ServerKind {
   const process = openProcess(deps)
   const catalog = openSharedCatalog(deps, store.promise)
   move.moveFailures.started()
-  const formation: OpenedFormation = openRaftMembership(deps, process, catalog, full, error => {
+  const targets = openAutoJoin(deps, 'lan')
+  const formation: OpenedFormation = openRaftMembership(deps, process, catalog, full, targets, error => {
     if (deps.previous === undefined) return
     move.moveFailures.attemptFailed(error)
     if (!move.moveFailures.isLasting || !goBack(move, error)) return
@@ -61,7 +64,7 @@ export function raftKind(deps: RoleDeps, move: MoveDeps): ServerKind {
     store: 'raft',
     catalog,
     formation,
-    standing: raftStatusSource(deps, formation, catalog, quorum, full),
+    standing: raftStatusSource(deps, formation, catalog, quorum, full, targets.autoJoin),
     begin: () => formation.started,
     lastContact: () => (formation.leader.address === '' ? (quorum.silence ?? 0) : quorum.age),
   }
@@ -116,6 +119,7 @@ function openRaftMembership(
   process: EtcdProcess,
   catalog: Catalog,
   full: { is: boolean },
+  targets: ReturnType<typeof openAutoJoin>,
   onBootstrapFailed: (error: unknown) => void,
 ): OpenedFormation {
   const { settings, nodeId, calls, clock, log, giveUp } = deps
@@ -128,7 +132,7 @@ function openRaftMembership(
     process,
     openStore: connection => openSharedStore(deps, full, connection, peers, () => formation.isLeaving),
     startJoin: cluster.startJoin,
-    retryJoin: { addresses: cluster.retryJoin, interval: cluster.retryInterval, maxAttempts: cluster.retryMax },
+    retryJoin: { ...targets, interval: cluster.retryInterval, maxAttempts: cluster.retryMax },
     onJoinExhausted: giveUp,
     onBootstrapFailed,
     rejoinAfterLeave: cluster.rejoinAfterLeave,
@@ -152,6 +156,7 @@ function raftStatusSource(
   catalog: Catalog,
   quorum: Quorum,
   full: { readonly is: boolean },
+  autoJoin: AutoJoin | undefined,
 ): ReadinessSource {
   return statusSourceFrom(deps, () => ({
     state: formation.state,
@@ -160,6 +165,7 @@ function raftStatusSource(
     loaded: catalog.loaded,
     full: full.is,
     isDiskFull: () => isDiskLow(deps.settings.dataDir),
+    lookupFailures: autoJoin?.failures ?? [],
     now: deps.clock.now(),
     heard: formation
       .servers()

@@ -16,6 +16,7 @@ import type { Settings } from '../../config/index.js'
 import type { DnsServerDeps } from '../../dns/index.js'
 import type { Forwarding } from '../../http/index.js'
 import type { Logger, Metrics } from '../../lib/telemetry/index.js'
+import type { SecretMask } from '../../lib/text/secret-values.js'
 import type { AgentTokens } from '../acl/agent-tokens.js'
 import type { AgentRpc } from '../cluster/agent-rpc.js'
 import type { Closers } from '../lifecycle/closers.js'
@@ -36,6 +37,8 @@ export interface RoleDeps {
   /** In [0, 1). */
   readonly random: () => number
   readonly tokens: AgentTokens
+  /** The secrets that references in the config files have yielded. */
+  readonly secrets: SecretMask
   readonly views: RateLimitedViews
   readonly declaredAccess: DeclaredAccessFiles
   /** ACL denials from all interfaces. */

@@ -26,7 +26,8 @@ export const command: Command = {
         joined += 1
       } catch (error) {
         if (error instanceof MusterError && error.code === 'CLI_UNREACHABLE') throw error
-        io.err(errorLines(`Error joining address '${address}'`, error))
+        // What follows `=` is an auto-join entry, which may hold secrets.
+        io.err(errorLines(`Error joining address '${address.replace(/=.*/s, '=...')}'`, error))
       }
     }
     if (joined === 0) {

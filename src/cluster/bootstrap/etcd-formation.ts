@@ -120,6 +120,7 @@ export class EtcdFormation implements OpenedFormation {
     await Promise.resolve()
     const joined = this.#deps.group.joinAtStart()
     joined.catch(() => undefined)
+    void this.#deps.group.lookUpWhile(() => this.leader.address === '' && !this.isLeaving)
     await this.#waiting.start.promise
     await joined
   }

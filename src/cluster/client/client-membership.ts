@@ -1,5 +1,6 @@
 import { checkPermission } from '../../acl/policy/index.js'
 import type { Caller } from '../../acl/model/access.js'
+import type { AutoJoin } from '../../auto-join/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
@@ -43,6 +44,8 @@ export interface ClientMembershipOptions {
   readonly port: number
   readonly startJoin: readonly string[]
   readonly retryJoin: readonly string[]
+  /** The lookups of `retry_join`. */
+  readonly autoJoin?: AutoJoin | undefined
   /** In milliseconds. */
   readonly retryInterval: number
   /** 0 means unlimited. */
@@ -177,7 +180,8 @@ export class ClientMembership implements Membership, ReadinessSource {
   problems(): readonly Problem[] {
     const { failure, lastAnswer: since } = this.#heartbeats
     if (failure === undefined) return []
-    const cause = `no server accepts the heartbeats of this agent: ${failure.reason}`
+    const reasons = [failure.reason, ...(this.#options.autoJoin?.failures ?? [])]
+    const cause = `no server accepts the heartbeats of this agent: ${reasons.join('; ')}`
     return [
       { code: 'no-servers', subject: this.#options.self().datacenter, cause, remedy: failure.hint ?? joinHint, since },
     ]
@@ -290,7 +294,7 @@ export class ClientMembership implements Membership, ReadinessSource {
    * and accepts them unchecked.
    */
   #addServersIfTrusted(servers: readonly ServerInfo[], who: RpcCaller['who']): void {
-    const { pool, self, startJoin, retryJoin: configured } = this.#options
+    const { pool, self, startJoin, retryJoin: configured, autoJoin } = this.#options
     const learn = (): void => {
       pool.add(servers)
       this.#heartbeats.sendSoon()
@@ -307,7 +311,7 @@ export class ClientMembership implements Membership, ReadinessSource {
       checkPermission(caller, 'agent', 'write', self().name)
       learn()
     }
-    if (pool.servers().length + startJoin.length + configured.length === 0) {
+    if (pool.servers().length + startJoin.length + configured.length === 0 && autoJoin === undefined) {
       learn()
       return
     }
@@ -321,12 +325,12 @@ export class ClientMembership implements Membership, ReadinessSource {
   }
 
   async #retryJoin(): Promise<void> {
-    const { retryJoin: addresses, retryInterval, retryMax, clock, log, onAbandoned } = this.#options
-    if (addresses.length === 0) return
+    const { retryJoin: addresses, autoJoin, retryInterval, retryMax, clock, log, onAbandoned } = this.#options
+    if (addresses.length === 0 && autoJoin === undefined) return
     const failures = new DeduplicatingLog(log, clock)
     try {
       const joined = await retryJoin(
-        { addresses, interval: retryInterval, maxAttempts: retryMax },
+        { addresses, autoJoin, interval: retryInterval, maxAttempts: retryMax },
         some => this.join(some, false),
         {
           clock,
@@ -350,10 +354,11 @@ export class ClientMembership implements Membership, ReadinessSource {
   }
 
   /**
-   * Asks the last known members and the configured addresses for servers, which may have changed addresses while they
-   * were unreachable.
+   * Asks the last known members, the configured addresses and the lookups for servers, which may have changed addresses
+   * while they were unreachable.
    */
   async #search(): Promise<void> {
+    this.#options.autoJoin?.rejoin(found => this.join(found, false))
     if (this.#searching) return
     this.#searching = true
     const { startJoin, retryJoin: configured, self, log } = this.#options

@@ -20,6 +20,8 @@ export interface ServerFacts {
   readonly full: boolean
   /** Whether the disk of this server's own etcd is full. Called only while there is no leader. */
   readonly isDiskFull?: () => boolean
+  /** The errors of `retry_join`'s lookups. Only problems show them, since anyone may request the readiness. */
+  readonly lookupFailures?: readonly string[]
   /** Wall-clock milliseconds. */
   readonly now: number
   /** IDs of the agents that responded directly in the last few seconds. */

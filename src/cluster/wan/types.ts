@@ -1,3 +1,4 @@
+import type { AutoJoin } from '../../auto-join/index.js'
 import type { CatalogReads, RemoteDatacenters } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Coordinate } from '../../catalog/model/coordinate.js'
@@ -34,6 +35,8 @@ export interface WanOptions {
   /** `start_join_wan` is tried once and logged; `retry_join_wan` is retried until an address responds. */
   readonly startJoin: readonly string[]
   readonly retryJoin: readonly string[]
+  /** The lookups of `retry_join_wan`. */
+  readonly autoJoin?: AutoJoin | undefined
   readonly retryInterval: Duration
   /** 0 means unlimited. */
   readonly retryMax: number

@@ -1,13 +1,13 @@
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import { joinAddresses } from '../join.js'
+import { joinAddresses, joinTargets } from '../join.js'
 import type { WanOptions } from './types.js'
 
 interface WanJoinerDeps {
   readonly options: Pick<
     WanOptions,
-    'self' | 'resolve' | 'startJoin' | 'retryJoin' | 'retryInterval' | 'retryMax' | 'gaveUp'
+    'self' | 'resolve' | 'startJoin' | 'retryJoin' | 'autoJoin' | 'retryInterval' | 'retryMax' | 'gaveUp'
   >
   /** Performs a handshake with one address. Rejects if no joinable server responds there. */
   readonly greet: (address: string) => Promise<void>
@@ -30,7 +30,7 @@ export class WanJoiner {
   /** Joins the configured addresses. Failures are logged, and `retry_join_wan` is retried. */
   start(): void {
     const {
-      options: { startJoin, retryJoin },
+      options: { startJoin, retryJoin, autoJoin },
       log,
     } = this.#deps
     if (startJoin.length > 0) {
@@ -43,16 +43,22 @@ export class WanJoiner {
         },
       )
     }
-    if (retryJoin.length > 0) void this.#retry(1)
+    if (retryJoin.length > 0 || autoJoin !== undefined) void this.#retry(1)
   }
 
   /** Tries `retry_join_wan` once more, since its addresses may now lead to other servers. */
   rejoin(): void {
     const { log, options } = this.#deps
+    this.lookUpAgain()
     if (options.retryJoin.length === 0) return
     this.join(options.retryJoin).catch((error: unknown) => {
       log.debug('failed to rejoin other datacenters', { error: errorMessage(error) })
     })
+  }
+
+  /** Repeats the lookups of `retry_join_wan`, if there are any and they are due. */
+  lookUpAgain(): void {
+    this.#deps.options.autoJoin?.rejoin(addresses => this.join(addresses))
   }
 
   close(): void {
@@ -74,10 +80,11 @@ export class WanJoiner {
     const {
       clock,
       log,
-      options: { retryInterval, retryJoin, retryMax },
+      options: { retryInterval, retryJoin, autoJoin, retryMax },
     } = this.#deps
     try {
-      log.info('joined other datacenters', { joined: await this.join(retryJoin), attempt })
+      const joined = await (autoJoin?.join(retryJoin, addresses => this.join(addresses)) ?? this.join(retryJoin))
+      log.info('joined other datacenters', { joined, attempt })
     } catch (error) {
       if (this.#closed) return
       if (retryMax > 0 && attempt >= retryMax) {
@@ -98,12 +105,12 @@ export class WanJoiner {
   #giveUp(cause: unknown, attempts: number): void {
     const {
       log,
-      options: { gaveUp, retryJoin },
+      options: { gaveUp, retryJoin, autoJoin },
     } = this.#deps
     log.error('giving up on retry_join_wan: no address responded', { attempts, error: errorMessage(cause) })
     gaveUp?.(
       new MusterError('CLUSTER_JOIN_EXHAUSTED', 'agent: max join WAN retry exhausted, exiting', {
-        hint: `none of ${retryJoin.join(', ')} answered in ${attempts} attempts; the last failure: ${errorMessage(cause)}`,
+        hint: `none of ${joinTargets(retryJoin, autoJoin)} answered in ${attempts} attempts; the last failure: ${errorMessage(cause)}`,
         cause,
       }),
     )

@@ -286,6 +286,8 @@ class WanNode implements Wan {
     const isDue = now - this.#compared >= timingMs.compare
     if (isDue) this.#compared = now
     this.#discovery.exchange(isDue ? this.datacenters().slice(1) : [])
+    // A lookup may have found only the servers of this datacenter.
+    if (isDue && this.datacenters().length === 1) this.#joining.lookUpAgain()
   }
 
   #forget(known: KnownServer): void {

@@ -1,7 +1,4 @@
-/** The alternative to cloud auto-join, as given in diagnostics and in docs/reference/consul.md. */
-export const insteadOfCloudJoin =
-  'use a DNS name that resolves to the servers, list their addresses, or have a script write them to a file in this directory, '
-  + 'as {"retry_join": [...]}'
+import { execHint } from '../../auto-join/index.js'
 
 /** A key from another Consul version that muster rejects: why, and what to write instead. */
 export interface UnsupportedKey {
@@ -9,13 +6,13 @@ export interface UnsupportedKey {
   readonly hint: string
 }
 
-const cloud: UnsupportedKey = { why: 'cloud auto-join is not supported', hint: insteadOfCloudJoin }
+const cloud = (hint: string): UnsupportedKey => ({ why: 'Consul 1.0 replaced it with "retry_join"', hint })
 
 /** Top-level keys that only Consul before 1.0 accepted. Simple renames are schema aliases instead. */
 const topLevelKeys: ReadonlyMap<string, UnsupportedKey> = new Map([
-  ['retry_join_ec2', cloud],
-  ['retry_join_gce', cloud],
-  ['retry_join_azure', cloud],
+  ['retry_join_ec2', cloud('write an entry such as "provider=aws tag_key=KEY tag_value=VALUE"')],
+  ['retry_join_gce', cloud('write an entry such as "provider=gce tag_value=TAG"')],
+  ['retry_join_azure', cloud(execHint)],
   [
     'advertise_addrs',
     {

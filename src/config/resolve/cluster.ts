@@ -1,8 +1,9 @@
 import type { AutopilotConfiguration } from '../../catalog/model/autopilot.js'
 import { isIPv6 } from 'node:net'
+import { isLookup, parseLookup } from '../../auto-join/index.js'
+import { MusterError } from '../../lib/errors.js'
 import type { Duration } from '../../lib/time/duration.js'
 import { quote } from '../read/key-diagnostic.js'
-import { insteadOfCloudJoin } from '../read/unsupported-keys.js'
 import { nodeAt } from '../read/keys.js'
 import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
@@ -103,18 +104,11 @@ function durationAtLeast(reader: SettingsReader, key: string, min: number, text 
   return duration
 }
 
-/** Returns join addresses with templates expanded: `host`, `host:port` or bracketed IPv6. */
+/** Returns join addresses with templates expanded: `host`, `host:port` or bracketed IPv6. Lookups stay as written. */
 function joinAddresses(reader: SettingsReader, key: string, interfaces: Interfaces): readonly string[] {
   return reader.list(key).flatMap((text, i) => {
     const place = `${key}[${i}]`
-    if (/\bprovider\s*=/.test(text)) {
-      reader.report(place, {
-        code: 'no-discovery',
-        message: `${quote(text)}: cloud auto-join is not supported`,
-        hint: insteadOfCloudJoin,
-      })
-      return []
-    }
+    if (isLookup(text)) return isValidLookup(reader, place, text) ? [text] : []
     return expandAddress(reader, place, text, interfaces)
       .split(/\s+/)
       .filter(part => part !== '')
@@ -128,6 +122,23 @@ function joinAddresses(reader: SettingsReader, key: string, interfaces: Interfac
         return []
       })
   })
+}
+
+/** Reports what is wrong with a `provider=` or `exec=` entry, without quoting it: it may hold secrets. */
+function isValidLookup(reader: SettingsReader, place: string, text: string): boolean {
+  const report = (message: string, hint: string | undefined): false => {
+    reader.report(place, { code: 'no-discovery', message: `${place}: ${message}`, ...(hint && { hint }) })
+    return false
+  }
+  if (place.startsWith('start_'))
+    return report('only addresses are accepted here', 'move provider= and exec= to retry_join or retry_join_wan')
+  try {
+    parseLookup(text)
+    return true
+  } catch (error) {
+    if (!(error instanceof MusterError)) throw error
+    return report(error.message, error.hint)
+  }
 }
 
 /** Whether a string is `host`, `host:port`, `[v6]`, `[v6]:port` or a bare IPv6 address. */

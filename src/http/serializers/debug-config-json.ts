@@ -1,3 +1,4 @@
+import { withoutLookupSecrets } from '../../auto-join/index.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { formatDuration, type Duration } from '../../lib/time/duration.js'
 import { tlsVersions } from '../../lib/net/certificates/tls-settings.js'
@@ -152,10 +153,10 @@ function clusterJson(settings: Settings): Readonly<Record<string, unknown>> {
     RejoinAfterLeave: cluster.rejoinAfterLeave,
     RetryJoinIntervalLAN: formatDuration(cluster.retryInterval),
     RetryJoinIntervalWAN: formatDuration(cluster.retryIntervalWan),
-    RetryJoinLAN: cluster.retryJoin,
+    RetryJoinLAN: cluster.retryJoin.map(withoutLookupSecrets),
     RetryJoinMaxAttemptsLAN: cluster.retryMax,
     RetryJoinMaxAttemptsWAN: cluster.retryMaxWan,
-    RetryJoinWAN: cluster.retryJoinWan,
+    RetryJoinWAN: cluster.retryJoinWan.map(withoutLookupSecrets),
     SerfAdvertiseAddrLAN: address('tcp', advertiseAddr, ports.serfLan),
     SerfAdvertiseAddrWAN: ports.serfWan < 0 ? null : address('tcp', advertiseAddrWan, ports.serfWan),
     SerfAllowedCIDRsLAN: cluster.lanAllowedCidrs,

@@ -22,6 +22,8 @@ export interface ProcessLimits {
   readonly timeout: number
   /** Bytes. */
   readonly outputMaxSize: number
+  /** Receives stderr, so that the output is only stdout. */
+  readonly errors?: TailBuffer
   /** Masked in the output. */
   readonly secrets?: SecretMask | undefined
   /** Standard input; none if omitted. */
@@ -50,28 +52,30 @@ const longestTimerMs = 2 ** 31 - 1
  * child that holds them keeps it running.
  */
 export async function runProcess(args: readonly string[], limits: ProcessLimits): Promise<ProcessEnd> {
-  const { input, env = process.env, leavesChildren } = limits
+  const { input, env = process.env, leavesChildren, errors } = limits
   const output = new TailBuffer(limits.outputMaxSize, limits.secrets)
   const stdin = input === undefined ? undefined : await openInput(input)
   const stdout = limits.usesPipes === true ? await openOutput() : socketOutput
+  const stderr = limits.usesPipes === true && errors !== undefined ? await openOutput() : stdout
   let child: ChildProcess | undefined
   let streams: readonly Readable[]
   try {
     if (limits.signal.aborted) return { output, how: { type: 'aborted' } }
-    const stdio = [stdin?.stdio ?? 'ignore', stdout.stdio, stdout.stdio] as const
+    const stdio = [stdin?.stdio ?? 'ignore', stdout.stdio, stderr.stdio] as const
     child = spawn(args[0] ?? '', args.slice(1), { detached: true, stdio, env })
   } catch (error) {
     return { output, how: { type: 'no-start', error: error instanceof Error ? error : new Error(String(error)) } }
   } finally {
     stdin?.attach(child)
-    streams = stdout.attach(child)
+    streams = [...new Set([stdout, stderr])].flatMap(one => one.attach(child))
   }
   const exited = new Promise(resolve => child.once('exit', resolve).once('error', resolve))
   const retain = (chunk: Buffer): void => {
     output.push(chunk)
     if (leavesChildren === 'stderr') process.stderr.write(chunk)
   }
-  for (const stream of streams) stream.on('data', retain)
+  streams[0]?.on('data', retain)
+  streams[1]?.on('data', errors?.push.bind(errors) ?? retain)
   const ended = await untilEnd(child, streams, limits)
   const how = typeof ended === 'string' ? { type: ended } : ended
   if (typeof ended === 'string' && limits.outlivesTimeout !== true) {

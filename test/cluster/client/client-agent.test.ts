@@ -33,6 +33,7 @@ import { testRpcServer } from '../../support/rpc-server.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
+import { newAutoJoin, scriptEntry } from '../../auto-join/lookups.js'
 import { agentInfo, serverInfo, uuid } from '../membership/samples.js'
 
 function calls(t: Test): RpcClient {
@@ -403,4 +404,24 @@ void t.test('prepared queries are run by a server', async t => {
     clock: systemClock,
   })
   t.equal(await queries.resolve('none', { address: '192.0.2.7', subnet: undefined }, 0), undefined)
+})
+
+void t.test('a client looks up servers when it knows only stale ones, and again when they are replaced', async t => {
+  const [stale, s1] = [await startServer(t, 's9'), await startServer(t)]
+  const known = [stale.self()]
+  await stale.stop()
+  const [clock, script] = [new FakeClock(), scriptEntry(t, `echo ${s1.address}`)]
+  const c1 = await startClient(t, { known, clock, autoJoin: newAutoJoin(t, [script.entry], { clock }) })
+  const reaches = (name: string) =>
+    until(`it reaches ${name}`, async () => {
+      await clock.advance(2000)
+      return c1.membership.connected && c1.membership.servers().some(server => server.name === name)
+    })
+  await c1.membership.start()
+  await reaches('s1')
+  const s2 = await startServer(t, 's2')
+  script.write(`echo ${s2.address}`)
+  await s1.stop()
+  await reaches('s2')
+  t.strictSame(c1.membership.problems(), [])
 })

@@ -1,14 +1,17 @@
+import { pause } from '../../../lib/async/pause.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
 import { lanAddress } from '../../addresses.js'
 import { KnownLanServers, type Introduction } from './known-servers.js'
 import { directoryFiles, type FormationFiles } from '../files.js'
 import { FormationRecord } from '../formation-record.js'
-import { joinAddresses, retryJoin } from '../../join.js'
+import { joinAddresses, joinTargets, retryJoin } from '../../join.js'
 import { methods } from '../../server-messages.js'
 import type { FormationOptions } from '../options.js'
 import { MessageReader, type RpcRequirements, type RpcHandler } from '../../rpc/index.js'
 import { amongServers, openRpc } from '../../rpc-requirements.js'
+
+const leaderPollMs = 1000
 
 /**
  * Manages the known servers of the datacenter independently of the storage engine: persistence, handshakes and joining.
@@ -78,7 +81,7 @@ export class ServerGroup {
   /** Runs the configured joins: `startJoin` once and `retryJoin` in the background. Rejects if `startJoin` fails. */
   async joinAtStart(): Promise<void> {
     const { startJoin, retryJoin: retry, clock, log, onJoinExhausted } = this.#options
-    if (retry.addresses.length > 0) {
+    if (retry.addresses.length > 0 || retry.autoJoin !== undefined) {
       const failures = new DeduplicatingLog(log, clock)
       retryJoin(retry, addresses => this.join(addresses), {
         clock,
@@ -92,7 +95,8 @@ export class ServerGroup {
         },
       }).then(
         count => {
-          if (count > 0) log.info('joined', { addresses: retry.addresses.join(', '), answered: count })
+          if (count > 0)
+            log.info('joined', { addresses: joinTargets(retry.addresses, retry.autoJoin), answered: count })
         },
         (error: unknown) => {
           if (error instanceof MusterError) onJoinExhausted(error)
@@ -101,6 +105,18 @@ export class ServerGroup {
     }
     if (startJoin.length > 0)
       log.info('joined', { addresses: startJoin.join(', '), answered: await this.join(startJoin) })
+  }
+
+  /**
+   * Repeats the lookups of `retry_join` whenever `isLeaderless`, until the server stops. One successful join is not
+   * enough: a lookup may have found only this server, or only some of the others, and servers get replaced.
+   */
+  async lookUpWhile(isLeaderless: () => boolean): Promise<void> {
+    const { retryJoin: retry, clock } = this.#options
+    while (retry.autoJoin !== undefined && !this.signal.aborted) {
+      if (isLeaderless()) retry.autoJoin.rejoin(addresses => this.join(addresses))
+      await pause(clock, leaderPollMs, this.signal)
+    }
   }
 
   /** Notifies the other servers that this one has left permanently. */

@@ -1,0 +1,3 @@
+export { AutoJoin } from './auto-join.js'
+export { isLookup, parseLookup, withoutLookupSecrets } from './parse.js'
+export { execHint } from './provider.js'

@@ -1,0 +1,77 @@
+import type { IncomingMessage } from 'node:http'
+import { limitedSignal } from '../lib/async/limited-signal.js'
+import { fieldsOf, tryParseObject, type Fields } from '../lib/data/plain-data.js'
+import { dialRequest } from '../lib/http/dial-request.js'
+import { bareHost, portOf } from '../lib/http/http-url.js'
+import { networkReason } from '../lib/net/dial-error.js'
+import { systemCas } from '../lib/tls/index.js'
+
+const timeoutMs = 10_000
+const maxResponseBytes = 16 * 1024 * 1024
+const maxPages = 100
+
+interface Request {
+  readonly method?: string
+  readonly headers: Readonly<Record<string, string>>
+  readonly body?: string
+  /** Replaces the system's CAs. */
+  readonly ca?: string
+  readonly signal: AbortSignal
+}
+
+/** Returns the body of a 200 response. Uses no proxy and follows no redirect, since requests carry credentials. */
+export async function requestText(url: URL, { body, ca, signal, ...options }: Request): Promise<string> {
+  const limit = limitedSignal(signal, timeoutMs)
+  try {
+    const tls = url.protocol === 'https:' ? { ca: ca ?? [...systemCas()] } : undefined
+    const target = { host: bareHost(url), port: portOf({ url }), tls }
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      dialRequest(target, { ...options, path: url.pathname + url.search, signal: limit.signal })
+        .on('response', resolve)
+        .on('error', reject)
+        .end(body)
+    })
+    const chunks: Buffer[] = []
+    let size = 0
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      if ((size += chunk.length) > maxResponseBytes) throw new Error(`the response exceeds ${maxResponseBytes} bytes`)
+      chunks.push(chunk)
+    }
+    const text = Buffer.concat(chunks).toString()
+    if (response.statusCode !== 200) throw new Error(`status ${response.statusCode ?? 0}${reasonIn(text)}`)
+    return text
+  } catch (cause) {
+    const reason = limit.signal.aborted ? `no response within ${timeoutMs / 1000} s` : networkReason(cause)
+    throw new Error(`${url.origin}${url.pathname}: ${reason}`, { cause })
+  } finally {
+    limit.release()
+  }
+}
+
+export async function requestJson(url: URL, request: Request): Promise<Fields> {
+  const value = tryParseObject(await requestText(url, request))
+  if (value === undefined) throw new Error(`${url.origin}${url.pathname}: the response is not a JSON object`)
+  return value
+}
+
+/** The message of an error response, without the request ID that would make each failure a new one in the log. */
+function reasonIn(body: string): string {
+  const { error, message = fieldsOf(error).message } = tryParseObject(body) ?? {}
+  const reason = message ?? /<Message>([^<]*)/.exec(body)?.[1]
+  return typeof reason === 'string' ? `: ${reason}` : ''
+}
+
+/** Collects the addresses of all pages. The token of the first page is ''. */
+export async function allPages(
+  page: (token: string) => Promise<{ readonly addresses: readonly unknown[]; readonly next: unknown }>,
+): Promise<readonly string[]> {
+  let found: readonly unknown[] = []
+  for (let count = 0, token = ''; count < maxPages; count++) {
+    const { addresses, next } = await page(token)
+    found = found.concat(addresses)
+    if (typeof next !== 'string' || next === '')
+      return found.filter((address): address is string => typeof address === 'string' && address !== '')
+    token = next
+  }
+  throw new Error(`the result has more than ${maxPages} pages`)
+}
