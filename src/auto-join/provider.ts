@@ -28,6 +28,10 @@ export const execHint = 'use "exec=PROGRAM ARGS" with a program that prints the 
 export const invalid = (message: string, hint?: string): MusterError =>
   new MusterError('AUTO_JOIN_INVALID', message, hint === undefined ? {} : { hint })
 
+/** The value of an environment variable. As in the clouds' own tools, an empty one counts as unset. */
+export const valueOr = (value: string | undefined, fallback: string): string =>
+  value === undefined || value === '' ? fallback : value
+
 /** Rejects the credential types that these variables select: falling back to the machine's would change identity. */
 export function rejectCredentials(env: LookupContext['env'], variables: readonly string[]): void {
   const set = variables.find(name => env[name])

@@ -2,7 +2,7 @@
 import { createHash, createHmac } from 'node:crypto'
 import { tryParseObject } from '../../lib/data/plain-data.js'
 import { errorMessage } from '../../lib/errors.js'
-import { execHint, rejectCredentials, type LookupContext } from '../provider.js'
+import { execHint, rejectCredentials, valueOr, type LookupContext } from '../provider.js'
 import { requestText } from '../request.js'
 
 export interface Credentials {
@@ -16,7 +16,7 @@ type Metadata = (path: string, advice: string) => Promise<string>
 
 /** A client of IMDSv2 for one lookup. It sends nothing until it is called. */
 export function instanceMetadata({ env, signal }: LookupContext): Metadata {
-  const base = env.AWS_EC2_METADATA_SERVICE_ENDPOINT || 'http://169.254.169.254'
+  const base = valueOr(env.AWS_EC2_METADATA_SERVICE_ENDPOINT, 'http://169.254.169.254')
   let token: string | undefined
   return async (path, advice) => {
     if (env.AWS_EC2_METADATA_DISABLED?.toLowerCase() === 'true')

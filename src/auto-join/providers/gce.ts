@@ -1,8 +1,10 @@
 import { fieldsOf, objectsOf } from '../../lib/data/plain-data.js'
 import { errorMessage } from '../../lib/errors.js'
 import { compileRegex, type Regex } from '../../lib/text/regex.js'
-import { execHint, invalid, rejectCredentials, type LookupContext, type Provider } from '../provider.js'
+import { execHint, invalid, rejectCredentials, valueOr, type LookupContext, type Provider } from '../provider.js'
 import { allPages, requestJson, requestText } from '../request.js'
+
+const computeApi = 'https://compute.googleapis.com/compute/v1/'
 
 export const gce: Provider<'tag_value' | 'label_key' | 'label_value' | 'project_name' | 'zone_pattern'> = {
   name: 'gce',
@@ -17,7 +19,7 @@ export const gce: Provider<'tag_value' | 'label_key' | 'label_value' | 'project_
     ].join(' AND ')
     return async context => {
       const { token, project } = await fromMetadata(context, project_name)
-      const api = context.env.CLOUDSDK_API_ENDPOINT_OVERRIDES_COMPUTE || 'https://compute.googleapis.com/compute/v1/'
+      const api = valueOr(context.env.CLOUDSDK_API_ENDPOINT_OVERRIDES_COMPUTE, computeApi)
       // One list for all zones, of which there are more than a hundred.
       const url = new URL(`${api.replace(/\/$/, '')}/projects/${encodeURIComponent(project)}/aggregated/instances`)
       return allPages(async pageToken => {
@@ -46,7 +48,7 @@ function zonePattern(source: string): Regex {
 
 async function fromMetadata({ env, signal, secrets }: LookupContext, project: string | undefined) {
   rejectCredentials(env, ['GOOGLE_APPLICATION_CREDENTIALS'])
-  const base = `http://${env.GCE_METADATA_HOST || 'metadata.google.internal'}/computeMetadata/v1/`
+  const base = `http://${valueOr(env.GCE_METADATA_HOST, 'metadata.google.internal')}/computeMetadata/v1/`
   const request = { headers: { 'metadata-flavor': 'Google' }, signal }
   try {
     const { access_token: token } = await requestJson(new URL('instance/service-accounts/default/token', base), request)
