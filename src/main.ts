@@ -6,6 +6,9 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exit(error.code === 'EPIPE' ? 0 : 1)
 })
 
-void dispatch(process.argv.slice(2), processIo()).then(code => {
+const io = processIo()
+void dispatch(process.argv.slice(2), io).then(code => {
+  if (code === 1 && io.cwd === '.')
+    io.err('note: the working directory has been deleted; change to another one or use absolute paths\n')
   process.exitCode = code
 })

@@ -17,7 +17,9 @@ export class MusterError extends Error {
 }
 
 export function errorMessage(thrown: unknown): string {
-  return thrown instanceof Error ? thrown.message : String(thrown)
+  if (!(thrown instanceof Error)) return String(thrown)
+  // Node.js reports a deleted working directory as "ENOENT: no such file or directory, uv_cwd".
+  return 'syscall' in thrown && thrown.syscall === 'uv_cwd' ? 'cannot resolve a relative path' : thrown.message
 }
 
 /** Returns the system error code (`ENOENT`, `ECONNREFUSED`) of a thrown value, if it has one. */

@@ -1,24 +1,68 @@
-import { readFileSync } from 'node:fs'
-import { cosmiconfig, defaultLoaders, type Loader } from 'cosmiconfig'
+import fs from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import { errorCode } from '../../lib/errors.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
 import { decodeText } from '../../lib/text/decode-text.js'
+import type { Io } from '../output/io.js'
+
+const localNames = [
+  'package.json',
+  '.musterrc',
+  '.musterrc.json',
+  '.musterrc.yaml',
+  '.musterrc.yml',
+  '.config/musterrc',
+  '.config/musterrc.json',
+  '.config/musterrc.yaml',
+]
+const userNames = ['config', 'config.json', 'config.yaml', 'config.yml']
 
 /**
- * Finds the first settings file, searching upward from `from` to `to` and then in the user's configuration directory.
- * This is a separate module so that it is loaded only if a settings file may exist.
+ * Returns the first settings file that is not empty, from the working directory up to HOME and then in the user's
+ * configuration directory. cosmiconfig only parses: its own search fails in a deleted or unreadable working directory,
+ * and executes a `.config/config.js` that it finds there.
  */
-export const findSettings = (
-  searchPlaces: readonly string[],
-  { from, to }: { readonly from: string; readonly to: string },
-): ReturnType<ReturnType<typeof cosmiconfig>['search']> => {
-  // No loaders for code: a .js file in the working directory must not be executed.
-  const [yaml, json] = [decoding(defaultLoaders['.yaml']), decoding(defaultLoaders['.json'])]
-  const loaders = { 'noExt': yaml, '.json': json, '.yaml': yaml, '.yml': yaml }
-  const options = { loaders, searchPlaces: [...searchPlaces], stopDir: to, searchStrategy: 'global' as const }
-  return cosmiconfig('muster', options).search(from)
+export async function findSettings(io: Io): Promise<{ readonly file: string; readonly content: unknown } | undefined> {
+  for (const file of candidates(io)) {
+    const text = readIfAccessible(file)
+    if (text.trim() === '') continue
+    const parsed = (await import('./settings-parser.js')).parseSettings(file, text)
+    const content = path.basename(file) === 'package.json' ? fieldsOf(parsed).muster : parsed
+    if (content !== undefined && content !== null) return { file, content }
+  }
+  return undefined
 }
 
-/** cosmiconfig reads every file as UTF-8 and replaces invalid bytes. */
-const decoding =
-  (load: Loader): Loader =>
-  (file): unknown =>
-    load(file, decodeText(readFileSync(file), file))
+function* candidates({ cwd, env }: Io): Generator<string> {
+  const home = env.HOME ?? homeOfAccount()
+  // The shell still knows where a deleted working directory was.
+  const start = [cwd, env.PWD, home].find(one => one !== undefined && path.isAbsolute(one)) ?? '/'
+  const last = path.resolve('/', env.HOME ?? '')
+  for (let directory = start; ; directory = path.dirname(directory)) {
+    yield* localNames.map(name => path.join(directory, name))
+    if (directory === last || directory === path.dirname(directory)) break
+  }
+  const { XDG_CONFIG_HOME: xdg = '' } = env
+  const base = process.platform === 'darwin' ? `${home}/Library/Preferences` : xdg || `${home}/.config`
+  yield* userNames.map(name => path.join(base, 'muster', name))
+}
+
+function homeOfAccount(): string {
+  try {
+    return os.homedir()
+  } catch {
+    // The user ID has no account.
+    return '/'
+  }
+}
+
+/** Returns '' for a file that is missing or that this user may not read. */
+function readIfAccessible(file: string): string {
+  try {
+    return decodeText(fs.readFileSync(file), file)
+  } catch (error) {
+    if (['ENOENT', 'EISDIR', 'ENOTDIR', 'EACCES'].includes(errorCode(error) ?? '')) return ''
+    throw error
+  }
+}

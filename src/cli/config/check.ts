@@ -15,7 +15,7 @@ import { count } from '../../lib/text/count.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import type { Command } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
-import type { Io } from '../output/io.js'
+import { workingDirectory, type Io } from '../output/io.js'
 import { statusLayout, table } from '../output/table.js'
 import { expansionOf } from './expansion.js'
 
@@ -59,7 +59,7 @@ export const command: Command = {
       throw new MusterError('USAGE', 'Must specify at least one config file or directory', {
         hint: '"muster checks" lists the checks of a running cluster',
       })
-    const paths = flags.positional.map(one => (io.cwd === process.cwd() ? one : path.resolve(io.cwd, one)))
+    const paths = flags.positional.map(one => (io.cwd === workingDirectory() ? one : path.resolve(io.cwd, one)))
     const { settings, declared, diagnostics, files, secrets } = loadOnce(paths, {
       ...expansionOf(flags, io),
       allowScripts: true,

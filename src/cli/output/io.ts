@@ -11,6 +11,7 @@ export interface Io {
   err(text: string): void
   readonly stdin: Readable
   readonly env: Readonly<Record<string, string | undefined>>
+  /** Absolute, or '.' if the directory has been deleted: resolving a relative path against that throws. */
   readonly cwd: string
   /** Whether `out` may use color: it is a terminal, and color is not disabled, for example by NO_COLOR. */
   readonly color: boolean
@@ -38,13 +39,22 @@ export function processIo(): Io {
     },
     stdin: process.stdin,
     env: process.env,
-    cwd: process.cwd(),
+    cwd: workingDirectory(),
     color,
     width: process.stdout.isTTY ? process.stdout.columns : undefined,
     get interrupted() {
       listenOnce(interrupted)
       return interrupted.signal
     },
+  }
+}
+
+/** Node.js caches the result, so deleting the directory later does not affect how paths resolve. */
+export function workingDirectory(): string {
+  try {
+    return process.cwd()
+  } catch {
+    return '.'
   }
 }
 

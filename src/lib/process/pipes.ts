@@ -22,7 +22,9 @@ async function createPipe(): Promise<number | undefined> {
   if (process.platform !== 'linux') return undefined
   let holder: ChildProcess | undefined
   try {
-    holder = spawn('/bin/sh', ['-c', holderScript], { stdio: ['pipe', 'pipe', 'pipe'], env: {}, detached: true })
+    // In a deleted directory, the shell would print a warning ahead of its process ID.
+    const options = { cwd: '/', env: {}, detached: true }
+    holder = spawn('/bin/sh', ['-c', holderScript], { ...options, stdio: ['pipe', 'pipe', 'pipe'] })
     holder.on('error', () => undefined)
     holder.stdin?.on('error', () => undefined)
     const [line] = (await Promise.race([once(holder.stderr ?? holder, 'data'), once(holder, 'close')])) as unknown[]
