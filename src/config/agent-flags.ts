@@ -88,6 +88,7 @@ const joinFlags: readonly AgentFlag[] = [
 
 /** Consul flags that have no effect in muster. As with config keys, a warning explains why. */
 const noEffectFlags: readonly AgentFlag[] = [
+  boolFlag('syslog', 'enable_syslog', 'Accepted, but has no effect: the log goes to standard output and -log-file'),
   intFlag('protocol', 'protocol', noEffectHelp),
   intFlag('raft-protocol', 'raft_protocol', noEffectHelp),
   stringFlag('segment', 'segment', 'NAME', noEffectHelp),
@@ -222,7 +223,6 @@ export const agentFlags: readonly AgentFlag[] = [
     'Age at which the log file is rotated. Default: 24h',
   ),
   intFlag('log-rotate-max-files', 'log_rotate_max_files', 'Old log files to keep; 0 keeps all'),
-  boolFlag('syslog', 'enable_syslog', 'Also log to syslog'),
   stringFlag('pid-file', 'pid_file', 'FILE', 'File to write the process ID to'),
   ...joinFlags,
   ...noEffectFlags,

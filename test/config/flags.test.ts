@@ -20,6 +20,11 @@ t.test('every flag sets a key that exists, in its type', t => {
   t.end()
 })
 
+t.test('the help of a flag says so if its key has no effect', async t => {
+  for (const { name, key = '', help } of agentFlags)
+    t.equal(/no effect/.test(help), nodeAt(key.split('.'))?.noEffect !== undefined, name)
+})
+
 t.test('paths stay in order, whichever flag names them', t => {
   const flags = parseFlags(agentFlags, ['-config-dir=a', '-config-file', 'b', '--config-dir', 'c'])
   t.strictSame(configPaths(flags), ['a', 'b', 'c'])
