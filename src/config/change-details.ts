@@ -29,7 +29,10 @@ function checkValues(check: CheckDefinition | undefined): Values {
     json: json && JSON.stringify(json),
     max_latency: maxLatency === undefined ? undefined : formatDuration(milliseconds(maxLatency)),
   }
-  return Object.entries(values).map(([key, value]) => [`expect.${key} of ${check.id}`, value ?? 'none'])
+  return Object.entries(values).map(([key, value]) => [
+    `expect.${key} of ${check.id}`,
+    value === undefined || value === '' ? 'none' : value,
+  ])
 }
 
 function valuesOf(change: DeclaredChange): readonly [before: Values, after: Values] {

@@ -53,3 +53,20 @@ t.test('key=value flags', async t => {
   t.strictSame(pairs(flags, 'none'), {})
   t.throws(() => pairs(flags, 'bad'), { code: 'USAGE' })
 })
+
+t.test('a pending restart has no empty position or value', async t => {
+  const NeedsRestart = [
+    { Key: 'log_file', Running: 'x.log', Written: '', Origin: '' },
+    { Key: 'retry_join', Running: [], Written: ['a'], Origin: 'a.json:1:2' },
+    { Key: 'tagged_addresses', Running: undefined, Written: {}, Origin: '' },
+  ]
+  t.strictSame(
+    changeLines({ Outcome: 'applied', Changes: [], Settings: [], NeedsRestart, Diagnostics: [] }, false).split('\n'),
+    [
+      'log_file needs a restart: running x.log, new none',
+      'a.json:1:2 retry_join needs a restart: running none, file ["a"]',
+      'tagged_addresses needs a restart: running none, new none',
+      '',
+    ],
+  )
+})

@@ -1,7 +1,10 @@
 import type { AgentApi } from '../../agent/index.js'
 import { ConfigFilter } from '../../http/index.js'
 import type { Problem } from '../../lib/problem.js'
+import { orNone } from '../../lib/text/or-none.js'
 import type { ProblemSource } from './problem-list.js'
+
+const shown = (value: unknown): string => (orNone(value) === value ? JSON.stringify(value) : 'none')
 
 /** The diagnostics of the last reload, and the settings that wait for a restart. */
 export const configProblems =
@@ -24,7 +27,7 @@ export const configProblems =
     const waiting = needsRestart.map(({ key, running, written, since }): Problem => ({
       code: 'restart-required',
       subject: key,
-      cause: `running with ${JSON.stringify(running)}, but the file specifies ${JSON.stringify(written)}`,
+      cause: `running with ${shown(running)}, but the file specifies ${shown(written)}`,
       remedy: 'restart the agent to apply it',
       since,
     }))

@@ -1,3 +1,4 @@
+import { orNone } from '../../lib/text/or-none.js'
 import { printable } from '../../lib/text/printable.js'
 import { styled } from '../output/style.js'
 
@@ -48,10 +49,14 @@ export function changeLines(report: ChangeReport, color: boolean): string {
     return [color ? styled(styles[Op], line) : line, ...Details.map(detail => `    ${printable(detail)}`)]
   })
   for (const key of report.Settings) lines.push(`~ setting ${key}`)
-  for (const { Key, Running, Written, Origin } of report.NeedsRestart) {
-    lines.push(printable(`${Origin} ${Key} needs a restart: running ${shown(Running)}, file ${shown(Written)}`))
-  }
-  return lines.map(line => `${line}\n`).join('')
+  return [...lines, ...report.NeedsRestart.map(restartLine)].map(line => `${line}\n`).join('')
+}
+
+/** A setting has no origin if no file sets it: it is back at its default, or derived from another one. */
+function restartLine({ Key, Running, Written, Origin }: RestartRow): string {
+  const [running, written] = [Running, Written].map(value => shown(orNone(value)))
+  const text = `${Key} needs a restart: running ${running}`
+  return printable(Origin === '' ? `${text}, new ${written}` : `${Origin} ${text}, file ${written}`)
 }
 
 /** `2 added, 1 changed, 0 removed` */

@@ -1,5 +1,6 @@
 import type { Diagnostic, LoadedFile, Origin } from '../../../config/index.js'
 import type { Counter, Gauge, Logger, Metrics } from '../../../lib/telemetry/index.js'
+import { orNone } from '../../../lib/text/or-none.js'
 import type { ReloadReport } from '../../api.js'
 import { diagnosticIdentity, pendingRestartIdentity } from './first-seen.js'
 
@@ -61,7 +62,7 @@ export class ReloadLog {
         outcome,
         took: seconds(took),
         ...counts(report.changes),
-        settings,
+        ...(settings.length > 0 && { settings }),
       })
   }
 
@@ -96,8 +97,8 @@ export class ReloadLog {
       if (!before.has(pendingRestartIdentity(setting)))
         this.#log.warn('a setting needs a restart', {
           key,
-          running,
-          written,
+          running: orNone(running),
+          written: orNone(written),
           ...(at === undefined ? {} : { at: formatOrigin(at) }),
         })
     }

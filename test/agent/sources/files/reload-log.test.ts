@@ -82,3 +82,15 @@ t.test('an error is told once, again to who asks for a reload, and its file is m
   t.strictSame(tell('file', [], ['b']), ['info configuration error resolved: the file was removed a'])
   t.end()
 })
+
+t.test('a reload logs no empty values', async t => {
+  const log = new RecordingLog()
+  const needsRestart = [{ key: 'log_file', running: 'x.log', written: '' }]
+  const empty = { changes: [], settings: [], removalsWait: [], files: [], diagnostics: [] }
+  new ReloadLog(log, new RecordingMetrics()).tell(
+    { number: 1, cause: 'api', outcome: 'applied', at: 0, took: 0, needsRestart, ...empty },
+    { services: 0, checks: 0, files: [] },
+  )
+  t.hasStrict(log.lines[0]?.fields, { running: 'x.log', written: 'none' })
+  t.notOk(Object.hasOwn(log.lines[1]?.fields ?? {}, 'settings'))
+})
