@@ -4,8 +4,9 @@ import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { checkKinds, entryKeys, runKeys } from '../src/checks/schema/index.js'
 import { sharedFlags } from '../src/cli/api/client-settings.js'
-import { commands } from '../src/cli/commands.js'
+import { commands, tasks } from '../src/cli/commands.js'
 import { flagUsage } from '../src/cli/output/flag-usage.js'
+import { similarNames } from '../src/cli/output/similar-names.js'
 import { parseFlags } from '../src/lib/process/flags.js'
 import { validateText } from '../src/config/index.js'
 import * as parameters from '../src/http/parameters.js'
@@ -40,6 +41,8 @@ t.test('the reference is what the program says of itself', async t => {
     entryKeys,
     runKeys,
     commands,
+    tasks,
+    similarNames,
     sharedFlags,
     flagUsage,
     allRoutes,

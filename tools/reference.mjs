@@ -56,7 +56,7 @@ export async function referencePages(sources) {
     'configuration.md': configurationPage(schemas.agent),
     'declarations.md': declarationsPage({ schemas, checkKinds, entryKeys, runKeys }),
     ...httpPages({ routes, parameters, ...recorded(), endpointAt: finderOf(routes, sources) }),
-    'command-line.md': commandLinePage({ commands: loaded, shared: sharedFlags, usageOf: flagUsage }),
+    'command-line.md': commandLinePage({ ...sources, commands: loaded, shared: sharedFlags, usageOf: flagUsage }),
     'consul.md': consulPage({ endpoints: endpointsOf(routes), commands, schemas }),
   }
 }

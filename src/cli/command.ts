@@ -37,3 +37,9 @@ export interface CommandEntry {
   readonly isOfGroup?: true
   readonly load: () => Promise<{ readonly command: Command }>
 }
+
+/** A heading of the help, and the commands under it. */
+export interface Task {
+  readonly title: string
+  readonly commands: readonly CommandEntry[]
+}

@@ -1,8 +1,13 @@
-import type { CommandEntry } from './command.js'
+import type { CommandEntry, Task } from './command.js'
 
-/** All commands, in the order that help lists them. */
-export const commands: readonly CommandEntry[] = [
+const agent: readonly CommandEntry[] = [
   { name: 'agent', summary: 'Run an agent', load: () => import('./agent/run.js') },
+  { name: 'ready', summary: 'Wait until the agent is ready', load: () => import('./agent/ready.js') },
+  { name: 'info', summary: 'Show the status and statistics of the agent', load: () => import('./agent/info.js') },
+  { name: 'leave', summary: 'Deregister the agent and stop it', load: () => import('./agent/leave.js') },
+]
+
+const configuration: readonly CommandEntry[] = [
   {
     name: 'validate',
     summary: 'Validate configuration files without an agent',
@@ -24,27 +29,9 @@ export const commands: readonly CommandEntry[] = [
     summary: 'Reload the configuration files and wait for the result',
     load: () => import('./config/reload.js'),
   },
-  { name: 'ready', summary: 'Wait until the agent is ready', load: () => import('./agent/ready.js') },
-  {
-    name: 'doctor',
-    summary: 'Diagnose common problems and suggest fixes',
-    load: () => import('./doctor/command.js'),
-  },
-  { name: 'members', summary: 'List the members of the cluster', load: () => import('./cluster/members.js') },
-  { name: 'info', summary: 'Show the status and statistics of the agent', load: () => import('./agent/info.js') },
-  { name: 'join', summary: 'Join the agent to a cluster', load: () => import('./cluster/join.js') },
-  { name: 'rtt', summary: 'Estimate the round-trip time between two nodes', load: () => import('./cluster/rtt.js') },
-  { name: 'leave', summary: 'Deregister the agent and stop it', load: () => import('./agent/leave.js') },
-  {
-    name: 'force-leave',
-    summary: 'Remove a failed member from the cluster',
-    load: () => import('./cluster/force-leave.js'),
-  },
-  {
-    name: 'maint',
-    summary: 'Enable or disable maintenance mode for the node or a service',
-    load: () => import('./agent/maint.js'),
-  },
+]
+
+const services: readonly CommandEntry[] = [
   {
     name: 'services list',
     summary: 'List the services on the agent and where they are defined',
@@ -66,7 +53,11 @@ export const commands: readonly CommandEntry[] = [
     summary: 'List checks with their status, age and output, worst first',
     load: () => import('./services/checks.js'),
   },
-  { name: 'explain', summary: 'Explain why a service is or is not in DNS', load: () => import('./explain/command.js') },
+  {
+    name: 'maint',
+    summary: 'Enable or disable maintenance mode for the node or a service',
+    load: () => import('./agent/maint.js'),
+  },
   {
     name: 'catalog datacenters',
     summary: 'List the known datacenters',
@@ -82,6 +73,9 @@ export const commands: readonly CommandEntry[] = [
     summary: 'List the services in the catalog',
     load: () => import('./catalog/services.js'),
   },
+]
+
+const keys: readonly CommandEntry[] = [
   { name: 'kv get', summary: 'Read keys from the KV store', load: () => import('./kv/get.js') },
   { name: 'kv put', summary: 'Write a key to the KV store', load: () => import('./kv/put.js') },
   { name: 'kv delete', summary: 'Delete keys from the KV store', load: () => import('./kv/delete.js') },
@@ -95,19 +89,34 @@ export const commands: readonly CommandEntry[] = [
     summary: 'Import exported keys into the KV store',
     load: () => import('./kv/import.js'),
   },
-  {
-    name: 'watch',
-    summary: 'Watch for changes and print them or run a handler',
-    load: () => import('./watch/watch.js'),
-  },
+]
+
+const automation: readonly CommandEntry[] = [
   { name: 'template', summary: 'Render templates and keep the files current', load: () => import('./template/run.js') },
   {
     name: 'template status',
     summary: "Show the status of the agent's templates",
     load: () => import('./template/status.js'),
   },
+  {
+    name: 'watch',
+    summary: 'Watch for changes and print them or run a handler',
+    load: () => import('./watch/watch.js'),
+  },
   { name: 'lock', summary: 'Run a program while holding a lock', load: () => import('./lock/command.js') },
+  { name: 'event', summary: 'Fire an event', load: () => import('./cluster/event.js') },
   { name: 'exec', summary: 'Run a command on remote nodes', load: () => import('./exec/command.js') },
+]
+
+const cluster: readonly CommandEntry[] = [
+  { name: 'members', summary: 'List the members of the cluster', load: () => import('./cluster/members.js') },
+  { name: 'join', summary: 'Join the agent to a cluster', load: () => import('./cluster/join.js') },
+  {
+    name: 'force-leave',
+    summary: 'Remove a failed member from the cluster',
+    load: () => import('./cluster/force-leave.js'),
+  },
+  { name: 'rtt', summary: 'Estimate the round-trip time between two nodes', load: () => import('./cluster/rtt.js') },
   {
     name: 'operator raft list-peers',
     summary: 'List the Raft peers',
@@ -143,23 +152,9 @@ export const commands: readonly CommandEntry[] = [
     summary: 'Show the health of the servers',
     load: () => import('./operator/autopilot/state.js'),
   },
-  { name: 'keygen', summary: 'Generate an encryption key', load: () => import('./cluster/keygen.js') },
-  { name: 'keyring', summary: 'Show and change encryption keys', load: () => import('./cluster/keyring.js') },
-  {
-    name: 'tls ca create',
-    summary: 'Create a certificate authority',
-    load: () => import('./tls/ca-create.js'),
-  },
-  {
-    name: 'tls cert create',
-    summary: 'Create a certificate for an agent or the CLI',
-    load: () => import('./tls/cert-create.js'),
-  },
-  {
-    name: 'import',
-    summary: 'Import data from a Consul or muster cluster',
-    load: () => import('./import/command.js'),
-  },
+]
+
+const backup: readonly CommandEntry[] = [
   {
     name: 'snapshot save',
     summary: 'Save the state of the servers to a file',
@@ -180,6 +175,29 @@ export const commands: readonly CommandEntry[] = [
     summary: 'Print the records of a snapshot file as JSON',
     load: () => import('./snapshot/decode.js'),
   },
+  {
+    name: 'import',
+    summary: 'Import data from a Consul or muster cluster',
+    load: () => import('./import/command.js'),
+  },
+]
+
+const encryption: readonly CommandEntry[] = [
+  { name: 'keygen', summary: 'Generate an encryption key', load: () => import('./cluster/keygen.js') },
+  { name: 'keyring', summary: 'Show and change encryption keys', load: () => import('./cluster/keyring.js') },
+  {
+    name: 'tls ca create',
+    summary: 'Create a certificate authority',
+    load: () => import('./tls/ca-create.js'),
+  },
+  {
+    name: 'tls cert create',
+    summary: 'Create a certificate for an agent or the CLI',
+    load: () => import('./tls/cert-create.js'),
+  },
+]
+
+const access: readonly CommandEntry[] = [
   {
     name: 'acl bootstrap',
     summary: 'Create the initial management token',
@@ -305,13 +323,24 @@ export const commands: readonly CommandEntry[] = [
   },
   { name: 'login', summary: 'Exchange an identity for a token', load: () => import('./acl/commands/login.js') },
   { name: 'logout', summary: 'Delete a token created by login', load: () => import('./acl/commands/logout.js') },
-  { name: 'event', summary: 'Fire an event', load: () => import('./cluster/event.js') },
+]
+
+const troubleshooting: readonly CommandEntry[] = [
+  {
+    name: 'doctor',
+    summary: 'Diagnose common problems and suggest fixes',
+    load: () => import('./doctor/command.js'),
+  },
+  { name: 'explain', summary: 'Explain why a service is or is not in DNS', load: () => import('./explain/command.js') },
   { name: 'monitor', summary: 'Stream the logs of the agent', load: () => import('./agent/monitor.js') },
   {
     name: 'debug',
     summary: 'Capture debugging information from a running agent',
     load: () => import('./debug/command.js'),
   },
+]
+
+const program: readonly CommandEntry[] = [
   { name: 'version', summary: 'Show the version', load: () => import('./agent/version.js') },
   {
     name: 'completion',
@@ -321,6 +350,23 @@ export const commands: readonly CommandEntry[] = [
   {
     name: 'man',
     summary: 'Write a man page for each command',
-    load: async () => ({ command: (await import('./completion/man.js')).manOf(commands) }),
+    load: async () => ({ command: (await import('./completion/man.js')).manOf(tasks) }),
   },
 ]
+
+/** The commands by task, in the order that help lists them. */
+export const tasks: readonly Task[] = [
+  { title: 'Run an agent', commands: agent },
+  { title: 'Test and apply configuration files', commands: configuration },
+  { title: 'Register and find services', commands: services },
+  { title: 'Store keys and values', commands: keys },
+  { title: 'Render files and run programs', commands: automation },
+  { title: 'Manage the cluster', commands: cluster },
+  { title: 'Back up and migrate', commands: backup },
+  { title: 'Encrypt traffic', commands: encryption },
+  { title: 'Control access', commands: access },
+  { title: 'Troubleshoot', commands: troubleshooting },
+  { title: 'Set up the command line', commands: program },
+]
+
+export const commands: readonly CommandEntry[] = tasks.flatMap(task => task.commands)

@@ -11,10 +11,12 @@ command. Commands with other exit codes list them.
 
 /**
  * @param commands each command's name, summary and definition
+ * @param tasks the headings of the help, each with its commands
+ * @param similarNames how the commands with similar names differ
  * @param shared groups of options that many commands accept, each with a heading
  * @param usageOf formats an option as the help does
  */
-export function commandLinePage({ commands, shared, usageOf }) {
+export function commandLinePage({ commands, tasks, similarNames, shared, usageOf }) {
   const options = flags =>
     table(
       ['option', 'description'],
@@ -23,10 +25,14 @@ export function commandLinePage({ commands, shared, usageOf }) {
   const groupOf = ({ name }) => name.split(' ')[0]
   return blocks(
     introduction,
-    table(
-      ['command', 'description'],
-      commands.map(({ name, summary }) => [toHeading(code(name), name), plain(summary)]),
+    '## Commands by task',
+    tasks.map(task =>
+      commandTable(
+        task.title,
+        task.commands.map(({ name, summary }) => [name, summary]),
+      ),
     ),
+    commandTable('Similar names', similarNames),
     shared.map(({ heading, flags }) => blocks(`## ${heading}`, options(flags))),
     [...new Set(commands.map(groupOf))].flatMap(group => {
       const members = commands.filter(one => groupOf(one) === group)
@@ -36,6 +42,15 @@ export function commandLinePage({ commands, shared, usageOf }) {
     }),
   )
 }
+
+const commandTable = (title, rows) =>
+  blocks(
+    `### ${title}`,
+    table(
+      ['command', 'description'],
+      rows.map(([name, text]) => [toHeading(code(name), name), plain(text)]),
+    ),
+  )
 
 function section(level, { name, command }, shared, options) {
   const isShared = flag => shared.some(({ flags }) => flags.includes(flag))

@@ -7,7 +7,8 @@ import { pathToFileURL } from 'node:url'
 /** The modules and exports to load. The reference test passes in the same exports from its own build. */
 const sources = `
 export { checkKinds, entryKeys, runKeys } from './src/checks/schema/index.js'
-export { commands } from './src/cli/commands.js'
+export { commands, tasks } from './src/cli/commands.js'
+export { similarNames } from './src/cli/output/similar-names.js'
 export { sharedFlags } from './src/cli/api/client-settings.js'
 export { Router } from './src/http/server/router.js'
 export { endpointAt } from './src/http/route.js'

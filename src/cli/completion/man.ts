@@ -1,9 +1,10 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { MusterError } from '../../lib/errors.js'
-import type { Command, CommandEntry } from '../command.js'
+import type { Command, CommandEntry, Task } from '../command.js'
 import { version } from '../../version.js'
 import { flagUsage } from '../output/flag-usage.js'
+import { similarNames } from '../output/similar-names.js'
 
 /** A man page and its file name, such as `muster-kv-get.1`. */
 interface ManPage {
@@ -12,19 +13,20 @@ interface ManPage {
 }
 
 /** Generates `muster(1)` with the command list, and one page per command with its `-h` content. */
-async function manPages(commands: readonly CommandEntry[]): Promise<readonly ManPage[]> {
+async function manPages(tasks: readonly Task[]): Promise<readonly ManPage[]> {
+  const commands = tasks.flatMap(task => task.commands)
   const pages = commands.map(async entry => page(pageName(entry), commandPage(entry, (await entry.load()).command)))
-  return [page('muster', overviewPage(commands)), ...(await Promise.all(pages))]
+  return [page('muster', overviewPage(tasks)), ...(await Promise.all(pages))]
 }
 
-const pageName = ({ name }: CommandEntry): string => `muster-${name.replaceAll(' ', '-')}`
+const pageName = ({ name }: Pick<CommandEntry, 'name'>): string => `muster-${name.replaceAll(' ', '-')}`
 
 const page = (name: string, parts: readonly string[]): ManPage => ({
   file: `${name}.1`,
   text: [`.TH ${name.toUpperCase()} 1 "" "muster ${version}"`, ...parts, ''].join('\n'),
 })
 
-function overviewPage(commands: readonly CommandEntry[]): readonly string[] {
+function overviewPage(tasks: readonly Task[]): readonly string[] {
   return [
     ...section('NAME', 'muster \\- service discovery from files'),
     ...section('SYNOPSIS', '.B muster', '.I COMMAND', '[options]'),
@@ -36,10 +38,21 @@ function overviewPage(commands: readonly CommandEntry[]): readonly string[] {
     ),
     ...section(
       'COMMANDS',
-      ...commands.flatMap(entry => ['.TP', `\\fB${escaped(pageName(entry))}\\fR(1)`, escaped(entry.summary)]),
+      ...tasks.flatMap(({ title, commands }) => [
+        `.SS ${title}`,
+        ...commands.flatMap(({ name, summary }) => commandItem(name, summary)),
+      ]),
+      '.SS Similar names',
+      ...similarNames.flatMap(([name, question]) => commandItem(name, question)),
     ),
   ]
 }
+
+const commandItem = (name: string, text: string): readonly string[] => [
+  '.TP',
+  `\\fB${escaped(pageName({ name }))}\\fR(1)`,
+  escaped(text),
+]
 
 const commandPage = (
   entry: CommandEntry,
@@ -72,7 +85,7 @@ const escaped = (text: string): string =>
  * Creates `muster man`. The command list is a parameter because it includes this command, so importing it would be
  * circular.
  */
-export const manOf = (commands: readonly CommandEntry[]): Command => ({
+export const manOf = (tasks: readonly Task[]): Command => ({
   usage: 'man FOLDER',
   description:
     'Writes man pages to a directory: muster.1 and one page for each command, with the same content as -h. The Debian package includes these pages.',
@@ -85,7 +98,7 @@ export const manOf = (commands: readonly CommandEntry[]): Command => ({
       })
     const place = path.resolve(io.cwd, folder)
     fs.mkdirSync(place, { recursive: true })
-    const pages = await manPages(commands)
+    const pages = await manPages(tasks)
     for (const { file, text } of pages) fs.writeFileSync(path.join(place, file), text)
     io.out(`Wrote ${pages.length} pages to ${place}.\n`)
     return 0

@@ -1,24 +1,27 @@
-import type { Command } from '../command.js'
-import { commands } from '../commands.js'
+import type { Command, CommandEntry } from '../command.js'
+import { commands, tasks } from '../commands.js'
 import { flagUsage } from './flag-usage.js'
+import { similarNames } from './similar-names.js'
 import { table } from './table.js'
 
 /** Returns the list of all commands, for `muster help` and usage errors. */
 export function overview(): string {
-  return `Usage: muster COMMAND [options]
-
-Service discovery from files: drop a declaration into a directory, ask for it over DNS and HTTP.
-
-Commands:
-${indent(table(commands.map(({ name, summary }) => [name, summary])))}
-muster COMMAND -h shows the options of a command and examples.
-`
+  return [
+    'Usage: muster COMMAND [options]\n',
+    'Service discovery from files: put a service definition in a directory, and find it over DNS and HTTP.\n',
+    ...tasks.map(task => `${task.title}:\n${summaries(task.commands)}`),
+    `Similar names:\n${indent(table(similarNames))}`,
+    'muster COMMAND -h shows the options of a command and examples.\n',
+  ].join('\n')
 }
+
+const summaries = (entries: readonly CommandEntry[]): string =>
+  indent(table(entries.map(({ name, summary }) => [name, summary])))
 
 /** Lists the commands in a group such as `catalog`. */
 export function groupHelp(group: string): string {
   const members = commands.filter(({ name }) => name.startsWith(`${group} `))
-  return `Usage: muster ${group} COMMAND [options]\n\nCommands:\n${indent(table(members.map(({ name, summary }) => [name, summary])))}`
+  return `Usage: muster ${group} COMMAND [options]\n\nCommands:\n${summaries(members)}`
 }
 
 export function commandHelp(command: Command): string {

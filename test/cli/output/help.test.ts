@@ -1,5 +1,5 @@
 import t from 'tap'
-import { commands } from '../../../src/cli/commands.js'
+import { commands, tasks } from '../../../src/cli/commands.js'
 import { commandLine } from '../../support/command-line.js'
 import { muster } from '../../support/muster.js'
 
@@ -24,4 +24,18 @@ t.test("help: every command has a description, examples and its options; exit co
   const wrong = await muster(['members', '-no-such-flag'])
   t.equal(wrong.code, 1)
   t.match(wrong.err, 'flag provided but not defined: -no-such-flag')
+})
+
+t.test('the overview lists each command once, under its task, and tells the similar names apart', async t => {
+  const sections = (await commandLine(['--help'])).out.split('\n\n')
+  const namesUnder = (title: string) =>
+    [...(sections.find(text => text.startsWith(`${title}:\n`)) ?? '').matchAll(/^ {2}(\S.*?) {2}/gm)].map(
+      ([, name]) => name,
+    )
+  t.strictSame(
+    tasks.flatMap(({ title }) => namesUnder(title)),
+    commands.map(({ name }) => name),
+  )
+  t.equal(new Set(commands.map(({ name }) => name)).size, commands.length)
+  t.strictSame(namesUnder('Similar names'), ['validate', 'check', 'checks', 'check-config'])
 })
