@@ -1,5 +1,5 @@
-// Writes the fixture of a data format with the release that introduced it:
-//   node tools/build.mjs --tests && node build/test/compat/fixture-writer.js COMMIT
+// Writes the fixture of a release with that release's program:
+//   node tools/build.mjs --tests && node build/test/compat/fixture-writer.js 0.2.0-format-2
 import { execFileSync } from 'node:child_process'
 import fs from 'node:fs'
 import os from 'node:os'
@@ -7,13 +7,14 @@ import path from 'node:path'
 import { loopbackAddress } from '../support/loopback-address.js'
 import { until } from '../support/until.js'
 import { ReleaseAgent } from './agent.js'
-import { buildRelease, fixtureOf, releases } from './releases.js'
+import { buildRelease, fixtureOf, nameOf, releases } from './releases.js'
 import { aclSettings, managementToken, readAgent, readCatalog, seedAgent, seedCatalog } from './sample-data.js'
+import { seedNamedPorts } from './sample-data.js'
 
-const release = releases.find(({ commit }) => commit === process.argv[2])
-if (release === undefined) throw new Error(`name one of ${releases.map(({ commit }) => commit).join(', ')}`)
+const release = releases.find(one => nameOf(one) === process.argv[2])
+if (release === undefined) throw new Error(`name one of ${releases.map(nameOf).join(', ')}`)
 const program = await buildRelease(release)
-const fixture = fixtureOf(release.format)
+const fixture = fixtureOf(release)
 const work = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-fixture-'))
 fs.mkdirSync(fixture, { recursive: true })
 
@@ -29,6 +30,7 @@ async function start(name: string, hasAcls: boolean): Promise<ReleaseAgent> {
 const server = await start('server', release.hasAcls)
 await seedCatalog(server)
 await seedAgent(server)
+if (release.version !== '0.1.0') await seedNamedPorts(server)
 await server.command(program, ['snapshot', 'save', path.join(fixture, 'catalog.snap')])
 
 // The client agent has no cluster settings: only its data directory says that `join` made it one.

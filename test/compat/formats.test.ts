@@ -7,21 +7,21 @@ import { program } from '../support/agent-process.js'
 import { loopbackAddress } from '../support/loopback-address.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { ReleaseAgent } from './agent.js'
-import { fixtureOf, releases, type Release } from './releases.js'
+import { fixtureOf, nameOf, releases, type Release } from './releases.js'
 import { losses, managementToken, readAgent, readCatalog, untilWhole } from './sample-data.js'
 
 /** An agent on the directories that a release has left. */
-async function unpacked(t: Test, { format, hasAcls }: Release, name: 'server' | 'client'): Promise<ReleaseAgent> {
+async function unpacked(t: Test, release: Release, name: 'server' | 'client'): Promise<ReleaseAgent> {
   const root = temporaryDirectory(t)
-  execFileSync('tar', ['-xzf', path.join(fixtureOf(format), 'agents.tar.gz'), '--no-same-owner', '-C', root, name])
-  const token = hasAcls && name === 'server' ? managementToken : undefined
+  execFileSync('tar', ['-xzf', path.join(fixtureOf(release), 'agents.tar.gz'), '--no-same-owner', '-C', root, name])
+  const token = release.hasAcls && name === 'server' ? managementToken : undefined
   const agent = new ReleaseAgent({ name, host: await loopbackAddress(), directory: path.join(root, name), token })
   t.teardown(() => agent.stop('SIGKILL'))
   return agent
 }
 
-const expectedOf = ({ format }: Release) =>
-  JSON.parse(fs.readFileSync(path.join(fixtureOf(format), 'expected.json'), 'utf8')) as Record<string, unknown>
+const expectedOf = (release: Release) =>
+  JSON.parse(fs.readFileSync(path.join(fixtureOf(release), 'expected.json'), 'utf8')) as Record<string, unknown>
 
 t.test('every format up to the current one has a release', async t => {
   const formats = Array.from({ length: dataFormat }, (_, at) => at + 1)
@@ -31,7 +31,7 @@ t.test('every format up to the current one has a release', async t => {
 for (const release of releases) {
   const expected = expectedOf(release)
 
-  t.test(`format ${release.format}: a server opens its data directory whole, twice`, async t => {
+  t.test(`${nameOf(release)}: a server opens its data directory whole, twice`, async t => {
     const server = await unpacked(t, release, 'server')
     for (const start of ['first', 'second']) {
       await server.start(program)
@@ -42,17 +42,17 @@ for (const release of releases) {
     }
   })
 
-  t.test(`format ${release.format}: a client agent made by join is still one`, async t => {
+  t.test(`${nameOf(release)}: a client agent made by join is still one`, async t => {
     const client = await unpacked(t, release, 'client')
     await client.start(program, '/v1/agent/services')
     t.ok(await untilWhole('its entries are whole', expected.client, () => readAgent(client)))
   })
 
-  t.test(`format ${release.format}: a snapshot restores whole`, async t => {
+  t.test(`${nameOf(release)}: a snapshot restores whole`, async t => {
     const server = await unpacked(t, release, 'server')
     for (const name of ['data', 'conf/web.json']) fs.rmSync(path.join(server.directory, name), { recursive: true })
     await server.start(program)
-    const snapshot = path.join(fixtureOf(release.format), 'catalog.snap')
+    const snapshot = path.join(fixtureOf(release), 'catalog.snap')
     t.hasStrict(await server.command(program, ['snapshot', 'restore', snapshot]), { code: 0 })
     // A restore gives every entry new indexes.
     const withoutIndexes: unknown = JSON.parse(JSON.stringify(expected.catalog), (key, value: unknown) =>

@@ -4,15 +4,18 @@ import { run } from '../support/run.js'
 
 /** Every release, oldest first, with the data format that it writes. */
 export const releases = [
-  { commit: '4b75d01', format: 1, hasAcls: false },
-  { commit: '690de368', format: 2, hasAcls: true },
-  { commit: 'b2e9330c', format: 2, hasAcls: true },
+  { version: '0.1.0', format: 1, commit: '4b75d01', hasAcls: false },
+  { version: '0.1.0', format: 2, commit: '690de368', hasAcls: true },
+  { version: '0.2.0', format: 2, commit: 'b2e9330c', hasAcls: true },
 ] as const
 
 export type Release = (typeof releases)[number]
 
-/** The data directories, snapshot and expected contents of a format. */
-export const fixtureOf = (format: number): string => path.resolve('test/fixtures/formats', String(format))
+/** Two releases have the version 0.1.0, so the name includes the format. */
+export const nameOf = ({ version, format }: Release): string => `${version}-format-${format}`
+
+/** The data directories and the snapshot that a release wrote, and their expected contents. */
+export const fixtureOf = (release: Release): string => path.resolve('test/fixtures/formats', nameOf(release))
 
 /** Builds a release from the git history, once, and resolves with the path of its program. */
 export async function buildRelease({ commit }: Release): Promise<string> {

@@ -6,9 +6,9 @@ import { loopbackAddress } from '../support/loopback-address.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { ReleaseAgent } from './agent.js'
-import { buildRelease, releases, type Release } from './releases.js'
+import { buildRelease, nameOf, releases, type Release } from './releases.js'
 import { aclSettings, managementToken, readAgent, readCatalog } from './sample-data.js'
-import { seedAgent, seedCatalog, untilWhole } from './sample-data.js'
+import { seedAgent, seedCatalog, seedNamedPorts, untilWhole } from './sample-data.js'
 
 /** Three servers and two client agents; with ACLs and encryption where the release has them. */
 async function cluster(t: Test, { hasAcls }: Release): Promise<readonly ReleaseAgent[]> {
@@ -32,7 +32,7 @@ async function cluster(t: Test, { hasAcls }: Release): Promise<readonly ReleaseA
   return agents
 }
 
-/** A service with keys that no release had. Its checks ask the agent's own HTTP port. */
+/** A service with keys that 0.1.0 lacks. Its checks ask the agent's own HTTP port. */
 const withNewKeys = ({ host }: ReleaseAgent) => ({
   name: 'modern',
   ports: [
@@ -58,12 +58,13 @@ async function writeConcurrently(t: Test, agent: ReleaseAgent): Promise<void> {
 }
 
 for (const release of releases) {
-  t.test(`a cluster of ${release.commit} is upgraded one agent at a time`, { timeout: 900_000 }, async t => {
+  t.test(`a cluster of ${nameOf(release)} is upgraded one agent at a time`, { timeout: 900_000 }, async t => {
     const old = await buildRelease(release)
     const agents = await cluster(t, release)
     const [s1, s2, s3, early, late] = agents as [ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent]
     await Promise.all(agents.map(agent => agent.start(old)))
     await seedCatalog(s1)
+    if (release.version !== '0.1.0') await seedNamedPorts(s1)
     for (const agent of [s1, late]) await seedAgent(agent)
     const catalog = await readCatalog(s1)
     const locals = [await readAgent(s1), await readAgent(late)]
@@ -107,7 +108,7 @@ for (const release of releases) {
         t.hasStrict(
           await s2.command(cli, [command]),
           { code: 0 },
-          `${command} of ${cli === old ? release.commit : 'today'}`,
+          `${command} of ${cli === old ? nameOf(release) : 'today'}`,
         )
     }
     await until('the catalog has the named port', async () =>

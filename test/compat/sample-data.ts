@@ -46,6 +46,21 @@ export async function seedCatalog(agent: ReleaseAgent): Promise<void> {
   })
 }
 
+/** Writes the fields of a service that 0.2.0 added, to the catalog and to the agent. */
+export async function seedNamedPorts(agent: ReleaseAgent): Promise<void> {
+  const fields = {
+    Ports: [
+      { Name: 'main', Port: 5433, Default: true },
+      { Name: 'metrics', Port: 9187 },
+    ],
+    Priority: 2,
+    Locality: { Region: 'eu', Zone: 'a' },
+  }
+  const Service = { ID: 'db-2', Service: 'db', ...fields }
+  await agent.json('PUT', '/v1/catalog/register', { Node: 'standby', Address: '192.0.2.3', Service })
+  await agent.json('PUT', '/v1/agent/service/register', { Name: 'cache', ...fields })
+}
+
 /** What {@link seedCatalog} wrote, as clients see it. */
 export async function readCatalog(agent: ReleaseAgent): Promise<unknown> {
   const routes = ['kv/app/?recurse', 'session/list', 'query', 'health/service/db']
