@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Generates docs/reference from the CLI help, schemas/, src/http/routes and the notes on differences from Consul.
-// test/reference.test.ts fails if a page is out of date.
+// Generates docs/reference from the CLI help, schemas/, src/http/routes, the metrics in src/ and the notes on
+// differences from Consul. test/reference.test.ts fails if a page is out of date.
 //   node tools/reference.mjs
 import fs from 'node:fs'
 import path from 'node:path'
@@ -9,6 +9,7 @@ import { commandLinePage } from './reference/command-line.mjs'
 import { configurationPage, declarationsPage } from './reference/configuration.mjs'
 import { consulPage } from './reference/consul.mjs'
 import { endpointsOf, httpPages } from './reference/http-api.mjs'
+import { metricsPage } from './reference/metrics.mjs'
 import { loadSources } from './reference/sources.mjs'
 
 const root = path.join(path.dirname(fileURLToPath(import.meta.url)), '..')
@@ -57,6 +58,7 @@ export async function referencePages(sources) {
     'declarations.md': declarationsPage({ schemas, checkKinds, entryKeys, runKeys }),
     ...httpPages({ routes, parameters, ...recorded(), endpointAt: finderOf(routes, sources) }),
     'command-line.md': commandLinePage({ ...sources, commands: loaded, shared: sharedFlags, usageOf: flagUsage }),
+    'metrics.md': metricsPage(path.join(root, 'src')),
     'consul.md': consulPage({ endpoints: endpointsOf(routes), commands, schemas }),
   }
 }

@@ -140,31 +140,28 @@ export class DeclaredTemplates {
       () => this.#counts.error,
     )
     metrics.gauge('template.queries', 'Distinct queries that templates follow', () => this.#templates?.queries ?? 0)
-    const each = (
-      name: string,
-      help: string,
-      value: (status: ReturnType<Templates['statuses']>[number]) => number | boolean,
-    ): void => {
-      const read = () => Object.fromEntries(this.statuses().map(status => [status.destination, Number(value(status))]))
-      metrics.gauges(`template.${name}`, help, { label: 'destination', read })
-    }
-    each(
-      'failing',
-      '1 while the template, one of its queries, its check or its command fails',
-      ({ state }) => state === 'failed',
-    )
-    each('waiting', '1 while the template waits for a missing key', ({ waitingFor }) => waitingFor.length > 0)
-    each('command_pending', '1 until the command has succeeded for the current file', status => status.isCommandPending)
-    each(
-      'last_render_timestamp_seconds',
-      'When the file was last current; 0 if never',
-      ({ lastRender = 0 }) => lastRender / 1000,
-    )
-    each(
-      'last_error_timestamp_seconds',
-      'When the template last failed; 0 if never',
-      ({ lastError }) => (lastError?.at ?? 0) / 1000,
-    )
+    const each = (value: (status: ReturnType<Templates['statuses']>[number]) => number | boolean) => () =>
+      Object.fromEntries(this.statuses().map(status => [status.destination, Number(value(status))]))
+    metrics.gauges('template.failing', '1 while the template, one of its queries, its check or its command fails', {
+      label: 'destination',
+      read: each(({ state }) => state === 'failed'),
+    })
+    metrics.gauges('template.waiting', '1 while the template waits for a missing key', {
+      label: 'destination',
+      read: each(({ waitingFor }) => waitingFor.length > 0),
+    })
+    metrics.gauges('template.command_pending', '1 until the command has succeeded for the current file', {
+      label: 'destination',
+      read: each(status => status.isCommandPending),
+    })
+    metrics.gauges('template.last_render_timestamp_seconds', 'When the file was last current; 0 if never', {
+      label: 'destination',
+      read: each(({ lastRender = 0 }) => lastRender / 1000),
+    })
+    metrics.gauges('template.last_error_timestamp_seconds', 'When the template last failed; 0 if never', {
+      label: 'destination',
+      read: each(({ lastError }) => (lastError?.at ?? 0) / 1000),
+    })
   }
 }
 

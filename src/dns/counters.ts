@@ -1,21 +1,9 @@
 import type { Clock } from '../lib/async/clock.js'
 import type { Counter, Distribution, Metrics } from '../lib/telemetry/index.js'
 
-const helps = {
-  queries: 'DNS queries received over UDP and TCP',
-  cacheHits: 'Queries answered from the cache',
-  refused: 'Queries refused: outside the zone, or of an unknown class',
-  malformed: 'Packets with a query header and a malformed body',
-  truncated: 'Truncated responses',
-  failed: 'Queries answered SERVFAIL',
-  recursed: 'Queries forwarded to recursors',
-} as const
+const names = ['queries', 'cacheHits', 'refused', 'malformed', 'truncated', 'failed', 'recursed'] as const
 
-type Name = keyof typeof helps
-
-const names = Object.keys(helps) as Name[]
-
-const metricName = (name: Name): string => `dns.${name.replace(/[A-Z]/g, letter => `_${letter.toLowerCase()}`)}`
+type Name = (typeof names)[number]
 
 /** The metrics that DNS uses. Without `distribution`, answers are counted but not timed. */
 export type DnsMetrics = Pick<Metrics, 'counter'> & Partial<Pick<Metrics, 'distribution'>>
@@ -47,9 +35,15 @@ export class DnsCounters {
       'Seconds that this process took to answer a DNS query',
       () => this.#cacheHitsBefore + this.cacheHits,
     )
-    this.#counters = Object.fromEntries(
-      names.map(name => [name, metrics.counter(metricName(name), helps[name])]),
-    ) as Record<Name, Counter>
+    this.#counters = {
+      queries: metrics.counter('dns.queries', 'DNS queries received over UDP and TCP'),
+      cacheHits: metrics.counter('dns.cache_hits', 'Queries answered from the cache'),
+      refused: metrics.counter('dns.refused', 'Queries refused: outside the zone, or of an unknown class'),
+      malformed: metrics.counter('dns.malformed', 'Packets with a query header and a malformed body'),
+      truncated: metrics.counter('dns.truncated', 'Truncated responses'),
+      failed: metrics.counter('dns.failed', 'Queries answered SERVFAIL'),
+      recursed: metrics.counter('dns.recursed', 'Queries forwarded to recursors'),
+    }
   }
 
   start(): void {

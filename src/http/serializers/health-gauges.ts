@@ -31,14 +31,22 @@ export async function healthGauges(sources: HealthSources, caller: Caller): Prom
     .sort((a, b) => Number(a.status === 'passing') - Number(b.status === 'passing'))
   // A client agent knows only the services that it has queried.
   const services = server && catalog.loaded ? await countInstances(sources, caller) : []
-  const perService = (name: string, help: string, field: 'total' | 'healthy'): RequestGauge => ({
-    ...{ name, help, labelNames: ['service_name'] },
-    series: services.slice(0, maxServices).map(one => ({ labels: { service_name: one.name }, value: one[field] })),
-  })
+  const perService = (field: 'total' | 'healthy'): RequestGauge['series'] =>
+    services.slice(0, maxServices).map(one => ({ labels: { service_name: one.name }, value: one[field] }))
   const omitted = { services: services.length - maxServices, checks: checks.length - maxChecks }
   return [
-    perService('catalog.service_instances', 'Instances of a service in this datacenter', 'total'),
-    perService('catalog.service_healthy_instances', 'Instances of a service whose checks let DNS list them', 'healthy'),
+    {
+      name: 'catalog.service_instances',
+      help: 'Instances of a service in this datacenter',
+      labelNames: ['service_name'],
+      series: perService('total'),
+    },
+    {
+      name: 'catalog.service_healthy_instances',
+      help: 'Instances of a service whose checks let DNS list them',
+      labelNames: ['service_name'],
+      series: perService('healthy'),
+    },
     ...checkGauges(node, checks.slice(0, maxChecks)),
     {
       name: 'health.omitted',

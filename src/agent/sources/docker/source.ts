@@ -51,15 +51,17 @@ export class DockerSource implements ServiceSource {
 
   constructor(deps: DockerSourceDeps) {
     this.#deps = deps
-    const gauge = (name: string, help: string, read: () => number): void => {
-      deps.metrics.gauge(`sources.docker.${name}`, help, () => (this.#watcher === undefined ? NaN : read()))
-    }
-    gauge('up', '1 if the container engine is reachable, else 0', () => Number(this.#watcher?.failure === undefined))
-    gauge('services', 'services that containers declare', () => this.#settled.services.size)
-    gauge(
-      'errors',
+    const { metrics } = deps
+    const ifEnabled = (read: () => number) => () => (this.#watcher === undefined ? NaN : read())
+    const isUp = () => Number(this.#watcher?.failure === undefined)
+    const services = () => this.#settled.services.size
+    const errors = () => this.#diagnostics.filter(({ severity }) => severity === 'error').length
+    metrics.gauge('sources.docker.up', '1 if the container engine is reachable, else 0', ifEnabled(isUp))
+    metrics.gauge('sources.docker.services', 'services that containers declare', ifEnabled(services))
+    metrics.gauge(
+      'sources.docker.errors',
       'errors that keep services of containers from being registered',
-      () => this.#diagnostics.filter(({ severity }) => severity === 'error').length,
+      ifEnabled(errors),
     )
   }
 
