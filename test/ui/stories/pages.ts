@@ -54,7 +54,6 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   }
   await page.getByRole('cell', { name: version, exact: true }).first().waitFor()
   await page.getByRole('link', { name: 'mail' }).waitFor()
-  await picture(page, 'web-page', ['light'], 630)
   await client.stop('SIGKILL')
   await go('#/services/shop')
   for (const shown of ['metrics 9090', 'Priority', 'eu eu-1', 'as expected (body)', 'Tag primary: absent'])

@@ -100,14 +100,12 @@ export async function picture(
   page: Page,
   name: string,
   schemes: readonly ('light' | 'dark')[] = ['light', 'dark'],
-  height = page.viewportSize()?.height ?? 0,
 ): Promise<void> {
   if (pictures === '') return
-  const clip = { x: 0, y: 0, width: page.viewportSize()?.width ?? 0, height }
   fs.mkdirSync(pictures, { recursive: true })
   for (const colorScheme of schemes) {
     await page.emulateMedia({ colorScheme })
-    await page.screenshot({ path: path.join(pictures, `${name}-${colorScheme}.png`), clip })
+    await page.screenshot({ path: path.join(pictures, `${name}-${colorScheme}.png`) })
   }
   await page.emulateMedia({ colorScheme: 'light' })
 }
