@@ -7,7 +7,7 @@ import { run, type Outcome } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
 const changelog =
-  '# Changelog\n\n## Unreleased\n\n- dns: quicker.\n- #7 is gone.\n\n## 0.1.0 (2026-01-02)\n\n- First.\n'
+  '# Changelog\n\n## Unreleased\n\n### Added\n\n- dns: quicker.\n\n### Fixed\n\n- #7 is gone.\n\n## 0.1.0 (2026-01-02)\n\n- First.\n'
 
 /** What the sample is packed with; it says what date it was given. */
 const scripts = {
@@ -68,13 +68,16 @@ t.test('a release is a version, a changelog, a commit, a tag and packages', asyn
     t.equal((JSON.parse(text(file)) as { version: string }).version, '0.2.0', file)
   t.match(text('package-lock.json'), /"": \{\s+"name": "sample-sd",\s+"version": "0\.2\.0"/)
   t.equal(text('src/version.ts'), "export const version = '0.2.0'\n")
-  t.match(text('CHANGELOG.md'), /^## Unreleased\n\n## 0\.2\.0 \(\d{4}-\d\d-\d\d\)\n\n- dns: quicker\./m)
+  t.match(text('CHANGELOG.md'), /^## Unreleased\n\n## 0\.2\.0 \(\d{4}-\d\d-\d\d\)\n\n### Added\n\n- dns: quicker\./m)
 
   t.equal(await git('log', '--format=%s'), 'release: 0.2.0\nall: begin')
   t.equal(await git('status', '--porcelain'), '', 'everything is committed')
   t.equal(await git('cat-file', '-t', 'v0.2.0'), 'tag', 'an annotated tag')
   t.equal(await git('rev-parse', 'v0.2.0^{commit}'), await git('rev-parse', 'HEAD'))
-  t.equal(await git('tag', '--list', '--format=%(contents)'), 'sample-sd 0.2.0\n\n- dns: quicker.\n- #7 is gone.')
+  t.equal(
+    await git('tag', '--list', '--format=%(contents)'),
+    'sample-sd 0.2.0\n\n### Added\n\n- dns: quicker.\n\n### Fixed\n\n- #7 is gone.',
+  )
 
   const file = 'release/sample-sd-0.2.0.tgz'
   t.equal(text('release/date').trim(), await git('log', '-1', '--format=%ct'), 'dated as the commit is')
@@ -125,7 +128,10 @@ t.test('what must not be released is refused, and nothing is changed', async t =
 
   fs.appendFileSync(path.join(directory, 'CHANGELOG.md'), '\n')
   await refused(/not committed/, '0.2.0', '--tested')
-  fs.writeFileSync(path.join(directory, 'CHANGELOG.md'), '# Changelog\n\n## Unreleased\n\n## 0.1.0\n\n- First.\n')
+  fs.writeFileSync(
+    path.join(directory, 'CHANGELOG.md'),
+    '# Changelog\n\n## Unreleased\n\n### Added\n\n## 0.1.0\n\n- First.\n',
+  )
   await git('commit', '--quiet', '--all', '--message', 'changelog: nothing new')
   await refused(/no entry under/, '0.2.0', '--tested')
 
