@@ -21,8 +21,7 @@ replicas) are accepted but have no effect. Requests that specify a namespace, a 
 
 **Unknown fields** in a request body are ignored if they are empty (\`null\`, \`""\`, \`0\`, \`false\`, \`[]\`, or an object of such values), so that newer clients keep working. Consul rejects them.
 
-**Software written for Consul** needs only the agent's address. muster is tested with unmodified releases of Traefik (routing by tags and by KV),
-Vault (storage, active node discovery, issuing tokens), Nomad (services, checks, deployments, templates, workload identity), and the Python and Node.js client libraries. Prometheus discovers targets with \`consul_sd_configs\`.`
+**Software written for Consul** needs only the agent's address. [Platforms and versions](platforms.md) lists the supported programs. consul-k8s is not among them.`
 
 /**
  * @param endpoints the path, summary and reference link of every endpoint

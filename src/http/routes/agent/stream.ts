@@ -41,7 +41,7 @@ export const agentStreamRoutes = (deps: Deps, memory = new StreamMemory()): read
     GET: {
       summary: 'Watch several requests over one connection',
       details:
-        'Sends each response as a server-sent event, and again whenever it changes. See `docs/finding-services.md` for the format.',
+        'Sends each response as a server-sent event, and again whenever it changes. See the [stream format](../stream.md).',
       parameters: {
         watch: 'A GET request to watch, such as `/v1/catalog/services`. May be repeated.',
         patch: 'After the first response, send only the changed part.',
