@@ -22,7 +22,7 @@ t.test('every flag sets a key that exists, in its type', t => {
 
 t.test('the help of a flag says so if its key has no effect', async t => {
   for (const { name, key = '', help } of agentFlags)
-    t.equal(/no effect/.test(help), nodeAt(key.split('.'))?.noEffect !== undefined, name)
+    t.equal(help.includes('no effect'), nodeAt(key.split('.'))?.noEffect !== undefined, name)
 })
 
 t.test('paths stay in order, whichever flag names them', t => {
