@@ -104,7 +104,7 @@ spec:
           # Keeps the server's sessions and services while its pod is replaced. See the DaemonSet's hook.
           lifecycle:
             preStop:
-              exec: { command: [sh, -c, 'for _ in 1 2 3 4 5 6 7 8 9 10; do kill -USR2 1; sleep 1; done'] }
+              exec: { command: [sh, -c, 'kill -USR2 1; sleep 10'] }
           # Probe only that the agent runs: a restart does not restore a leader, and DNS and stale reads work without one.
           startupProbe:
             httpGet: &started { path: '/v1/agent/ready?level=started', port: 8500 }
@@ -178,12 +178,11 @@ spec:
             - { name: NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
             - { name: ADDRESS, valueFrom: { fieldRef: { fieldPath: status.hostIP } } }
             - { name: MUSTER_HTTP_ADDR, value: $(ADDRESS):8500 }
-          # SIGUSR2 stops the agent for a restart, and the hook ends with it. An agent that is still loading ignores the
-          # signal, so the hook repeats it. SIGTERM follows the hook, so the hook outlasts the 8 seconds for which the
-          # agent tries to notify a server.
+          # SIGUSR2 stops the agent for a restart, and the hook ends with it. SIGTERM follows the hook, so the hook
+          # outlasts the 8 seconds for which the agent tries to notify a server.
           lifecycle:
             preStop:
-              exec: { command: [sh, -c, 'for _ in 1 2 3 4 5 6 7 8 9 10; do kill -USR2 1; sleep 1; done'] }
+              exec: { command: [sh, -c, 'kill -USR2 1; sleep 10'] }
           livenessProbe:
             httpGet: { path: '/v1/agent/ready?level=started', port: 8500 }
             periodSeconds: 30

@@ -3,9 +3,13 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { must } from './debian-root.js'
 
-/** Builds the Debian package of an earlier commit from the git history, once, and resolves with its path. */
-export async function debianPackageOf(commit: string): Promise<string> {
-  const file = path.resolve('node_modules/.cache/muster', `${commit}.deb`)
+export const debianPackageOf = (commit: string): Promise<string> => packageOf(commit, 'deb', '.deb')
+
+export const imageOf = (commit: string): Promise<string> => packageOf(commit, 'image', '-image.tar.gz')
+
+/** Builds a package of an earlier commit from the git history, once, and resolves with its path. */
+async function packageOf(commit: string, kind: string, ending: string): Promise<string> {
+  const file = path.resolve('node_modules/.cache/muster', commit + ending)
   if (fs.existsSync(file)) return file
   const nodes = (process.env.MUSTER_NODE?.split(path.delimiter) ?? []).map(node => `--node=${path.resolve(node)}`)
   const script = `
@@ -14,8 +18,8 @@ export async function debianPackageOf(commit: string): Promise<string> {
     git archive "$1" | tar -x -C "$work"
     cd "$work"
     npm ci
-    node tools/package.mjs --kind=deb --platform=linux-${process.arch} "\${@:3}"
-    install -D release/*.deb "$2"`
+    node tools/package.mjs --kind=${kind} --platform=linux-${process.arch} "\${@:3}"
+    install -D release/*${ending} "$2"`
   await must('bash', ['-e', '-o', 'pipefail', '-c', script, '-', commit, file, ...nodes])
   return file
 }

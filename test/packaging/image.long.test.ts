@@ -1,120 +1,106 @@
 // @requires dig root systemd-nspawn qemu-aarch64-static
-import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
+import { Network } from '../support/net.js'
 import { run } from '../support/run.js'
-import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
+import { createVolume, startContainer, unpackImage } from './container.js'
+import type { Container, ContainerOptions, Image } from './container.js'
+import { imageOf } from './earlier-package.js'
 import { controllerOf } from './manifest.js'
 import { packageFile, withoutArm64 } from './packages.js'
 
-/** The image's settings, as an engine for containers reads them. */
-interface Configuration {
-  readonly config: {
-    readonly User: string
-    readonly Env: readonly string[]
-    readonly Entrypoint: readonly string[]
-    readonly Cmd: readonly string[]
-    readonly Healthcheck: { readonly Test: readonly string[] }
-    readonly WorkingDir: string
-  }
-}
+const image = await unpackImage(t, packageFile(`-linux-${process.arch}-image.tar.gz`))
 
-type Image = Configuration['config'] & { readonly root: string }
+/** Like `docker run`, with the default command and further flags. */
+const startAgent = (t: Test, from: Image, flags: readonly string[] = [], options: ContainerOptions = {}): Container =>
+  startContainer(t, from, [...from.Entrypoint, ...from.Cmd, ...flags], options)
 
-/** Unpacks the image of a platform; gives its settings and the folder of its files. */
-async function unpacked(t: Test, platform: string): Promise<Image> {
-  const [image, root] = [temporaryDirectory(t), temporaryDirectory(t)]
-  await run('tar', ['-xzf', packageFile(`-${platform}-image.tar.gz`), '-C', image])
-  const read = (name: string): unknown => JSON.parse(fs.readFileSync(path.join(image, name), 'utf8'))
-  const [manifest] = read('manifest.json') as [{ Config: string; Layers: readonly string[] }]
-  for (const layer of manifest.Layers) await run('tar', ['-xf', path.join(image, layer), '-C', root])
-  for (const name of ['proc', 'dev']) fs.mkdirSync(path.join(root, name), { recursive: true })
-  fs.chmodSync(root, 0o755)
-  return { ...(read(manifest.Config) as Configuration).config, root }
-}
+const untilReady = (agent: Container) =>
+  until('the agent is ready', async () => (await agent.exec('muster', 'ready')).code === 0)
 
-/** What a command line begins with to see the image's files only. */
-const inRoot = (root: string, user: string): readonly string[] => ['/usr/sbin/chroot', `--userspec=${user}`, root]
-
-/**
- * Runs the image as a container would be: the first process of its own, as the image's user. It has no network, or
- * shares that of the process `neighbor`.
- */
-function start(t: Test, { root, User, Env }: Image, command: readonly string[], neighbor?: string) {
-  const script = `ip link set lo up && mount -t proc proc ${root}/proc && mount --bind /dev ${root}/dev && exec env -i "$@"`
-  const [program, ...network] =
-    neighbor === undefined ? ['unshare', '--net'] : ['nsenter', '-t', neighbor, '--net', 'unshare']
-  const child = spawn(
-    program,
-    [...network, '--fork', '--pid', '--mount', 'sh', '-c', script, 'sh', ...Env, ...inRoot(root, User), ...command],
-    { stdio: ['ignore', 'pipe', 'pipe'] },
-  )
-  let output = ''
-  child.stdout.on('data', (text: Buffer) => (output += text.toString()))
-  const ended = new Promise(resolve => child.once('exit', resolve))
-  t.teardown(async () => {
-    // Who has become another user no longer ends with its parent.
-    await run('pkill', ['-KILL', '--parent', String(child.pid)])
-    await ended
-  })
-  const firstProcess = (): Promise<string> =>
-    until('it has a first process', async () => (await run('pgrep', ['--parent', String(child.pid)])).out.trim())
-  const inside = async (...args: readonly string[]) =>
-    run('nsenter', ['-t', await firstProcess(), '--pid', '--net', 'env', '-i', ...Env, ...inRoot(root, User), ...args])
-  const exitCode = async (): Promise<number | null> => {
-    await until('it has exited', () => child.exitCode !== null)
-    return child.exitCode
-  }
-  return { exitCode, firstProcess, inside, output: () => output }
-}
-
-t.test('the image runs as its first process, not as root, and ends when it is told to', async t => {
-  const image = await unpacked(t, `linux-${process.arch}`)
-  const { User, Entrypoint, Cmd, Healthcheck } = image
-  t.not(User.split(':')[0], '0')
-  const { exitCode, firstProcess, inside } = start(t, image, [...Entrypoint, ...Cmd])
-  const [kind, ...check] = Healthcheck.Test
+t.test('the default command runs an agent without root, until SIGTERM', async t => {
+  t.not(image.User.split(':')[0], '0')
+  const { exec, kill, exitCode, output } = startAgent(t, image)
+  const [kind, ...check] = image.Healthcheck.Test
   t.equal(kind, 'CMD')
-  await until('its health check says that it is well', async () => (await inside(...check)).code === 0)
-  t.match((await inside('muster', 'members')).out, /alive/)
-  t.match((await inside('etcd', '--version')).out, /^etcd Version: 3/)
-  t.match((await inside('sh', '-c', 'echo one two | cut -d " " -f 2')).out, 'two', 'scripts of checks have a shell')
-  process.kill(Number(await firstProcess()), 'SIGTERM')
-  t.equal(await exitCode(), 1, 'a server that is stopped')
+  await until('the health check passes', async () => (await exec(...check)).code === 0)
+  t.match((await exec('muster', 'members')).out, /alive/)
+  t.match((await exec('etcd', '--version')).out, /^etcd Version: 3\.5\./)
+  t.match((await exec('/bin/sh', '-c', 'echo one two | cut -d " " -f 2')).out, 'two', 'script checks have a shell')
+  const missing = 'for p in /usr/bin/*; do [ ! -L $p ] || /bin/busybox --list | grep -qx ${p##*/} || echo $p; done'
+  t.matchStrict(await exec('sh', '-c', missing), { code: 0, out: /^$/ }, 'busybox has every linked utility')
+  await kill('SIGTERM')
+  t.equal(await exitCode(), 1, 'the exit code of a server that did not leave')
+  t.match(output(), /stopping: signal=SIGTERM/)
+})
+
+t.test('the entry point passes on arguments and exit codes', async t => {
+  for (const [args, code, output] of [
+    [['version'], 0, /^muster v/],
+    [['-v'], 0, /^muster v/],
+    [['no-such-command'], 127, /no-such-command/],
+    [['validate', '/no such file'], 1, /\/no such file/],
+  ] as const) {
+    const container = startContainer(t, image, [...image.Entrypoint, ...args])
+    t.equal(await container.exitCode(), code, args.join(' '))
+    t.match(container.output(), output)
+    t.notMatch(container.output(), /tini/)
+  }
+})
+
+t.test('the entry point sends signals to the agent, and not to its children', async t => {
+  const mounts = { '/etc/muster': createVolume(t) }
+  const script = 'trap "echo > /var/lib/muster/signalled" HUP; echo > /var/lib/muster/started; sleep 600 & wait'
+  const settings = { check: { name: 'long', args: ['sh', '-c', script], interval: '1s', timeout: '10m' } }
+  fs.writeFileSync(path.join(mounts['/etc/muster'], 'check.json'), JSON.stringify(settings))
+  const agent = startAgent(t, image, ['-enable-local-script-checks'], { mounts })
+  await until('the check runs', async () => (await agent.exec('ls', '/var/lib/muster/started')).code === 0)
+  await agent.kill('SIGHUP')
+  await until('the agent has reloaded', () => /reload.*signal/.test(agent.output()))
+  t.not((await agent.exec('ls', '/var/lib/muster/signalled')).code, 0)
+  await agent.kill('SIGUSR2')
+  t.equal(await agent.exitCode(), 1)
+  t.match(agent.output(), /stopping for a restart/)
+})
+
+t.test('the entry point reaps orphaned processes', async t => {
+  const agent = startAgent(t, image)
+  await untilReady(agent)
+  const orphan = (await agent.exec('sh', '-c', 'sleep 600 > /dev/null 2>&1 & echo $!')).out.trim()
+  t.equal((await agent.exec('kill', orphan)).code, 0)
+  await until('no zombie is left', async () => (await agent.exec('test', '-e', `/proc/${orphan}`)).code === 1, 30_000)
 })
 
 t.test("the Kubernetes manifest's preStop hooks", async t => {
-  const [serverImage, image] = [await unpacked(t, `linux-${process.arch}`), await unpacked(t, `linux-${process.arch}`)]
-  const serverFlags = ['-server', '-bootstrap-expect=1', '-node=server', '-bind=127.0.0.1']
-  const server = start(t, serverImage, [...image.Entrypoint, ...image.Cmd, ...serverFlags])
-  const members = async (): Promise<string> => (await server.inside('muster', 'members')).out
+  const server = startAgent(t, image, ['-server', '-bootstrap-expect=1', '-node=server', '-bind=127.0.0.1'])
+  const members = async (): Promise<string> => (await server.exec('muster', 'members')).out
   const lookUp = async (): Promise<string> =>
-    (await run('nsenter', ['-t', network, '--net', 'dig', '+short', '@127.0.0.1', '-p8600', 'web.service.consul'])).out
+    (await run('nsenter', [`--net=${network}`, 'dig', '+short', '@127.0.0.1', '-p8600', 'web.service.consul'])).out
   await until('the server runs', async () => (await members()).includes('alive'))
-  const network = await server.firstProcess()
+  const network = `/proc/${await server.firstProcess()}/ns/net`
 
   const [{ args, lifecycle }] = controllerOf('DaemonSet').spec.template.spec.containers
+  const mounts = { '/etc/muster': createVolume(t), '/var/lib/muster': createVolume(t) }
   const settings = { bind_addr: '127.0.0.2', retry_join: ['127.0.0.1'], service: { name: 'web', port: 80 } }
-  fs.writeFileSync(path.join(image.root, 'etc/muster/agent.json'), JSON.stringify(settings))
+  fs.writeFileSync(path.join(mounts['/etc/muster'], 'agent.json'), JSON.stringify(settings))
   const flags = args.map(arg => arg.replace('$(NAME)', 'client').replace('$(ADDRESS)', '127.0.0.2'))
-  const startPod = () => start(t, image, [...image.Entrypoint, ...flags], network)
+  const startPod = () => startContainer(t, image, [...image.Entrypoint, ...flags], { network, mounts })
 
   await t.test('keep the services of a client agent until its next pod runs', async t => {
     const pod = startPod()
     await until('the service is in DNS', lookUp)
-    await pod.inside(...lifecycle.preStop.exec.command)
+    await pod.exec(...lifecycle.preStop.exec.command)
     t.match(await members(), /^client: restarting/m)
     t.equal(await lookUp(), '127.0.0.2\n')
     t.equal(await pod.exitCode(), 1)
   })
 
-  await t.test('stop an agent that is still loading', async t => {
+  await t.test('stop an agent that is still loading, and keep its services', async t => {
     const pod = startPod()
-    await pod.inside(...lifecycle.preStop.exec.command)
-    t.equal(await pod.exitCode(), 1)
-    t.match(pod.output(), /stopping for a restart/)
+    await pod.exec(...lifecycle.preStop.exec.command)
+    t.match(String(await pod.exitCode()), /^(1|140)$/, 'SIGUSR2 kills an agent that has no handler yet')
     t.equal(await lookUp(), '127.0.0.2\n')
   })
 
@@ -126,20 +112,67 @@ t.test("the Kubernetes manifest's preStop hooks", async t => {
 
   await t.test('stop a server for a restart', async t => {
     const [container] = controllerOf('StatefulSet').spec.template.spec.containers
-    await server.inside(...container.lifecycle.preStop.exec.command)
-    t.match(server.output(), /stopping for a restart/)
+    await server.exec(...container.lifecycle.preStop.exec.command)
     t.equal(await server.exitCode(), 1)
+    t.match(server.output(), /stopping for a restart/)
+  })
+})
+
+t.test('an upgrade from the image of 0.2.0', async t => {
+  const previous = await unpackImage(t, await imageOf('b2e9330c'))
+
+  await t.test("opens a single server's volume, whose locks name process 1", async t => {
+    const options = { mounts: { '/var/lib/muster': createVolume(t) } }
+    const flags = ['-pid-file=/var/lib/muster/pid']
+    const before = startAgent(t, previous, flags, options)
+    await untilReady(before)
+    await before.exec('muster', 'kv', 'put', 'color', 'red')
+    await before.kill('SIGKILL')
+    await before.exitCode()
+    const after = startAgent(t, image, flags, options)
+    await untilReady(after)
+    t.equal((await after.exec('muster', 'kv', 'get', 'color')).out, 'red\n')
+  })
+
+  await t.test('replaces the servers of a cluster one at a time, from etcd 3.4 to 3.5', async t => {
+    const network = await Network.open(3, { isolated: true })
+    t.teardown(() => network.close())
+    const flags = ['-server', '-bootstrap-expect=3', '-retry-join=10.0.0.1', '-retry-interval=1s']
+    const servers = network.hosts.map(({ name: namespace }, i) => {
+      const name = `s${i + 1}`
+      const options = { network: `/run/netns/${namespace}`, mounts: { '/var/lib/muster': createVolume(t) } }
+      const start = (from: Image) => startAgent(t, from, [...flags, `-node=${name}`], options)
+      return { name, start, agent: start(previous) }
+    })
+    const untilHealthy = ({ exec }: Container) =>
+      until('all three servers are healthy', async () =>
+        /^Failure Tolerance: +1$/m.test((await exec('muster', 'operator', 'autopilot', 'state')).out),
+      )
+    for (const server of servers) {
+      await untilHealthy(server.agent)
+      t.match((await server.agent.exec('muster', 'info')).out, /etcd_version = 3\.4\./)
+      t.equal((await server.agent.exec('muster', 'kv', 'put', `before/${server.name}`, 'x')).code, 0)
+      // One server gets no chance to release its locks.
+      await server.agent.kill(server.name === 's2' ? 'SIGKILL' : 'SIGTERM')
+      await server.agent.exitCode()
+      server.agent = server.start(image)
+      await untilReady(server.agent)
+      t.equal((await server.agent.exec('muster', 'kv', 'put', `after/${server.name}`, 'x')).code, 0)
+    }
+    for (const { agent } of servers) {
+      await untilHealthy(agent)
+      t.match((await agent.exec('muster', 'info')).out, /etcd_version = 3\.5\./)
+      t.equal((await agent.exec('muster', 'kv', 'get', '-recurse')).out.match(/:x$/gm)?.length, 6)
+    }
   })
 })
 
 t.test('the image for the other processor', { skip: withoutArm64('-linux-arm64-image.tar.gz') }, async t => {
-  const image = await unpacked(t, 'linux-arm64')
-  const { root } = image
-  fs.copyFileSync('/usr/bin/qemu-aarch64-static', path.join(root, 'usr/bin/qemu'))
-  fs.chmodSync(path.join(root, 'usr/bin/qemu'), 0o755)
+  const arm64 = await unpackImage(t, packageFile('-linux-arm64-image.tar.gz'))
+  fs.copyFileSync('/usr/bin/qemu-aarch64-static', path.join(arm64.root, 'usr/bin/qemu'))
+  fs.chmodSync(path.join(arm64.root, 'usr/bin/qemu'), 0o755)
   const muster = ['/usr/bin/qemu', '/usr/lib/muster/node', '/usr/lib/muster/dist/muster.js']
-  const options = ['agent', '-config-dir=/etc/muster', '-data-dir=/var/lib/muster']
-  const { output } = start(t, image, [...muster, ...options])
+  const { output } = startContainer(t, arm64, [...muster, ...arm64.Cmd])
   await until('it runs on its own store', () => output().includes('muster agent running!'))
   t.match(output(), /Store: LMDB in \/var\/lib\/muster/)
 })

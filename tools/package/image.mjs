@@ -6,9 +6,10 @@ import path from 'node:path'
 import { alikeTar, debianArchitectures } from './archives.mjs'
 import { run } from './registry.mjs'
 
-/** The libraries that Node.js links against, etcd for servers, and a shell with common utilities for checks. */
-const packages = ['libc6', 'libgcc-s1', 'libstdc++6', 'etcd-server', 'ca-certificates', 'busybox-static']
-const suite = 'bookworm'
+/** The libraries that Node.js links against, etcd for servers, a shell with utilities for checks, and an init. */
+const packages = ['libc6', 'libgcc-s1', 'libstdc++6', 'etcd-server', 'ca-certificates', 'busybox-static', 'tini']
+/** Decides the version of etcd, which opens only the data of its own and the previous minor version. */
+const suite = 'trixie'
 
 /** A numeric user ID, so that Kubernetes can verify that the container does not run as root. */
 const user = 990
@@ -20,7 +21,9 @@ const second = 1e9
 const defaults = {
   User: `${user}:${user}`,
   Env: ['PATH=/usr/bin:/bin'],
-  Entrypoint: ['muster'],
+  // tini reaps the orphans of script checks, and signals only the agent, which stops its etcd itself. With -s it also
+  // works when it is not process 1, as under `docker run --init`.
+  Entrypoint: ['tini', '-s', '--', 'muster'],
   Cmd: ['agent', '-config-dir=/etc/muster', `-data-dir=${data}`],
   WorkingDir: data,
   Volumes: { [data]: {} },
@@ -109,8 +112,11 @@ function unpackDebian(context, root, architecture) {
   fs.rmSync(apt, { recursive: true })
 }
 
-/** Directories that only people and service managers use. */
-const needless = ['usr/share/man', 'usr/share/lintian', 'usr/share/bug', 'lib/systemd', 'etc/init.d', 'etc/default']
+/** What only people and service managers use, and programs that muster never runs. */
+const needless = [
+  ...['usr/share/man', 'usr/share/lintian', 'usr/share/bug', 'usr/lib/systemd', 'etc/init.d', 'etc/default'],
+  ...['usr/bin/etcdutl', 'usr/bin/tini-static'],
+]
 
 /** Common utilities for check scripts, all provided by busybox. */
 const smallPrograms = [
@@ -129,8 +135,10 @@ function completeRoot(root) {
     at('etc/ssl/certs/ca-certificates.crt'),
     certificates.map(name => fs.readFileSync(path.join(authorities, name), 'utf8')).join(''),
   )
-  for (const name of smallPrograms) fs.symlinkSync('/bin/busybox', at(`usr/bin/${name}`))
-  fs.symlinkSync('/usr/bin/sh', at('bin/sh'))
+  for (const name of smallPrograms) fs.symlinkSync('busybox', at(`usr/bin/${name}`))
+  // Debian's packages install into /usr, but programs look for the loader and the shell outside it.
+  for (const name of ['bin', 'lib', 'lib64'])
+    if (fs.existsSync(at(`usr/${name}`))) fs.symlinkSync(`usr/${name}`, at(name))
   fs.writeFileSync(at('etc/passwd'), `root:x:0:0::/:/bin/sh\nmuster:x:${user}:${user}::${data}:/bin/sh\n`)
   fs.writeFileSync(at('etc/group'), `root:x:0:\nmuster:x:${user}:\n`)
   fs.mkdirSync(at('etc/muster'), { recursive: true })
