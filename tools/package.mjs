@@ -9,6 +9,7 @@
 //   npm run package                                      for this machine, with the Node.js that runs the script
 //   npm run package -- --node PATH --node PATH           for the platforms of these Node.js builds
 //   npm run package -- --platform=linux-x64 --kind=deb   only these platforms and kinds (archive, deb, image)
+//   npm run package -- --release                         fails, instead of warning, if a Node.js is past its end of life
 // Builds are reproducible for the same commit and Node.js. Images also depend on the versions of Debian's packages.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -19,7 +20,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { debianArchitectures, openToAll, writeDebianPackage, writeTarball } from './package/archives.mjs'
 import { writeImage } from './package/image.mjs'
-import { selectNodes } from './package/node.mjs'
+import { endOfLifeWarning, selectNodes } from './package/node.mjs'
 import { run } from './package/registry.mjs'
 import { layOutTree } from './package/tree.mjs'
 
@@ -29,7 +30,7 @@ process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
 const target = 'release'
 const list = { type: 'string', multiple: true }
-const { values } = parseArgs({ options: { platform: list, kind: list, node: list } })
+const { values } = parseArgs({ options: { platform: list, kind: list, node: list, release: { type: 'boolean' } } })
 const nodes = chosenNodes()
 const kinds = chosen('kind', ['archive', 'image', 'deb'])
 if (kinds.includes('image') && spawnSync('apt-get', ['--version']).status !== 0) {
@@ -83,7 +84,12 @@ function chosen(option, known) {
 function chosenNodes() {
   const locations = (values.node ?? []).map(location => path.resolve(startedIn, location))
   try {
-    return selectNodes(locations, values.platform && chosen('platform', Object.keys(debianArchitectures)))
+    const selected = selectNodes(locations, values.platform && chosen('platform', Object.keys(debianArchitectures)))
+    for (const warning of selected.flatMap(node => endOfLifeWarning(node, new Date()) ?? [])) {
+      if (values.release) throw new Error(warning)
+      console.error(`warning: ${warning}`)
+    }
+    return selected
   } catch (error) {
     console.error(error.message)
     return process.exit(1)

@@ -4,11 +4,15 @@
 //   npm run release -- X.Y.Z             runs the lint and all tests first
 //   npm run release -- X.Y.Z --tested    skips them, if they already passed on this commit
 //   npm run release -- X.Y.Z --dry-run   checks everything except the tests and prints what it would do
+// --node=PATH, once per platform, bundles that Node.js instead of the running one. It must still be supported.
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { endOfLifeWarning, selectNodes } from './package/node.mjs'
 
+// npm runs scripts in the root of the project; relative paths are the caller's.
+const startedIn = process.env.npm_lifecycle_event === 'release' ? process.env.INIT_CWD : process.cwd()
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
 /** The files that contain the version. A release changes only these. */
@@ -18,9 +22,12 @@ const folder = 'release'
 
 const options = process.argv.slice(2).filter(word => word.startsWith('--'))
 const [version = '', ...more] = process.argv.slice(2).filter(word => !word.startsWith('--'))
-const unknown = options.filter(word => !['--dry-run', '--tested'].includes(word))
+const unknown = options.filter(word => !/^--(dry-run|tested|node=.+)$/.test(word))
 if (version === '' || more.length > 0 || unknown.length > 0)
-  stop('usage: npm run release -- X.Y.Z [--tested] [--dry-run]')
+  stop('usage: npm run release -- X.Y.Z [--tested] [--dry-run] [--node=PATH]')
+const nodes = options.flatMap(word =>
+  word.startsWith('--node=') ? path.resolve(startedIn, word.slice('--node='.length)) : [],
+)
 const dryRun = options.includes('--dry-run')
 const tag = `v${version}`
 const now = new Date()
@@ -51,7 +58,7 @@ if (dryRun) {
       run('npm', ['test'], { env: { CI: 'true' } })
     }
     writeVersion()
-    run('npm', ['run', 'package'], { env: { SOURCE_DATE_EPOCH: epoch } })
+    run('npm', ['run', 'package', '--', ...nodes.map(node => `--node=${node}`)], { env: { SOURCE_DATE_EPOCH: epoch } })
     run('git', ['commit', '--quiet', '--message', `release: ${version}`, '--', ...versionedFiles], {
       env: { GIT_COMMITTER_DATE: `${epoch} +0000` },
     })
@@ -83,6 +90,12 @@ function check() {
   if (changed !== '') stop(`there are changes that are not committed:\n${changed}`)
   if (git('tag', '--list', tag) !== '') stop(`there is a ${tag} already`)
   if (!/^- /m.test(notes)) stop('CHANGELOG.md has no entry under "## Unreleased"')
+  try {
+    const [warning] = selectNodes(nodes).flatMap(node => endOfLifeWarning(node, now) ?? [])
+    if (warning !== undefined) stop(warning)
+  } catch (error) {
+    stop(error.message)
+  }
 }
 
 /** Returns the body of the "Unreleased" section. */

@@ -21,7 +21,7 @@ jobs:
             docker cp "$container:/usr/local" "$RUNNER_TEMP/node-$architecture"
           done
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq debian-archive-keyring
-      - run: npm run package -- --node "$RUNNER_TEMP/node-amd64" --node "$RUNNER_TEMP/node-arm64"
+      - run: npm run package -- --release --node "$RUNNER_TEMP/node-amd64" --node "$RUNNER_TEMP/node-arm64"
       - run: sudo env "PATH=$PATH" npm run test:setup -- --long
       - run: sudo env "PATH=$PATH" CI=true MUSTER_PACKAGES=release npm test -- test/packaging/{debian,debian-arm64,image}.long.test.ts
       # The checkout left the tag without its text, which is what is new.

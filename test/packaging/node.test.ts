@@ -1,44 +1,14 @@
-import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { temporaryDirectory } from '../support/temporary-directory.js'
-import { selectNodes } from './node-builds.js'
+import {
+  endOfLifeWarning,
+  fakeNodeBuild,
+  otherArchitecture as other,
+  selectNodes,
+  type FakeBuild,
+} from './node-builds.js'
 
-const machines = { x64: 0x3e, arm64: 0xb7 } as const
-const other = process.arch === 'arm64' ? 'x64' : 'arm64'
-
-/** The smallest ELF file that names libraries: header, one loaded and one dynamic segment, then the strings. */
-function elf(machine: number, libraries: readonly string[], text: string): Buffer {
-  const [dynamic, size] = [176, (libraries.length + 1) * 16]
-  const head = Buffer.alloc(dynamic + size)
-  head.write('\x7fELF\x02\x01', 'latin1')
-  const fields = [
-    [0x12, machine],
-    [0x20, 64],
-    [0x36, 56],
-    [0x38, 2],
-    [64, 1],
-    [120, 2],
-    [128, dynamic],
-    [152, size],
-    [dynamic, 5],
-    [dynamic + 8, head.length],
-    ...libraries.flatMap((_, i) => [
-      [dynamic + 16 * (i + 1), 1],
-      [dynamic + 16 * (i + 1) + 8, i * 32],
-    ]),
-  ]
-  for (const [at = 0, value = 0] of fields) head.writeUInt16LE(value, at)
-  return Buffer.concat([head, Buffer.from(libraries.map(name => name.padEnd(32, '\0')).join('') + text)])
-}
-
-function build({ libraries = ['libc.so.6'], text = 'node.js/v22.1.0', license = true } = {}): string {
-  const folder = temporaryDirectory(t)
-  fs.mkdirSync(path.join(folder, 'bin'))
-  fs.writeFileSync(path.join(folder, 'bin/node'), elf(machines[other], libraries, text))
-  if (license) fs.writeFileSync(path.join(folder, 'LICENSE'), 'MIT')
-  return folder
-}
+const build = (options?: FakeBuild): string => fakeNodeBuild(t, options)
 
 void t.test('a build is named by its directory or its executable, and decides the platform', async t => {
   const folder = build()
@@ -60,4 +30,21 @@ void t.test('a build that cannot be shipped is rejected', async t => {
     [[], new RegExp(`no Node.js for linux-${other}: .* --node PATH`)],
   ]
   for (const [locations, message] of cases) t.throws(() => selectNodes(locations, [`linux-${other}`]), message)
+})
+
+void t.test('a build is reported from the day after its end of life', async t => {
+  for (const [version, lastDay] of [
+    ['20.20.2', '2026-04-30'],
+    ['21.7.3', '2024-06-01'],
+    ['22.1.0', '2027-04-30'],
+    ['24.16.0', '2028-04-30'],
+    ['25.0.0', '2026-06-01'],
+    ['26.1.0', '2029-04-30'],
+    ['27.0.0', '2030-04-30'],
+    ['28.0.0', '2031-04-30'],
+  ] as const) {
+    const [node, evening] = [{ version, executable: '/opt/node' }, Date.parse(`${lastDay}T23:59:59Z`)]
+    t.equal(endOfLifeWarning(node, new Date(evening)), undefined, version)
+    t.match(endOfLifeWarning(node, new Date(evening + 1000)), `Node.js ${version}, whose support ended on ${lastDay}`)
+  }
 })

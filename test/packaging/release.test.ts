@@ -5,14 +5,21 @@ import t, { type Test } from 'tap'
 import { plainly } from '../support/agent-process.js'
 import { run, type Outcome } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
+import { fakeNodeBuild } from './node-builds.js'
 
 const changelog =
   '# Changelog\n\n## Unreleased\n\n### Added\n\n- dns: quicker.\n\n### Fixed\n\n- #7 is gone.\n\n## 0.1.0 (2026-01-02)\n\n- First.\n'
 
-/** What the sample is packed with; it says what date it was given. */
+/** What the sample is packed with; it records the date and the flags that it was given. */
 const scripts = {
-  package: 'mkdir release && npm pack --pack-destination release && echo $SOURCE_DATE_EPOCH > release/date',
+  package:
+    'mkdir release && npm pack --pack-destination release && echo $SOURCE_DATE_EPOCH > release/date && echo > release/flags',
 }
+
+const manifest = { name: 'sample-sd', version: '0.1.0', files: ['src'], engines: { node: '>=20.19.0' }, scripts }
+const tools = ['tools/release.mjs', 'tools/package/node.mjs', 'tools/package/elf.mjs']
+const supportedNode = fakeNodeBuild(t, { text: 'node.js/v99.0.0' })
+const retiredNode = fakeNodeBuild(t, { text: 'node.js/v20.20.2' })
 
 interface Repository {
   readonly directory: string
@@ -25,14 +32,14 @@ interface Repository {
 async function repository(t: Test): Promise<Repository> {
   const directory = temporaryDirectory(t)
   const files: Readonly<Record<string, string>> = {
-    'package.json': `${JSON.stringify({ name: 'sample-sd', version: '0.1.0', files: ['src'], scripts }, null, 2)}\n`,
+    'package.json': `${JSON.stringify(manifest, null, 2)}\n`,
     'package-lock.json':
       '{"name":"sample-sd","version":"0.1.0","lockfileVersion":3,"packages":{"":{"name":"sample-sd","version":"0.1.0"}}}\n',
     'client/package.json': '{"name":"sample-client","version":"0.1.0"}\n',
     'CHANGELOG.md': changelog,
     'src/version.ts': "export const version = '0.1.0'\n",
     '.gitignore': '/release/\n',
-    'tools/release.mjs': fs.readFileSync('tools/release.mjs', 'utf8'),
+    ...Object.fromEntries(tools.map(file => [file, fs.readFileSync(file, 'utf8')])),
   }
   for (const [file, text] of Object.entries(files)) {
     fs.mkdirSync(path.join(directory, path.dirname(file)), { recursive: true })
@@ -50,7 +57,8 @@ async function repository(t: Test): Promise<Repository> {
     return out.trim()
   }
   const release = (...args: string[]): Promise<Outcome> => {
-    const [command, plain] = plainly('node', ['tools/release.mjs', ...args])
+    const node = args.some(arg => arg.startsWith('--node=')) ? [] : [`--node=${supportedNode}`]
+    const [command, plain] = plainly('node', ['tools/release.mjs', ...args, ...node])
     return run(command, plain, { cwd: directory, env })
   }
   await git('init', '--quiet', '--initial-branch=main')
@@ -81,6 +89,7 @@ t.test('a release is a version, a changelog, a commit, a tag and packages', asyn
 
   const file = 'release/sample-sd-0.2.0.tgz'
   t.equal(text('release/date').trim(), await git('log', '-1', '--format=%ct'), 'dated as the commit is')
+  t.equal(text('release/flags').trim(), `--node=${supportedNode}`)
   const { out: packed } = await run('tar', ['-xOzf', file, 'package/package.json'], { cwd: directory })
   t.match(packed, /"version": "0\.2\.0"/)
   for (const command of [
@@ -115,6 +124,7 @@ t.test('what must not be released is refused, and nothing is changed', async t =
   await refused(/not a version/, '0.2')
   await refused(/lower than 0\.1\.0/, '0.0.9')
   await refused(/lower than 0\.1\.0/, '0.1.0-rc.1')
+  await refused(/Node\.js 20\.20\.2, whose support ended on 2026-04-30/, '0.2.0', '--dry-run', `--node=${retiredNode}`)
   await refused(/failed with exit code 1/, '0.2.0')
   t.equal(await git('status', '--porcelain'), '', 'the lint is run first, and this package has none')
 
@@ -141,4 +151,12 @@ t.test('what must not be released is refused, and nothing is changed', async t =
   await refused(/has no line/, '0.2.0', '--tested')
   t.equal(await git('status', '--porcelain'), '', 'files that were written already are as they were')
   t.equal(await git('tag', '--list'), '')
+})
+
+t.test('a package build warns of a Node.js past its end of life, and rejects it with --release', async t => {
+  // The unknown kind stops the script before it builds anything.
+  const build = (...args: string[]) => run(...plainly('node', ['tools/package.mjs', '--kind=none', ...args]))
+  t.match((await build(`--node=${retiredNode}`)).err, /^warning: .* support ended on 2026-04-30.*\n--kind=none/)
+  t.matchStrict(await build(`--node=${retiredNode}`, '--release'), { code: 1, err: /^\/.* support ended on .*\n$/ })
+  t.match((await build(`--node=${supportedNode}`, '--release')).err, /^--kind=none/)
 })

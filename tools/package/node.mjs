@@ -38,6 +38,19 @@ export function inspectNode(location) {
   return { platform: `linux-${elf.architecture}`, version, executable, license }
 }
 
+/** Returns a message if the Node.js project no longer publishes security fixes for a build from `inspectNode`. */
+export function endOfLifeWarning({ version, executable }, now) {
+  const lastDay = endOfLife(Number.parseInt(version))
+  if (now.toISOString().slice(0, 10) <= lastDay) return undefined
+  return `${executable} is Node.js ${version}, whose support ended on ${lastDay}: pass a supported build with --node=PATH`
+}
+
+/** Follows github.com/nodejs/Release: two releases a year, the odd one short-lived, and one a year from version 26. */
+function endOfLife(major) {
+  if (major >= 26) return `${2003 + major}-04-30`
+  return major % 2 === 0 ? `${2016 + major / 2}-04-30` : `${2014 + (major - 1) / 2}-06-01`
+}
+
 /** A build for another architecture cannot be run, so the version comes from the name that its inspector reports. */
 function versionIn(bytes) {
   const at = bytes.indexOf('node.js/v')
