@@ -1,13 +1,8 @@
-# Runs three servers, and a client agent on every node. Pods reach their agent at the node's IP, ports 8500 and 8600.
-# Push this release's image to your registry and set its name below. Then apply this file and create the encryption key;
-# the pods wait until it exists. The image also contains the muster CLI.
+# Runs three servers, and a client agent on every node, with encryption and ACLs. Pods reach their agent at the node's
+# IP, ports 8500 and 8600. Push this release's image to your registry and set its name below. Then run:
 #   kubectl apply -f muster.yaml
-#   kubectl -n muster create secret generic muster-key --from-literal=key.json5="{ encrypt: '$(muster keygen)' }"
-# To upgrade, apply the new release's file to the servers first:
-#   kubectl apply -f muster.yaml --selector='app!=muster-agent'
-#   kubectl -n muster rollout status statefulset muster-server
-#   kubectl apply -f muster.yaml
-# To resolve .consul names from all pods, see ../dns/coredns.conf.
+#   ./create-secrets.sh
+# Before you apply this file to an existing cluster, read ../../docs/kubernetes-and-ansible.md.
 apiVersion: v1
 kind: Namespace
 metadata:
@@ -25,6 +20,39 @@ data:
       datacenter: "dc1",
       retry_join: ["muster-servers.muster.svc"],
       retry_interval: "3s",
+    }
+---
+# Separate from the ConfigMap above, which the pods of a release without ACLs still mount during an upgrade.
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: muster-acl, namespace: muster }
+data:
+  acl.json5: |
+    { acl: { enabled: true, default_policy: "deny" } }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: muster-server-acl, namespace: muster }
+data:
+  # All client agents share one token, because a DaemonSet cannot give each node its own secret.
+  agent-token.hcl: |
+    acl {
+      declared {
+        policies {
+          name = "kubernetes-agents"
+          rules = <<-RULES
+            node_prefix "" { policy = "write" }
+            node_prefix "muster-server-" { policy = "read" }
+            service_prefix "" { policy = "write" }
+            query_prefix "" { policy = "read" }
+            RULES
+        }
+        tokens {
+          name = "kubernetes-agents"
+          secret_file = "/run/muster/agent.token"
+          policies = ["kubernetes-agents"]
+        }
+      }
     }
 ---
 # Includes servers that are not ready, because they must discover each other before they can become ready.
@@ -86,6 +114,15 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: { matchLabels: { app: muster-server } }
+      initContainers:
+        # The secret of a declared token must be readable only by its owner, and root owns the files of a secret.
+        - name: copy-token
+          image: muster:0.2.0
+          command: [busybox, install, -m, '600', /etc/muster/agent.token, /run/muster/agent.token]
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
+          volumeMounts:
+            - { name: settings, mountPath: /etc/muster }
+            - { name: token, mountPath: /run/muster }
       containers:
         - name: muster
           image: muster:0.2.0
@@ -101,6 +138,8 @@ spec:
           env:
             - { name: NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: ADDRESS, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            # For the CLI under kubectl exec.
+            - { name: MUSTER_HTTP_TOKEN_FILE, value: /etc/muster/management.token }
           # Keeps the server's sessions and services while its pod is replaced. See the DaemonSet's hook.
           lifecycle:
             preStop:
@@ -123,9 +162,18 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /var/lib/muster }
             - { name: settings, mountPath: /etc/muster }
+            - { name: token, mountPath: /run/muster }
       volumes:
+        - { name: token, emptyDir: { medium: Memory } }
         - name: settings
-          projected: { sources: [{ configMap: { name: muster } }, { secret: { name: muster-key } }] }
+          projected:
+            sources:
+              - configMap: { name: muster }
+              - configMap: { name: muster-acl }
+              - configMap: { name: muster-server-acl }
+              - configMap: { name: muster-allow-all, optional: true }
+              - secret: { name: muster-key }
+              - secret: { name: muster-server-tokens }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 10Gi } } }
@@ -138,7 +186,7 @@ spec:
   template:
     metadata: { labels: { app: muster-agent } }
     spec:
-      # Pods reach the agent at their node's IP. Restrict access to port 8500, or enable ACLs.
+      # Pods reach the agent at their node's IP.
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       # Run on every node, including control plane nodes.
@@ -200,4 +248,10 @@ spec:
         # Preserves services registered through the API when the agent's pod is replaced.
         - { name: data, hostPath: { path: /var/lib/muster-agent, type: DirectoryOrCreate } }
         - name: settings
-          projected: { sources: [{ configMap: { name: muster } }, { secret: { name: muster-key } }] }
+          projected:
+            sources:
+              - configMap: { name: muster }
+              - configMap: { name: muster-acl }
+              - configMap: { name: muster-allow-all, optional: true }
+              # The join key, with which no server can run, and the agents' token.
+              - secret: { name: muster-agent }

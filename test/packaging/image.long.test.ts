@@ -81,7 +81,8 @@ t.test("the Kubernetes manifest's preStop hooks", async t => {
   await until('the server runs', async () => (await members()).includes('alive'))
   const network = `/proc/${await server.firstProcess()}/ns/net`
 
-  const [{ args, lifecycle }] = controllerOf('DaemonSet').spec.template.spec.containers
+  const [{ args = [], lifecycle }] = controllerOf('DaemonSet').spec.template.spec.containers
+  const preStop = lifecycle?.preStop.exec.command ?? []
   const mounts = { '/etc/muster': createVolume(t), '/var/lib/muster': createVolume(t) }
   const settings = { bind_addr: '127.0.0.2', retry_join: ['127.0.0.1'], service: { name: 'web', port: 80 } }
   fs.writeFileSync(path.join(mounts['/etc/muster'], 'agent.json'), JSON.stringify(settings))
@@ -91,7 +92,7 @@ t.test("the Kubernetes manifest's preStop hooks", async t => {
   await t.test('keep the services of a client agent until its next pod runs', async t => {
     const pod = startPod()
     await until('the service is in DNS', lookUp)
-    await pod.exec(...lifecycle.preStop.exec.command)
+    await pod.exec(...preStop)
     t.match(await members(), /^client: restarting/m)
     t.equal(await lookUp(), '127.0.0.2\n')
     t.equal(await pod.exitCode(), 1)
@@ -99,7 +100,7 @@ t.test("the Kubernetes manifest's preStop hooks", async t => {
 
   await t.test('stop an agent that is still loading, and keep its services', async t => {
     const pod = startPod()
-    await pod.exec(...lifecycle.preStop.exec.command)
+    await pod.exec(...preStop)
     t.match(String(await pod.exitCode()), /^(1|140)$/, 'SIGUSR2 kills an agent that has no handler yet')
     t.equal(await lookUp(), '127.0.0.2\n')
   })
@@ -112,7 +113,7 @@ t.test("the Kubernetes manifest's preStop hooks", async t => {
 
   await t.test('stop a server for a restart', async t => {
     const [container] = controllerOf('StatefulSet').spec.template.spec.containers
-    await server.exec(...container.lifecycle.preStop.exec.command)
+    await server.exec(...(container.lifecycle?.preStop.exec.command ?? []))
     t.equal(await server.exitCode(), 1)
     t.match(server.output(), /stopping for a restart/)
   })

@@ -1,14 +1,21 @@
-import { spawn } from 'node:child_process'
+// @requires kubectl dig git
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { folderWith } from '../support/conda.js'
-import { startEtcd } from '../support/etcd.js'
-import { loopbackAddress } from '../support/loopback-address.js'
-import { run, type Outcome } from '../support/run.js'
+import { startKubeApiServer, type KubeApiServer } from '../support/kube-apiserver.js'
+import { Network } from '../support/net.js'
+import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
+import { unpackImage, type Image } from './container.js'
+import { imageOf } from './earlier-package.js'
+import { startPod, type Pod } from './kubelet.js'
 import { controllerOf, manifest, type Controller } from './manifest.js'
+import { packageFile } from './packages.js'
+
+const image = await unpackImage(t, packageFile(`-linux-${process.arch}-image.tar.gz`))
+const servers = ['muster-server-0', 'muster-server-1', 'muster-server-2'] as const
+const client = 'worker.example'
 
 /** A pod as the controller would make it, with something else for the claims that it would make too. */
 function podOf({ metadata: { namespace }, spec: { template, volumeClaimTemplates = [] } }: Controller): object {
@@ -21,57 +28,191 @@ function podOf({ metadata: { namespace }, spec: { template, volumeClaimTemplates
   }
 }
 
-/** Starts the API of a Kubernetes without any machine; gives what runs kubectl there. */
-async function startApi(t: Test, folder: string): Promise<(input: string, ...args: string[]) => Promise<Outcome>> {
-  const [etcd, address, place] = [await startEtcd(t), await loopbackAddress(), temporaryDirectory(t)]
-  const key = path.join(place, 'key.pem')
-  await run('openssl', ['genrsa', '-out', key, '2048'])
-  fs.writeFileSync(path.join(place, 'tokens.csv'), 'secret,admin,admin,system:masters\n')
-  const flags = {
-    'etcd-servers': etcd.endpoint,
-    'bind-address': address,
-    'advertise-address': address,
-    'cert-dir': place,
-    'token-auth-file': path.join(place, 'tokens.csv'),
-    'service-account-issuer': 'https://kubernetes.default.svc',
-    'service-account-key-file': key,
-    'service-account-signing-key-file': key,
-    'service-cluster-ip-range': '10.96.0.0/16',
-    'endpoint-reconciler-type': 'none',
-    // A controller would make the accounts, and there is none.
-    'disable-admission-plugins': 'ServiceAccount',
+/** Starts an API server. `kubectl` and `createSecrets` return their output, and reject if they fail or warn. */
+async function startApi(t: Test) {
+  const [api, bin] = [await startKubeApiServer(t), temporaryDirectory(t)]
+  fs.symlinkSync(path.join(image.root, 'usr/bin/muster'), path.join(bin, 'muster'))
+  const attempt = (program: string, args: readonly string[], input = '') =>
+    run(program, [...api.kubectlFlags, ...args], { input, env: { PATH: `${bin}:${process.env.PATH}` } })
+  const must = async (program: string, args: readonly string[], input = ''): Promise<string> => {
+    const { code, out, err } = await attempt(program, args, input)
+    if (code !== 0 || err !== '') throw new Error(`${program} ${args.join(' ')}: ${err}`)
+    return out
   }
-  const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
-  const server = spawn(path.join(folder, 'kube-apiserver'), args, { stdio: 'ignore' })
-  const ended = new Promise(resolve => server.once('exit', resolve))
-  t.teardown(async () => {
-    server.kill('SIGKILL')
-    await ended
-  })
-  const access = [`--server=https://${address}:6443`, '--insecure-skip-tls-verify', '--token=secret']
-  const kubectl = (input: string, ...more: string[]): Promise<Outcome> =>
-    run(path.join(folder, 'kubectl'), ['--kubeconfig=/dev/null', `--cache-dir=${place}`, ...access, ...more], { input })
-  await until('the API answers', async () => (await kubectl('', 'get', 'namespace', 'default')).code === 0, 120_000)
-  return kubectl
+  return {
+    api,
+    attempt,
+    kubectl: (args: string, input = '') => must('kubectl', ['--namespace=muster', ...args.split(' ')], input),
+    createSecrets: () => must('packaging/kubernetes/create-secrets.sh', []),
+  }
 }
 
-const packages = ['kubernetes-server', 'kubernetes-client']
-const folder = await folderWith('kubernetes', ['kube-apiserver', 'kubectl'], packages)
-const skip = folder === undefined && 'install kube-apiserver and kubectl, or micromamba, which fetches them'
-
-void t.test('Kubernetes takes the manifest, and the pods that come of it', { skip }, async t => {
-  const kubectl = await startApi(t, folder ?? '')
-  t.matchStrict(await kubectl('', 'apply', '--validate=strict', `--filename=${manifest}`), { code: 0, err: '' })
-
-  const { out } = await kubectl('', 'apply', `--filename=${manifest}`, '--selector=app!=muster-agent')
-  t.strictSame(out.match(/^\w+set\b/gm), ['statefulset'], 'the first step of an upgrade skips the client agents')
-
-  await kubectl('', 'label', 'namespace', 'muster', 'pod-security.kubernetes.io/warn=restricted')
-  for (const controller of [controllerOf('StatefulSet'), controllerOf('DaemonSet')]) {
-    const pod = JSON.stringify(podOf(controller))
-    const { code, err } = await kubectl(pod, 'create', '--dry-run=server', '--filename=-')
-    t.equal(code, 0, err)
-    // Of the levels of Pod Security, servers keep to the strictest; agents use the network and a folder of their node.
-    t.equal(err.includes('would violate'), controller.metadata.name === 'muster-agent', err)
+/** Runs the pods of three servers and one client agent. As in Kubernetes, a server's next pod has a new address. */
+async function startPods(t: Test, api: KubeApiServer, first: Image) {
+  const network = await Network.open(4, { isolated: true })
+  t.teardown(() => network.close())
+  const names = [...servers, client]
+  const volumes = names.map(() => temporaryDirectory(t))
+  const pods = new Map<string, Pod>()
+  const pod = (name: string): Pod => {
+    const found = pods.get(name)
+    if (found === undefined) throw new Error(`there is no pod ${name}`)
+    return found
   }
+  const start = async (name: string, from: Image): Promise<void> => {
+    const hosts = network.hosts.slice(0, 3).map(({ address }) => `${address} muster-servers.muster.svc\n`)
+    for (const { root } of [first, image]) {
+      fs.writeFileSync(path.join(root, 'etc/hosts'), hosts.join(''))
+      fs.writeFileSync(path.join(root, 'etc/host.conf'), 'multi on\n')
+    }
+    const [host, data] = [network.hosts[names.indexOf(name)], volumes[names.indexOf(name)]]
+    if (host === undefined || data === undefined) throw new Error(`no host for ${name}`)
+    const controller = name === client ? 'daemonsets/muster-agent' : 'statefulsets/muster-server'
+    pods.set(name, await startPod(t, api, { controller, name, host, data, image: from }))
+    await pod(name).untilReady()
+  }
+  const muster = async (name: string, args: string): Promise<string> => {
+    const { out, err } = await pod(name).exec('muster', ...args.split(' '))
+    return out + err
+  }
+  await Promise.all(names.map(name => start(name, first)))
+  return {
+    pod,
+    muster,
+    lookUp: async (name: string, query: string): Promise<string> => {
+      const { host } = pod(name)
+      return (await run('ip', ['netns', 'exec', host.name, 'dig', '+short', `@${host.address}`, '-p8600', query])).out
+    },
+    sync: () => Promise.all(names.map(name => pod(name).sync())),
+    replace: async (name: string, { keepsData = true } = {}): Promise<void> => {
+      await pod(name).stop()
+      if (!keepsData) volumes[names.indexOf(name)] = temporaryDirectory(t)
+      if (name !== client) await network.readdress(pod(name).host)
+      await start(name, image)
+    },
+  }
+}
+
+/** Adds a service to the ConfigMap, as the manifest suggests. */
+const declareService = JSON.stringify({ data: { 'web.json': '{"service":{"name":"web","port":80}}' } })
+
+const filesOf = async ({ volumes }: Pod): Promise<string> =>
+  (await run('grep', ['-rah', '', ...Object.values(volumes)])).out
+
+t.test('a new installation', async t => {
+  const { api, attempt, kubectl, createSecrets } = await startApi(t)
+  const secret = (name: string, file: string) =>
+    kubectl(`get secret ${name} --output=jsonpath={.data.${file.replace('.', '\\.')}}`).then(atob)
+  await kubectl(`apply --server-side --validate=strict --filename=${manifest}`)
+  const output = await createSecrets()
+  const key = (await secret('muster-key', 'key.json5')).split("'")[1] ?? ''
+  const management = (await secret('muster-server-tokens', 'management.token')).trim()
+
+  await t.test('creates the secrets once, and prints none', async t => {
+    const before = await kubectl('get secrets --output=jsonpath={..data}')
+    await createSecrets()
+    t.equal(await kubectl('get secrets --output=jsonpath={..data}'), before)
+    t.match(output, /^(secret\/[\w-]+ [\w-]+\n){3}$/)
+  })
+
+  await t.test('has pods that the API server admits', async t => {
+    await kubectl('label namespace muster pod-security.kubernetes.io/warn=restricted')
+    for (const controller of [controllerOf('StatefulSet'), controllerOf('DaemonSet')]) {
+      const pod = JSON.stringify(podOf(controller))
+      const { code, err } = await attempt('kubectl', ['create', '--dry-run=server', '--filename=-'], pod)
+      t.equal(code, 0, err)
+      // Servers meet the strictest level of Pod Security; agents use the network and a directory of their node.
+      t.equal(err.includes('would violate'), controller.metadata.name === 'muster-agent', err)
+    }
+  })
+
+  await kubectl(`patch configmap muster --patch=${declareService}`)
+  const { pod, muster, lookUp, replace } = await startPods(t, api, image)
+
+  await t.test('serves DNS on every agent, and denies requests without a token', async t => {
+    for (const name of [...servers, client])
+      await until(`${name} resolves it`, async () => (await lookUp(name, 'web.service.consul')).includes('10.0.0.4'))
+    t.match(await muster(client, 'kv put color red'), /Permission denied/)
+    t.match(await muster(servers[0], 'kv put color red'), /Success/)
+    t.equal((await muster(servers[0], 'members')).match(/ alive /g)?.length, 4)
+  })
+
+  await t.test('gives a client agent neither the encryption key nor a management token', async t => {
+    const [ofClient, ofServer] = [await filesOf(pod(client)), await filesOf(pod(servers[0]))]
+    for (const value of [key, management])
+      t.strictSame([ofClient.includes(value), ofServer.includes(value)], [false, true])
+    const token = (await secret('muster-server-tokens', 'agent.token')).trim()
+    t.match(await muster(client, `acl token list -token=${token}`), /Permission denied/)
+    t.match(await muster(client, `acl explain -token=${token} node:${servers[0]} write`), /^denied/)
+  })
+
+  await t.test('takes back a server that has lost its volume', async t => {
+    await replace(servers[2], { keepsData: false })
+    await until('it has the data', async () => (await muster(servers[2], 'kv get -stale color')) === 'red\n')
+    t.pass()
+  })
+})
+
+t.test('an upgrade from the manifest of 0.2.0 enables ACLs without an outage', async t => {
+  const { api, kubectl, createSecrets } = await startApi(t)
+  const newKey = async () => (await run(path.join(image.root, 'usr/bin/muster'), ['keygen'])).out.trim()
+  const [key, nextKey] = [await newKey(), await newKey()]
+  await kubectl('apply --filename=-', (await run('git', ['show', `b2e9330c:${manifest}`])).out)
+  await kubectl(`create secret generic muster-key --from-literal=key.json5={encrypt:'${key}'}`)
+  await kubectl(`patch configmap muster --patch=${declareService}`)
+  const { pod, muster, lookUp, sync, replace } = await startPods(
+    t,
+    api,
+    await unpackImage(t, await imageOf('b2e9330c')),
+  )
+
+  let [tokenFlag, round] = ['-token-file=/dev/null', 0]
+  /** Every agent resolves the service, and accepts a write. */
+  const assertServing = async (step: string): Promise<void> => {
+    for (const name of [...servers, client]) {
+      t.match(await lookUp(name, 'web.service.consul'), '10.0.0.4', `${step}: DNS on ${name}`)
+      t.match(await muster(name, `kv put ${tokenFlag} round ${++round}`), /Success/, `${step}: a write on ${name}`)
+    }
+  }
+  const roll = async (step: string, names: readonly string[]): Promise<void> => {
+    await sync()
+    for (const name of names) {
+      await replace(name)
+      // Stands for minReadySeconds.
+      const state = `operator autopilot state ${tokenFlag}`
+      await until('all servers are healthy', async () => /^Failure Tolerance: +1$/m.test(await muster(client, state)))
+      if (name === client)
+        await until('it has synced', async () => (await muster(client, 'ready')).includes('is ready'))
+      await assertServing(`${step} ${name}`)
+    }
+  }
+  await until('the service is in DNS', async () => (await lookUp(client, 'web.service.consul')).includes('10.0.0.4'))
+
+  await createSecrets()
+  await kubectl('apply --filename=packaging/kubernetes/allow-all.yaml')
+  const applied = await kubectl(`apply --filename=${manifest} --selector=app!=muster-agent`)
+  t.strictSame(applied.match(/^\w+set\b/gm), ['statefulset'], 'the first step skips the client agents')
+  await roll('upgraded', servers.toReversed())
+  await kubectl(`apply --filename=${manifest}`)
+  await roll('upgraded', [client])
+
+  await muster(servers[0], 'acl policy create -name=app -rules=operator="read"\nkey_prefix""{policy="write"}')
+  const created = await muster(servers[0], 'acl token create -policy-name=app')
+  tokenFlag = `-token=${/^SecretID: +(\S+)/m.exec(created)?.[1] ?? created}`
+  await kubectl('delete --filename=packaging/kubernetes/allow-all.yaml')
+  await roll('restarted', [client, ...servers.toReversed()])
+  t.match(await muster(client, 'kv get round'), /Permission denied/)
+
+  t.ok((await filesOf(pod(client))).includes(key), 'the data directory still has the encryption key')
+  for (const args of [`-install=${nextKey}`, `-use=${nextKey}`, `-remove=${key}`])
+    t.equal((await pod(servers[0]).exec('muster', 'keyring', args)).code, 0, args.replace(/=.*/, ''))
+  t.notOk((await filesOf(pod(client))).includes(nextKey), 'the client agent gets only the join key of the new key')
+  t.notOk((await pod(client).exec('cat', '/var/lib/muster/serf/local.keyring')).out.includes(key))
+  await assertServing('rotated')
+
+  await kubectl('delete secret muster-key')
+  await kubectl(`create secret generic muster-key --from-literal=key.json5={encrypt:'${nextKey}'}`)
+  const agentKey = () => kubectl('get secret muster-agent --output=jsonpath={.data.key\\.json5}').then(atob)
+  await createSecrets()
+  t.match(await agentKey(), (await muster(client, `keygen -join=${nextKey}`)).trim(), 'new nodes get its join key')
 })

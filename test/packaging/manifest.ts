@@ -3,9 +3,27 @@ import { parseAllDocuments } from 'yaml'
 
 export const manifest = 'packaging/kubernetes/muster.yaml'
 
-interface Container {
-  readonly args: readonly string[]
-  readonly lifecycle: { readonly preStop: { readonly exec: { readonly command: readonly string[] } } }
+export interface ContainerSpec {
+  readonly image: string
+  readonly command?: readonly string[]
+  readonly args?: readonly string[]
+  readonly env?: readonly {
+    readonly name: string
+    readonly value?: string
+    readonly valueFrom?: { readonly fieldRef: { readonly fieldPath: string } }
+  }[]
+  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[]
+  readonly securityContext: { readonly runAsUser?: number }
+  readonly lifecycle?: { readonly preStop: { readonly exec: { readonly command: readonly string[] } } }
+  readonly readinessProbe?: { readonly httpGet: { readonly path: string; readonly port: number } }
+}
+
+export interface VolumeSpec {
+  readonly name: string
+  readonly emptyDir?: object
+  readonly projected?: {
+    readonly sources: readonly Readonly<Record<string, { readonly name: string; readonly optional?: boolean }>>[]
+  }
 }
 
 /** What Kubernetes makes pods of. */
@@ -15,7 +33,12 @@ export interface Controller {
   readonly spec: {
     readonly template: {
       readonly metadata: object
-      readonly spec: { readonly volumes: readonly object[]; readonly containers: readonly [Container] }
+      readonly spec: {
+        readonly securityContext: { readonly fsGroup?: number }
+        readonly volumes: readonly VolumeSpec[]
+        readonly initContainers?: readonly ContainerSpec[]
+        readonly containers: readonly [ContainerSpec]
+      }
     }
     readonly volumeClaimTemplates?: readonly { readonly metadata: { readonly name: string } }[]
   }

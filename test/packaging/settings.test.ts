@@ -3,6 +3,7 @@ import t from 'tap'
 import { parseFlags } from '../../src/lib/process/flags.js'
 import { isReadinessLevel } from '../../src/agent/index.js'
 import { agentFlags, validatePaths, validateText } from '../../src/config/index.js'
+import { controllerOf } from './manifest.js'
 
 t.test('what the package brings to /etc/muster is valid, and so is what it suggests', async t => {
   t.strictSame(validatePaths(['packaging/etc']).diagnostics, [])
@@ -30,4 +31,13 @@ t.test('the manifest for Kubernetes has settings and options that there are', as
   const levels = [...manifest.matchAll(/\/v1\/agent\/ready\?level=(\w+)/g)].map(([, level = '']) => level)
   t.equal(levels.length, 4)
   for (const level of levels) t.ok(isReadinessLevel(level), level)
+})
+
+t.test('the manifest for Kubernetes gives client agents no secret of the servers', async t => {
+  const secretsOf = (kind: 'StatefulSet' | 'DaemonSet'): readonly string[] =>
+    controllerOf(kind)
+      .spec.template.spec.volumes.flatMap(({ projected }) => projected?.sources ?? [])
+      .flatMap(({ secret }) => secret?.name ?? [])
+  t.strictSame(secretsOf('StatefulSet'), ['muster-key', 'muster-server-tokens'])
+  t.strictSame(secretsOf('DaemonSet'), ['muster-agent'])
 })
