@@ -1,40 +1,51 @@
-- name: Install etcd
-  ansible.builtin.include_tasks: etcd.yml
-  when: muster_install_etcd | bool
+- name: Check the variables and inspect the machine
+  ansible.builtin.import_tasks: prepare.yml
 
-- name: Bring the package
-  ansible.builtin.copy:
-    src: '{{ muster_package }}'
-    dest: /var/cache/muster.deb
-    mode: '0644'
+# Every server takes every turn, so that Ansible keeps the order, but acts only in its own.
+- name: Update the servers that need a restart, one at a time
+  ansible.builtin.include_tasks:
+    file: server.yml
+    apply: { when: inventory_hostname == muster_turn }
+  loop: '{{ muster_queue }}'
+  loop_control: { loop_var: muster_turn }
+  when: inventory_hostname in muster_queue
 
-- name: Install it
-  ansible.builtin.apt:
-    deb: /var/cache/muster.deb
+- name: Update the other agents
+  when: inventory_hostname not in muster_queue
+  block:
+    - name: Require that no server has failed
+      ansible.builtin.import_tasks: no-failed-server.yml
+      when: muster_host.pending
 
-- name: Write the agent's settings
-  ansible.builtin.copy:
-    content: '{{ muster_settings | to_nice_json }}'
-    dest: /etc/muster/00-agent.json5
-    owner: root
-    group: muster
-    mode: '0640'
-    validate: muster validate -config-format=json %s
-  notify: Restart muster
+    - name: Update the agent
+      ansible.builtin.import_tasks: agent.yml
 
-# The agent sees a changed file by itself.
-- name: Write declarations
-  ansible.builtin.copy:
-    content: '{{ item.value | to_nice_json }}'
-    dest: /etc/muster/{{ item.key }}.json
-    owner: root
-    group: muster
-    mode: '0640'
-    validate: muster validate -config-format=json %s
-  loop: '{{ muster_files | dict2items }}'
+# Servers without retry_join may be waiting for a later task to join them.
+- name: Wait for the new cluster
+  ansible.builtin.shell: |
+    {{ muster_cli }} ready -quiet -level=started || exit 0
+    muster ready -wait={{ muster_health_timeout }}s
+  changed_when: false
+  when:
+    - inventory_hostname in muster_queue and muster_host.join | length > 0
+    - muster_expects_leader and muster_health_timeout | int > 0
 
-- name: Have it run, now and after each start of the machine
-  ansible.builtin.systemd:
-    name: muster
-    state: started
-    enabled: true
+# With `serial`, earlier batches may have had no leader. The first host of the last batch catches up on them.
+- name: Give the agents their tokens
+  ansible.builtin.include_tasks: tokens.yml
+  when: muster_needing_tokens | length > 0
+  vars:
+    muster_needing_tokens: >-
+      {{ ([inventory_hostname] if muster_acl | bool else [])
+         + (muster_hosts | selectattr('acl') | map(attribute='name') | intersect(ansible_play_hosts)
+            | difference(ansible_play_batch) | difference(muster_with_tokens) | list
+            if muster_is_last_batch and inventory_hostname == ansible_play_batch[0] else []) }}
+    muster_with_tokens: >-
+      {{ ansible_play_hosts | map('extract', hostvars) | selectattr('muster_has_tokens', 'defined')
+         | selectattr('muster_has_tokens') | map(attribute='inventory_hostname') | list }}
+
+- name: Remove the agent's tokens
+  ansible.builtin.file:
+    path: /etc/muster/00-acl-tokens-ansible.json
+    state: absent
+  when: not muster_acl | bool

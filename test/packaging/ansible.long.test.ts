@@ -1,0 +1,86 @@
+import t, { type Test } from 'tap'
+import { until } from '../support/until.js'
+import { allAddresses, bootFleet, db, key, lookUp, management, password, web, withAcls } from './ansible-fleet.js'
+import { packageFile } from './packages.js'
+
+const debianPackage = packageFile(`_${process.arch === 'x64' ? 'amd64' : 'arm64'}.deb`)
+
+t.test('a cluster with ACLs', async t => {
+  const { machines, s1, s2, s3, client, play, mustPlay, processIds, restartOrder } = await bootFleet(t, debianPackage)
+  const assertNoSecret = async (t: Test, output: string): Promise<void> => {
+    const files = await Promise.all(machines.map(one => one.get('cat /etc/muster/00-acl-tokens-ansible.json')))
+    const tokens = files.join().match(/[0-9a-f-]{36}/g) ?? []
+    t.equal(new Set(tokens).size, 12, 'every agent has three tokens of its own')
+    t.strictSame(
+      [management, key, password, ...tokens].filter(secret => output.includes(secret)),
+      [],
+    )
+  }
+  let vars: object = { ...withAcls, muster_files: { web, db } }
+
+  await t.test('is installed one machine at a time, without printing a secret', async t => {
+    await assertNoSecret(t, await mustPlay({ vars, serial: 1, flags: '-vvv --diff' }))
+    for (const machine of machines)
+      await until(`${machine.name} resolves all instances`, async () => (await lookUp(machine, 'web')) === allAddresses)
+    t.match((await client.sh('muster kv put color red')).err, /Permission denied/)
+    t.equal((await client.sh(`grep -rlF ${management} /etc /root /run /tmp /var/lib /var/log /var/tmp`)).out, '')
+    t.equal(await s2.get('ls /var/lib/muster/node-id'), '/var/lib/muster/node-id')
+  })
+
+  await t.test('is not changed by a second run, or by a check', async t => {
+    for (const flags of ['', '--check --limit s2']) t.notMatch(await mustPlay({ vars, flags }), /changed=[1-9]/)
+  })
+
+  await t.test('gives a client its tokens again, although no server is in the play', async t => {
+    await client.get('rm /etc/muster/00-acl-tokens-ansible.json')
+    await assertNoSecret(t, await mustPlay({ vars, flags: '--limit Client.example' }))
+  })
+
+  await t.test('reports errors without secrets', async t => {
+    for (const [options, message] of [
+      [{ clients: { node_name: '{{ missing }}' } }, /'missing' is undefined/],
+      [{ clients: { retry_intervall: '1s' } }, /muster_settings: .*retry_intervall/],
+      [{ vars: { ...vars, muster_files: { db: { ...db, prot: 1 } } } }, /muster_files\.db: .*prot/],
+    ] as const) {
+      const { code, out } = await play({ vars, ...options, flags: '-vvv --diff --limit Client.example' })
+      t.equal(code, 2)
+      t.ok(message.test(out), `${message}`, { out: out.slice(-1500) })
+      await assertNoSecret(t, out)
+    }
+    t.equal(await lookUp(client, 'web'), allAddresses, 'a failed run removes nothing')
+  })
+
+  const servers = { restart_grace: '1m' }
+
+  await t.test('does not restart a server while another is down', async t => {
+    await s3.get('systemctl stop muster')
+    const before = await processIds()
+    const { code, out } = await play({ vars: { ...vars, muster_health_timeout: 10 }, servers, flags: '--limit s1' })
+    t.equal(code, 2)
+    t.match(out, 'cannot spare a server')
+    t.strictSame(await processIds(), before)
+  })
+
+  await t.test('starts that server first, restarts the others in turn, and removes only its own files', async t => {
+    client.write('/etc/muster/own.json', '{}')
+    vars = { ...withAcls, muster_files: { web } }
+    const since = Date.now()
+    await assertNoSecret(t, await mustPlay({ vars, servers, flags: '-v --diff' }))
+    t.strictSame(await restartOrder(since), ['s3', 's1', 's2'])
+    t.equal(await client.get('cd /etc/muster && ls db* own* web* || true'), 'own.json\nweb.json')
+    await until('the service is gone', async () => (await lookUp(client, 'db')) === '')
+  })
+
+  await t.test('stops at the first server that does not come back', async t => {
+    const before = await processIds()
+    const { code } = await play({
+      vars: { ...vars, muster_health_timeout: 20 },
+      servers: { store: { etcd: { program: '/bin/false' } } },
+      clients: { restart_grace: '1m' },
+    })
+    t.equal(code, 2)
+    t.strictSame((await processIds()).slice(1), before.slice(1))
+    await mustPlay({ vars, servers, flags: '--limit s1' })
+    t.match(await s1.get('. /var/lib/muster-ansible/env && muster operator autopilot state'), /Tolerance: +1/)
+  })
+})
