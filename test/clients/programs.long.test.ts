@@ -24,13 +24,19 @@ interface Program {
 const offline = { CHECKPOINT_DISABLE: '1' }
 
 /** Starts a program in a folder of its own; the test's end kills it. */
-function start(t: Test, program: string, args: readonly string[], files: Readonly<Record<string, unknown>>): Program {
+function start(
+  t: Test,
+  program: string,
+  args: readonly string[],
+  files: Readonly<Record<string, unknown>>,
+  env: Readonly<Record<string, string>> = {},
+): Program {
   const place = temporaryDirectory(t)
   // YAML and HCL take JSON.
   for (const [name, content] of Object.entries(files)) fs.writeFileSync(path.join(place, name), JSON.stringify(content))
   const child = spawn(program, args, {
     cwd: place,
-    env: { ...process.env, ...offline },
+    env: { ...process.env, ...offline, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   const ended = new Promise<void>(resolve => {
@@ -242,6 +248,80 @@ async function nomadCase(t: Test, agent: ClusterAgent, reported: string): Promis
   })
 }
 
+const rabbitmq = await folderWith('rabbitmq', ['rabbitmq-server', 'rabbitmqctl', 'epmd'], ['rabbitmq-server'])
+async function rabbitmqCase(t: Test, agent: ClusterAgent): Promise<void> {
+  const home = temporaryDirectory(t)
+  fs.writeFileSync(path.join(home, 'plugins'), '[rabbitmq_peer_discovery_consul].')
+  fs.writeFileSync(path.join(home, '.erlang.cookie'), 'test', { mode: 0o400 })
+  // Erlang's port mapper and the nodes listen on 127.0.0.1 only.
+  const env = {
+    PATH: `${rabbitmq}:${process.env.PATH}`,
+    HOME: home,
+    ERL_EPMD_ADDRESS: '127.0.0.1',
+    ERL_EPMD_PORT: '14369',
+    ERL_FLAGS: '-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}',
+  }
+  start(t, `${rabbitmq}/epmd`, [], {}, env)
+  const passing = async (): Promise<number> =>
+    (await call<unknown[]>(agent, '/v1/health/service/rabbitmq?passing')).length
+  const nodes: Program[] = []
+  for (const [at, name] of ['one', 'two'].entries()) {
+    const consul = { host: agent.address, acl_token: management, svc_id: name, svc_ttl: 10 }
+    const lines = Object.entries(consul).map(([key, value]) => `cluster_formation.consul.${key} = ${value}\n`)
+    const config = path.join(home, `${name}.conf`)
+    fs.writeFileSync(
+      config,
+      `listeners.tcp = none\ncluster_formation.peer_discovery_backend = consul\n${lines.join('')}`,
+    )
+    const own = {
+      // The start script then replaces itself with the server.
+      RUNNING_UNDER_SYSTEMD: 'true',
+      RABBITMQ_NODENAME: `${name}@localhost`,
+      RABBITMQ_DIST_PORT: String(14370 + at),
+      RABBITMQ_CONFIG_FILE: config,
+      RABBITMQ_ENABLED_PLUGINS_FILE: path.join(home, 'plugins'),
+      RABBITMQ_MNESIA_BASE: home,
+      RABBITMQ_LOG_BASE: home,
+    }
+    const node = start(t, `${rabbitmq}/rabbitmq-server`, [], {}, { ...env, ...own })
+    nodes.push(node)
+    await until(`${name} has started`, () => node.output().includes('completed with'))
+    await until(`${name} is registered`, async () => (await passing()) === nodes.length)
+  }
+  const args = ['-n', 'one@localhost', 'cluster_status', '--formatter=json']
+  const { out } = await run(`${rabbitmq}/rabbitmqctl`, args, { env })
+  t.strictSame((JSON.parse(out) as { running_nodes: string[] }).running_nodes.sort(), [
+    'one@localhost',
+    'two@localhost',
+  ])
+  await nodes[1]?.kill()
+  await until('the TTL of the killed node has expired', async () => (await passing()) === 1)
+}
+
+/** Debian's build, which may be on the PATH, has no `consul_sd_configs`. */
+const prometheus = await folderWith('prometheus', ['prometheus', '../conda-meta'], ['prometheus'])
+async function prometheusCase(t: Test, agent: ClusterAgent): Promise<void> {
+  const [host, web] = [await loopbackAddress(), await loopbackAddress()]
+  const discovery = { server: address(agent), token: management, services: ['scraped'], refresh_interval: '1s' }
+  const config = { scrape_configs: [{ job_name: 'found', consul_sd_configs: [discovery] }] }
+  start(
+    t,
+    `${prometheus}/prometheus`,
+    ['--config.file=config.yml', '--storage.tsdb.path=data', `--web.listen-address=${web}:19090`],
+    { 'config.yml': config },
+  )
+  const hasTarget = async (): Promise<boolean> =>
+    (await (await fetch(`http://${web}:19090/api/v1/targets`)).text()).includes(`"instance":"${host}:19100"`)
+  await call(agent, '/v1/catalog/register', {
+    Node: 'outside',
+    Address: host,
+    Service: { Service: 'scraped', Port: 19100 },
+  })
+  t.ok(await until('the instance is a target', hasTarget))
+  await call(agent, '/v1/catalog/deregister', { Node: 'outside' })
+  t.ok(await until('the target is gone', async () => !(await hasTarget())))
+}
+
 const skipNomad = (nomad === undefined || process.getuid?.() !== 0) && 'it takes Nomad, and root'
 
 for (const version of consulVersionNames)
@@ -255,6 +335,10 @@ for (const version of consulVersionNames)
       { skip: vault === undefined },
       t => vaultCase(t, agent),
     )
+    await t.test('RabbitMQ nodes find each other and form a cluster', { skip: rabbitmq === undefined }, t =>
+      rabbitmqCase(t, agent),
+    )
+    await t.test('Prometheus discovers its targets', { skip: prometheus === undefined }, t => prometheusCase(t, agent))
     await t.test('Nomad runs a job with workload identities, checks and a template', { skip: skipNomad }, t =>
       nomadCase(t, agent, consulVersions[version].reported),
     )

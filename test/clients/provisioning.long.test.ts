@@ -42,16 +42,22 @@ async function ansibleCase(t: Test, agent: ClusterAgent, consul: ConsulVersion):
 
 /** Where the provider's package installs it, in the layout of a mirror. */
 const mirror = '../plugins'
-const tofu = await folderWith(
-  'opentofu',
-  ['tofu', `${mirror}/registry.terraform.io/hashicorp/consul`],
-  ['opentofu', 'terraform-provider-consul'],
-)
-async function tofuCase(t: Test, agent: ClusterAgent, consul: ConsulVersion): Promise<void> {
+/** Returns the path of Terraform or OpenTofu, installed together with the provider. */
+async function withProvider(name: string, program: string): Promise<string | undefined> {
+  const provider = `${mirror}/registry.terraform.io/hashicorp/consul`
+  const folder = await folderWith(name, [program, provider], [name, 'terraform-provider-consul'])
+  return folder && path.join(folder, program)
+}
+const programs = {
+  Terraform: await withProvider('terraform', 'terraform'),
+  OpenTofu: await withProvider('opentofu', 'tofu'),
+}
+async function terraformCase(t: Test, program: string, agent: ClusterAgent, consul: ConsulVersion): Promise<void> {
   const cwd = temporaryDirectory(t)
   fs.copyFileSync(fixture('main.tf'), path.join(cwd, 'main.tf'))
   const env = {
     HOME: cwd,
+    CHECKPOINT_DISABLE: '1',
     CONSUL_HTTP_ADDR: address(agent),
     CONSUL_HTTP_TOKEN: management,
     TF_VAR_key: key,
@@ -59,7 +65,7 @@ async function tofuCase(t: Test, agent: ClusterAgent, consul: ConsulVersion): Pr
   }
   const command = async (line: string, edition: string, expected: RegExp): Promise<void> => {
     const args = [...line.split(' '), '-no-color', '-input=false']
-    const { code, out, err } = await run(`${tofu}/tofu`, args, {
+    const { code, out, err } = await run(program, args, {
       cwd,
       env: { ...env, TF_VAR_edition: edition },
       timeout,
@@ -67,7 +73,7 @@ async function tofuCase(t: Test, agent: ClusterAgent, consul: ConsulVersion): Pr
     t.ok(code === 0 && expected.test(out), line, { output: out + err })
   }
   // With -plugin-dir, it uses no registry.
-  await command(`init -plugin-dir=${tofu}/${mirror}`, '1', /successfully initialized/)
+  await command(`init -plugin-dir=${path.dirname(program)}/${mirror}`, '1', /successfully initialized/)
   await command('apply -auto-approve', '1', /14 added, 0 changed[^]*seen = "c1 dc1 5432"/)
   await command('plan -detailed-exitcode', '1', /No changes/)
   await command('apply -auto-approve', '2', /Apply complete/)
@@ -81,9 +87,10 @@ async function tofuCase(t: Test, agent: ClusterAgent, consul: ConsulVersion): Pr
 for (const version of consulVersionNames)
   void t.test(`through a client agent of a secured cluster, with consul_version ${version}`, async t => {
     const agent = await securedClient(t, version)
-    await t.test('OpenTofu applies, plans no change, updates and destroys', { skip: tofu === undefined }, t =>
-      tofuCase(t, agent, consulVersions[version]),
-    )
+    for (const [name, program] of Object.entries(programs))
+      await t.test(`${name} applies, plans no change, updates and destroys`, { skip: program === undefined }, t =>
+        terraformCase(t, program ?? '', agent, consulVersions[version]),
+      )
     await t.test("Ansible's modules change nothing the second time", { skip: ansible === undefined }, t =>
       ansibleCase(t, agent, consulVersions[version]),
     )
