@@ -14,14 +14,14 @@ export async function examineTemplateUnits(): Promise<readonly DoctorResult[]> {
         name => new RegExp(`^${name}=(.*)$`, 'm').exec(unit)?.[1],
       )
       if (id === undefined || state === 'inactive') return []
+      const isRunning = state === 'active' || state === 'reloading'
       const problems = /^Problems: ([^.]*)/.exec(status)?.[1]
-      if (state === 'active' && problems === undefined)
-        return [{ topic: 'templates', state: 'good', found: `${id} is running` }]
+      if (isRunning && problems === undefined) return [{ topic: 'templates', state: 'good', found: `${id} is running` }]
       return [
         {
           topic: 'templates',
-          state: state === 'active' && problems === 'template-waiting' ? 'warning' : 'bad',
-          found: state === 'active' ? `${id} reports ${problems}` : `${id} is not running`,
+          state: isRunning && problems === 'template-waiting' ? 'warning' : 'bad',
+          found: isRunning ? `${id} reports ${problems}` : `${id} is not running`,
           remedy: `"journalctl -u ${id}" has the cause`,
         },
       ]
