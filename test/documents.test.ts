@@ -5,7 +5,7 @@ import { consulToMigrate } from './support/consul-to-migrate.js'
 import { documents, tutorials } from './support/documents.js'
 import { blocksOf, runBlocks, runTutorial, tutorialBlocks } from './support/shell-document.js'
 
-for (const tutorial of [tutorials.firstService, tutorials.acls, tutorials.secureCluster])
+for (const tutorial of [tutorials.firstService, tutorials.acls])
   t.test(`the tutorial "${tutorial[1]}" works as documented`, t => runTutorial(t, tutorial))
 
 /** muster stands in for Consul, and a snapshot of Consul 1.10 for the one that it would save. */
@@ -44,6 +44,8 @@ t.test('every console block outside the tutorials prints what it shows', t => {
     Object.values(tutorials).flatMap(tutorial => tutorialBlocks(tutorial).map(({ where }) => where)),
   )
   const blocks = documents
+    // It needs several machines, and has a test of its own.
+    .filter(({ name }) => name !== 'docs/production.md')
     .flatMap(({ name }) => blocksOf(name, 'console'))
     .filter(({ where }) => !inTutorials.has(where))
   return runBlocks(t, { blocks, before: example })

@@ -4,6 +4,8 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { run } from '../support/run.js'
 
+const suite = process.env.MUSTER_DEBIAN_SUITE ?? 'bookworm'
+
 /**
  * A Debian system that nobody has installed muster on, made by debootstrap with these options. Making it takes minutes,
  * so it is cached under its name and options.
@@ -13,12 +15,15 @@ export async function debianRoot(
   options: readonly string[],
   complete: (root: string) => Promise<void> = () => Promise.resolve(),
 ): Promise<string> {
-  const digest = createHash('sha256').update(options.join(' ')).digest('hex').slice(0, 8)
+  const digest = createHash('sha256')
+    .update([...options, suite].join(' '))
+    .digest('hex')
+    .slice(0, 8)
   const root = path.resolve('node_modules/.cache/muster', `${name}-${digest}`)
   if (fs.existsSync(root)) return root
   const unfinished = `${root}.${process.pid}`
   fs.mkdirSync(unfinished, { recursive: true })
-  await must('debootstrap', ['--variant=minbase', ...options, 'bookworm', unfinished])
+  await must('debootstrap', ['--variant=minbase', ...options, suite, unfinished])
   await complete(unfinished)
   // A test beside this one may have made the same system meanwhile.
   if (fs.existsSync(root)) fs.rmSync(unfinished, { recursive: true })

@@ -1,10 +1,11 @@
+import fs from 'node:fs'
 import t, { type Test } from 'tap'
+import { fencedBlocks } from '../support/shell-document.js'
 import { until } from '../support/until.js'
+import { debianPackageOf } from './earlier-package.js'
 import { bootMachine, type Machine } from './machine.js'
 import { packageFile } from './packages.js'
 
-/** A package of an earlier commit to upgrade from (a path); else the upgrade is one to the same version. */
-const former = process.env.MUSTER_FORMER_PACKAGE
 const architecture = process.arch === 'x64' ? 'amd64' : process.arch
 
 /** What the tour of the README shows, in short. */
@@ -62,39 +63,83 @@ async function commands(t: Test, machine: Machine): Promise<void> {
   t.equal((await machine.sh('pidof sleep')).out, '')
 }
 
+async function examplePaths(t: Test, machine: Machine): Promise<void> {
+  const { properties } = JSON.parse(fs.readFileSync('schemas/agent.schema.json', 'utf8'))
+  const settings = {
+    pid_file: properties.pid_file.examples[0],
+    log_file: properties.log_file.examples[0],
+    addresses: { http: properties.addresses.properties.http.examples[0] },
+    node_meta: { rack: '${RACK}' },
+  }
+  machine.write('/etc/muster/paths.json', JSON.stringify(settings))
+  machine.write('/etc/default/muster', 'MUSTER_OPTIONS=-config-expand-env\nRACK=r7\n')
+  await machine.get('systemctl restart muster && muster ready -wait=60s')
+  t.equal(await machine.get(`cat ${settings.pid_file}`), await property(machine, 'MainPID'))
+  t.match(await machine.get(`cat ${settings.log_file}*`), 'agent running!')
+  t.match(
+    await machine.get(`muster catalog nodes -detailed -http-addr=${settings.addresses.http.split(' ')[1]}`),
+    'rack=r7',
+  )
+  await machine.get('rm /etc/muster/paths.json /etc/default/muster')
+}
+
+async function failingStart(t: Test, machine: Machine): Promise<void> {
+  machine.write('/etc/muster/pid.json5', '{ pid_file: "/run/elsewhere.pid" }')
+  await machine.get('systemctl reset-failed muster')
+  t.not((await machine.sh('systemctl restart muster')).code, 0)
+  await until('systemd gives up', async () => (await property(machine, 'ActiveState')) === 'failed')
+  t.match(
+    await machine.get('journalctl -u muster -o cat'),
+    /systemd runs muster\.service as the user muster .*\/run\/muster/,
+  )
+  await machine.get('rm /etc/muster/pid.json5 && systemctl reset-failed muster && systemctl start muster')
+}
+
 t.test('the Debian package', async t => {
   const machine = await bootMachine(t)
-  const [deb, older] = ['/root/muster.deb', '/root/older.deb']
+  const deb = '/root/muster.deb'
   machine.copy(packageFile(`_${architecture}.deb`), deb)
-  machine.copy(former ?? packageFile(`_${architecture}.deb`), older)
   const before = await files(machine)
 
-  await machine.get(`dpkg --install ${older}`)
+  await machine.get(`dpkg --install ${deb}`)
   await tour(t, machine)
   t.equal(await machine.get('systemctl is-active muster'), 'active')
   t.equal(await machine.get('systemd-analyze verify muster.service 2>&1'), '')
   t.equal(await machine.get('ps -o user= -C MainThread || stat -c %U /proc/$(pidof node)'), 'muster')
   await machine.get('muster kv put greeting hello')
   const nodes = (): Promise<string> => machine.get('muster catalog nodes -detailed')
-  if (former === undefined) t.match(await nodes(), /consul-version=1\.21/, 'a first installation selects Consul 1.21')
+  t.match(await nodes(), /consul-version=1\.21/, 'a first installation selects Consul 1.21')
 
   await t.test('an upgrade keeps data and settings', async t => {
     machine.write('/etc/muster/00-agent.json5', '{ data_dir: "/var/lib/muster", node_name: "mine" }')
     await machine.get('rm -f /etc/muster/0-consul-version.json5')
-    await machine.get(`dpkg --install --force-confold ${deb}`)
+    await machine.get(`dpkg --install ${deb}`)
     await machine.get('muster ready -wait=60s')
     t.equal(await machine.get('muster kv get greeting'), 'hello')
     t.match(await machine.get('muster members'), /^mine /m)
     t.notMatch(await machine.get('ls /etc/muster'), /consul-version/, 'an upgrade does not')
     t.equal(
       await machine.get('stat -c %U:%G:%a /etc/muster /etc/muster/00-agent.json5'),
-      'root:muster:750\nroot:muster:640',
+      'root:muster:2750\nroot:muster:640',
     )
   })
 
   await t.test('files that the agent cannot read', t => unreadableFiles(t, machine))
 
   await t.test('commands and muster template under systemd', t => commands(t, machine))
+
+  await t.test('the environment file and the example paths of the reference', t => examplePaths(t, machine))
+
+  await t.test('a start that cannot succeed', t => failingStart(t, machine))
+
+  await t.test('an address that appears later', async t => {
+    machine.write('/etc/muster/docker.json5', '{ client_addr: "127.0.0.1 172.17.0.1" }')
+    await machine.get('systemctl restart muster && muster ready -wait=60s')
+    await until('systemd shows it', async () => (await property(machine, 'StatusText')).includes('not-listening'))
+    await machine.get('ip link add docker0 type bridge && ip address add 172.17.0.1/16 dev docker0')
+    t.ok(await until('DNS answers there', () => machine.get('dig +short @172.17.0.1 -p 8600 web3.service.consul')))
+    await machine.get('ip link delete docker0 && rm /etc/muster/docker.json5')
+  })
 
   await t.test('the unit', async t => {
     machine.write('/etc/muster/dns.json5', '{ ports: { dns: 53 } }')
@@ -129,6 +174,28 @@ t.test('the Debian package', async t => {
       [],
     )
   })
+})
+
+for (const commit of ['690de368', 'b2e9330c'])
+  t.test(`an unattended upgrade from ${commit} keeps edited settings without a prompt`, async t => {
+    const machine = await bootMachine(t)
+    machine.copy(await debianPackageOf(commit), '/root/older.deb')
+    machine.copy(packageFile(`_${architecture}.deb`), '/root/muster.deb')
+    await machine.get('dpkg --install /root/older.deb && muster ready -wait=60s && muster kv put greeting hello')
+    machine.write('/etc/muster/00-agent.json5', '{ data_dir: "/var/lib/muster" }')
+    const before = await machine.get('head /etc/muster/*')
+    await machine.get('dpkg --install /root/muster.deb < /dev/null && muster ready -wait=60s')
+    t.equal(await machine.get('head /etc/muster/*'), before)
+    t.equal(await machine.get('muster kv get greeting'), 'hello')
+  })
+
+t.test('the archive runs as a service after the documented steps', async t => {
+  const machine = await bootMachine(t)
+  machine.copy(packageFile(`-linux-${process.arch}.tar.gz`), '/root/muster-0-linux-x64.tar.gz')
+  const blocks = fencedBlocks(fs.readFileSync('docs/install-and-upgrade.md', 'utf8'), 'sh')
+  await machine.get(`set -e; cd /root\n${blocks.find(({ text }) => text.startsWith('tar '))?.text ?? 'false'}`)
+  await tour(t, machine)
+  t.equal(await machine.get('systemctl is-enabled muster && systemd-analyze verify muster-template@a.service 2>&1'), 'enabled')
 })
 
 t.test('the archive runs wherever it is unpacked, without being installed', async t => {

@@ -26,7 +26,7 @@ export interface Machine {
 
 /** What is on the machine: programs of the tutorial, and those that muster recommends or stands beside. */
 const packages = [
-  ...['systemd', 'dbus', 'etcd-server', 'curl', 'bind9-dnsutils'],
+  ...['systemd', 'dbus', 'etcd-server', 'curl', 'bind9-dnsutils', 'iproute2'],
   ...['dnsmasq', 'unbound', 'bind9', 'systemd-resolved', 'logrotate'],
   // debootstrap does not resolve the virtual package through which Ansible depends on the last one.
   ...['ansible-core', 'python3-apt', 'python3-cffi-backend'],
@@ -55,7 +55,7 @@ export interface FleetMachine extends Machine {
 
 /** Installed on the machines of a fleet. */
 const fleetPackages = [
-  ...['systemd', 'dbus', 'openssh-server', 'curl', 'bind9-dnsutils', 'iproute2', 'procps'],
+  ...['systemd-sysv', 'dbus', 'openssh-server', 'curl', 'bind9-dnsutils', 'iproute2', 'procps'],
   ...['ansible-core', 'python3-apt', 'python3-cffi-backend'],
 ]
 

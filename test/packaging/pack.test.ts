@@ -1,6 +1,11 @@
 import t from 'tap'
 import { plainly } from '../support/agent-process.js'
 import { run } from '../support/run.js'
+import { importTool } from './node-builds.js'
+
+const { linkedFiles } = (await importTool('tools/package/documentation.mjs')) as {
+  linkedFiles: (file: string) => string[]
+}
 
 t.test(
   'the package holds the program and what is told of it, and nothing that only those need who work on it',
@@ -22,8 +27,18 @@ t.test(
     ])
       t.ok(files.includes(file), file)
     t.strictSame(
-      files.filter(file => /^(src|test|bench|tools|node_modules|dist\/compiled)\//.test(file)),
+      files.filter(
+        file => /^(src|test|bench|tools|node_modules|dist\/compiled)\//.test(file) && !file.endsWith('/README.md'),
+      ),
       [],
+    )
+    const linked = files.filter(file => file.endsWith('.md')).flatMap(linkedFiles)
+    t.ok(linked.includes('monitoring/alerts.yml'))
+    const isPacked = (target: string) => files.some(file => file === target || file.startsWith(`${target}/`))
+    t.strictSame(
+      linked.filter(target => !isPacked(target)),
+      [],
+      'no link is dead',
     )
   },
 )

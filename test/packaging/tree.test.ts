@@ -21,6 +21,9 @@ const { layOutTree } = (await importTool('tools/package/tree.mjs')) as {
 const { writeDebianPackage } = (await importTool('tools/package/archives.mjs')) as {
   writeDebianPackage: (tree: string, options: Made) => string
 }
+const { linkedFiles } = (await importTool('tools/package/documentation.mjs')) as {
+  linkedFiles: (file: string) => string[]
+}
 
 const platform = `linux-${process.arch}`
 
@@ -52,6 +55,16 @@ t.test('the program runs from its tree on the Node.js in there, through a link t
   const store = `require('${tree}/lib/muster/node_modules/lmdb').open({ path: '${folder}/store' }).close()`
   t.matchStrict(await run(...plainly(`${tree}/lib/muster/node`, ['-e', store])), { code: 0, err: '' })
 
+  const docs = path.join(tree, 'share/doc/muster')
+  const pages = fs.readdirSync(docs, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.md'))
+  const linked = pages.flatMap(name => linkedFiles(path.join(docs, name)))
+  t.ok(linked.includes(path.join(docs, 'CONTRIBUTING.md')))
+  t.strictSame(
+    linked.filter(file => !fs.existsSync(file)),
+    [],
+    'the installed documentation has no dead link',
+  )
+
   await t.test('the Debian package of a tree is the same whenever and by whomever it is made', async t => {
     // The contents do not matter here, and compressing them takes long.
     fs.truncateSync(path.join(tree, 'lib/muster/node'))
@@ -65,18 +78,25 @@ t.test('the program runs from its tree on the Node.js in there, through a link t
     const [one = '', other = ''] = packages
     t.ok(fs.readFileSync(one).equals(fs.readFileSync(other)))
     t.match(path.basename(one), /^muster_1\.2\.0~rc\.1_\w+\.deb$/)
-    t.match(await run('dpkg-deb', ['--info', one]), { code: 0, out: /^ Recommends: etcd-server/m })
+    t.match(await run('dpkg-deb', ['--info', one]), { code: 0, out: /^ Suggests: etcd-server/m })
+    t.notMatch((await run('dpkg-deb', ['--info', one])).out, /conffiles|Recommends/, 'no prompt, and no unused etcd')
     const { out: files } = await run('dpkg-deb', ['--contents', one])
-    for (const file of ['./etc/muster/00-agent.json5', './lib/systemd/system/muster.service', './usr/bin/muster'])
+    for (const file of [
+      './usr/share/muster/monitoring/alerts.yml',
+      './lib/systemd/system/muster.service',
+      './usr/bin/muster',
+    ])
       t.ok(files.includes(file), file)
   })
 })
 
-t.test('systemd has nothing to say against the unit', async t => {
+t.test('systemd accepts the units', async t => {
   const folder = temporaryDirectory(t)
-  // The program is not installed here, and this is what would be said of it.
-  const unit = fs.readFileSync('packaging/systemd/muster.service', 'utf8').replace('/usr/bin/muster', '/bin/true')
-  const file = path.join(folder, 'muster.service')
-  fs.writeFileSync(file, unit)
-  t.matchStrict(await run('systemd-analyze', ['verify', file]), { code: 0, err: '' })
+  for (const name of ['muster.service', 'muster-template@.service']) {
+    // The program is not installed here.
+    const unit = fs.readFileSync(`packaging/systemd/${name}`, 'utf8').replaceAll('/usr/bin/muster', '/bin/true')
+    const file = path.join(folder, name)
+    fs.writeFileSync(file, unit)
+    t.matchStrict(await run('systemd-analyze', ['verify', file]), { code: 0, err: '' }, name)
+  }
 })

@@ -15,7 +15,6 @@ export const tutorials = {
   firstService: ['docs/getting-started.md', 'Run your first service'],
   loadBalancer: ['docs/templates.md', 'A load balancer in five minutes'],
   cluster: ['docs/clusters.md', 'Try a cluster on one machine'],
-  secureCluster: ['docs/security.md', 'Set up a secure cluster'],
   acls: ['docs/security.md', 'ACLs'],
   migration: ['docs/coming-from-consul.md', 'Migrate a cluster'],
 } as const

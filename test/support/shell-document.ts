@@ -31,7 +31,7 @@ interface Step {
   readonly prints: string | undefined
 }
 
-const stepsOf = ({ language, text }: Block): readonly Step[] =>
+export const stepsOf = ({ language, text }: Block): readonly Step[] =>
   language === 'sh'
     ? [{ command: text, prints: undefined }]
     : text
@@ -52,7 +52,7 @@ const varying = [
 ].map(({ source }) => source)
 
 /** Matches the output that a document shows. Varying values match others of their kind, and `...` any text. */
-function shown(text: string): RegExp {
+export function shown(text: string): RegExp {
   const token = new RegExp([...varying, '\\.{3}', '[^]'].map(source => `(${source})`).join('|'), 'g')
   const patterns = [...varying, '.+']
   const parts = [...text.trimEnd().matchAll(token)].map(
@@ -86,7 +86,7 @@ export const runTutorial = (t: Test, tutorial: Tutorial, before = ''): Promise<v
 export const blocksOf = (file: string, ...languages: readonly string[]): readonly PlacedBlock[] =>
   fencedBlocks(fs.readFileSync(file, 'utf8'), ...languages).map(block => ({ ...block, where: `${file}:${block.line}` }))
 
-interface PlacedBlock extends Block {
+export interface PlacedBlock extends Block {
   readonly where: string
 }
 

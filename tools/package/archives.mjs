@@ -39,19 +39,23 @@ export function writeTarball(folder, { name, epoch, target }) {
   return file
 }
 
+export const units = ['muster.service', 'muster-template@.service']
+
 export const debianArchitectures = { 'linux-x64': 'amd64', 'linux-arm64': 'arm64' }
 
 /**
- * Builds a Debian package with the tree as /usr, a systemd unit and default settings. Moves the tree, so it cannot be
- * used afterwards.
+ * Builds a Debian package with the tree as /usr and the systemd units. Moves the tree, so it cannot be used
+ * afterwards.
  */
 export function writeDebianPackage(tree, { version, platform, epoch, target }) {
   const root = `${tree}-debian`
   fs.rmSync(root, { recursive: true, force: true })
   fs.mkdirSync(root)
   fs.renameSync(tree, path.join(root, 'usr'))
-  fs.cpSync('packaging/systemd/muster.service', path.join(root, 'lib/systemd/system/muster.service'))
-  fs.cpSync('packaging/etc', path.join(root, 'etc/muster'), { recursive: true })
+  // These are for the archive: the package names its own program, and postinst creates the user.
+  for (const folder of ['systemd', 'sysusers.d']) fs.rmSync(path.join(root, 'usr/lib', folder), { recursive: true })
+  for (const unit of units) fs.cpSync(`packaging/systemd/${unit}`, path.join(root, 'lib/systemd/system', unit))
+  fs.mkdirSync(path.join(root, 'etc/muster'), { recursive: true })
   const architecture = debianArchitectures[platform]
   // In Debian versions, a hyphen starts the revision and a tilde sorts first: 1.0.0~rc.1 precedes 1.0.0.
   const debianVersion = version.replace('-', '~')
@@ -75,9 +79,6 @@ function writeControl(root, values) {
   const template = fs.readFileSync(path.join(folder, 'control'), 'utf8')
   const control = template.replaceAll(/\$\{(\w+)\}/g, (_, name) => String({ ...values, size }[name]))
   fs.writeFileSync(path.join(folder, 'control'), control)
-  // dpkg preserves local changes to these files.
-  const settings = files.filter(file => file.startsWith('etc/'))
-  fs.writeFileSync(path.join(folder, 'conffiles'), settings.map(file => `/${file}\n`).join(''))
 }
 
 /** Returns the sorted relative paths of all files under a directory. */

@@ -2,14 +2,22 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { unbundled } from '../unbundled.mjs'
-import { openToAll } from './archives.mjs'
+import { openToAll, units } from './archives.mjs'
+import { documentationFiles } from './documentation.mjs'
 import { run, unpackPackage } from './registry.mjs'
 
 /** Package files that are not needed at run time: sources, and native modules for other Node.js versions. */
 const needless =
   /\.(map|md|markdown|ts|cts|mts|c|cpp|h|gyp)$|\/(dependencies|src|test)$|\.(abi\d+\.glibc|napi\.musl)\.node$/
 
-const notes = ['LICENSE', 'README.md', 'CHANGELOG.md', 'SECURITY.md', 'docs', 'conf.example', 'schemas']
+/** Files that a machine uses, by their place in share/muster. Minimal systems do not install share/doc. */
+const resources = {
+  'dns': 'packaging/dns',
+  'etc': 'packaging/etc',
+  'templates': 'conf.example/templates',
+  'monitoring/alerts.yml': 'monitoring/alerts.yml',
+  'monitoring/dashboard.json': 'monitoring/dashboard.json',
+}
 
 /** Where Debian's shells look for completion scripts. */
 const completions = {
@@ -30,11 +38,24 @@ export function layOutTree(folder, { platform, executable, license }) {
   layOutPackages(path.join(lib, 'node_modules'), platform)
   fs.copyFileSync(executable, path.join(lib, 'node'))
   fs.copyFileSync(license, path.join(lib, 'node.LICENSE'))
-  for (const note of notes) fs.cpSync(note, path.join(folder, 'share/doc/muster', note), { recursive: true })
-  for (const kind of ['systemd', 'dns', 'logrotate'])
-    fs.cpSync(path.join('packaging', kind), path.join(folder, 'share/doc/muster/packaging', kind), { recursive: true })
+  for (const file of documentationFiles()) fs.cpSync(file, path.join(folder, 'share/doc/muster', file))
+  for (const [place, source] of Object.entries(resources))
+    fs.cpSync(source, path.join(folder, 'share/muster', place), { recursive: true })
+  layOutUnits(folder)
   layOutHelp(folder)
   openToAll(folder)
+}
+
+/** Puts the units where systemd finds them if the tree is /usr/local. It looks for a bare `muster` there too. */
+function layOutUnits(folder) {
+  for (const place of ['lib/systemd/system', 'share/doc/muster/packaging/systemd']) {
+    fs.mkdirSync(path.join(folder, place), { recursive: true })
+    for (const unit of units) {
+      const text = fs.readFileSync(`packaging/systemd/${unit}`, 'utf8')
+      fs.writeFileSync(path.join(folder, place, unit), text.replaceAll('=/usr/bin/muster ', '=muster '))
+    }
+  }
+  fs.cpSync('packaging/systemd/sysusers.conf', path.join(folder, 'lib/sysusers.d/muster.conf'))
 }
 
 /** Generates the man pages and shell completions. */

@@ -1,0 +1,29 @@
+// The documentation that packages install: the manual, the examples, and every file that these link to.
+import fs from 'node:fs'
+import path from 'node:path'
+
+const roots = [
+  ...['LICENSE', 'README.md', 'CHANGELOG.md', 'SECURITY.md', 'docs', 'conf.example', 'schemas'],
+  ...['ansible', 'dns', 'kubernetes', 'logrotate'].map(name => `packaging/${name}`),
+]
+
+/** Returns paths from the top of the repository, which must be the working directory. */
+export function documentationFiles() {
+  const places = new Set(roots)
+  const files = []
+  for (const place of places) {
+    if (fs.statSync(place).isDirectory()) for (const name of fs.readdirSync(place)) places.add(path.join(place, name))
+    else files.push(place)
+    if (place.endsWith('.md')) for (const target of linkedFiles(place)) places.add(target)
+  }
+  return files
+}
+
+/** Returns the targets of the relative links in a Markdown file. */
+export const linkedFiles = file =>
+  [
+    ...fs
+      .readFileSync(file, 'utf8')
+      .replaceAll(/^ *```[^]*?^ *```|`[^`\n]*`/gm, '')
+      .matchAll(/\]\(([^):#]+)[)#]/g),
+  ].map(([, target]) => path.join(path.dirname(file), target))
