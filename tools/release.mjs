@@ -15,8 +15,21 @@ import { endOfLifeWarning, selectNodes } from './package/node.mjs'
 const startedIn = process.env.npm_lifecycle_event === 'release' ? process.env.INIT_CWD : process.cwd()
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
+/** The files that name the current image, package or tag. */
+const referringFiles = [
+  'packaging/kubernetes/muster.yaml',
+  'packaging/ansible/muster/defaults/main.yml',
+  'docs/services-and-checks.md',
+].filter(file => fs.existsSync(file))
 /** The files that contain the version. A release changes only these. */
-const versionedFiles = ['package.json', 'package-lock.json', 'client/package.json', 'src/version.ts', 'CHANGELOG.md']
+const versionedFiles = [
+  'package.json',
+  'package-lock.json',
+  'client/package.json',
+  'src/version.ts',
+  ...referringFiles,
+  'CHANGELOG.md',
+]
 const versionFile = 'src/version.ts'
 const folder = 'release'
 
@@ -117,6 +130,10 @@ function writeVersion() {
   const line = /^export const version = '.*'$/m
   if (!line.test(source)) throw new Error(`${versionFile} has no line "export const version = '...'"`)
   fs.writeFileSync(versionFile, source.replace(line, `export const version = '${version}'`))
+  for (const file of referringFiles) {
+    const text = fs.readFileSync(file, 'utf8')
+    fs.writeFileSync(file, text.replaceAll(/(image: muster:|muster_package: muster_|rev: v)\d[^\s_]*/g, `$1${version}`))
+  }
   fs.writeFileSync('CHANGELOG.md', changelog.replace(/^## Unreleased$/m, `## Unreleased\n\n## ${version} (${today})`))
 }
 

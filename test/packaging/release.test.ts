@@ -38,6 +38,7 @@ async function repository(t: Test): Promise<Repository> {
     'client/package.json': '{"name":"sample-client","version":"0.1.0"}\n',
     'CHANGELOG.md': changelog,
     'src/version.ts': "export const version = '0.1.0'\n",
+    'packaging/kubernetes/muster.yaml': 'image: muster:0.1.0\n',
     '.gitignore': '/release/\n',
     ...Object.fromEntries(tools.map(file => [file, fs.readFileSync(file, 'utf8')])),
   }
@@ -76,6 +77,7 @@ t.test('a release is a version, a changelog, a commit, a tag and packages', asyn
     t.equal((JSON.parse(text(file)) as { version: string }).version, '0.2.0', file)
   t.match(text('package-lock.json'), /"": \{\s+"name": "sample-sd",\s+"version": "0\.2\.0"/)
   t.equal(text('src/version.ts'), "export const version = '0.2.0'\n")
+  t.equal(text('packaging/kubernetes/muster.yaml'), 'image: muster:0.2.0\n')
   t.match(text('CHANGELOG.md'), /^## Unreleased\n\n## 0\.2\.0 \(\d{4}-\d\d-\d\d\)\n\n### Added\n\n- dns: quicker\./m)
 
   t.equal(await git('log', '--format=%s'), 'release: 0.2.0\nall: begin')
