@@ -107,6 +107,7 @@ const judges: Readonly<Record<string, Judge>> = {
       'test/monitoring.test.ts',
       'test/packaging/ci.test.ts',
       'test/e2e/compose.long.test.ts',
+      'test/packaging/ansible-example.long.test.ts',
     )(block, where)
   },
   'conf': lines,

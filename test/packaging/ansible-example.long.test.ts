@@ -1,0 +1,19 @@
+import fs from 'node:fs'
+import t from 'tap'
+import { readEncryptionKey } from '../../src/lib/tls/index.js'
+import { until } from '../support/until.js'
+import { allAddresses, bootFleet, key, lookUp, management } from './ansible-fleet.js'
+import { packageFile } from './packages.js'
+
+t.test("the manual's playbook installs a cluster in one batch", async t => {
+  const { s1, client } = await bootFleet(t, packageFile(`_${process.arch === 'x64' ? 'amd64' : 'arm64'}.deb`))
+  const [, playbook = ''] =
+    /^```yaml\n(.*?)^```/ms.exec(fs.readFileSync('docs/kubernetes-and-ansible.md', 'utf8')) ?? []
+  const vault = { vault_key: key, vault_join_key: readEncryptionKey(key).joinKey, vault_management_token: management }
+  s1.write('/root/play.yml', playbook.replace('muster_VERSION_amd64.deb', 'current.deb'))
+  s1.write('/root/group_vars/all.json', JSON.stringify(vault))
+  s1.write('/root/hosts', '[servers]\n10.0.0.[1:3]\n[clients]\n10.0.0.4\n')
+  await s1.get('cd && LC_ALL=C.UTF-8 ANSIBLE_PIPELINING=1 ansible-playbook -i hosts --become-method=su play.yml')
+  await until('the client resolves all instances', async () => (await lookUp(client, 'web')) === allAddresses)
+  t.equal((await client.sh(`grep -rlF -e ${management} -e ${key} /etc /root /tmp /var/lib /var/log`)).out, '')
+})
