@@ -17,7 +17,8 @@ void t.test('a file of agent tokens works, also for a node name that no identity
   const run = (...args: string[]) => muster(args, { agent, env: { CONSUL_HTTP_TOKEN: root } })
   const print = async (...args: string[]) => (await run('acl', 'agent-tokens', `-node=${node}`, ...args)).out
   const statusOf = async (file: string) =>
-    (await agent.api('/v1/acl/token/self', { headers: { 'X-Consul-Token': JSON.parse(file).acl.tokens.agent } })).status
+    (await agent.api('/v1/acl/token/self', { headers: { 'X-Consul-Token': /"agent": "(.*)"/.exec(file)?.[1] ?? '' } }))
+      .status
 
   const file = await print()
   fs.writeFileSync(path.join(agent.conf, 'tokens.json'), file)
@@ -33,7 +34,7 @@ void t.test('a file of agent tokens works, also for a node name that no identity
   await until('the log says that the file has no effect', () =>
     agent.output().includes('overrides the configured token'),
   )
-  t.match(await run('acl', 'agent-tokens', '-node='), { code: 1, out: '', err: /-node is empty/ })
+  t.matchStrict(await run('acl', 'agent-tokens', '-node='), { code: 1, out: '', err: /-node is empty/ })
 
   await t.test('acl token create writes the secret to a file instead of showing it', async t => {
     const sink = path.join(agent.directory, 'app.token')

@@ -64,11 +64,13 @@ async function commands(t: Test, machine: Machine): Promise<void> {
 }
 
 async function examplePaths(t: Test, machine: Machine): Promise<void> {
-  const { properties } = JSON.parse(fs.readFileSync('schemas/agent.schema.json', 'utf8'))
+  const reference = fs.readFileSync('docs/reference/configuration.md', 'utf8').split('\n')
+  const example = (key: string): string =>
+    /Example: `"(.*)"`/.exec(reference.find(row => row.startsWith(`| \`${key}\``)) ?? '')?.[1] ?? 'no example'
   const settings = {
-    pid_file: properties.pid_file.examples[0],
-    log_file: properties.log_file.examples[0],
-    addresses: { http: properties.addresses.properties.http.examples[0] },
+    pid_file: example('pid_file'),
+    log_file: example('log_file'),
+    addresses: { http: example('addresses.http') },
     node_meta: { rack: '${RACK}' },
   }
   machine.write('/etc/muster/paths.json', JSON.stringify(settings))
@@ -195,7 +197,10 @@ t.test('the archive runs as a service after the documented steps', async t => {
   const blocks = fencedBlocks(fs.readFileSync('docs/install-and-upgrade.md', 'utf8'), 'sh')
   await machine.get(`set -e; cd /root\n${blocks.find(({ text }) => text.startsWith('tar '))?.text ?? 'false'}`)
   await tour(t, machine)
-  t.equal(await machine.get('systemctl is-enabled muster && systemd-analyze verify muster-template@a.service 2>&1'), 'enabled')
+  t.equal(
+    await machine.get('systemctl is-enabled muster && systemd-analyze verify muster-template@a.service 2>&1'),
+    'enabled',
+  )
 })
 
 t.test('the archive runs wherever it is unpacked, without being installed', async t => {

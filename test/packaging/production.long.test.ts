@@ -1,3 +1,4 @@
+import assert from 'node:assert'
 import t from 'tap'
 import { tutorialBlocks } from '../support/shell-document.js'
 import { until } from '../support/until.js'
@@ -25,7 +26,7 @@ done >> /root/failures`
 
 t.test('the chapter "Deploy to production" works as documented', async t => {
   const fleet = await Promise.all((await bootMachines(t, ['server1', 'server2', 'server3', 'client1'])).map(prepare))
-  const at = (i: number) => fleet[i] as FleetMachine
+  const at = (i: number) => fleet[i] ?? assert.fail()
   const client = at(3)
   const admin = (command: string) => at(0).get(`MUSTER_HTTP_TOKEN_FILE=/root/muster/management.token ${command}`)
   const reinstall = async (...indexes: number[]): Promise<void> => {

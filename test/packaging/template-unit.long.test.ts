@@ -1,7 +1,8 @@
+import assert from 'node:assert'
 import fs from 'node:fs'
 import t from 'tap'
 import { until } from '../support/until.js'
-import { bootMachines, type FleetMachine } from './machine.js'
+import { bootMachines } from './machine.js'
 import { packageFile } from './packages.js'
 
 /** The block in the comment of an example template. */
@@ -9,7 +10,7 @@ const declarationOf = (name: string): string =>
   /^template \{$[^]*?^\}$/m.exec(fs.readFileSync(`conf.example/templates/${name}.ctmpl`, 'utf8'))?.[0] ?? ''
 
 t.test('templates that reload a system service', async t => {
-  const machine = (await bootMachines(t, ['lb']))[0] as FleetMachine
+  const machine = (await bootMachines(t, ['lb']))[0] ?? assert.fail()
   const prints = (script: string, expected: RegExp) =>
     until(`${script} prints ${expected.source}`, async () => {
       const { out, err } = await machine.sh(script)
