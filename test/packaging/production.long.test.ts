@@ -44,7 +44,11 @@ t.test('the chapter "Deploy to production" works as documented', async t => {
         if (code !== 0 || out.trim() !== '[]') throw new Error(out)
         return true
       })
-    t.equal((await admin('muster members')).match(/ alive /g)?.length, 4, `all are members after ${after}`)
+    // A server is a voter some seconds before it has loaded the catalog and registered as a member.
+    await until(
+      `all are members after ${after}`,
+      async () => (await admin('muster members')).match(/ alive /g)?.length === 4,
+    )
     const failures = await client.get('cat /root/failures && : > /root/failures')
     // An upgrade restarts the agent that the probe queries.
     const unexpected =
