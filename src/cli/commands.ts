@@ -359,13 +359,13 @@ export const tasks: readonly Task[] = [
   { title: 'Run an agent', commands: agent },
   { title: 'Test and apply configuration files', commands: configuration },
   { title: 'Register and find services', commands: services },
+  { title: 'Troubleshoot', commands: troubleshooting },
   { title: 'Store keys and values', commands: keys },
   { title: 'Render files and run programs', commands: automation },
   { title: 'Manage the cluster', commands: cluster },
   { title: 'Back up and migrate', commands: backup },
   { title: 'Encrypt traffic', commands: encryption },
   { title: 'Control access', commands: access },
-  { title: 'Troubleshoot', commands: troubleshooting },
   { title: 'Set up the command line', commands: program },
 ]
 

@@ -74,6 +74,10 @@ t.test('the chapter "Deploy to production" works as documented', async t => {
     const search = `grep -rlF -e '${await admin(`cat /root/muster/${secret}`)}' /etc /root /var/lib/muster /var/log`
     t.equal((await client.sh(search)).out, '', `${secret} never reaches a client machine`)
   }
+  const secrets = () => admin('cat /root/muster/encryption.key /root/muster/management.token')
+  const original = await secrets()
+  await runOnMachines(t, section('Start the cluster').slice(0, 1), fleet)
+  t.equal(await secrets(), original, 'repeating the first step keeps the secrets')
   const alerts = () => client.get('curl -s 127.0.0.1:9090/api/v1/rules')
   t.match(await alerts(), '"type":"alerting"', 'Prometheus has the rules')
 
@@ -102,6 +106,18 @@ t.test('the chapter "Deploy to production" works as documented', async t => {
   await runOnMachines(t, section('Restore after a total loss'), fleet)
   t.equal(await admin('muster kv get greeting'), 'hello')
   await isHealthy('the restore')
+
+  await t.test('a client with the tokens of another node says so', async t => {
+    const tokens = await client.get('cat /etc/muster/tokens.json')
+    client.write('/etc/muster/tokens.json', await admin('muster acl agent-tokens -node=clinet1'))
+    await until('it is not ready', async () => (await client.sh('muster ready')).err.includes('agent-tokens -node='))
+    t.match(await client.sh('muster ready -level=serving'), { code: 0 })
+    await until('doctor reports it', async () =>
+      /muster.service reports .*no-servers/.test((await client.sh('muster doctor')).out),
+    )
+    client.write('/etc/muster/tokens.json', tokens)
+    t.match(await client.sh('muster ready -wait=2m'), { code: 0 })
+  })
 
   client.write('/etc/muster/blog.json5', '{ service: { name: "blog", port: 8080, tags: ["lb"] } }')
   await until('HAProxy follows the new cluster', async () =>

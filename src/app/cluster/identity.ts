@@ -73,7 +73,7 @@ function identityByKey(
   const maySign = keyring.keys[0].servers.issuer !== undefined
   if (server && !lone && !maySign)
     throw new MusterError('KEYRING_FILE', 'this agent is configured as a server but has only a join key', {
-      hint: 'remove serf/local.keyring from its data directory, and set "encrypt" to the full key',
+      hint: 'if this is a client machine, remove "server" and any secrets of the servers from its files. On a server, remove serf/local.keyring from the data directory, and set "encrypt" to the full key',
     })
   return new ClusterIdentity({
     keyring,

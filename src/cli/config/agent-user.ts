@@ -44,7 +44,7 @@ export function unreadableByAgent(
     code: 'unreadable',
     at: { file, line: 1, column: 1 },
     message: `the agent's user "${found?.name}" cannot read ${file}`,
-    hint: `make it and its directories readable, for example with "chgrp ${found?.gid} FILE" and "chmod g+r FILE"`,
+    hint: `make it and its directories readable, for example with "chmod g+r FILE", and "chgrp ${found?.gid} FILE" if it has another group`,
   }))
 }
 

@@ -3,6 +3,7 @@ import { printable } from '../../lib/text/printable.js'
 import { examineSources } from './sources.js'
 import { examineSync } from './sync.js'
 import type { AgentContext, DoctorResult } from './types.js'
+import { examineAgentUnit } from './units.js'
 
 /** An entry of `/v1/agent/problems`. */
 interface Problem {
@@ -29,7 +30,10 @@ export async function examineProblems(context: AgentContext): Promise<readonly D
   const problems = status === 200 ? tryParseJson(body) : undefined
   const sources = await examineSources(context)
   // An older agent has no list, and a token without agent:read sees only denied syncs.
-  if (!Array.isArray(problems)) return [...(await examineSync(context)), ...sources]
+  if (!Array.isArray(problems)) {
+    const isLocal = ['127.0.0.1', '::1', 'localhost'].includes(context.client.host)
+    return [...(isLocal && status === 403 ? await examineAgentUnit() : []), ...(await examineSync(context)), ...sources]
+  }
   return [
     ...sources.filter(({ state }) => state === 'good'),
     ...(problems as readonly Problem[]).map(({ Code: code, Severity, Subject, Cause, Remedy }): DoctorResult => {

@@ -153,9 +153,13 @@ export class ClientMembership implements Membership, ReadinessSource {
     const { pool, self } = this.#options
     const since = this.#heartbeats.lastAnswer
     try {
-      return readServerReadiness(
+      const readiness = readServerReadiness(
         await pool.call(memberMethods.standing, {}, { timeout: statusTimeoutMs, mayRepeat: true }),
       )
+      const { failure } = this.#heartbeats
+      if (!readiness.writable || failure?.isDenied !== true) return readiness
+      const reason = `the servers deny the heartbeats of this agent: ${failure.reason}`
+      return { writable: false, serving: true, heard: [self().id], reason, hint: failure.hint ?? joinHint }
     } catch (error) {
       // An older server lacks this RPC, but it accepted a heartbeat, so it can write.
       if (error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD' && this.connected)

@@ -9,6 +9,8 @@ import { readServer } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
 
+const tokensHint = 'or create this agent\'s token file with "muster acl agent-tokens -node=NAME"'
+
 export interface HeartbeatsOptions {
   readonly pool: ServerPool
   readonly message: () => Heartbeat
@@ -54,7 +56,8 @@ export class Heartbeats {
   }
 
   /** Why the last heartbeat failed; undefined if it did not. */
-  get failure(): { readonly reason: string; readonly hint: string | undefined } | undefined {
+  get failure():
+    { readonly reason: string; readonly hint: string | undefined; readonly isDenied: boolean } | undefined {
     return this.#misses === 0 ? undefined : this.#lastFailure
   }
 
@@ -130,9 +133,11 @@ export class Heartbeats {
     const { missed, random } = this.#options
     this.#misses++
     const text = errorMessage(error)
+    const { status, hint: given } = error instanceof MusterError ? error : {}
+    const isDenied = status === 403
     // The hint of an ACL denial names the rule that the agent token lacks.
-    const hint = error instanceof MusterError ? error.hint : undefined
-    this.#lastFailure = { reason: text, hint }
+    const hint = isDenied ? [given, tokensHint].filter(Boolean).join('; ') : given
+    this.#lastFailure = { reason: text, hint, isDenied }
     this.#failures.tell('warn', 'no server accepted the heartbeat of this agent', text, {
       error: text,
       ...(hint !== undefined && { hint }),

@@ -1,0 +1,38 @@
+// What systemd knows of muster's units. Every local user can read their status lines, so this needs no token.
+import { problemSeverities } from '../../lib/problem.js'
+import { runProcess } from '../../lib/process/process.js'
+import type { DoctorResult } from './types.js'
+
+/** Checks the instances of muster-template@.service, whose templates the agent does not know. */
+export const examineTemplateUnits = (): Promise<readonly DoctorResult[]> =>
+  examineUnits('templates', 'muster-template@*.service')
+
+/** Reports the codes of the local agent's problems. */
+export const examineAgentUnit = async (): Promise<readonly DoctorResult[]> =>
+  (await examineUnits('agent', 'muster.service')).filter(({ state }) => state !== 'good')
+
+async function examineUnits(topic: string, pattern: string): Promise<readonly DoctorResult[]> {
+  const limits = { signal: new AbortController().signal, timeout: 5000, outputMaxSize: 100_000 }
+  const { output } = await runProcess(['systemctl', 'show', '--property=Id,ActiveState,StatusText', pattern], limits)
+  return output
+    .text()
+    .split('\n\n')
+    .flatMap(properties => unitResult(topic, properties) ?? [])
+}
+
+/** @param properties what `systemctl show` prints for one unit */
+export function unitResult(topic: string, properties: string): DoctorResult | undefined {
+  const [id, state, status = ''] = ['Id', 'ActiveState', 'StatusText'].map(
+    name => new RegExp(`^${name}=(.*)$`, 'm').exec(properties)?.[1],
+  )
+  if (id === undefined || state === 'inactive') return undefined
+  const remedy = `"journalctl -u ${id}" has the cause`
+  if (state !== 'active' && state !== 'reloading') return { topic, state: 'bad', found: `${id} is not running`, remedy }
+  const problems = /^Problems: ([^.]*)/.exec(status)?.[1]
+  if (problems === undefined) return { topic, state: 'good', found: `${id} is running` }
+  const codes = problems.split(/[ ,]+/)
+  const isError = Object.entries(problemSeverities).some(
+    ([code, severity]) => severity === 'error' && codes.includes(code),
+  )
+  return { topic, state: isError ? 'bad' : 'warning', found: `${id} reports ${problems}`, remedy }
+}

@@ -1,0 +1,20 @@
+import t from 'tap'
+import { unitResult } from '../../src/cli/doctor/units.js'
+
+t.test("a unit's state and status line decide the result", async t => {
+  for (const [state, status, expected] of [
+    ['inactive', '', undefined],
+    ['active', '', 'good'],
+    ['reloading', 'No problems', 'good'],
+    ['failed', '', 'bad'],
+    ['activating', '', 'bad'],
+    ['active', 'Problems: template-waiting. Run "muster doctor".', 'warning'],
+    ['active', 'Problems: config-warning (2), no-servers. Run "muster doctor".', 'bad'],
+  ])
+    t.equal(
+      unitResult('agent', `StatusText=${status}\nId=a.service\nActiveState=${state}`)?.state,
+      expected,
+      `${state} ${status}`,
+    )
+  t.equal(unitResult('agent', 'System has not been booted with systemd'), undefined)
+})
