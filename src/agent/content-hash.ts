@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto'
 import type { ServiceDefinition } from '../config/index.js'
-import { serviceOptions } from '../catalog/model/service-options.js'
+import { optionFields } from '../catalog/model/service-fields.js'
 
 /**
  * Hashes the fields that `/v1/agent/service/:id` returns, which exclude checks. The result is 16 hex digits and
- * independent of map key order.
+ * independent of map key order. Clients compare hashes across upgrades, so the order of the values is fixed.
  */
 export function contentHash(service: ServiceDefinition): string {
   const shown = [
@@ -23,7 +23,7 @@ export function contentHash(service: ServiceDefinition): string {
     service.weights.warning,
     service.enableTagOverride,
     ...(service.mesh === undefined ? [] : [service.mesh]),
-    ...Object.entries(serviceOptions(service)),
+    ...Object.entries(optionFields.read(service)),
   ]
   return createHash('sha256').update(JSON.stringify(shown)).digest('hex').slice(0, 16)
 }

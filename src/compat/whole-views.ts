@@ -9,8 +9,8 @@ import {
   encodeCheck,
   encodeNode,
   encodeService,
-  type StoredCheck,
 } from '../catalog/entry-codec.js'
+import type { StoredCheck } from '../catalog/model/check-fields.js'
 import { checkKey, nodeKey, serviceKey } from '../catalog/keys.js'
 import type { NodeData, ServiceData } from '../catalog/types.js'
 import { readUpdate, type ViewProtocol, type ViewRow } from '../cluster/client/views/view-messages.js'

@@ -1,6 +1,6 @@
 import type { AccessKind, DeclaredAccess } from '../acl/policy/index.js'
 import type { CheckKindOptions } from '../checks/schema/index.js'
-import type { ServiceOptions } from '../catalog/model/service-options.js'
+import type { ServiceData } from '../catalog/model/service-fields.js'
 
 /**
  * A position in a file. `file` is the path as the user gave it (directory plus file name); line and column are 1-based.
@@ -61,23 +61,8 @@ export interface CheckDefinition {
 }
 
 /** A service ready to register, with defaults applied. The order of `checks` determines their numbered IDs. */
-export interface ServiceDefinition extends ServiceOptions {
-  readonly id: string
-  readonly name: string
-  readonly kind: string
-  readonly tags: readonly string[]
-  readonly address: string
-  readonly taggedAddresses: Readonly<Record<string, { readonly address: string; readonly port: number }>> | null
+export interface ServiceDefinition extends Omit<ServiceData, 'node'> {
   readonly meta: Readonly<Record<string, string>>
-  readonly port: number
-  readonly socketPath: string
-  readonly weights: { readonly passing: number; readonly warning: number }
-  readonly enableTagOverride: boolean
-  /** Service mesh fields registered through the API. They are stored and returned unchanged but have no effect. */
-  readonly mesh?: {
-    readonly proxy?: Readonly<Record<string, unknown>>
-    readonly connect?: Readonly<Record<string, unknown>>
-  }
   readonly token: string
   readonly checks: readonly CheckDefinition[]
   readonly tagChecks?: readonly TagCheck[]

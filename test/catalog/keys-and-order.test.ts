@@ -10,7 +10,8 @@ import {
   encodeNode,
   encodeService,
 } from '../../src/catalog/entry-codec.js'
-import { sameCheck, sameService } from '../../src/catalog/equality.js'
+import { storedCheckFields } from '../../src/catalog/model/check-fields.js'
+import { serviceFields } from '../../src/catalog/model/service-fields.js'
 import { pair } from '../../src/catalog/order.js'
 import { revision } from '../../src/store/index.js'
 import { checkData, nodeData, serviceData } from './samples.js'
@@ -103,8 +104,8 @@ void t.test('fields that are left out for being empty read back as they were', a
       const service = serviceData({ id: 'web', ...ofService })
       const check = { ...checkData({ id: 'c' }), ...ofCheck, serviceTags: service.tags }
       return (
-        sameService(decodeService(entry(encodeService(service))), service)
-        && sameCheck(decodeCheck(entry(encodeCheck(check))), check)
+        serviceFields.equal(decodeService(entry(encodeService(service))), service)
+        && storedCheckFields.equal(decodeCheck(entry(encodeCheck(check))), check)
       )
     }),
   )

@@ -1,16 +1,9 @@
 import { isKindOptions } from '../../checks/schema/index.js'
-import {
-  hasAll,
-  isBoolean,
-  isMapOf,
-  isNumber,
-  isString,
-  isStringArray,
-  type FieldChecks,
-} from '../../lib/data/type-checks.js'
+import { hasAll, isNumber, isString, type FieldChecks } from '../../lib/data/type-checks.js'
 import { isCheckStatus } from '../../catalog/model/health.js'
 import { isObject } from '../../lib/data/plain-data.js'
 import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
+import { serviceFields } from '../../catalog/model/service-fields.js'
 
 /** A persisted service. `Source` is informational. */
 export type PersistedService = { readonly Source: 'remote'; readonly Service: ServiceDefinition }
@@ -40,8 +33,6 @@ export interface PersistedStatus {
   readonly since?: number
 }
 
-const isMeta = isMapOf(isString)
-
 const checkShape: FieldChecks = {
   id: isString,
   name: isString,
@@ -58,27 +49,9 @@ const checkShape: FieldChecks = {
   written: isObject,
 }
 
-const isAddresses = (value: unknown): boolean =>
-  value === null
-  || (isObject(value)
-    && Object.values(value).every(at => isObject(at) && hasAll(at, { address: isString, port: isNumber })))
-
+/** What a definition has in addition to the fields of the catalog. */
 const serviceShape: FieldChecks = {
-  id: isString,
-  name: isString,
-  kind: isString,
-  tags: isStringArray,
-  address: isString,
-  taggedAddresses: isAddresses,
-  meta: isMeta,
-  port: isNumber,
-  socketPath: isString,
-  weights: value => isObject(value) && hasAll(value, { passing: isNumber, warning: isNumber }),
-  enableTagOverride: isBoolean,
-  ports: value => value === undefined || (Array.isArray(value) && value.every(isObject)),
-  locality: value => value === undefined || isObject(value),
-  priority: value => value === undefined || isNumber(value),
-  mesh: value => value === undefined || isObject(value),
+  meta: isObject,
   token: isString,
   tagChecks: value =>
     value === undefined
@@ -89,7 +62,7 @@ const serviceShape: FieldChecks = {
 
 const isCheckDefinition = (value: unknown): value is CheckDefinition => isObject(value) && hasAll(value, checkShape)
 const isServiceDefinition = (value: unknown): value is ServiceDefinition =>
-  isObject(value) && hasAll(value, serviceShape)
+  isObject(value) && serviceFields.findInvalid({ ...value, node: '' }) === undefined && hasAll(value, serviceShape)
 
 /** Returns undefined if the value is not a valid service entry. */
 export function parsePersistedService(value: unknown): ServiceDefinition | undefined {

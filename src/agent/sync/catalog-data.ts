@@ -4,7 +4,8 @@ import { nodeMetaOf } from '../../consul-version.js'
 import type { LocalCheck } from '../api.js'
 import { storedOutput } from '../../catalog/model/entry-limits.js'
 import { localityField } from '../../catalog/model/locality.js'
-import { serviceOptions } from '../../catalog/model/service-options.js'
+import { checkFields } from '../../catalog/model/check-fields.js'
+import { serviceFields } from '../../catalog/model/service-fields.js'
 
 /** Returns this node's catalog entry. As in Consul, its meta always includes an empty network segment. */
 export function nodeData(settings: Settings, nodeId: string): NodeData {
@@ -28,26 +29,8 @@ export function nodeData(settings: Settings, nodeId: string): NodeData {
 }
 
 /** Converts a local service to a catalog write. */
-export function serviceData(node: string, service: ServiceDefinition): ServiceData {
-  const { id, name, kind, tags, address, taggedAddresses, meta, port, socketPath, weights, enableTagOverride, mesh } =
-    service
-  return {
-    node,
-    id,
-    name,
-    kind,
-    tags,
-    address,
-    taggedAddresses,
-    meta,
-    port,
-    socketPath,
-    weights,
-    enableTagOverride,
-    ...serviceOptions(service),
-    ...(mesh !== undefined && { mesh }),
-  }
-}
+export const serviceData = (node: string, service: ServiceDefinition): ServiceData =>
+  serviceFields.read({ ...service, node })
 
 /** Returns a check's interval and timeout for display, such as `10s`, or '' if unset. */
 export function checkTimes({ definition }: Pick<LocalCheck, 'definition'>): {
@@ -63,20 +46,13 @@ export function checkTimes({ definition }: Pick<LocalCheck, 'definition'>): {
  * do not need.
  */
 export function checkData(node: string, check: LocalCheck): CheckData {
-  const { id, name, status, notes, output, serviceId, type, since } = check
   const { interval, timeout } = checkTimes(check)
-  return {
+  return checkFields.read({
+    ...check,
     node,
-    id,
-    name,
-    status,
-    notes,
-    output: storedOutput(output),
-    serviceId,
-    type,
+    output: storedOutput(check.output),
     definition: {},
-    ...(interval !== '' && { interval }),
-    ...(timeout !== '' && { timeout }),
-    ...(since !== undefined && { since }),
-  }
+    interval: interval || undefined,
+    timeout: timeout || undefined,
+  })
 }

@@ -13,7 +13,9 @@ import { sameData } from '../../lib/data/plain-data.js'
 import type { LocalCheck, LocalReads } from '../api.js'
 import { originText } from '../sources/source.js'
 import { checkData, serviceData } from './catalog-data.js'
-import { sameOptions } from '../../catalog/model/service-options.js'
+import { checkFields } from '../../catalog/model/check-fields.js'
+import { nodeFields } from '../../catalog/model/node-fields.js'
+import { serviceFields } from '../../catalog/model/service-fields.js'
 
 /** This server's `consul` service in the catalog. Undefined on a client agent. */
 export type ServersService = Omit<ServiceData, 'node'> | undefined
@@ -73,11 +75,7 @@ export function compare(local: LocalReads, remote: NodeContents, node: NodeData,
 
 /** Whether the catalog's node entry is up to date. */
 export const sameNode = (remote: NodeContents, wanted: NodeData): boolean =>
-  remote.node?.id === wanted.id
-  && remote.node.address === wanted.address
-  && sameMap(remote.node.taggedAddresses, wanted.taggedAddresses)
-  && sameMap(remote.node.meta, wanted.meta)
-  && sameData(remote.node.locality, wanted.locality)
+  remote.node !== undefined && nodeFields.equal(withMaps(remote.node), withMaps(wanted), ['node', 'origin'])
 
 function compareServices(local: LocalReads, remote: NodeContents, node: string, options: CompareOptions) {
   const held = new Map(remote.services.map(service => [service.id, service]))
@@ -156,33 +154,17 @@ const isForeign = (check: Check, local: LocalReads, own: ServersService): boolea
 const unknownEntry = (entry: string): Correction => ({ entry, owner: 'nobody', reason: 'registered by someone else' })
 
 const sameService = (there: Service, wanted: ServiceData): boolean =>
-  there.name === wanted.name
-  && there.port === wanted.port
-  && there.address === wanted.address
-  && there.kind === wanted.kind
-  && there.socketPath === wanted.socketPath
-  && there.enableTagOverride === wanted.enableTagOverride
-  && there.weights.passing === wanted.weights.passing
-  && there.weights.warning === wanted.weights.warning
-  && sameData(there.tags, wanted.tags)
-  && sameMap(there.meta, wanted.meta)
-  && sameMap(there.taggedAddresses, wanted.taggedAddresses)
-  && sameData(there.mesh, wanted.mesh)
-  && sameOptions(there, wanted)
+  serviceFields.equal(withMaps(there), withMaps(wanted), ['node'])
 
 const sameCheck = (there: Check, wanted: CheckData, ignoreOutput: boolean): boolean =>
-  there.name === wanted.name
-  && there.status === wanted.status
-  && there.notes === wanted.notes
-  && there.serviceId === wanted.serviceId
-  && there.type === wanted.type
-  && there.interval === wanted.interval
-  && there.timeout === wanted.timeout
-  && (ignoreOutput || there.output === wanted.output)
-  && Object.keys(there.definition).length === 0
+  checkFields.equal(there, wanted, ignoreOutput ? ['node', 'since', 'output'] : ['node', 'since'])
 
-/** Compares maps, treating null as empty as the catalog does. */
-const sameMap = (a: object | null, b: object | null): boolean => sameData(a ?? {}, b ?? {})
+/** Replaces null maps with empty ones, which mean the same to an agent. */
+const withMaps = <Data extends NodeData | ServiceData>(data: Data): Data => ({
+  ...data,
+  meta: data.meta ?? {},
+  taggedAddresses: data.taggedAddresses ?? {},
+})
 
 /** Combines two requests. The entries of the second win. */
 export function union(a: SyncRequest, b: SyncRequest): SyncRequest {

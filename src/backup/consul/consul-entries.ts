@@ -15,17 +15,22 @@ import { recordImporters, skippedTypes, type RecordImporter, type ImportContext 
 import type { CopiedObject } from './protection.js'
 import { findExposedInSnapshot } from './snapshot-exposure.js'
 import { SkippedRecordList, formatSkipped, shortList, type SkippedRecords } from './skipped-records.js'
+import { storedCheckFields } from '../../catalog/model/check-fields.js'
+import type { FieldTable } from '../../catalog/model/field-table.js'
+import { nodeFields } from '../../catalog/model/node-fields.js'
+import { serviceFields } from '../../catalog/model/service-fields.js'
 
 /** Fields common to all object types that need no import. */
 const common = ['CreateIndex', 'ModifyIndex', 'Hash', 'Namespace', 'Partition', 'PeerName', 'Datacenter', 'Token']
 
+const apiNames = ({ apiFields }: Pick<FieldTable<object>, 'apiFields'>): string =>
+  apiFields.map(({ api }) => api).join(' ')
+
 /** Fields that are imported or belong to the service mesh, by record type and path. */
 const known: Readonly<Record<string, string>> = {
-  'Register': 'ID Node Address TaggedAddresses NodeMeta Locality SkipNodeUpdate Service Check Checks',
-  'Register.Service':
-    'Kind ID Service Tags Address TaggedAddresses Meta Port Ports Locality SocketPath Weights EnableTagOverride Proxy Connect LocallyRegisteredAsSidecar',
-  'Register.Check':
-    'Node CheckID Name Status Notes Output ServiceID ServiceName ServiceTags Type Interval Timeout ExposedPort Definition',
+  'Register': `${apiNames(nodeFields)} NodeMeta SkipNodeUpdate Service Check Checks`,
+  'Register.Service': `${apiNames(serviceFields)} Proxy Connect LocallyRegisteredAsSidecar`,
+  'Register.Check': `${apiNames(storedCheckFields)} ExposedPort`,
   'KVS': 'Key Value Flags LockIndex Session',
   'Session': 'ID Name Node LockDelay Behavior TTL NodeChecks ServiceChecks Checks',
   'PreparedQuery': 'ID Name Session Template Service DNS',

@@ -14,8 +14,9 @@ import { milliseconds, type Duration } from '../../lib/time/duration.js'
 import { list, number, text, stringMap } from '../../lib/data/field-values.js'
 import { objectsOf, fieldsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
 import { revision } from '../../store/index.js'
-import { localityFromJson } from '../../catalog/model/locality.js'
-import { serviceOptionsFromJson } from '../../catalog/model/service-options.js'
+import { checkFields } from '../../catalog/model/check-fields.js'
+import { nodeFields } from '../../catalog/model/node-fields.js'
+import { serviceFields } from '../../catalog/model/service-fields.js'
 
 /** Seconds from Go's zero time (year 1) to the Unix epoch. */
 const goEpoch = 62_135_596_800n
@@ -64,53 +65,17 @@ const ids = (value: unknown): readonly string[] => objectsOf(value).map(({ ID })
 export function registrationOf(fields: Fields): RegisterRequest {
   const { Service: service, Check: check } = fields
   return {
-    node: text(fields.Node),
-    id: text(fields.ID),
-    address: text(fields.Address),
-    taggedAddresses: stringMap(fields.TaggedAddresses),
-    meta: stringMap(fields.NodeMeta),
-    ...localityFromJson(fields.Locality),
+    ...nodeFields.fromApi({ ...fields, Meta: fields.NodeMeta }),
     ...(isObject(service) && { service: serviceOf(service) }),
     ...(isObject(check) && { checks: [checkOf(check)] }),
   }
 }
 
-export function serviceOf(fields: Fields): RegisterService {
-  const weights = fieldsOf(fields.Weights)
-  return {
-    id: text(fields.ID),
-    name: text(fields.Service),
-    tags: list(fields.Tags),
-    address: text(fields.Address),
-    taggedAddresses: isObject(fields.TaggedAddresses)
-      ? Object.fromEntries(
-          Object.entries(fields.TaggedAddresses).map(([network, at]) => {
-            const { Address, Port } = fieldsOf(at)
-            return [network, { address: text(Address), port: number(Port, 0) }]
-          }),
-        )
-      : null,
-    meta: stringMap(fields.Meta),
-    port: number(fields.Port, 0),
-    socketPath: text(fields.SocketPath),
-    weights: { passing: number(weights.Passing, 1), warning: number(weights.Warning, 1) },
-    enableTagOverride: fields.EnableTagOverride === true,
-    ...serviceOptionsFromJson(fields),
-  }
-}
+/** Drops the kind, which is empty or `typical`: mesh services are skipped. */
+export const serviceOf = (fields: Fields): RegisterService => serviceFields.fromApi({ ...fields, Kind: '' })
 
-export const checkOf = (fields: Fields): RegisterCheck => ({
-  id: text(fields.CheckID),
-  name: text(fields.Name),
-  status: text(fields.Status),
-  notes: text(fields.Notes),
-  output: text(fields.Output),
-  serviceId: text(fields.ServiceID),
-  type: text(fields.Type),
-  definition: fieldsOf(fields.Definition),
-  interval: text(fields.Interval),
-  timeout: text(fields.Timeout),
-})
+/** Drops the node, which the caller specifies. */
+export const checkOf = (fields: Fields): RegisterCheck => checkFields.fromApi({ ...fields, Node: '' })
 
 /** Service checks are objects with an `ID`. */
 export const sessionOf = (fields: Fields): SessionRequest => ({

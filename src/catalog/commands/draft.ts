@@ -2,7 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { Condition, Revision } from '../../store/index.js'
 import type { Command } from '../api.js'
-import { encodeCheck, encodeNode, encodeService, type StoredCheck } from '../entry-codec.js'
+import { encodeCheck, encodeNode, encodeService } from '../entry-codec.js'
 import { noValue, withoutRevisions } from '../fields.js'
 import {
   checkKey,
@@ -15,12 +15,14 @@ import {
   servicesRange,
 } from '../keys.js'
 import { nodeNamed, nodeWithId } from '../named-node.js'
-import { sameCheck, sameNode, sameService } from '../equality.js'
 import { followsSession } from '../sessions/session-checks.js'
 import type { SessionData } from '../sessions/types.js'
 import type { Check, CheckData, Node, NodeData, Service, ServiceData } from '../types.js'
 import { endSession } from './end-session.js'
 import { KeyDraft } from './kv/key-draft.js'
+import { storedCheckFields, type StoredCheck } from '../model/check-fields.js'
+import { nodeFields } from '../model/node-fields.js'
+import { serviceFields } from '../model/service-fields.js'
 
 /**
  * Builds a transaction on nodes, services and checks, including the sessions that it invalidates. Omits writes that
@@ -41,7 +43,7 @@ export class Draft extends KeyDraft {
   putNode(data: NodeData): void {
     const existing = this.nodeNamed(data.node)
     const key = nodeKey(data.node)
-    if (existing !== undefined && sameNode(existing, data) && !this.writes.deletes(key)) {
+    if (existing !== undefined && nodeFields.equal(existing, data) && !this.writes.deletes(key)) {
       this.requireNode(existing.node)
       return
     }
@@ -73,7 +75,9 @@ export class Draft extends KeyDraft {
     const key = serviceKey(data.node, data.id)
     this.#services.set(key, data)
     const existing = this.state.services.get(data.node, data.id)
-    this.#putIfChanged(key, existing, existing !== undefined && sameService(existing, data), () => encodeService(data))
+    this.#putIfChanged(key, existing, existing !== undefined && serviceFields.equal(existing, data), () =>
+      encodeService(data),
+    )
   }
 
   /**
@@ -91,9 +95,9 @@ export class Draft extends KeyDraft {
     // reader.
     const stored: StoredCheck = Object.assign({}, data, ofService, since === undefined ? undefined : { since })
     if (stored.status === 'critical') this.#endSessionsOf(data.node, data.id)
-    const written = this.#putIfChanged(key, existing, existing !== undefined && sameCheck(existing, stored), () =>
-      encodeCheck(stored),
-    )
+    // `since` changes only with the status.
+    const isSame = existing !== undefined && storedCheckFields.equal(existing, stored, ['since'])
+    const written = this.#putIfChanged(key, existing, isSame, () => encodeCheck(stored))
     if (written && owner?.asSeen !== undefined) this.when.set(owner.key, owner.asSeen)
   }
 

@@ -12,7 +12,9 @@ import { impliedType } from '../../checks/schema/index.js'
 import { formatDuration, milliseconds, parseDuration } from '../../lib/time/duration.js'
 import { localityField, type Locality } from '../model/locality.js'
 import { defaultPort } from '../model/ports.js'
-import { serviceOptions, serviceOptionsError } from '../model/service-options.js'
+import { serviceOptionsError } from '../model/service-options.js'
+import { checkFields } from '../model/check-fields.js'
+import { serviceWithDefaults } from '../model/service-fields.js'
 
 type Definition = Readonly<Record<string, unknown>>
 
@@ -120,8 +122,7 @@ const maxWeight = 65_535
 const anyAddress = new Set(['0.0.0.0', '::', '[::]'])
 
 /** Returns the weights, or 1 for both if either is out of range, as in Consul. */
-function usableWeights(given: Weights | undefined): Weights {
-  if (given === undefined) return { passing: 1, warning: 1 }
+function usableWeights(given: Weights): Weights {
   const { passing, warning } = given
   const usable = passing >= 1 && passing <= maxWeight && warning >= 0 && warning <= maxWeight
   return usable ? given : { passing: 1, warning: 1 }
@@ -138,28 +139,13 @@ export function completeService(given: RegisterService): Omit<ServiceData, 'node
   if (anyAddress.has(address)) throw invalid('Invalid service address')
   assertId('service id', id)
   assertId('service name', name)
-  const options = serviceOptions(given)
-  assertWithinLimit(serviceOptionsError(options, given.port ?? 0, given.socketPath ?? ''))
-  return {
-    id,
-    name,
-    address,
-    kind: given.kind ?? '',
-    tags: given.tags ?? [],
-    taggedAddresses: given.taggedAddresses ?? null,
-    meta: given.meta ?? null,
-    port: defaultPort(options.ports) ?? given.port ?? 0,
-    socketPath: given.socketPath ?? '',
-    weights: usableWeights(given.weights),
-    enableTagOverride: given.enableTagOverride ?? false,
-    ...options,
-    ...(given.mesh !== undefined && { mesh: given.mesh }),
-  }
+  const service = serviceWithDefaults({ ...given, id })
+  assertWithinLimit(serviceOptionsError(service, service.port, service.socketPath))
+  return { ...service, port: defaultPort(service.ports) ?? service.port, weights: usableWeights(service.weights) }
 }
 
 /** Fills in a check's defaults: the ID from its name, a critical status, and the type from its definition. */
 export function completeCheck(given: RegisterCheck, requestNode: string): CheckData {
-  const { name = '', serviceId = '' } = given
   const node = given.node === undefined || given.node === '' ? requestNode : given.node
   const id = entryId(given)
   if (node.toLowerCase() !== requestNode.toLowerCase()) {
@@ -168,20 +154,8 @@ export function completeCheck(given: RegisterCheck, requestNode: string): CheckD
   if (id === '') throw invalid('failed inserting check: Must provide check id or name')
   assertId('check id', id)
   const definition = normalizeDefinition(given.definition ?? {})
-  return {
-    node,
-    id,
-    name,
-    serviceId,
-    definition,
-    status: given.status === undefined || given.status === '' ? 'critical' : given.status,
-    notes: given.notes ?? '',
-    output: given.output ?? '',
-    type: given.type === undefined || given.type === '' ? checkType(definition) : given.type,
-    ...(given.interval !== undefined && { interval: given.interval }),
-    ...(given.timeout !== undefined && { timeout: given.timeout }),
-    ...(given.since !== undefined && { since: given.since }),
-  }
+  const check = checkFields.read({ ...given, node, id, definition })
+  return { ...check, status: check.status || 'critical', type: check.type || checkType(definition) }
 }
 
 /** @throws MusterError REGISTER_INVALID (400) with the description of an exceeded limit */

@@ -1,5 +1,4 @@
-import { text } from '../../lib/data/field-values.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
+import { FieldTable, type Field } from './field-table.js'
 import { lengthError } from './name-limits.js'
 
 /** Where a node or service runs. It is stored and returned, but does not affect routing. */
@@ -10,23 +9,21 @@ export interface Locality {
 
 const maxBytes = 512
 
-/** Reads a locality in the form of config files and of the store. Spread the result: an empty locality is omitted. */
-export function localityField(value: unknown): { readonly locality?: Locality } {
-  if (value === undefined) return {}
-  const { region, zone } = fieldsOf(value)
-  const locality = { region: text(region), zone: text(zone) }
-  return locality.region === '' && locality.zone === '' ? {} : { locality }
+export const localityDescription: Field<Locality> = {
+  api: 'Locality',
+  shape: { struct: { region: 'string', zone: 'string' } },
+  omitIf: { region: '', zone: '' },
+  unselectable: true,
 }
 
-/** Like {@link localityField}, for the form of the HTTP API. */
-export function localityFromJson(value: unknown): { readonly locality?: Locality } {
-  const { Region, Zone } = fieldsOf(value)
-  return localityField({ region: Region, zone: Zone })
-}
+const table = new FieldTable<{ readonly locality?: Locality }>({ locality: localityDescription })
+
+/** Reads a locality in the form of config files and of the store. Spread the result: an empty locality is omitted. */
+export const localityField = (locality: unknown): { readonly locality?: Locality } => table.read({ locality })
 
 /** Returns the `Locality` field of a response, to be spread. */
-export const localityJson = (locality: Locality | undefined, key = 'Locality'): Readonly<Record<string, unknown>> =>
-  locality === undefined ? {} : { [key]: { Region: locality.region, Zone: locality.zone } }
+export const localityJson = (locality: Locality | undefined): Readonly<Record<string, unknown>> =>
+  locality === undefined ? {} : table.toApi({ locality })
 
 export function localityError(locality: Locality | undefined): string | undefined {
   if (locality === undefined) return undefined

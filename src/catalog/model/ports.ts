@@ -1,5 +1,3 @@
-import { number, text } from '../../lib/data/field-values.js'
-import { objectsOf } from '../../lib/data/plain-data.js'
 import { lengthError } from './name-limits.js'
 import { sameName } from '../../lib/text/same-name.js'
 
@@ -20,17 +18,6 @@ export interface PortsProblem {
   readonly message: string
   readonly hint: string
 }
-
-/** Reads ports in the form of config files and of the store. */
-export const readPorts = (value: unknown): readonly NamedPort[] =>
-  objectsOf(value).map(one => ({ name: text(one.name), port: number(one.port, 0), default: one.default === true }))
-
-/** Reads ports in the form of the HTTP API. */
-export const portsFromJson = (value: unknown): readonly NamedPort[] =>
-  readPorts(objectsOf(value).map(({ Name, Port, Default }) => ({ name: Name, port: Port, default: Default })))
-
-export const portsJson = (ports: readonly NamedPort[]) =>
-  ports.map(one => ({ Name: one.name, Port: one.port, Default: one.default }))
 
 export const defaultPort = (ports: readonly NamedPort[] = []): number | undefined =>
   ports.find(one => one.default)?.port

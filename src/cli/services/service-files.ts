@@ -4,7 +4,7 @@ import { ConfigSource, diagnosticLine, type ServiceDefinition } from '../../conf
 import type { ParsedFlags } from '../../lib/process/flags.js'
 import { expansionOf } from '../config/expansion.js'
 import type { Io } from '../output/io.js'
-import { serviceOptionsJson } from '../../catalog/model/service-options.js'
+import { serviceFields } from '../../catalog/model/service-fields.js'
 
 /**
  * Reads and validates the services in the files that the arguments name, as an agent would.
@@ -35,24 +35,12 @@ export function servicesInFiles(flags: ParsedFlags, io: Io): Promise<readonly Se
 
 /** Returns the HTTP request body that registers the service. */
 export function toApi(definition: ServiceDefinition): { readonly Name: string } & Readonly<Record<string, unknown>> {
-  const { taggedAddresses, tagChecks } = definition
+  const { Service: _name, Kind: _kind, ...fields } = serviceFields.toApi(definition)
+  const { tagChecks } = definition
   return {
+    ...fields,
     Name: definition.name,
-    ID: definition.id,
-    Tags: definition.tags,
-    Address: definition.address,
-    Port: definition.port,
-    ...serviceOptionsJson(definition),
-    SocketPath: definition.socketPath,
-    Meta: definition.meta,
-    EnableTagOverride: definition.enableTagOverride,
     Token: definition.token,
-    Weights: { Passing: definition.weights.passing, Warning: definition.weights.warning },
-    ...(taggedAddresses !== null && {
-      TaggedAddresses: Object.fromEntries(
-        Object.entries(taggedAddresses).map(([name, { address, port }]) => [name, { Address: address, Port: port }]),
-      ),
-    }),
     ...(tagChecks !== undefined && {
       TagsFromChecks: Object.fromEntries(
         tagChecks.map(({ tag, check }) => [tag, { ...check.written, Name: check.name, Notes: check.notes }]),

@@ -10,11 +10,15 @@ import type {
   SyncRefusal,
   SyncRequest,
 } from '../../catalog/index.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
 import { nodeNameError } from '../../catalog/model/name-limits.js'
 import { MessageReader } from '../rpc/index.js'
-import { localityField } from '../../catalog/model/locality.js'
-import { serviceOptions, serviceOptionsError } from '../../catalog/model/service-options.js'
+import { checkFields } from '../../catalog/model/check-fields.js'
+import type { FieldTable } from '../../catalog/model/field-table.js'
+import { nodeFields } from '../../catalog/model/node-fields.js'
+import { serviceFields } from '../../catalog/model/service-fields.js'
+import { serviceOptionsError } from '../../catalog/model/service-options.js'
 
 export const syncMethods = { read: 'sync/read', write: 'sync/write' } as const
 
@@ -22,7 +26,7 @@ export const syncMethods = { read: 'sync/read', write: 'sync/write' } as const
 const maxEntries = 100_000
 
 /**
- * Parses the changes sent by another agent. Maps and lists are only checked for their type.
+ * Parses the changes sent by another agent.
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readChanges(body: unknown): SyncRequest {
@@ -65,71 +69,38 @@ export const readSyncRejections = (body: unknown): readonly SyncRefusal[] =>
   new MessageReader(body, 'a sync result').list('refused', maxEntries, item => item as SyncRefusal)
 
 function readNode(value: unknown): NodeData {
-  const shape = new MessageReader(value, 'a node')
-  const { taggedAddresses, meta, locality } = value as NodeData
-  assertMaps({ taggedAddresses, meta })
-  const [name, address] = [shape.text('node'), shape.text('address')]
-  const fault = isIP(address) === 0 ? `${JSON.stringify(address)} is not an IP address` : nodeNameError(name)
-  if (fault !== undefined) throw new MusterError('CLUSTER_MESSAGE', `a node: ${fault}`, { status: 400 })
-  return { node: name, id: shape.text('id'), address, taggedAddresses, meta, ...localityField(locality) }
+  // Only a mirror sets the origin.
+  const { origin: _origin, ...node } = readRecord(nodeFields, value, 'a node', ['node', 'id', 'address'])
+  const { address } = node
+  const error = isIP(address) === 0 ? `${JSON.stringify(address)} is not an IP address` : nodeNameError(node.node)
+  if (error !== undefined) throw invalid(`a node: ${error}`)
+  return node
 }
 
 function readService(value: unknown): ServiceData {
-  const service = value as ServiceData
-  const shape = new MessageReader(value, 'a service')
-  const weights = shape.object('weights')
-  assertMaps({
-    taggedAddresses: service.taggedAddresses,
-    meta: service.meta,
-    ...(service.mesh !== undefined && { mesh: service.mesh }),
-  })
-  const options = serviceOptions(service)
-  const invalid = serviceOptionsError(options, shape.number('port'), text(service.socketPath))
-  if (invalid !== undefined) throw new MusterError('CLUSTER_MESSAGE', `a service: ${invalid}`, { status: 400 })
-  return {
-    node: shape.text('node'),
-    id: text(service.id),
-    name: text(service.name),
-    kind: shape.text('kind'),
-    tags: shape.list('tags', maxEntries, text),
-    address: text(service.address),
-    taggedAddresses: service.taggedAddresses,
-    meta: service.meta,
-    port: shape.number('port'),
-    socketPath: text(service.socketPath),
-    weights: { passing: weights.number('passing'), warning: weights.number('warning') },
-    enableTagOverride: shape.flag('enableTagOverride'),
-    ...options,
-    ...(service.mesh !== undefined && { mesh: service.mesh }),
-  }
+  const service = readRecord(serviceFields, value, 'a service', ['node', 'kind'])
+  const error = serviceOptionsError(service, service.port, service.socketPath)
+  if (error !== undefined) throw invalid(`a service: ${error}`)
+  return { ...service, tags: service.tags.slice(0, maxEntries) }
 }
 
-function readCheck(value: unknown): CheckData {
-  const check = value as CheckData
-  const shape = new MessageReader(value, 'a check')
-  assertMaps({ definition: check.definition })
-  return {
-    node: shape.text('node'),
-    id: text(check.id),
-    name: text(check.name),
-    status: shape.text('status'),
-    notes: text(check.notes),
-    output: text(check.output),
-    serviceId: text(check.serviceId),
-    type: shape.text('type'),
-    definition: check.definition,
-    ...(check.interval !== undefined && { interval: text(check.interval) }),
-    ...(check.timeout !== undefined && { timeout: text(check.timeout) }),
-    ...(check.since !== undefined && { since: shape.number('since') }),
-  }
+const readCheck = (value: unknown): CheckData => readRecord(checkFields, value, 'a check', ['node', 'status', 'type'])
+
+/** Requires each field to have its type. The `labels` must also be short and printable. */
+function readRecord<Data extends object>(
+  table: FieldTable<Data>,
+  value: unknown,
+  what: string,
+  labels: readonly (keyof Data & string)[],
+): Data {
+  const message = new MessageReader(value, what)
+  for (const label of labels) message.text(label)
+  const field = table.findInvalid(fieldsOf(value))
+  if (field !== undefined) throw invalid(`${what} has no valid '${field}'`)
+  return table.read(fieldsOf(value))
 }
 
-function assertMaps(maps: Readonly<Record<string, unknown>>): void {
-  for (const [name, value] of Object.entries(maps)) {
-    if (typeof value !== 'object' || Array.isArray(value))
-      throw new MusterError('CLUSTER_MESSAGE', `'${name}' is no object`, { status: 400 })
-  }
-}
+const invalid = (message: string): MusterError => new MusterError('CLUSTER_MESSAGE', message, { status: 400 })
 
 /**
  * Accepts a string of any length; the body limit bounds it.
@@ -137,5 +108,5 @@ function assertMaps(maps: Readonly<Record<string, unknown>>): void {
  */
 function text(value: unknown): string {
   if (typeof value === 'string') return value
-  throw new MusterError('CLUSTER_MESSAGE', 'expected a string', { status: 400 })
+  throw invalid('expected a string')
 }

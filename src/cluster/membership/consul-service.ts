@@ -1,6 +1,7 @@
 import type { ServiceData } from '../../catalog/index.js'
 import { apiVersion } from '../../version.js'
 import type { AgentInfo } from '../types.js'
+import { serviceWithDefaults } from '../../catalog/model/service-fields.js'
 
 /** Returns the `consul` service that a server registers, or undefined for a client agent. */
 export const consulService = ({
@@ -12,15 +13,10 @@ export const consulService = ({
 }): Omit<ServiceData, 'node'> | undefined =>
   !server
     ? undefined
-    : {
+    : serviceWithDefaults({
         id: 'consul',
         name: 'consul',
-        kind: '',
-        tags: [],
-        address: '',
-        taggedAddresses: null,
         port: ports.raft,
-        socketPath: '',
         meta: {
           version: apiVersion,
           raft_version: '3',
@@ -30,6 +26,4 @@ export const consulService = ({
           read_replica: 'false',
           non_voter: 'false',
         },
-        weights: { passing: 1, warning: 1 },
-        enableTagOverride: false,
-      }
+      })

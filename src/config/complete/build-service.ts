@@ -1,39 +1,44 @@
 import { isIPv4, isIPv6 } from 'node:net'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition, TagCheck } from '../types.js'
+import type { FieldTable } from '../../catalog/model/field-table.js'
 import { defaultPort } from '../../catalog/model/ports.js'
-import { serviceOptions } from '../../catalog/model/service-options.js'
 import { validLocality } from './locality-warning.js'
+import { serviceFields } from '../../catalog/model/service-fields.js'
 
 type TaggedAddresses = NonNullable<ServiceDefinition['taggedAddresses']>
 
-const noTags: readonly never[] = Object.freeze([])
 const noMeta: Readonly<Record<string, never>> = Object.freeze({})
+
+/** Returns the key of a field in a config file: `socket_path` for `socketPath`. */
+export const configKey = (key: string): string => key.replace(/[A-Z]/g, letter => `_${letter.toLowerCase()}`)
+
+/** Reads the fields of a table from an object with the keys of a config file. */
+export const readWritten = <Data extends object>(table: FieldTable<Data>, written: object): Data =>
+  table.read(Object.fromEntries(table.apiFields.map(({ key }) => [key, fieldsOf(written)[configKey(key)]])))
 
 export function buildService(
   written: WrittenService,
   checks: readonly CheckDefinition[],
   tagChecks: readonly TagCheck[],
 ): ServiceDefinition {
-  const { weights, ports, priority } = written
-  const options = serviceOptions({ ports, priority, locality: validLocality(written.locality) })
-  const port = defaultPort(options.ports) ?? written.port ?? 0
+  const { weights } = written
+  const { node: _node, ...service } = readWritten(serviceFields, {
+    ...written,
+    locality: validLocality(written.locality),
+  })
+  const port = defaultPort(service.ports) ?? service.port
   return {
+    ...service,
     id: serviceId(written),
-    name: written.name,
-    kind: written.kind ?? '',
-    tags: written.tags ?? noTags,
-    address: written.address ?? '',
     taggedAddresses: taggedAddresses(written, port),
-    meta: written.meta ?? noMeta,
+    meta: service.meta ?? noMeta,
     port,
-    socketPath: written.socket_path ?? '',
     weights: { passing: weights?.passing ?? 1, warning: weights?.warning ?? 1 },
-    enableTagOverride: written.enable_tag_override ?? false,
     token: written.token ?? '',
     checks,
-    ...options,
     ...(tagChecks.length > 0 && { tagChecks }),
   }
 }

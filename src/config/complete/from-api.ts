@@ -16,11 +16,13 @@ import type { WrittenCheck, WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
 import { decodeObject, fields, type Field, type Fields, type FieldType } from './api-decode.js'
 import { buildCheck, serviceCheckIdentity } from './build-check.js'
-import { buildService, isWildcard, serviceId } from './build-service.js'
+import { buildService, configKey, isWildcard, readWritten, serviceId } from './build-service.js'
 import { Problems, type Limits } from './problem.js'
 import { tagsProblem } from '../../catalog/model/entry-limits.js'
-import { serviceOptions, serviceOptionsError } from '../../catalog/model/service-options.js'
+import { serviceOptionsError } from '../../catalog/model/service-options.js'
 import { buildTagChecks, possibleTags } from './tag-checks.js'
+import { optionFields, serviceFields } from '../../catalog/model/service-fields.js'
+import type { Shape, Struct } from '../../catalog/model/shape.js'
 
 const rowOf = ({ spellings, name, value, fields: inner }: ApiKey): readonly [string, string, FieldType] => [
   spellings.join(' '),
@@ -59,59 +61,26 @@ const innerCheckFields: Fields = joined(
   ]),
 )
 
+function typeOf(shape: Shape): FieldType {
+  if (typeof shape === 'string')
+    return ({ string: 'text', number: 'count', boolean: 'flag', strings: 'texts', object: 'free' } as const)[shape]
+  if ('map' in shape) return shape.map === 'string' ? 'textMap' : { map: membersOf(shape.map.struct) }
+  return 'struct' in shape ? { object: membersOf(shape.struct) } : { list: membersOf(shape.structs) }
+}
+
+const membersOf = (struct: Struct): Fields =>
+  fields(Object.entries(struct).map(([key, shape]) => [key, key, typeOf(shape)]))
+
+/** The only fields that Consul also accepts in the spelling of config files. */
+const snakeCaseKeys = ['tagged_addresses', 'enable_tag_override']
+
 /** The body of `PUT /v1/agent/service/register`. */
-const serviceFields: Fields = fields([
-  ['ID', 'id', 'text'],
-  ['Name', 'name', 'text'],
-  ['Kind', 'kind', 'text'],
-  ['Tags', 'tags', 'texts'],
-  ['Address', 'address', 'text'],
-  [
-    'TaggedAddresses tagged_addresses',
-    'tagged_addresses',
-    {
-      map: fields([
-        ['Address', 'address', 'text'],
-        ['Port', 'port', 'count'],
-      ]),
-    },
-  ],
-  ['Meta', 'meta', 'textMap'],
-  ['Port', 'port', 'count'],
-  [
-    'Ports',
-    'ports',
-    {
-      list: fields([
-        ['Name', 'name', 'text'],
-        ['Port', 'port', 'count'],
-        ['Default', 'default', 'flag'],
-      ]),
-    },
-  ],
-  ['Priority', 'priority', 'count'],
-  [
-    'Locality',
-    'locality',
-    {
-      object: fields([
-        ['Region', 'region', 'text'],
-        ['Zone', 'zone', 'text'],
-      ]),
-    },
-  ],
-  ['SocketPath', 'socket_path', 'text'],
-  ['EnableTagOverride enable_tag_override', 'enable_tag_override', 'flag'],
-  [
-    'Weights',
-    'weights',
-    {
-      object: fields([
-        ['Passing', 'passing', 'count'],
-        ['Warning', 'warning', 'count'],
-      ]),
-    },
-  ],
+const serviceBodyFields: Fields = fields([
+  ...serviceFields.apiFields.map(({ key, api, shape }) => {
+    const to = configKey(key)
+    const name = api === 'Service' ? 'Name' : api
+    return [snakeCaseKeys.includes(to) ? `${name} ${to}` : name, to, typeOf(shape)] as const
+  }),
   ['Token', '', 'text'],
   ['Check', 'check', { object: innerCheckFields }],
   ['Checks', 'checks', { list: innerCheckFields }],
@@ -131,7 +100,7 @@ function joined(...tables: readonly Fields[]): Fields {
  * @throws MusterError 400 with Consul's message
  */
 export function serviceFromApi(body: unknown, limits: Limits, token = ''): ServiceDefinition {
-  const given = decodeObject(body, serviceFields) as Partial<WrittenService>
+  const given = decodeObject(body, serviceBodyFields) as Partial<WrittenService>
   if (!isNamed(given)) throw invalidDefinition('Missing service name')
   const { name, address, socket_path: socket, port = 0, meta } = given
   if (isWildcard(address))
@@ -146,7 +115,8 @@ export function serviceFromApi(body: unknown, limits: Limits, token = ''): Servi
     throw invalidDefinition('Invalid service: SocketPath cannot be set together with Address or Port')
   const written = checksOf(given)
   const invalid =
-    tagsProblem(possibleTags(given), written.length) ?? serviceOptionsError(serviceOptions(given), port, socket ?? '')
+    tagsProblem(possibleTags(given), written.length)
+    ?? serviceOptionsError(readWritten(optionFields, given), port, socket ?? '')
   if (invalid !== undefined) throw invalidDefinition(`Invalid service: ${invalid}`)
   const kinds = written.map(kindOf)
   for (const { status } of written)

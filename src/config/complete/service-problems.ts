@@ -6,9 +6,10 @@ import type { WrittenService } from '../../generated/types.js'
 import { isWildcard } from './build-service.js'
 import type { Problems } from './problem.js'
 import { tagsProblem } from '../../catalog/model/entry-limits.js'
-import { portsProblem, readPorts } from '../../catalog/model/ports.js'
+import { portsProblem } from '../../catalog/model/ports.js'
 import { localityWarning } from './locality-warning.js'
 import { possibleTags } from './tag-checks.js'
+import { optionFields } from '../../catalog/model/service-fields.js'
 
 /** Maximum length of a DNS label (RFC 1035). */
 const labelLimit = 63
@@ -100,7 +101,7 @@ function validatePorts(
   { ports: written, port = 0, socket_path: socket = '' }: WrittenService,
   problems: Problems,
 ): void {
-  const ports = readPorts(written)
+  const { ports = [] } = optionFields.read({ ports: written })
   const problem = portsProblem(ports, port, socket)
   if (problem !== undefined) {
     problems.error(problem.path, 'bad-ports', problem.message, problem.hint)

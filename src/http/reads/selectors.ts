@@ -1,56 +1,32 @@
+import { storedCheckFields } from '../../catalog/model/check-fields.js'
+import type { Field, FieldTable } from '../../catalog/model/field-table.js'
+import { nodeFields } from '../../catalog/model/node-fields.js'
+import { serviceFields } from '../../catalog/model/service-fields.js'
+import { mapMembers } from '../../catalog/model/shape.js'
 import type { SelectorTree } from '../../lib/filter/index.js'
-import { defaultPriority } from '../../catalog/model/service-options.js'
 
 /* As in Consul, every JSON field can be selected except indexes, localities and service mesh fields. */
 
-const weights = { struct: { Passing: 'number', Warning: 'number' } } as const
-const addresses = { map: { struct: { Address: 'string', Port: 'number' } } } as const
-const ports = { structs: { Name: 'string', Port: 'number', Default: 'boolean' } } as const
-const priority = { numberOr: defaultPriority } as const
+function selectorOf({ shape, omitIf }: Field): SelectorTree[string] {
+  if (typeof omitIf === 'number') return { numberOr: omitIf }
+  if (shape === 'object') return { struct: {} }
+  if (typeof shape === 'string') return shape
+  if ('map' in shape) return { map: selectorOf({ shape: shape.map }) }
+  const members = mapMembers('struct' in shape ? shape.struct : shape.structs, member => selectorOf({ shape: member }))
+  return 'struct' in shape ? { struct: members } : { structs: members }
+}
 
-const node = {
-  ID: 'string',
-  Node: 'string',
-  Address: 'string',
-  Datacenter: 'string',
-  TaggedAddresses: { map: 'string' },
-  Meta: { map: 'string' },
-  PeerName: 'string',
-} as const satisfies SelectorTree
+const selectorsOf = <Data extends object>(
+  { apiFields }: FieldTable<Data>,
+  nameOf = (api: string) => api,
+): SelectorTree =>
+  Object.fromEntries(
+    apiFields.filter(field => !field.unselectable).map(field => [nameOf(field.api), selectorOf(field)]),
+  )
 
-const check = {
-  Node: 'string',
-  CheckID: 'string',
-  Name: 'string',
-  Status: 'string',
-  Notes: 'string',
-  Output: 'string',
-  ServiceID: 'string',
-  ServiceName: 'string',
-  ServiceTags: 'strings',
-  Type: 'string',
-  Interval: 'string',
-  Timeout: 'string',
-  ExposedPort: 'number',
-  PeerName: 'string',
-} as const satisfies SelectorTree
-
-const nodeService = {
-  Kind: 'string',
-  ID: 'string',
-  Service: 'string',
-  Tags: 'strings',
-  Address: 'string',
-  TaggedAddresses: addresses,
-  Meta: { map: 'string' },
-  Port: 'number',
-  Ports: ports,
-  Priority: priority,
-  PeerName: 'string',
-  SocketPath: 'string',
-  Weights: weights,
-  EnableTagOverride: 'boolean',
-} as const satisfies SelectorTree
+const node: SelectorTree = { ...selectorsOf(nodeFields), Datacenter: 'string', PeerName: 'string' }
+const check: SelectorTree = { ...selectorsOf(storedCheckFields), ExposedPort: 'number', PeerName: 'string' }
+const nodeService: SelectorTree = { ...selectorsOf(serviceFields), PeerName: 'string' }
 
 /** The fields that `?filter=` can select, by item type. */
 export const selectors = {
@@ -58,26 +34,10 @@ export const selectors = {
   node,
   /** `/v1/catalog/service/:name` */
   catalogService: {
-    ID: 'string',
-    Node: 'string',
-    Address: 'string',
+    ...selectorsOf(nodeFields, api => (api === 'Meta' ? 'NodeMeta' : api)),
     Datacenter: 'string',
-    TaggedAddresses: { map: 'string' },
-    NodeMeta: { map: 'string' },
-    ServiceKind: 'string',
-    ServiceID: 'string',
-    ServiceName: 'string',
-    ServiceTags: 'strings',
-    ServiceAddress: 'string',
-    ServiceTaggedAddresses: addresses,
-    ServiceWeights: weights,
-    ServiceMeta: { map: 'string' },
-    ServicePort: 'number',
-    ServicePorts: ports,
-    ServicePriority: priority,
+    ...selectorsOf(serviceFields, api => (api === 'Service' ? 'ServiceName' : `Service${api}`)),
     PeerName: 'string',
-    ServiceSocketPath: 'string',
-    ServiceEnableTagOverride: 'boolean',
   },
   /** The services of `/v1/catalog/node/:name` and `/v1/catalog/node-services/:name` */
   nodeService,
@@ -102,13 +62,5 @@ export const selectors = {
     DelegateCur: 'number',
   },
   /** `/v1/internal/ui/nodes` */
-  nodeInfo: {
-    ID: 'string',
-    Node: 'string',
-    Address: 'string',
-    TaggedAddresses: { map: 'string' },
-    Meta: { map: 'string' },
-    Services: { structs: nodeService },
-    Checks: { structs: check },
-  },
+  nodeInfo: { ...selectorsOf(nodeFields), Services: { structs: nodeService }, Checks: { structs: check } },
 } as const satisfies Readonly<Record<string, SelectorTree>>

@@ -2,23 +2,16 @@ import type { RegisterCheck, RegisterRequest, RegisterService } from '../../cata
 import { apiKeys, type KeyValue } from '../../checks/schema/index.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import {
-  anything,
-  boolean,
-  decodeBody,
-  integer,
-  list,
-  map,
-  object,
-  string,
-  type Decoded,
-  type Reader,
-} from './decode.js'
+import { anything, boolean, decodeBody, integer, list, map, object, string, type Reader } from './decode.js'
 import { decodeFailed, invalidDuration } from './json-body.js'
 import { jsonExcess } from './json-limits.js'
 import { tryParseObject } from '../../lib/data/plain-data.js'
-import { localityFromJson } from '../../catalog/model/locality.js'
-import { serviceOptionsFromJson } from '../../catalog/model/service-options.js'
+import { checkFields, storedCheckFields } from '../../catalog/model/check-fields.js'
+import type { FieldTable } from '../../catalog/model/field-table.js'
+import { localityDescription } from '../../catalog/model/locality.js'
+import { nodeFields } from '../../catalog/model/node-fields.js'
+import { serviceFields, serviceWithDefaults } from '../../catalog/model/service-fields.js'
+import { mapMembers, type Shape } from '../../catalog/model/shape.js'
 
 /** A duration as a string or in nanoseconds; Go clients send both. */
 const duration: Reader<string | number> = (value, where) => {
@@ -30,12 +23,20 @@ const duration: Reader<string | number> = (value, where) => {
   throw decodeFailed(`${where}: expected a duration`)
 }
 
-const address = object({ Address: string, Port: integer })
+function readerOf(shape: Shape): Reader<unknown> {
+  if (typeof shape === 'string')
+    return { string, number: integer, boolean, strings: list(string), object: map(anything) }[shape]
+  if ('map' in shape) return map(readerOf(shape.map))
+  return 'struct' in shape ? object(mapMembers(shape.struct, readerOf)) : list(readerOf({ struct: shape.structs }))
+}
+
+const readersOf = <Data extends object>({ apiFields }: FieldTable<Data>): Record<string, Reader<unknown>> =>
+  Object.fromEntries(apiFields.map(({ api, shape }) => [api, readerOf(shape)]))
 
 /** Accepted and ignored, like the fields that follow them below, so that clients can send back what they read. */
 export const readOnlyFields = { Origin: string, CreateIndex: integer, ModifyIndex: integer }
 
-export const locality = object({ Region: string, Zone: string })
+export const locality = readerOf(localityDescription.shape)
 
 /** An empty peer name means a local entry. */
 export const peerName: Reader<string> = (value, where) => {
@@ -44,21 +45,8 @@ export const peerName: Reader<string> = (value, where) => {
 }
 
 export const service = object({
-  Kind: string,
-  ID: string,
-  Service: string,
-  Tags: list(string),
-  Address: string,
-  TaggedAddresses: map(address),
-  Meta: map(string),
-  Port: integer,
-  Ports: list(object({ Name: string, Port: integer, Default: boolean })),
-  Priority: integer,
-  Locality: locality,
+  ...readersOf(serviceFields),
   PeerName: peerName,
-  SocketPath: string,
-  Weights: object({ Passing: integer, Warning: integer }),
-  EnableTagOverride: boolean,
   Namespace: string,
   // Service mesh fields have no effect. They are stored so that tools read back what they sent.
   Proxy: map(anything),
@@ -94,18 +82,7 @@ const definition = object({
 })
 
 export const check = object({
-  Node: string,
-  CheckID: string,
-  Name: string,
-  Status: string,
-  Notes: string,
-  Output: string,
-  ServiceID: string,
-  ServiceName: string,
-  ServiceTags: list(string),
-  Type: string,
-  Interval: string,
-  Timeout: string,
+  ...readersOf(storedCheckFields),
   ExposedPort: integer,
   PeerName: peerName,
   Namespace: string,
@@ -155,12 +132,7 @@ export function readRegistration(body: Buffer): RegisterRequest {
   const given = decodeBody(body, registration)
   const checks = [...(given.Check === undefined ? [] : [given.Check]), ...(given.Checks ?? [])].map(registerCheck)
   return {
-    node: given.Node ?? '',
-    id: given.ID ?? '',
-    address: given.Address ?? '',
-    taggedAddresses: given.TaggedAddresses ?? null,
-    meta: given.NodeMeta ?? given.Meta ?? null,
-    ...localityFromJson(given.Locality),
+    ...nodeFields.fromApi({ ...given, Meta: given.NodeMeta ?? given.Meta }),
     skipNodeUpdate: given.SkipNodeUpdate ?? false,
     checks,
     ...(given.Service !== undefined && { service: registerService(given.Service) }),
@@ -190,51 +162,19 @@ export function readDeregistration(body: Buffer): {
 
 type ServiceBody = typeof service extends Reader<infer Body> ? Body : never
 type CheckBody = typeof check extends Reader<infer Body> ? Body : never
-type AddressBody = Decoded<{ Address: Reader<string>; Port: Reader<number> }>
 
 /** Converts a decoded service to the catalog's form. */
 export function registerService(given: ServiceBody): RegisterService {
-  const { Weights: weights, TaggedAddresses: tagged, Proxy: proxy, Connect: connect } = given
+  const { Proxy: proxy, Connect: connect } = given
   const mesh = { ...(hasContent(proxy) && { proxy }), ...(hasContent(connect) && { connect }) }
-  return {
-    kind: given.Kind ?? '',
-    id: given.ID ?? '',
-    name: given.Service ?? '',
-    tags: given.Tags ?? [],
-    address: given.Address ?? '',
-    taggedAddresses:
-      tagged === undefined
-        ? null
-        : Object.fromEntries(
-            Object.entries(tagged).map(([name, one]: [string, AddressBody]) => [
-              name,
-              { address: one.Address ?? '', port: one.Port ?? 0 },
-            ]),
-          ),
-    meta: given.Meta ?? null,
-    port: given.Port ?? 0,
-    socketPath: given.SocketPath ?? '',
-    enableTagOverride: given.EnableTagOverride ?? false,
-    ...serviceOptionsFromJson(given),
-    ...(hasContent(mesh) && { mesh }),
-    ...(weights !== undefined && { weights: { passing: weights.Passing ?? 0, warning: weights.Warning ?? 0 } }),
-  }
+  return serviceWithDefaults({ ...serviceFields.fromApi(given), ...(hasContent(mesh) && { mesh }) })
 }
 
 /** Ignores the empty objects that every response contains and clients send back. */
 const hasContent = (object: object | undefined): boolean => object !== undefined && Object.keys(object).length > 0
 
 /** Converts a decoded check to the catalog's form. */
-export const registerCheck = (given: CheckBody): RegisterCheck => ({
-  node: given.Node ?? '',
-  id: given.CheckID ?? '',
-  name: given.Name ?? '',
-  status: given.Status ?? '',
-  notes: given.Notes ?? '',
-  output: given.Output ?? '',
-  serviceId: given.ServiceID ?? '',
-  type: given.Type ?? '',
-  definition: { ...given.Definition },
-  ...(isNonEmpty(given.Interval) && { interval: given.Interval }),
-  ...(isNonEmpty(given.Timeout) && { timeout: given.Timeout }),
-})
+export function registerCheck(given: CheckBody): RegisterCheck {
+  const { interval, timeout, ...check } = checkFields.fromApi(given)
+  return { ...check, ...(isNonEmpty(interval) && { interval }), ...(isNonEmpty(timeout) && { timeout }) }
+}

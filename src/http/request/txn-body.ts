@@ -13,7 +13,7 @@ import {
   service,
 } from './registration-body.js'
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
-import { localityFromJson } from '../../catalog/model/locality.js'
+import { nodeFields } from '../../catalog/model/node-fields.js'
 
 /**
  * Decodes a JSON body without rounding integers, for readers that use {@link uint64}.
@@ -133,14 +133,7 @@ const nodeOperation = ({ Verb: verb = '', Node: given = {} }: NodeBody): TxnOp =
   kind: 'node',
   verb,
   index: Number(given.ModifyIndex ?? 0n),
-  node: {
-    node: given.Node ?? '',
-    id: given.ID ?? '',
-    address: given.Address ?? '',
-    taggedAddresses: given.TaggedAddresses ?? null,
-    meta: given.Meta ?? null,
-    ...localityFromJson(given.Locality),
-  },
+  node: nodeFields.fromApi(given),
 })
 
 const parseError = (detail: string): MusterError =>

@@ -1,6 +1,6 @@
 import type { Check, Instance, Node, Service, ServiceAddresses } from '../../catalog/index.js'
 import { localityJson } from '../../catalog/model/locality.js'
-import { serviceOptionsJson } from '../../catalog/model/service-options.js'
+import { optionFields } from '../../catalog/model/service-fields.js'
 
 /** A node in `/v1/catalog/nodes`. */
 export const nodeJson = (node: Node, datacenter: string) => ({
@@ -26,7 +26,7 @@ export const nodeServiceJson = (service: Service) => ({
   ...taggedAddresses('TaggedAddresses', service.taggedAddresses),
   Meta: service.meta === null || isEmpty(service.meta) ? null : service.meta,
   Port: service.port,
-  ...serviceOptionsJson(service),
+  ...optionFields.toApi(service),
   ...(service.socketPath !== '' && { SocketPath: service.socketPath }),
   Weights: { Passing: service.weights.passing, Warning: service.weights.warning },
   EnableTagOverride: service.enableTagOverride,
@@ -53,7 +53,7 @@ export const catalogServiceJson = ({ node, service }: Pick<Instance, 'node' | 's
   ServiceWeights: { Passing: service.weights.passing, Warning: service.weights.warning },
   ServiceMeta: service.meta ?? {},
   ServicePort: service.port,
-  ...serviceOptionsJson(service, 'Service'),
+  ...optionFields.toApi(service, 'Service'),
   ServiceSocketPath: service.socketPath,
   ServiceEnableTagOverride: service.enableTagOverride,
   ServiceProxy: proxyJson(service.mesh?.proxy),

@@ -16,14 +16,14 @@ import {
 } from '../../../catalog/index.js'
 import { parseExactly, readUint64 } from '../../../lib/data/big-numbers.js'
 import type { Clock } from '../../../lib/async/clock.js'
-import { text, stringMap } from '../../../lib/data/field-values.js'
+import { text } from '../../../lib/data/field-values.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import { pause } from '../../../lib/async/pause.js'
 import { objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { retryDelay } from '../../../lib/async/retry-delay.js'
 import { queryConsul, findMissingObjects, keysPath, nodesPath, noNodesError, type ConsulApi } from './consul-client.js'
 import { checkOf, serviceOf } from '../consul-objects.js'
-import { localityFromJson } from '../../../catalog/model/locality.js'
+import { nodeFields } from '../../../catalog/model/node-fields.js'
 
 /**
  * Builds the sync request that makes the local copy match a Consul node with its services and checks. The copy has no
@@ -43,15 +43,7 @@ function mirrorRequest(shown: Fields, origin: string, state: CatalogReads): Sync
   const gone = (kind: string, rows: readonly { readonly id: string }[]): readonly string[] =>
     rows.map(({ id }) => id).filter(id => !present.has(`${kind} ${id}`))
   return {
-    node: {
-      node,
-      id: '',
-      address: text(shown.Address),
-      taggedAddresses: stringMap(shown.TaggedAddresses),
-      meta: stringMap(shown.Meta),
-      ...localityFromJson(shown.Locality),
-      origin,
-    },
+    node: { ...nodeFields.fromApi(shown), id: '', origin },
     put: { services, checks },
     remove: {
       services: gone('service', state.services.ofNode(node)),

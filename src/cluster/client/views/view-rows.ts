@@ -15,6 +15,8 @@ import {
   type Topic,
 } from '../../../catalog/index.js'
 import { isExact, noFingerprint, type ViewId } from './view-messages.js'
+import { storedCheckFields } from '../../../catalog/model/check-fields.js'
+import { serviceFields } from '../../../catalog/model/service-fields.js'
 
 /** A view's rows by store key, each as the JSON of a {@link ViewRow}. */
 export type EncodedRows = ReadonlyMap<string, string>
@@ -195,19 +197,7 @@ const reduced = {
   check: encodedOnce<Check>(
     keyOfCheck,
     ({ node, id, name, status, serviceId, serviceName, serviceTags, type }) =>
-      encodeCheck({
-        node,
-        id,
-        name,
-        status,
-        notes: '',
-        output: '',
-        serviceId,
-        serviceName,
-        serviceTags,
-        type,
-        definition: {},
-      }),
+      encodeCheck(storedCheckFields.read({ node, id, name, status, serviceId, serviceName, serviceTags, type })),
     noRevisions,
   ),
 }
@@ -218,20 +208,6 @@ const reduced = {
  */
 const namesRow = encodedOnce<ReturnType<CatalogReads['services']['names']>[number]>(
   ({ name }) => serviceKey('', name),
-  ({ name, tags }) =>
-    encodeService({
-      node: '',
-      id: name,
-      name,
-      kind: '',
-      tags: [...tags],
-      address: '',
-      taggedAddresses: null,
-      meta: null,
-      port: 0,
-      socketPath: '',
-      weights: { passing: 1, warning: 1 },
-      enableTagOverride: false,
-    }),
+  ({ name, tags }) => encodeService(serviceFields.read({ id: name, name, tags: [...tags] })),
   () => [0, 0],
 )
