@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { delayToSlot } from '../../src/cluster/heartbeat-slots.js'
 
-void t.test('calls come in slots in large clusters, and in closer ones as these grow', async t => {
+void t.test('heartbeats are aligned to time slots in large clusters, and the slots narrow as the cluster grows', async t => {
   for (const [members, expected] of [
     [3, 9000],
     [128, 9000],
@@ -14,7 +14,7 @@ void t.test('calls come in slots in large clusters, and in closer ones as these 
     t.equal(delayToSlot(9000, 100, members), expected, `${members} members`)
 })
 
-void t.test('no call is moved by more than half a slot, and all meet at the slots', async t => {
+void t.test('a heartbeat is moved to the nearest time slot, by at most half a slot', async t => {
   fc.assert(
     fc.property(fc.integer({ min: 2000, max: 60_000 }), fc.nat(), (delay, now) => {
       const moved = delayToSlot(delay, now, 2000)

@@ -11,7 +11,7 @@ if (one === undefined || two === undefined || join === undefined) throw new Erro
 
 const agent = (name: string, keys: HeldKeys, server = false): AgentKeyringResponse => ({ name, server, keys })
 
-t.test('keys are counted in each datacenter, and among the servers of all of them', t => {
+t.test('keyring keys are counted per datacenter, and across the servers of all datacenters', t => {
   const answers = [
     { datacenter: 'dc1', agents: [agent('c1', [join]), agent('s1', [two, one], true)] },
     { datacenter: 'dc2', agents: [agent('s2', [one], true), { name: 'c2', server: false, error: 'it is away' }] },

@@ -34,7 +34,7 @@ function serverAt(clock: FakeClock) {
   return { refusals, call }
 }
 
-void t.test('what several agents refused is one list, each right once, and no longer than that of one', t => {
+void t.test('ACL denials from several agents are merged by token and permission, within the size limit', t => {
   const refused = (name: string, count: number, last: number) => ({ lacked: reads(name), count, last })
   const merged = mergeDenials(
     [
@@ -57,7 +57,7 @@ void t.test('what several agents refused is one list, each right once, and no lo
 })
 
 void t.test(
-  'a client agent reports what is new, with the token that it is about, and again what did not arrive',
+  'a client agent reports new ACL denials with the denied token, and retries failed reports',
   async t => {
     const clock = new FakeClock()
     const server = serverAt(clock)
@@ -125,7 +125,7 @@ void t.test(
   },
 )
 
-void t.test('a report that is none is refused, and what it exaggerates does no harm', async t => {
+void t.test('a malformed denial report is rejected, and exaggerated counts and times are capped', async t => {
   const clock = new FakeClock()
   const { call, refusals } = serverAt(clock)
   const report = (refused: object) =>
@@ -136,7 +136,7 @@ void t.test('a report that is none is refused, and what it exaggerates does no h
   t.strictSame([...refusals.recent()], [['accessor of evil', [{ lacked: reads('x'), count: 3e9, last: clock.now() }]]])
 })
 
-void t.test('all servers are asked what they refused, and those that do not say are named', async t => {
+void t.test('ACL denials are collected from all servers, and unresponsive servers are named', async t => {
   const clock = new FakeClock()
   const [here, there] = [refusalsAt(clock), serverAt(clock)]
   here.remember('app', reads('x'))

@@ -71,7 +71,7 @@ const writesNode: RpcRequirements = {
 const inside: RpcRequirements = { from: 'agents', needs: { decidedInside: 'by its handler' }, shows: ['service'] }
 const ofServers: RpcRequirements = { from: 'servers', needs: 'server', shows: 'nothing secret' }
 
-void t.test('a call is judged by its token', async t => {
+void t.test('an RPC is authorized by its token', async t => {
   const { access } = await denying()
   const denied = { code: 'ACL_DENIED', status: 403 }
   const cases: readonly (readonly [
@@ -107,7 +107,7 @@ async function withKey() {
   return parts
 }
 
-void t.test('servers show each other that they are such', async t => {
+void t.test('servers authenticate to each other with a proof that is valid for one method and body', async t => {
   const { access, key } = await denying()
   t.equal(access.isServer(call()), true, 'nobody can show it before there is a key')
   const kept: string[] = []
@@ -127,7 +127,7 @@ void t.test('servers show each other that they are such', async t => {
   t.strictSame(kept, ['first'], 'and it is kept')
 })
 
-void t.test('nothing is asked where access control is off', t => {
+void t.test('every RPC is allowed when ACLs are disabled', t => {
   const access = new RpcAccess({ isOn: false, key: new ClusterKey('', () => undefined) })
   t.match(access.admit(call({ token: 'x' }), writesNode), { unrestricted: true })
   t.equal(access.isServer(call()), true)

@@ -46,7 +46,7 @@ const cases: readonly [states: readonly [State, State, State], waiting: string[]
 ]
 for (const [[a, b, c], waiting, first, moved] of cases) {
   void t.test(
-    `servers ${a}, ${b}, ${c} with blocking queries at ${waiting.join()}: requests go to ${first}`,
+    `with servers a ${a}, b ${b}, c ${c} and blocking queries at ${waiting.join()}, requests go to ${first}`,
     async t => {
       const states: Record<string, State> = { a, b, c }
       const { clock, monitor, interrupted } = monitored(states, waiting)
@@ -64,7 +64,7 @@ for (const [[a, b, c], waiting, first, moved] of cases) {
   )
 }
 
-void t.test('a blocking query outlasts a restart of every server, but dead ones are tried only once', async t => {
+void t.test('a blocking query outlasts a restart of every server, but each dead server is tried only once', async t => {
   for (const [wait, isDown, expected] of [
     [60_000, true, 'a b a b a'],
     [3000, true, 'a b'],

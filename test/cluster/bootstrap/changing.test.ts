@@ -3,7 +3,7 @@ import { loopbackAddress } from '../../support/loopback-address.js'
 import { until } from '../../support/until.js'
 import { TestServers } from './test-servers.js'
 
-t.test('leadership is handed over, a peer is removed and enters again by itself', async t => {
+t.test('Raft leadership can be transferred, and a removed peer rejoins by itself', async t => {
   const servers = new TestServers(t)
   const all = await servers.cluster(3)
   const leader = servers.leader(all)
@@ -50,7 +50,7 @@ t.test('leadership is handed over, a peer is removed and enters again by itself'
   t.equal(health.servers.filter(({ leader }) => leader).length, 1)
 })
 
-t.test('joining: what fails is named, names stand for several addresses, and attempts come to an end', async t => {
+t.test('a join tries every address of a host name, names each failure, and stops at the retry limit', async t => {
   const servers = new TestServers(t)
   const one = await (await servers.make({ expect: 0 })).start()
   const nobody = await loopbackAddress()

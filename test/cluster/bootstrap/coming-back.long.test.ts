@@ -1,7 +1,7 @@
 import t from 'tap'
 import { TestServers } from './test-servers.js'
 
-t.test('the leader leaves a cluster of two: the other goes on alone, and it comes back as a new one', async t => {
+t.test('when the leader leaves a two-server cluster, the other continues and the first can rejoin', async t => {
   const servers = new TestServers(t)
   const [one, two] = await servers.cluster(2)
   if (one === undefined || two === undefined) return
@@ -26,7 +26,7 @@ t.test('the leader leaves a cluster of two: the other goes on alone, and it come
   t.equal(await leader.get('k'), 'w')
 })
 
-t.test('a server that left looks for its fellows when it is told to', async t => {
+t.test('a server that left rejoins its previous cluster when restarted with rejoinAfterLeave', async t => {
   const servers = new TestServers(t)
   const [one, two, three] = await servers.cluster(3)
   if (one === undefined || two === undefined || three === undefined) return
@@ -37,7 +37,7 @@ t.test('a server that left looks for its fellows when it is told to', async t =>
   await servers.agree([one, two, three])
 })
 
-t.test('a server removed while it was down enters afresh when it comes back', async t => {
+t.test('a server that was removed from Raft while it was down rejoins when it restarts', async t => {
   const servers = new TestServers(t)
   const [one, two, three] = await servers.cluster(3)
   if (one === undefined || two === undefined || three === undefined) return
@@ -50,7 +50,7 @@ t.test('a server removed while it was down enters afresh when it comes back', as
   t.equal(await three.get('k'), 'v')
 })
 
-t.test('a server that lost its data takes its old place', async t => {
+t.test('a server that lost its etcd data rejoins the cluster', async t => {
   const servers = new TestServers(t)
   const [one, two, three] = await servers.cluster(3)
   if (one === undefined || two === undefined || three === undefined) return
@@ -60,7 +60,7 @@ t.test('a server that lost its data takes its old place', async t => {
   await servers.agree([one, two, three])
 })
 
-t.test('all servers are killed and started again: nothing is lost', async t => {
+t.test('no data is lost when all servers are killed and restarted', async t => {
   const servers = new TestServers(t)
   const all = await servers.cluster(3)
   await all[1]?.put('k', 'v')

@@ -2,7 +2,7 @@ import t from 'tap'
 import { TestServers } from './test-servers.js'
 import { until } from '../../support/until.js'
 
-t.test('two servers that expect two: the first to be joined makes a cluster of both', async t => {
+t.test('two servers with bootstrap_expect 2 form a cluster once one joins the other', async t => {
   const servers = new TestServers(t)
   const one = await (await servers.make({ expect: 2 })).start()
   const two = await (await servers.make({ expect: 2 })).start()
@@ -35,7 +35,7 @@ t.test('two servers that expect two: the first to be joined makes a cluster of b
   t.equal(stats.state, 'Leader')
   t.equal(stats.num_peers, '1')
 
-  t.test('a third enters through any of them', async t => {
+  t.test('a third server joins the cluster through an existing member', async t => {
     const three = await (await servers.make({ expect: 2, startJoin: [two.address] })).start()
     await three.formation.started
     await servers.agree([one, two, three])
@@ -43,7 +43,7 @@ t.test('two servers that expect two: the first to be joined makes a cluster of b
     t.equal(three.facts.cluster, one.facts.cluster)
   })
 
-  t.test('a server of another datacenter is refused', async t => {
+  t.test('a server of another datacenter cannot join the cluster', async t => {
     const other = await (await servers.make({ datacenter: 'dc2' })).start()
     await t.rejects(other.formation.join([one.address]), {
       code: 'CLUSTER_JOIN_FAILED',
@@ -59,7 +59,7 @@ t.test('two servers that expect two: the first to be joined makes a cluster of b
     await other.stop()
   })
 
-  t.test('two clusters stay two, and each is named', async t => {
+  t.test('a join between two existing clusters fails with an error that names both', async t => {
     const alone = await (await servers.make({ expect: 1 })).start()
     await servers.agree([alone])
     const refused: unknown = await alone.formation.join([one.address]).catch((error: unknown) => error)
@@ -68,7 +68,7 @@ t.test('two servers that expect two: the first to be joined makes a cluster of b
     await alone.stop()
   })
 
-  t.test('stopped and started again, in any order, without joining', async t => {
+  t.test('servers that restart in any order resume their cluster without a join', async t => {
     const all = servers.all.slice(0, 3)
     for (const server of all) await server.stop()
     for (const server of [...all].reverse()) await server.start({ startJoin: [] })

@@ -26,7 +26,7 @@ async function listed(world: MemoryServers, { formation: { operator } }: MemoryS
 const expected = (leader: MemoryServer, ...others: readonly MemoryServer[]): readonly string[] =>
   Array<string>(2).fill([`${leader.id}*`, ...others.map(({ id }) => id)].sort().join())
 
-void t.test('no server lists a peer after its removal', async t => {
+void t.test('no server lists a Raft peer after its removal', async t => {
   const [world, leader, follower, gone] = await calmCluster()
   await gone.kill()
   await world.settle(leader.formation.operator.removePeer({ id: gone.id }))
@@ -34,14 +34,14 @@ void t.test('no server lists a peer after its removal', async t => {
   for (const server of [follower, leader]) t.strictSame(await listed(world, server), expected(leader, follower))
 })
 
-void t.test('a peer that another server has just removed is unknown', async t => {
+void t.test('a leadership transfer to a peer that another server has just removed fails as unknown', async t => {
   const [world, leader, follower, gone] = await calmCluster()
   await gone.kill()
   await world.settle(leader.formation.operator.removePeer({ id: gone.id }))
   await t.rejects(world.settle(follower.formation.operator.transferLeader(gone.id)), { code: 'CLUSTER_UNKNOWN_PEER' })
 })
 
-void t.test('every server lists the new leader after a transfer, and can transfer again', async t => {
+void t.test('after a leadership transfer, every server lists the new leader and can transfer again', async t => {
   const [world, leader, next, other] = await calmCluster()
   await world.settle(leader.formation.operator.transferLeader(next.id))
   for (const server of [leader, other, next]) t.strictSame(await listed(world, server), expected(next, leader, other))
@@ -50,7 +50,7 @@ void t.test('every server lists the new leader after a transfer, and can transfe
   t.strictSame(await listed(world, leader), expected(next, leader, other))
 })
 
-void t.test('without a quorum, only a stale read lists the servers', async t => {
+void t.test('without a quorum, only a stale read lists the Raft servers', async t => {
   const [world, leader, follower, other] = await calmCluster()
   await Promise.all([follower.kill(), other.kill()])
   const { operator } = leader.formation

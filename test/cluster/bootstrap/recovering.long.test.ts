@@ -13,7 +13,7 @@ function writeSurvivors(server: TestServer, text: string): string {
   return file
 }
 
-t.test('two of three servers are lost: the last one goes on alone', async t => {
+t.test('raft/peers.json lets the last of three servers continue as a single-member cluster', async t => {
   const servers = new TestServers(t)
   const [one, two, three] = await servers.cluster(3)
   if (one === undefined || two === undefined || three === undefined) return
@@ -27,7 +27,7 @@ t.test('two of three servers are lost: the last one goes on alone', async t => {
   t.equal(await one.get('k'), 'v')
   t.equal(fs.existsSync(file), false, 'the file is deleted')
 
-  t.test('and one of the lost that comes back enters again', async t => {
+  t.test('a lost server that restarts after the recovery rejoins the cluster', async t => {
     await one.put('k', 'w')
     await three.start()
     await servers.agree([one, three])
@@ -35,7 +35,7 @@ t.test('two of three servers are lost: the last one goes on alone', async t => {
   })
 })
 
-t.test('two of four servers are lost: the two that are left agree who goes on', async t => {
+t.test('with raft/peers.json, the two survivors of four servers agree on which one recovers the cluster', async t => {
   const servers = new TestServers(t)
   const all = await servers.cluster(4)
   const [one, two] = all
@@ -58,7 +58,7 @@ t.test('two of four servers are lost: the two that are left agree who goes on', 
   )
 })
 
-t.test('a peers.json that cannot be followed stops the agent and says where', async t => {
+t.test('an invalid raft/peers.json stops the agent with an error that locates the problem', async t => {
   const servers = new TestServers(t)
   const one = await (await servers.make({ expect: 1 })).start()
   await servers.agree([one])
@@ -79,7 +79,7 @@ t.test('a peers.json that cannot be followed stops the agent and says where', as
   }
 })
 
-t.test('a server moves to another address: the others are told before its etcd starts', async t => {
+t.test('a server whose address changed announces it to the others before its etcd starts', async t => {
   const servers = new TestServers(t)
   const [one, two, three] = await servers.cluster(3)
   if (one === undefined || two === undefined || three === undefined) return
@@ -93,7 +93,7 @@ t.test('a server moves to another address: the others are told before its etcd s
   t.equal(one.formation.servers().find(({ id }) => id === three.id)?.address, three.address)
 })
 
-t.test('all servers move to other addresses at once', async t => {
+t.test('the cluster survives when all servers change their addresses at once', async t => {
   const servers = new TestServers(t)
   const all = await servers.cluster(3)
   await all[0]?.put('k', 'v')
@@ -107,7 +107,7 @@ t.test('all servers move to other addresses at once', async t => {
   await servers.agree(all)
   t.equal(await all[1]?.get('k'), 'v')
 
-  t.test('and know them from then on', async t => {
+  t.test("the servers remember each other's new addresses after another restart", async t => {
     await Promise.all(all.map(server => server.stop()))
     await Promise.all(all.map(server => server.start()))
     await servers.agree(all)
@@ -115,7 +115,7 @@ t.test('all servers move to other addresses at once', async t => {
   })
 })
 
-t.test('what a server kept alone goes into the cluster that it founds, whatever its id, and once only', async t => {
+t.test('the server with a single-server catalog bootstraps the cluster and imports that catalog once', async t => {
   const servers = new TestServers(t)
   let failures = 1
   let done = 0
@@ -143,7 +143,7 @@ t.test('what a server kept alone goes into the cluster that it founds, whatever 
   )
 })
 
-t.test('a founder that stopped half-way begins anew', async t => {
+t.test('a server that stopped in the middle of a bootstrap repeats it after a restart', async t => {
   const servers = new TestServers(t)
   const one = await servers.make({ expect: 2 })
   const two = await (await servers.make({ expect: 2 })).start()

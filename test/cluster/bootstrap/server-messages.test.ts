@@ -25,7 +25,7 @@ const standing = {
 const node = { node: 'c1', id: good.id, address: '127.0.0.1', taggedAddresses: null, meta: null }
 const changes = (changed: object): unknown => ({ node: { ...node, ...changed }, put: {}, remove: {} })
 
-void t.test('what other agents say of themselves and of others', t => {
+void t.test('valid LAN handshakes, WAN handshakes and node updates are parsed unchanged', t => {
   t.strictSame(readHello({ from: good, known: [server] }), { from: good, known: [server] })
   t.strictSame(readWanHello({ self: server, servers: [server] }), { self: server, servers: [server] })
   t.strictSame(readChanges(changes({})).node, node)
@@ -34,26 +34,26 @@ void t.test('what other agents say of themselves and of others', t => {
 
 // One message of each kind that carries a name or an address, with one that no configuration could have given.
 const refused: readonly (readonly [string, () => unknown])[] = [
-  ['a hello', () => readHello({ from: { ...good, name: evil } })],
-  ['a hello that tells of servers', () => readHello({ from: good, known: [{ ...server, name: evil }] })],
-  ['a hello of a cluster', () => readHello({ from: good, cluster: evil })],
-  ['its address', () => readHello({ from: { ...good, address: evil } })],
-  ['its datacenter', () => readHello({ from: { ...good, datacenter: evil } })],
-  ['its build', () => readHello({ from: { ...good, build: evil } })],
+  ['the node name of a handshake', () => readHello({ from: { ...good, name: evil } })],
+  ['the server list of a handshake', () => readHello({ from: good, known: [{ ...server, name: evil }] })],
+  ['the cluster ID of a handshake', () => readHello({ from: good, cluster: evil })],
+  ['the address of a handshake', () => readHello({ from: { ...good, address: evil } })],
+  ['the datacenter of a handshake', () => readHello({ from: { ...good, datacenter: evil } })],
+  ['the build of a handshake', () => readHello({ from: { ...good, build: evil } })],
   ['a handshake response', () => readHelloResponse({ self: { ...good, name: evil }, datacenter: 'dc1' })],
   ['a WAN handshake', () => readWanHello({ self: { ...server, name: evil } })],
-  ['one that tells of servers', () => readWanHello({ self: server, servers: [{ ...server, wanAddress: evil }] })],
-  ['the answer to a ping', () => readPong({ self: { ...server, name: evil } })],
+  ['the server list of a WAN handshake', () => readWanHello({ self: server, servers: [{ ...server, wanAddress: evil }] })],
+  ['a WAN ping response', () => readPong({ self: { ...server, name: evil } })],
   [
-    'a way in',
+    'a Raft join response',
     () => readRaftJoinResponse({ cluster: 'c', members: [{ name: evil, peerUrl: 'http://192.0.2.1:8300' }] }),
   ],
-  ['a standing', () => readServerRaftStatus({ ...standing, leader: evil })],
-  ['entries of a node', () => readChanges(changes({ node: evil }))],
-  ['its address in the catalog', () => readChanges(changes({ address: evil }))],
+  ['a Raft status', () => readServerRaftStatus({ ...standing, leader: evil })],
+  ['the node name of a sync request', () => readChanges(changes({ node: evil }))],
+  ['the node address of a sync request', () => readChanges(changes({ address: evil }))],
 ]
 for (const [name, read] of refused) {
-  void t.test(`${name}: refused with what is wrong, which shows no control character itself`, t => {
+  void t.test(`control characters in ${name} are rejected, and escaped in the error`, t => {
     try {
       read()
       t.fail('it was taken')
@@ -65,7 +65,7 @@ for (const [name, read] of refused) {
   })
 }
 
-void t.test('a node without a name, or with a host for its address', t => {
+void t.test('a message with an empty node name or an address that is not an IP is rejected', t => {
   t.throws(() => readChanges(changes({ node: '' })), { message: 'a node: the node has no name' })
   t.throws(() => readChanges(changes({ address: 'host' })), { message: 'a node: "host" is not an IP address' })
   t.throws(() => readHello({ from: { ...good, wanAddress: '' } }), { message: 'an agent: "" is not an IP address' })

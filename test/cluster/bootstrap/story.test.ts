@@ -33,7 +33,7 @@ async function pair(world: MemoryServers): Promise<[MemoryServer, MemoryServer, 
   return [world.leader(all), last, all]
 }
 
-t.test('three servers that know each other become one cluster, and a fourth enters through any', async t => {
+t.test('three servers that know each other form one cluster, and a fourth joins through a follower', async t => {
   const world = new MemoryServers()
   const all = await world.cluster(3)
   t.equal(clusters(world), 1)
@@ -49,7 +49,7 @@ t.test('three servers that know each other become one cluster, and a fourth ente
   t.strictSame(fourth.log.messages('info'), ['joined', 'joining Raft', 'joined Raft as a voter'])
 })
 
-t.test('servers that wait say so, and found nothing while they are too few', async t => {
+t.test('fewer servers than bootstrap_expect do not bootstrap, and log that they are waiting', async t => {
   const world = new MemoryServers()
   const [one, two] = [world.make().start(), world.make().start()]
   await world.settle(one.formation.join([two.host]))
@@ -58,7 +58,7 @@ t.test('servers that wait say so, and found nothing while they are too few', asy
   t.ok(one.log.messages('info').includes('waiting for other servers'))
 })
 
-t.test('two groups that were cut from each other do not become two clusters', async t => {
+t.test('two halves of a partitioned set of servers do not bootstrap two clusters', async t => {
   const world = new MemoryServers()
   const all = Array.from({ length: 6 }, () => world.make().start())
   const [west, east] = [all.slice(0, 3), all.slice(3)]
@@ -80,7 +80,7 @@ t.test('two groups that were cut from each other do not become two clusters', as
   t.equal(clusters(world), 1)
 })
 
-t.test('two clusters stay two, and each is named', async t => {
+t.test('a join between two existing clusters fails with an error that names both', async t => {
   const world = new MemoryServers()
   const all = await world.cluster(3)
   const alone = world.make({ expect: 1 }).start()
@@ -94,7 +94,7 @@ t.test('two clusters stay two, and each is named', async t => {
   await world.agree([alone])
 })
 
-t.test('a server leaves: its place is gone, and a later start begins afresh', async t => {
+t.test('a server that leaves is removed from Raft, and does not rejoin by itself after a restart', async t => {
   const world = new MemoryServers()
   const [leader, , all] = await pair(world)
   const others = all.filter(one => one !== leader)
@@ -115,7 +115,7 @@ t.test('a server leaves: its place is gone, and a later start begins afresh', as
   await world.agree(all)
 })
 
-t.test('a server that cannot leave for want of a quorum stays what it is', async t => {
+t.test('a leave without a quorum fails, and the server remains a member with its data', async t => {
   const world = new MemoryServers()
   const [leader, last, all] = await pair(world)
   for (const one of all.filter(one => one !== last)) await one.kill()
@@ -129,7 +129,7 @@ t.test('a server that cannot leave for want of a quorum stays what it is', async
   t.equal(last.phase, 'left')
 })
 
-t.test('all are killed and started again: each is what it was, without joining', async t => {
+t.test('servers that are all killed and restarted resume their membership without a join', async t => {
   const world = new MemoryServers()
   const all = await world.cluster(3)
   for (const one of all) await one.kill()
@@ -145,7 +145,7 @@ t.test('all are killed and started again: each is what it was, without joining',
   )
 })
 
-t.test('a server that is taken out enters afresh, whether it runs or not', async t => {
+t.test('a server that is removed from Raft rejoins from scratch, whether or not it was running', async t => {
   const world = new MemoryServers()
   const [leader, last, all] = await pair(world)
   t.equal(await world.settle(leader.formation.remove(last.id)), true)
@@ -159,7 +159,7 @@ t.test('a server that is taken out enters afresh, whether it runs or not', async
   t.equal(warned(last, 'this server cannot resume'), 2)
 })
 
-t.test('a server that lost its data, or whose data is damaged, takes its old place', async t => {
+t.test('a server whose etcd data is lost or damaged rejoins the cluster', async t => {
   const world = new MemoryServers()
   const [, last, all] = await pair(world)
   await last.kill()
@@ -175,7 +175,7 @@ t.test('a server that lost its data, or whose data is damaged, takes its old pla
   t.equal(clusters(world), 1)
 })
 
-t.test('damaged data that nobody else has ends the start', async t => {
+t.test('damaged etcd data fails the start if no other server has a copy', async t => {
   const world = new MemoryServers()
   const one = world.make({ expect: 1 }).start()
   await world.agree([one])
@@ -186,7 +186,7 @@ t.test('damaged data that nobody else has ends the start', async t => {
   t.ok(one.etcd.hasData, 'what may be saved yet is not moved aside')
 })
 
-t.test('raft/peers.json: the last of three goes on alone, and one of the lost enters again', async t => {
+t.test('raft/peers.json: the last of three servers recovers the cluster, and a lost server rejoins', async t => {
   const world = new MemoryServers()
   const [one, , all] = await pair(world)
   for (const server of all) await server.kill()
@@ -203,7 +203,7 @@ t.test('raft/peers.json: the last of three goes on alone, and one of the lost en
   await world.agree([one, lost])
 })
 
-t.test('raft/peers.json: of two that are left the one that is further goes on', async t => {
+t.test('raft/peers.json: of two survivors, the one with the longer Raft log recovers the cluster', async t => {
   const world = new MemoryServers()
   const all = await world.cluster(4)
   const [one, two] = all
@@ -231,7 +231,7 @@ t.test('raft/peers.json: of two that are left the one that is further goes on', 
   )
 })
 
-t.test('raft/peers.json that cannot be followed ends the start; without data it is of no use', async t => {
+t.test('raft/peers.json fails the start if it omits this server, and is deleted if there is no data', async t => {
   const world = new MemoryServers()
   const one = world.make({ expect: 1 })
   writeSurvivors(one, '["10.0.9.9:8300"]')
@@ -248,7 +248,7 @@ t.test('raft/peers.json that cannot be followed ends the start; without data it 
   t.strictSame(one.starts, ['found'])
 })
 
-t.test('a server that moves tells the others before its etcd starts; all may move at once', async t => {
+t.test('a server announces its new address before etcd starts, and all servers can move at once', async t => {
   const world = new MemoryServers()
   const [, last, all] = await pair(world)
   await last.stop()
@@ -266,7 +266,7 @@ t.test('a server that moves tells the others before its etcd starts; all may mov
   await world.agree(all)
 })
 
-t.test('a catalog that was kept alone goes into the cluster that its server founds, once', async t => {
+t.test('a single-server catalog is imported once into the cluster that its server bootstraps', async t => {
   const world = new MemoryServers()
   let attempts = 0
   let done = 0
@@ -288,7 +288,7 @@ t.test('a catalog that was kept alone goes into the cluster that its server foun
   t.equal(warned(two, 'failed to join or maintain'), 1)
 })
 
-t.test('a record that cannot be written is tried again, and nothing is promised meanwhile', async t => {
+t.test('the servers form exactly one cluster even if a write of servers.json fails on each', async t => {
   const world = new MemoryServers()
   const all = [world.make().start(), world.make().start(), world.make().start()]
   await world.settle(all[0]?.formation.join(all.map(({ host }) => host)) ?? Promise.resolve(0))
@@ -307,7 +307,7 @@ for (const [what, end] of [
     ['s2', 225],
     ['s3', 225],
   ] as const)
-    t.test(`${name} ${what} at any moment of becoming a cluster`, async t => {
+    t.test(`exactly one cluster forms when server ${name} ${what} at any moment of the bootstrap and returns`, async t => {
       for (let at = 0; at <= 4500; at += interval) {
         const world = new MemoryServers()
         const all = [world.make().start(), world.make().start(), world.make().start()]

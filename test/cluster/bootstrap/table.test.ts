@@ -171,7 +171,7 @@ const rows: readonly (readonly [State, Event, string])[] = [
   [states.closed, { type: 'close' }, 'closed: answer'],
 ]
 
-t.test('each phase by what happens in it', async t => {
+t.test('each formation phase handles each event with the expected next phase and actions', async t => {
   for (const [state, event, expected] of rows) t.equal(told(state, event), expected, `${state.phase}, ${event.type}`)
   const named = new Set(rows.map(([{ phase }]) => phase))
   t.strictSame(
@@ -181,7 +181,7 @@ t.test('each phase by what happens in it', async t => {
   )
 })
 
-t.test('what the actions carry', async t => {
+t.test('formation actions carry the expected tokens, delays, record changes and errors', async t => {
   const last = <Value>(list: readonly Value[]): Value | undefined => list.at(-1)
   t.strictSame(jobs(initialTransition), [{ do: 'read-disk' }])
   t.strictSame(jobs(next(states.searching, { type: 'cluster-found', through: 'b', token: 't2' })), [
@@ -228,7 +228,7 @@ t.test('what the actions carry', async t => {
     t.match(steps(next(state, { type: 'failed', job: 'search', error })), [{ do: 'log-failure', phase }])
 })
 
-t.test('leaving in every phase: nothing that was under way counts any more', async t => {
+t.test('a leave before becoming a voter aborts the running job, then releases the Raft membership', async t => {
   const under: Readonly<Partial<Record<Phase, readonly JobName[]>>> = {
     'starting': ['read-disk'],
     'recovering': ['recover'],
@@ -263,7 +263,7 @@ t.test('leaving in every phase: nothing that was under way counts any more', asy
     t.strictSame(jobs(next(departed.state, outcome)), [{ do: 'give-back', when: 'entering' }])
 })
 
-t.test('closing in every phase ends with etcd stopped, after what was under way', async t => {
+t.test('a close in any formation phase stops etcd, after the running job has finished', async t => {
   for (const state of Object.values<State>(states)) {
     if (state.phase === 'closing' || state.phase === 'closed') continue
     const after = next(state, { type: 'close' })
@@ -320,7 +320,7 @@ function lead(choices: readonly number[]): Life {
 
 const idlePhases: readonly Phase[] = ['left', 'halted', 'closed']
 
-t.test('whatever happens, one thing is under way until all is over, and nobody waits for ever', async () => {
+t.test('for any sequence of events, formation always has a job running until it reaches a final phase', async () => {
   fc.assert(
     fc.property(fc.array(fc.nat(1 << 16), { maxLength: 60 }), choices => {
       const { state, underWay, phases, answers } = lead(choices)
@@ -335,7 +335,7 @@ t.test('whatever happens, one thing is under way until all is over, and nobody w
   )
 })
 
-t.test('left stays left and closed stays closed, whatever comes late', async () => {
+t.test('late job outcomes do not change the formation phases left and closed', async () => {
   const late = fc.constantFrom<Event>(...(Object.keys(outcomes) as JobName[]).flatMap(endsOf))
   fc.assert(
     fc.property(late, event => {
@@ -351,7 +351,7 @@ t.test('left stays left and closed stays closed, whatever comes late', async () 
   )
 })
 
-t.test('every phase is reached by some life, and a server is shown as a member only while it votes', async t => {
+t.test('every formation phase is reachable, and a server is reported as a member only while it is a voter', async t => {
   const reached = new Set<Phase>()
   fc.assert(
     fc.property(fc.array(fc.nat(1 << 16), { minLength: 10, maxLength: 40 }), choices => {

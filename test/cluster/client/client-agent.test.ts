@@ -143,7 +143,7 @@ async function startClient(
   return { membership, pool, log, remembered, self, address: `127.0.0.1:${server.ports.lan}`, contacts: () => contacts }
 }
 
-void t.test('a client joins through a server, is a member and in the catalog, and leaves', async t => {
+void t.test('a client agent joins through a server, appears in the members and the catalog, and leaves', async t => {
   const s1 = await startServer(t)
   const c1 = await startClient(t)
   await c1.membership.start()
@@ -175,7 +175,7 @@ void t.test('a client joins through a server, is a member and in the catalog, an
   t.match(s1.membership.members(), [{ name: 'c1', status: 'left' }, Object])
 })
 
-void t.test('a client joins through another client, and by retry_join once somebody is there', async t => {
+void t.test('a client agent joins through a server, or by retry_join through another client agent', async t => {
   const s1 = await startServer(t)
   const c1 = await startClient(t, { startJoin: [s1.address] })
   await c1.membership.start()
@@ -190,7 +190,7 @@ void t.test('a client joins through another client, and by retry_join once someb
   await t.rejects(c1.membership.join([s1.address], true), { code: 'CLUSTER_JOIN_FAILED' })
 })
 
-void t.test('agents of another datacenter are refused, both ways', async t => {
+void t.test('a client agent cannot join a server or a client agent of another datacenter', async t => {
   const s1 = await startServer(t)
   const foreign = await startClient(t, { datacenter: 'dc2' })
   await t.rejects(foreign.membership.join([s1.address], false), {
@@ -204,7 +204,7 @@ void t.test('agents of another datacenter are refused, both ways', async t => {
   })
 })
 
-void t.test('retry_join that has been tried often enough ends the agent', async t => {
+void t.test('a client agent gives up when retry_join runs out of attempts', async t => {
   let ended: unknown
   const c1 = await startClient(t, {
     retryJoin: ['127.0.0.1:1'],
@@ -219,7 +219,7 @@ void t.test('retry_join that has been tried often enough ends the agent', async 
   t.match(ended, { code: 'CLUSTER_JOIN_EXHAUSTED' })
 })
 
-void t.test('a name that lives elsewhere is refused at the start', async t => {
+void t.test('a client agent fails to start if a live agent already has its node name', async t => {
   const s1 = await startServer(t)
   const c1 = await startClient(t, { known: [s1.self()] })
   await c1.membership.start()
@@ -227,7 +227,7 @@ void t.test('a name that lives elsewhere is refused at the start', async t => {
   await t.rejects(twin.membership.start(), { message: /c1/ })
 })
 
-void t.test('a server that went away is missed and found again', async t => {
+void t.test('a client agent notices that its server is gone, and reconnects through another one', async t => {
   const s1 = await startServer(t)
   const c1 = await startClient(t, { known: [s1.self()] })
   await c1.membership.start()
@@ -240,14 +240,14 @@ void t.test('a server that went away is missed and found again', async t => {
   await until('whoever compares entries is told', () => c1.contacts() === 2)
 })
 
-void t.test('members are made to leave through a client', async t => {
+void t.test('a client agent forwards force-leave to a server and returns its error', async t => {
   const s1 = await startServer(t)
   const c1 = await startClient(t, { known: [s1.self()] })
   await c1.membership.start()
   await t.rejects(c1.membership.forceLeave('nobody', false, ''), { message: /nobody/ })
 })
 
-void t.test('thousands of agents spread over the servers, and a new one gets its share', async t => {
+void t.test('thousands of client agents spread evenly over the servers, and a new server gets its share', async t => {
   const rpc = calls(t)
   const servers = ['1', '2', '3'].map(digit => serverInfo(`s${digit}`, digit, { address: `127.0.0.${digit}` }))
   const first = (known: readonly ServerInfo[]): ReadonlyMap<string, string> =>
@@ -285,7 +285,7 @@ void t.test('thousands of agents spread over the servers, and a new one gets its
   t.equal(pool.addresses()[0], best)
 })
 
-void t.test('the servers are remembered', async t => {
+void t.test('a client agent persists its known servers, and retries a failed write', async t => {
   const directory = temporaryDirectory(t)
   const log = new RecordingLog()
   const clock = new FakeClock()
@@ -340,7 +340,7 @@ const check = (id: string, serviceId: string): CheckData => ({
   definition: {},
 })
 
-void t.test("a client's entries are brought to the catalog in portions and read back", async t => {
+void t.test('a client agent syncs its services and checks to the catalog in batches, and reads them back', async t => {
   const s1 = await startServer(t)
   const c1 = await startClient(t, { known: [s1.self()] })
   const target = remoteSyncTarget(c1.pool)
@@ -392,7 +392,7 @@ void t.test("a client's entries are brought to the catalog in portions and read 
   })
 })
 
-void t.test('prepared queries are run by a server', async t => {
+void t.test('a client agent has its prepared queries run by a server', async t => {
   const s1 = await startServer(t)
   await s1.catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80 } }))
   const c1 = await startClient(t, { known: [s1.self()] })
@@ -406,7 +406,7 @@ void t.test('prepared queries are run by a server', async t => {
   t.equal(await queries.resolve('none', { address: '192.0.2.7', subnet: undefined }, 0), undefined)
 })
 
-void t.test('a client looks up servers when it knows only stale ones, and again when they are replaced', async t => {
+void t.test('a client agent repeats auto-join when its known servers are stale or have been replaced', async t => {
   const [stale, s1] = [await startServer(t, 's9'), await startServer(t)]
   const known = [stale.self()]
   await stale.stop()

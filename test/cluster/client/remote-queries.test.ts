@@ -48,7 +48,7 @@ void t.test('the last result of a prepared query is served while no server respo
   t.equal(await resolve({ error: 'CLUSTER_UNREACHABLE' }), 'CLUSTER_UNREACHABLE after 6000', 'not after a denial')
 })
 
-void t.test('a client agent learns that a name is the parent of a query that its token can use', async t => {
+void t.test('a client agent learns that a DNS name is the parent of a prepared query that its token can use', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(register({ node: 'n', address: '192.0.2.1', service: { name: 'web' } }))
   await catalog.execute(createQuery(queryData({ name: 'web.prod' })))

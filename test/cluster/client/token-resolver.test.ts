@@ -43,7 +43,7 @@ function asked(parts: Partial<Options> = {}) {
   return { clock, calls, server, rights, sees }
 }
 
-void t.test('what a token may do is asked once, however many want to know, and again after its time', async t => {
+void t.test('concurrent lookups of a token share one RPC, and the result is cached until its TTL ends', async t => {
   const { clock, calls, rights } = asked()
   const found = await Promise.all(Array.from({ length: 50 }, async () => rights.of('x')))
   t.strictSame(calls, ['x'])
@@ -57,7 +57,7 @@ void t.test('what a token may do is asked once, however many want to know, and a
   t.strictSame(calls, ['x', 'x'])
 })
 
-void t.test('a token that is gone stops counting within its time, and one that expires at its end', async t => {
+void t.test('a deleted token stops working within the cache TTL, and an expiring one at its expiry time', async t => {
   const { clock, server, sees } = asked()
   t.equal(await sees(), true)
   server.says = unknown
@@ -71,7 +71,7 @@ void t.test('a token that is gone stops counting within its time, and one that e
   t.equal(await sees(), false, 'no down policy makes it live longer')
 })
 
-void t.test('what holds while no server answers is for the down policy to say', async t => {
+void t.test('the ACL down policy decides the permissions of a token while no server responds', async t => {
   const cases = [
     { downPolicy: 'extend-cache', known: true, fresh: false },
     { downPolicy: 'async-cache', known: true, fresh: false },
@@ -94,7 +94,7 @@ void t.test('what holds while no server answers is for the down policy to say', 
   t.equal(await sees(), true, 'where nothing was ever known, the default policy counts')
 })
 
-void t.test('async-cache answers at once, and asks behind that', async t => {
+void t.test('down policy async-cache returns the cached token at once and refreshes it in the background', async t => {
   const { clock, calls, server, rights, sees } = asked({ downPolicy: 'async-cache' })
   await sees()
   server.says = unknown
@@ -105,7 +105,7 @@ void t.test('async-cache answers at once, and asks behind that', async t => {
   await t.rejects(sees(), { code: 'ACL_NOT_FOUND' }, 'the next one hears of it')
 })
 
-void t.test('a refresh replaces the cached permissions, unless no server responds', async t => {
+void t.test('a token refresh replaces the cached permissions, unless no server responds', async t => {
   const { server, rights, sees } = asked({ downPolicy: 'deny' })
   t.equal(await sees(), true)
   server.says = gone
@@ -116,7 +116,7 @@ void t.test('a refresh replaces the cached permissions, unless no server respond
   t.equal(await sees(), false)
 })
 
-void t.test('a denial says so when no server could resolve the token', async t => {
+void t.test('an ACL denial states that no server could resolve the token', async t => {
   const { server, rights } = asked()
   server.says = gone
   const caller = await rights.of('x')
@@ -133,7 +133,7 @@ for (const [downPolicy, firstWait, isAllowed] of [
   ['async-cache', 0, true],
   ['deny', 9000, false],
 ] as const) {
-  void t.test(`${downPolicy}: no request waits once the servers are known to be down`, async t => {
+  void t.test(`down policy ${downPolicy}: no token lookup waits once the servers are known to be down`, async t => {
     const { clock, server, sees } = asked({ downPolicy })
     await sees()
     await clock.advance(31_000)
@@ -169,7 +169,7 @@ void t.test('a token in use is refreshed before it expires', async t => {
 })
 
 void t.test(
-  'while the servers are down, an expired entry is returned synchronously on a running clock too',
+  'while the servers are down, an expired cached token is returned synchronously, even as time advances',
   async t => {
     let now = 0
     const clock = { now: () => now, monotonic: () => ++now, after: () => ({ cancel: () => undefined }) }

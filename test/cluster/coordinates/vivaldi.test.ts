@@ -74,7 +74,7 @@ const matrices: readonly {
   },
 ]
 
-void t.test('the estimates come near what is measured', t => {
+void t.test('Vivaldi estimates converge toward the measured round-trip times', t => {
   for (const { name, machines, measure, most } of matrices) {
     const before = wrongness(
       Array.from({ length: machines }, () => startPlacement),
@@ -91,7 +91,7 @@ void t.test('the estimates come near what is measured', t => {
   t.end()
 })
 
-void t.test('from any machine those of its own datacenter are nearer, though measures scatter', t => {
+void t.test('Vivaldi places machines of the same datacenter nearer than others, despite noisy measurements', t => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 2 ** 31 }), seed => {
       const random = seeded(seed)
@@ -121,7 +121,7 @@ const anyCoordinate = fc.record({
   height: anyNumber,
 })
 
-void t.test('no measure and no neighbour, however hostile, makes a place that is none', t => {
+void t.test('no measurement or peer coordinate, however hostile, produces an invalid coordinate', t => {
   fc.assert(
     fc.property(fc.array(fc.tuple(anyCoordinate, anyNumber), { maxLength: 30 }), fc.integer(), (measures, seed) => {
       const random = seeded(seed)
@@ -141,7 +141,7 @@ void t.test('no measure and no neighbour, however hostile, makes a place that is
   t.end()
 })
 
-void t.test('what is no measure is refused', t => {
+void t.test('Vivaldi ignores invalid round-trip times and invalid peer coordinates', t => {
   const far: Coordinate = { ...startCoordinate, vec: startCoordinate.vec.map(() => 0.1) }
   const random = seeded(1)
   for (const took of [Number.NaN, Number.POSITIVE_INFINITY, -0.001, 10.001, 1e9])
@@ -153,7 +153,7 @@ void t.test('what is no measure is refused', t => {
   t.end()
 })
 
-void t.test('one bad moment among three counts for nothing', t => {
+void t.test('the median filter discards one outlier among three round-trip times', t => {
   const place = new CoordinateEstimator(seeded(3))
   for (let i = 0; i < 50; i++) place.measured('a', 0.01, startCoordinate)
   const before = roundTrip(place.coordinate, startCoordinate)
@@ -165,7 +165,7 @@ void t.test('one bad moment among three counts for nothing', t => {
   t.end()
 })
 
-void t.test('the middle one', t => {
+void t.test('median returns the middle value, the lower one for an even count, and NaN for an empty list', t => {
   for (const [numbers, middle] of [
     [[3], 3],
     [[1, 9], 1],

@@ -43,7 +43,7 @@ async function opened(t: Test, store: Store = openMemoryStore()): Promise<Catalo
   return catalog
 }
 
-void t.test("refusals, in Consul's words", t => {
+void t.test("an invalid user event is rejected with Consul's error message", t => {
   const request = { name: 'n', payload: Buffer.from('p'), nodeFilter: '', serviceFilter: '', tagFilter: '' }
   t.match(newEvent(request), { name: 'n', payload: 'cA==', id: /^[0-9a-f-]{36}$/ })
   t.ok(newEvent({ ...request, payload: Buffer.alloc(511) }))
@@ -64,7 +64,7 @@ void t.test("refusals, in Consul's words", t => {
   t.end()
 })
 
-void t.test('whom an event is for', t => {
+void t.test('an agent accepts a user event only if its node, service and tag filters match', t => {
   const services = [
     { id: 'web-1', tags: ['blue', 'v2'] },
     { id: 'db', tags: [] },
@@ -95,7 +95,7 @@ void t.test('whom an event is for', t => {
   t.end()
 })
 
-void t.test('on a server: what is fired from now on, in order; old ones give way', async t => {
+void t.test("a server's event feed delivers new events in order, and the catalog drops old ones", async t => {
   const catalog = await opened(t)
   await catalog.execute(fireEvent(event('before')))
   const names = gathered(t, catalogFeed(catalog, systemClock))
@@ -123,7 +123,7 @@ void t.test('on a server: what is fired from now on, in order; old ones give way
 })
 
 void t.test(
-  'on a client agent: from any server, each once, also those that were fired while no server was there',
+  'a client agent receives each event once, including those fired while no server was reachable',
   async t => {
     const store = openMemoryStore()
     const catalog = await opened(t, store)
@@ -176,7 +176,7 @@ void t.test(
   },
 )
 
-void t.test('a server that is behind the last one, or another store, repeats nothing and loses nothing', async t => {
+void t.test('switching to a lagging server or a new store neither repeats nor loses user events', async t => {
   const at = (id: string, created: number): UserEvent => ({
     ...event(id),
     id,
@@ -217,7 +217,7 @@ void t.test('a server that is behind the last one, or another store, repeats not
   t.strictSame(asked, [undefined, 100, 105, 90, 106, 106, 107])
 })
 
-void t.test('an agent keeps the newest 256, and a list has an index of its last event', async t => {
+void t.test("an agent retains the newest 256 events, and a list's index is derived from its last event", async t => {
   let fire: (event: UserEvent) => void = () => undefined
   const clock = new FakeClock()
   const internal: string[] = []

@@ -28,7 +28,7 @@ for (const [old, now, reason] of [
   ['left', undefined, /left long ago/],
   ['failed', undefined, /reconnect_timeout/],
 ] as const) {
-  void t.test(`${old ?? 'unknown'} to ${now ?? 'forgotten'}`, t => {
+  void t.test(`a member's change from ${old ?? 'unknown'} to ${now ?? 'forgotten'} is reported with its reason`, t => {
     const list = (status: MemberStatus | undefined): readonly Member[] => [
       member('n1'),
       ...(status === undefined ? [] : [member('n2', status)]),
@@ -41,7 +41,7 @@ for (const [old, now, reason] of [
   })
 }
 
-void t.test('who leads', t => {
+void t.test('a leader change is reported with the node name and a reason', t => {
   const members = [member('c1'), server('s1', '192.0.2.1'), server('s2', '192.0.2.2')]
   t.equal(leaderChange('192.0.2.1:8300', '192.0.2.1:8300', members), undefined)
   t.matchStrict(leaderChange('', '192.0.2.2:8300', members), {
@@ -59,7 +59,7 @@ void t.test('who leads', t => {
   t.end()
 })
 
-void t.test('each change is one line, and thousands at once are not thousands of lines', async t => {
+void t.test('each member change is logged on one line, and a burst of changes is capped', async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   const catalog = await Catalog.open({ store, clock })

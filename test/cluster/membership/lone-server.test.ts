@@ -4,7 +4,7 @@ import { openMemoryStore } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { pass, serverInfo, standing, startServer, uuid } from './samples.js'
 
-void t.test('a lone server is a member, leads itself, and is in the catalog', async t => {
+void t.test('a single server is a member, is the leader, and is registered in the catalog', async t => {
   const { membership, catalog } = await startServer(t, serverInfo('n1', 'a'))
   t.strictSame(membership.members(), [
     {
@@ -62,7 +62,7 @@ void t.test('a lone server is a member, leads itself, and is in the catalog', as
   })
 })
 
-void t.test('joining itself succeeds, others are refused', async t => {
+void t.test('a single server can join itself, but not other agents', async t => {
   const { membership } = await startServer(t, serverInfo('n1', 'a'))
   t.equal(await membership.join(['127.0.0.1', '127.0.0.1:8301'], false), 2)
   t.equal(await membership.join(['127.0.0.1:8302'], true), 1)
@@ -79,13 +79,13 @@ void t.test('joining itself succeeds, others are refused', async t => {
   t.strictSame(standing(membership), ['n1 alive'])
 })
 
-void t.test('without a WAN port there are no members of the WAN', async t => {
+void t.test('a server without a WAN port lists no WAN members', async t => {
   const { membership } = await startServer(t, serverInfo('n1', 'a', { ports: { raft: 8300, lan: 8301, wan: 0 } }))
   t.strictSame(membership.wanMembers(), [])
 })
 
 void t.test(
-  'a server whose node id was lost starts again, and its former self does not stay alive for ever',
+  'a single server that restarts with a new node ID removes its entries under the previous ID',
   async t => {
     const clock = new FakeClock()
     const memory = openMemoryStore({ clock })
@@ -137,7 +137,7 @@ void t.test(
   },
 )
 
-void t.test('a restart writes nothing', async t => {
+void t.test('restarting a single server writes nothing to the catalog', async t => {
   const clock = new FakeClock()
   const memory = openMemoryStore({ clock })
   t.teardown(() => memory.close())
@@ -150,7 +150,7 @@ void t.test('a restart writes nothing', async t => {
   t.strictSame(again.catalog.nodes.find('n1')?.meta, { rack: 'r1' })
 })
 
-void t.test('what others took out of the catalog comes back, what has no member goes', async t => {
+void t.test("reconciliation restores a member's deleted catalog entries, and removes nodes without a member", async t => {
   const { catalog, clock } = await startServer(t, serverInfo('n1', 'a'))
   await catalog.execute(
     register({ node: 'ghost', address: '192.0.2.1', checks: [{ name: 'serfHealth', status: 'passing' }] }),
@@ -169,7 +169,7 @@ void t.test('what others took out of the catalog comes back, what has no member 
   )
 })
 
-void t.test('leaving takes the node out of the catalog', async t => {
+void t.test('a single server that leaves removes its node from the catalog', async t => {
   const { membership, catalog, clock } = await startServer(t, serverInfo('n1', 'a'))
   await membership.leave()
   t.strictSame([...catalog.nodes.all()], [])
@@ -179,7 +179,7 @@ void t.test('leaving takes the node out of the catalog', async t => {
   t.strictSame([...catalog.nodes.all()], [], 'nothing brings it back')
 })
 
-void t.test('operators see one server', async t => {
+void t.test('the operator API of a single server lists one voter, and rejects Raft changes', async t => {
   const { membership } = await startServer(t, serverInfo('n1', 'a'))
   const { operator } = membership
   t.match(await operator.raft(), {

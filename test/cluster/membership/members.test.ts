@@ -47,7 +47,7 @@ function client({ calls, clock }: Started, name: string, digit: string, given: P
   }
 }
 
-void t.test('a client agent joins, fails, comes back and leaves', async t => {
+void t.test('the members and the catalog track a client agent as it joins, fails, recovers and leaves', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   const { catalog, clock, calls, membership } = server
   const c1 = client(server, 'c1', 'c')
@@ -122,7 +122,7 @@ void t.test('a client agent joins, fails, comes back and leaves', async t => {
   t.strictSame(standing(membership), ['s1 alive'], 'forgotten after a day')
 })
 
-void t.test('a member that stays away is reaped with its node, one that comes back in time is not', async t => {
+void t.test('a failed member is reaped with its node, unless it returns in time', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'), { reconnectTimeout: hours(1) })
   const { catalog, clock, membership } = server
   const [c1, c2] = [client(server, 'c1', 'c'), client(server, 'c2', 'd')]
@@ -143,7 +143,7 @@ void t.test('a member that stays away is reaped with its node, one that comes ba
   again.stop()
 })
 
-void t.test('force-leave', async t => {
+void t.test('force-leave marks a failed member as left or prunes it, and a live member refutes it', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   const { catalog, clock, calls, membership } = server
   const [c1, c2, c3] = [client(server, 'c1', 'c'), client(server, 'c2', 'd'), client(server, 'c3', 'e')]
@@ -179,7 +179,7 @@ void t.test('force-leave', async t => {
   c3.stop()
 })
 
-void t.test('a rename is one transaction, and shows one row', async t => {
+void t.test('renaming a node takes one transaction and leaves one member', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   const { catalog, membership } = server
   await client(server, 'old', 'c').beat()
@@ -200,7 +200,7 @@ void t.test('a rename is one transaction, and shows one row', async t => {
   t.equal(catalog.services.ofNode('old').length, 0)
 })
 
-void t.test('the same node at another address', async t => {
+void t.test('a heartbeat from a new address updates the member and its catalog node', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   await client(server, 'c1', 'c').beat()
   await client(server, 'c1', 'c', { address: '127.0.0.10' }).beat()
@@ -210,7 +210,7 @@ void t.test('the same node at another address', async t => {
 })
 
 void t.test(
-  "a name in use is refused while its owner's lease lives, with the seconds that it may still live; then it is taken over",
+  "a node name in use is rejected until its owner's lease expires, and can then be taken over",
   async t => {
     const server = await startServer(t, serverInfo('s1', 'a'))
     const { catalog, clock, membership } = server
@@ -241,7 +241,7 @@ void t.test(
   },
 )
 
-void t.test('a hundred agents that vanish at once', async t => {
+void t.test('a hundred agents that vanish at once are marked as failed in batched writes', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   const { catalog, clock, membership } = server
   const infos = Array.from({ length: 100 }, (_, i) => agentInfo(`c${i}`, String(i + 1000)))
@@ -255,7 +255,7 @@ void t.test('a hundred agents that vanish at once', async t => {
   t.ok(catalog.revision - before <= 100 + 10, `${catalog.revision - before} revisions`)
 })
 
-void t.test('large clusters have longer leases', async t => {
+void t.test('members of a large cluster get longer leases', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   const infos = Array.from({ length: 260 }, (_, i) => agentInfo(`c${i}`, String(i + 1000)))
   const beat = (info = agentInfo('', '')) => server.calls.call(method.heartbeat, heartbeatOf(info))
@@ -271,7 +271,7 @@ void t.test('large clusters have longer leases', async t => {
   t.ok(Math.abs(dueIn - 8000) <= 800 + 256, 'about a third of the lease from now')
 })
 
-void t.test('hundreds of members are compared with the catalog over several turns, each as it is by then', async t => {
+void t.test('reconciling hundreds of members yields to the event loop and does not undo concurrent changes', async t => {
   const { catalog, calls, clock } = await startServer(t, serverInfo('s1', 'a'))
   const beat = (i: number, address = '127.0.0.9') =>
     calls.call(method.heartbeat, heartbeatOf(agentInfo(`c${1000 + i}`, String(1000 + i), { address })))
@@ -283,7 +283,7 @@ void t.test('hundreds of members are compared with the catalog over several turn
   t.equal(catalog.members.get(uuid('1899'))?.info.address, '127.0.0.10')
 })
 
-void t.test('after heartbeats that had nothing to write, one still writes what has changed', async t => {
+void t.test('a heartbeat with changed data is written, even after heartbeats that had nothing to write', async t => {
   const { catalog, calls } = await startServer(t, serverInfo('s1', 'a'))
   const usual = heartbeatOf(agentInfo('c1', 'c'))
   const settle = async (): Promise<void> => {
@@ -303,7 +303,7 @@ void t.test('after heartbeats that had nothing to write, one still writes what h
   }
 })
 
-void t.test('a new steward gives everyone the time of a lease before it finds them failed', async t => {
+void t.test('a new leader waits one lease period before it marks members as failed', async t => {
   const first = await startServer(t, serverInfo('s1', 'a'))
   const c1 = client(first, 'c1', 'c')
   await c1.beat()
@@ -323,7 +323,7 @@ void t.test('a new steward gives everyone the time of a lease before it finds th
   t.strictSame(standing(again.membership), ['c1 failed', 's1 alive'])
 })
 
-void t.test('what is not a heartbeat is refused before it is looked at further', async t => {
+void t.test('invalid heartbeats and leave requests write nothing to the catalog', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   const revision = server.catalog.revision
   for (const body of [null, {}, { info: serverInfo('x', 'f') }, { info: agentInfo('x', 'f', { datacenter: 'dc9' }) }]) {
@@ -334,7 +334,7 @@ void t.test('what is not a heartbeat is refused before it is looked at further',
   t.equal(server.catalog.revision, revision)
 })
 
-void t.test('members say whether they have access control, in the catalog as well', async t => {
+void t.test("a member's tags and catalog record show whether it has ACLs enabled", async t => {
   const started = await startServer(t, serverInfo('n1', 'a', { acls: true }))
   for (const [name, digit, given] of [
     ['with', 'b', { acls: true }],

@@ -2,7 +2,7 @@ import t from 'tap'
 import { readForceLeave, readHeartbeat, readId } from '../../../src/cluster/membership/membership-messages.js'
 import { agentInfo, uuid } from './samples.js'
 
-void t.test('what a heartbeat says', async t => {
+void t.test('a valid heartbeat is parsed, with or without tags', async t => {
   const info = agentInfo('c1', 'a')
   t.strictSame(readHeartbeat({ info, tags: { role: 'node' } }, 'dc1'), { info, tags: { role: 'node' } })
   t.strictSame(readHeartbeat({ info }, 'dc1').tags, {})
@@ -10,7 +10,7 @@ void t.test('what a heartbeat says', async t => {
   t.strictSame(readHeartbeat({ info: info6, tags: {} }, 'dc1').info, info6)
 })
 
-void t.test('what is refused', async t => {
+void t.test('malformed heartbeats, member IDs and force-leave requests are rejected', async t => {
   const info = agentInfo('c1', 'a')
   const many = Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`t${i}`, '']))
   for (const [body, expected] of [

@@ -15,7 +15,7 @@ const facts: ServerFacts = {
   heard: ['a'],
 }
 
-t.test('how a server among others stands', async t => {
+t.test("a server's readiness reports whether it can write, and otherwise the reason and a hint", async t => {
   const cases: readonly [what: string, facts: Partial<ServerFacts>, reason: RegExp | undefined, unheard: boolean][] = [
     ['all is well', {}, undefined, false],
     [
@@ -73,7 +73,7 @@ t.test('how a server among others stands', async t => {
   t.throws(() => readServerReadiness({ writable: false }), { code: 'CLUSTER_MESSAGE' })
 })
 
-t.test('a majority is asked once a second, and one question at a time', async t => {
+t.test('the quorum is probed once a second, with at most one probe in flight', async t => {
   const clock = new FakeClock()
   const asked: ((answered: boolean) => void)[] = []
   const quorum = new Quorum({

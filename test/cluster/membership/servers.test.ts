@@ -40,7 +40,7 @@ async function twoServers(t: Test) {
 }
 
 void t.test(
-  'one of two servers looks after the cluster; when it goes the other one does, and finds it failed',
+  'one of two servers runs the leader tasks; when it stops, the other takes over and marks it failed',
   async t => {
     const { s1, s2, fake } = await twoServers(t)
     t.strictSame([s1.membership.isTaskLeader, s2.membership.isTaskLeader], [true, false])
@@ -72,7 +72,7 @@ void t.test(
   },
 )
 
-void t.test('a heartbeat to any server keeps a member alive', async t => {
+void t.test('a member stays alive as long as it sends heartbeats to any server', async t => {
   const { s1, s2, fake } = await twoServers(t)
   const beat = heartbeatOf(agentInfo('c1', 'c'))
   for (let i = 0; i < 20; i++) {
@@ -88,7 +88,7 @@ void t.test('a heartbeat to any server keeps a member alive', async t => {
 })
 
 void t.test(
-  'a session that is renewed at any server lives; without the server that ends sessions nobody is told that it does',
+  'a session can be renewed at any server, and the renewal fails if the leader is unreachable',
   async t => {
     const { s1, s2, fake, network } = await twoServers(t)
     await Promise.all([s2.catalog.execute(createSession(session(uuid('1'), 's2'), seconds(10))), pass(fake, 10)])
@@ -111,7 +111,7 @@ void t.test(
   },
 )
 
-void t.test('a new steward gives sessions their whole time again', async t => {
+void t.test('a new leader restarts the TTL of all sessions', async t => {
   const { s1, s2, fake } = await twoServers(t)
   await Promise.all([s2.catalog.execute(createSession(session(uuid('1'), 's2'), seconds(10))), pass(fake, 10)])
   await pass(fake, 15_000)
@@ -122,7 +122,7 @@ void t.test('a new steward gives sessions their whole time again', async t => {
   t.equal(s2.catalog.sessions.get(uuid('1')), undefined)
 })
 
-void t.test('a server leaves', async t => {
+void t.test('a server that leaves rejects member RPCs, is removed from the catalog, and loses leadership', async t => {
   const { s1, s2, fake } = await twoServers(t)
   await Promise.all([s1.membership.leave(), pass(fake, 3000)])
   const client = agentInfo('c1', 'c')
@@ -142,7 +142,7 @@ void t.test('a server leaves', async t => {
   t.equal(s2.membership.isTaskLeader, true)
 })
 
-void t.test('joining is contacting a member', async t => {
+void t.test('with a shared etcd, a join succeeds only for addresses of existing members', async t => {
   const { s1, s2, network } = await twoServers(t)
   t.equal(await s1.membership.join(['127.0.0.1', '127.0.0.2:8301'], false), 2)
   // It belongs to a server that is no member here.
@@ -162,7 +162,7 @@ void t.test('joining is contacting a member', async t => {
   await t.rejects(s1.membership.join(['127.0.0.4'], false), { message: /Member 'x' part of wrong datacenter 'dc2'/ })
 })
 
-void t.test('before there is a catalog', async t => {
+void t.test('a server has no leader and rejects heartbeats until its catalog is loaded', async t => {
   const fake = new FakeClock()
   const memory = openMemoryStore({ clock: fake })
   const arrived: { store?: (store: Store) => void } = {}
@@ -192,7 +192,7 @@ void t.test('before there is a catalog', async t => {
 })
 
 void t.test(
-  'two servers on an etcd: a member fails when nobody speaks for it, and a server that is killed does',
+  'with two servers on one etcd, a silent client agent and a killed server are marked as failed',
   async t => {
     const etcd = await startEtcd(t)
     const network = callNetwork()

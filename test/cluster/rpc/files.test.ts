@@ -97,7 +97,7 @@ async function ask(
   }
 }
 
-void t.test('whoever holds the name of a server is one, and who has another certificate is a client agent', async t => {
+void t.test('a peer counts as a server only if its certificate has the server name', async t => {
   const { lan, wan, log } = await listen(t, agent(t, server))
   t.equal(await ask(agent(t, server), lan), 'server')
   t.equal(await ask(agent(t, { name: 'client.dc1.consul' }), lan), 'client')
@@ -110,14 +110,14 @@ void t.test('whoever holds the name of a server is one, and who has another cert
   t.equal(await ask(agent(t, { name: 'any', hostname: false }), lan), 'client', 'it is the called agent that judges')
 })
 
-void t.test('who is called has to be a server, where names are checked', async t => {
+void t.test('with hostname verification, an RPC for a server requires a server certificate', async t => {
   const { lan } = await listen(t, agent(t, { name: 'client.dc1.consul' }))
   t.match(await ask(agent(t, server), lan), /its certificate is not for server.dc1.consul/)
   t.equal(await ask(agent(t, server), lan, 'agents'), 'server')
   t.equal(await ask(agent(t, { ...server, hostname: false }), lan), 'server')
 })
 
-void t.test('others are refused, and the log says why', async t => {
+void t.test('a peer without a valid certificate is rejected, and the reason is logged', async t => {
   const { lan, log } = await listen(t, agent(t, server))
   const cases: readonly (readonly [AgentIdentity | undefined, RegExp])[] = [
     [agent(t), /it presented no certificate/],
@@ -133,7 +133,7 @@ void t.test('others are refused, and the log says why', async t => {
   t.match(await ask(agent(t, { ...server, trusts: stranger }), lan), /signed by CN=Test CA, is not trusted/)
 })
 
-void t.test('a renewed certificate is shown to the next caller', async t => {
+void t.test('a renewed certificate is presented on the next connection', async t => {
   const called = agent(t, { name: 'client.dc1.consul' })
   const { lan } = await listen(t, called)
   const caller = agent(t, server)
@@ -142,7 +142,7 @@ void t.test('a renewed certificate is shown to the next caller', async t => {
   t.equal(await ask(caller, lan), 'server')
 })
 
-void t.test('client agents without files prove themselves by their key, where servers let them', async t => {
+void t.test('a client agent without certificate files authenticates with its encryption key if the server allows it', async t => {
   const [one, other] = [testKeys.one, testKeys.other]
   const client = agent(t, { key: one, kind: 'client', incoming: false, auto: { tls: true } })
   t.equal(
@@ -169,7 +169,7 @@ void t.test('client agents without files prove themselves by their key, where se
 })
 
 void t.test(
-  'where certificates are handed out, an agent without one may ask for that and for nothing else',
+  'with auto_encrypt, an agent without a certificate is still denied ordinary RPCs',
   async t => {
     const { lan, wan, log } = await listen(t, agent(t, { ...server, key: testKeys.one, auto: { allowTls: true } }))
     await t.rejects(ask(agent(t), lan), { code: 'PEER_NO_CERTIFICATE' })
@@ -178,7 +178,7 @@ void t.test(
   },
 )
 
-void t.test('a cluster goes over to files one agent at a time', async t => {
+void t.test('a cluster can migrate to certificate files one agent at a time', async t => {
   const steps = { incoming: false, outgoing: false, hostname: false }
   for (const key of [undefined, testKeys.one]) {
     const with_ = key === undefined ? {} : { key }

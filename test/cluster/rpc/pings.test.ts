@@ -43,7 +43,7 @@ async function silentServer(t: Test) {
 }
 
 void t.test(
-  'an address that is waited for is asked ever less often whether it lives, and at once in doubt',
+  'a silent peer is pinged less often the longer a request waits, and at once after a timeout',
   async t => {
     const { address, clock, client, pingsWithin } = await silentServer(t)
     const given = new AbortController()
@@ -63,7 +63,7 @@ void t.test(
   },
 )
 
-void t.test('a call that is always under way has its address asked seldom from the start', async t => {
+void t.test('a continuous long poll pings its peer at the lowest rate from the start', async t => {
   const { address, clock, client, pingsWithin } = await silentServer(t)
   const waiting = failure(client.call(address, 'test/events', 1, { timeout: 65_000, isStanding: true }))
   await until('the call is sent', () => clock.pending === 2)

@@ -80,7 +80,7 @@ const answer = (text: string, status = 200): CompleteResponse => {
   return { status, headers: ['X-Index', '7', 'Content-Length', String(bytes.length)], bytes }
 }
 
-void t.test('reads of one turn travel together, and each client gets its own answer', async t => {
+void t.test('reads from one event loop turn are forwarded in one batch, and each client gets its own response', async t => {
   const seen = new Set<http.ServerResponse>()
   const headers: (readonly string[])[] = []
   const { address, alone } = await open(t, ({ target, headers: own }, { port, response }) => {
@@ -117,7 +117,7 @@ void t.test('reads of one turn travel together, and each client gets its own ans
   t.strictSame(alone, [])
 })
 
-void t.test('a read that waits keeps no other waiting', async t => {
+void t.test('a slow read does not delay the other reads in its batch', async t => {
   let release = (): void => undefined
   const { address } = await open(t, ({ target }) => {
     if (target !== '/v1/kv/slow') return answer(target)
@@ -134,7 +134,7 @@ void t.test('a read that waits keeps no other waiting', async t => {
   t.equal(await slow, '200 c1 7 slow')
 })
 
-void t.test('what is too large, in pieces or a failure comes by itself, the next time at once', async t => {
+void t.test('a read that is too large, unbatchable or fails is resent separately, and skips batching next time', async t => {
   const seen: string[] = []
   const { address, alone } = await open(t, ({ target }) => {
     seen.push(target)
@@ -150,7 +150,7 @@ void t.test('what is too large, in pieces or a failure comes by itself, the next
   }
 })
 
-void t.test('an answer that HTTP cannot carry is asked for by itself, and leaves nobody waiting', async t => {
+void t.test('a batched read whose response is not valid HTTP is resent separately', async t => {
   const wrong: readonly CompleteResponse[] = [
     { ...answer('a'), status: 99 },
     { ...answer('a'), status: 101 },
@@ -172,7 +172,7 @@ void t.test('an answer that HTTP cannot carry is asked for by itself, and leaves
   )
 })
 
-void t.test('when the server breaks off, whole answers are given, and the rest may be asked elsewhere', async t => {
+void t.test('when a batch connection breaks, complete responses are delivered and the rest may go elsewhere', async t => {
   const { address, alone } = await open(t, ({ target }, { response }) => {
     if (target === '/v1/kv/whole') return answer('whole')
     // By then the first part has been written.
@@ -189,7 +189,7 @@ void t.test('when the server breaks off, whole answers are given, and the rest m
   t.strictSame(alone, [])
 })
 
-void t.test('writes travel together with their method and bytes, unless they are large', async t => {
+void t.test('writes are batched with their method and body, unless they are large', async t => {
   const batches = new Set<http.ServerResponse>()
   const { address, alone } = await open(t, ({ method, target, body }, { response }) => {
     batches.add(response)
@@ -211,7 +211,7 @@ void t.test('writes travel together with their method and bytes, unless they are
   t.strictSame(alone.sort(), targets)
 })
 
-void t.test('a write that may have run is never sent again', async t => {
+void t.test('a batched write that may have run is never sent again', async t => {
   const { address, alone } = await open(t, ({ target }, { response }) => {
     const [, , , name] = target.split('/')
     if (name === 'large') return answer('x'.repeat(20_000))
@@ -236,7 +236,7 @@ void t.test('a write that may have run is never sent again', async t => {
   t.strictSame(alone, ['/v1/kv/not-run'])
 })
 
-void t.test('writes that no server has received may go to another one', async t => {
+void t.test('batched writes that no server has received may go to another server', async t => {
   const { address, port } = await open(t, () => answer('late'))
   const put = { method: 'PUT', body: 'v' }
   await port.retire()
@@ -260,7 +260,7 @@ void t.test('a server of an earlier release gets writes one by one', async t => 
   t.strictSame(seen, ['/rpc/writes', '/v1/kv/a', '/v1/kv/a', '/v1/kv/a', '/v1/kv/a'])
 })
 
-void t.test('once all clients have gone, the server hears of it', async t => {
+void t.test('a batch is canceled at the server once all its clients have disconnected', async t => {
   const [come, closed]: [string[], string[]] = [[], []]
   const { address } = await open(t, ({ target }, { response }) => {
     come.push(target)
@@ -277,7 +277,7 @@ void t.test('once all clients have gone, the server hears of it', async t => {
   await until('the server has noticed', () => closed.length === 2)
 })
 
-void t.test('an agent that is stopping leaves them to another one', async t => {
+void t.test('a stopping agent rejects a batch, so that its requests can go to another agent', async t => {
   const { address, port, alone } = await open(t, () => answer('late'))
   await port.retire()
   const get = await openAgent(t, address)
@@ -285,7 +285,7 @@ void t.test('an agent that is stopping leaves them to another one', async t => {
   t.strictSame(alone, [])
 })
 
-void t.test('answers are read however their bytes come, and nothing else is taken for one', async t => {
+void t.test('batch responses are parsed at any chunk size, and malformed batches are rejected', async t => {
   const parts = [
     encodePart(
       new Map([

@@ -63,7 +63,7 @@ async function openAgent(t: Test, client: RpcClient, servers: readonly Server[])
   return (agent.address() as AddressInfo).port
 }
 
-void t.test('what a stopping agent does not take any more is done by another, once', async t => {
+void t.test('a request that a stopping agent rejects is run by another agent, exactly once', async t => {
   const one = await open(t, 'one')
   const two = await open(t, 'two')
   two.release()

@@ -67,7 +67,7 @@ async function front(t: Test, client: RpcClient, target: () => string): Promise<
   return (server.address() as AddressInfo).port
 }
 
-void t.test('a call brings its body there and the answer back', async t => {
+void t.test('an RPC delivers its body to the handler and returns the response', async t => {
   const { lan } = await open(t, {}, server => {
     server.handle('test/echo', openTerms, body => Promise.resolve(body))
     server.handle('test/nothing', openTerms, () => Promise.resolve(undefined))
@@ -83,7 +83,7 @@ void t.test('a call brings its body there and the answer back', async t => {
   )
 })
 
-void t.test('an error arrives with code, status, message and hint', async t => {
+void t.test('an RPC error reaches the caller with its code, status, message and hint', async t => {
   const { lan, wan } = await open(t, {}, server => {
     server.handle('test/refuse', openTerms, () =>
       Promise.reject(new MusterError('X_REFUSED', 'no such thing "x"', { status: 404, hint: 'make one' })),
@@ -113,7 +113,7 @@ void t.test('an error arrives with code, status, message and hint', async t => {
   t.equal(await client.call(wan, 'test/both', {}), 'both')
 })
 
-void t.test('peers of another protocol version are refused with a clear error, on both sides', async t => {
+void t.test('a peer with an incompatible protocol version is rejected with a clear error on both sides', async t => {
   const { server, lan } = await open(t, {}, server => {
     server.handle('test/echo', openTerms, body => Promise.resolve(body))
   })
@@ -143,7 +143,7 @@ void t.test('peers of another protocol version are refused with a clear error, o
   t.ok(server.ports.wan > 0)
 })
 
-void t.test('requests that were not sent are distinguished from unanswered ones', async t => {
+void t.test('an RPC that was never sent is distinguished from one that got no response', async t => {
   const { server, lan } = await open(t, {}, server => {
     server.handle('test/echo', openTerms, body => Promise.resolve(body))
     server.handle('test/hang', openTerms, () => new Promise(() => undefined))
@@ -165,7 +165,7 @@ void t.test('requests that were not sent are distinguished from unanswered ones'
   await server.close()
 })
 
-void t.test('a handler learns that its caller has gone', async t => {
+void t.test('an RPC handler is notified when its caller disconnects', async t => {
   let begun = 0
   let gone = 0
   const { lan } = await open(t, {}, server => {
@@ -190,7 +190,7 @@ void t.test('a handler learns that its caller has gone', async t => {
   await until('it has noticed', () => gone === 1)
 })
 
-void t.test('only allowed networks may connect, and not too often', async t => {
+void t.test('the cluster ports accept only allowed networks, and limit the connections per address', async t => {
   const { lan, wan, server } = await open(
     t,
     { wan: { ...loopback, allowed: ['10.0.0.0/8'] }, connectionsPerClient: 3 },
@@ -219,7 +219,7 @@ void t.test('only allowed networks may connect, and not too often', async t => {
   for (const socket of sockets) socket.destroy()
 })
 
-void t.test('a port that is taken is named', async t => {
+void t.test('a cluster port that is already in use is named in the error', async t => {
   const { server } = await open(t)
   const second = testRpcServer({
     lan: { ...loopback, port: server.ports.lan },
@@ -234,7 +234,7 @@ void t.test('a port that is taken is named', async t => {
   t.equal(off.server.ports.wan, 0)
 })
 
-void t.test('requests of the API are handed on and their answers streamed back', async t => {
+void t.test('API requests are forwarded to another agent, and their responses are streamed back', async t => {
   const seen: http.IncomingHttpHeaders[] = []
   const { lan } = await open(t, {}, server => {
     server.serveApi((request, response) => {
@@ -300,7 +300,7 @@ void t.test('requests of the API are handed on and their answers streamed back',
   t.strictSame(put, { status: 201, index: '7', body: '5' })
 })
 
-void t.test('a stream arrives as it is written and ends when the client goes', async t => {
+void t.test('a forwarded stream arrives as it is written, and ends when the client disconnects', async t => {
   let closed = false
   const { lan } = await open(t, {}, server => {
     server.serveApi((_request, response) => {
@@ -328,7 +328,7 @@ void t.test('a stream arrives as it is written and ends when the client goes', a
 })
 
 void t.test(
-  'an unreachable server leaves the request to the next one; one that goes in the middle does not',
+  'a forwarded write may go to another server only if the first one never received it',
   async t => {
     const dead = await open(t)
     await dead.server.close()
@@ -357,7 +357,7 @@ void t.test(
   },
 )
 
-void t.test('the bytes of an answer arrive as they were, however long it is', async t => {
+void t.test('a forwarded response arrives byte for byte, whatever its length', async t => {
   const bodies = new Map<string, Buffer>([
     ['/v1/kv/none', Buffer.alloc(0)],
     ['/v1/kv/every-byte', Buffer.from(Array.from({ length: 1024 }, (_, i) => i % 256))],
@@ -379,7 +379,7 @@ void t.test('the bytes of an answer arrive as they were, however long it is', as
   }
 })
 
-void t.test('requests that go round in circles end', async t => {
+void t.test('a forwarding loop is stopped with status 508 after four agents', async t => {
   const client = calls(t)
   let lan = ''
   const opened = await open(t, {}, server => {
@@ -394,7 +394,7 @@ void t.test('requests that go round in circles end', async t => {
   t.match(reply.body, /more than 4 agents/)
 })
 
-void t.test('after a rest a request goes over the connection that heartbeats keep', async t => {
+void t.test('after an idle period, a forwarded request reuses the heartbeat connection', async t => {
   const held: http.ServerResponse[] = []
   const server = http.createServer((request, response) => {
     response.setHeader('muster-protocol', request.headers['muster-protocol'] ?? '')
@@ -430,7 +430,7 @@ void t.test('after a rest a request goes over the connection that heartbeats kee
   await Promise.all([blocked, ...more])
 })
 
-void t.test('a machine that fell silent does not keep its callers waiting', async t => {
+void t.test('requests to a host that stopped responding fail instead of hanging', async t => {
   // A listener whose kernel accepts and which never says anything.
   const mute = net.createServer(() => undefined)
   await new Promise<void>(resolve => mute.listen(0, '127.0.0.1', resolve))

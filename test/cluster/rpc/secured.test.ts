@@ -64,7 +64,7 @@ function calls(t: Test, identity?: ClusterIdentity, trusted: Trusted = 'servers'
   return client
 }
 
-void t.test('agents with one key call each other, and servers know client agents for what they are', async t => {
+void t.test('agents with the same encryption key can call each other, and servers recognize client agents', async t => {
   const { lan, wan } = await open(t, testIdentity())
   const server = calls(t, testIdentity())
   t.strictSame(await server.call(lan, 'test/echo', { a: 'ä' }), { a: 'ä' })
@@ -81,7 +81,7 @@ void t.test('agents with one key call each other, and servers know client agents
   }
 })
 
-void t.test('a client agent that poses as a server gets no call that is meant for one', async t => {
+void t.test('a client agent that poses as a server receives no RPC that is meant for a server', async t => {
   const { lan } = await open(t, testIdentity({ keys: [joinKey], kind: 'client' }))
   const identity = testIdentity({ keys: [joinKey], kind: 'client' })
   const refused = await failure(calls(t, identity).call(lan, 'test/echo', 'a token'))
@@ -90,7 +90,7 @@ void t.test('a client agent that poses as a server gets no call that is meant fo
   t.equal(await calls(t, identity, 'agents').call(lan, 'test/echo', 'a ping'), 'a ping')
 })
 
-void t.test('no certificate that a holder of a join key can sign is that of a server', async t => {
+void t.test('a certificate signed with a join key is never accepted as that of a server', async t => {
   const { members } = readEncryptionKey(joinKey)
   const { privateKey } = generateKeyPairSync('ed25519')
   const now = Date.now()
@@ -126,7 +126,7 @@ void t.test('no certificate that a holder of a join key can sign is that of a se
   }
 })
 
-void t.test('who does not belong to the cluster is refused, and both sides say why', async t => {
+void t.test('an agent from outside the cluster is rejected, and both sides report why', async t => {
   const { lan, log } = await open(t, testIdentity())
   const cases: readonly (readonly [string, ClusterIdentity | undefined, RegExp | undefined, RegExp])[] = [
     [
@@ -147,7 +147,7 @@ void t.test('who does not belong to the cluster is refused, and both sides say w
   }
 })
 
-void t.test('strangers get a closed connection, and no time', async t => {
+void t.test('the cluster port closes plaintext, silent and untrusted connections without flooding the log', async t => {
   const { lan, log, server } = await open(t, testIdentity(), 200)
   const port = Number(lan.split(':')[1])
   const ended = (bytes: string): Promise<Buffer> =>
@@ -183,7 +183,7 @@ void t.test('strangers get a closed connection, and no time', async t => {
   one.destroy()
 })
 
-void t.test('a busy agent has longer for its handshake than a machine that is away has to answer', async t => {
+void t.test('the TLS handshake has a longer timeout than the TCP connect', async t => {
   const busy = net.createServer().listen(0, '127.0.0.1')
   t.teardown(() => busy.close())
   await once(busy, 'listening')
@@ -202,7 +202,7 @@ void t.test('a busy agent has longer for its handshake than a machine that is aw
   t.match(ended, { code: 'CLUSTER_TIMEOUT', message: 'no handshake within 10000 ms' })
 })
 
-void t.test('a cluster goes over to encryption one agent at a time', async t => {
+void t.test('a cluster can migrate to encrypted RPCs one agent at a time', async t => {
   const both = await open(t, testIdentity({ verifyIncoming: false }))
   t.equal(await calls(t).call(both.lan, 'test/echo', 'clear'), 'clear')
   t.equal(await calls(t, testIdentity()).call(both.lan, 'test/echo', 'encrypted'), 'encrypted')
@@ -213,7 +213,7 @@ void t.test('a cluster goes over to encryption one agent at a time', async t => 
   })
 })
 
-void t.test('keys change while calls go on, and connections of a removed key end soon after it', async t => {
+void t.test('RPCs continue during a key rotation, and connections that use a removed key are closed soon', async t => {
   const [one, other] = [testKeys.one, testKeys.other].map(key => readEncryptionKey(key).id)
   if (one === undefined || other === undefined) throw new Error('no keys')
   // Handshakes keep their time.
@@ -253,7 +253,7 @@ void t.test('keys change while calls go on, and connections of a removed key end
   never.resolve()
 })
 
-void t.test('a server that closes waits for no handshake', async t => {
+void t.test('closing the RPC server does not wait for pending TLS handshakes', async t => {
   const { lan, server } = await open(t, testIdentity(), 60_000)
   const socket = net.connect(Number(lan.split(':')[1]), '127.0.0.1', () => socket.write('\x16\x03\x01'))
   socket.on('error', () => undefined)

@@ -7,7 +7,7 @@ import { ask } from '../../http/support/ask.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
 
-void t.test('however many queries wait for a change, what is written and read meanwhile does not', async t => {
+void t.test('many pending blocking queries do not delay other reads and writes', async t => {
   const server = testRpcServer()
   let waiting = 0
   server.serveApi((request, response) => {

@@ -5,7 +5,7 @@ import t from 'tap'
 import { writeLines } from '../../../src/cluster/rpc/write-lines.js'
 import { anybody } from '../../support/open-calls.js'
 
-t.test('a stream that waits for its reader again and again listens no more than before', async t => {
+t.test('a stream that repeatedly waits for a slow reader leaks no event listeners', async t => {
   const aborted = new AbortController()
   const line = Buffer.from(`${'x'.repeat(1 << 20)}\n`)
   let waits = 0

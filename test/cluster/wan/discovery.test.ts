@@ -46,7 +46,7 @@ void t.test('a replication token is enough to learn all servers of both datacent
   for (const server of [e1, e2, w1, w2]) await sees(server, ...alive('e1.east', 'e2.east', 'w1.west', 'w2.west'))
 })
 
-void t.test('the secondary learns of a new primary server without waiting for the periodic exchange', async t => {
+void t.test('a secondary datacenter learns of a new primary server before the periodic exchange', async t => {
   const clock = new FakeClock()
   const { e1, e2, w1, startPrimary } = await federation(t, { clock })
   const e3 = await startPrimary('e3')
@@ -58,7 +58,7 @@ void t.test('the secondary learns of a new primary server without waiting for th
   t.strictSame(w1.log.messages('warn'), [])
 })
 
-void t.test('a primary server leaves the secondary, and returns at another address', async t => {
+void t.test('a secondary datacenter tracks a primary server that leaves and returns at another address', async t => {
   const { e2, w1, startPrimary } = await federation(t)
   await sees(e2, ...alive('e1.east', 'e2.east', 'w1.west'))
   await e2.leave()
@@ -68,7 +68,7 @@ void t.test('a primary server leaves the secondary, and returns at another addre
   t.equal(w1.wan.members()[1]?.port, returned.rpc.ports.wan)
 })
 
-void t.test('a reinstalled primary server replaces its previous entry', async t => {
+void t.test('a reinstalled server of the primary datacenter replaces its previous WAN entry', async t => {
   const { e2, w1, startPrimary, stop } = await federation(t)
   await stop(e2)
   await sees(w1, 'e1.east alive', 'e2.east failed', 'w1.west alive')
@@ -89,7 +89,7 @@ void t.test('retry_join_wan is tried again once all known servers of a datacente
   t.strictSame(w1.wan.servers('east')[0], e3.info())
 })
 
-void t.test('a node identity cannot add, move or remove a server in either datacenter', async t => {
+void t.test('a token with only a node identity cannot add, move or remove a WAN server in either datacenter', async t => {
   const clock = new FakeClock()
   const { e1, e2, w1 } = await federation(t, { clock })
   const [other] = datacenters(t, 'other') as [TestDatacenter]

@@ -112,7 +112,7 @@ void t.test('no request goes to a datacenter whose servers are listed as failed,
   t.equal(await run(), 'dc2')
 })
 
-void t.test('a failed datacenter does not use up NearestN', async t => {
+void t.test('a failed datacenter does not count toward NearestN in a prepared query failover', async t => {
   const { e1, faults, dc2, dc3, query, fail } = await federation(t)
   const run = await query({ nearestN: 1, datacenters: null })
   t.strictSame(e1.wan.remote.nearest(), ['dc2', 'dc3'])
@@ -124,7 +124,7 @@ void t.test('a failed datacenter does not use up NearestN', async t => {
   t.strictSame(e1.wan.remote.nearest(), ['dc3', 'dc2'])
 })
 
-void t.test('a failover passes three silent servers that are not yet listed as failed', async t => {
+void t.test('a prepared query failover skips three silent servers that are not yet listed as failed', async t => {
   const { clock, faults, sent, dc2, dc3, query } = await federation(t)
   const run = await query(named)
   for (const address of dc2) faults.set(address, hang)
@@ -134,7 +134,7 @@ void t.test('a failover passes three silent servers that are not yet listed as f
   t.equal(await result, 'dc3')
 })
 
-void t.test('a failover stays in a datacenter that has one working server', async t => {
+void t.test('a prepared query failover stays in a datacenter that has one working server', async t => {
   const { clock, faults, sent, dc2, query } = await federation(t)
   const run = await query(named)
   const [silent = '', leaderless = ''] = dc2
@@ -146,7 +146,7 @@ void t.test('a failover stays in a datacenter that has one working server', asyn
   t.equal(await result, 'dc2')
 })
 
-void t.test('only quick reads are sent to a second server while the first is silent', async t => {
+void t.test('only non-blocking reads are also sent to a second remote server while the first is silent', async t => {
   const { e1, clock, faults, sent, dc2 } = await federation(t)
   const [silent = '', next] = dc2
   faults.set(silent, hang)
@@ -159,7 +159,7 @@ void t.test('only quick reads are sent to a second server while the first is sil
   t.match(await response, { status: 200 })
 })
 
-void t.test('a server responds to pings while it cannot resolve tokens', async t => {
+void t.test('a server responds to WAN pings while it cannot resolve tokens', async t => {
   const [dc1] = datacenters(t, 'dc1') as [TestDatacenter]
   const server = testRpcServer({ authority: { admit: hang, isServer: () => false } })
   const e1 = await dc1.start('e1', { server })
@@ -169,7 +169,7 @@ void t.test('a server responds to pings while it cannot resolve tokens', async t
   t.match(await e1.client.call(`127.0.0.1:${server.ports.lan}`, 'wan/ping', { self }), { self })
 })
 
-void t.test('requests and blocking queries leave a remote server that is cut off from its leader', async t => {
+void t.test('requests and blocking queries move away from a remote server that is cut off from its leader', async t => {
   const [dc1, dc2] = datacenters(t, 'dc1', 'dc2') as [TestDatacenter, TestDatacenter]
   const e1 = await dc1.start('e1', { clock: systemClock })
   const remote = [await dc2.start('w1'), await dc2.start('w2')]

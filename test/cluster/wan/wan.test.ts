@@ -9,7 +9,7 @@ import { until } from '../../support/until.js'
 import { alive, datacenters, sees, shown, type TestDatacenter, type TestServer } from './datacenters.js'
 
 void t.test(
-  'a join over the WAN makes all servers of all datacenters known to each other, and a restart remembers them',
+  'a WAN join makes all servers of all datacenters known to each other, also after a restart',
   async t => {
     const [east, west, south] = datacenters(t, 'east', 'west', 'south') as [
       TestDatacenter,
@@ -51,7 +51,7 @@ void t.test(
   },
 )
 
-void t.test('what cannot be joined', async t => {
+void t.test('a WAN join fails for a duplicate datacenter name, a bad address or a disabled WAN port', async t => {
   const [east, twin] = datacenters(t, 'east', 'East') as [TestDatacenter, TestDatacenter]
   const [e1, stranger] = [await east.start('e1'), await twin.start('e9')]
   await t.rejects(stranger.wan.join([e1.address]), {
@@ -72,7 +72,7 @@ void t.test('what cannot be joined', async t => {
   await t.rejects(off.wan.join([e1.address]), { message: /the WAN port of this server is off/ })
 })
 
-void t.test('names are looked up, and a datacenter that is not there yet is joined when it is', async t => {
+void t.test('retry_join_wan resolves host names, and joins a datacenter once it is up', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const e1 = await east.start('e1')
   const port = e1.rpc.ports.wan
@@ -128,7 +128,7 @@ async function gateway(t: Test, server: TestServer, datacenter: string): Promise
     ).text()
 }
 
-void t.test('requests find a living server of another datacenter', async t => {
+void t.test('requests to another datacenter are routed to one of its live servers', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const [e1, w1, w2] = [await east.start('e1'), await west.start('w1'), await west.start('w2')]
   const ask = await gateway(t, e1, 'WEST')
@@ -164,7 +164,7 @@ void t.test('requests find a living server of another datacenter', async t => {
   t.match(await ask(), new RegExp(`^${back.info().name} GET`))
 })
 
-void t.test('leaving, forced leaving, and being forgotten', async t => {
+void t.test('a WAN server that leaves or is force-left is removed from the members and the catalog', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const [e1, e2] = [
     await east.start('e1', { reconnectTimeout: seconds(60) }),
@@ -194,7 +194,7 @@ void t.test('leaving, forced leaving, and being forgotten', async t => {
   t.ok(shown(e2).includes('w1.west alive'))
 })
 
-void t.test('a record that runs out while the server lives is written again', async t => {
+void t.test('the catalog record of a live WAN server is written again if it expires', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const [e1, w1] = [await east.start('e1'), await west.start('w1')]
   await e1.wan.join([w1.address])
@@ -217,7 +217,7 @@ const plain: ServiceQuery = {
   connect: false,
 }
 
-void t.test('a prepared query is asked in another datacenter', async t => {
+void t.test('a prepared query runs in another datacenter', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const [e1, w1] = [await east.start('e1'), await west.start('w1')]
   await e1.wan.join([w1.address])
@@ -252,7 +252,7 @@ void t.test('a prepared query is asked in another datacenter', async t => {
   t.equal(await e1.wan.remote.remote('west', plain, 0, ''), undefined)
 })
 
-void t.test('servers measure how far they are', async t => {
+void t.test('WAN servers measure their network coordinates', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const [e1, e2, w1] = [await east.start('e1'), await east.start('e2'), await west.start('w1')]
   t.match(e1.wan.coordinates()[0], { datacenter: 'east', servers: [{ node: 'e1', coordinate: { error: 1.5 } }] })
@@ -270,7 +270,7 @@ void t.test('servers measure how far they are', async t => {
   )
 })
 
-void t.test('malformed calls are refused, and leave nothing behind', async t => {
+void t.test('malformed WAN RPCs are rejected and change nothing', async t => {
   const [east] = datacenters(t, 'east') as [TestDatacenter]
   const e1 = await east.start('e1')
   const { self, good } = { self: e1.info(), good: { ...e1.info(), id: 'other', name: 'x', datacenter: 'west' } }
@@ -306,7 +306,7 @@ void t.test('malformed calls are refused, and leave nothing behind', async t => 
   t.ok(e1.wan.members().length <= 1025, 'no more than are good for anything')
 })
 
-void t.test('under access rules a stranger is answered, and what it says of servers counts for nothing', async t => {
+void t.test('with ACLs, an untrusted WAN caller gets a response, but the servers that it reports are ignored', async t => {
   const [east, west, south] = datacenters(t, 'east', 'west', 'south') as [
     TestDatacenter,
     TestDatacenter,

@@ -67,7 +67,7 @@ async function minuteOf({
   return { removed: [...new Set(removed)], mayVote: autopilot.mayVote('three') }
 }
 
-t.test('who is taken out of Raft', async t => {
+t.test('autopilot removes a dead or departed server from Raft, but not one whose etcd still responds', async t => {
   const cases: readonly (readonly [string, Trouble, readonly string[]])[] = [
     ['dead altogether', { status: 'failed', agent: false, etcd: false, voter: true }, ['three']],
     ['its agent is killed, its etcd goes on', { status: 'failed', agent: false, etcd: true, voter: true }, []],
@@ -83,7 +83,7 @@ t.test('who is taken out of Raft', async t => {
   for (const [name, trouble, removed] of cases) t.strictSame((await minuteOf(trouble)).removed, removed, name)
 })
 
-t.test('a learner that is listed as failed may vote: only then can it say that it is back', async t => {
+t.test('autopilot may promote a learner that is listed as failed, but only if it responds', async t => {
   t.ok((await minuteOf({ status: 'failed', agent: true, etcd: true, voter: false })).mayVote)
   t.notOk((await minuteOf({ status: 'failed', agent: false, etcd: false, voter: false })).mayVote)
 })

@@ -8,7 +8,7 @@ import {
   type Removable,
 } from '../../../../src/cluster/bootstrap/autopilot/health-rules.js'
 
-t.test('health', async t => {
+t.test("a server is healthy only if it is alive, recently seen, in the leader's term and not far behind", async t => {
   const well = { status: 'alive' as const, lastContact: 200, lastTerm: 3, lastIndex: 750 }
   const leader = { term: 3, index: 1000 }
   const rows: readonly (readonly [string, Partial<Parameters<typeof isHealthy>[0]>, boolean])[] = [
@@ -27,7 +27,7 @@ t.test('health', async t => {
   )
 })
 
-t.test('tolerance', async t => {
+t.test('failure tolerance is the number of healthy voters beyond the quorum', async t => {
   const servers = (healthy: number, ill: number): { voter: boolean; healthy: boolean }[] => [
     ...Array.from({ length: healthy }, () => ({ voter: true, healthy: true })),
     ...Array.from({ length: ill }, () => ({ voter: true, healthy: false })),
@@ -40,7 +40,7 @@ t.test('tolerance', async t => {
   t.strictSame([1, 2, 3, 4, 5].map(quorum), [1, 2, 2, 3, 3])
 })
 
-t.test('which dead servers may go', async t => {
+t.test('dead voters are removable only while a majority responds and minQuorum holds; learners always', async t => {
   const server = (id: string, kind: 'well' | 'dead' | 'silent' | 'dead learner'): Removable => ({
     id,
     voter: kind !== 'dead learner',

@@ -5,7 +5,7 @@ import type { RaftServer } from '../../../../src/cluster/types.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 
-t.test('a server that does not lead tells how all are, while the agent of the leader is dead', async t => {
+t.test("a follower checks the health of the servers on demand while the leader's agent is down", async t => {
   const clock = new FakeClock()
   const dead = new Set(['one'])
   let asked = 0

@@ -30,7 +30,7 @@ const around = (
 const at = (self: string, record: BootstrapRecord = {}, carries = false): BootstrapState =>
   initialBootstrapState(self, Number(carries), record)
 
-t.test('what a server does as things stand', async t => {
+t.test('a server chooses its next bootstrap action from its persisted vote and the reachable servers', async t => {
   const promised = { promise: { to: 'a', token: 't1' } }
   const rows: readonly (readonly [string, BootstrapState, PeerSnapshot, unknown])[] = [
     ['too few others', at('a'), around(['b']), []],
@@ -82,7 +82,7 @@ t.test('what a server does as things stand', async t => {
   t.strictSame([votesNeeded(3, 3), votesNeeded(2, 5), votesNeeded(1, 1), votesNeeded(3, 2)], [3, 3, 1, 3])
 })
 
-t.test('promises', async t => {
+t.test('a server gives its bootstrap vote to one candidate at a time, and stale votes do not count', async t => {
   const asking = (id: string, carries = false): { id: string; carries: boolean } => ({ id, carries })
   const gave = handleVoteRequest(at('c'), asking('a'), 't1')
   t.strictSame(gave.answer, { promised: true })
@@ -282,7 +282,7 @@ function run(
 }
 
 t.test(
-  'whatever is lost, late or doubled, and whoever crashes: servers that all know each other found one cluster at most',
+  'servers that know each other bootstrap at most one cluster despite crashes and unreliable messages',
   async () => {
     fc.assert(
       fc.property(world, plan => {
@@ -294,7 +294,7 @@ t.test(
   },
 )
 
-t.test('even where each knows only some of the others, no promise counts twice', async () => {
+t.test('no bootstrap vote counts twice, even if each server knows only some of the others', async () => {
   class Strangers extends World {
     override known(): number {
       return 1
@@ -310,7 +310,7 @@ t.test('even where each knows only some of the others, no promise counts twice',
   )
 })
 
-t.test('once everything runs and messages flow there is exactly one cluster, and everybody enters it', async () => {
+t.test('once all servers run and messages arrive, they bootstrap exactly one cluster and all join it', async () => {
   fc.assert(
     fc.property(world, plan => {
       const one = run(plan, (ids, expect, carrier) => new World(ids, expect, carrier))

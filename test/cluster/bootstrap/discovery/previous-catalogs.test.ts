@@ -28,7 +28,7 @@ for (const [what, plans, expected] of [
   ['one with data but no bootstrap_expect', [{ records: 0 }, {}, { records: 1, expect: 0 }], 's3'],
   ['never an empty one without bootstrap_expect', [{ records: 0, expect: 0 }, {}, {}], 's2'],
 ] as const)
-  void t.test(`the bootstrap server is ${what}`, async t => {
+  void t.test(`the server that bootstraps the cluster is ${what}`, async t => {
     const servers = await bootstrap(plans)
     t.strictSame(
       servers.filter(({ starts }) => starts.includes('found')).map(({ name }) => name),
@@ -36,14 +36,14 @@ for (const [what, plans, expected] of [
     )
   })
 
-void t.test('indexes continue from the highest revision, and unused data is reported on both sides', async t => {
+void t.test('a new cluster continues from the highest single-server revision and logs catalogs it did not import', async t => {
   const servers = await bootstrap([{ records: 0 }, { records: 1 }, { records: 2 }])
   t.equal(servers[2]?.etcd.firstRevision, 900)
   const used = 'the catalog of server s3'
   t.strictSame(servers.map(warnings), [[], [{ used, unused: undefined }], [{ used, unused: 's2' }]])
 })
 
-void t.test('a failed import is reported after etcd has stopped, and leaves no data', async t => {
+void t.test('a failed catalog import is reported after etcd has stopped, and leaves no etcd data', async t => {
   const world = new MemoryServers()
   const reported: unknown[] = []
   const error = new Error('the disk is full')
@@ -57,7 +57,7 @@ void t.test('a failed import is reported after etcd has stopped, and leaves no d
   t.strictSame(reported, [[error, 'stopped', false, undefined]])
 })
 
-void t.test('an etcd that never starts fails the attempt', async t => {
+void t.test('a bootstrap attempt fails if etcd does not start within 20 s', async t => {
   const world = new MemoryServers()
   const reported: unknown[] = []
   const server = world.make({ expect: 1, onBootstrapFailed: cause => reported.push(cause) }).start()

@@ -55,12 +55,12 @@ function requireTalk(caller: SecuredServer, called: SecuredServer): void {
 const three = (now: PeerSecurity, wanted: PeerSecurity): readonly SecuredServer[] =>
   ['a', 'b', 'c'].map(id => server(id, now, wanted))
 
-void t.test('nothing to do', async t => {
+void t.test('the encryption rollout does nothing when all servers are already in their target state', async t => {
   t.strictSame(run(three(inClear, inClear)), [])
   t.strictSame(run(three(by('k1'), by('k1'))), [])
 })
 
-void t.test('from clear text to encrypted: first all can call so, then one after the other is called so', async t => {
+void t.test('Raft encryption is enabled on one server at a time, the leader last', async t => {
   t.strictSame(run(three(by('k1', ['k1'], false), by('k1'))), [
     'b: encrypted, trusts k1, is k1',
     'c: encrypted, trusts k1, is k1',
@@ -71,12 +71,12 @@ void t.test('from clear text to encrypted: first all can call so, then one after
   t.strictSame(run(three(by('k1'), inClear)).at(-1), 'a: clear, trusts k1, is k1', 'also without any key')
 })
 
-void t.test('one that cannot call encrypted yet holds the others up', async t => {
+void t.test('no server requires Raft encryption while another server has no key yet', async t => {
   const servers = [server('a', by('k1', ['k1'], false), by('k1')), server('b', inClear, inClear)]
   t.strictSame(run(servers), [])
 })
 
-void t.test('another key: trusted by all, then used, then the only one', async t => {
+void t.test('a new Raft key is first trusted by all servers, then used, and only then is the old one dropped', async t => {
   const installed = run(three(by('k1'), by('k1', ['k1', 'k2'])))
   t.strictSame(installed, [
     'b: encrypted, trusts k1+k2, is k1',
@@ -91,7 +91,7 @@ void t.test('another key: trusted by all, then used, then the only one', async t
   t.strictSame(run(three(by('k1'), by('k2'))).at(-1), 'b: encrypted, trusts k2, is k2', 'all at once comes to the same')
 })
 
-void t.test('a server whose agent does not answer holds up what it may not understand', async t => {
+void t.test('a Raft key change waits while the agent of one server does not respond', async t => {
   const away = server('c', by('k1'), by('k1'), { healthy: false, security: undefined })
   const others = (now: PeerSecurity, wanted: PeerSecurity): readonly SecuredServer[] => [
     server('a', now, wanted),
@@ -102,7 +102,7 @@ void t.test('a server whose agent does not answer holds up what it may not under
   t.strictSame(run(others(by('k1'), by('k1', ['k1', 'k2']))), [], 'there is no majority without another one')
 })
 
-void t.test('one that has just started again is waited for', async t => {
+void t.test('the encryption rollout waits for a restarted etcd to be healthy before it restarts the next', async t => {
   const servers = three(by('k1'), by('k1', ['k1', 'k2']))
   const [a, , c] = servers
   if (a === undefined || c === undefined) throw new Error('three servers')

@@ -11,7 +11,7 @@ async function survivor(world: MemoryServers, code: string): Promise<MemoryServe
   return server
 }
 
-void t.test('a recovery file in a directory of another user works, and only once', async t => {
+void t.test('raft/peers.json in a directory owned by another user triggers the recovery exactly once', async t => {
   const world = new MemoryServers()
   const server = (await survivor(world, 'EACCES')).start()
   await world.settle(server.formation.started)
@@ -23,7 +23,7 @@ void t.test('a recovery file in a directory of another user works, and only once
 })
 
 for (const code of ['EROFS', 'EBUSY'])
-  void t.test(`a recovery file that cannot be deleted (${code}) fails the start before etcd runs`, async t => {
+  void t.test(`a raft/peers.json that cannot be deleted (${code}) fails the start before etcd runs`, async t => {
     const world = new MemoryServers()
     const server = (await survivor(world, code)).start()
     await t.rejects(world.settle(server.formation.started), {
@@ -34,7 +34,7 @@ for (const code of ['EROFS', 'EBUSY'])
     t.strictSame(server.starts, [])
   })
 
-void t.test('the data of an interrupted bootstrap is not recovered', async t => {
+void t.test('raft/peers.json does not recover the data of an interrupted bootstrap', async t => {
   const world = new MemoryServers()
   const server = world.make({ expect: 1 }).start()
   await world.until('etcd has data', () => server.etcd.hasData)

@@ -63,7 +63,7 @@ for (const [name, before, after, expected] of [
   ['as another node', {}, { nodeId: 'other' }, undefined],
   ['in another datacenter', {}, { datacenter: 'dc2' }, undefined],
 ] as const) {
-  void t.test(`after a restart during an outage ${name}, the view is ${expected ? 'served' : 'gone'}`, async t => {
+  void t.test(`after a restart during an outage ${name}, a persisted DNS view is ${expected ? 'served' : 'dropped'}`, async t => {
     const { agent, start, outage } = await agentWithView(t, before)
     outage()
     await agent.stop()
@@ -71,7 +71,7 @@ for (const [name, before, after, expected] of [
   })
 }
 
-void t.test('the file is written while the agent runs, is private, and has no secret', async t => {
+void t.test('the DNS views file is written while the agent runs, is private, and contains no token secret', async t => {
   const { clock, file } = await agentWithView(t)
   await until('the view is on disk', async () => {
     await clock.advance(1000)
@@ -81,7 +81,7 @@ void t.test('the file is written while the agent runs, is private, and has no se
   t.notMatch(fs.readFileSync(file, 'utf8'), secret)
 })
 
-void t.test('a restored view keeps its age over restarts, and ends after 24 hours', async t => {
+void t.test('a restored DNS view retains its age across restarts, and expires after 24 hours', async t => {
   const { clock, agent, start, outage } = await agentWithView(t)
   outage()
   await agent.stop()
@@ -97,28 +97,28 @@ void t.test('a restored view keeps its age over restarts, and ends after 24 hour
   t.equal((await start({ token: secret })).permissions?.lastVerdict(secret), undefined, 'and so does the token')
 })
 
-void t.test('with a server, the first answer after a restart is current', async t => {
+void t.test('with a reachable server, the first DNS lookup after a restart returns current data', async t => {
   const { agent, start, a } = await agentWithView(t)
   await agent.stop()
   await a.move('10.0.0.2')
   t.equal(await (await start({ token: secret })).lookUp(), '10.0.0.2')
 })
 
-for (const reason of ['a denial', 'a leave'] as const) {
-  void t.test(`${reason} deletes the file`, async t => {
+for (const reason of ['a token denial', 'a graceful leave'] as const) {
+  void t.test(`${reason} deletes the persisted DNS views`, async t => {
     const { agent, start, tokenServer, file } = await agentWithView(t)
     await agent.stop()
     t.ok(fs.existsSync(file))
     const { permissions, persisted, stop } = await start({ token: secret })
     tokenServer.error = new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 })
-    if (reason === 'a denial') await permissions?.refresh(secret)
+    if (reason === 'a token denial') await permissions?.refresh(secret)
     else persisted.discard()
     await stop()
     t.notOk(fs.existsSync(file))
   })
 }
 
-void t.test('a damaged file is reported and ignored', async t => {
+void t.test('a damaged DNS views file is logged and ignored', async t => {
   const { agent, start, outage, file } = await agentWithView(t, {})
   outage()
   await agent.stop()

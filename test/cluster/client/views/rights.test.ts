@@ -62,7 +62,7 @@ async function open() {
 
 const names = (catalog: CatalogReads): readonly string[] => catalog.services.ofNode('n1').map(({ name }) => name)
 
-void t.test('a view shows what its token may see, and those who see the same share it', async t => {
+void t.test('a catalog view is filtered by its token, and tokens with equal permissions share one view', async t => {
   const { hub, views, sightOf, close } = await open()
   t.teardown(close)
   const [one, two, other] = ['red1', 'red2', 'blue'].map(token =>
@@ -78,7 +78,7 @@ void t.test('a view shows what its token may see, and those who see the same sha
   t.equal(hub.size.views, 2)
 })
 
-void t.test('a fingerprint that is not that of the token is refused', async t => {
+void t.test('a view request is denied if its ACL fingerprint does not match its token', async t => {
   const { views, sightOf, close } = await open()
   t.teardown(close)
   for (const [rights, token] of [
@@ -91,7 +91,7 @@ void t.test('a fingerprint that is not that of the token is refused', async t =>
   t.equal(await views.exact('node-entries', 'n1', sightOf('blue'), 'blue').ready, true, 'the right token gets it')
 })
 
-void t.test('no change is told to a token that is gone, or may see less', async t => {
+void t.test('a view sends no more changes once its token is deleted or loses permissions', async t => {
   const { catalog, holders, views, sightOf, close } = await open()
   t.teardown(close)
   const seen = await Catalog.open({ store: views.store, clock: systemClock })
@@ -115,7 +115,7 @@ void t.test('no change is told to a token that is gone, or may see less', async 
   await until('and blue, once its views are wanted anew', () => names(seen).join() === 'blue')
 })
 
-void t.test('a change waits while nobody can tell what its token may see', async t => {
+void t.test('a view change is delayed while its token cannot be resolved', async t => {
   const { catalog, holders, asked, views, sightOf, close } = await open()
   t.teardown(close)
   const view = views.exact('node-entries', 'n1', sightOf('red1'), 'red1')
@@ -130,7 +130,7 @@ void t.test('a change waits while nobody can tell what its token may see', async
   await until('it is told once that is known again', () => port() === 81)
 })
 
-void t.test('a view ends when its token loses the permission, even if its content does not change', async t => {
+void t.test('a view is revoked when its token loses the permission, even if its content does not change', async t => {
   const { holders, hub, views, sightOf, close } = await open()
   t.teardown(close)
   const { catalog, ready } = views.exact('node-entries', 'n1', sightOf('red1'), 'red1')

@@ -5,7 +5,7 @@ import { pass } from '../../membership/samples.js'
 import { viewServers } from './servers.js'
 
 for (const fault of ['is cut off from the others', 'stops responding'] as const) {
-  void t.test(`views leave a server that ${fault} within 5 s`, async t => {
+  void t.test(`a client agent moves its views within 5 s from a server that ${fault}`, async t => {
     const { clock, network, a, b, client } = await viewServers(t)
     const { views, lookUp } = await client()
     t.equal(await lookUp(), '10.0.0.1')
@@ -17,7 +17,7 @@ for (const fault of ['is cut off from the others', 'stops responding'] as const)
   })
 }
 
-void t.test('while every server is stale, views stay where they are and have the age of their server', async t => {
+void t.test("while all servers are stale, a client agent stays with its server and reports that server's age", async t => {
   const { clock, a, b, client } = await viewServers(t)
   const { views, lookUp } = await client()
   await lookUp()
@@ -31,7 +31,7 @@ void t.test('while every server is stale, views stay where they are and have the
   t.equal(views.age(), 0)
 })
 
-void t.test('the age counts from the last line of a stream that went silent', async t => {
+void t.test("the age of a client agent's views counts from the last line of a stream that went silent", async t => {
   const { clock, network, client } = await viewServers(t)
   const { views, lookUp } = await client()
   await lookUp()
@@ -41,7 +41,7 @@ void t.test('the age counts from the last line of a stream that went silent', as
   t.equal(await lookUp(), '10.0.0.1')
 })
 
-void t.test('a stale server does not replace newer data, until it has caught up', async t => {
+void t.test('data from a stale server does not replace a newer view until that server has caught up', async t => {
   const { clock, network, a, b, client } = await viewServers(t)
   b.state.staleSince = clock.monotonic()
   const { views, lookUp } = await client()
@@ -57,7 +57,7 @@ void t.test('a stale server does not replace newer data, until it has caught up'
   t.strictSame([await lookUp(), views.age()], ['10.0.0.3', 0])
 })
 
-void t.test('a new view from a stale server is as old as that server says', async t => {
+void t.test('a new view from a stale server has the age that the server reports', async t => {
   const { clock, a, b, client } = await viewServers(t)
   a.state.staleSince = b.state.staleSince = clock.monotonic() - 3_600_000
   const { views, lookUp } = await client()
@@ -65,7 +65,7 @@ void t.test('a new view from a stale server is as old as that server says', asyn
   t.ok(views.age() >= 3_600_000)
 })
 
-void t.test('a denied view is requested again', async t => {
+void t.test('a client agent requests a denied view again', async t => {
   const token = { exists: false }
   const callerOf = () => {
     if (!token.exists) throw new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 })
@@ -94,7 +94,7 @@ void t.test('a server that cannot resolve the token does not empty a view', asyn
   t.ok(views.age() >= 10_000, 'and the view is not called current')
 })
 
-void t.test('a flood of names during an outage does not push out the views that have content', async t => {
+void t.test('a flood of lookups during an outage does not evict the views that have content', async t => {
   const { clock, network, client } = await viewServers(t)
   const { views, lookUp } = await client({ maxViews: 5 })
   await lookUp()
@@ -104,7 +104,7 @@ void t.test('a flood of names during an outage does not push out the views that 
   t.equal(await lookUp(), '10.0.0.1')
 })
 
-void t.test('views return to a server that they have left before', async t => {
+void t.test('a client agent streams views again from a server that it has left before', async t => {
   const { clock, network, a, b, client } = await viewServers(t)
   const { lookUp } = await client({ servers: { addresses: () => ['b:1', 'a:1'] } })
   network.cut('client', 'b')

@@ -38,7 +38,7 @@ type Started = Awaited<ReturnType<typeof startServer>>
 const speakUp = (server: Started, name: string, digit: string) =>
   server.calls.call('member/heartbeat', heartbeatOf(agentInfo(name, digit)))
 
-void t.test('fifty agents cost the store one lease, and their heartbeats nothing', async t => {
+void t.test('fifty client agents share one lease, and their heartbeats cause no store operations', async t => {
   const fake = new FakeClock()
   const { store, asked } = countingStore(fake)
   const server = await startServer(t, serverInfo('s1', 'a'), { memory: store, fake })
@@ -60,7 +60,7 @@ void t.test('fifty agents cost the store one lease, and their heartbeats nothing
   t.equal(server.catalog.aliveMarks.get(uuid('1000')), undefined)
 })
 
-void t.test('agents of a server that ends go to another one, and none counts as failed meanwhile', async t => {
+void t.test('client agents of a stopped server move to another server without being marked as failed', async t => {
   const fake = new FakeClock()
   const { store } = countingStore(fake)
   const given = { memory: store, fake, network: callNetwork(), store: 'shared' as const, expect: 0 }
@@ -83,7 +83,7 @@ void t.test('agents of a server that ends go to another one, and none counts as 
   await s2.stop()
 })
 
-void t.test('nobody is silent for the time in which a server could hear nobody', async t => {
+void t.test("time in which the store is stalled does not count toward a client agent's heartbeat timeout", async t => {
   const fake = new FakeClock()
   const { store, asked } = countingStore(fake)
   const server = await startServer(t, serverInfo('s1', 'a'), { memory: store, fake })
@@ -103,7 +103,7 @@ void t.test('nobody is silent for the time in which a server could hear nobody',
   t.strictSame(standing(server.membership), ['c1 alive', 'c2 failed', 's1 alive'])
 })
 
-void t.test('a client agent that becomes a server has a lease of its own from then on', async t => {
+void t.test('a client agent that becomes a server gets its own lease', async t => {
   const fake = new FakeClock()
   const { store } = countingStore(fake)
   const given = { memory: store, fake, network: callNetwork(), store: 'shared' as const, expect: 0 }

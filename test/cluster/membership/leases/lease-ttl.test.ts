@@ -3,7 +3,7 @@ import { heartbeatInterval, leaseTtl } from '../../../../src/cluster/index.js'
 import { leaseStays } from '../../../../src/cluster/membership/leases/lease-ttl.js'
 import { seconds } from '../../../../src/lib/time/duration.js'
 
-void t.test('leases live longer in large clusters, by a step for each doubling', async t => {
+void t.test('the lease TTL grows by one step each time the cluster doubles', async t => {
   for (const [members, seconds] of [
     [0, 8],
     [1, 8],
@@ -20,7 +20,7 @@ void t.test('leases live longer in large clusters, by a step for each doubling',
   t.equal(heartbeatInterval(leaseTtl(1)), 8000 / 3)
 })
 
-void t.test('a lease that is a little off is replaced by and by, another at once', async t => {
+void t.test('a lease whose TTL is slightly off is replaced gradually, and one that is far off at once', async t => {
   const stays = (ttl: number, due: number, random: number): boolean => leaseStays(seconds(ttl), seconds(due), random)
   for (const random of [0, 0.5]) {
     t.ok(stays(16, 16, random))

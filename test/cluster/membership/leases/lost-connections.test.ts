@@ -2,7 +2,7 @@ import t from 'tap'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { agentInfo, callNetwork, callTwin, heartbeatOf, pass, serverInfo, startServer } from '../samples.js'
 
-void t.test('an agent whose connection ended has failed long before its lease ends, unless it lives', async t => {
+void t.test('a dead agent whose connection closed is marked as failed long before its lease expires', async t => {
   const fake = new FakeClock()
   const network = callNetwork()
   const server = await startServer(t, serverInfo('s1', 'a'), { fake, network })
