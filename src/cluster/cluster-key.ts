@@ -13,7 +13,8 @@ export class ClusterKey {
 
   /**
    * @param secret the last known secret, or '' for none
-   * @param learnt called with a new secret so that it can be persisted: a server needs it before its catalog is loaded
+   * @param onChange called with a new secret so that it can be persisted: a server needs it before its catalog is
+   * loaded
    */
   constructor(secret: string, learnt: (secret: string) => void) {
     this.#secret = secret

@@ -9,7 +9,7 @@ export const staleAfterMs = 2000
 const method = 'server/age'
 /** Timeout in ms. The server responds from memory. */
 const timeoutMs = 1500
-/** How long a search waits for one server before it also asks the next, in ms. */
+/** How long a search waits for one server before it also queries the next, in ms. */
 const hedgeMs = 200
 
 /** JSON has no Infinity. */
@@ -32,7 +32,7 @@ export interface AgeQuery {
   readonly datacenter?: string
 }
 
-/** Asks a server whether its data is current. An older server cannot tell, and counts as current. */
+/** Checks whether a server's data is current. An older server cannot report that, and counts as current. */
 export async function serverState(
   { rpc, datacenter = '' }: AgeQuery,
   address: string,

@@ -7,6 +7,7 @@ import { MessageReader } from './rpc/index.js'
 /** Maximum servers in a message or known to a server: about ten times a practical Raft cluster. */
 export const maxServers = 64
 
+/** The RPCs with which agents find each other and servers form and manage their Raft cluster. */
 export const methods = {
   hello: 'join/hello',
   promise: 'servers/promise',

@@ -16,8 +16,8 @@ export interface ServerMonitorDeps {
 }
 
 /**
- * Moves requests away from a server that is unreachable or cut off from the others. Such a server cannot say that there
- * is a better one, and a blocking query would wait there for minutes. While no server is current, nothing moves.
+ * Moves requests away from a server that is unreachable or cut off from the others. Such a server cannot redirect its
+ * callers, and a blocking query would wait there for minutes. While no server is current, nothing moves.
  */
 export class ServerMonitor {
   readonly #deps: ServerMonitorDeps

@@ -38,7 +38,7 @@ export type ClusterReadiness =
     }
 
 /**
- * The status of all members is unknown, except those whose ID is in `heard`. `since` is in wall-clock ms; undefined
+ * The status of all members is unknown, except those whose ID is in `reachable`. `since` is in wall-clock ms; undefined
  * means since this agent started.
  */
 export interface LostContact {
@@ -86,7 +86,7 @@ export interface Membership {
   start(): Promise<void>
   /** Removes this node from the catalog and the member list. */
   leave(): Promise<void>
-  /** Stops the heartbeats, and asks the servers to count this node as alive while its agent restarts. */
+  /** Stops the heartbeats, and requests that the servers count this node as alive while its agent restarts. */
   announceRestart(plan: RestartPlan): Promise<void>
   close(): Promise<void>
 }

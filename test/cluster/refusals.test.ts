@@ -15,7 +15,7 @@ const refusalsAt = (clock: FakeClock): DenialTracker =>
     () => undefined,
   )
 
-/** What a server remembers, and calls to it: each is by the holder of the token that it brings. */
+/** A server's denial tracker, and a function that calls its RPCs with a given token. */
 function serverAt(clock: FakeClock) {
   const refusals = refusalsAt(clock)
   const methods = new Map<string, RpcHandler>()

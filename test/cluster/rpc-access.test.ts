@@ -93,7 +93,7 @@ void t.test('an RPC is authorized by its token', async t => {
     ['that needs nothing', { token: 'x' }, openTerms, undefined],
   ]
   for (const [name, parts, terms, refusal] of cases) {
-    // Before there is a key, servers cannot be told from others.
+    // Before there is a key, servers cannot be distinguished from other callers.
     const { access: judge } = terms === ofServers ? await withKey() : { access }
     const run = async () => judge.admit(call(parts), terms)
     if (refusal === undefined) await t.resolves(run(), name)

@@ -20,6 +20,7 @@ const leavingPhases: ReadonlySet<string> = new Set(['departing', 'leaving', 'lef
 /** `started` resolves once etcd is running again (if this server was a member) and the initial joins are done. */
 export type OpenedFormation = Formation & { readonly started: Promise<void> }
 
+/** Connects the formation state machine to etcd, the server-to-server RPCs and the rest of the agent. */
 export class EtcdFormation implements OpenedFormation {
   readonly store: Promise<Store>
   readonly started: Promise<void>

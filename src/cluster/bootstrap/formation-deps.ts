@@ -57,7 +57,7 @@ export interface FormationDeps {
 const callTimeoutMs = 2000
 
 /**
- * `onLook` runs after each poll of the local etcd.
+ * `onPoll` runs after each poll of the local etcd.
  * @throws MusterError CLUSTER_RECORD
  */
 export function createFormationDeps(options: FormationOptions, onLook: () => void): FormationDeps {

@@ -7,17 +7,19 @@ import { MessageReader } from '../rpc/index.js'
 
 /** The formation state that a server persists across restarts and crashes. */
 export interface FormationFacts {
-  /** The cluster that it belongs to, or did when it last ran. Undefined before joining and after leaving. */
+  /** The cluster that the server belongs to, or did when it last ran. Undefined before joining and after leaving. */
   readonly cluster?: string
   /** Peer URL that the cluster knows this server by. */
   readonly peerUrl?: string
+  /** The server's vote in the bootstrap election. */
   readonly founding: BootstrapRecord
-  /** It has requested to join a cluster and is not a voter yet. */
+  /** The server has requested to join a cluster and is not a voter yet. */
   readonly entering?: true
-  /** It was removed from a cluster and has not rejoined, so it must not bootstrap another. */
+  /** The server was removed from a cluster and has not rejoined, so it must not bootstrap another. */
   readonly removed?: true
-  /** It left voluntarily, so the next start begins from scratch. */
+  /** The server left voluntarily, so it starts from scratch next time. */
   readonly left?: true
+  /** The other servers that it knows. */
   readonly known: readonly ServerInfo[]
 }
 

@@ -15,8 +15,10 @@ import type { LocalEtcdMember } from './raft/local-member.js'
 export interface MemberContext {
   readonly self: ServerInfo
   readonly files: FormationFiles
+  /** The local etcd process. */
   readonly process: EtcdProcess
   readonly admin: EtcdAdmin
+  /** The cached Raft state of the local etcd. */
   readonly member: LocalEtcdMember
   readonly contacts: KnownLanServers
   readonly record: FormationRecord
@@ -26,8 +28,10 @@ export interface MemberContext {
   readonly signal: AbortSignal
   /** The ACL token for joining a cluster that does not know this server, or ''. Never logged. */
   readonly token: () => string
+  /** Returns a unique ID for a bootstrap candidacy or a join attempt. */
   readonly newToken: () => string
   readonly openStore: () => Promise<Store>
+  /** The catalog from this server's time as a single server, if any. */
   readonly previous: PreviousCatalog | undefined
   readonly onBootstrapFailed: ((error: unknown) => void) | undefined
 }
@@ -36,7 +40,7 @@ export interface MemberContext {
 export const carriesData = ({ previous }: { readonly previous?: PreviousCatalog | undefined }): boolean =>
   (previous?.summary.records ?? 0) > 0
 
-/** Polls the local etcd until `holds` is true. Returns false on abort or after `ms`. */
+/** Polls the local etcd until `condition` is true. Returns false on abort or after `ms`. */
 export async function watchUntil(
   { member, clock, signal }: Pick<MemberContext, 'member' | 'clock' | 'signal'>,
   holds: () => boolean,

@@ -25,7 +25,7 @@ export interface MemberRpcDeps {
   readonly founding: () => BootstrapState
   /** Persists a changed bootstrap vote before it returns. */
   readonly keep: (founding: BootstrapState) => void
-  /** Reports why this server cannot join the server that would bootstrap the cluster. */
+  /** Reports an etcd version conflict with the server that would bootstrap the cluster. */
   readonly reportConflict: (error: MusterError) => void
   /** Whether this server may cast a bootstrap vote. */
   readonly mayPromise: () => boolean
@@ -192,7 +192,7 @@ function requireLeader({ member }: MemberContext): void {
   if (member.leader.address === '') throw new MusterError('STORE_NO_LEADER', 'No cluster leader')
 }
 
-/** The server or cluster that runs a version of etcd. Undefined: an earlier release of muster did not send it. */
+/** A server or cluster and its etcd version. The version is undefined if an earlier muster release did not send it. */
 interface Runs {
   readonly name: string
   readonly version: string | undefined

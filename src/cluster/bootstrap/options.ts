@@ -57,7 +57,7 @@ export interface FormationOptions {
   readonly etcdResponds?: (address: string) => Promise<boolean>
   /** How long a request waits for a leader, in milliseconds. */
   readonly holdTimeout: number
-  /** Returns a unique string. */
+  /** Returns a unique ID for a bootstrap candidacy or a join attempt. Defaults to a random UUID. */
   readonly newToken?: () => string
   /** Resolves a host name to IP addresses. Defaults to the system resolver. */
   readonly resolve?: (host: string) => Promise<readonly string[]>

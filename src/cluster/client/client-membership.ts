@@ -44,7 +44,7 @@ export interface ClientMembershipOptions {
   readonly port: number
   readonly startJoin: readonly string[]
   readonly retryJoin: readonly string[]
-  /** The lookups of `retry_join`. */
+  /** The auto-join entries of `retry_join`. */
   readonly autoJoin?: AutoJoin | undefined
   /** In milliseconds. */
   readonly retryInterval: number
@@ -62,7 +62,7 @@ export interface ClientMembershipOptions {
   readonly log: Logger
 }
 
-/** Consecutive missed heartbeats (about five seconds) before asking other agents for new server addresses. */
+/** Consecutive missed heartbeats (about five seconds) before querying other agents for new server addresses. */
 const missesBeforeSearch = 4
 /** Timeout in ms for a server's status, which it reports from local state. */
 const statusTimeoutMs = 2000
@@ -358,8 +358,8 @@ export class ClientMembership implements Membership, ReadinessSource {
   }
 
   /**
-   * Asks the last known members, the configured addresses and the lookups for servers, which may have changed addresses
-   * while they were unreachable.
+   * Queries the last known members, the configured addresses and auto-join for servers, which may have changed
+   * addresses while they were unreachable.
    */
   async #search(): Promise<void> {
     this.#options.autoJoin?.rejoin(found => this.join(found, false))

@@ -34,7 +34,7 @@ export class KnownDatacenters {
     this.#clock = clock
   }
 
-  /** Whether the list is recent enough to say that a datacenter does not exist. */
+  /** Whether the list is recent enough to conclude that a datacenter does not exist. */
   get isCurrent(): boolean {
     return this.#clock.monotonic() - this.#fetchedAt < timingMs.ttl
   }

@@ -18,7 +18,7 @@ export interface HeartbeatsOptions {
   /** Returns a number in [0, 1). */
   readonly random: () => number
   readonly log: Logger
-  /** Called for each response. `appeared` is true for the first one and after a failure. */
+  /** Called for each response. `reconnected` is true for the first one and after a failure. */
   readonly answered: (response: HeartbeatResponse, appeared: boolean) => void
   /** Called after each failure with the number of consecutive failures. */
   readonly missed: (times: number) => void

@@ -11,7 +11,7 @@ import { ServerMonitor } from '../server-monitor.js'
  * How long an unreachable server is tried last, in ms. Long enough for it to recover, short enough to rebalance load.
  */
 const failedPenaltyMs = 30_000
-/** Far above any real cluster. Keeps an untrusted response from growing the pool. */
+/** Far above any real cluster. Prevents an untrusted response from growing the pool. */
 const maxServers = 64
 
 export interface ServerPoolOptions {
@@ -53,7 +53,9 @@ export class ServerPool {
     return [...this.#known.values()].map(({ info }) => info)
   }
 
-  /** Whether no server is known to respond. What the agent can answer by itself then does not wait for one. */
+  /**
+   * Whether all servers are unresponsive. Requests that the agent can serve from its caches then do not wait for one.
+   */
   get isDown(): boolean {
     return this.#monitor?.isDown === true
   }
@@ -61,7 +63,7 @@ export class ServerPool {
   /** Checks the servers in use until the result is closed. `members` returns the size of the datacenter. */
   monitor({ members, log }: { readonly members: () => number; readonly log: Logger }): { close(): void } {
     const { rpc, clock } = this.#options
-    // A change of server then takes at most 5 s in a small cluster, and half a lease in others.
+    // Switching servers then takes at most 5 s in a small cluster, and half a lease in others.
     const interval = (): number => Math.max(1000, leaseTtl(members()) / 2 - 4000)
     this.#monitor = new ServerMonitor({ interval, log, rpc, clock, ranked: () => this.#ranked() })
     this.#monitor.start()

@@ -64,7 +64,7 @@ const notFoundTtlMs = 1000
 const retryMs = 1000
 /** A token in use is refreshed in the background after this share of its TTL. */
 const refreshShare = 3 / 4
-/** How long requests wait for a lookup if the down policy has an answer, in ms from the start of the lookup. */
+/** How long requests wait for a lookup if the down policy can decide without it, in ms from the start of the lookup. */
 const patienceMs = 500
 
 /**
@@ -155,7 +155,7 @@ export class RemoteTokenResolver {
     return undefined
   }
 
-  /** Looks a token up again before its cache entry expires. If no server responds, the entry stays. */
+  /** Fetches a token again before its cache entry expires. If no server responds, the entry stays. */
   refresh(secret: string): Promise<void> {
     return this.#fetch(secret)
   }

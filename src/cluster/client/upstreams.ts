@@ -18,8 +18,8 @@ export interface Candidates {
 const maxTries = 5
 
 /**
- * An attempt that took longer, in ms, was a blocking query that had been accepted. Noticing a silent agent takes
- * seconds too, which matters only if all of them may be silent.
+ * An attempt that lasted longer than this, in ms, counts as a blocking query that the agent had accepted. Detecting a
+ * silent agent also takes seconds, so the threshold is higher while all agents may be silent.
  */
 const acceptedAfterMs = { up: 500, unknown: 10_000 }
 

@@ -14,7 +14,7 @@ export class Neighbors<Peer extends Candidate> {
   #ids: string[] = []
   #turn = 0
 
-  /** @param lost called for each peer that is removed from the set */
+  /** @param onRemoved called for each peer that is removed from the set */
   constructor({
     maxNeighbours,
     turnsPerChange,

@@ -55,7 +55,7 @@ const shownEvents = ['event'] as const
 
 /**
  * Registers the RPC that serves events to client agents.
- * @param lost called with the node name if its agent disconnects during a long poll
+ * @param onDisconnect called with the node name if its agent disconnects during a long poll
  */
 export function serveEvents(
   server: RpcServer,

@@ -25,7 +25,7 @@ export function registerKeyringHandlers(server: Pick<RpcServer, 'handle'>, keyri
 
 /**
  * Registers the keyring RPCs for an agent that has no keys and gets its certificates from servers.
- * @param changed called when the other agents change their keys
+ * @param onChange called when the other agents change their keys
  */
 export function registerKeylessHandlers(server: Pick<RpcServer, 'handle'>, changed: () => void): void {
   server.handle(keyringMethods.list, keyringRequirements, () => Promise.resolve({ keys: [] }))

@@ -16,7 +16,7 @@ export class LeaderTasks {
   #active: { close(): void }[] | undefined
   #timer: Timer | undefined
 
-  /** @param parts `ready` returns whether the catalog is loaded */
+  /** @param deps `ready` returns whether the catalog is loaded */
   constructor(parts: {
     readonly election: Election
     readonly leaderTasks: readonly LeaderTask[]

@@ -100,7 +100,7 @@ class Liveness {
       this.#log.tell('warn', 'failed to update failed or departed members; retrying', errorMessage(error), {
         error: errorMessage(error),
       })
-      // Findings from before an outage of the store say nothing about the time after it.
+      // Findings from before an outage of the store do not apply to the time after it.
       this.#suspects.clear()
       await pause(clock, 1000, this.#signal)
     }
@@ -146,7 +146,7 @@ class Liveness {
     const hasStalled = clock.monotonic() - startedAt > maxInvestigationMs
     for (const [at, { id, suspect }] of pending.entries()) {
       const finding = findings[at]
-      // The member may have been back in the meantime.
+      // The member may have sent a heartbeat in the meantime.
       if (this.#suspects.get(id) !== suspect) continue
       if (hasStalled || finding === undefined) this.#suspects.delete(id)
       else this.#suspects.set(id, withFinding(suspect, finding, startedAt, leaseTtl(catalog.members.count)))

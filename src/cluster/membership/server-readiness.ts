@@ -20,7 +20,7 @@ export interface ServerFacts {
   readonly full: boolean
   /** Whether the disk of this server's own etcd is full. Called only while there is no leader. */
   readonly isDiskFull?: () => boolean
-  /** The errors of `retry_join`'s lookups. Only problems show them, since anyone may request the readiness. */
+  /** The auto-join errors of `retry_join`. They appear only in the problem list, since the readiness is public. */
   readonly lookupFailures?: readonly string[]
   /** Wall-clock milliseconds. */
   readonly now: number

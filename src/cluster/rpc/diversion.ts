@@ -16,7 +16,7 @@ export class Diversion {
     })
   }
 
-  /** Runs `serve`, or tells the caller of a forwarded request that nothing was done. */
+  /** Runs `serve`, or notifies the caller of a forwarded request that nothing was done. */
   request(response: ServerResponse, isWrite: boolean, serve: () => void): void {
     const decide = (isDiverted: boolean): void => {
       if (isDiverted) redirectElsewhere(response)
@@ -44,7 +44,10 @@ export class Diversion {
   }
 }
 
-/** Tells the caller to use another agent. Waits for the end of the request, since its sender reads nothing before. */
+/**
+ * Redirects the caller to another agent. Waits for the end of the request, since its sender reads no response until
+ * then.
+ */
 export function redirectElsewhere(response: ServerResponse): void {
   response.req.resume().once('end', () => {
     response.setHeader(headers.elsewhere, '1')

@@ -70,7 +70,7 @@ const hopsOf = (request: IncomingMessage): number => Number(request.headers[head
 
 /**
  * Returns the headers to forward. Adds the client's address to X-Forwarded-For and increments the hop count.
- * @param own a flat list of headers that this agent adds, replacing the client's
+ * @param added a flat list of headers that this agent adds, replacing the client's
  */
 export function forwardedHeaders(request: IncomingMessage, own: readonly string[]): string[] {
   const kept = endToEnd(request.rawHeaders, own)

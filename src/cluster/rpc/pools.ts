@@ -17,12 +17,12 @@ export type Lane = 'short' | 'long' | 'waiting'
 export const laneOf = (target: string): Lane => (/[?&]index=/.test(target) ? 'waiting' : 'long')
 
 /**
- * The expected duration of a request. `standing` is a long request that the caller always has in flight, so a new one
+ * The expected duration of a request. `continuous` is a long request that the caller always has in flight, so a new one
  * does not trigger an early liveness ping.
  */
 export type RequestKind = Lane | 'standing'
 
-/** `guests` is the number of short-lane connections that long requests may borrow. */
+/** `borrowed` is the number of short-lane connections that long requests may borrow. */
 const max = { addresses: 4096, connections: { short: 16, long: 512, waiting: 1024 }, guests: 8, underWay: 4096 }
 /** Milliseconds. An address is dropped if it does not respond to a ping within `ping`. */
 const timingMs = { connect: 3000, idle: 30_000, ping: 4000, forget: 120_000 }
@@ -51,11 +51,11 @@ interface Peer {
   underWay: number
   heard: number
   used: number
-  /** Long requests in flight, excluding `standing` ones, and when the newest was sent. */
+  /** Long requests in flight, excluding `continuous` ones, and when the newest was sent. */
   waiting: number
   waitingSince: number
   pinging: boolean
-  /** Blocking queries and standing requests in flight. They change nothing, so they can be repeated elsewhere. */
+  /** Blocking queries and continuous requests in flight. They change nothing, so they can be repeated elsewhere. */
   readonly longPolls: Set<Handler>
 }
 

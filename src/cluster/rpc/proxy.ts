@@ -113,7 +113,7 @@ class Body {
   }
 }
 
-/** `refused` means that the agent is shutting down and did not process the request. */
+/** `redirected` means that the agent is shutting down and did not process the request. */
 type Done = (outcome: 'ended' | 'failed' | 'refused', failure?: { readonly sent: boolean }) => void
 
 /** Relays the response to the client, with backpressure. */

@@ -17,7 +17,7 @@ const maxLength = 4096
 /** How many unbatchable targets and agents to remember, and for how many milliseconds. */
 const unbatchableLimits = { entries: 1024, ms: 10_000 }
 
-/** `unreachable`: it is safe to try another agent. `alone`: the request must be forwarded separately. */
+/** `unreachable`: it is safe to try another agent. `unbatched`: the request must be forwarded separately. */
 type Outcome = 'answered' | 'unreachable' | 'alone'
 
 interface Queued {
@@ -51,7 +51,7 @@ export class RequestBatcher {
 
   /**
    * Forwards a non-blocking request and writes its response.
-   * @param alone forwards it separately; resolves like this method
+   * @param sendUnbatched forwards it separately; resolves like this method
    * @returns false if it is safe to try another agent
    */
   async send(
@@ -185,7 +185,7 @@ class Batch implements Exchange {
     this.#settleRest(member => (sent ? this.#unknown(member, 'unreachable') : 'unreachable'))
   }
 
-  /** Handles a request that may have run: a read is repeated, and the client of a write is told. */
+  /** Handles a request that may have run: a read is repeated, and the client of a write gets an error. */
   #unknown({ response }: Member, retry: Outcome): Outcome {
     if (this.#kind === 'reads') return retry
     respondConnectionLost(response, this.#address)

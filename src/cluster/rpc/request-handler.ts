@@ -12,14 +12,14 @@ export interface Exchange {
   failed(error: Error, sent: boolean): void
 }
 
-/** A pending request; `cut` aborts it without calling its exchange. */
+/** A pending request; `cancel` aborts it without notifying its listener. */
 export interface InFlightRequest {
   cut(): void
   /** Whether the request has been assigned a connection. */
   readonly started: boolean
 }
 
-/** Adapts an {@link Exchange} to undici's handler interface. */
+/** Adapts a {@link ResponseListener} to undici's handler interface. */
 export class Handler implements Dispatcher.DispatchHandler, InFlightRequest {
   readonly #exchange: Exchange
   readonly #heard: () => void
@@ -44,7 +44,7 @@ export class Handler implements Dispatcher.DispatchHandler, InFlightRequest {
     this.#control?.abort(new MusterError('CLUSTER_ABORTED', 'the caller went away'))
   }
 
-  /** Aborts the request, and reports the error to its exchange. */
+  /** Aborts the request, and reports the error to its listener. */
   interrupt(error: Error): void {
     this.fail(error)
     this.#cut = true

@@ -21,10 +21,10 @@ export interface RpcCaller {
  * Access requirements of an RPC method. Every method must declare them, so none is left open by accident.
  *
  * - `from`: the allowed peers. `servers` rejects peers that authenticated as anything else, `proven servers` also
- * rejects plaintext, and `anyone` requires no authentication.
- * - `needs`: `server` requires a server of this cluster or operator:write; with `decidedInside` the handler authorizes
- * the caller.
- * - `shows`: what the response reveals.
+ *   rejects plaintext, and `anyone` requires no authentication.
+ * - `requires`: `server` requires a server of this cluster or operator:write; with `decidedInside` the handler
+ *   authorizes the caller.
+ * - `filtersBy`: the ACL resources by which the response is filtered.
  * - `wan`: also available on the WAN port.
  * - `bodyLimit`: in bytes.
  */
@@ -153,7 +153,7 @@ export interface RpcServer {
 }
 
 /**
- * `timeout` is in milliseconds and defaults to 5000. `token` identifies the caller and is never logged. `isStanding`
+ * `timeout` is in milliseconds and defaults to 5000. `token` identifies the caller and is never logged. `isContinuous`
  * marks a long poll that is repeated for the life of the agent.
  */
 export interface CallOptions {
@@ -242,9 +242,9 @@ export interface RpcClient {
     signal: AbortSignal,
     token?: string,
   ): Promise<void>
-  /** The addresses at which blocking queries or standing RPCs are waiting. */
+  /** The addresses at which blocking queries or continuous RPCs are waiting. */
   longPolls(): readonly string[]
-  /** Fails those requests as unreachable, so that their callers repeat them on another agent. Writes go on. */
+  /** Fails those requests as unreachable, so that their callers repeat them on another agent. Writes continue. */
   interrupt(address: string): void
   close(): void
 }

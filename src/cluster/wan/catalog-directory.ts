@@ -11,7 +11,7 @@ const waitMs = 600_000
 
 /**
  * Stores the WAN directory in the catalog.
- * @param life TTL of a record: an unresponsive server is forgotten after this time
+ * @param recordTtl TTL of a record: an unresponsive server is forgotten after this time
  */
 export function catalogDirectory(catalog: CatalogReads & Pick<CatalogWrites, 'execute'>, life: Duration): WanDirectory {
   const ttl = milliseconds(Math.max(life, 60_000))

@@ -12,6 +12,7 @@ export interface KnownServer {
   since: number
   /** Consecutive failed pings. */
   misses: number
+  /** When the next ping is due. */
   due: number
   /** When it last responded; undefined if it never has. */
   heard: number | undefined
@@ -27,7 +28,7 @@ export type UpdateSource = 'self' | 'other' | 'store'
 
 /**
  * The effect of an update. `new`: previously unknown. `changed`: a different name or address, or alive again.
- * `refused`: the list is full.
+ * `rejected`: the list is full.
  */
 export type Learned = 'new' | 'changed' | 'same' | 'refused'
 

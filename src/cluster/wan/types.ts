@@ -12,7 +12,7 @@ import type { Member, MemberStatus, ServerInfo } from '../types.js'
 /** Persists the servers of other datacenters, shared by all local servers and across restarts. */
 export interface WanDirectory {
   servers(): readonly ServerInfo[]
-  /** Calls `on` after each change, until closed. */
+  /** Calls `listener` after each change, until closed. */
   follow(on: () => void): { close(): void }
   put(server: ServerInfo): Promise<void>
   /** Renews an unchanged record: records that are not renewed expire. */
@@ -35,7 +35,7 @@ export interface WanOptions {
   /** `start_join_wan` is tried once and logged; `retry_join_wan` is retried until an address responds. */
   readonly startJoin: readonly string[]
   readonly retryJoin: readonly string[]
-  /** The lookups of `retry_join_wan`. */
+  /** The auto-join entries of `retry_join_wan`. */
   readonly autoJoin?: AutoJoin | undefined
   readonly retryInterval: Duration
   /** 0 means unlimited. */

@@ -19,8 +19,8 @@ import type { RequestRoute } from '../rpc/index.js'
 import type { Wan, WanOptions } from './types.js'
 
 /**
- * In milliseconds. `compare`: interval for exchanging server lists with each datacenter. `look`: maintenance interval.
- * `leave`: timeout for leave notifications.
+ * In milliseconds. `exchange`: interval for exchanging server lists with each datacenter. `maintain`: maintenance
+ * interval. `leave`: timeout for leave notifications.
  */
 const timingMs = { compare: 30_000, look: 1000, leave: 2000 }
 

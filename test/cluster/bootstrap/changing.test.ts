@@ -36,7 +36,7 @@ t.test('Raft leadership can be transferred, and a removed peer rejoins by itself
 
   const health = await until('health is known', async () => {
     const found = await victim.formation.operator.health()
-    // What is told may be two seconds old: from before the one that entered again was a voter.
+    // The health report may be two seconds old, from before the rejoined server became a voter.
     const voters = found.servers.filter(({ voter }) => voter)
     return voters.length === 3 && found.healthy ? found : undefined
   })

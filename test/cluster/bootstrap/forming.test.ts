@@ -9,7 +9,7 @@ t.test('two servers with bootstrap_expect 2 form a cluster once one joins the ot
   await Promise.all([one.formation.started, two.formation.started])
   t.strictSame(one.formation.leader, { address: '', self: false })
   t.equal(one.formation.state.phase, 'waiting')
-  // A join gives up after 2 s, which a busy machine may take; who joins tries again.
+  // A join can time out on a busy machine, so retry it.
   t.equal(await until('they have met', () => two.formation.join([one.address])), 1)
   await servers.agree([one, two])
   t.equal(servers.leader([one, two]), one, 'the lowest id has founded it')

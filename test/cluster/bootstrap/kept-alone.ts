@@ -3,7 +3,7 @@ import { revision, type Snapshot } from '../../../src/store/index.js'
 
 const count = 250
 
-/** What a server has kept while it was alone: `key000` to `key249`, each with a value of its own. */
+/** The catalog of a single server: `key000` to `key249`, each with a different value. */
 export const keptAlone: Snapshot = {
   revision: revision(count),
   entries: Array.from({ length: count }, (_, i) => ({
@@ -16,7 +16,7 @@ export const keptAlone: Snapshot = {
 
 type Previous = NonNullable<FormationOptions['previous']>
 
-/** Returns the formation option for a server that has {@link keptAlone}. */
+/** Returns the formation option for a server that has {@link singleServerSnapshot}. */
 export const previousCatalog = (overrides: Partial<Previous> = {}): Previous => ({
   summary: { records: count, revision: count },
   read: () => Promise.resolve(keptAlone),

@@ -9,7 +9,7 @@ const autopilotConfiguration: AutopilotConfiguration = {
   serverStabilizationTime: milliseconds(0),
 }
 
-/** Keeps autopilot's configuration in memory. */
+/** Stores autopilot's configuration in memory. */
 export function memoryConfiguration(initial: AutopilotConfiguration = autopilotConfiguration): ConfigurationStore {
   let kept:
     | {

@@ -54,7 +54,7 @@ class MemoryFiles implements FormationFiles {
   }
 }
 
-/** A server of a story: its host, its disk, and while it runs its formation, etcd and end of the network. */
+/** A simulated server: its host and disk and, while it runs, its formation, etcd and network endpoint. */
 export class MemoryServer {
   readonly log = new RecordingLog()
   readonly files = new MemoryFiles()
@@ -111,7 +111,7 @@ export class MemoryServer {
       openStore: () => {
         const store = this.disk.data?.cluster.store
         if (store === undefined) throw new Error('no etcd is there')
-        // What one server closes is its connection.
+        // The servers share the store, so closing it must only close this server's connection.
         return new Proxy(store, {
           get: (target, key) => {
             const value: unknown = key === 'close' ? () => Promise.resolve() : Reflect.get(target, key)
@@ -137,13 +137,13 @@ export class MemoryServer {
     return this
   }
 
-  /** Ends as an agent does that is told to. */
+  /** Shuts down gracefully. */
   async stop(): Promise<void> {
     await this.world.settle(this.formation.close())
     this.#end?.close()
   }
 
-  /** Ends as by kill -9 of agent and etcd. */
+  /** Simulates kill -9 of the agent and its etcd. */
   async kill(): Promise<void> {
     this.#end?.close()
     this.etcd.kill()
@@ -151,14 +151,14 @@ export class MemoryServer {
   }
 }
 
-/** Servers whose time, network and etcd are in memory: minutes of their life take milliseconds. */
+/** Servers with a fake clock and an in-memory network and etcd, so that simulated minutes take milliseconds. */
 export class MemoryServers {
   readonly clock = new FakeClock()
   readonly network = new MemoryNetwork(this.clock)
   readonly raft = new MemoryRaft(this.clock, (one, other) => this.network.connects(one, other))
   readonly all: MemoryServer[] = []
 
-  /** One that does not run yet. Ids are given in order, so that the first one made is the one to found. */
+  /** Creates a server without starting it. IDs ascend, so the first server bootstraps the cluster. */
   make(plan: MemoryPlan = {}): MemoryServer {
     const number = this.all.length + 1
     const server = new MemoryServer(
@@ -172,7 +172,7 @@ export class MemoryServers {
     return server
   }
 
-  /** So many that know each other and are a cluster. */
+  /** Starts `size` servers and waits until they form a cluster. */
   async cluster(size: number, plan: MemoryPlan = {}): Promise<readonly MemoryServer[]> {
     const servers = Array.from({ length: size }, () => this.make({ expect: size, ...plan }))
     for (const server of servers) server.start()
@@ -182,7 +182,7 @@ export class MemoryServers {
     return servers
   }
 
-  /** Until all see the same leader and each other as voters. */
+  /** Waits until all servers see the same leader and each other as voters. */
   agree(servers: readonly MemoryServer[], ms = 60_000): Promise<void> {
     const expected = servers
       .map(({ host }) => `${host}:8300`)
@@ -202,7 +202,7 @@ export class MemoryServers {
     )
   }
 
-  /** Lets time pass until something holds. @throws when it does not within `ms` of the clock */
+  /** Advances the clock until `condition` is true. Throws if that takes more than `ms` of simulated time. */
   async until(what: string, holds: () => boolean, ms = 60_000): Promise<void> {
     const end = this.clock.monotonic() + ms
     await this.clock.advance(0)
@@ -213,7 +213,7 @@ export class MemoryServers {
     }
   }
 
-  /** Lets time pass until a promise is settled, and settles as it does. */
+  /** Advances the clock until a promise settles, and returns its result. */
   async settle<Value>(promise: Promise<Value>, ms = 60_000): Promise<Value> {
     let settled = false
     const over = (): void => {
@@ -224,7 +224,7 @@ export class MemoryServers {
     return promise
   }
 
-  /** The server whose etcd leads. */
+  /** Returns the Raft leader. */
   leader(servers: readonly MemoryServer[]): MemoryServer {
     const leader = servers.find(({ formation }) => formation.leader.self)
     if (leader === undefined) throw new Error('nobody leads')

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { MemoryServers, type MemoryServer } from './memory-servers.js'
 
-// The clock stands still between a change and the reads, so no server has polled its etcd since.
+// The clock does not advance between a change and the reads, so no server has polled its etcd since.
 
 async function calmCluster(): Promise<readonly [MemoryServers, MemoryServer, MemoryServer, MemoryServer]> {
   const world = new MemoryServers()

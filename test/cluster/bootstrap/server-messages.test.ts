@@ -32,7 +32,7 @@ void t.test('valid LAN handshakes, WAN handshakes and node updates are parsed un
   t.end()
 })
 
-// One message of each kind that carries a name or an address, with one that no configuration could have given.
+// One message of each kind that carries a name or an address, each with a value that no valid configuration has.
 const refused: readonly (readonly [string, () => unknown])[] = [
   ['the node name of a handshake', () => readHello({ from: { ...good, name: evil } })],
   ['the server list of a handshake', () => readHello({ from: good, known: [{ ...server, name: evil }] })],

@@ -3,7 +3,7 @@ import type { MemoryCluster } from '../../support/memory-etcd.js'
 import { keptAlone, previousCatalog } from './kept-alone.js'
 import { MemoryServers, type MemoryServer } from './memory-servers.js'
 
-/** The clusters that servers are voters of; one that nobody has data of any more is gone. */
+/** Returns the clusters that still have a voter with data. */
 const living = (world: MemoryServers): readonly MemoryCluster[] => [
   ...new Set(
     world.all.flatMap(({ id, disk: { data } }) =>
@@ -13,7 +13,7 @@ const living = (world: MemoryServers): readonly MemoryCluster[] => [
 ]
 const clusters = (world: MemoryServers): number => living(world).length
 
-/** Node ids in Raft's list, in order. */
+/** Returns the sorted node IDs of the Raft members. */
 const raftIds = (world: MemoryServers): readonly string[] =>
   (living(world)[0]?.members ?? []).map(({ name }) => name).sort()
 
@@ -63,7 +63,7 @@ t.test('two halves of a partitioned set of servers do not bootstrap two clusters
   const all = Array.from({ length: 6 }, () => world.make().start())
   const [west, east] = [all.slice(0, 3), all.slice(3)]
   for (const one of west) for (const other of east) world.network.cut(one.host, other.host)
-  // Each group has been told of the other, and has three servers, as many as are expected.
+  // Each group knows of the other, and by itself has the three servers that bootstrap_expect requires.
   for (const group of [west, east])
     for (const one of group) {
       const others = all.filter(other => other !== one).map(({ info }) => info)
@@ -302,7 +302,8 @@ for (const [what, end] of [
   ['is stopped', (server: MemoryServer) => server.stop()],
 ] as const)
   for (const [name, interval] of [
-    // Those who were entering what the founder takes with it wait for their vote first: minutes, which take longer.
+    // When the bootstrap server leaves, joining servers wait minutes for their promotion. That is slow to simulate, so
+    // test fewer moments.
     ['s1', what === 'leaves' ? 600 : 225],
     ['s2', 225],
     ['s3', 225],

@@ -32,7 +32,7 @@ const states = {
   'closed': { phase: 'closed', was: { phase: 'searching' } },
 } as const satisfies Readonly<Record<Phase, State>>
 
-/** An event of each kind that a job may end with. */
+/** The possible outcomes of each job, apart from failure. */
 const outcomes = {
   'read-disk': [{ type: 'disk-read', disk }],
   'recover': [{ type: 'recovered', cluster: 'c1', at: 5000 }, { type: 'superseded' }],
@@ -70,7 +70,7 @@ const steps = ({ actions }: Transition): readonly Step[] =>
 const names = ({ actions }: Transition): readonly string[] =>
   actions.map(action => (action.do === 'run' ? `run ${action.job.do}` : action.do))
 
-/** A transition in one line: the phase, and what is done. */
+/** Describes a transition in one line: the next phase and the actions. */
 const told = (state: State, event: Event): string => {
   const after = next(state, event)
   return `${after.state.phase}: ${names(after).join(', ')}`
@@ -207,7 +207,7 @@ t.test('formation actions carry the expected tokens, delays, record changes and 
   const lost = steps(next(states.resuming, { type: 'unusable', reason: 'its data is damaged' }))
   t.match(lost, [
     { do: 'log', level: 'warn', fields: { reason: 'its data is damaged' } },
-    // It must not found another cluster before it has entered this one again.
+    // The server must not bootstrap another cluster before it has rejoined this one.
     { do: 'record', change: { removed: true, cluster: undefined, entering: undefined, founding: EmptyObject } },
     { do: 'reset-search' },
   ])
@@ -279,7 +279,7 @@ t.test('a close in any formation phase stops etcd, after the running job has fin
   t.strictSame(names(next(states.closing, { type: 'failed', job: 'depart', error })), [])
 })
 
-/** What is under way, and what the record says, as the table leads a server from event to event. */
+/** The state, running jobs and history of a server in a simulated run of the state machine. */
 interface Life {
   state: State
   underWay: Job[]
@@ -328,7 +328,7 @@ t.test('for any sequence of events, formation always has a job running until it 
       const departing = underWay.length - main.length
       if (departing > (phases.includes('departing') ? 1 : 0)) return false
       if (idlePhases.includes(state.phase)) return answers.length > 0
-      // A job of leaving may still be under way when the server stops: it is waited for no more.
+      // A leave job may still be running when the server stops. Nothing waits for it then.
       return state.phase === 'closing' ? main.length >= 1 : main.length === 1
     }),
     { numRuns: propertyRuns(5000) },

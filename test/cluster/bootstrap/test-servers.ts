@@ -27,8 +27,8 @@ export type Plan = Partial<Omit<FormationOptions, 'self' | 'process'>> & {
 }
 
 /**
- * A server of a test in this process: its own address, cluster port, data directory and etcd. It can be stopped, killed
- * and started again.
+ * An in-process test server with its own address, cluster port, data directory and etcd. It can be stopped, killed and
+ * started again.
  */
 export class TestServer {
   readonly log = new RecordingLog()
@@ -124,7 +124,7 @@ export class TestServer {
     return this
   }
 
-  /** Ends as an agent does that is told to. */
+  /** Shuts down gracefully. */
   async stop(): Promise<void> {
     await this.store?.close().catch(() => undefined)
     this.store = undefined
@@ -134,7 +134,7 @@ export class TestServer {
     this.process.admin.close()
   }
 
-  /** Ends as by kill -9 of agent and etcd. */
+  /** Simulates kill -9 of the agent and its etcd. */
   async kill(): Promise<void> {
     this.killEtcd()
     await this.stop()
@@ -152,7 +152,7 @@ export class TestServer {
     )
   }
 
-  /** What a key holds, as of now. */
+  /** Returns a key's current value. */
   async get(key: string): Promise<string | undefined> {
     const store = await this.formation.store
     await store.barrier()
@@ -161,7 +161,7 @@ export class TestServer {
   }
 }
 
-/** Servers of one test, gone at its end. Ids are given in order, so that the first one made is the one to found. */
+/** The servers of one test, killed at teardown. IDs ascend, so the first server bootstraps the cluster. */
 export class TestServers {
   readonly all: TestServer[] = []
   readonly #t: Test
@@ -185,7 +185,7 @@ export class TestServers {
     return server
   }
 
-  /** Servers that know each other and have become a cluster. */
+  /** Starts `size` servers and waits until they form a cluster. */
   async cluster(size: number, plan: Plan = {}): Promise<readonly TestServer[]> {
     const servers: TestServer[] = []
     for (let i = 0; i < size; i++) servers.push(await (await this.make({ expect: size, ...plan })).start())
@@ -194,7 +194,7 @@ export class TestServers {
     return servers
   }
 
-  /** Until all see the same leader and each other as voters. */
+  /** Waits until all servers see the same leader and each other as voters. */
   async agree(servers: readonly TestServer[], ms = 40_000): Promise<void> {
     const expected = servers
       .map(({ address }) => `${address}:8300`)

@@ -50,7 +50,7 @@ const placed = (info: AgentInfo, server: RpcServer): AgentInfo => ({
   ports: { ...info.ports, lan: server.ports.lan },
 })
 
-/** A server on a store of its own that takes client agents. */
+/** Starts a single server that accepts client agents. */
 async function startServer(t: Test, name = 's1', datacenter = 'dc1') {
   const store = openMemoryStore({ clock: systemClock })
   const catalog = await Catalog.open({ store, clock: systemClock })
@@ -89,7 +89,7 @@ async function startServer(t: Test, name = 's1', datacenter = 'dc1') {
   return { catalog, membership, self, address: `127.0.0.1:${rpc.ports.lan}`, stop }
 }
 
-/** A client agent's part in the cluster. */
+/** Creates the cluster components of a client agent. */
 async function startClient(
   t: Test,
   given: Partial<ClientMembershipOptions> & {

@@ -15,7 +15,7 @@ const reads = {
 const gone = new MusterError('CLUSTER_UNREACHABLE', 'no server answers')
 const unknown = new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 })
 
-/** Rights that are asked of a server, which answers as `says` says. */
+/** Creates a token resolver and a fake server that returns or throws `server.response`. */
 function asked(parts: Partial<Options> = {}) {
   const clock = new FakeClock()
   const calls: string[] = []

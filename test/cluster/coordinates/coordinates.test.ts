@@ -34,7 +34,7 @@ interface TestAgent {
   readonly sent: CoordinateUpdate[]
 }
 
-/** Agents with cluster ports on loopback that measure each other, in hurried time. */
+/** Agents with cluster ports on loopback that measure each other, on an accelerated clock. */
 async function agents(t: Test, names: readonly string[], off: readonly string[] = []): Promise<TestAgent[]> {
   const all: TestAgent[] = []
   const members = (): readonly Member[] =>

@@ -4,7 +4,7 @@ import { dimensions, roundTrip, startCoordinate, type Coordinate } from '../../.
 import { CoordinateEstimator, median } from '../../../src/cluster/coordinates/estimator.js'
 import { moved, startPlacement, type Placement } from '../../../src/cluster/coordinates/vivaldi.js'
 
-/** Numbers from 0 to below 1 that are the same in each run. */
+/** A seeded generator of numbers in [0, 1). */
 function seeded(seed: number): () => number {
   let state = seed >>> 0
   return () => {
@@ -13,7 +13,7 @@ function seeded(seed: number): () => number {
   }
 }
 
-/** Lets machines measure each other for some rounds, each one random other a round. */
+/** Runs some rounds, in each of which every machine measures one random peer. */
 function settle(
   machines: number,
   rounds: number,
@@ -32,7 +32,7 @@ function settle(
   return places
 }
 
-/** The mean of how wrong the estimates are, as a part of what is measured. */
+/** Returns the mean relative error of the estimates. */
 function wrongness(places: readonly Placement[], measure: (a: number, b: number) => number): number {
   let sum = 0
   let count = 0

@@ -22,7 +22,7 @@ const event = (name: string, more: Partial<EventData> = {}): EventData => ({
   ...more,
 })
 
-/** Events that come one after the other, by name. */
+/** Collects the names of a feed's events in order. */
 function gathered(t: Test, feed: EventFeed): string[] {
   const names: string[] = []
   const subscription = feed.follow(({ name }) => {
@@ -129,7 +129,7 @@ void t.test(
     const catalog = await opened(t, store)
     const lost: string[] = []
     const waits = t.capture(catalog, 'wait', catalog.wait.bind(catalog))
-    // The agent having asked is not enough: its call may still be on the way.
+    // It is not enough that the agent has sent its poll, which may still be in flight.
     const waitsAtServer = () => until('it waits at the server', () => waits.calls.at(-1)?.args[1] === catalog.revision)
     const start = async (port = 0) => {
       const server = testRpcServer({
@@ -186,7 +186,7 @@ void t.test('switching to a lagging server or a new store neither repeats nor lo
   const answers: unknown[] = [
     { revision: 100, events: [] },
     { revision: 105, events: [at('a', 101), at('b', 105)] },
-    // The next server is behind: it says where it is.
+    // The next server lags, and reports its own revision.
     { revision: 90, events: [] },
     { revision: 106, events: [at('a', 101), at('b', 105), at('c', 106)] },
     'nonsense',

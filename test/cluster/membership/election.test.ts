@@ -17,9 +17,9 @@ void t.test('the Raft leader runs the leader tasks, or the live server with the 
     ['', [s1, s2, s3], s1, undefined],
     ['127.0.0.2:8300', [s1, s2, s3], s1, s2],
     ['127.0.0.2:8300', [s1, s2, s3], s2, s2],
-    // It leads, and has not spoken up yet.
+    // The Raft leader has not sent its first heartbeat yet.
     ['127.0.0.2:8300', [s1, s3], s2, s2],
-    // Its agent is gone, its etcd leads on.
+    // The leader's agent is down, but its etcd still leads.
     ['127.0.0.2:8300', [s1, s3], s1, s1],
     ['127.0.0.2:8300', [s1, s3], s3, s1],
     ['127.0.0.1:8300', [s2, s3], s3, s2],

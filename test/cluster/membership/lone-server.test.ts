@@ -108,7 +108,7 @@ void t.test(
         checks: [{ name: 'serfHealth', status: 'passing' }],
       }),
     )
-    // As a server of an earlier version left it: without a member's record.
+    // An earlier release wrote no member record.
     await catalog.execute(
       register({
         node: 'n0',

@@ -25,7 +25,7 @@ const session = (id: string, node: string) => ({
   checks: [],
 })
 
-/** A client agent that speaks up every two seconds as long as it lives. */
+/** A client agent that sends a heartbeat every two seconds until it is stopped. */
 function client({ calls, clock }: Started, name: string, digit: string, given: Parameters<typeof agentInfo>[2] = {}) {
   const state = { lives: true }
   const info = agentInfo(name, digit, given)
@@ -227,7 +227,7 @@ void t.test(
     t.equal(catalog.revision, revision, 'nothing was written')
     owner.stop()
     other.stop()
-    // The lease has lapsed, and the steward has not been through yet.
+    // The lease has lapsed, and the leader has not processed that yet.
     await pass(clock, 8500)
     await other.beat()
     t.strictSame(standing(membership), ['WEB alive', 's1 alive'])
@@ -251,7 +251,7 @@ void t.test('a hundred agents that vanish at once are marked as failed in batche
   await pass(clock, 20_000)
   t.equal(membership.members().filter(({ status }) => status === 'failed').length, 100)
   t.equal(catalog.checks.inState('critical').length, 100)
-  // The leases of all of them end one by one, what follows is written in batches.
+  // The leases expire one by one, but the failures are written in batches.
   t.ok(catalog.revision - before <= 100 + 10, `${catalog.revision - before} revisions`)
 })
 
@@ -307,7 +307,7 @@ void t.test('a new leader waits one lease period before it marks members as fail
   const first = await startServer(t, serverInfo('s1', 'a'))
   const c1 = client(first, 'c1', 'c')
   await c1.beat()
-  // What is left of a cluster in which nothing ran for long: a record without a lease.
+  // After a long outage of the whole cluster, a member has a record but no lease.
   c1.stop()
   const { lease = '', ttl = 0 } = first.catalog.aliveMarks.get(uuid('c')) ?? {}
   await first.stop()

@@ -16,10 +16,9 @@ import type { RpcRequirements, RpcHandler } from '../../../src/cluster/rpc/index
 import { unreachable } from '../../../src/cluster/rpc/unreachable.js'
 import { anybody } from '../../support/open-calls.js'
 
-/** A node id that is told from others by its first digits. */
+/** Returns a node ID that starts with these digits. */
 export const uuid = (digit: string): string => `${digit.padStart(8, '0')}-0000-4000-8000-000000000000`
 
-/** A client agent. */
 export const agentInfo = (name: string, digit: string, given: Partial<AgentInfo> = {}): AgentInfo => ({
   id: uuid(digit),
   name,
@@ -32,7 +31,6 @@ export const agentInfo = (name: string, digit: string, given: Partial<AgentInfo>
   ...given,
 })
 
-/** A server. */
 export const serverInfo = (name: string, digit: string, given: Partial<AgentInfo> = {}): ServerInfo => ({
   ...agentInfo(name, digit, {
     address: '127.0.0.1',
@@ -43,10 +41,10 @@ export const serverInfo = (name: string, digit: string, given: Partial<AgentInfo
   server: true,
 })
 
-/** What a client agent's heartbeat says. */
+/** Returns a client agent's heartbeat message. */
 export const heartbeatOf = (info: AgentInfo) => ({ info, tags: clientTags(info) })
 
-/** Takes calls without a network: what is registered can be called. */
+/** An RPC server without a network. `call` invokes a registered handler directly. */
 export function callTwin() {
   const handlers = new Map<string, (body: unknown) => Promise<unknown>>()
   const caller = { ...anybody, address: '127.0.0.9', aborted: new AbortController().signal }
@@ -72,7 +70,7 @@ export function callTwin() {
   }
 }
 
-/** Calls between servers of one test, by their cluster addresses; those in `cut` cannot be reached. */
+/** Routes RPCs between the servers of one test by cluster address. Addresses in `cut` are unreachable. */
 export function callNetwork() {
   const places = new Map<string, ReturnType<typeof callTwin>>()
   const cut = new Set<string>()
@@ -93,7 +91,7 @@ export function callNetwork() {
   return { places, cut, client }
 }
 
-/** One server's membership on a store, its own or one that others share. */
+/** Starts one server's membership, on its own store or a shared one. */
 export async function startServer(
   t: Test,
   self: ServerInfo,
@@ -150,7 +148,7 @@ export const standing = (membership: {
   members(): readonly { readonly name: string; readonly status: string }[]
 }): readonly string[] => membership.members().map(({ name, status }) => `${name} ${status}`)
 
-/** Lets time pass, and then what that set going come to its end. */
+/** Advances the clock, then lets the work that this triggered finish. */
 export async function pass(clock: FakeClock, ms: number): Promise<void> {
   // In steps: a write takes several turns of the event loop, and time must not jump to the next timer meanwhile.
   const step = Math.max(25, ms / 400)

@@ -82,7 +82,7 @@ void t.test('a member stays alive as long as it sends heartbeats to any server',
   t.equal([...s1.log.lines, ...s2.log.lines].filter(({ message }) => /back|failed/.test(message)).length, 0)
   await pass(fake, 20_000)
   t.strictSame(standing(s2.membership), ['c1 failed', 's1 alive', 's2 alive'])
-  // Both at once: the member is back once.
+  // Heartbeats to both servers at once revive the member only once.
   await Promise.all([s1.calls.call('member/heartbeat', beat), s2.calls.call('member/heartbeat', beat), pass(fake, 100)])
   t.strictSame(standing(s1.membership), ['c1 alive', 's1 alive', 's2 alive'])
 })
@@ -145,7 +145,7 @@ void t.test('a server that leaves rejects member RPCs, is removed from the catal
 void t.test('with a shared etcd, a join succeeds only for addresses of existing members', async t => {
   const { s1, s2, network } = await twoServers(t)
   t.equal(await s1.membership.join(['127.0.0.1', '127.0.0.2:8301'], false), 2)
-  // It belongs to a server that is no member here.
+  // This agent belongs to a server of another cluster.
   const stranger = {
     self: agentInfo('x', 'f'),
     datacenter: 'dc1',

@@ -1,6 +1,6 @@
 import { MusterError } from '../../../src/lib/errors.js'
 
-/** What a call fails with. @throws when it succeeds, or fails with another kind of error */
+/** Returns the MusterError that a promise rejects with. Throws if it resolves or rejects with another error. */
 export const failure = async (promise: Promise<unknown>): Promise<MusterError> => {
   try {
     await promise

@@ -15,12 +15,12 @@ const authority = testAuthority()
 const stranger = testAuthority('Other CA')
 
 interface Given {
-  /** Name in the certificate; left out: the agent has none. */
+  /** The name in the certificate. If omitted, the agent has no certificate. */
   readonly name?: string
   readonly from?: TestAuthority
   readonly days?: number
   readonly trusts?: TestAuthority | undefined
-  /** `encrypt`. */
+  /** The `encrypt` key. */
   readonly key?: string
   readonly kind?: 'server' | 'client'
   readonly incoming?: boolean
@@ -29,7 +29,7 @@ interface Given {
   readonly auto?: { readonly tls?: boolean; readonly allowTls?: boolean }
 }
 
-/** An agent as its settings and files make it. */
+/** Builds an agent's identity from its settings and certificate files. */
 function agent(t: Test, given: Given = {}): FileIdentity & { readonly folder: string } {
   const {
     name,
@@ -77,7 +77,7 @@ async function listen(t: Test, identity: AgentIdentity) {
   return { log, lan: `127.0.0.1:${rpc.ports.lan}`, wan: `127.0.0.1:${rpc.ports.wan}` }
 }
 
-/** As what a called agent takes the caller, or why there was no answer. */
+/** Returns whether the called agent sees the caller as a server or a client, or why there was no response. */
 async function ask(
   identity: AgentIdentity | undefined,
   address: string,

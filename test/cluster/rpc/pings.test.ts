@@ -6,7 +6,7 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
 import { failure } from './failure.js'
 
-/** A server that answers nothing but `/v1/quick` and whether it lives, and a client whose clock the test moves. */
+/** A server that responds only to `/v1/quick` and pings, and a client on a fake clock. */
 async function silentServer(t: Test) {
   let pings = 0
   const server = http.createServer((request, response) => {
@@ -28,8 +28,8 @@ async function silentServer(t: Test) {
     clock,
     client,
     /**
-     * Seconds one by one, each ping answered before the next: then only the timer is left that looks every second, and
-     * those of calls.
+     * Advances one second at a time and waits for each ping's response. Only the periodic check timer and the RPC
+     * timeouts are pending then.
      */
     pingsWithin: async (seconds: number, calls = 0): Promise<number> => {
       const before = pings

@@ -18,11 +18,11 @@ import { listening } from '../../support/listening.js'
 interface Server {
   readonly port: RpcServer
   readonly address: string
-  /** Requests that it was sent one by one. */
+  /** The requests that arrived outside a batch. */
   readonly alone: string[]
 }
 
-/** A server that answers what comes by itself with `alone`. */
+/** A server that responds to unbatched requests with the body `alone`. */
 async function open(t: Test, reader: BatchHandler): Promise<Server> {
   const port = testRpcServer()
   const alone: string[] = []
@@ -35,7 +35,7 @@ async function open(t: Test, reader: BatchHandler): Promise<Server> {
   return { port, address: `127.0.0.1:${port.ports.lan}`, alone }
 }
 
-/** Asks an agent for several things, which it hands on in the same turn of its event loop. */
+/** Sends several requests to an agent, which forwards them in the same event loop turn. */
 type Get = (targets: readonly string[], options?: AskOptions) => readonly Promise<string>[]
 
 async function openAgent(t: Test, address: string): Promise<Get> {
@@ -88,7 +88,7 @@ void t.test('reads from one event loop turn are forwarded in one batch, and each
     headers.push(own)
     const number = Number(target.slice('/v1/kv/'.length))
     const found = answer(`${port} \u00ff\n${'x'.repeat(number * 300)}${number}`, number % 2 === 0 ? 200 : 404)
-    // Some are there at once, others are not.
+    // Some responses are ready immediately, and others later.
     return number % 3 === 0 ? found : Promise.resolve(found)
   })
   const get = await openAgent(t, address)

@@ -7,19 +7,19 @@ import { ask } from '../../http/support/ask.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
 
-/** It stands still: however long the test takes, nobody finds that something has taken too long. */
+/** This clock never advances, so nothing times out however long the test takes. */
 const clock: Clock = { ...systemClock, monotonic: () => 0 }
 
 interface Server {
   readonly port: RpcServer
   readonly address: string
-  /** Requests that have come, with their bodies. */
+  /** The received requests, with their bodies. */
   readonly seen: string[]
-  /** Answers are held back until it is called. */
+  /** Responses are delayed until this is called. */
   release: () => void
 }
 
-/** A server that answers each request with its name. */
+/** A server that responds to each request with its name. */
 async function open(t: Test, name: string): Promise<Server> {
   const port = testRpcServer({ clock })
   const seen: string[] = []
@@ -43,7 +43,7 @@ async function open(t: Test, name: string): Promise<Server> {
   return { port, address: `127.0.0.1:${port.ports.lan}`, seen, release }
 }
 
-/** An agent that hands requests on to the first server that takes them. */
+/** An agent that forwards requests to the first server that accepts them. */
 async function openAgent(t: Test, client: RpcClient, servers: readonly Server[]): Promise<number> {
   const agent = http.createServer((request, response) => {
     const forward = async (): Promise<void> => {

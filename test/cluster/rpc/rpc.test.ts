@@ -47,7 +47,9 @@ function calls(t: Test): RpcClient {
   return client
 }
 
-/** A front that proxies all it gets to `target()`, as an agent does; 502 when it could not be reached. */
+/**
+ * An HTTP server that forwards all requests to `target()`, as an agent does. Responds with 502 if that is unreachable.
+ */
 async function front(t: Test, client: RpcClient, target: () => string): Promise<number> {
   const server = http.createServer((request, response) => {
     void client.proxy(target(), request, response, { requestHeaders: ['x-agent', 'c1'] }).then(done => {
@@ -431,7 +433,7 @@ void t.test('after an idle period, a forwarded request reuses the heartbeat conn
 })
 
 void t.test('requests to a host that stopped responding fail instead of hanging', async t => {
-  // A listener whose kernel accepts and which never says anything.
+  // A listener that accepts connections and never responds.
   const mute = net.createServer(() => undefined)
   await new Promise<void>(resolve => mute.listen(0, '127.0.0.1', resolve))
   t.teardown(() => {

@@ -96,7 +96,7 @@ void t.test('a certificate signed with a join key is never accepted as that of a
   const now = Date.now()
   const common = { key: privateKey, serial: Buffer.from([7]), notBefore: now - 3_600_000, notAfter: now + 3_600_000 }
   const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
-  // An authority below the members' that has the name of the servers' one.
+  // An intermediate CA, signed by the member CA, that has the name of the server CA.
   const between = createCertificate({
     ...common,
     kind: 'authority',
@@ -216,7 +216,7 @@ void t.test('a cluster can migrate to encrypted RPCs one agent at a time', async
 void t.test('RPCs continue during a key rotation, and connections that use a removed key are closed soon', async t => {
   const [one, other] = [testKeys.one, testKeys.other].map(key => readEncryptionKey(key).id)
   if (one === undefined || other === undefined) throw new Error('no keys')
-  // Handshakes keep their time.
+  // Handshakes retain their normal timeout.
   const clock: Clock = {
     now: () => systemClock.now(),
     monotonic: () => systemClock.monotonic(),

@@ -20,10 +20,7 @@ import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
 
-/**
- * One server with a cluster port, a WAN port and the WAN on them, on a store that it shares with the others of its
- * datacenter.
- */
+/** A server with a cluster port, a WAN port and a WAN node. The servers of a datacenter share one store. */
 export interface TestServer {
   readonly info: () => ServerInfo
   readonly address: string
@@ -32,9 +29,9 @@ export interface TestServer {
   readonly rpc: RpcServer
   readonly client: RpcClient
   readonly log: RecordingLog
-  /** Stops it without a word, as a crash does. */
+  /** Stops without notifying the other servers. */
   crash(): Promise<void>
-  /** Tells the others, then stops. */
+  /** Notifies the other servers, then stops. */
   leave(): Promise<void>
 }
 
@@ -49,8 +46,8 @@ export class TestDatacenter {
   ) {}
 
   /**
-   * Starts a server; what it answers for the API is its name and the path. `rules`: its calls are judged by the tokens
-   * of its catalog.
+   * Starts a server that responds to API requests with its name and the path. With `rules`, it authorizes RPCs by the
+   * tokens in its catalog.
    */
   async start(
     name: string,
@@ -128,7 +125,7 @@ export class TestDatacenter {
     return server
   }
 
-  /** Stops all that still run. */
+  /** Stops all running servers. */
   async close(): Promise<void> {
     await Promise.all(this.servers.map(server => server.crash().catch(() => undefined)))
     await this.store.close()

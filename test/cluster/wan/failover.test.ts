@@ -15,8 +15,8 @@ import { alive, datacenters, sees, shown, type TestDatacenter } from './datacent
 const hang = (): Promise<never> => new Promise(() => undefined)
 
 /**
- * The server `e1` on a fake clock, three servers in `dc2` and one in `dc3`. Both have an instance of `db`. `faults`
- * says what happens to the requests from `e1` to an address; `sent` lists those other than pings and handshakes.
+ * The server `e1` on a fake clock, three servers in `dc2` and one in `dc3`. Both have an instance of `db`. `failures`
+ * specifies what happens to the requests from `e1` to an address; `sent` lists those other than pings and handshakes.
  */
 async function federation(t: Test) {
   const [dc1, dc2, dc3] = datacenters(t, 'dc1', 'dc2', 'dc3') as [TestDatacenter, TestDatacenter, TestDatacenter]
@@ -43,7 +43,7 @@ async function federation(t: Test) {
     },
   }
   const e1 = await dc1.start('e1', { clock, client })
-  // A fault works both ways: a ping from a server, which runs on real time, would make it alive again.
+  // A failure applies in both directions: a ping from a server, which runs on real time, would make it alive again.
   const start = async (datacenter: TestDatacenter, name: string) => {
     let own = ''
     const call: RpcClient['call'] = (address, ...rest) =>

@@ -101,7 +101,7 @@ void t.test('retry_join_wan resolves host names, and joins a datacenter once it 
   t.match(gaveUp, { code: 'CLUSTER_JOIN_EXHAUSTED', hint: /none of 127\.0\.11\.1:1 answered in 2 attempts/ })
 })
 
-/** An HTTP server whose requests go the way that is given. */
+/** An HTTP server that forwards its requests along the given route. */
 async function gateway(t: Test, server: TestServer, datacenter: string): Promise<(method?: string) => Promise<string>> {
   const front = http.createServer((request, response) => {
     const route = server.wan.route(datacenter)

@@ -12,6 +12,7 @@ export interface AutopilotOptions {
   readonly log: Logger
   readonly configuration: ConfigurationStore
   readonly servers: () => readonly RaftServer[]
+  /** Returns a server's description by node ID. */
   readonly known: (id: string) => ServerInfo | undefined
   /** Fetches a server's Raft status. Rejects if the server does not respond. */
   readonly standing: (server: RaftServer) => Promise<ServerRaftStatus>
@@ -30,8 +31,10 @@ export interface AutopilotOptions {
  */
 const intervals = { examination: 2000, cleanup: 10_000, silent: 15_000 }
 
+/** The result of a server's last health check. Times are in monotonic milliseconds. */
 interface Examined {
   readonly health: ServerHealth
+  /** -Infinity if the server has been healthy since its first check. */
   readonly since: number
   readonly standing: ServerRaftStatus | undefined
   readonly heard: number | undefined
@@ -87,7 +90,7 @@ export class Autopilot {
     if (this.#leading === undefined && age > intervals.silent) this.#examined.clear()
     if (this.#examined.size === 0 || (this.#leading === undefined && age >= intervals.examination))
       await this.#examine()
-    // A check in progress may have begun before the change.
+    // A check in progress may have started before the change.
     if (this.#isOutdated()) await this.#examining
     if (this.#isOutdated()) await this.#examine()
     const servers = [...this.#examined.values()].map(({ health }) => health)
@@ -99,8 +102,8 @@ export class Autopilot {
   }
 
   /**
-   * Whether a learner may be promoted: immediately while the leader is new, otherwise as soon as it is healthy. A
-   * learner that has been unhealthy since it joined must first stay healthy for the stabilization time.
+   * Whether a learner may be promoted to voter: immediately while the leader is new, otherwise as soon as it is
+   * healthy. A learner that has been unhealthy since it joined must first stay healthy for the stabilization time.
    */
   mayVote(id: string): boolean {
     const now = this.#options.clock.monotonic()

@@ -31,7 +31,7 @@ export function failureTolerance(servers: readonly Pick<ServerHealth, 'voter' | 
   return Math.max(0, voters.filter(({ healthy }) => healthy).length - quorum(voters.length))
 }
 
-/** A candidate for removal. `answers` means that its etcd currently counts toward the quorum. */
+/** A candidate for removal. `responds` means that its etcd currently counts toward the quorum. */
 export interface Removable {
   readonly id: string
   readonly voter: boolean

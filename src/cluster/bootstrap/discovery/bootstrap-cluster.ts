@@ -60,7 +60,7 @@ export async function bootstrapCluster(life: MemberContext): Promise<string> {
     member.stop()
     await process.stop()
     try {
-      // An incomplete copy would take up space, and keep the agent from starting as a single server.
+      // An incomplete copy would take up space, and prevent the agent from starting as a single server.
       process.discard({ erase: true })
     } catch (cause) {
       log.warn('failed to delete the etcd data of a failed bootstrap', { error: errorMessage(cause) })
@@ -85,7 +85,8 @@ const tooSlow = (step: string): MusterError =>
 async function createCluster(life: MemberContext): Promise<string> {
   const { process, member, record, log, contacts, previous, self, signal } = life
   const others = contacts.answering()
-  // Clients of any of the single servers may be waiting with one of its indexes.
+  // Start at the highest revision of all previous single servers, since their clients may have blocking queries waiting
+  // on it.
   const revision = Math.max(previous?.summary.revision ?? 0, ...others.map(({ catalog }) => catalog?.revision ?? 0))
   await startEtcd(life, { how: 'found', ...(revision > 0 && { revision }) })
   member.start()

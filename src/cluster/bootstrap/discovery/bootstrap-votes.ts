@@ -5,21 +5,23 @@ import type { CatalogSummary } from '../../server-messages.js'
  * pure: they take events and return actions.
  *
  * A server gives its bootstrap vote (`promise`) to one candidate at a time and persists it across restarts. A vote is
- * for a token. Only the candidate can abandon its token, and an abandoned token is never valid again. A candidate
- * decides once it holds enough votes for its current token, including its own, and never abandons a decided token. No
- * vote can therefore count for two bootstraps, even if messages are lost, duplicated or delayed.
+ * for a token, a random ID of one candidacy (not an ACL token). Only the candidate can abandon its token, and an
+ * abandoned token is never valid again. A candidate decides once it holds enough votes for its current token, including
+ * its own, and never abandons a decided token. No vote can therefore count for two bootstraps, even if messages are
+ * lost, duplicated or delayed.
  */
 
 /** The persisted vote. `promise.to` is a node ID: the server's own while it is a candidate. */
 export interface BootstrapRecord {
   readonly promise?: { readonly to: string; readonly token: string }
-  /** It holds enough votes and is bootstrapping, or has bootstrapped, the cluster. */
+  /** This server holds enough votes and is bootstrapping, or has bootstrapped, the cluster. */
   readonly decided?: true
 }
 
+/** This server's state in the election. `self` is its node ID. */
 export interface BootstrapState {
   readonly self: string
-  /** The number of records that it has to import into the cluster. */
+  /** The number of single-server records that this server has to import into the cluster. */
   readonly records: number
   readonly record: BootstrapRecord
   /** The servers that voted for this server's current token. */
@@ -38,19 +40,20 @@ export interface Reachable {
   readonly cluster?: string
 }
 
+/** The other servers as this one currently sees them. `expect` is this server's own `bootstrap_expect`. */
 export interface PeerSnapshot {
   readonly expect: number
   readonly reachable: readonly Reachable[]
   /** Number of known servers, reachable or not, including this one. */
   readonly known: number
-  /** A fresh token. */
+  /** An unused token, in case this server starts a candidacy. */
   readonly token: string
 }
 
 /** The next action, to be taken after the record is persisted. */
 export type BootstrapAction =
   | { readonly do: 'ask'; readonly ids: readonly string[]; readonly token: string }
-  /** Asks the candidate that this server voted for whether its token is still valid. */
+  /** Checks with the candidate that this server voted for whether its token is still valid. */
   | { readonly do: 'verify'; readonly id: string; readonly token: string }
   | { readonly do: 'found' }
   | { readonly do: 'enter'; readonly id: string; readonly cluster: string }
@@ -149,11 +152,17 @@ function isBootstrapServer(founding: BootstrapState, around: PeerSnapshot): bool
   })
 }
 
-/** Servers of earlier releases do not compare sizes. Next to one, no server does, or each could wait for the other. */
+/**
+ * Servers of earlier releases report no catalog size. If one is present, no server compares sizes, because two servers
+ * could otherwise each wait for the other.
+ */
 const allReportCatalogs = ({ reachable }: PeerSnapshot): boolean =>
   reachable.every(({ catalog }) => catalog !== undefined)
 
-/** A server with data but no `bootstrap_expect` uses that of the others, who would bootstrap without its data. */
+/**
+ * A server with data but no `bootstrap_expect` uses the highest value of the others, which would otherwise bootstrap
+ * without its data.
+ */
 const expectedServers = ({ records }: BootstrapState, around: PeerSnapshot): number =>
   around.expect === 0 && records > 0 && allReportCatalogs(around)
     ? Math.max(0, ...around.reachable.map(({ expect }) => expect))

@@ -37,6 +37,7 @@ export interface KnownLanServersOptions {
 
 /**
  * A server counts as `reachable` for this long after the last contact, and is dropped after `forget` without contact.
+ * `hello` and `join` are handshake timeouts.
  */
 const timingMs = { hello: 2000, join: 5000, reachable: 5000, forget: 3_600_000, ignoreForgotten: 120_000 }
 /** Maximum number of alternative addresses to try if a server does not respond at its current one. */
@@ -315,7 +316,7 @@ export class KnownLanServers {
     }
   }
 
-  /** `calling` means that the server contacted this one directly, so its address is current. */
+  /** Adds or updates a server. After a direct contact from the server, its address is known to be current. */
   #upsert(info: ServerInfo, calling = false): KnownServerEntry | undefined {
     const known = this.#contacts.get(info.id)
     if (known === undefined) {

@@ -16,7 +16,6 @@ import { MessageReader } from '../../rpc/index.js'
 
 /** Number of rounds between log messages about what the search is waiting for. */
 const explainEvery = 200
-/** In milliseconds. */
 const callTimeout = 2000
 
 /** The result of a search: bootstrap a cluster, or join through another server. */

@@ -8,8 +8,8 @@ import { FormationRecord } from '../formation-record.js'
 import { checkDatacenter, checkMayJoin, joinRequirements } from '../member-rpcs.js'
 
 /**
- * Handles join requests on a server that runs no etcd member. The caller is told to retry once `admit` resolves, and
- * receives its error otherwise.
+ * Handles join requests on a single server, which runs no etcd member and must move to etcd first. If `admit` resolves,
+ * the response makes the caller retry; otherwise the caller receives its error.
  */
 export function registerSecondServerHandler(
   rpc: Pick<RpcServer, 'handle'>,

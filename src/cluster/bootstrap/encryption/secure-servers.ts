@@ -18,7 +18,10 @@ const timingMs = { look: 1000, call: 2000 }
 /** Maximum number of Raft log entries that a server may lag behind and still count as caught up. */
 const maxBehind = 250
 
-/** Rolls out key changes to the servers' peer connections without an outage. Runs only on the leader. */
+/**
+ * Rolls out key and encryption changes to the etcd peer connections of all servers without an outage. Runs only on the
+ * leader.
+ */
 export class SecureServers {
   readonly #deps: SecureServersDeps
   #polledAt = -Infinity

@@ -1,8 +1,12 @@
 import type { PeerSecurity } from '../../../store/etcd/supervisor/index.js'
 import { quorum } from '../autopilot/index.js'
 
-/** How a server secures its peer connections. */
+/**
+ * How a server secures its etcd peer connections. In both states, `trusts` lists the keys that it accepts, and `proves`
+ * is the key that it authenticates with.
+ */
 export interface ServerSecurity {
+  /** The state that its etcd currently runs with. */
   readonly now: PeerSecurity
   /** The target state according to its keys. */
   readonly wanted: PeerSecurity

@@ -14,7 +14,7 @@ export interface AdmissionOptions {
   readonly log: Logger
 }
 
-/** A server that requests to join, with its etcd peer URL and the token of this attempt. */
+/** A server that requests to join, with its etcd peer URL and a random token that identifies this attempt. */
 export interface JoiningServer {
   readonly server: ServerInfo
   readonly peerUrl: string

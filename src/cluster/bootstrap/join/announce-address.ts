@@ -8,8 +8,8 @@ import { methods } from '../../server-messages.js'
 const timingMs = { announce: 1500, call: 2000, retry: 200 }
 
 /**
- * Announces this server's changed address before its etcd starts, so that the others reach it immediately. Requires the
- * others to have a quorum. Returns true on success.
+ * Announces this server's changed address before its etcd starts, so that the other servers can reach it immediately.
+ * Requires the others to have a quorum. Returns true on success.
  */
 export async function announceAddress({
   self,

@@ -88,8 +88,8 @@ export async function othersHaveLeader(
 }
 
 /**
- * Asks the members whether this server's own member is one of theirs still. True only when a list that a quorum has
- * confirmed lacks it. Earlier releases send a list that may be stale on etcd 3.4, so theirs does not count.
+ * Whether the cluster has removed this server's etcd member. True only if the member is missing from a list that a
+ * quorum has confirmed. Lists from earlier releases are ignored, because they may be stale on etcd 3.4.
  */
 export async function wasRemoved(
   { contacts, rpc, log, signal }: MemberContext,

@@ -9,11 +9,11 @@ import { methods, readServerRaftStatus } from '../../server-messages.js'
 import type { Formation } from '../types.js'
 
 const timingMs = {
-  /** Between two probes in the background. */
+  /** The interval of background probes. */
   interval: 500,
   /** An etcd that takes longer to report its status counts as down. */
   timeout: 700,
-  /** A write starts a probe when the last one is this old, and waits for it at twice the age. */
+  /** A write starts a probe when the last one is this old, and waits for the probe if the last one is twice as old. */
   refresh: 20,
 }
 
@@ -30,8 +30,9 @@ export interface EtcdFailoverOptions {
 type Health = 'healthy' | 'leaderless' | 'down'
 
 /**
- * Probes this server's etcd. The failover is active only while another server is better off. When the whole cluster has
- * no leader, requests stay here: stale reads are served, and the others wait for an election.
+ * Probes this server's etcd, and sends client agents to other servers while it is down or has no leader. The failover
+ * is active only while another server has a working etcd. When the whole cluster has no leader, requests stay here:
+ * stale reads are served, and other requests wait for an election.
  */
 export class EtcdFailover implements Failover {
   readonly #options: EtcdFailoverOptions
@@ -111,7 +112,10 @@ export class EtcdFailover implements Failover {
     return hasAlternative && own.health !== 'healthy'
   }
 
-  /** A leaderless server defers only to the leader itself, so that servers never defer to each other in an election. */
+  /**
+   * Whether another server can take the requests. A server without a leader redirects only to the leader itself, so
+   * that servers never redirect to each other during an election.
+   */
   #hasAlternative(cluster: string, own: Health): Promise<boolean> {
     const { self, formation, rpc } = this.#options
     const options = { timeout: timingMs.timeout, signal: this.#closed.signal }

@@ -114,7 +114,7 @@ export class LocalEtcdMember {
     return this.#polling
   }
 
-  /** Like {@link look}, but reads the members too, and does not settle for a poll that began earlier. */
+  /** Like {@link poll}, but also reads the members, and does not reuse a poll that is already in flight. */
   async refresh(): Promise<void> {
     await this.#polling
     this.#polls = 0

@@ -34,7 +34,6 @@ export class MemberStore {
     )
   }
 
-  /** Rejects the callers that wait for the store. */
   refuse(): void {
     this.#store.reject(
       new MusterError('CLUSTER_CLOSED', 'the server stopped before it was part of a cluster', { status: 503 }),

@@ -76,7 +76,7 @@ export class RaftOperator implements ClusterOperator {
       this.#requireMajority(voters.filter(({ id: voter }) => voter !== target.id).map(({ name }) => name))
     if (target.id === member.status?.leader) {
       await this.transferLeader(undefined)
-      // Ask the new leader: the leaving server could stop before the others know of the removal.
+      // Let the new leader remove it: the leaving server could stop before the others know of the removal.
       await this.#callLeader(methods.remove, { id })
     } else {
       await admin.remove(target.id)
@@ -186,8 +186,8 @@ export class RaftOperator implements ClusterOperator {
   }
 
   /**
-   * Updates the cached Raft state with every change that was committed before the call. Repeats that for up to the
-   * hold timeout, until there is a leader and `done` holds.
+   * Updates the cached Raft state with every change that was committed before the call. Repeats that for up to the hold
+   * timeout, until there is a leader and `done` returns true.
    */
   async #catchUp(done = (): boolean => true): Promise<void> {
     const { admin, member, clock, holdTimeout } = this.#options

@@ -2,7 +2,7 @@ import { MusterError } from '../../../lib/errors.js'
 
 /**
  * Returns the error for an unknown Raft peer.
- * @param what `id "x"` or `address "x"`
+ * @param description `id "x"` or `address "x"`
  */
 export const unknownPeer = (what: string): MusterError =>
   new MusterError('CLUSTER_UNKNOWN_PEER', `${what} was not found in the Raft configuration`, {

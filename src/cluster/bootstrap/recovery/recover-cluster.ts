@@ -38,6 +38,7 @@ export async function recover(
   return 'alone'
 }
 
+/** Compares Raft log positions with the other survivors until the outcome of {@link recover} is known. */
 async function agree(
   life: MemberContext,
   others: readonly SurvivingServer[],

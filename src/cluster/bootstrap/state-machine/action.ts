@@ -14,11 +14,13 @@ export type Job =
   | { readonly do: 'resume' }
   /** Handshakes with the known servers and decides whether to join or bootstrap. */
   | { readonly do: 'search' }
+  /** Bootstraps a new cluster with this server as its only member. */
   | { readonly do: 'found' }
   /** Requests Raft membership through the server with this node ID, and waits to become a voter. */
   | { readonly do: 'enter'; readonly through: string; readonly token: string }
+  /** Waits until this server, a learner, is promoted to voter. */
   | { readonly do: 'await-vote' }
-  /** Runs a member's periodic upkeep. */
+  /** Runs a member's periodic maintenance. `since` is when it became a voter. */
   | { readonly do: 'tend'; readonly since: number }
   | { readonly do: 'pause'; readonly ms: number }
   /** Stops etcd and moves its data aside. */
@@ -27,6 +29,7 @@ export type Job =
   | { readonly do: 'depart' }
   /** Releases any Raft membership: unconditionally, or only if the record shows that it was joining. */
   | { readonly do: 'give-back'; readonly when: 'always' | 'entering' }
+  /** Notifies the other servers that this one has left. */
   | { readonly do: 'say-farewell' }
   /** Waits until etcd has stopped, even if a job started it again. */
   | { readonly do: 'stop-etcd' }
@@ -38,6 +41,7 @@ export type JobName = Job['do']
  * failed.
  */
 export type Step =
+  /** Updates the formation record in `servers.json`. */
   | { readonly do: 'record'; readonly change: RecordChange }
   | { readonly do: 'log'; readonly level: 'info' | 'warn'; readonly message: string; readonly fields?: LogFields }
   /** Logs a failure, rate-limiting repeats. */

@@ -7,31 +7,31 @@ export interface Disk {
   readonly hasData: boolean
   /** The surviving servers listed in `raft/peers.json`, or undefined if the file does not exist. */
   readonly listed: readonly SurvivingServer[] | undefined
-  /** The cluster in which it is a voter, according to its record. */
+  /** The cluster in which the server is a voter, according to its record. */
   readonly cluster: string | undefined
-  /** It has enough bootstrap votes to bootstrap a cluster. */
+  /** The server has enough votes to bootstrap a cluster. */
   readonly decided: boolean
-  /** Its address differs from the one that the cluster knows. */
+  /** The server's address differs from the one that the cluster knows. */
   readonly moved: boolean
 }
 
 /** The result of a job. `at` is in monotonic milliseconds. */
 export type Outcome =
   | { readonly type: 'disk-read'; readonly disk: Disk }
-  /** It continues after `raft/peers.json` recovery, either alone or because a quorum exists. */
+  /** The server continues after `raft/peers.json` recovery, either alone or because a quorum exists. */
   | { readonly type: 'recovered'; readonly cluster: string; readonly at: number }
   /** Another server performed the recovery. */
   | { readonly type: 'superseded' }
   | { readonly type: 'address-announced' }
   | { readonly type: 'resumed'; readonly at: number }
-  /** It cannot resume its previous membership. */
+  /** The server cannot resume its previous membership. */
   | { readonly type: 'unusable'; readonly reason: string }
   | { readonly type: 'nothing-found' }
   | { readonly type: 'may-found' }
   /** A server that belongs to a cluster responded. */
   | { readonly type: 'cluster-found'; readonly through: string; readonly token: string }
   | { readonly type: 'founded'; readonly cluster: string; readonly at: number }
-  /** It became a voter. */
+  /** The server became a voter. */
   | { readonly type: 'entered'; readonly cluster: string; readonly at: number }
   | { readonly type: 'not-entered' }
   | { readonly type: 'tended'; readonly at: number }

@@ -14,7 +14,7 @@ import type { Disk, Outcome } from './event.js'
 /** How long a silent server that is not a member stays known. */
 const nonMemberTimeoutMs = 60_000
 
-/** Runs a member's periodic upkeep: handshakes with the other servers and checks that it is still a member. */
+/** Runs a member's periodic maintenance: handshakes with the other servers and checks that it is still a member. */
 async function runUpkeep(life: MemberContext, since: number): Promise<Outcome> {
   const { contacts, member, clock, signal, process } = life
   await contacts.round(signal)
@@ -41,7 +41,7 @@ type StartJobs = Pick<Jobs, 'read-disk' | 'recover' | 'announce-address' | 'resu
 type MemberJobs = Pick<Jobs, 'search' | 'found' | 'enter' | 'await-vote' | 'tend' | 'pause' | 'clear'>
 type EndJobs = Pick<Jobs, 'depart' | 'give-back' | 'say-farewell' | 'stop-etcd'>
 
-/** Implements the jobs of the state machine. `stop.begun` is the pending stop of etcd. */
+/** Implements the jobs of the state machine. `etcdStop.promise` resolves when a requested stop of etcd is done. */
 export const jobEffects = (deps: EffectDeps, stop: { readonly begun: Promise<void> }): Jobs => ({
   ...startJobs(deps),
   ...memberJobs(deps),

@@ -28,7 +28,7 @@ export class Runner {
     this.#apply(next(this.#state, event), undefined)
   }
 
-  /** `ended` is the job that led to this transition. It counts as failed if a step throws. */
+  /** `finishedJob` is the job that led to this transition. It counts as failed if a step throws. */
   #apply({ state, actions }: Transition, ended: JobName | undefined): void {
     try {
       for (const action of actions) if (action.do !== 'run') this.#step(action)

@@ -57,7 +57,7 @@ const starting: Row<'starting'> = {
 const recovering: Row<'recovering'> = {
   'position-known': (state, { position }) => go({ ...state, position }),
   'recovered': (_, event) => {
-    // The file goes before the first write is accepted, so that no later start repeats the recovery.
+    // Delete the file before the first write is accepted, so that no later start repeats the recovery.
     const { state, actions } = serve(event, settleCall('start'))
     return go(state, { do: 'delete-recovery-file' }, ...actions)
   },

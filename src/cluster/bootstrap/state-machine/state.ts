@@ -27,12 +27,12 @@ export type State =
   | { readonly phase: 'serving'; readonly cluster: string; readonly since: number }
   /** A voter that has requested its removal from Raft. */
   | { readonly phase: 'departing'; readonly cluster: string; readonly since: number }
-  /** Leaving. The step is `ending` until the previous job has finished. */
+  /** Leaving. The step is `awaiting-job` until the previous job has finished. */
   | { readonly phase: 'leaving'; readonly step: 'ending' | 'giving-back' | 'saying-farewell' | 'clearing' }
   | { readonly phase: 'left' }
   /** The start failed, and the server must not continue. */
   | { readonly phase: 'halted' }
-  /** Stopping from the state `was`. Waits for the running job, then for etcd. */
+  /** Stopping from the state `previous`. Waits for the running job, then for etcd. */
   | { readonly phase: 'closing'; readonly was: State; readonly awaits: 'job' | 'etcd' }
   | { readonly phase: 'closed'; readonly was: State }
 
@@ -59,7 +59,7 @@ const shown = {
   'halted': 'waiting',
 } as const satisfies Record<Exclude<Phase, 'closing' | 'closed'>, ReportedPhase>
 
-/** Returns the reported phase. A stopping server keeps its previous phase. */
+/** Returns the reported phase. A stopping server reports its previous phase. */
 export const reportedPhase = (state: State): ReportedPhase =>
   state.phase === 'closing' || state.phase === 'closed' ? reportedPhase(state.was) : shown[state.phase]
 

@@ -13,7 +13,7 @@ type RecordSteps = Pick<
 >
 type EndSteps = Pick<Steps, 'open-store' | 'refuse-store' | 'abort' | 'begin-stop' | 'answer'>
 
-/** Implements the steps of the state machine. Sets `stop.begun` when etcd starts stopping. */
+/** Implements the steps of the state machine. Sets `etcdStop.promise` when etcd starts stopping. */
 export const stepEffects = (deps: EffectDeps, stop: { begun: Promise<void> }): Steps => ({
   ...logSteps(deps.life),
   ...recordSteps(deps),

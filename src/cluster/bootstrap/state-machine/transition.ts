@@ -42,6 +42,7 @@ export const go = (state: State, ...actions: readonly Action[]): Transition => (
 export const run = (job: Job): Action => ({ do: 'run', job })
 export const search: Action = run({ do: 'search' })
 export const pause = (ms: number): Action => run({ do: 'pause', ms })
+/** Resolves the pending start, leave or close call, or rejects it with `error`. */
 export const settleCall = (to: 'start' | 'leave' | 'close', error?: unknown): Step => ({
   do: 'answer',
   to,
@@ -50,7 +51,9 @@ export const settleCall = (to: 'start' | 'leave' | 'close', error?: unknown): St
 export const stopping = (): MusterError =>
   new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
 
-/** Transitions to `serving` as a voter. `others` run after the membership is set up and before upkeep starts. */
+/**
+ * Transitions to `serving` as a voter. `extraSteps` run after the membership is set up and before maintenance starts.
+ */
 export const serve = (
   { cluster, at }: { readonly cluster: string; readonly at: number },
   ...others: readonly Step[]
@@ -98,7 +101,7 @@ export const halt = (_: State, { error }: EventOf<'failed'>): Transition =>
 /** Leaves as soon as the running job finishes. */
 export const leave = (): Transition => go({ phase: 'leaving', step: 'ending' }, { do: 'abort' })
 
-/** Stopping cancels a pending leave. */
+/** The steps that start a shutdown. They cancel a pending leave. */
 const close = (): readonly Step[] => [
   { do: 'abort' },
   { do: 'refuse-store' },

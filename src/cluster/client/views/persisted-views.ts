@@ -31,14 +31,14 @@ const intervalMs = { check: 1000, changed: 10_000, unchanged: 600_000 }
 /** A large file is written less often, so that the average stays below this rate. */
 const bytesPerMs = 100
 
-/** Persists a client agent's DNS views, so that it can answer after a restart during an outage. */
+/** Persists a client agent's DNS views, so that it can serve DNS after a restart during an outage. */
 export class PersistedViews {
   readonly #deps: PersistedViewsDeps
   readonly #file: string
   readonly #failures: DeduplicatingLog
   readonly #closed = closingController()
   #running: Promise<void> = Promise.resolve()
-  /** What the file has, when it was written, and when the next change may be. */
+  /** The state in the file, when it was written, and the earliest time for the next write. */
   #written = { state: '', at: 0, nextAt: 0 }
   #restored: { readonly verdict: unknown; readonly at: number } | undefined
   #isDiscarded = false

@@ -24,8 +24,8 @@ import type { ViewsOptions } from './views-types.js'
 export const timeoutMs = 2000
 const retryMs = { min: 100, max: 3000 }
 /**
- * A stream is given up after this many status intervals without a line. The number doubles for streams that never got
- * going, because a large view on a slow link takes longer.
+ * A stream is closed after this many status intervals without a line. The limit doubles after a stream that stalled at
+ * its start, because a large view on a slow link takes longer.
  */
 const patience = { min: 2.5, max: 40 }
 
@@ -54,7 +54,9 @@ interface Stream {
   readonly barriers: Map<number, Deferred<boolean>>
 }
 
-/** Streams views from one server at a time, leaves a server that is silent or stale, and knows the age of the data. */
+/**
+ * Streams views from one server at a time, moves away from a silent or stale server, and tracks the age of the data.
+ */
 export class ViewFeed {
   readonly #options: ViewsOptions
   readonly #target: FeedTarget
@@ -211,7 +213,7 @@ export class ViewFeed {
       stream.end.abort()
       return
     }
-    // The first status precedes the views, so it says nothing about those that are already here.
+    // The first status precedes the views, so it does not apply to those that are already cached.
     if (!isFirst || isOlderServer || this.#currentAt === -Infinity)
       this.#currentAt = Math.max(this.#currentAt, now - status.age)
     if (!isFirst || isOlderServer) this.#failures = 0
@@ -296,5 +298,5 @@ export class ViewFeed {
   }
 }
 
-/** The reason with which a stream is closed when its server has stopped sending. */
+/** The abort reason for a stream whose server has stopped sending. */
 const silent = new Error('the server is silent')

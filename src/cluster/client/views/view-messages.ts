@@ -86,7 +86,7 @@ export interface ViewStreamRequest {
   readonly remove: readonly ViewRequest[]
   /** Per-view rate limit for changes, set when the stream opens. If omitted, each change is sent immediately. */
   readonly pace?: RateLimit | undefined
-  /** Asks for regular {@link StreamStatus} lines, when the stream opens. */
+  /** Requests regular {@link StreamStatus} lines, when the stream opens. */
   readonly withStatus?: boolean
 }
 

@@ -30,6 +30,7 @@ interface ViewSubscription {
   unwatch?: (() => void) | undefined
 }
 
+/** The server side of one agent's stream: its subscriptions, and the changes that wait to be sent. */
 export class ViewStream {
   readonly views = new Map<SharedView, ViewSubscription>()
   readonly #byName = new Map<string, SharedView>()
@@ -58,7 +59,7 @@ export class ViewStream {
       isStillSeen,
     }: {
       readonly id: string
-      /** Undefined if the agent has not asked for it. */
+      /** Undefined if the agent has not requested status lines. */
       readonly status: (() => StreamStatus) | undefined
       readonly pace: RateLimit | undefined
       readonly protocol: ViewProtocol
@@ -116,7 +117,10 @@ export class ViewStream {
     this.#sink.send({ hello: this.#id, ...(status && { ...status, age: encodeAge(status.age), barrier }) })
   }
 
-  /** Sends the status now and then regularly, but never behind a backlog, which it would call current. */
+  /**
+   * Sends the status immediately and then periodically. Skips it while changes are queued, since the agent would treat
+   * its outdated views as current.
+   */
   reportRegularly(): void {
     if (this.#status === undefined || this.#closed) return
     if (!this.#busy) this.sendStatus()

@@ -40,7 +40,7 @@ export interface ExactView {
 }
 
 /**
- * Live views of the services and nodes that clients have recently queried. They keep their last contents while no
+ * Live views of the services and nodes that clients have recently queried. They retain their last contents while no
  * server is reachable.
  */
 export interface Views {

@@ -31,7 +31,7 @@ export interface HeartbeatDeps {
   readonly random: () => number
 }
 
-/** Maximum number of members in a datacenter. More indicates a mistake or an attack. */
+/** Maximum number of members in a datacenter. More indicates a misconfiguration or an attack. */
 const maxMembers = 50_000
 
 /**

@@ -115,7 +115,7 @@ export class LeaseGroups {
     log.warn('the store lost the lease of live client agents; restoring it', { agents: ids.length })
     for (const id of ids) this.#restoring.add(id)
     try {
-      // The catalog must have seen the markers go.
+      // The catalog must first have applied the deletion of the markers.
       await catalog.barrier()
       await Promise.all(
         chunks(ids, batch).map(async some => {

@@ -13,7 +13,10 @@ export const leaseTtl = (members: number): Duration =>
     members <= smallClusterSize ? minTtlMs : minTtlMs * (Math.ceil(Math.log2(members / smallClusterSize)) + 1),
   )
 
-/** The last part of a member's TTL, in milliseconds. Its marker is gone by then, and the leader has it probed. */
+/**
+ * The last part of a member's TTL, in milliseconds. Its liveness marker has expired by then, and the leader probes the
+ * member.
+ */
 export const suspicionMs = 2000
 
 /** Returns how long a member's liveness marker lasts without a heartbeat. */
@@ -23,7 +26,7 @@ export const markerTtl = (ttl: Duration): Duration => milliseconds(ttl - suspici
 const heartbeatsOfLease = 32
 
 /**
- * Whether a member keeps its lease although the cluster size calls for another TTL. While the TTLs are within a factor
+ * Whether a member reuses its lease although the cluster size calls for another TTL. While the TTLs are within a factor
  * of two, leases are replaced gradually. Replacing all at once would make each doubling of the cluster as expensive as
  * joining all its members.
  * @param random a value in [0, 1)

@@ -34,10 +34,13 @@ export interface InvestigatorDeps {
   readonly clock: Clock
 }
 
-/** Client agents that each server asks to probe. It picks those it heard last, which it is most likely to reach. */
+/**
+ * The number of witnesses: client agents that probe suspects for a server. It picks those with the latest heartbeats,
+ * which it is most likely to reach.
+ */
 const witnessCount = 3
 
-/** Looks for signs of life from members that have lost their liveness markers. */
+/** Checks for signs of life from members that have lost their liveness markers. */
 export class Investigator {
   readonly #deps: InvestigatorDeps
 

@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto'
 import { MessageReader } from '../../rpc/index.js'
 
 export const probeMethods = {
-  /** From the leader to a server: look for signs of life from these members. */
+  /** From the leader to a server: check for signs of life from these members. */
   investigate: 'member/investigate',
   /** From a server to a client agent: probe these members. */
   witness: 'member/witness',
@@ -10,7 +10,7 @@ export const probeMethods = {
   probe: 'member/probe',
 } as const
 
-/** Timeouts in milliseconds. Each call contains the next, and all end before a suspect's TTL does. */
+/** Timeouts in milliseconds. Each RPC makes the next one, and all finish before a suspect's TTL expires. */
 export const probeTimeoutMs = { investigate: 1800, witness: 1600, probe: 1400 } as const
 
 /** Maximum members per request. */

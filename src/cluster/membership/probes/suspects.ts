@@ -4,12 +4,12 @@ import type { Duration } from '../../../lib/time/duration.js'
 import { heartbeatInterval, suspicionMs } from '../leases/lease-ttl.js'
 
 /**
- * The result of an investigation. `heard`: a server still receives its heartbeats. `reached`: it responded to a probe.
- * `cut off`: it did not, but the servers reach no other client agent either. `dead`: none of these.
+ * The result of an investigation. `heartbeating`: a server still receives its heartbeats. `reached`: it responded to a
+ * probe. `cut off`: it did not, but the servers reach no other client agent either. `dead`: none of these.
  */
 export type Finding = 'heard' | 'reached' | 'cut off' | 'dead'
 
-/** How long failures are held while the servers reach no client agent, in milliseconds. */
+/** The longest hold, in milliseconds. A hold defers failures while the servers can reach no client agent. */
 const maxHoldMs = 60_000
 /** A suspect is listed as silent after this many milliseconds. One that only lost its lease is back sooner. */
 const listAfterMs = 2 * suspicionMs
@@ -47,7 +47,7 @@ export function withFinding(suspect: Suspect, finding: Finding, at: number, ttl:
 }
 
 /**
- * Decides what the leader writes about a suspect. Nobody fails without an investigation.
+ * Decides what the leader writes about a suspect. No member fails without an investigation.
  * @param now monotonic and Unix milliseconds
  */
 export function verdict(

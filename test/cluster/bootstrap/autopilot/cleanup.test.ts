@@ -5,7 +5,7 @@ import type { MemberStatus, RaftServer } from '../../../../src/cluster/types.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 
-/** Three servers, of which the third is in trouble: what it is listed as, and what of it answers. */
+/** The third of three servers: its member status, and whether its agent and its etcd respond. */
 interface Trouble {
   readonly status: MemberStatus
   readonly agent: boolean
@@ -13,7 +13,7 @@ interface Trouble {
   readonly voter: boolean
 }
 
-/** What is taken out of Raft within a minute, and whether the third may vote at its end. */
+/** Returns the servers that autopilot removes within a minute, and whether the third can then be promoted. */
 async function minuteOf({
   status,
   agent,

@@ -134,9 +134,7 @@ type Message =
   | { readonly kind: 'verify'; readonly from: string; readonly to: string; readonly token: string }
   | { readonly kind: 'void'; readonly from: string; readonly to: string; readonly token: string }
 
-/**
- * Servers that run the rules over a network that loses, doubles and delays, with a disk that keeps what was written.
- */
+/** Simulates the election on a network that loses, duplicates and delays messages. Disks survive a crash. */
 class World {
   readonly servers = new Map<string, BootstrapState>()
   readonly disks = new Map<string, BootstrapRecord>()
@@ -160,7 +158,7 @@ class World {
     this.servers.delete(id)
   }
 
-  /** `seen`: whom it sees among those that run; all servers are known to all. */
+  /** `seen` selects the running servers that this one can reach. All servers know each other. */
   tick(id: string, seen: (other: string) => boolean): void {
     const founding = this.servers.get(id)
     if (founding === undefined || this.formed.has(id)) return

@@ -23,7 +23,7 @@ const server = (
   ...more,
 })
 
-/** Takes steps until there is none, and gives them as short texts. After each, all servers must be able to talk. */
+/** Runs the rollout to its end and describes each step. Throws if a step leaves two servers unable to connect. */
 function run(from: readonly SecuredServer[]): readonly string[] {
   const steps: string[] = []
   let servers = from

@@ -19,7 +19,7 @@ interface Run {
 const secret = 'the-dns-token'
 const hour = 3_600_000
 
-/** An agent that has answered `db`, and can be started again on its data directory. */
+/** An agent that has resolved `db`, and can be restarted on its data directory. */
 async function agentWithView(t: Test, first: Run = { token: secret }) {
   const servers = await viewServers(t)
   const { clock, network } = servers

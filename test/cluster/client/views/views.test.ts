@@ -20,7 +20,7 @@ interface TestServer {
   start(): Promise<void>
 }
 
-/** A server of views over `catalog`, on a port of its own that it keeps. */
+/** Serves views of `catalog` on a port that stays the same across restarts. */
 async function serverOf(t: Test, catalog: Catalog): Promise<TestServer> {
   let port = 0
   let rpc: RpcServer | undefined
@@ -57,7 +57,7 @@ async function catalogOf(t: Test): Promise<Catalog> {
   return catalog
 }
 
-/** Views of some servers, and a catalog on them. */
+/** Opens views from the given servers, and a catalog backed by those views. */
 async function client(
   t: Test,
   addresses: () => readonly string[],
@@ -157,7 +157,7 @@ void t.test('thousands of views are requested over one stream', async t => {
       register({ node: 'n1', address: '192.0.2.1', service: { id: `s${i}`, name: `s${i}`, port: 1 } }),
     )
   }
-  // A question waits 2 s for its view, in which a busy machine may not bring 3,000: here they are 40 s.
+  // A lookup waits 2 s for its view, too short for 3,000 views on a busy machine. This clock stretches it to 40 s.
   const { views, seen } = await client(t, () => [server.address], { clock: hurriedClock(1 / 20) })
   const all = await Promise.all(Array.from({ length: 3000 }, async (_, i) => views.ready('service', `s${i}`)))
   t.ok(

@@ -4,7 +4,7 @@ import { openMemoryStore, type Lease, type Store } from '../../../../src/store/i
 import { FakeClock } from '../../../support/fake-clock.js'
 import { agentInfo, callNetwork, heartbeatOf, pass, serverInfo, standing, startServer, uuid } from '../samples.js'
 
-/** A store in memory that counts what is asked about leases, and answers no renewal while `stalled`. */
+/** An in-memory store that counts lease operations, and blocks renewals while `stalled`. */
 function countingStore(fake: FakeClock) {
   const memory = openMemoryStore({ clock: fake })
   const asked = { granted: 0, renewed: 0, stalled: false }

@@ -30,7 +30,7 @@ for (const servers of [1, 3]) {
   void t.test(`${servers} servers: no member is marked as failed when the store revokes all leases`, async t => {
     const cluster = await memoryCluster(t, size)
     const { catalog, clock, serverNames, clientNames } = cluster
-    // Without probes, as behind a firewall, only the restored markers can keep the client agents.
+    // Without probes, as behind a firewall, only the restored markers prevent the client agents from failing.
     for (const { end } of cluster.clients.values())
       end.server.handle(probeMethods.probe, openRpc, () => Promise.resolve({ proof: '' }))
     const marks = [...serverNames, ...clientNames].flatMap(name => catalog.aliveMarks.get(idOf(name)) ?? [])
