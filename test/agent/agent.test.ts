@@ -9,7 +9,7 @@ import { place, startNode } from './node.js'
 
 const api = (definition: ReturnType<typeof service>) => ({ definition, replaceExistingChecks: false })
 
-t.test('what survives a restart', async t => {
+t.test('registrations, check results, maintenance mode and the node ID survive an agent restart', async t => {
   const server = await startWebServer(t)
   const at = place(t, {
     'web.json': {
@@ -86,7 +86,7 @@ t.test('what survives a restart', async t => {
   t.equal(catalog.revision, revision, 'the same registration after a restart is no change')
 })
 
-t.test('files win over what clients registered, for good', async t => {
+t.test('a config file permanently replaces an API registration with the same ID', async t => {
   const at = place(t)
   const first = await startNode(t, at)
   await first.agent.registerService(api(service('web', { port: 1, checks: [check('api-check')] })))
@@ -107,7 +107,7 @@ t.test('files win over what clients registered, for good', async t => {
   t.strictSame([...third.agent.services().keys(), ...third.agent.checks().keys()], [])
 })
 
-t.test('what the files lost while the agent was down is removed from the catalog', async t => {
+t.test('a service whose file was deleted while the agent was down is removed from the catalog', async t => {
   const at = place(t, {
     'a.json': { service: { name: 'a' } },
     'b.json': { service: { name: 'b', check: { ttl: '1h' } } },
@@ -126,7 +126,7 @@ t.test('what the files lost while the agent was down is removed from the catalog
   t.ok(log.messages('info').includes('removed an entry of this node that is not declared any more'))
 })
 
-t.test('in -dev nothing is written', async t => {
+t.test('a -dev agent does not create a data directory', async t => {
   const at = place(t)
   const { agent, stop } = await startNode(t, at, { dev: true })
   await agent.registerService(api(service('web')))
@@ -134,7 +134,7 @@ t.test('in -dev nothing is written', async t => {
   t.equal(fs.existsSync(at.dataDir), false)
 })
 
-t.test('refusals', async t => {
+t.test('the agent rejects API script checks by default, and requests for unknown services or checks', async t => {
   const at = place(t)
   const { agent } = await startNode(t, at)
   const script = check('s', { kind: { type: 'script', args: ['true'], interval: 1000, timeout: 1000 } })
@@ -158,7 +158,7 @@ t.test('refusals', async t => {
   t.equal(await agent.deregisterCheck('absent'), false)
 })
 
-t.test('a registration that cannot be written is refused, and written when it comes again', async t => {
+t.test('a registration fails while the journal is unwritable, and a later retry is persisted', async t => {
   const at = place(t)
   const { agent } = await startNode(t, at)
   const services = path.join(at.dataDir, 'registered')
@@ -184,7 +184,7 @@ t.test('a registration that cannot be written is refused, and written when it co
   }
 })
 
-t.test('of what is registered again only that is written which is not on disk yet', async t => {
+t.test('registering a service again writes only the entries that are not on disk yet', async t => {
   const at = place(t, { 'db.json': { service: { name: 'db', check: { id: 'db-up', ttl: '1h' } } } })
   const { agent } = await startNode(t, at)
   let lines = 0
@@ -207,7 +207,7 @@ t.test('of what is registered again only that is written which is not on disk ye
   t.strictSame(written(), ['service db', 'check db-up'], 'what only a file had said')
 })
 
-t.test('registrations are in the catalog when they are answered, many at once in few writes', async t => {
+t.test('concurrent registrations share a few catalog writes, and resolve only after them', async t => {
   const at = place(t)
   const { agent, catalog } = await startNode(t, at)
   const { revision } = catalog
@@ -218,7 +218,7 @@ t.test('registrations are in the catalog when they are answered, many at once in
   t.ok(catalog.revision - revision <= 3, `${catalog.revision - revision} revisions`)
 })
 
-t.test('alias checks follow local services and other nodes', async t => {
+t.test('an alias check mirrors the health of a local service or of another node', async t => {
   const at = place(t)
   const { agent, catalog } = await startNode(t, at)
   await agent.registerService(api(service('target', { checks: [check('target-ttl', { status: 'passing' })] })))
@@ -241,7 +241,7 @@ t.test('alias checks follow local services and other nodes', async t => {
   await until('the other node is seen', () => agent.checks().get('remote')?.status === 'passing')
 })
 
-t.test('an alias of a node that is not there does not follow another whose id begins with that name', async t => {
+t.test('an alias of a missing node does not match a node whose ID has that name as a prefix', async t => {
   const { agent, catalog } = await startNode(t, place(t))
   const nothing = { services: [], checks: [] }
   const add = (node: string, id: string) =>
@@ -258,7 +258,7 @@ t.test('an alias of a node that is not there does not follow another whose id be
   await until('the node of that name is seen', () => agent.checks().get('remote')?.status === 'passing')
 })
 
-t.test('a service that is critical for too long goes, and a file brings it back with the next reload', async t => {
+t.test('a service that is critical for too long is deregistered, and a reload restores it from its file', async t => {
   const at = place(t, { 'web.json': { service: { name: 'web', checks: [{ id: 'web-ttl', ttl: '1h' }] } } })
   let reap: (serviceId: string, checkId: string) => void = () => undefined
   const { agent, catalog, log } = await startNode(t, at, {
@@ -280,7 +280,7 @@ t.test('a service that is critical for too long goes, and a file brings it back 
   t.ok(catalog.services.get('n1', 'web'))
 })
 
-t.test('ready when the first sync is committed; leaving takes the node out', async t => {
+t.test('leaving removes the node from the catalog, and a failed leave lets the agent continue', async t => {
   const at = place(t, { 'web.json': { service: { name: 'web' } } })
   const { agent, catalog, membership, stopped } = await startNode(t, at)
   t.strictSame(agent.readiness(), { ready: true })

@@ -18,7 +18,7 @@ function observed(discardOutput = false) {
   return { local, announced: () => changes.splice(0).map(({ kind, id, what }) => `${kind} ${id} ${what}`) }
 }
 
-t.test('the same registration again announces nothing and keeps status and output', async t => {
+t.test('an identical registration notifies no subscriber and retains check status and output', async t => {
   const { local, announced } = observed()
   const web = () => service('web', { port: 80, checks: [check('web-ttl')] })
   t.strictSame(
@@ -34,7 +34,7 @@ t.test('the same registration again announces nothing and keeps status and outpu
   t.match(local.checks().get('web-ttl'), { status: 'passing', output: 'fine' })
 })
 
-t.test('a changed registration keeps status and output of existing check ids', async t => {
+t.test('a changed registration retains the status and output of existing checks', async t => {
   const { local, announced } = observed()
   local.putService(service('one', { tags: ['a'], checks: [check('service:one')] }), api, { replaceChecks: 'none' })
   local.putCheck(check('extra', { serviceId: 'one' }), api)
@@ -52,7 +52,7 @@ t.test('a changed registration keeps status and output of existing check ids', a
   t.strictSame(announced(), ['service one put', 'check service:one put'])
 })
 
-t.test('which checks a new registration takes away', async t => {
+t.test('replaceChecks selects which existing checks a new registration removes', async t => {
   const cases = [
     { replaceChecks: 'none', left: ['_service_maintenance:s', 'a', 'b', 'c', 'extra'] },
     { replaceChecks: 'own', left: ['_service_maintenance:s', 'b', 'c', 'extra'] },
@@ -75,7 +75,7 @@ t.test('which checks a new registration takes away', async t => {
   }
 })
 
-t.test('results', async t => {
+t.test('a check result is published as a status change, an output change, or not at all if identical', async t => {
   const { local, announced } = observed()
   local.putCheck(check('c'), api)
   announced()
@@ -99,7 +99,7 @@ t.test('results', async t => {
   t.strictSame(announced(), [])
 })
 
-t.test('discarded outputs', async t => {
+t.test('discard_check_output drops new check outputs and clears existing ones', async t => {
   const { local, announced } = observed(true)
   local.putCheck(check('c'), api)
   announced()
@@ -112,7 +112,7 @@ t.test('discarded outputs', async t => {
   t.equal(local.checks().get('c')?.output, '')
 })
 
-t.test('maintenance marks', async t => {
+t.test('maintenance mode adds one critical check to the service or node', async t => {
   const { local, announced } = observed()
   local.putService(service('web', { tags: ['x'] }), api, { replaceChecks: 'none' })
   announced()
@@ -140,7 +140,7 @@ t.test('maintenance marks', async t => {
   t.strictSame([...local.checks().keys()], ['_node_maintenance'], 'the mark goes with its service')
 })
 
-t.test('origins move without a change', async t => {
+t.test('updating the file position of a service and its checks notifies no subscriber', async t => {
   const { local, announced } = observed()
   local.putService(service('web', { checks: [check('c')] }), file(2), { replaceChecks: 'own' })
   announced()
@@ -151,7 +151,7 @@ t.test('origins move without a change', async t => {
   t.strictSame([local.services().get('web')?.origin, local.checks().get('c')?.origin], [file(9), file(9)])
 })
 
-t.test('a check that moves to another service belongs to that one only', async t => {
+t.test('a check that moves to another service survives the removal of the first service', async t => {
   const { local } = observed()
   local.putService(service('a', { checks: [check('c')] }), api, { replaceChecks: 'none' })
   local.setStatus('c', 'passing', 'fine')
@@ -161,7 +161,7 @@ t.test('a check that moves to another service belongs to that one only', async t
   t.strictSame(local.checksOfService('a'), [])
 })
 
-t.test('waiting for a service', async t => {
+t.test('waitForService returns when the content hash changes, and false on timeout or abort', async t => {
   const { local } = observed()
   t.equal(await local.waitForService('absent', 'whatever', 1000), true, 'one that is not there differs')
   local.putService(service('moving', { port: 1, meta: { a: '1', b: '2' } }), api, { replaceChecks: 'none' })
@@ -183,7 +183,7 @@ t.test('waiting for a service', async t => {
   t.equal(await gone, true)
 })
 
-t.test('foreign tags are shown, and what was registered stays known', async t => {
+t.test('tags adopted from the catalog survive an identical registration', async t => {
   const { local, announced } = observed()
   const open = () => service('open', { tags: ['mine'], enableTagOverride: true })
   local.putService(open(), api, { replaceChecks: 'none' })

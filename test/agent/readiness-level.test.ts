@@ -9,7 +9,7 @@ const writable = { writable: true } as const
 const cutOff = { writable: false, serving: true, reason: 'no leader', hint: 'start them' } as const
 const blind = { writable: false, serving: false, reason: 'nobody answers', hint: 'start one' } as const
 
-t.test('how far an agent has come', async t => {
+t.test('each readiness level reports ready, or the reason why the agent has not reached it', async t => {
   const cases: readonly [what: string, facts: ReadinessFacts, started: string, serving: string, writable: string][] = [
     ['all is well', { agent: ready, alone: false, loaded: true, standing: writable }, 'yes', 'yes', 'yes'],
     [

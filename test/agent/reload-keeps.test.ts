@@ -9,7 +9,7 @@ import { place, startNode } from './node.js'
 
 const web = (port: number): string => JSON.stringify({ service: { name: 'web', port } })
 
-t.test('a file emptied and written later', async t => {
+t.test('an emptied config file falls back to its last good content, also across a restart', async t => {
   const at = place(t, { 'web.json': web(80), 'log.json': { log_level: 'WARN' } })
   const { agent, catalog, log, stop } = await startNode(t, at, { watch: true })
   const file = path.join(at.conf, 'web.json')
@@ -36,7 +36,7 @@ t.test('a file emptied and written later', async t => {
   t.equal(second.agent.services().get('web')?.definition.port, 81, 'also over a restart')
 })
 
-t.test('an HCL file written in two parts, and one that says less for good', async t => {
+t.test('a service missing from a changed HCL file is removed only after a delay or an explicit reload', async t => {
   const block = (name: string): string => `services {\n  name = "${name}"\n}\n`
   const at = place(t, { 'a.hcl': block('a') + block('b') })
   const { agent, log } = await startNode(t, at, { watch: true })
@@ -65,7 +65,7 @@ t.test('an HCL file written in two parts, and one that says less for good', asyn
   t.match((await agent.reload('api')).changes, [{ op: 'remove', id: 'b' }], 'an explicit reload does not wait')
 })
 
-t.test('links whose targets are away, and come back', async t => {
+t.test('a service stays registered while the symlink to its config file is dangling', async t => {
   const at = place(t)
   const release = path.join(path.dirname(at.conf), 'rel')
   const write = (version: string, port: number): void => {
@@ -92,7 +92,7 @@ t.test('links whose targets are away, and come back', async t => {
   await until('the removal of the link is applied', () => port() === undefined)
 })
 
-t.test('a mounted ConfigMap whose data is away for a moment', async t => {
+t.test('a service stays registered while the ..data link of a mounted ConfigMap is missing', async t => {
   const at = place(t)
   const version = (name: string, port: number): void => {
     fs.mkdirSync(path.join(at.conf, name))
@@ -111,7 +111,7 @@ t.test('a mounted ConfigMap whose data is away for a moment', async t => {
   t.equal(agent.lastReload.outcome, 'applied')
 })
 
-t.test('the whole directory moved away, and back', async t => {
+t.test('services stay registered while the config directory is moved away or deleted', async t => {
   const at = place(t, { 'web.json': web(1), 'b.json': { service: { name: 'b' } } })
   const { agent, log } = await startNode(t, at, { watch: true })
   fs.renameSync(at.conf, `${at.conf}-away`)

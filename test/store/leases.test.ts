@@ -6,7 +6,7 @@ import { Leases } from '../../src/store/leases.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { always, put } from './suite.js'
 
-void t.test('a lease lives as long as it is kept alive', async t => {
+void t.test('a lease expires one TTL after its last keep-alive, and its keys are deleted', async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   const lease = await store.lease(seconds(10))
@@ -27,7 +27,7 @@ void t.test('a lease lives as long as it is kept alive', async t => {
   await store.close()
 })
 
-void t.test('a lease that ends within a group takes the keys written to it in that group', async t => {
+void t.test('revoking a lease also deletes keys attached to it earlier in the same batch', async t => {
   const store = openMemoryStore()
   const lease = await store.lease(seconds(10))
   const leased = (key: string): ReturnType<typeof put> => ({
@@ -58,7 +58,7 @@ void t.test('a lease that ends within a group takes the keys written to it in th
   await store.close()
 })
 
-void t.test('keys that cannot be deleted yet are deleted later', async t => {
+void t.test("a failed deletion of an expired lease's keys is retried", async t => {
   const clock = new FakeClock()
   const attempts: LeaseId[] = []
   const leases = new Leases({

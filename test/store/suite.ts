@@ -55,7 +55,7 @@ export function storeSuite(
 }
 
 const cases: Readonly<Record<string, Case>> = {
-  'is empty at a revision above 0': async (t, store) => {
+  'a new store is empty and has a revision above 0': async (t, store) => {
     const { revision, entries } = await store.load()
     t.ok(revision >= 1)
     t.strictSame(entries, [])
@@ -64,7 +64,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.equal((await store.status()).writable, true)
   },
 
-  'counts every effective transaction by one and keeps created and modified': async (t, store) => {
+  'each write increments the revision by one and sets the created and modified revisions': async (t, store) => {
     const start = (await store.load()).revision
     t.strictSame(await store.commit(always(put('b', '1'), put('a', '1'))), { ok: true, revision: start + 1 })
     t.strictSame(await store.commit(always(put('b', '2'))), { ok: true, revision: start + 2 })
@@ -89,7 +89,7 @@ const cases: Readonly<Record<string, Case>> = {
     )
   },
 
-  'counts nothing for what has no effect': async (t, store) => {
+  'a transaction without effect does not increment the revision': async (t, store) => {
     const start = (await store.load()).revision
     t.strictSame(await store.commit(always()), { ok: true, revision: start })
     t.strictSame(await store.commit(always(remove('absent'))), { ok: true, revision: start })
@@ -101,7 +101,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(await store.commit(always(remove('absent'), put('x'))), { ok: true, revision: start + 1 })
   },
 
-  'decides each condition against the state before the transaction': async (t, store) => {
+  'conditions are evaluated against the state before the transaction': async (t, store) => {
     const { revision: made } = await store.commit(always(put('k', '1')))
     const attempt = async (...when: Transaction['when']): Promise<boolean> =>
       (await store.commit({ when, then: [] })).ok
@@ -124,7 +124,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.ok(again.revision > made, 'a revision at which the condition did not hold')
   },
 
-  'decides the calls of one tick one by one, in call order': async (t, store, { sharesRevisions = false }) => {
+  'commits of one tick are evaluated individually, in call order': async (t, store, { sharesRevisions = false }) => {
     const start = (await store.load()).revision
     const takers = await Promise.all(
       ['first', 'second', 'third'].map(value =>
@@ -152,7 +152,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.equal(Buffer.from((await store.load()).entries.find(({ key }) => key === 'k1')?.value ?? []).toString(), '99')
   },
 
-  'holds a range to be quiet until a key in it is put': async (t, store) => {
+  'a range condition holds until a key in the range is put': async (t, store) => {
     const { revision: since } = await store.commit(always(put('b/1'), put('b/2')))
     const quiet = async (from: string, to: string, after = since): Promise<boolean> =>
       (await store.commit({ when: [{ test: 'quiet', from, to, since: after }], then: [] })).ok
@@ -173,7 +173,7 @@ const cases: Readonly<Record<string, Case>> = {
     )
   },
 
-  'deletes a range in one go, each key a change of its own': async (t, store) => {
+  'a range is deleted at one revision, with one change per key': async (t, store) => {
     const keys = ['a', 'b', 'b/', 'b/1', 'b/\u{1f600}', 'b/\uffee', 'b0', 'c']
     await store.commit(always(...keys.map(key => put(key))))
     const follower = new Follower(await store.load())
@@ -216,7 +216,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(plain(follower.entries.values()), [])
   },
 
-  'refuses ranges that are no text, and two writes of a key by way of one': async (t, store) => {
+  'a transaction with an invalid range or with writes that overlap a range is rejected': async (t, store) => {
     await store.commit(always(put('b')))
     const range = (from: string, to: string): Write => ({ kind: 'delete-range', from, to })
     const wrong: Transaction[] = [
@@ -238,7 +238,7 @@ const cases: Readonly<Record<string, Case>> = {
     )
   },
 
-  'refuses a broken transaction without touching its neighbours': async (t, store) => {
+  'an invalid transaction is rejected without affecting others in its batch': async (t, store) => {
     const outcomes = await Promise.allSettled([
       store.commit(always(put('a'))),
       store.commit(always(put('b'), put('c'), remove('b'))),
@@ -259,7 +259,7 @@ const cases: Readonly<Record<string, Case>> = {
     )
   },
 
-  'keeps bytes as they are, of every length': async (t, store) => {
+  'empty, binary and large values are stored unchanged': async (t, store) => {
     const values = [
       Buffer.alloc(0),
       Buffer.from([0, 255, 254, 10, 13, 0]),
@@ -273,7 +273,7 @@ const cases: Readonly<Record<string, Case>> = {
     values.forEach((value, i) => t.ok(value.equals(entries[i]?.value ?? Buffer.from('missing')), `value ${i}`))
   },
 
-  'lists keys in the byte order of UTF-8, long ones too': async (t, store) => {
+  'keys are loaded in UTF-8 byte order, including long keys': async (t, store) => {
     const long = 'm'.repeat(3000)
     const keys = [
       'a',
@@ -307,7 +307,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame((await store.load()).entries, [])
   },
 
-  'shows a commit to watchers before it is acknowledged': async (t, store) => {
+  'watchers see a commit before it is acknowledged': async (t, store) => {
     const seen: number[] = []
     const from = await store.barrier()
     const subscription = store.watch(from, batch => {
@@ -324,7 +324,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.equal(seen.length, before, 'nothing after close')
   },
 
-  'gives what was missed to a watch that begins in the past': async (t, store) => {
+  'a watch from a past revision receives the changes since then': async (t, store) => {
     const start = (await store.load()).revision
     await store.commit(always(put('a', '1'), put('b', '1')))
     await store.commit(always(remove('a')))
@@ -344,7 +344,7 @@ const cases: Readonly<Record<string, Case>> = {
     )
   },
 
-  'gives a watch from the middle of a group only what came after': async (t, store) => {
+  'a watch from the middle of a batch receives only the later changes': async (t, store) => {
     const start = (await store.load()).revision
     await Promise.all(['a', 'b', 'c'].map(value => store.commit(always(put('k', value)))))
     const values: string[] = []
@@ -355,7 +355,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(values, ['c'])
   },
 
-  'gives the difference to a watch older than the history': async (t, store) => {
+  'a watch older than the retained history receives the difference': async (t, store) => {
     const keys = Array.from({ length: 300 }, (_, i) => `k/${i}`)
     await Promise.all(keys.map(key => store.commit(always(put(key, 'old')))))
     const follower = new Follower(await store.load())
@@ -377,7 +377,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(plain(follower.entries.values()), plain((await store.load()).entries), 'and goes on from there')
   },
 
-  'lets a watcher commit and watch from within its call': async (t, store) => {
+  'a watcher can commit and start another watch from its callback': async (t, store) => {
     const from = await store.barrier()
     const inner: string[] = []
     let followUp: Promise<unknown> | undefined
@@ -395,7 +395,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(inner, ['begun', 'second'])
   },
 
-  'keeps a leased key as long as the lease, and no longer': async (t, store) => {
+  'revoking a lease deletes the keys that are still attached to it': async (t, store) => {
     const lease = await store.lease(seconds(60))
     const from = await store.barrier()
     const follower = new Follower(await store.load())
@@ -419,7 +419,7 @@ const cases: Readonly<Record<string, Case>> = {
     await lease.revoke()
   },
 
-  'lets whoever knows a lease keep it alive and revoke it': async (t, store) => {
+  'a lease can be renewed and revoked through a handle resumed from its ID': async (t, store) => {
     const lease = await store.lease(seconds(60))
     await store.commit(always({ kind: 'put', key: 'leased', value: Buffer.from('x'), lease: lease.id }))
     const same = store.resumeLease(lease.id, lease.ttl)
@@ -435,7 +435,7 @@ const cases: Readonly<Record<string, Case>> = {
     await again.revoke()
   },
 
-  'deletes the keys of a lease that nobody keeps alive': async (t, store) => {
+  'the keys of an expired lease are deleted': async (t, store) => {
     const lease = await store.lease(seconds(1))
     await store.commit(always({ kind: 'put', key: 'leased', value: Buffer.from('x'), lease: lease.id }))
     const gone: string[] = []
@@ -447,7 +447,7 @@ const cases: Readonly<Record<string, Case>> = {
     await t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' })
   },
 
-  'answers what was asked before close, and nothing after': async (t, store) => {
+  'close completes pending commits, and later calls fail with STORE_CLOSED': async (t, store) => {
     const last = store.commit(always(put('last')))
     const closing = store.close()
     t.match(await last, { ok: true })
@@ -461,7 +461,7 @@ const cases: Readonly<Record<string, Case>> = {
     await store.close()
   },
 
-  'does what the model does, and watches without a gap': async (
+  'random transactions match a reference model, and watchers miss no change': async (
     t,
     store,
     { sharesRevisions = false, stories = 40 },

@@ -40,7 +40,7 @@ const told = (batches: readonly Batch[]): string[] =>
     changes.map(change => (change.kind === 'put' ? `+${change.entry.key}` : `-${change.key}`)),
   )
 
-void t.test('what the history holds is replayed as it was, what it dropped as the difference', t => {
+void t.test('a late watcher gets a replay from the history, or one difference if the history is too short', t => {
   for (const limits of [
     { changes: 3, bytes: 1e6, deletions: 100 },
     { changes: 100, bytes: 2, deletions: 100 },
@@ -75,7 +75,7 @@ void t.test('what the history holds is replayed as it was, what it dropped as th
   t.end()
 })
 
-void t.test('a watch from before forgotten deletions is refused, except from the empty store', t => {
+void t.test('a watch from before discarded deletions is rejected, unless it starts at the empty store', t => {
   const { hub, put, remove } = hubOver({ changes: 1, bytes: 1e6, deletions: 2 })
   for (const key of ['a', 'b', 'c']) put(key)
   for (const key of ['a', 'b', 'c']) remove(key)
@@ -101,7 +101,7 @@ void t.test('a watch from before forgotten deletions is refused, except from the
   t.end()
 })
 
-void t.test('a key that came back is not told as deleted', t => {
+void t.test('a key that was deleted and put again is not reported to a late watcher as deleted', t => {
   const { hub, put, remove } = hubOver({ changes: 1, bytes: 1e6, deletions: 10 })
   put('a')
   remove('a')
@@ -117,7 +117,7 @@ void t.test('a key that came back is not told as deleted', t => {
   t.end()
 })
 
-void t.test('a watcher that throws does not take the others with it', async t => {
+void t.test('a watcher that throws does not prevent delivery to other watchers', async t => {
   const { hub, put } = hubOver({ changes: 10, bytes: 1e6, deletions: 10 })
   const surfaced = new Promise(resolve => {
     process.once('uncaughtException', resolve)
@@ -134,7 +134,7 @@ void t.test('a watcher that throws does not take the others with it', async t =>
   t.match(await surfaced, { message: 'a defect above' })
 })
 
-void t.test('a watcher that closes another, or itself, within a delivery', t => {
+void t.test('a watcher that is closed during a delivery receives nothing more', t => {
   const { hub, put } = hubOver({ changes: 10, bytes: 1e6, deletions: 10 })
   const seen: string[] = []
   const first = hub.add(revision(1), () => {

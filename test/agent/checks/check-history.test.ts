@@ -4,7 +4,7 @@ import { CheckHistory } from '../../../src/agent/checks/check-history.js'
 import { LocalState } from '../../../src/agent/local-state.js'
 import { check } from '../definitions.js'
 
-t.test('the last twenty changes of a check are known, the newest first', async t => {
+t.test('the history of a check has its last 20 status changes, newest first', async t => {
   let now = 0
   const local = new LocalState({ discardOutput: false, now: () => now })
   const history = new CheckHistory(local, () => now)

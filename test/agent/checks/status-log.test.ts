@@ -7,7 +7,7 @@ import { until } from '../../support/until.js'
 import { check, service } from '../definitions.js'
 import { place, startNode } from '../node.js'
 
-t.test('each change of a status is one line, a new output is none', async t => {
+t.test('each status change of a check is logged once, and an output-only change is not logged', async t => {
   const log = new RecordingLog()
   const local = new LocalState({ discardOutput: false, now: () => 0 })
   logStatusChanges(local, log)
@@ -78,7 +78,7 @@ t.test('each change of a status is one line, a new output is none', async t => {
 })
 
 t.test(
-  'over a restart: what is restored is no change, what ran out meanwhile is one; when each status began is kept',
+  'a restart logs a TTL that expired meanwhile but no restored status, and retains status times',
   async t => {
     const at = place(t)
     const lines = ({ log }: { readonly log: RecordingLog }) =>

@@ -8,7 +8,7 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-t.test('registered entries have room for so many bytes', async t => {
+t.test('the entry log rejects a put that would exceed its size limit', async t => {
   const path = `${temporaryDirectory(t)}/journal`
   const log = new EntryLog(path, systemClock, new RecordingLog(), 100)
   await log.put('a', 'x'.repeat(80))
@@ -23,14 +23,14 @@ t.test('registered entries have room for so many bytes', async t => {
   await again.discard()
 })
 
-t.test('room is counted in bytes, not in characters', async t => {
+t.test('the size limit of the entry log counts bytes, not characters', async t => {
   const log = new EntryLog(`${temporaryDirectory(t)}/journal`, systemClock, new RecordingLog(), 100)
   await t.rejects(log.put('a', '€'.repeat(33)), { code: 'AGENT_TOO_MANY_ENTRIES' })
   await t.resolves(log.put('a', '€'.repeat(32)))
   await log.close()
 })
 
-t.test('puts and deletions in any order end as they were asked for, over restarts', async t => {
+t.test('the entry log persists any sequence of puts and deletes, also across restarts', async t => {
   const operation = fc.record({ id: fc.constantFrom('a', 'b', 'c'), value: fc.option(fc.integer()) })
   await fc.assert(
     fc.asyncProperty(fc.array(fc.array(fc.array(operation, { maxLength: 4 }), { maxLength: 4 })), async runs => {
@@ -56,7 +56,7 @@ t.test('puts and deletions in any order end as they were asked for, over restart
   )
 })
 
-t.test('an equal entry is not written again, and is not acknowledged before its twin is on disk', async t => {
+t.test('an identical entry is not rewritten, and is acknowledged only after the pending write', async t => {
   const path = `${temporaryDirectory(t)}/journal`
   const log = new EntryLog(path, systemClock, new RecordingLog())
   const first = log.put('a', 1)
@@ -72,7 +72,7 @@ t.test('an equal entry is not written again, and is not acknowledged before its 
   t.equal(fs.readFileSync(path, 'utf8'), '["a",1]\n["a",2]\n')
 })
 
-t.test('a write that fails refuses the entries that it held, as often as they come, and no others', async t => {
+t.test('a failed write rejects every put of its entries, but not of entries already on disk', async t => {
   const path = `${temporaryDirectory(t)}/journal`
   const log = new EntryLog(path, new FakeClock(), new RecordingLog())
   await log.put('kept', 1)

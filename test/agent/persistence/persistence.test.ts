@@ -15,7 +15,7 @@ import { check, service } from '../definitions.js'
 
 const open = (directory: string, log = new RecordingLog()) => openPersistence(directory, systemClock, log)
 
-t.test('stored entries are restored, deleted ones are not', async t => {
+t.test('persisted services, checks and statuses are restored, and deleted ones are not', async t => {
   const directory = temporaryDirectory(t)
   const web = service('web/../"1"', {
     tags: ['a'],
@@ -83,7 +83,7 @@ function formerEntries(directory: string, entries: Readonly<Record<string, unkno
   }
 }
 
-t.test('entries of earlier versions, a file each, are taken over', async t => {
+t.test('legacy registrations with one file per entry are migrated into the journal', async t => {
   const directory = temporaryDirectory(t)
   formerEntries(directory, {
     'services/1': { Source: 'remote', Service: service('good') },
@@ -121,7 +121,7 @@ t.test('entries of earlier versions, a file each, are taken over', async t => {
   await third.close()
 })
 
-t.test('entries that nothing is registered beside are taken over at the end', async t => {
+t.test('legacy registration files are migrated on close if nothing else was written', async t => {
   const directory = temporaryDirectory(t)
   formerEntries(directory, { 'services/1': { Source: 'remote', Service: service('good') } })
   await open(directory).close()
@@ -134,7 +134,7 @@ t.test('entries that nothing is registered beside are taken over at the end', as
   await again.close()
 })
 
-t.test('lines that cannot be read are skipped, and kept aside where they were whole once', async t => {
+t.test('unreadable journal lines are skipped, and a damaged journal is copied before it is rewritten', async t => {
   const directory = temporaryDirectory(t)
   const file = path.join(directory, 'registered/journal')
   const first = open(directory)
@@ -201,7 +201,7 @@ t.test('acknowledged registrations, maintenance and removals survive kill -9', a
   await persistence.close()
 })
 
-t.test('the journal', async t => {
+t.test('the state journal batches writes, compacts itself and survives a truncated last line', async t => {
   const clock = new FakeClock()
   const log = new RecordingLog()
   const file = path.join(temporaryDirectory(t), 'deep/journal')
@@ -241,7 +241,7 @@ t.test('the journal', async t => {
   t.strictSame(log.messages('warn'), ['skipped unreadable lines of a state file'])
 })
 
-t.test('a journal that cannot be written says so and catches up', async t => {
+t.test('a failed write of the state journal is logged once and retried until it succeeds', async t => {
   const clock = new FakeClock()
   const log = new RecordingLog()
   const directory = path.join(temporaryDirectory(t), 'd')
@@ -263,7 +263,7 @@ t.test('a journal that cannot be written says so and catches up', async t => {
   await again.close()
 })
 
-t.test('the id of the node', async t => {
+t.test('the node ID is generated once and persisted, and an invalid node-id file is an error', async t => {
   const dataDir = path.join(temporaryDirectory(t), 'data')
   t.equal(
     resolveNodeId({ nodeId: 'ABCDEF00-0000-0000-0000-000000000000', dataDir }),
@@ -306,7 +306,7 @@ class DelayClock extends FakeClock {
 }
 
 t.test(
-  'what cannot be written is tried again until it is, with one line for it, in longer and longer intervals',
+  'a failed write of registrations is logged once and retried with backoff until it succeeds',
   async t => {
     const directory = temporaryDirectory(t)
     const clock = new DelayClock()
@@ -350,7 +350,7 @@ t.test(
   },
 )
 
-t.test('unsaved entries are written once more at the end, or else logged', async t => {
+t.test('unsaved registrations are retried on close, and logged as lost if that fails', async t => {
   const directory = temporaryDirectory(t)
   const services = path.join(directory, 'registered')
   for (const isBack of [true, false]) {
@@ -365,7 +365,7 @@ t.test('unsaved entries are written once more at the end, or else logged', async
   }
 })
 
-t.test('without a data-dir nothing is written, last good texts last as long as the process', async t => {
+t.test('without a data directory, registrations are not persisted and last good files stay in memory', async t => {
   const persistence = noPersistence()
   await persistence.putService(service('web'))
   persistence.lastGood.set('a', '{}')
@@ -374,7 +374,7 @@ t.test('without a data-dir nothing is written, last good texts last as long as t
   await persistence.close()
 })
 
-t.test('a node id of the machine', async t => {
+t.test('the host node ID is a hash of the hardware UUID or machine ID', async t => {
   const machine = (files: Readonly<Record<string, string>>) => hostNodeId(path => files[path] ?? '')
   const hardware = '4C4C4544-0032-3010-8051-B6C04F4C4D32\n'
   t.equal(

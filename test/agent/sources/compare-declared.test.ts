@@ -50,12 +50,12 @@ const ofWeb = check('extra', { serviceId: 'web' })
 const places = [at(1), at(2)] as const
 const before = declared([[web, places[0]]], [[ofWeb, places[1]]])
 
-t.test('what runs as declared needs nothing', t => {
+t.test('a local state that matches the declarations needs no changes', t => {
   t.strictSame(compared(before, before, running(before), all), { changes: [], missing: [], moved: [] })
   t.end()
 })
 
-t.test('a changed entry counts as changed only, also one that a client replaced', t => {
+t.test('a changed service is reported only as changed, even if an API client replaced it', t => {
   const local = running(before)
   local.putService(web, apiOrigin, { replaceChecks: 'none' })
   const after = declared([[service('web', { port: 1 }), at(5)]], [[ofWeb, places[1]]])
@@ -63,7 +63,7 @@ t.test('a changed entry counts as changed only, also one that a client replaced'
   t.end()
 })
 
-t.test('what a client removed or replaced is missing, where its file was read', t => {
+t.test('an entry that an API client removed or replaced is reported as missing if its file was read', t => {
   const replaced = running(before)
   replaced.putCheck(ofWeb, apiOrigin)
   t.strictSame(compared(before, before, replaced, all), { changes: [], missing: ['add extra'], moved: [] })
@@ -81,7 +81,7 @@ t.test('what a client removed or replaced is missing, where its file was read', 
 })
 
 t.test(
-  'a check whose service goes with the changes is not missing; one of a service that a client registered is',
+  'a removed check is reported as missing only if its service will still exist',
   t => {
     const local = running(before)
     local.removeCheck('extra')
@@ -93,7 +93,7 @@ t.test(
   },
 )
 
-t.test("a service's check that goes with another service is missing", t => {
+t.test('a service is reported as missing if its check moved to a service that is being removed', t => {
   const db = service('db')
   const both = declared([
     [web, places[0]],
@@ -109,7 +109,7 @@ t.test("a service's check that goes with another service is missing", t => {
   t.end()
 })
 
-t.test('unchanged entries that stand elsewhere have moved', t => {
+t.test('an unchanged entry on another line of its file is reported as moved', t => {
   const after = declared([[web, at(3)]], [[ofWeb, at(4)]])
   t.strictSame(compared(before, after, running(before), all), { changes: [], missing: [], moved: ['web 3', 'extra 4'] })
   t.end()

@@ -24,7 +24,7 @@ const put = (
   checks: Parameters<typeof pushNode>[1]['put']['checks'] = [],
 ) => pushNode(catalog, { node: own, put: { services, checks }, remove: { services: [], checks: [] } })
 
-t.test('since when a check has its status reaches the catalog with the status, and alone is no write', async t => {
+t.test('the time of a status change is synced with the status, but never causes a write by itself', async t => {
   const { catalog, local, sync, written } = await syncing(t)
   local.putCheck(check('old'), api, () => ({ status: 'passing', output: '', reported: true, since: 5 }))
   local.putCheck(check('unknown'), api, () => ({ status: 'passing', output: '', reported: true }))
@@ -69,7 +69,7 @@ t.test('since when a check has its status reaches the catalog with the status, a
   )
 })
 
-t.test('times of checks and what is for a service mesh reach the catalog, and their change is one', async t => {
+t.test('check intervals, timeouts and service mesh fields are synced, also when only they change', async t => {
   const { catalog, local, sync, written } = await syncing(t)
   const declare = (mode: string, times: Record<string, string>): void => {
     local.putService(
@@ -90,7 +90,7 @@ t.test('times of checks and what is for a service mesh reach the catalog, and th
   t.strictSame(written(), ['web up'])
 })
 
-t.test('the first comparison brings everything in one batch and corrects nothing aloud', async t => {
+t.test('the first full sync writes all entries in one batch and logs no corrections', async t => {
   const { catalog, local, sync, written, log } = await syncing(t)
   for (const id of ['a', 'b', 'c'])
     local.putService(service(id, { checks: [check(`${id}-check`)] }), fromFile, { replaceChecks: 'own' })
@@ -107,7 +107,7 @@ t.test('the first comparison brings everything in one batch and corrects nothing
   t.strictSame(log.messages('warn'), [])
 })
 
-t.test('changes of one turn travel together, and those who wait are told afterwards', async t => {
+t.test('changes of one event loop turn are synced in one write before pushed() resolves', async t => {
   const { catalog, local, sync, written } = await syncing(t)
   await sync.start()
   written()
@@ -129,7 +129,7 @@ t.test('changes of one turn travel together, and those who wait are told afterwa
   t.equal(catalog.revision, revision)
 })
 
-t.test('changes that come while others are on their way follow at once', async t => {
+t.test('a change made during a sync is pushed immediately after it', async t => {
   const { catalog, local, sync } = await syncing(t)
   await sync.start()
   local.putService(service('one'), api, { replaceChecks: 'none' })
@@ -143,7 +143,7 @@ t.test('changes that come while others are on their way follow at once', async t
   await one
 })
 
-t.test('who brings nothing new waits for what is on its way, not for all that follows it', async t => {
+t.test('pushed() without a new change waits for the write in flight, not for later ones', async t => {
   let port = 0
   let unchanged: Promise<void> | undefined
   const change = (): void => {
@@ -163,7 +163,7 @@ t.test('who brings nothing new waits for what is on its way, not for all that fo
   t.ok((catalog.services.get('n1', 'web')?.port ?? 0) > 0)
 })
 
-t.test('foreign changes are put back within a minute, one line each', async t => {
+t.test("external changes to the node's catalog entries are reverted and logged within a minute", async t => {
   const { catalog, clock, local, sync, log, metrics } = await syncing(t)
   local.putService(service('web', { port: 80, tags: ['mine'] }), fromFile, { replaceChecks: 'own' })
   local.putService(service('gone'), api, { replaceChecks: 'none' })
@@ -206,7 +206,7 @@ t.test('foreign changes are put back within a minute, one line each', async t =>
   t.equal(metrics.values.get('sync.corrections'), 5)
 })
 
-t.test("the liveness check and the service of the server are the cluster's", async t => {
+t.test("the sync leaves serfHealth and the server's consul service to the cluster", async t => {
   const { catalog, clock, local, sync, log } = await syncing(t)
   await put(catalog, servers === undefined ? [] : [{ ...servers, node: 'n1' }], [
     {
@@ -231,7 +231,7 @@ t.test("the liveness check and the service of the server are the cluster's", asy
   t.strictSame(log.messages('warn'), [])
 })
 
-t.test("a service of its own under the id of the server's", async t => {
+t.test("a local service with the ID consul replaces the server's, which returns after its removal", async t => {
   const { catalog, clock, local, sync, log } = await syncing(t)
   await put(catalog, servers === undefined ? [] : [{ ...servers, node: 'n1' }])
   await sync.start()
@@ -256,7 +256,7 @@ t.test("a service of its own under the id of the server's", async t => {
   await until('both are told', () => log.messages('warn').length === 2)
 })
 
-t.test('foreign tags of a service with tag override are taken over', async t => {
+t.test('a service with tag override adopts the tags from the catalog', async t => {
   const { catalog, clock, local, sync, log } = await syncing(t)
   local.putService(service('open', { tags: ['mine'], enableTagOverride: true, port: 1 }), api, {
     replaceChecks: 'none',
@@ -275,7 +275,7 @@ t.test('foreign tags of a service with tag override are taken over', async t => 
   t.strictSame(catalog.services.get('n1', 'open')?.tags, ['theirs'])
 })
 
-t.test('what could not be pushed is tried with the next change, and by a comparison within 10 s', async t => {
+t.test('a failed sync is retried with the next change, or by a full sync within 10 s', async t => {
   const { catalog, clock, local, sync, fault, log } = await syncing(t)
   await sync.start()
   fault.on = true
@@ -297,7 +297,7 @@ t.test('what could not be pushed is tried with the next change, and by a compari
   t.strictSame(log.messages('warn'), [], 'own changes that came late are no corrections')
 })
 
-t.test('a change before the first full sync does not send a check or a service on its own', async t => {
+t.test('a check that changes before the first full sync is sent together with its service', async t => {
   const { clock, local, sync, fault, written, log } = await syncing(t, { remote: true })
   local.putService(service('web'), api, { replaceChecks: 'none' })
   local.putCheck(check('up', { serviceId: 'web' }), api)
@@ -313,7 +313,7 @@ t.test('a change before the first full sync does not send a check or a service o
   await ready
 })
 
-t.test('a check whose service is gone from the catalog brings it back, without an error', async t => {
+t.test('syncing a check restores its service if the catalog has lost it, without an error', async t => {
   const { catalog, local, sync, log } = await syncing(t, { remote: true })
   local.putService(service('web'), api, { replaceChecks: 'none' })
   local.putCheck(check('up', { serviceId: 'web' }), api)
@@ -325,7 +325,7 @@ t.test('a check whose service is gone from the catalog brings it back, without a
   t.strictSame(log.messages('error'), [])
 })
 
-t.test('once a change has waited for a second, nobody waits for the sync', async t => {
+t.test('pushedWithin() stops waiting once the oldest unsynced change is a second old', async t => {
   const { clock, local, sync, fault } = await syncing(t)
   await sync.start()
   const server = deferred()
@@ -340,7 +340,7 @@ t.test('once a change has waited for a second, nobody waits for the sync', async
   server.resolve()
 })
 
-t.test('a server that appears is compared with soon; so is a changed node', async t => {
+t.test('a full sync runs within 3 s when a server appears, and on demand when the node changes', async t => {
   const { catalog, clock, sync, fault, node } = await syncing(t)
   fault.on = true
   const ready = sync.start()
@@ -355,7 +355,7 @@ t.test('a server that appears is compared with soon; so is a changed node', asyn
   await until('the node is written', () => catalog.nodes.find('n1')?.meta?.rack === 'r2')
 })
 
-t.test('a new output waits, a new status takes it along', async t => {
+t.test('the sync of an output-only change is deferred, and a status change sends it immediately', async t => {
   const { catalog, clock, local, sync, written } = await syncing(t, { interval: 10_000 })
   local.putCheck(check('date'), api)
   await sync.start()
@@ -382,7 +382,7 @@ t.test('a new output waits, a new status takes it along', async t => {
   t.strictSame(written(), [], 'what went with the status is not sent again')
 })
 
-t.test('an interval of 0 sends each output', async t => {
+t.test('a check_update_interval of 0 syncs every output change', async t => {
   const { catalog, local, sync } = await syncing(t, { interval: 0 })
   local.putCheck(check('date'), api)
   await sync.start()
@@ -408,7 +408,7 @@ const anyCheck = fc.record({
   notes: fc.constantFrom('', 'n'),
 })
 
-t.test('after a sync the catalog is as the agent knows it, and a second comparison finds nothing', async t => {
+t.test('after a full sync the catalog equals the local state, and a second comparison finds nothing', async t => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(anyService),
@@ -467,7 +467,7 @@ t.test('after a sync the catalog is as the agent knows it, and a second comparis
   )
 })
 
-t.test('the node as the catalog shows it', async t => {
+t.test("the node's catalog entry includes its tagged addresses and Consul's metadata keys", async t => {
   const settings = {
     nodeName: 'n1',
     advertiseAddr: '10.0.0.1',

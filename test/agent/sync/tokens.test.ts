@@ -38,7 +38,7 @@ for (const [where, remote] of [
   ['on a client agent', true],
 ] as const) {
   void t.test(
-    `${where}: each entry goes with its own token, else that of its kind; those of one token together`,
+    `${where}: entries are synced in batches by their own token, or else their source's token`,
     async t => {
       const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
       const tried = await syncing(t, { tokens, remote })
@@ -78,7 +78,7 @@ for (const [where, remote] of [
   )
 
   void t.test(
-    'a refusal names token, right and rule once, holds up nothing, and ends when the right is there',
+    'a denied entry is logged once with the missing rule, blocks no others, and syncs once allowed',
     async t => {
       const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
       const tried = await syncing(t, { tokens, remote })
@@ -125,7 +125,7 @@ for (const [where, remote] of [
   )
 
   void t.test(
-    `${where}: the node: its entry needs the right where it changes, and nobody takes over that of another`,
+    `${where}: without node:write, the sync cannot create, change or take over a node`,
     async t => {
       const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
       const tried = await syncing(t, { tokens, remote })
@@ -154,7 +154,7 @@ for (const [where, remote] of [
   )
 }
 
-void t.test('what stands for this server is put back without a right to it', async t => {
+void t.test("restoring the server's consul service requires no service:write permission", async t => {
   const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
   const tried = await syncing(t, { tokens })
   const { catalog, sync } = tried
@@ -229,7 +229,7 @@ for (const remote of [false, true]) {
   })
 
   void t.test(
-    `${where}: without node:write, health is denied, and the denial ends when it no longer differs`,
+    `${where}: without node:write, a status change is denied until the status matches again`,
     async t => {
       const { sync, report, revoke } = await withWeb(
         t,

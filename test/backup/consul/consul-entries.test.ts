@@ -33,7 +33,7 @@ async function restored(t: Test, entries: readonly SavedEntry[]): Promise<Catalo
 const terms = { clock: recorded, datacenter: 'dc1' }
 const record = (type: number, value: object): ConsulRecord => ({ type, value: packMessage(value) })
 
-void t.test('ports and localities of a current Consul', async t => {
+void t.test('named ports and localities are imported from a Consul snapshot', async t => {
   const Locality = { Region: 'eu', Zone: 'eu-1' }
   const Service = { Service: 'web', Port: 0, Ports: [{ Name: 'http', Port: 80, Default: true }], Locality }
   const read = await consulEntries([record(0, { Node: 'n1', Address: '192.0.2.1', Locality, Service })], terms)
@@ -44,7 +44,7 @@ void t.test('ports and localities of a current Consul', async t => {
   ])
 })
 
-void t.test('a recorded archive with access control', async t => {
+void t.test('tokens, roles, policies and sessions are imported from a Consul 1.10 snapshot with ACLs', async t => {
   const read = await consulEntries(await records('consul-1.10-acl'), terms)
   t.equal(read.hasAccess, true)
   t.strictSame(read.agentNodes, ['old-1'])
@@ -83,7 +83,7 @@ void t.test('a recorded archive with access control', async t => {
   t.notMatch(restoreNotes(read).join('\n'), /38508d54|11111111-1111/, 'no secret is told')
 })
 
-void t.test('what is expired, of a login, or of another datacenter stays behind', async t => {
+void t.test('a snapshot import skips expired tokens, login tokens and local tokens of another datacenter', async t => {
   const token = (AccessorID: string, more: object): ConsulRecord =>
     record(17, { AccessorID, SecretID: `secret-${AccessorID}`, ...more })
   const time = Buffer.from('010000000ee2a15ec725e175330000', 'hex')
@@ -116,7 +116,7 @@ void t.test('what is expired, of a login, or of another datacenter stays behind'
   )
 })
 
-void t.test('keys keep flags, bytes and locks', async t => {
+void t.test('keys imported from a Consul snapshot retain their flags, binary values and locks', async t => {
   const session = '0fc33770-3567-c310-faaf-1e6d0e6ad330'
   const { entries, leftOut } = await consulEntries(
     [
@@ -135,7 +135,7 @@ void t.test('keys keep flags, bytes and locks', async t => {
   t.match(leftOut, [{ what: 'key', why: 'name is not valid UTF-8', count: 1 }])
 })
 
-void t.test('what other versions add is counted and named, and holds up nothing', async t => {
+void t.test('unsupported records and fields of a Consul snapshot are reported, and the rest is imported', async t => {
   const read = await consulEntries(
     [
       record(0, { Node: 'n', Address: '192.0.2.1', Rack: { Row: 'r' }, Partition: 'default' }),
@@ -184,14 +184,14 @@ void t.test('what other versions add is counted and named, and holds up nothing'
     t.match(notes, part)
 })
 
-void t.test('a record that is none ends it', async t => {
+void t.test('a Consul snapshot with a malformed record is rejected', async t => {
   await t.rejects(consulEntries([{ type: 2, value: packMessage('text') }], terms), {
     code: 'SNAPSHOT_INVALID',
     message: 'failed to read snapshot state: a record of type KVS cannot be read: a record is not a map',
   })
 })
 
-void t.test('rules that Consul stored work, and those that cannot be parsed are named', async t => {
+void t.test('ACL rules that Consul accepted work after an import, and unparsable ones are reported', async t => {
   const policy = (n: number, Name: string, Rules: string): ConsulRecord =>
     record(19, { ID: `aaaaaaaa-0000-4000-8000-00000000000${n}`, Name, Rules })
   const twice = 'operator = "write" operator = "read" key "a" { policy = "deny" policy = "read" }'
@@ -231,7 +231,7 @@ void t.test('rules that Consul stored work, and those that cannot be parsed are 
   t.equal(catalog.policies.named('twice')?.description, 'edited', 'its other fields can be updated')
 })
 
-void t.test('the ACL objects and queries of a current Consul are restored whole', async t => {
+void t.test('templated policies, auth methods, binding rules and failover targets are imported completely', async t => {
   const id = (n: number): string => `825194d1-7cb5-2005-e6a1-fcbf4b6fbef${n}`
   const year = 365 * 24 * 3_600_000
   const template = { TemplateID: id(9), TemplateName: 'builtin/service', TemplateVariables: { name: 'web' } }

@@ -44,7 +44,7 @@ const register = (served: Served, node: string, more: object = {}): Promise<unkn
 const agentNode = { Check: { CheckID: 'serfHealth', Name: 'Serf Health Status', Status: 'passing' } }
 const names = (catalog: Catalog): readonly string[] => [...catalog.nodes.all()].map(({ node }) => node).sort()
 
-void t.test('nodes and keys are here as they are there, and stay so', async t => {
+void t.test('the mirror copies nodes and keys, replicates their changes and leaves local data alone', async t => {
   const [source, target] = await Promise.all([serve(t), serve(t)])
   await register(source, 'agent-1', { ...agentNode, Service: { Service: 'web', Port: 80, Tags: ['a'] } })
   await register(source, 'ext', {
@@ -78,7 +78,7 @@ void t.test('nodes and keys are here as they are there, and stay so', async t =>
   t.equal(catalog.kv.get('own')?.value.toString(), 'kept', 'keys that never were there are not deleted')
 })
 
-void t.test('what is mirrored is read only, and no lock of it has two holders', async t => {
+void t.test('writes and locks on mirrored keys and nodes are rejected with 409', async t => {
   const [source, target] = await Promise.all([serve(t), serve(t)])
   await register(source, 'ext', { Service: { Service: 'db' } })
   await source.put('/v1/kv/app/a', 'one')
@@ -115,7 +115,7 @@ void t.test('what is mirrored is read only, and no lock of it has two holders', 
   t.equal((await target.get('/v1/kv/app/a?raw')).body, 'one')
 })
 
-void t.test('an agent of muster takes its node over, and the end leaves what has no agent', async t => {
+void t.test('a muster agent takes over its mirrored node, and external nodes remain when mirroring stops', async t => {
   const [source, target] = await Promise.all([serve(t), serve(t)])
   const { catalog } = target
   for (const node of ['agent-1', 'agent-2']) await register(source, node, agentNode)
@@ -142,7 +142,7 @@ void t.test('an agent of muster takes its node over, and the end leaves what has
   t.match(await register(target, 'ext'), { status: 200 })
 })
 
-void t.test('what one Consul left is not deleted because the next one never had it', async t => {
+void t.test('keys from a previous mirror are not deleted when a new source lacks them', async t => {
   const [first, second, target] = await Promise.all([serve(t), serve(t), serve(t)])
   const { catalog } = target
   for (const source of [first, second]) await register(source, 'ext')
@@ -158,7 +158,7 @@ void t.test('what one Consul left is not deleted because the next one never had 
   t.equal(catalog.kv.get('of-second')?.value.toString(), 'two')
 })
 
-void t.test('while the source is away, or shows nothing, all stays', async t => {
+void t.test('mirrored nodes remain while the source is unreachable or lists no nodes', async t => {
   const [source, target, empty] = await Promise.all([serve(t), serve(t), serve(t)])
   await register(source, 'ext')
   const { told, end } = mirror(t, source, target)
@@ -171,7 +171,7 @@ void t.test('while the source is away, or shows nothing, all stays', async t => 
   t.strictSame(names(target.catalog), ['ext'])
 })
 
-void t.test('what the token may not read any more stays as it was, and what is gone goes', async t => {
+void t.test('the mirror retains objects that its token can no longer read, but removes deleted ones', async t => {
   const [source, target] = await Promise.all([serveAcl(t), serve(t)])
   const { catalog } = target
   const register = (Node: string, Service: string): Promise<unknown> =>

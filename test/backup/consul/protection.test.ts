@@ -85,7 +85,7 @@ const isEmpty = ({ catalog }: Served): boolean =>
   catalog.kv.get('db/password') === undefined && catalog.nodes.find('ext') === undefined
 
 for (const [why, open] of Object.entries(openDestinations))
-  t.test(`protected data is copied only on request if ${why}`, async t => {
+  t.test(`ACL-protected data is mirrored or imported only with an opt-in if ${why}`, async t => {
     const [source, mirrored, imported] = await Promise.all([filled(cluster(t)), open(t), open(t)])
     const refused = mirror(t, source, mirrored)
     await refused.reports('refused')
@@ -116,7 +116,7 @@ const equalPairs: Readonly<Record<string, (t: Test) => readonly [Promise<ServedA
 }
 
 for (const [why, open] of Object.entries(equalPairs))
-  t.test(`data is copied if ${why}`, async t => {
+  t.test(`data is mirrored and imported without an opt-in if ${why}`, async t => {
     const [starting, opening] = open(t)
     const [source, target] = await Promise.all([filled(starting), opening])
     t.match(await importInto(target, source), { code: 0, out: /keys: 1 added/ })
@@ -126,7 +126,7 @@ for (const [why, open] of Object.entries(equalPairs))
     t.equal(problem(), undefined)
   })
 
-t.test('an import considers the anonymous token that it replaces', async t => {
+t.test('an import checks for exposed data with the anonymous token that it is about to import', async t => {
   const [denying, allowing] = await Promise.all([filled(cluster(t)), filled(cluster(t, denySecrets, allowByDefault))])
   const rules = ['key', 'node', 'service'].map(kind => `${kind}_prefix "" { policy = "deny" }`).join('\n')
   const target = await cluster(t, rules, allowByDefault)
@@ -150,7 +150,7 @@ t.test('a mirror waits until ACLs are bootstrapped, and considers the default to
   await mirror(t, source, await cluster(t), {}, master).reports('refused')
 })
 
-t.test('a mirror that has run continues and reports the problem', async t => {
+t.test('a mirror that already copied protected data continues, and reports that it is unprotected', async t => {
   const [source, target] = await Promise.all([filled(cluster(t)), serve(t)])
   const kvPrefixes = ['db/']
   const earlier = mirror(t, source, target, { allowUnprotected: true, kvPrefixes })
@@ -166,7 +166,7 @@ t.test('a mirror that has run continues and reports the problem', async t => {
   t.strictSame(target.catalog.mirror.get()?.prefixes, kvPrefixes, 'more prefixes make a new mirror')
 })
 
-t.test('a running mirror reports when this cluster becomes open', async t => {
+t.test('a running mirror reports a problem when its data becomes readable without a token', async t => {
   const [source, target] = await Promise.all([filled(cluster(t)), cluster(t)])
   const { copied, reports } = mirror(t, source, target)
   await copied()
@@ -178,7 +178,7 @@ t.test('a running mirror reports when this cluster becomes open', async t => {
   await reports(undefined)
 })
 
-t.test('adding a token to a mirror of public data makes it a new mirror', async t => {
+t.test('adding a token to a mirror of public data does not start copying protected keys', async t => {
   const [source, target] = await Promise.all([filled(cluster(t, catalogRules)), serve(t)])
   const anonymous = mirror(t, source, target, { token: '' })
   await until('the node is copied', () => !isEmpty(target))
@@ -187,13 +187,13 @@ t.test('adding a token to a mirror of public data makes it a new mirror', async 
   t.equal(target.catalog.kv.get('db/password'), undefined)
 })
 
-t.test('a source that protects keys is refused before it has any', async t => {
+t.test('an open cluster does not mirror a source that protects keys, even if it has none yet', async t => {
   const [source, target] = await Promise.all([filled(cluster(t, catalogRules), ''), serve(t)])
   await mirror(t, source, target).reports('refused')
   t.ok(isEmpty(target))
 })
 
-t.test('a Consul snapshot with ACLs is restored into an open cluster only on request', async t => {
+t.test('a Consul snapshot with ACLs is restored into an open cluster only with -allow-unprotected', async t => {
   const restore = (target: Served, name: string, ...flags: string[]) => {
     const file = fs.realpathSync(`test/fixtures/snapshots/consul-1.10-${name}.snap`)
     return commandLine(['snapshot', 'restore', `-http-addr=${addressOf(target)}`, `-token=${master}`, ...flags, file])

@@ -29,7 +29,7 @@ const record = (key: string, value: string | Uint8Array = ''): SnapshotRecord =>
 const plain = (records: readonly SnapshotRecord[]): unknown =>
   records.map(({ value, ...rest }) => ({ ...rest, value: Buffer.from(value).toString('base64') }))
 
-void t.test('written records are read back, whatever their content', async t => {
+void t.test('a snapshot archive round-trips any records', async t => {
   const records = fc.array(
     fc.record({
       key: fc.string({ minLength: 1, unit: 'grapheme' }),
@@ -49,7 +49,7 @@ void t.test('written records are read back, whatever their content', async t => 
   )
 })
 
-void t.test('an archive that was cut off or altered anywhere is refused', async t => {
+void t.test('a truncated or modified snapshot archive is rejected', async t => {
   const bytes = await writeArchive({ meta, records: [record('kv/a', 'one'), record('kv/b', 'two')] }, at)
   const refused = { code: 'SNAPSHOT_INVALID', status: 500 }
   for (let length = 0; length < bytes.length; length += 7)
@@ -66,7 +66,7 @@ void t.test('an archive that was cut off or altered anywhere is refused', async 
   }
 })
 
-void t.test('each refusal says why', async t => {
+void t.test('the error for an invalid snapshot archive names the cause', async t => {
   const good = await writeArchive({ meta, records: [record('kv/a', 'one')] }, at)
   const files = unpackTar(gunzipSync(good))
   const repacked = (change: (name: string, data: Buffer) => Buffer | undefined): Buffer => {
@@ -117,7 +117,7 @@ void t.test('each refusal says why', async t => {
   })
 })
 
-void t.test('no more is decompressed than shows that it is no archive', async t => {
+void t.test('an invalid snapshot archive is rejected without decompressing all of it', async t => {
   const huge = 64 * 1024 * 1024
   const about = Buffer.from('{"Version":1}')
   const state = (start: readonly Buffer[]): Buffer =>
@@ -174,7 +174,7 @@ void t.test('no more is decompressed than shows that it is no archive', async t 
   }
 })
 
-void t.test('tar(1) lists and unpacks it, and sha256sum finds it whole', async t => {
+void t.test('tar(1) unpacks a snapshot archive, and sha256sum verifies its files', async t => {
   const folder = t.testdir()
   fs.writeFileSync(path.join(folder, 'x.snap'), await writeArchive({ meta, records: [record('kv/a', 'one')] }, at))
   t.equal(
@@ -189,7 +189,7 @@ void t.test('tar(1) lists and unpacks it, and sha256sum finds it whole', async t
   t.equal(fs.statSync(path.join(folder, 'state.bin')).mode & 0o777, 0o600)
 })
 
-void t.test('what tar(1) has packed is read', t => {
+void t.test('the tar reader reads an archive written by tar(1)', t => {
   const folder = t.testdir({ 'a.txt': 'one', 'sub': { 'b.txt': 'x'.repeat(600) } })
   execFileSync('tar', ['cf', 'x.tar', '--format=ustar', 'a.txt', 'sub'], { cwd: folder })
   t.strictSame(
@@ -202,7 +202,7 @@ void t.test('what tar(1) has packed is read', t => {
   t.end()
 })
 
-void t.test('counts', t => {
+void t.test('snapshot records are counted by type and by key prefix', t => {
   const records = [
     record('node/n1', 'x'),
     record('service/n1/web', 'xx'),

@@ -20,7 +20,7 @@ const { data } = fc.letrec(tie => ({
   ),
 }))
 
-void t.test('what was packed is read, and its end is found without reading it', t => {
+void t.test('MessagePack values round-trip, and valueEnd finds their end without decoding them', t => {
   fc.assert(
     fc.property(data, fc.uint8Array(), (value, after) => {
       const packed = packMessage(value)
@@ -37,7 +37,7 @@ void t.test('what was packed is read, and its end is found without reading it', 
   t.end()
 })
 
-void t.test('every form that a value may have', t => {
+void t.test('each MessagePack encoding of numbers, strings, lists, maps and extensions is decoded', t => {
   const cases: readonly (readonly [string, unknown])[] = [
     ['cc80', 128],
     ['cd0100', 256],
@@ -71,7 +71,7 @@ void t.test('every form that a value may have', t => {
   t.end()
 })
 
-void t.test('nothing makes more of itself than it is', t => {
+void t.test('the MessagePack decoder rejects values that are too deep, too large or malformed', t => {
   const deep = Buffer.alloc(1_000_000, 0x91)
   const whole = Buffer.concat([deep, Buffer.from([0xc0])])
   t.equal(valueEnd(whole, 0), whole.length)

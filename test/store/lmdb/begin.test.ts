@@ -6,7 +6,7 @@ import { dataFile } from '../../../src/store/lmdb/file.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { always, put } from '../suite.js'
 
-void t.test('a group is written while the event loop is busy with something else', async t => {
+void t.test('LMDB writes a batch while the event loop is blocked', async t => {
   const directory = temporaryDirectory(t)
   const store = await openLmdbStore({ directory })
   const isWritten = (): boolean => readFileSync(dataFile(directory)).includes('the value')

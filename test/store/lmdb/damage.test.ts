@@ -38,7 +38,7 @@ const contentOf = async (store: Store): Promise<readonly string[]> =>
     [key, Buffer.from(value).toString('hex'), created, modified].join(),
   )
 
-void t.test('an overwritten page is reported as damage, or nothing is lost', async t => {
+void t.test('an overwritten LMDB page is reported as damage unless no data is affected', async t => {
   const directory = temporaryDirectory(t)
   await fill(directory)
   const file = join(directory, 'data.mdb')
@@ -65,7 +65,7 @@ void t.test('an overwritten page is reported as damage, or nothing is lost', asy
   t.ok(reported > 0, `${reported} reported`)
 })
 
-void t.test('a damaged store is not taken for a new one', async t => {
+void t.test('an empty, truncated or missing data.mdb is reported as damage, not opened as a new store', async t => {
   const cases: readonly [string, RegExp, (directory: string) => void][] = [
     [
       'emptied',
@@ -135,7 +135,7 @@ const pipe = (file: string): void => {
   spawnSync('mkfifo', [file])
 }
 
-void t.test('what LMDB makes anew by itself is no damage', async t => {
+void t.test('a corrupt lock.mdb or leftover temporary files do not prevent opening the store', async t => {
   const directory = temporaryDirectory(t)
   await fill(directory)
   writeFileSync(join(directory, 'lock.mdb'), Buffer.alloc(8192, 0xa5))
@@ -160,7 +160,7 @@ function spoil(bytes: Buffer, whole: string, spoilt: string): number {
   return places
 }
 
-void t.test('a record that is not what was written is named, and left out when that is asked for', async t => {
+void t.test('a record with a bad checksum is reported by key, and dropped if the drop-damaged file exists', async t => {
   const directory = temporaryDirectory(t)
   await fill(directory)
   const file = join(directory, 'data.mdb')
@@ -251,7 +251,7 @@ void t.test('a migration from format 1 that was interrupted resumes', async t =>
   await store.close()
 })
 
-void t.test('a store of the format before gets its checksums, and nothing else changes', async t => {
+void t.test('opening a format 1 LMDB store adds checksums and changes no entries', async t => {
   const directory = temporaryDirectory(t)
   await formerStore(directory, 12_000)
   const clock = new FakeClock()
@@ -283,7 +283,7 @@ void t.test('a store of the format before gets its checksums, and nothing else c
 })
 
 void t.test(
-  'a directory that is moved away or replaced while the store is open: writes are refused until it is back',
+  "writes are rejected while the store's directory is moved or replaced, and resume when it is back",
   async t => {
     const parent = temporaryDirectory(t)
     const directory = join(parent, 'store')

@@ -17,7 +17,7 @@ const temporary = (t: Test): string => {
   return directory
 }
 
-void t.test('entries, revisions and long keys are there after a restart', async t => {
+void t.test('entries, revisions and long keys survive reopening the LMDB store', async t => {
   const directory = join(temporary(t), 'made/when.missing')
   const long = 'long'.repeat(1000)
   let store = await openLmdbStore({ directory })
@@ -39,7 +39,7 @@ void t.test('entries, revisions and long keys are there after a restart', async 
   await store.close()
 })
 
-void t.test('a lease starts its ttl anew at open, and its keys go when it lapses', async t => {
+void t.test('reopening the LMDB store restarts the TTL of a lease, whose keys are deleted when it expires', async t => {
   const directory = temporary(t)
   const earlier = new FakeClock()
   let store = await openLmdbStore({ directory, clock: earlier })
@@ -70,7 +70,7 @@ void t.test('a lease starts its ttl anew at open, and its keys go when it lapses
   await store.close()
 })
 
-void t.test('a watch from before the restart is refused where deletions may be unknown', async t => {
+void t.test('a watch from a revision before a restart fails with STORE_COMPACTED', async t => {
   const directory = temporary(t)
   let store = await openLmdbStore({ directory })
   const { revision: early } = await store.commit(always(put('a')))

@@ -22,7 +22,7 @@ const temporary = (t: Test): string => {
   return directory
 }
 
-void t.test('a second agent is told who has the directory', async t => {
+void t.test('opening a store that is in use fails with the PID of its owner, until that process dies', async t => {
   const directory = temporary(t)
   const store = await openLmdbStore({ directory })
   await t.rejects(openLmdbStore({ directory }), {
@@ -52,7 +52,7 @@ void t.test('a second agent is told who has the directory', async t => {
   await again.close()
 })
 
-void t.test('an agent whose directory was taken by another one stops writing', async t => {
+void t.test('an LMDB store rejects writes after another process has taken over its directory', async t => {
   const directory = temporary(t)
   const store = await openLmdbStore({ directory })
   const intruder: Database = open({
@@ -77,7 +77,7 @@ void t.test('an agent whose directory was taken by another one stops writing', a
   await intruder.close()
 })
 
-void t.test('a format it does not know is refused', async t => {
+void t.test('an LMDB store with an unknown format is rejected', async t => {
   for (const [key, value, found] of [
     ['mformat', 'muster-store-99', 'muster-store-99'],
     ['other', 'x', 'of another program'],
@@ -90,7 +90,7 @@ void t.test('a format it does not know is refused', async t => {
   }
 })
 
-void t.test('damage is reported, not hit', async t => {
+void t.test('opening a damaged LMDB file reports an error instead of crashing the process', async t => {
   const fill = async (directory: string): Promise<void> => {
     const store = await openLmdbStore({ directory })
     await Promise.all(Array.from({ length: 2000 }, (_, i) => store.commit(always(put(`key/${i}`, 'v'.repeat(200))))))
@@ -124,7 +124,7 @@ void t.test('damage is reported, not hit', async t => {
   }
 })
 
-void t.test('a place that is no directory is refused with the reason', async t => {
+void t.test('opening a store at a path that is not a directory fails with a hint', async t => {
   const directory = temporary(t)
   writeFileSync(join(directory, 'file'), '')
   await t.rejects(openLmdbStore({ directory: join(directory, 'file') }), {
@@ -134,7 +134,7 @@ void t.test('a place that is no directory is refused with the reason', async t =
   await t.rejects(openLmdbStore({ directory: join(directory, 'file/below') }), MusterError)
 })
 
-void t.test('no room for a new store: refused, where mapped files would kill the process', t => {
+void t.test('creating a store on a full disk fails with STORE_FULL instead of crashing the process', t => {
   const directory = join(temporary(t), 'new')
   const { stdout, status, signal } = spawnSync(
     'bash',
@@ -146,7 +146,7 @@ void t.test('no room for a new store: refused, where mapped files would kill the
   t.end()
 })
 
-void t.test('no room: refused whole, nothing lost, and writes resume', t => {
+void t.test('on a full disk, commits fail atomically, nothing is lost, and writes resume after deletes', t => {
   const directory = temporary(t)
   // The limit on file sizes, in KiB, stands for a full disk: writing past it fails in the same place.
   // What a test runner loads into each process would end it at the signal for that.

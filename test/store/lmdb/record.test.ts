@@ -16,7 +16,7 @@ import {
 
 const key = fc.string({ unit: 'binary', minLength: 1, maxLength: 2500 })
 
-void t.test('a record read back is the record written', t => {
+void t.test('an LMDB record round-trips its key, revisions, lease and value', t => {
   fc.assert(
     fc.property(
       key,
@@ -45,7 +45,7 @@ void t.test('a record read back is the record written', t => {
   t.end()
 })
 
-void t.test('bytes that are no record are told apart', t => {
+void t.test('a truncated LMDB record decodes as undefined, and random bytes do not throw', t => {
   const databaseKey = entryKey('a')
   const whole = encodeRecord(
     databaseKey,
@@ -65,14 +65,14 @@ void t.test('bytes that are no record are told apart', t => {
   t.end()
 })
 
-void t.test('revisions', t => {
+void t.test('the stored revision round-trips, and a missing or short one decodes as undefined', t => {
   t.equal(decodeRevision(encodeRevision(revision(123_456_789_012_345))), 123_456_789_012_345)
   t.equal(decodeRevision(undefined), undefined)
   t.equal(decodeRevision(Buffer.alloc(5)), undefined)
   t.end()
 })
 
-void t.test('keys compare as their bytes do', t => {
+void t.test('keys compare in UTF-8 byte order, and empty, unencodable or reserved keys are invalid', t => {
   const sign = (a: string, b: string): number => Math.sign(Buffer.compare(Buffer.from(a), Buffer.from(b)))
   const short = fc.string({
     unit: fc.constantFrom('a', 'é', '\ud7ff', '\ue000', '\uffff', '\u{10000}', '\u{10ffff}'),

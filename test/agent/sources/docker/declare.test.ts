@@ -59,7 +59,7 @@ const json = (service: object, spec: ContainerSpec = {}): ContainerSpec => ({
   ...spec,
 })
 
-t.test('addresses and ports', async t => {
+t.test('the address and port of a container service depend on its published ports, networks and labels', async t => {
   const networks = { app_back: ['10.1.0.2'], app_front: ['10.2.0.2'] } as const
   const cases: readonly (readonly [string, ContainerSpec, string, Options?])[] = [
     ['published', web(), ':8080'],
@@ -114,7 +114,7 @@ t.test('addresses and ports', async t => {
   t.strictSame(dual?.taggedAddresses?.lan_ipv6, { address: 'fd00::2', port: 80 })
 })
 
-t.test("a container in another one's network has its own port", async t => {
+t.test('a container that shares the network of another one is registered with its own port', async t => {
   const owner = { ports: { '80/tcp': [8080], '9100/tcp': [19100] } }
   const beside = (labels: Record<string, string>, ...own: number[]): ContainerSpec =>
     web(labels, { mode: 'container:owner', ports: Object.fromEntries(own.map(port => [`${port}/tcp`, []])) })
@@ -148,7 +148,7 @@ t.test("a container in another one's network has its own port", async t => {
   )
 })
 
-t.test('named ports share one address', async t => {
+t.test("the named ports of a container service all use either the host's or the container's address", async t => {
   const named = (spec: ContainerSpec) => {
     const list = [
       { name: 'http', port: 80 },
@@ -161,7 +161,7 @@ t.test('named ports share one address', async t => {
   t.strictSame(named({ ports }), ['web 172.17.0.2:443', 80, 443])
 })
 
-t.test('flat labels, JSON5, and both together', async t => {
+t.test('flat labels, a JSON5 label, or both together declare the same service', async t => {
   const flat = { 'muster.tags': 'a, b\\,c,', 'muster.meta.team': 'blue', 'muster.weights.passing': '5' }
   const wanted = { id: 'web:c1', meta: { team: 'blue' }, weights: { passing: 5 }, token: 'own' }
   const text = "{ Name: 'web', /* JSON5 */ tags: ['a', 'b,c'], meta: { team: 'blue' }, weights: { passing: 5 } }"
@@ -176,7 +176,7 @@ t.test('flat labels, JSON5, and both together', async t => {
   t.strictSame(declare({ ports, labels: composed }).places, ['cart :8080'])
 })
 
-t.test('a container opts in', async t => {
+t.test('a container is registered only if its labels, its variables or register_all opt it in', async t => {
   const cases: readonly (readonly [ContainerSpec, readonly string[], Options?])[] = [
     [{ ports }, []],
     [{ ports, env: { SERVICE_TOKEN: 'secret' }, labels: { 'muster.network': 'bridge' } }, []],
@@ -224,7 +224,7 @@ t.test('a container opts in', async t => {
   }
 })
 
-t.test("registrator's IDs, tags and metadata", async t => {
+t.test('SERVICE_* variables produce the same IDs, tags and metadata as in registrator', async t => {
   const dns = { '53/udp': [5301], '53/tcp': [5300] }
   const env = { SERVICE_NAME: 'dns', SERVICE_TAGS: 'a,b', SERVICE_TOKEN: 'secret', SERVICE_CHECK_TTL: '30s' }
   const { definitions } = declare({ ports: dns, env, labels: { 'SERVICE_REGION': 'eu', 'muster.meta.team': 'blue' } })
@@ -242,7 +242,7 @@ t.test("registrator's IDs, tags and metadata", async t => {
   t.strictSame(ids({ ports, env: { SERVICE_ID: 'x', SERVICE_443_NAME: 'tls' } }), ['x', 'x:443'])
 })
 
-t.test('an empty value for a port overrides the general one', async t => {
+t.test('an empty SERVICE_<port>_* label overrides the general value for that port', async t => {
   const general = { NAME: 'web', ID: 'x', TAGS: 'a', REGION: 'eu', CHECK_HTTP: '/up', CHECK_TIMEOUT: '1s' }
   const labels = Object.fromEntries(
     Object.entries(general).flatMap(([key, value]) => [
@@ -259,19 +259,19 @@ t.test('an empty value for a port overrides the general one', async t => {
   )
 })
 
-t.test('a misspelled check variable is a warning', async t => {
+t.test('a misspelled SERVICE_CHECK_* variable causes a warning', async t => {
   const { places, diagnostics } = declare({ ports, env: { SERVICE_NAME: 'web', SERVICE_80_CHECK_HTPP: '/up' } })
   t.strictSame(places, ['web :8080'])
   t.match(diagnostics, [{ severity: 'warning', message: /"SERVICE_80_CHECK_HTPP" has no effect/ }])
 })
 
-t.test('tags may be a JSON list, like other lists', async t => {
+t.test('the muster.tags label accepts a JSON list', async t => {
   const tags = (text: string) => declare(web({ 'muster.tags': text })).definitions[0]?.tags
   t.strictSame(tags('["a", "b,c"]'), ['a', 'b,c'])
   t.strictSame(tags('[a],b'), ['[a]', 'b'])
 })
 
-t.test('check targets without a host mean the container', async t => {
+t.test('a check target without a host resolves to the container', async t => {
   const env = (more: Record<string, string>): ContainerSpec => ({ ports, env: more })
   const cases: readonly (readonly [ContainerSpec, object])[] = [
     [web({ 'muster.check.http': '/up' }), { url: 'http://127.0.0.1:8080/up', interval: 10_000 }],
@@ -295,7 +295,7 @@ t.test('check targets without a host mean the container', async t => {
   for (const [spec, kind] of cases) t.hasStrict(declare(spec, { enableScriptChecks: true }).check?.kind, kind)
 })
 
-t.test('a label gains nothing on the host', async t => {
+t.test('container labels cannot run scripts, set tokens or read responses from other hosts', async t => {
   const checked = (check: object) => declare(json({ check: { interval: '5s', ...check } }))
   t.hasStrict(checked({ http: 'http://other.example/' }).check, { outputMaxSize: 0 }, 'no body of a foreign response')
   t.hasStrict(
@@ -324,7 +324,7 @@ t.test('a label gains nothing on the host', async t => {
   t.strictSame(declare(web({ 'muster.tags': '${HOME}' })).definitions[0]?.tags, ['${HOME}'])
 })
 
-t.test('an image cannot add lines to a file, or take the traffic of other instances', async t => {
+t.test('container labels with control characters, the name consul or priority 0 are rejected', async t => {
   const ttl = { ttl: '5s' }
   const cases: readonly (readonly [ContainerSpec, string])[] = [
     [json({ id: 'a\nb' }), 'the service ID contains a control character (U+000A)'],
@@ -363,7 +363,7 @@ t.test('an image cannot add lines to a file, or take the traffic of other instan
   t.hasStrict(declare(unit, { enableScriptChecks: true }).check, { container: 'id', kind: { type: 'os_service' } })
 })
 
-t.test('a bad label is a diagnostic', async t => {
+t.test('an invalid container label is reported as an error and registers no service', async t => {
   const headers = Object.fromEntries(many(32, i => [`h${i}`, 'x']))
   const cases: readonly (readonly [ContainerSpec, RegExp])[] = [
     [{ labels: { 'muster.service': '{ name: web }' } }, /^muster\.service:1:9: /],
@@ -405,7 +405,7 @@ t.test('a bad label is a diagnostic', async t => {
   t.notMatch(JSON.stringify(diagnostics), /opensesame/)
 })
 
-t.test('the cost of a container does not grow with its ports times its labels', async t => {
+t.test('a container with 20,000 ports and 500 labels is translated in bounded CPU time', async t => {
   const ports = exposed(20_000)
   const labels = (key: (i: number) => string) => Object.fromEntries(many(500, i => [`SERVICE_${key(i)}`, 'x']))
   const cost = (spec: ContainerSpec) => {
@@ -424,7 +424,7 @@ t.test('the cost of a container does not grow with its ports times its labels', 
   t.ok(meta.micros + rejected.micros + ranges.micros < 3_000_000)
 })
 
-t.test('the state of the container is a check', async t => {
+t.test('the HEALTHCHECK status and paused state of a container become a check of its service', async t => {
   t.equal(declare(web()).health, undefined)
   const cases = [
     [{ health: 'healthy' }, 'passing', 'The container is healthy: probed'],
@@ -436,7 +436,7 @@ t.test('the state of the container is a check', async t => {
     t.strictSame(declare(web({}, spec)).health, { type: 'container', status, output })
 })
 
-t.test('a label turns off the HEALTHCHECK, but not the state of the container', async t => {
+t.test('muster.healthcheck=false ignores the HEALTHCHECK, but a paused container is still critical', async t => {
   const off = { 'muster.healthcheck': 'false' }
   t.match(declare(web(off, { health: 'starting' })), { places: ['web :8080'], health: undefined })
   t.match(declare(web(off, { health: 'healthy', paused: true })).health, { status: 'critical' })
@@ -444,7 +444,7 @@ t.test('a label turns off the HEALTHCHECK, but not the state of the container', 
   t.strictSame(declare(web({ 'muster.healthcheck': 'off' })).problems, ['error bad-label'])
 })
 
-t.test('signals, API versions and hosts', async t => {
+t.test('stop signals, Docker API versions and DOCKER_HOST values are parsed', async t => {
   t.strictSame(['15', 3, 'SIGQUIT', 'winch', 'SIGRTMIN+3', '', 'x'].map(signalNumber), [
     15,
     3,

@@ -2,7 +2,7 @@ import t from 'tap'
 import { bootDockerGuest } from './guest.js'
 import { followRealEngine } from './real-engine.js'
 
-void t.test("DNS follows the containers of Debian's Docker", async t => {
+void t.test("DNS records track the containers of Debian's Docker in a virtual machine", async t => {
   const { host, restartEngine } = await bootDockerGuest(t)
   await followRealEngine(t, host, restartEngine)
 })

@@ -104,7 +104,7 @@ for (const dialect of ['1.41', '1.52', '1.56', 'podman'] as const)
     await t.resolves(fc.assert(property, { numRuns: propertyRuns(8), endOnFailure: true }))
   })
 
-t.test('an instance turns critical at its stop signal, even if the engine answers no inspection', async t => {
+t.test('a container turns critical on its stop signal, even if inspecting it hangs', async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1, {}, { stopSignal: 'SIGQUIT' }))
   engine.start('b', web(2))
@@ -122,7 +122,7 @@ t.test('an instance turns critical at its stop signal, even if the engine answer
   t.match(node.agent.checks().get('container:web:a'), { type: 'container', output: 'The container is stopping' })
 })
 
-t.test('a container that crashes leaves DNS at once, even if the engine answers no inspection', async t => {
+t.test('a crashed container turns critical immediately, even if inspecting it hangs', async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1))
   engine.start('b', web(2))
@@ -136,7 +136,7 @@ t.test('a container that crashes leaves DNS at once, even if the engine answers 
   await becomes(t, node, ['web:a 1 critical', 'web:c 2'])
 })
 
-t.test('the periodic list repairs lost events and failed inspections, and inspects nothing else', async t => {
+t.test('listing containers periodically repairs lost events and failed inspections, and skips the rest', async t => {
   const engine = await startEngine(t)
   for (const id of ['same', 'sick', 'gone', 'deaf']) engine.start(id, web(1, {}, { health: 'healthy' }))
   const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
@@ -175,7 +175,7 @@ t.test('the periodic list repairs lost events and failed inspections, and inspec
   })
 })
 
-t.test('a container that was told to stop does not return while the engine is unreachable', async t => {
+t.test('a stopping container stays marked as stopping while the Docker engine is unreachable', async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1))
   const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
@@ -195,7 +195,7 @@ t.test('a container that was told to stop does not return while the engine is un
   t.ok(isStopping(next), 'nor when a reload changes the host')
 })
 
-t.test('the health of a container that outlives its engine', async t => {
+t.test('a health status that an engine restart reset to starting is recomputed from the probe log', async t => {
   const read = (spec: ContainerSpec) => readContainer('a', inspected('a', { startedAt: 1000, ...spec }))
   const runs = (...codes: number[]) => codes.map((code, i) => [2000 + i, code] as const)
   const cases: readonly (readonly [string, ContainerSpec['probes'], string, ContainerSpec?])[] = [
@@ -238,7 +238,7 @@ for (const dialect of ['1.52', 'podman'] as const)
     await t.resolves(until('it has the address', () => containers.get('a')?.attachments[0]?.ipv4 === '10.1.0.2'))
   })
 
-t.test('entries stay while the engine is unreachable, and are never persisted', async t => {
+t.test('container services stay registered while the engine is unreachable, but are never persisted', async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1, { 'muster.check.ttl': '1h' }))
   engine.start('b', web(2))
@@ -262,7 +262,7 @@ t.test('entries stay while the engine is unreachable, and are never persisted', 
   t.equal(last.agent.sources()[0]?.failure, undefined)
 })
 
-t.test('maintenance mode lasts as long as its container exists', async t => {
+t.test('the maintenance mode of a container service lasts as long as the container exists', async t => {
   const engine = await startEngine(t)
   const ids = ['a', 'b', 'c']
   for (const id of ids) engine.start(id, web(1))
@@ -295,7 +295,7 @@ t.test('maintenance mode lasts as long as its container exists', async t => {
   await becomes(t, node, ['web:a 3', 'web:b 3', 'web:c 4'], 'another container does not inherit it')
 })
 
-t.test('a container takes no ID from a file, a client, the cluster or an older container', async t => {
+t.test('a container cannot use an ID of a file, an API client, the cluster or an older container', async t => {
   const engine = await startEngine(t)
   const files = { 'db.json': { service: { name: 'db', port: 1 }, check: { id: 'disk', name: 'disk', ttl: '1h' } } }
   const where = place(t, { ...files, 'agent.json': config(engine) })
@@ -330,7 +330,7 @@ t.test('a container takes no ID from a file, a client, the cluster or an older c
   t.equal(node.agent.checks().get('disk')?.serviceId, '')
 })
 
-t.test("a client that replaces a container's service is not left with its checks", async t => {
+t.test("an API client that replaces a container's service does not inherit the container's checks", async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1, { 'muster.check.ttl': '1h' }, { health: 'starting' }))
   const node = await startNode(t, place(t, { 'agent.json': config(engine) }))
@@ -339,7 +339,7 @@ t.test("a client that replaces a container's service is not left with its checks
   await becomes(t, node, ['web:a 2'])
 })
 
-t.test('a container that is told to stop takes no ID back from a client', async t => {
+t.test('a stopping container does not reclaim a service ID from an API client', async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1))
   engine.start('b', web(3))
@@ -350,7 +350,7 @@ t.test('a container that is told to stop takes no ID back from a client', async 
   await becomes(t, node, ['web:a 2', 'web:b 3 critical'])
 })
 
-t.test('a reload enables, changes and disables the source', async t => {
+t.test('a reload enables, reconfigures and disables the Docker source', async t => {
   const [engine, other] = [await startEngine(t), await startEngine(t, 'podman')]
   engine.start('a', web(1))
   engine.start('plain', { image: 'cache:7', ports: { '6379/tcp': [2] } })

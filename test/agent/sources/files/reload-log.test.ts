@@ -55,7 +55,7 @@ function open(): {
   }
 }
 
-t.test('a warning is told when it appears and when it ends, whoever asks for the reloads between', t => {
+t.test('a config warning is logged once when it appears and once when it is resolved', t => {
   const { tell } = open()
   t.strictSame(tell('start', [finding('warning', 'a', 1, 'odd')]), ['warn configuration warning a:1:1'])
   for (const cause of ['file', 'signal', 'api'] as const)
@@ -70,7 +70,7 @@ t.test('a warning is told when it appears and when it ends, whoever asks for the
   t.end()
 })
 
-t.test('an error is told once, again to who asks for a reload, and its file is mended when the last one is gone', t => {
+t.test('a config error is logged once, again on an explicit reload, and when its file is fixed', t => {
   const { tell } = open()
   const [first, second] = [finding('error', 'a', 1, 'bad'), finding('error', 'a', 2, 'worse')]
   t.strictSame(tell('start', [first, second]), ['error configuration error a:1:1', 'error configuration error a:2:1'])
@@ -83,7 +83,7 @@ t.test('an error is told once, again to who asks for a reload, and its file is m
   t.end()
 })
 
-t.test('a reload logs no empty values', async t => {
+t.test('the reload log omits empty lists and prints an empty setting as none', async t => {
   const log = new RecordingLog()
   const needsRestart = [{ key: 'log_file', running: 'x.log', written: '' }]
   const empty = { changes: [], settings: [], removalsWait: [], files: [], diagnostics: [] }

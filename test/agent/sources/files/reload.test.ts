@@ -14,7 +14,7 @@ const told = (changes: readonly DeclaredChange[]): readonly string[] =>
   changes.map(({ kind, op, id }) => `${op} ${kind} ${id}`)
 const web = { service: { name: 'web', port: 80, check: { id: 'web-ttl', ttl: '1h' } } }
 
-t.test('equal in, nothing out', async t => {
+t.test('reloading equivalent config files changes nothing and writes nothing to the catalog', async t => {
   const at = place(t, { 'web.json': web, 'node.json': { check: { id: 'disk', name: 'disk', ttl: '1h' } } })
   const { agent, catalog, metrics } = await startNode(t, at)
   await agent.reportTtl('web-ttl', 'passing', 'fine')
@@ -47,7 +47,7 @@ t.test('equal in, nothing out', async t => {
   t.strictSame([metrics.values.get('reload.failures'), metrics.values.get('reload.older_config')], [undefined, 0])
 })
 
-t.test('a finding says since when it stands, however often files are read again', async t => {
+t.test('a config diagnostic retains the time of its first occurrence across reloads', async t => {
   const at = place(t, { 'web.json': web })
   const { agent } = await startNode(t, at)
   at.write('web.json', '{"service": {"nmae": "web"}}')
@@ -62,7 +62,7 @@ t.test('a finding says since when it stands, however often files are read again'
     t.equal(since, place?.file.endsWith('web.json') === true ? first : later.at)
 })
 
-t.test('only the difference is applied', async t => {
+t.test('a reload applies only the added, changed and removed entries', async t => {
   const at = place(t, {
     'web.json': web,
     'old.json': { service: { name: 'old' }, check: { id: 'old-check', name: 'old', ttl: '1h' } },
@@ -97,7 +97,7 @@ t.test('only the difference is applied', async t => {
   t.strictSame(agent.lastReload, report)
 })
 
-t.test("a service declared under the id of the server's own wins while it is declared", async t => {
+t.test("a declared service with the ID consul replaces the server's until it is removed", async t => {
   const at = place(t, { 'consul.json': { service: { name: 'consul', port: 7, check: { id: 'c', ttl: '1h' } } } })
   const { agent, catalog, log } = await startNode(t, at)
   const port = (): number | undefined => catalog.services.get('n1', 'consul')?.port
@@ -118,7 +118,7 @@ t.test("a service declared under the id of the server's own wins while it is dec
   t.equal(port(), 8300)
 })
 
-t.test('a check that moves between services keeps its status', async t => {
+t.test('a check that a reload moves to another service retains its status', async t => {
   const at = place(t, { 'a.json': { service: { name: 'a', check: { id: 'moving', ttl: '1h' } } } })
   const { agent, catalog } = await startNode(t, at)
   await agent.reportTtl('moving', 'passing', 'fine')
@@ -132,7 +132,7 @@ t.test('a check that moves between services keeps its status', async t => {
   t.matchStrict(catalog.checks.get('n1', 'moving'), { serviceId: '' })
 })
 
-t.test('a broken file keeps its last good content, loudly, also over a restart', async t => {
+t.test('a broken config file falls back to its last good content and is reported, also after a restart', async t => {
   const at = place(t, { 'web.json': web })
   const first = await startNode(t, at)
   at.write('web.json', '{"service": {"name": "web"')
@@ -155,7 +155,7 @@ t.test('a broken file keeps its last good content, loudly, also over a restart',
   t.equal(second.metrics.values.get('reload.older_config'), 0)
 })
 
-t.test('what a client removed comes back with a reload', async t => {
+t.test('a reload restores declared entries that an API client removed or replaced', async t => {
   const at = place(t, { 'web.json': web, 'disk.json': { check: { id: 'disk', name: 'disk', ttl: '1h' } } })
   const { agent, catalog, log } = await startNode(t, at)
   t.equal(await agent.deregisterService('web'), true)
@@ -174,7 +174,7 @@ t.test('what a client removed comes back with a reload', async t => {
   ])
 })
 
-t.test('settings: live ones take effect, others are named with both values', async t => {
+t.test('a reload applies reloadable settings, and reports the others as needing a restart', async t => {
   const at = place(t, { 'agent.json': { node_meta: { rack: 'r1' }, ports: { dns: 8600 } } })
   const { agent, catalog, log } = await startNode(t, at)
   const seen: string[] = []
@@ -207,7 +207,7 @@ t.test('settings: live ones take effect, others are named with both values', asy
   t.match(agent.settings, { nodeMeta: { rack: 'r2' } })
 })
 
-t.test('a plan changes nothing, not even what a broken file falls back to', async t => {
+t.test('a reload plan changes nothing, not even the last good content of a file', async t => {
   const at = place(t, { 'web.json': web })
   const { agent, catalog } = await startNode(t, at)
   const { revision } = catalog
@@ -226,7 +226,7 @@ t.test('a plan changes nothing, not even what a broken file falls back to', asyn
   ])
 })
 
-t.test('requests that come together share one reload', async t => {
+t.test('reload requests that arrive during a reload share the next one', async t => {
   const at = place(t, { 'web.json': web })
   const { agent } = await startNode(t, at)
   at.write('more.json', { service: { name: 'more' } })
@@ -249,7 +249,7 @@ t.test('requests that come together share one reload', async t => {
   t.strictSame(heard, [2, 3])
 })
 
-t.test('files are watched: dropped, edited, half written, broken, removed', async t => {
+t.test('the agent reloads when a config file is added, edited, broken or removed', async t => {
   const at = place(t, { 'web.json': web })
   const { agent, catalog, log } = await startNode(t, at, { watch: true })
   const file = path.join(at.conf, 'new.json')

@@ -84,7 +84,7 @@ const oneFile = (directory: string): void => {
 }
 const conf = [{ name: 'conf', kind: 'directory' }] as const
 
-t.test('edits of files in a directory', async t => {
+t.test('the config watcher reports files that are created, edited, renamed or removed', async t => {
   const { directory, seen } = await watching(t, conf, oneFile)
   const at = (name: string): string => path.join(directory, 'conf', name)
   const web = 'conf/web.json'
@@ -180,7 +180,7 @@ t.test('edits of files in a directory', async t => {
   }
 })
 
-t.test('a rename is one batch, and a file that comes back was not removed', async t => {
+t.test('a rename is reported as one batch, and a deleted and rewritten file as a change', async t => {
   const { directory, seen, batches } = await watching(t, conf, oneFile)
   const at = (name: string): string => path.join(directory, 'conf', name)
   await seen(
@@ -198,7 +198,7 @@ t.test('a rename is one batch, and a file that comes back was not removed', asyn
   t.equal(fs.existsSync(at('other.json')), true)
 })
 
-t.test('other files are not reported', async t => {
+t.test('the config watcher ignores editor backups, other extensions and subdirectories', async t => {
   const { directory, seen, reported } = await watching(t, conf, oneFile)
   for (const name of ['.web.json.swp', 'notes.txt', 'web.json~', '#web.json#'])
     fs.writeFileSync(path.join(directory, 'conf', name), 'x')
@@ -209,7 +209,7 @@ t.test('other files are not reported', async t => {
   t.strictSame([...reported], ['conf/last.json'])
 })
 
-t.test('the sweep finds changes without an event', async t => {
+t.test('polling detects a change through a hard link, which causes no file event', async t => {
   const { directory, seen } = await watching(t, conf, directory => {
     oneFile(directory)
     fs.mkdirSync(path.join(directory, 'elsewhere'))
@@ -220,7 +220,7 @@ t.test('the sweep finds changes without an event', async t => {
   }, 'conf/web.json')
 })
 
-t.test('a directory that is deleted and made again', async t => {
+t.test('a config directory is still watched after it is deleted and recreated', async t => {
   const { directory, seen } = await watching(t, conf, oneFile)
   await seen(() => {
     fs.rmSync(path.join(directory, 'conf'), { recursive: true })
@@ -246,7 +246,7 @@ t.test('a directory that is deleted and made again', async t => {
   }, 'conf/third.json')
 })
 
-t.test('a directory that is not there yet', async t => {
+t.test('files are detected in a config directory that is created while the watcher runs', async t => {
   const { directory, seen } = await watching(t, [{ name: 'late', kind: 'directory' }, ...conf], directory => {
     oneFile(directory)
     fs.mkdirSync(path.join(directory, 'late'))
@@ -258,7 +258,7 @@ t.test('a directory that is not there yet', async t => {
   }, 'late/a.json')
 })
 
-t.test('a linked directory whose link is replaced (ln -sfn)', async t => {
+t.test('the config watcher switches to the new target of a replaced directory symlink (ln -sfn)', async t => {
   const { directory, seen } = await watching(t, conf, directory => {
     for (const version of ['v1', 'v2', 'v3']) {
       fs.mkdirSync(path.join(directory, version))
@@ -281,7 +281,7 @@ t.test('a linked directory whose link is replaced (ln -sfn)', async t => {
   }, 'conf/new.json')
 })
 
-t.test('a mounted ConfigMap: files linked through ..data, which is swapped', async t => {
+t.test('swapping the ..data link of a mounted ConfigMap reports all of its files', async t => {
   const version = (directory: string, name: string, content: string): void => {
     fs.mkdirSync(path.join(directory, 'conf', name))
     fs.writeFileSync(path.join(directory, 'conf', name, 'web.json'), content)
@@ -308,7 +308,7 @@ t.test('a mounted ConfigMap: files linked through ..data, which is swapped', asy
   }
 })
 
-t.test('single files, linked or not', async t => {
+t.test('edits of individually watched config files are reported, also through symlinks', async t => {
   const { directory, seen } = await watching(
     t,
     [
@@ -347,7 +347,7 @@ t.test('single files, linked or not', async t => {
   }, 'agent.json')
 })
 
-t.test('circular links are ignored', async t => {
+t.test('the config watcher ignores circular symlinks', async t => {
   const { directory, seen } = await watching(t, conf, directory => {
     oneFile(directory)
     fs.symlinkSync('b.json', path.join(directory, 'conf/a.json'))
@@ -358,7 +358,7 @@ t.test('circular links are ignored', async t => {
   }, 'conf/web.json')
 })
 
-t.test('what changed between the reading and the watch is reported', async t => {
+t.test('changes made between loading the config and starting the watcher are reported', async t => {
   const directory = temporaryDirectory(t)
   oneFile(directory)
   const reported = new Set<string>()

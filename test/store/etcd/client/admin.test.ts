@@ -19,7 +19,7 @@ async function answered<Result>(change: () => Promise<Result>, attempts = 4): Pr
   }
 }
 
-void t.test('tells about a cluster and changes its members', async t => {
+void t.test('the etcd admin client reports the status, and adds, updates and removes members', async t => {
   const etcd = await startEtcd(t)
   for (const [turn, endpoint] of [etcd.endpoint, etcd.socket].entries()) {
     const admin = openEtcdAdmin({ endpoints: [endpoint] })
@@ -53,7 +53,7 @@ void t.test('tells about a cluster and changes its members', async t => {
   }
 })
 
-void t.test('reports the server that does not answer, and tries the next', async t => {
+void t.test('the etcd admin client reports an unreachable endpoint, and uses the next one afterward', async t => {
   const etcd = await startEtcd(t)
   const admin = openEtcdAdmin(
     { endpoints: ['http://127.0.0.1:9', 'unix:///nowhere/at/all', etcd.endpoint] },
@@ -67,7 +67,7 @@ void t.test('reports the server that does not answer, and tries the next', async
   t.equal((await admin.members(false)).length, 1)
 })
 
-void t.test('says that there is no quorum, and moves the leader', async t => {
+void t.test('the etcd admin client transfers leadership, and fails with STORE_NO_LEADER without a quorum', async t => {
   const [one, two] = await startEtcdCluster(t, 2)
   if (one === undefined || two === undefined) throw new Error('two were asked for')
   const [admin, other] = [one, two].map(({ endpoint }) =>

@@ -3,7 +3,7 @@ import { Caller } from '../../../../src/store/etcd/client/caller.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { channelTo, echo, node, respond } from './wire/peers.js'
 
-void t.test('a call with a timeout of its own may take longer than the wait for a leader', async t => {
+void t.test('an etcd call with its own timeout may take longer than the wait for a leader', async t => {
   const endpoint = await node(t, {}, stream => {
     setTimeout(() => {
       if (!stream.closed) respond(stream, Buffer.from([0, 0, 0, 0, 1, 7]))

@@ -9,7 +9,7 @@ import { following, opened, standing } from './opened.js'
 import { plain } from '../../model.js'
 import { always, put, remove } from '../../suite.js'
 
-void t.test('a watch that was cut off finds out what a compaction hides, round after round', async t => {
+void t.test('a disconnected watch recovers all changes although etcd has compacted them', async t => {
   const etcd = await startEtcd(t)
   const { hostname: host, port } = new URL(etcd.endpoint)
   const proxy = await cuttableProxy(t, { host, port: Number(port) })
@@ -38,7 +38,7 @@ void t.test('a watch that was cut off finds out what a compaction hides, round a
   t.ok(kinds.includes('compacted') && kinds.includes('lost') && kinds.includes('resumed'), 'it was told')
 })
 
-void t.test('a delete at exactly the compacted revision is not lost', async t => {
+void t.test('a resumed watch sees a delete at exactly the compacted revision', async t => {
   const etcd = await startEtcd(t)
   const { hostname: host, port } = new URL(etcd.endpoint)
   const proxy = await cuttableProxy(t, { host, port: Number(port) })
@@ -60,7 +60,7 @@ void t.test('a delete at exactly the compacted revision is not lost', async t =>
   t.strictSame([...follower.entries.keys()].sort(), ['stays', 'warm'])
 })
 
-void t.test('an idle watch gets its signs of life', async t => {
+void t.test('an idle etcd watch is not reported as lost', async t => {
   const etcd = await startEtcd(t)
   const { store, events } = opened(t, [etcd.endpoint], { silence: milliseconds(600) })
   await store.load()

@@ -7,7 +7,7 @@ import { following, opened } from './opened.js'
 import { always, put } from '../../suite.js'
 
 for (const role of ['follower', 'leader'] as const)
-  void t.test(`the first endpoint is a ${role} that is cut off from its peers`, async t => {
+  void t.test(`the store fails over when its etcd endpoint is a ${role} that is cut off from its peers`, async t => {
     const network = await startNetwork(t, 3)
     const etcds = await startEtcdCluster(t, 3, { places: network.hosts })
     const probe = opened(t, [etcds[0]?.endpoint ?? '']).store

@@ -32,7 +32,7 @@ const errors: readonly (readonly [code: number, text: string, reaction: string])
   [deadline, 'context deadline exceeded', 'switch uncertain'],
 ]
 
-void t.test('each error of etcd gets its reaction', t => {
+void t.test('each etcd error is classified for login, failover and retry', t => {
   for (const [code, text, expected] of errors) {
     const fault = new GrpcFault(code, text)
     const reaction = [

@@ -18,20 +18,20 @@ function gathering(): { clock: FakeClock; held: BatchDelay; over: () => number }
   }
 }
 
-void t.test('who comes to an idle store sets out at once', async t => {
+void t.test('a commit to an idle store is not delayed', async t => {
   const { held } = gathering()
   held.came()
   t.equal(held.holds(1), false)
 })
 
-void t.test('a caller who is alone never waits', async t => {
+void t.test('the commits of a single writer are never delayed', async t => {
   const { held } = gathering()
   held.answered(1, 0)
   held.came()
   t.equal(held.holds(1), false)
 })
 
-void t.test('callers who were answered together travel together again', async t => {
+void t.test("a batch is delayed until 90% of the previous batch's writers have committed again", async t => {
   const { clock, held, over } = gathering()
   held.answered(30, 10)
   held.came()
@@ -42,7 +42,7 @@ void t.test('callers who were answered together travel together again', async t 
   t.equal(over(), 1)
 })
 
-void t.test('nobody is waited for when a millisecond passed in which nobody came', async t => {
+void t.test('a delayed batch is sent after 1 ms without a new commit', async t => {
   const { clock, held, over } = gathering()
   held.answered(30, 0)
   await clock.advance(0.8)
@@ -55,7 +55,7 @@ void t.test('nobody is waited for when a millisecond passed in which nobody came
   t.equal(held.holds(1), false)
 })
 
-void t.test('four milliseconds are the end of it, however many still come', async t => {
+void t.test('a batch waits at most 4 ms for returning writers, even if commits still arrive', async t => {
   const { clock, held } = gathering()
   held.answered(1000, 0)
   for (let came = 1; came <= 7; came++) {
@@ -68,7 +68,7 @@ void t.test('four milliseconds are the end of it, however many still come', asyn
   t.equal(held.holds(8), false)
 })
 
-void t.test('a few do not set out beside many', async t => {
+void t.test('a small batch is not sent while a much larger one is in flight', async t => {
   const { held } = gathering()
   t.equal(held.holds(14, 20), true)
   t.equal(held.holds(15, 20), false)
@@ -85,7 +85,7 @@ async function overloaded(): Promise<ReturnType<typeof gathering>> {
   return parts
 }
 
-void t.test('under overload a small group waits for its turn, and is called then', async t => {
+void t.test('under overload, a small batch is delayed until the pacing interval has passed', async t => {
   const { clock, held, over } = await overloaded()
   t.equal(held.holds(1), true)
   await clock.advance(29)
@@ -94,7 +94,7 @@ void t.test('under overload a small group waits for its turn, and is called then
   t.strictSame([held.holds(2), over()], [false, 1])
 })
 
-void t.test('a short wait that follows a long one ends in its own time', async t => {
+void t.test('a short batch delay replaces a longer one that is already scheduled', async t => {
   const { clock, held, over } = await overloaded()
   t.equal(held.holds(1), true)
   held.answered(30, 5)
@@ -103,7 +103,7 @@ void t.test('a short wait that follows a long one ends in its own time', async t
   t.strictSame([held.holds(5), over()], [false, 1])
 })
 
-void t.test('the end holds nobody back', async t => {
+void t.test('closing the batch delay releases waiting commits and cancels its timer', async t => {
   const { clock, held, over } = gathering()
   held.answered(30, 0)
   t.equal(held.holds(1), true)
@@ -113,7 +113,7 @@ void t.test('the end holds nobody back', async t => {
   t.equal(over(), 0)
 })
 
-void t.test('a writer who is alone in a store waits for etcd and for nothing else', async t => {
+void t.test('sequential commits to an etcd store start no batch delay timer', async t => {
   const delays: number[] = []
   const clock = {
     ...systemClock,

@@ -6,7 +6,7 @@ import { until } from '../../../support/until.js'
 import { codeOf, following, opened, revived } from './opened.js'
 import { always, put } from '../../suite.js'
 
-void t.test('the leader dies: the others go on, and what was under way is settled', async t => {
+void t.test('writes resume after the etcd leader is killed, and none is lost or applied twice', async t => {
   const etcds = await startEtcdCluster(t, 3)
   const stores = etcds.map(({ socket }) => opened(t, [socket]).store)
   const followers = await Promise.all(stores.map(following))
@@ -55,7 +55,7 @@ void t.test('the leader dies: the others go on, and what was under way is settle
   t.comment(`not ok: ${[...results.values()].filter(result => result !== 'ok').join(' ')}`)
 })
 
-void t.test('without a quorum writes and barriers end with No cluster leader', async t => {
+void t.test('without a quorum, writes and barriers fail with "No cluster leader"', async t => {
   const etcds = await startEtcdCluster(t, 2)
   const { store } = opened(
     t,

@@ -6,7 +6,7 @@ import { startEtcd } from '../../../support/etcd.js'
 import { following, opened } from './opened.js'
 import { always, put, remove } from '../../suite.js'
 
-void t.test('a full etcd refuses puts, lets deletions through, and says so', async t => {
+void t.test('when etcd reaches its quota, puts fail with STORE_FULL and deletes still succeed', async t => {
   const etcd = await startEtcd(t, { args: [`--quota-backend-bytes=${2 * 1024 * 1024}`] })
   const { store, events } = opened(t, [etcd.socket])
   await store.load()
@@ -52,7 +52,7 @@ void t.test('a full etcd refuses puts, lets deletions through, and says so', asy
   )
 })
 
-void t.test('an etcd with low limits is learned', async t => {
+void t.test('the store adapts its batches to low etcd limits and rejects only oversized transactions', async t => {
   const etcd = await startEtcd(t, { args: ['--max-txn-ops=40', '--max-request-bytes=300000'] })
   const { store, events } = opened(t, [etcd.socket])
   const follower = await following(store)
@@ -85,7 +85,7 @@ void t.test('an etcd with low limits is learned', async t => {
   t.equal(follower.entries.size, 1000 + 2 + 4)
 })
 
-void t.test('a lost lease among many is the only one refused', async t => {
+void t.test('only the commits with a revoked lease are rejected from a batch', async t => {
   const etcd = await startEtcd(t)
   const { store } = opened(t, [etcd.socket])
   const follower = await following(store)

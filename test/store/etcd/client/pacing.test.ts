@@ -36,11 +36,11 @@ const cases: readonly (readonly [string, readonly Stretch[], number])[] = [
   ['a leader that is farther away for good', [calm, { ...overload, groups: 1000 }], 0],
 ]
 
-void t.test('the interval before a small group', async t => {
+void t.test('small batches are paced only while etcd round trips are persistently above their minimum', async t => {
   for (const [what, stretches, ms] of cases) t.equal(Math.round(after(stretches).intervalBefore(1)), ms, what)
 })
 
-void t.test('a group does not wait when all callers are in it, or when it is large', async t => {
+void t.test('a batch is not paced if it has all pending commits, or at least 16', async t => {
   const few = after([calm, overload])
   t.not(few.intervalBefore(4), 0)
   t.equal(few.intervalBefore(5), 0)

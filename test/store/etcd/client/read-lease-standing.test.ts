@@ -18,7 +18,7 @@ const free: ReadLeaseStatus = { kind: 'free' }
 const own: ReadLeaseStatus = { kind: 'own' }
 const other = (life: string, until: number): ReadLeaseStatus => ({ kind: 'other', life, address: 'you:8301', until })
 
-void t.test('how the lease stands after a record', async t => {
+void t.test('each read lease record leads to the expected lease status', async t => {
   const cases: readonly (readonly [string, ReadLeaseStatus, LeaseRecord | undefined, ReadLeaseStatus])[] = [
     ['there is none', free, undefined, free],
     ['none any more', other('7', 900), undefined, free],
@@ -36,11 +36,11 @@ void t.test('how the lease stands after a record', async t => {
     t.strictSame(nextLeaseStatus(before, found, self, 1000), after, name)
 })
 
-void t.test('others heed a lease for longer than its holder uses it', async t => {
+void t.test('other servers honor a read lease for longer than its holder uses it', async t => {
   t.ok(heedMs > leaseMs)
 })
 
-void t.test('records are read as they were written, and what is none counts as broken', async t => {
+void t.test('read lease records round-trip, and an unreadable one counts as a broken lease', async t => {
   const held = record('held', 'you', '7')
   t.strictSame(decodeRecord(encodeRecord(held)), held)
   for (const text of [

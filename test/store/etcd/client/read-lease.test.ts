@@ -46,7 +46,7 @@ const takes = ({ store, events }: Server): Promise<boolean> =>
 
 const pause = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
 
-void t.test('no read under the lease misses what was acknowledged or shown elsewhere', async t => {
+void t.test('a read under the read lease sees every write that another server acknowledged or exposed', async t => {
   const seed = Number(process.env.LEASE_SEED ?? Date.now() % 1_000_000)
   t.comment(`LEASE_SEED=${seed}`)
   const random = seeded(seed)
@@ -105,7 +105,7 @@ void t.test('no read under the lease misses what was acknowledged or shown elsew
 })
 
 void t.test(
-  'a holder that is gone holds up the others for the time of its lease, and another one takes it',
+  'writes continue after the read lease holder is cut off, and another server acquires the lease',
   async t => {
     const etcd = await startEtcd(t)
     const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
@@ -124,7 +124,7 @@ void t.test(
   },
 )
 
-void t.test('a server that cannot keep up with the others loses the lease, and they go on', async t => {
+void t.test('a read lease holder that its peers cannot reach loses the lease, and their writes continue', async t => {
   const etcd = await startEtcd(t)
   const peers = new MemoryPeers(seeded(2))
   const [slow, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
@@ -140,7 +140,7 @@ void t.test('a server that cannot keep up with the others loses the lease, and t
   await reading
 })
 
-void t.test('a server that begins while another one holds the lease shows nothing that is new there', async t => {
+void t.test('a starting server loads no change that the read lease holder could still miss', async t => {
   const etcd = await startEtcd(t)
   const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
   const peers = new MemoryPeers(seeded(3))
@@ -157,7 +157,7 @@ void t.test('a server that begins while another one holds the lease shows nothin
   t.ok((await reading) >= (shown.entries[0]?.modified ?? 1))
 })
 
-void t.test('who asks a majority is not answered by the holder alone', async t => {
+void t.test('a quorum barrier waits for etcd even on the server that holds the read lease', async t => {
   const etcd = await startEtcd(t)
   const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
   const { store, events } = await server(t, `http://127.0.0.1:${proxy.port}`, new MemoryPeers(seeded(5)), 'a')
@@ -174,7 +174,7 @@ void t.test('who asks a majority is not answered by the holder alone', async t =
   t.ok((await ofMajority) >= underLease)
 })
 
-void t.test('a lease is given up when few reads come, and by a server that closes', async t => {
+void t.test('the read lease is released when reads stop, and when its holder closes', async t => {
   const etcd = await startEtcd(t)
   const peers = new MemoryPeers(seeded(4))
   const [one, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]

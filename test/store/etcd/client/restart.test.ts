@@ -7,7 +7,7 @@ import { plain } from '../../model.js'
 import { put } from '../../suite.js'
 
 void t.test(
-  'etcd is killed and comes back under the store: nothing acknowledged is lost, nothing is written twice',
+  'no acknowledged write is lost or applied twice when etcd is killed and restarted',
   async t => {
     let etcd = await startEtcd(t)
     const { store } = opened(t, [etcd.socket])
@@ -56,7 +56,7 @@ void t.test(
   },
 )
 
-void t.test('etcd is started again on purpose, with the brake on: no write fails and none is in doubt', async t => {
+void t.test('no write fails when writes are paused for a planned etcd restart', async t => {
   const etcd = await startEtcd(t)
   let brake: PauseWrites | undefined
   const setWritePauser = (given: PauseWrites): void => {

@@ -38,7 +38,7 @@ async function withUsers(endpoint: string): Promise<(...args: readonly string[])
   return etcdctl
 }
 
-void t.test('a user with a role for the prefix, whose token lapses', async t => {
+void t.test('the store logs in to etcd again when its token expires, and reports a wrong role or password', async t => {
   const etcd = await startEtcd(t, { args: ['--auth-token-ttl=1'] })
   const { endpoint } = etcd
   const etcdctl = await withUsers(endpoint)
@@ -69,7 +69,7 @@ void t.test('a user with a role for the prefix, whose token lapses', async t => 
   await t.rejects(wrong.load(), { code: 'STORE_FAILED', message: /authentication failed/ })
 })
 
-void t.test('a JWT is renewed when users change, and when authentication is switched on or off', async t => {
+void t.test('the etcd JWT is renewed when users change, and when authentication is switched on or off', async t => {
   const key = join(temporaryDirectory(t), 'jwt.key')
   writeFileSync(key, 'a signing key for this test')
   const etcd = await startEtcd(t, { args: [`--auth-token=jwt,priv-key=${key},sign-method=HS256`, '--bcrypt-cost=4'] })
@@ -89,7 +89,7 @@ void t.test('a JWT is renewed when users change, and when authentication is swit
   t.strictSame([...follower.entries.keys()].sort(), ['a', 'b', 'c'])
 })
 
-void t.test('TLS with certificates of both sides', async t => {
+void t.test('the store connects to etcd with mutual TLS, and a client without a certificate cannot', async t => {
   const { cert, key } = await testCertificate('localhost')
   const directory = temporaryDirectory(t)
   const [certFile, keyFile] = [join(directory, 'cert.pem'), join(directory, 'key.pem')]

@@ -4,7 +4,7 @@ import { until } from '../../../support/until.js'
 import { following, opened } from './opened.js'
 import { always, put } from '../../suite.js'
 
-void t.test('two stores race on one etcd, and stores of other prefixes see nothing of it', async t => {
+void t.test('two stores on one etcd prefix lose no update, and a store with another prefix sees nothing', async t => {
   const etcd = await startEtcd(t)
   const pair = [opened(t, [etcd.endpoint]).store, opened(t, [etcd.socket]).store]
   const { store: stranger } = opened(t, [etcd.socket], { prefix: 'm' })

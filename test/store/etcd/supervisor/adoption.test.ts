@@ -7,7 +7,7 @@ import { until } from '../../../support/until.js'
 import { caught, livingPid, openChild } from './support/child.js'
 import { openRemoteChild } from './support/remote-child.js'
 
-void t.test('an agent is killed: its etcd lives, and the next agent goes on with it', async t => {
+void t.test('etcd survives a killed agent, and the next agent adopts it', async t => {
   const directory = path.join(temporaryDirectory(t), 'etcd')
   const place = await loopbackPlace()
   const remote = openRemoteChild(t, place, directory, 'n1')
@@ -49,7 +49,7 @@ void t.test('an agent is killed: its etcd lives, and the next agent goes on with
   t.equal(next.log.lines.filter(({ message }) => message === 'closed etcd server').length, 1, 'heard to its last line')
 })
 
-void t.test('an etcd that runs otherwise than it should is ended and started anew', async t => {
+void t.test('a running etcd with outdated flags is restarted instead of adopted', async t => {
   const directory = path.join(temporaryDirectory(t), 'etcd')
   const place = await loopbackPlace()
   const remote = openRemoteChild(t, place, directory, 'n1')
@@ -71,7 +71,7 @@ void t.test('an etcd that runs otherwise than it should is ended and started ane
   )
 })
 
-void t.test('an etcd whose agent was killed is ended when the data is to be thrown away', async t => {
+void t.test('the data of an orphaned etcd can be discarded only after that etcd is stopped', async t => {
   const directory = path.join(temporaryDirectory(t), 'etcd')
   const place = await loopbackPlace()
   const remote = openRemoteChild(t, place, directory, 'n1')

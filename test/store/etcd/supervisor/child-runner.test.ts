@@ -44,7 +44,7 @@ async function running() {
   return all
 }
 
-t.test('started, looked at, stopped', async t => {
+t.test('the supervisor starts etcd, polls it less often once it has settled, and stops it', async t => {
   const { etcds, clock, runner, answer, outcome } = opened()
   const start = outcome(runner.start({ how: 'found' }))
   await answer('open', 'launch')
@@ -85,7 +85,7 @@ t.test('started, looked at, stopped', async t => {
   t.strictSame(etcds.reports, [])
 })
 
-t.test('an etcd that neither answers nor ends is killed', async t => {
+t.test('an etcd that ignores SIGTERM is killed after 3 s', async t => {
   const { etcds, clock, runner, outcome } = await running()
   const stop = outcome(runner.stop())
   await clock.advance(999)
@@ -100,7 +100,7 @@ t.test('an etcd that neither answers nor ends is killed', async t => {
 })
 
 t.test(
-  'after each crash the wait is twice as long, up to 10 s; a minute up makes the next crash the first',
+  'the etcd restart delay doubles with each crash up to 10 s, and resets after a minute of uptime',
   async t => {
     const { etcds, clock, answer } = await running()
     const waits: number[] = []
@@ -122,7 +122,7 @@ t.test(
   },
 )
 
-t.test('answers of a crashed etcd are not applied to the next one', async t => {
+t.test('probe results of a crashed etcd are not applied to its successor', async t => {
   const { etcds, clock, runner, answer } = await running()
   await clock.advance(2000)
   t.equal(etcds.waits, 'servesClients')
@@ -140,7 +140,7 @@ t.test('answers of a crashed etcd are not applied to the next one', async t => {
   t.match(runner.phase, { kind: 'up', hasServed: true })
 })
 
-t.test('a failing start is retried every 10 s, as long as there is data', async t => {
+t.test('a failed etcd restart is retried every 10 s, as long as its data exists', async t => {
   const { etcds, clock } = await running()
   const failLaunch = async (): Promise<void> => {
     etcds.pending.splice(0)[0]?.fail?.()
@@ -163,7 +163,7 @@ t.test('a failing start is retried every 10 s, as long as there is data', async 
   t.equal(clock.pending, 0)
 })
 
-t.test('a start that is stopped on its way rejects, and leaves nothing', async t => {
+t.test('stopping etcd during its start rejects the start and stops any launched process', async t => {
   const early = opened()
   const start = early.outcome(early.runner.start({ how: 'found' }))
   const stops = [early.outcome(early.runner.stop()), early.outcome(early.runner.stop())]
@@ -188,7 +188,7 @@ t.test('a start that is stopped on its way rejects, and leaves nothing', async t
   t.strictSame(late.etcds.states, ['starting', 'stopped'])
 })
 
-t.test('a state heard is acted on after all that led to it is done', async t => {
+t.test('a stop requested from a state listener cancels the pending etcd restart', async t => {
   const { etcds, clock, runner, outcome } = await running()
   let stop: { value: unknown } | undefined
   etcds.stateChanged = state => {
@@ -254,7 +254,7 @@ async function take(all: ReturnType<typeof opened>, calls: { value: unknown }[],
   await clock.advance(0)
 }
 
-t.test('whatever happens: one process at a time, all answered, and after a stop nothing', async t => {
+t.test('for any event order, at most one etcd runs, all calls settle and a stop releases everything', async t => {
   const seen = new Set<string>()
   await fc.assert(
     fc.asyncProperty(fc.nat(2), fc.array(step, { maxLength: 60, size: 'max' }), async (left, steps) => {

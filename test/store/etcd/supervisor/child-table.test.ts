@@ -81,7 +81,7 @@ function check(t: Test, lines: readonly Line[]): void {
   }
 }
 
-t.test('a first start', async t => {
+t.test('the first start of etcd adopts or replaces running processes, and waits until it responds', async t => {
   check(t, [
     ['asked for', phases.stopped, { on: 'start', start }, 'opening', 'open'],
     ['nothing is found', phases.opening, { on: 'opened', found: [] }, 'launching', 'cancel-timer, launch'],
@@ -140,7 +140,7 @@ t.test('a first start', async t => {
   ])
 })
 
-t.test('an etcd that is up', async t => {
+t.test('a running etcd is polled, restarted after a crash, and given up on if damaged or removed', async t => {
   check(t, [
     ['it serves', phases.waiting, { on: 'answered', question: 0, serves: true }, 'up', 'ask members'],
     ['it waits for a quorum', phases.waiting, { on: 'answered', question: 0, serves: false }, 'up', 'ask peers'],
@@ -191,7 +191,7 @@ t.test('an etcd that is up', async t => {
   ])
 })
 
-t.test('a stop, whenever it is asked for', async t => {
+t.test('a stop request is handled in every phase of the etcd supervisor', async t => {
   const stop: ChildEvent = { on: 'stop' }
   check(t, [
     ['nothing runs', phases.stopped, stop, 'stopped', 'answer-stop'],
@@ -244,7 +244,7 @@ t.test('a stop, whenever it is asked for', async t => {
   ])
 })
 
-t.test('what others are told meanwhile', async t => {
+t.test('each supervisor phase is reported to callers as the matching etcd state', async t => {
   const told = (phase: Phase, event: ChildEvent): string => {
     const { state } = next({ ...initialState, phase }, event)
     return publicState(state.phase)
@@ -258,7 +258,7 @@ t.test('what others are told meanwhile', async t => {
   t.match(next({ ...initialState, phase: phases.failed }, { on: 'stop' }).state.phase, { isDamaged: true }, 'kept')
 })
 
-t.test('a full disk: one more start after there is room again', async t => {
+t.test('after a full disk, etcd gets one more start before its data counts as damaged', async t => {
   const cut = '{"level":"fatal","msg":"failed to repair WAL","error":"unexpected EOF"}'
   const crash = (diskLackedRoom: boolean, lacksRoom: boolean) =>
     next(
@@ -270,7 +270,7 @@ t.test('a full disk: one more start after there is room again', async t => {
   t.match(crash(false, false), { phase: { kind: 'ended', isDamaged: true } })
 })
 
-t.test('an event that does not belong to a phase changes nothing', async t => {
+t.test('a stopped or failed etcd supervisor ignores late events', async t => {
   const strays: readonly ChildEvent[] = [
     { on: 'opened', found: [] },
     { on: 'launched', child, at: 0 },

@@ -10,7 +10,7 @@ import { until } from '../../../support/until.js'
 import { caught, livingPid, newcomer, openChild } from './support/child.js'
 
 void t.test(
-  'a member of its own: found, stopped, started again, its socket and directory closed to others',
+  'a single etcd member can be bootstrapped, restarted and discarded in a private directory',
   async t => {
     const metrics = new RecordingMetrics()
     const etcd = await openChild(t, { metrics })
@@ -68,7 +68,7 @@ void t.test(
   },
 )
 
-void t.test('what it takes it can read again: larger transactions are refused', async t => {
+void t.test('etcd restarts after the largest transaction that it accepts, and rejects larger ones', async t => {
   const etcd = await openChild(t)
   await etcd.process.start({ how: 'found' })
   const store = openEtcdStore({
@@ -97,7 +97,7 @@ void t.test('what it takes it can read again: larger transactions are refused', 
   t.equal((await until('it is read', () => store.load().catch(() => undefined))).entries[0]?.value.length, size)
 })
 
-void t.test('etcd ends when its directory is moved away or replaced, since its writes would be lost', async t => {
+void t.test('etcd is stopped when its directory is moved or replaced, since its writes would be lost', async t => {
   const etcd = await openChild(t)
   await etcd.process.start({ how: 'found' })
   await until('it runs', () => etcd.process.state === 'running')
@@ -121,7 +121,7 @@ void t.test('etcd ends when its directory is moved away or replaced, since its w
   await until('it goes on', () => etcd.process.state === 'running')
 })
 
-void t.test('the list of members is written as soon as it can be', async t => {
+void t.test('a failed write of members.json is logged once and retried', async t => {
   const etcd = await openChild(t)
   const inTheWay = path.join(etcd.directory, 'members.json.tmp')
   fs.mkdirSync(inTheWay)
@@ -137,7 +137,7 @@ void t.test('the list of members is written as soon as it can be', async t => {
   t.equal(etcd.log.messages('warn').filter(message => message.includes('list of members')).length, 1, 'said once')
 })
 
-void t.test('its log is heard: detail at debug, errors as they are, every line once', async t => {
+void t.test("every line of etcd's log is copied to the agent's log once, with expected warnings at debug", async t => {
   const etcd = await openChild(t)
   await etcd.process.start({ how: 'found' })
   await until('it runs', () => etcd.process.state === 'running')
@@ -164,7 +164,7 @@ void t.test('its log is heard: detail at debug, errors as they are, every line o
   )
 })
 
-void t.test('a second server enters as a learner, is promoted, and ends for good when it is removed', async t => {
+void t.test('a second etcd joins as a learner, is promoted, and is not restarted after its removal', async t => {
   const first = await openChild(t)
   await first.process.start({ how: 'found' })
   const { second, id } = await newcomer(t, first)
@@ -188,7 +188,7 @@ void t.test('a second server enters as a learner, is promoted, and ends for good
   t.ok(again.id, 'it enters afresh')
 })
 
-void t.test('a member that waits for a quorum is up, and tells how far it has come', async t => {
+void t.test('an etcd without a quorum reports its Raft status, and can be forced into a new cluster', async t => {
   const first = await openChild(t)
   await first.process.start({ how: 'found' })
   const { second, id } = await newcomer(t, first)
@@ -223,7 +223,7 @@ void t.test('a member that waits for a quorum is up, and tells how far it has co
   )
 })
 
-void t.test('a crash: started again, reported with what it said last', async t => {
+void t.test('a crashed etcd is restarted with backoff, and its last log lines are reported', async t => {
   const metrics = new RecordingMetrics()
   const etcd = await openChild(t, { metrics })
   await etcd.process.start({ how: 'found' })
@@ -252,7 +252,7 @@ void t.test('a crash: started again, reported with what it said last', async t =
   t.ok((reports[0]?.fields.lines as readonly string[]).length > 0)
 })
 
-void t.test('damaged data: not started again, with what to do', async t => {
+void t.test('etcd with a damaged database fails to start, and the error has a hint', async t => {
   const etcd = await openChild(t)
   await etcd.process.start({ how: 'found' })
   await until('it runs', () => etcd.process.state === 'running')
@@ -270,7 +270,7 @@ void t.test('damaged data: not started again, with what to do', async t => {
   t.equal(livingPid(etcd.directory), undefined)
 })
 
-void t.test('a port in use is named, and a later start works', async t => {
+void t.test('etcd fails to start while its port is in use, and starts once it is free', async t => {
   const one = await openChild(t)
   await one.process.start({ how: 'found' })
   const other = await openChild(t, { address: one.address })

@@ -31,7 +31,7 @@ function fake(t: Test, text: string): string {
   return file
 }
 
-void t.test('the version of the program', async t => {
+void t.test('the etcd version is detected, and a missing, foreign or too old program is rejected', async t => {
   t.match(await etcdVersion('etcd'), /^3\.\d+\.\d+/)
   t.equal(await etcdVersion(fake(t, 'etcd Version: 3.5.9\nGit SHA: x')), '3.5.9')
   t.equal(await etcdVersion(fake(t, 'etcd Version: 4.0.0-rc.1')), '4.0.0-rc.1')
@@ -48,7 +48,7 @@ void t.test('the version of the program', async t => {
   t.equal(child.process.state, 'failed')
 })
 
-void t.test('a directory whose socket path is too long for a socket', async t => {
+void t.test('etcd is reachable in a directory whose path is too long for a Unix socket', async t => {
   const directory = path.join(temporaryDirectory(t), 'x'.repeat(100), 'etcd')
   const child = await openChild(t, { directory })
   t.ok(child.process.endpoint.length < 108)
@@ -57,7 +57,7 @@ void t.test('a directory whose socket path is too long for a socket', async t =>
   t.match(await child.process.admin.status(), { leader: /./ })
 })
 
-void t.test('arguments', async t => {
+void t.test("etcd's flags reflect the options, and adoption ignores TLS and initial cluster flags", async t => {
   const options = childOptions('/data/etcd', '10.0.0.1', 'n1')
   const steady = baseArguments(options, plaintextSecurity, [], '3.4.23')
   t.notOk(
@@ -114,7 +114,7 @@ void t.test('arguments', async t => {
   t.ok(2 * raftTiming(5).election < 2000, 'a leader is replaced within two seconds')
 })
 
-void t.test('what an etcd must not inherit', async t => {
+void t.test("etcd's environment drops ETCD_* and proxy variables, and defaults GOMAXPROCS to half the cores", async t => {
   const env = etcdEnvironment(
     { PATH: '/bin', ETCD_NAME: 'x', HTTP_PROXY: 'http://web', https_proxy: 'y', NO_PROXY: '*', HOME: '/h' },
     8080,
@@ -138,7 +138,7 @@ void t.test('what an etcd must not inherit', async t => {
   )
 })
 
-void t.test('how an etcd ends that its cluster has removed is no news', async t => {
+void t.test('errors that etcd logs after its removal from the cluster are not logged as errors', async t => {
   const directory = temporaryDirectory(t)
   const said = (level: string, msg: string, error?: string): string => `${JSON.stringify({ level, msg, error })}\n`
   const write = (...lines: readonly string[]): void => {
@@ -163,7 +163,7 @@ void t.test('how an etcd ends that its cluster has removed is no news', async t 
   t.strictSame(log.messages('error'), ['panic: boom'], 'another run is heard again')
 })
 
-void t.test('lines of its log', async t => {
+void t.test('etcd log lines are parsed, and expected warnings are lowered to debug', async t => {
   const line = parseLine('{"level":"warn","ts":"2026-01-01","caller":"a.go:1","msg":"slow","error":"disk","took":"1s"}')
   t.strictSame(line, { level: 'warn', message: 'slow', fields: { error: 'disk', took: '1s' } })
   t.equal(lineText(line), 'slow: disk')
@@ -189,7 +189,7 @@ void t.test('lines of its log', async t => {
   )
 })
 
-void t.test('why it ended', async t => {
+void t.test('the cause of an etcd exit is derived from its last log lines', async t => {
   const cases: readonly (readonly [string, string, RegExp, string, RegExp])[] = [
     [
       'a full disk',
@@ -253,7 +253,7 @@ void t.test('why it ended', async t => {
   )
 })
 
-void t.test('a log that grows: every line once, over restarts of the reader, and emptied when it is large', async t => {
+void t.test('the log tail delivers each line once across restarts, and truncates a large log', async t => {
   const directory = temporaryDirectory(t)
   const heard: string[] = []
   const tail = (): LogTail =>
@@ -299,7 +299,7 @@ void t.test('a log that grows: every line once, over restarts of the reader, and
 })
 
 void t.test(
-  'the proxy: the stored address leads to the present one, streams pass as they come, strangers are not reached',
+  "the peer proxy streams requests to a member's current address, and returns 502 for others",
   async t => {
     const answers: http.ServerResponse[] = []
     const member = http.createServer((request, response) => {

@@ -52,7 +52,7 @@ async function change(members: readonly Child[], at: number, next?: Partial<Peer
   })
 }
 
-void t.test('members with one key talk encrypted, and to nobody else', async t => {
+void t.test('etcd members with the same key use TLS, and reject peers with another key or none', async t => {
   const key = newKey()
   const { members } = await pair(t, [key])
   const [first] = members
@@ -78,7 +78,7 @@ void t.test('members with one key talk encrypted, and to nobody else', async t =
   t.notOk(await first.process.answersAt(`127.0.0.1:${port}`), 'who answers in clear text is not taken for a member')
 })
 
-void t.test('from clear text to encrypted and back, one after the other', async t => {
+void t.test('etcd members switch from plaintext to TLS and back, one at a time', async t => {
   const key = newKey()
   const { members, use } = await pair(t, [key], false)
   t.match(
@@ -104,7 +104,7 @@ void t.test('from clear text to encrypted and back, one after the other', async 
   t.ok(await first.process.answersAt(raftOf(second)))
 })
 
-void t.test('another key takes the place of the first one', async t => {
+void t.test('etcd members rotate to a new encryption key, and switch certificates without a restart', async t => {
   const [former, next] = [newKey(), newKey()]
   const { members, use } = await pair(t, [former])
   const ids = [former, next].map(key => readEncryptionKey(key).id)

@@ -14,7 +14,7 @@ const timeout = 120_000
 /** Bytes that differ from place to place. */
 const bytesOf = (length: number): Buffer => Buffer.from(Array.from({ length }, (_, i) => (i * 7 + (i >> 8)) & 255))
 
-void t.test('messages of any size, through windows of any size, a few at a time', async t => {
+void t.test('gRPC messages of any size round-trip with any HTTP/2 window size and stream limit', async t => {
   for (const settings of [
     {},
     { initialWindowSize: 10, maxConcurrentStreams: 2 },
@@ -51,7 +51,7 @@ void t.test('messages of any size, through windows of any size, a few at a time'
   }
 })
 
-void t.test('more than all windows together comes in one answer, and in a stream of messages', async t => {
+void t.test('a 40 MB gRPC response arrives completely, as one message or as a stream', async t => {
   const length = 40_000_000
   const large = Buffer.alloc(length, 'abcdefg')
   const endpoint = await node(t, {}, stream => {
@@ -74,7 +74,7 @@ void t.test('more than all windows together comes in one answer, and in a stream
   t.strictSame(messages, Array(40).fill(1_000_000))
 })
 
-void t.test("a call's headers do not depend on earlier calls", async t => {
+void t.test('the headers of a gRPC call do not depend on earlier calls', async t => {
   const heard: unknown[] = []
   const endpoint = await node(t, {}, (stream, headers) => {
     heard.push(Object.fromEntries(Object.entries(headers)))
@@ -94,7 +94,7 @@ void t.test("a call's headers do not depend on earlier calls", async t => {
   t.strictSame(heard, [plain, { ...plain, hasleader: 'true' }])
 })
 
-void t.test('what an answer says in its status', async t => {
+void t.test('a percent-encoded grpc-message becomes the details of the error', async t => {
   const printable = fc.string({ minLength: 1, maxLength: 300 }).filter(text => !/^ | $/.test(text))
   const unicode = fc.string({ unit: 'grapheme', maxLength: 50 })
   let says = ''
@@ -113,7 +113,7 @@ void t.test('what an answer says in its status', async t => {
   await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 9, details: '100 % of it' })
 })
 
-void t.test('how calls fail that the other side breaks off', async t => {
+void t.test('a reset or malformed response fails with the matching gRPC code, and the next call works', async t => {
   for (const { what, answer, fault } of [
     {
       what: 'refused',
@@ -192,7 +192,7 @@ void t.test('how calls fail that the other side breaks off', async t => {
   }
 })
 
-void t.test('a server that leaves: what it takes goes on, what it does not was not sent', async t => {
+void t.test('after a GOAWAY, accepted calls complete and the others fail as not sent', async t => {
   let sessions = 0
   const calls: ServerHttp2Stream[] = []
   const endpoint = await node(t, {}, stream => {
@@ -220,7 +220,7 @@ void t.test('a server that leaves: what it takes goes on, what it does not was n
 })
 
 void t.test(
-  'a stream that is open outlasts the time it had to open, and a cancelled call is told to the server',
+  'an open stream outlives its timeout for opening, and cancelling a call closes it on the server',
   async t => {
     let closed: (() => void) | undefined
     const cancelled = new Promise<void>(resolve => {
@@ -278,7 +278,7 @@ void t.test(
   },
 )
 
-void t.test('an endpoint that cannot be reached', async t => {
+void t.test('a call to an unreachable endpoint fails as not sent, and the channel can fail over', async t => {
   const endpoint = await node(t, {}, stream => {
     respond(stream, prefixed(Buffer.from('here')))
   })
@@ -290,7 +290,7 @@ void t.test('an endpoint that cannot be reached', async t => {
   await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 'STORE_CLOSED' })
 })
 
-void t.test('a call that waits for a free stream was not sent', async t => {
+void t.test('a call that times out waiting for a free HTTP/2 stream fails as not sent', async t => {
   let requests = 0
   const endpoint = await node(t, { maxConcurrentStreams: 1 }, () => {
     requests++

@@ -29,7 +29,7 @@ void t.test('after a connection error, only calls above the last stream ID of a 
   }
 })
 
-void t.test('a protocol error leaves the outcome unknown', async t => {
+void t.test('a call that fails with an HTTP/2 protocol error counts as sent', async t => {
   for (const answer of [Buffer.from('004001000000000001', 'hex'), headers('80')]) {
     const { endpoint } = await hostile(t, introduction, answer)
     await t.rejects(channelTo(t, endpoint).call(echo, Buffer.alloc(0), { timeout: 500 }), {
@@ -39,7 +39,7 @@ void t.test('a protocol error leaves the outcome unknown', async t => {
   }
 })
 
-void t.test('messages that cannot be taken end their call alone', async t => {
+void t.test('an invalid gRPC message fails its call but leaves the connection usable', async t => {
   for (const [what, answer, fault] of [
     ['a message of 4 GiB', data('00ffffffff'), { code: 8, details: /4294967295 bytes/ }],
     ['a compressed message', data('010000000100'), { code: 13, details: /compressed/ }],
@@ -60,7 +60,7 @@ void t.test('messages that cannot be taken end their call alone', async t => {
   }
 })
 
-void t.test('servers that do not answer', async t => {
+void t.test('a call fails if the server is silent, drops the connection or does not speak HTTP/2', async t => {
   const mute = await hostile(t, Buffer.alloc(0))
   await t.rejects(channelTo(t, mute.endpoint).call(echo, Buffer.alloc(0), { timeout: 50 }), {
     code: 14,
@@ -85,7 +85,7 @@ void t.test('servers that do not answer', async t => {
   await t.rejects(channelTo(t, other.endpoint).call(echo, Buffer.alloc(0), { timeout }), { code: 14, sent: false })
 })
 
-void t.test('an answer in pieces of any size, with pings, unknown frames, and an announcement before it', async t => {
+void t.test('a gRPC response is decoded from chunks of any size, despite pings, unknown frames and a 1xx', async t => {
   const answer = Buffer.concat([
     frame(frameType.ping, 0, 0, Buffer.alloc(8)),
     frame(77, 0, 0, Buffer.from('what is this')),

@@ -88,7 +88,7 @@ function written<Request extends object>(
   method: Method<Request, unknown>,
   requests: fc.Arbitrary<Request>,
 ): void {
-  void t.test(`${type} as it is written`, t => {
+  void t.test(`etcd's ${type} is encoded to the same fields as by protobufjs`, t => {
     fc.assert(
       fc.property(requests, request => {
         assert.deepEqual(decodeWith(type, method.encode(request)), decodeWith(type, encodeWith(type, request)))
@@ -175,7 +175,7 @@ function read<Response extends object>(
   method: Method<never, Response>,
   responses: fc.Arbitrary<Response>,
 ): void {
-  void t.test(`${type} as it is read`, t => {
+  void t.test(`etcd's ${type} is decoded from the output of protobufjs, ignoring unknown fields`, t => {
     fc.assert(
       fc.property(responses, unread, fc.nat(), (response, more, cut) => {
         const known = 'header' in response ? (response.header as object) : { revision: 7 }
@@ -224,7 +224,7 @@ read(
 )
 read('AuthenticateResponse', methods.authenticate, fc.record({ token: text }))
 
-void t.test('bytes that are no message', t => {
+void t.test('invalid protobuf bytes throw MalformedMessage and no other error', t => {
   for (const [what, hex] of [
     ['a length beyond the end', '0a05'],
     ['a length of more than 32 bits', '0affffffffff01'],
@@ -250,7 +250,7 @@ void t.test('bytes that are no message', t => {
   t.end()
 })
 
-void t.test('values are parts of what was received', t => {
+void t.test('decoded etcd values are views into the received buffer, not copies', t => {
   const sent = encodeWith('RangeResponse', { kvs: [{ key: Buffer.from('k'), value: Buffer.alloc(1000, 'v') }] })
   const value = methods.range.decode(sent).kvs[0]?.value
   t.equal(value?.buffer, sent.buffer)

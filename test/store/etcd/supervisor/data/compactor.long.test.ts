@@ -41,47 +41,47 @@ const rows: readonly {
   readonly asks: readonly (CompactionStep | undefined)[]
 }[] = [
   {
-    title: 'what grows little is left to time',
+    title: "slow growth of etcd's database triggers no compaction",
     looks: [10, 50, 110, 110, 110, 110, 110].map(inUse => ({ inUse })),
     asks: Array.from({ length: 7 }, () => nothing),
   },
   {
-    title: 'a sixteenth of the quota is compacted when it is ten seconds old, and so is what came since',
+    title: 'growth of 1/16 of the etcd quota is compacted once it is 10 s old',
     looks: [10, 60, 111, 200, 200, 200, 200, 200, 100, 150, 200, 250, 250, 250, 250, 250].map(inUse => ({ inUse })),
     asks: Array.from({ length: 16 }, (_, i) => (i === 7 ? compact(3) : i === 14 ? compact(10) : nothing)),
   },
   {
-    title: 'one that does not lead waits for more',
+    title: 'an etcd follower compacts only after more growth than the leader',
     looks: [10, 111, 111, 212, 212, 212, 212, 212, 212].map(inUse => ({ inUse, leads: false })),
     asks: Array.from({ length: 9 }, (_, i) => (i === 8 ? compact(4) : nothing)),
   },
   {
-    title: 'looks may come often',
+    title: 'frequent status samples do not cause extra etcd compactions',
     looks: Array.from({ length: 100 }, (_, i) => ({ at: i * 200, inUse: i * 3 })),
     asks: Array.from({ length: 100 }, (_, i) => (i === 84 ? compact(35) : nothing)),
   },
   {
-    title: 'what was there at the start is no growth',
+    title: "the initial size of etcd's database does not count as growth",
     looks: [700, 700, 700, 700, 700, 700, 700].map(inUse => ({ inUse })),
     asks: Array.from({ length: 7 }, () => nothing),
   },
   {
-    title: 'half of the quota is compacted up to now, at most every ten seconds',
+    title: 'above half of the quota, etcd is compacted to the latest revision at most every 10 s',
     looks: [801, 802, 803, 804, 805, 806, 807].map(inUse => ({ inUse })),
     asks: [compact(1), nothing, nothing, nothing, nothing, compact(6), nothing],
   },
   {
-    title: 'beside the leader only from five eighths on',
+    title: 'an etcd follower compacts urgently only above 5/8 of the quota',
     looks: [801, 999, 1001].map(inUse => ({ inUse, leads: false })),
     asks: [nothing, nothing, compact(3)],
   },
   {
-    title: 'but not where nothing is written',
+    title: 'an urgent etcd compaction is not repeated without new writes',
     looks: [801, 801, 801, 801, 801, 801, 801].map(inUse => ({ inUse, revision: revision(5) })),
     asks: [compact(5), ...Array.from({ length: 6 }, () => nothing)],
   },
   {
-    title: 'a full one is compacted, rewritten and let on again',
+    title: 'a full etcd is compacted and defragmented, and then its NOSPACE alarm is cleared',
     looks: [
       { ...full, inUse: 1600 },
       { ...full, inUse: 1200 },
@@ -93,20 +93,20 @@ const rows: readonly {
     asks: [compact(1), { do: 'defragment' }, nothing, nothing, { do: 'disarm' }, compact(6)],
   },
   {
-    title: 'one that is full of what is needed stays full until something is deleted',
+    title: 'an etcd full of live keys is not compacted again until the revision changes',
     looks: Array.from({ length: 30 }, (_, i) => ({ ...full, inUse: 1590, revision: revision(i < 20 ? 9 : 10) })),
     asks: Array.from({ length: 30 }, (_, i) =>
       i === 0 ? compact(9) : i === 20 ? compact(10) : i === 1 || i === 21 ? { do: 'defragment' } : nothing,
     ),
   },
   {
-    title: 'one that fills up right after a compaction is compacted and rewritten once more',
+    title: 'an etcd that fills up right after a compaction is compacted and defragmented again',
     looks: [{ inUse: 801 }, ...Array.from({ length: 20 }, () => ({ ...full, inUse: 1590, revision: revision(2) }))],
     asks: Array.from({ length: 21 }, (_, i) =>
       i === 0 ? compact(1) : i === 5 ? compact(2) : i === 1 || i === 11 ? { do: 'defragment' } : nothing,
     ),
   },
-  { title: "another alarm is nobody's to end", looks: [{ alarms: ['CORRUPT'], size: 10, inUse: 10 }], asks: [nothing] },
+  { title: 'the compactor does not clear a CORRUPT alarm', looks: [{ alarms: ['CORRUPT'], size: 10, inUse: 10 }], asks: [nothing] },
 ]
 for (const { title, looks, asks } of rows)
   t.test(title, async t => {
@@ -114,7 +114,7 @@ for (const { title, looks, asks } of rows)
   })
 
 t.test(
-  'an etcd that is full of history takes writes again by itself, and one that is full of keys once they are deleted',
+  'a full etcd accepts writes again after automatic compaction, or once keys are deleted',
   async t => {
     const etcd = await openChild(t, { quotaBytes: 16 * 1024 * 1024 })
     await etcd.process.start({ how: 'found' })
@@ -161,7 +161,7 @@ t.test(
   },
 )
 
-t.test('overwriting keys does not fill the database', async t => {
+t.test("overwriting a key repeatedly does not fill etcd's database", async t => {
   const metrics = new RecordingMetrics()
   const etcd = await openChild(t, { quotaBytes: 256 * 1024 * 1024, metrics })
   await etcd.process.start({ how: 'found' })

@@ -10,7 +10,7 @@ import {
 const url = (last: number): string => `http://10.0.0.${last}:8300`
 const own = { name: 'a', peerUrl: url(1) }
 
-void t.test('where members were is remembered', t => {
+void t.test('the last four previous peer URLs of each etcd member are retained', t => {
   const first = withPreviousUrls(
     [],
     [
@@ -54,7 +54,7 @@ void t.test('where members were is remembered', t => {
   t.end()
 })
 
-void t.test('the file keeps members; an invalid file counts as empty', t => {
+void t.test('members.json round-trips the members, and an invalid file counts as empty', t => {
   const directory = t.testdir()
   const members = [
     { name: 'a', peerUrls: [url(1)] },

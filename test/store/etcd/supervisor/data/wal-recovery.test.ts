@@ -72,7 +72,7 @@ async function valuesAlone(t: Test, child: Child): Promise<readonly number[]> {
   return entries.filter(({ key }) => key.startsWith('k')).map(({ value }) => value.length)
 }
 
-t.test('the sum is that of RFC 3720, in one go or in pieces', async t => {
+t.test('CRC-32C matches the test vectors of RFC 3720, and can be computed incrementally', async t => {
   t.equal(crc32c(0, Buffer.alloc(32)), 0x8a9136aa)
   t.equal(crc32c(0, Buffer.alloc(32, 0xff)), 0x62a8ab43)
   t.equal(
@@ -85,7 +85,7 @@ t.test('the sum is that of RFC 3720, in one go or in pieces', async t => {
   t.equal(crc32c(crc32c(0, Buffer.from('12345')), Buffer.from('6789')), 0xe3069283)
 })
 
-t.test('what an etcd that is killed has acknowledged last is kept by the cluster that it becomes', async t => {
+t.test('forcing a new cluster retains the last acknowledged write of a killed etcd follower', async t => {
   const both = await pair(t)
   const child = both.second
   await writeAndKill(both, ['one', 'second'])
@@ -101,7 +101,7 @@ t.test('what an etcd that is killed has acknowledged last is kept by the cluster
   t.strictSame(await valuesAlone(t, child), [3, 6])
 })
 
-t.test('a log of several files', async t => {
+t.test('WAL recovery finds the last entry in a log with several segments', async t => {
   const both = await pair(t)
   const child = both.second
   // A file is followed by another one from 64 MB on, and these are about as large as may be.
@@ -138,7 +138,7 @@ t.test('a log of several files', async t => {
   t.strictSame(await lastEntry(child.directory), before)
 })
 
-t.test('any vote and term', async t => {
+t.test('a Raft state record round-trips extreme terms and 64-bit votes', async t => {
   for (const state of [
     { term: 0n, vote: 0n, commit: 0n },
     { term: 300n, vote: 2n ** 64n - 1n, commit: 2n ** 40n },
@@ -153,7 +153,7 @@ t.test('any vote and term', async t => {
   }
 })
 
-t.test('a log that is cut or altered is read up to there and left alone', async t => {
+t.test('a truncated or corrupt WAL is read up to the damage, and recovery edits only an intact one', async t => {
   const both = await pair(t)
   const child = both.second
   await writeAndKill(both, ['one', 'second'])

@@ -65,7 +65,7 @@ async function meet(t: Test, children: readonly RemoteChild[], cluster: string):
   }
 }
 
-void t.test('three servers on other addresses of one machine, their former ones still there', async t => {
+void t.test('three etcd members regain a quorum after moving to other addresses of the same machine', async t => {
   const folders = directories(t)
   const before = await form(t, await Promise.all(names.map(() => loopbackPlace())), folders)
   const { cluster } = (await before[0]?.status()) ?? { cluster: '' }
@@ -86,7 +86,7 @@ void t.test('three servers on other addresses of one machine, their former ones 
   )
 })
 
-void t.test('three servers whose agents were killed while their etcds lived', async t => {
+void t.test('three etcd members move to new addresses after their agents were killed and etcd survived', async t => {
   const folders = directories(t)
   const before = await form(t, await Promise.all(names.map(() => loopbackPlace())), folders)
   const { cluster } = (await before[0]?.status()) ?? { cluster: '' }
@@ -95,7 +95,7 @@ void t.test('three servers whose agents were killed while their etcds lived', as
 })
 
 void t.test(
-  'three machines that talk encrypted, with other addresses, their former ones gone',
+  'three encrypted etcd members regain a quorum after their previous addresses disappear',
   { skip: process.getuid?.() === 0 ? false : 'network namespaces need root' },
   async t => {
     const network = await startNetwork(t, 3)
