@@ -21,7 +21,7 @@ const healthEntry = (id: string, status: string): unknown => ({
   Checks: [{ Status: 'passing' }, { Status: status }],
 })
 
-t.test('an agent that hangs is noticed, and what was known of it stays', async t => {
+t.test('a watch turns stale when its agent hangs, and retains the last known instances', async t => {
   const agent = await startAgent(t, { conf: { 'web.json': web1 } })
   const web = new Client({ address: `http://127.0.0.1:${agent.http}` }).service('web')
   const instances = web[Symbol.asyncIterator]()
@@ -36,7 +36,7 @@ t.test('an agent that hangs is noticed, and what was known of it stays', async t
   t.equal(((await next).value as Instance[]).length, 2, 'the loop goes on with the next change')
 })
 
-t.test('the loop keeps to the rules of indexes, and ends with its signal', async t => {
+t.test('a watch resets its index after an error or a lower index, and stops when its signal aborts', async t => {
   const answers: StubAnswer[] = [
     { headers: { 'X-Consul-Index': '7' }, body: ['passing', 'warning', 'critical'].map(one => healthEntry(one, one)) },
     { status: 403, body: 'Permission denied' },
@@ -80,13 +80,13 @@ t.test('the loop keeps to the rules of indexes, and ends with its signal', async
   t.equal(stub.headers[0]?.['x-consul-token'], 'secret')
 })
 
-t.test('a refusal of the first question ends the loop', async t => {
+t.test('a watch throws if the agent rejects its first query', async t => {
   const stub = await startApiStub(t, { 'GET /v1/health/service/web': { status: 403, body: 'ACL not found' } })
   const loop = new Client({ address: `http://127.0.0.1:${stub.port}` }).service('web')[Symbol.asyncIterator]()
   await t.rejects(loop.next(), { name: 'AgentError', status: 403, message: /ACL not found/ })
 })
 
-t.test('a service that the token may not see is refused, not without instances', async t => {
+t.test('a watch of a service that the token cannot read throws instead of yielding no instances', async t => {
   const root = 'b4d1c1a0-0000-4000-8000-000000000001'
   const agent = await startAgent(t, {
     conf: {
@@ -115,7 +115,7 @@ t.test('a service that the token may not see is refused, not without instances',
   await t.rejects(first('web', SecretID), { name: 'AgentError', status: 403, message: /service\/web: .*see|lacks/ })
 })
 
-t.test('what was known of a service stays when the token loses the right to see it', async t => {
+t.test('a watch retains the known instances when its token loses read permission', async t => {
   const answers: StubAnswer[] = [
     { headers: { 'X-Consul-Index': '7' }, body: [healthEntry('one', 'passing')] },
     { headers: { 'X-Consul-Index': '8', 'X-Consul-Results-Filtered-By-ACLs': 'true' }, body: [] },
@@ -132,7 +132,7 @@ t.test('what was known of a service stays when the token loses the right to see 
   t.strictSame(told, [`1 GET http://127.0.0.1:${stub.port}/v1/health/service/web: the results were filtered by ACLs`])
 })
 
-t.test('values are written when nobody was quicker', async t => {
+t.test('KV writes and deletes with cas succeed only if the index matches', async t => {
   const agent = await startAgent(t, { dev: true })
   const { kv } = new Client({ address: `http://127.0.0.1:${agent.http}` })
   for (const key of ['plain', 'a/../b', 'a b/ü%2F?&#', 'folder/']) {
@@ -150,7 +150,7 @@ t.test('values are written when nobody was quicker', async t => {
   await t.rejects(kv.get('..'), TypeError, 'it would lead to another path')
 })
 
-t.test('a lock has one holder, and is lost with its agent', async t => {
+t.test('a lock has one holder at a time, and is lost when its agent stops responding', async t => {
   const agent = await startAgent(t, { conf: { 'agent.json': { session_ttl_min: '1s' } } })
   const client = new Client({ address: `http://127.0.0.1:${agent.http}` })
   const first = await client.lock('job', { value: 'first' })
@@ -182,7 +182,7 @@ t.test('a lock has one holder, and is lost with its agent', async t => {
   await second.release()
 })
 
-t.test('errors say what was asked and why it failed', async t => {
+t.test('an AgentError names the request and the reason for the failure', async t => {
   const client = new Client({ address: 'http://127.0.0.1:1' })
   const error: unknown = await client.kv.get('x').catch((error: unknown) => error)
   t.type(error, AgentError)
@@ -190,7 +190,7 @@ t.test('errors say what was asked and why it failed', async t => {
   t.throws(() => new Client({ token: 'sec\nret' }), { message: /^(?!.*sec)/s }, 'and never have the token')
 })
 
-t.test('instances are picked by weight', async t => {
+t.test('pick() selects instances by weight', async t => {
   const instances = [{ weight: 0 }, { weight: 1 }, { weight: 3 }]
   const picked = [0, 0.24, 0.25, 0.99].map(chance => pick(instances, () => chance)?.weight)
   t.strictSame(picked, [1, 1, 3, 3])

@@ -5,14 +5,14 @@ import { pythonConsul } from './cases/python-consul.js'
 import { recipes } from './cases/recipes.js'
 import { amongOthers } from './target.js'
 
-void t.test('clients of an agent among others', async t => {
+void t.test('third-party clients work against the agents of a cluster', async t => {
   const { follower, client } = await amongOthers(newCluster(t))
   for (const [name, open] of [
-    ['a server that does not lead', follower],
+    ['a follower', follower],
     ['a client agent', client],
   ] as const) {
-    await t.test(`${name}: the client of applications in Node.js`, t => npmConsul(t, open))
-    await t.test(`${name}: the Python client of Debian`, t => pythonConsul(t, open))
-    await t.test(`${name}: leader election and semaphores`, t => recipes(t, open))
+    await t.test(`${name}: the npm package consul works`, t => npmConsul(t, open))
+    await t.test(`${name}: python3-consul works`, t => pythonConsul(t, open))
+    await t.test(`${name}: leader election and semaphore recipes work`, t => recipes(t, open))
   }
 })

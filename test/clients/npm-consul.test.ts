@@ -2,4 +2,4 @@ import t from 'tap'
 import { npmConsul } from './cases/npm-consul.js'
 import { alone } from './target.js'
 
-void t.test('the client of applications in Node.js', t => npmConsul(t, alone))
+void t.test('the npm package consul works against a single server', t => npmConsul(t, alone))

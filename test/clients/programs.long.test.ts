@@ -325,9 +325,9 @@ async function prometheusCase(t: Test, agent: ClusterAgent): Promise<void> {
 const skipNomad = (nomad === undefined || process.getuid?.() !== 0) && 'it takes Nomad, and root'
 
 for (const version of consulVersionNames)
-  void t.test(`through a client agent of a secured cluster, with consul_version ${version}`, async t => {
+  void t.test(`programs work through a client agent of a secured cluster, consul_version ${version}`, async t => {
     const agent = await securedClient(t, version)
-    await t.test('Traefik routes by tags and by keys, and follows both', { skip: traefik === undefined }, t =>
+    await t.test('Traefik routes by tags and KV entries, and sees changes', { skip: traefik === undefined }, t =>
       traefikCase(t, agent),
     )
     await t.test(
@@ -335,7 +335,7 @@ for (const version of consulVersionNames)
       { skip: vault === undefined },
       t => vaultCase(t, agent),
     )
-    await t.test('RabbitMQ nodes find each other and form a cluster', { skip: rabbitmq === undefined }, t =>
+    await t.test('RabbitMQ nodes discover each other and form a cluster', { skip: rabbitmq === undefined }, t =>
       rabbitmqCase(t, agent),
     )
     await t.test('Prometheus discovers its targets', { skip: prometheus === undefined }, t => prometheusCase(t, agent))

@@ -85,13 +85,13 @@ async function terraformCase(t: Test, program: string, agent: ClusterAgent, cons
 }
 
 for (const version of consulVersionNames)
-  void t.test(`through a client agent of a secured cluster, with consul_version ${version}`, async t => {
+  void t.test(`provisioning tools work through a client agent with ACLs, consul_version ${version}`, async t => {
     const agent = await securedClient(t, version)
     for (const [name, program] of Object.entries(programs))
       await t.test(`${name} applies, plans no change, updates and destroys`, { skip: program === undefined }, t =>
         terraformCase(t, program ?? '', agent, consulVersions[version]),
       )
-    await t.test("Ansible's modules change nothing the second time", { skip: ansible === undefined }, t =>
+    await t.test("a second run of Ansible's Consul modules changes nothing", { skip: ansible === undefined }, t =>
       ansibleCase(t, agent, consulVersions[version]),
     )
   })

@@ -73,7 +73,7 @@ async function startHaproxy(t: Test, config: string): Promise<Haproxy> {
   }
 }
 
-void t.test('HAProxy finds every instance and keeps it, by A and by SRV', async t => {
+void t.test('HAProxy discovers and retains every instance, through A and SRV records', async t => {
   const port = await backends(t)
   const dns = await startDns(t, { entries: [...instances('four', 4, port), ...instances('sixty', 60, port)] })
   const resolvers = (name: string, more: string): string =>

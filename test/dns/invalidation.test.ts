@@ -86,7 +86,7 @@ const answer = (responder: Responder, question: Question): unknown => {
   return { rcode, answers, authorities, additionals }
 }
 
-void t.test('after any change an answer is what it would be without a cache', async t => {
+void t.test('after any catalog change, a cached answer equals an uncached one', async t => {
   let hits = 0
   await fc.assert(
     fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 12 }), async changes => {

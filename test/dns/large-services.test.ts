@@ -13,7 +13,7 @@ const instance = (at: number, address: string, status = 'passing'): RegisterRequ
 })
 const addressOf = (at: number): string => `10.0.${at >> 8}.${at & 255}`
 
-void t.test('a service that is larger than a packet', async t => {
+void t.test('a service too large for one packet is truncated, and every instance is eventually returned', async t => {
   const clock = new FakeClock()
   const entries = Array.from({ length: 400 }, (_, at) => instance(at, addressOf(at)))
   const dns = await startDns(t, { entries, clock })

@@ -25,7 +25,7 @@ const read = (name: string, type: keyof typeof recordType = 'A'): string => {
   }
 }
 
-void t.test('every name form', async t => {
+void t.test('every supported form of DNS name is parsed', async t => {
   const table: readonly [name: string, type: keyof typeof recordType, meaning: string][] = [
     ['web.service.consul', 'A', 'service web tag= dc= consul'],
     ['Web.SERVICE.Consul', 'A', 'service web tag= dc= consul'],
@@ -78,17 +78,17 @@ void t.test('every name form', async t => {
   for (const [name, type, meaning] of table) t.equal(read(name, type), meaning, `${name} ${type}`)
 })
 
-void t.test('a domain inside the other one: the longer is meant', async t => {
+void t.test('if one domain is a suffix of the other, the longer one matches', async t => {
   const nested = { domain: 'consul', altDomain: 'sub.consul' }
   const named = readName('web.service.sub.consul'.split('.'), recordType.A, nested)
   t.matchStrict(named, { kind: 'service', zone: 'sub.consul', datacenter: '' })
 })
 
-void t.test('no labels at all', async t => {
+void t.test('the root name is outside the zone', async t => {
   t.equal(readName([], recordType.A, zones).kind, 'outside')
 })
 
-void t.test('any labels are read without a throw', async t => {
+void t.test('parsing a name never throws, whatever its labels', async t => {
   t.doesNotThrow(() => {
     fc.assert(
       fc.property(
@@ -103,7 +103,7 @@ void t.test('any labels are read without a throw', async t => {
   })
 })
 
-void t.test('which texts can be names in an answer', async t => {
+void t.test('isDomainName accepts only valid labels and lengths', async t => {
   for (const good of ['a', 'a.b', 'n1.node.dc1.consul', '_web._tcp', 'A-1', 'x'.repeat(63)])
     t.ok(isDomainName(good), good)
   for (const bad of ['', '.', 'a..b', 'a.', '.a', 'a b', 'a/b', 'fe80::1', 'ü', 'x'.repeat(64), 'a.'.repeat(127)])

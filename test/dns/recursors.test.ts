@@ -88,7 +88,7 @@ void t.test('a recursor may be a host name', async t => {
   t.match(await dns.ask('www.example.com'), { answers: ['www.example.com 300 A 198.51.100.7'] })
 })
 
-void t.test("names outside the zone are handed on, over the client's transport", async t => {
+void t.test("names outside the zone are forwarded to a recursor over the client's transport", async t => {
   const recursor = await startRecursor(t, addresses)
   const dns = await startDns(t, { settings: { recursors: [recursor.at] } })
   for (const transport of ['udp', 'tcp'] as const) {
@@ -107,7 +107,7 @@ void t.test("names outside the zone are handed on, over the client's transport",
   )
 })
 
-void t.test('addresses without a name here are asked elsewhere', async t => {
+void t.test('a reverse lookup of an unknown address is forwarded to a recursor', async t => {
   const recursor = await startRecursor(t, ({ name }) => [{ type: 'PTR', name, ttl: 60, data: 'host.example.com' }])
   const dns = await startDns(t, {
     settings: { recursors: [recursor.at] },
@@ -119,7 +119,7 @@ void t.test('addresses without a name here are asked elsewhere', async t => {
   })
 })
 
-void t.test('the next one is asked after a failure, a refusal or silence', async t => {
+void t.test('the next recursor is tried after SERVFAIL, REFUSED or a timeout', async t => {
   const silent = await startRecursor(t, () => undefined)
   const failing = await startRecursor(t, () => 2)
   const refusing = await startRecursor(t, () => 5)
@@ -139,7 +139,7 @@ void t.test('the next one is asked after a failure, a refusal or silence', async
   t.equal((await dns.ask('a.example')).rcode, 'REFUSED')
 })
 
-void t.test('NXDOMAIN is an answer, and the last word', async t => {
+void t.test('NXDOMAIN from a recursor is final', async t => {
   const first = await startRecursor(t, () => 3)
   const second = await startRecursor(t, addresses)
   const dns = await startDns(t, { settings: { recursors: [first.at, second.at] } })
@@ -147,7 +147,7 @@ void t.test('NXDOMAIN is an answer, and the last word', async t => {
   t.strictSame(second.asked, [])
 })
 
-void t.test('recursor_strategy random spreads the questions', async t => {
+void t.test('recursor_strategy random spreads queries over the recursors', async t => {
   const both = [await startRecursor(t, addresses), await startRecursor(t, addresses)]
   const dns = await startDns(t, {
     settings: { recursors: both.map(({ at }) => at), dns: { recursorStrategy: 'random' } },
@@ -163,7 +163,7 @@ void t.test('recursor_strategy random spreads the questions', async t => {
   t.equal(both[1]?.asked.length, before, 'sequential asks the first one only')
 })
 
-void t.test('forged answers are passed over', async t => {
+void t.test('forged recursor replies are ignored', async t => {
   const forge = (reply: Buffer): Buffer[] => {
     const otherId = Buffer.from(reply)
     otherId.writeUInt16BE((reply.readUInt16BE(0) + 1) & 0xffff)
@@ -180,7 +180,7 @@ void t.test('forged answers are passed over', async t => {
 })
 
 void t.test(
-  "host names outside the zone are followed, with the service's TTL and at most five records for old clients",
+  "external host names resolve with the service's TTL, to at most five records without EDNS",
   async t => {
     const recursor = await startRecursor(t, ({ name, type }) =>
       name === 'many.example.com'
@@ -227,7 +227,7 @@ void t.test(
   },
 )
 
-void t.test('SRV to a host that has only an IPv6 address brings it along', async t => {
+void t.test('an SRV answer includes the AAAA record of an IPv6-only external host', async t => {
   const recursor = await startRecursor(t, question => (question.type === 'AAAA' ? addresses(question) : []))
   const entries = [
     { node: 'n', address: '10.0.0.1', service: { id: 'six', name: 'six', port: 443, address: 'six.example.com' } },
@@ -239,7 +239,7 @@ void t.test('SRV to a host that has only an IPv6 address brings it along', async
   })
 })
 
-void t.test('what a recursor says holds no longer than it says, and no longer than the service does', async t => {
+void t.test("a recursor's record gets the smaller of its own TTL and the service's", async t => {
   const recursor = await startRecursor(t, ({ name, type }) =>
     type === 'A' ? [{ type: 'A', name, ttl: name.startsWith('short') ? 7 : 3600, data: '198.51.100.7' }] : [],
   )
@@ -262,7 +262,7 @@ void t.test('what a recursor says holds no longer than it says, and no longer th
   ])
 })
 
-void t.test('an answer that was cut for UDP is asked for again over TCP', async t => {
+void t.test('a truncated UDP reply from a recursor is retried over TCP', async t => {
   const records = (name: string, count: number): Answer[] =>
     Array.from({ length: count }, (_, i) => a(name, `198.51.${i >> 8}.${i & 255}`))
   const recursor = await startRecursor(t, ({ name }, transport) =>
@@ -291,13 +291,13 @@ void t.test('an answer that was cut for UDP is asked for again over TCP', async 
   t.match(await dns.ask({ name: 'of600.example.com', transport: 'tcp' }), { tc: false, answers: { length: 600 } })
 })
 
-void t.test('an answer that stays cut says so', async t => {
+void t.test('a truncated recursor reply is returned with TC if the TCP retry fails', async t => {
   const recursor = await startRecursor(t, (_question, transport) => (transport === 'udp' ? 'cut' : undefined))
   const dns = await startDns(t, { settings: { recursors: [recursor.at], dns: quick } })
   t.match(await dns.ask('a.example'), { rcode: 'NOERROR', tc: true, answers: { length: 0 } })
 })
 
-void t.test('a recursor that sends more than it was allowed is held to udp_answer_size', async t => {
+void t.test('an oversized recursor reply is limited to udp_answer_size', async t => {
   const recursor = await startRecursor(t, ({ name }) =>
     Array.from({ length: 300 }, (_, i) => a(name, `198.51.${i >> 8}.${i & 255}`)),
   )
@@ -307,7 +307,7 @@ void t.test('a recursor that sends more than it was allowed is held to udp_answe
   t.match(await dns.ask({ name: 'a.example', edns: 65_535 }), { tc: false, answers: { length: 300 } })
 })
 
-void t.test('aliases that are cut off from their address are marked, so that clients ask again', async t => {
+void t.test('TC is set if truncation leaves CNAME records without their address', async t => {
   const recursor = await startRecursor(t, ({ type }) => [
     { type: 'CNAME', name: 'www.example.com', ttl: 300, data: 'a.example.com' },
     { type: 'CNAME', name: 'a.example.com', ttl: 300, data: 'b.example.com' },
@@ -323,7 +323,7 @@ void t.test('aliases that are cut off from their address are marked, so that cli
   t.match(await dns.ask('site.service.consul'), { tc: false, answers: { length: 4 } })
 })
 
-void t.test('a host name that nobody knows is given bare', async t => {
+void t.test('a host name that cannot be resolved is returned as a bare CNAME', async t => {
   const dns = await startDns(t, {
     settings: { recursors: ['127.0.0.1:1'], dns: quick },
     entries: [{ node: 'ext', address: 'db.example.com' }],
@@ -336,7 +336,7 @@ void t.test('a host name that nobody knows is given bare', async t => {
   })
 })
 
-void t.test('no more questions are under way than there may be', async t => {
+void t.test('the number of concurrent recursor queries is limited', async t => {
   let fail = (): void => undefined
   const failure = new Promise<number>(resolve => {
     fail = () => {

@@ -23,7 +23,7 @@ const web: RegisterRequest[] = [1, 2, 3].map(i => ({
 }))
 const hasDig = spawnSync('dig', ['-v']).error === undefined
 
-void t.test('the real dig, over UDP and TCP', { skip: hasDig ? false : 'dig is not installed' }, async t => {
+void t.test('dig resolves services over UDP and TCP', { skip: hasDig ? false : 'dig is not installed' }, async t => {
   const dns = await startDns(t, {
     entries: [...web, { node: 's', address: '10.0.0.9', service: { id: 'consul', name: 'consul', port: 8300 } }],
   })
@@ -58,7 +58,7 @@ void t.test('the real dig, over UDP and TCP', { skip: hasDig ? false : 'dig is n
 })
 
 void t.test(
-  '60 instances: plain UDP says that there is more, TCP has all of it',
+  'with 60 instances, a plain UDP SRV answer sets TC and a TCP answer is complete',
   { skip: hasDig ? false : 'dig is not installed' },
   async t => {
     const dns = await startDns(t, {
@@ -80,7 +80,7 @@ void t.test(
   },
 )
 
-void t.test('EDNS comes back: size, version 0, subnet with scope 0; other options do not', async t => {
+void t.test('the response echoes the EDNS size and client subnet, but no other options', async t => {
   const dns = await startDns(t, { entries: web })
   const opt = async (name: string): Promise<unknown> => {
     const reply = await dns.ask({ name, edns: 1400, subnet: '192.0.2.0/24' })
@@ -100,7 +100,7 @@ void t.test('EDNS comes back: size, version 0, subnet with scope 0; other option
   t.equal((await dns.ask('web.service.consul')).packet.additionals?.length, 0)
 })
 
-void t.test('queries in every spelling, flag and size are told apart, and cookies are not', async t => {
+void t.test('the cache key includes letter case, flags and EDNS size, but not cookies', async t => {
   const dns = await startDns(t, { entries: web })
   t.match((await dns.ask('WEB.service.consul')).answers, [/^WEB\.service/, /^WEB/, /^WEB/])
   t.match((await dns.ask('web.SERVICE.consul')).answers, [/^web\.SERVICE/, /^web/, /^web/])
@@ -117,7 +117,7 @@ void t.test('queries in every spelling, flag and size are told apart, and cookie
   t.equal(dns.metrics.values.get('dns.queries'), 7)
 })
 
-void t.test('nothing is answered from a state that is not loaded', async t => {
+void t.test('names in the zone get SERVFAIL while the agent is not ready', async t => {
   let ready = false
   const dns = await startDns(t, { entries: web, ready: () => ready })
   for (const name of ['web.service.consul', 'nope.service.consul', 'consul', '1.0.0.10.in-addr.arpa'])
@@ -129,7 +129,7 @@ void t.test('nothing is answered from a state that is not loaded', async t => {
   t.equal((await dns.ask('web.service.consul')).rcode, 'SERVFAIL', 'nor from an answer kept from before')
 })
 
-void t.test('allow_stale off: a barrier before each answer', async t => {
+void t.test('with allow_stale off, every answer waits for a read barrier', async t => {
   let barriers = 0
   let age = 0
   const dns = await startDns(t, {
@@ -153,7 +153,7 @@ void t.test('allow_stale off: a barrier before each answer', async t => {
   t.equal(barriers, 4, 'one more when the view is older than max_stale')
 })
 
-void t.test('a barrier that fails is a failure and no crash', async t => {
+void t.test('a failed read barrier fails the query without crashing the server', async t => {
   const dns = await startDns(t, {
     entries: web,
     settings: { dns: { allowStale: false } },
@@ -163,7 +163,7 @@ void t.test('a barrier that fails is a failure and no crash', async t => {
   t.match(dns.log.messages('error'), ['DNS query failed'])
 })
 
-void t.test('without its token DNS shows nothing, and says so once', async t => {
+void t.test('with an invalid DNS token, queries get SERVFAIL and one warning is logged', async t => {
   const denied = (): never => {
     throw aclNotFound()
   }
@@ -174,7 +174,7 @@ void t.test('without its token DNS shows nothing, and says so once', async t => 
   t.equal(dns.log.messages('warn').filter(message => message.startsWith('DNS queries are failing')).length, 1)
 })
 
-void t.test('no bytes disturb the server', async t => {
+void t.test('arbitrary bytes do not crash the DNS server', async t => {
   const dns = await startDns(t, { entries: web })
   const socket = createSocket('udp4')
   t.teardown(() => socket.close())
@@ -201,7 +201,7 @@ void t.test('no bytes disturb the server', async t => {
   t.strictSame(dns.log.messages('error'), [])
 })
 
-void t.test('malformed queries: FORMERR where the header can be read, silence otherwise', async t => {
+void t.test('a malformed query gets FORMERR if its header is readable, and no response otherwise', async t => {
   const dns = await startDns(t, { entries: web })
   const broken = encodeQuestion({ name: 'web.service.consul' })
   broken[12] = 0xc0
@@ -224,7 +224,7 @@ void t.test('malformed queries: FORMERR where the header can be read, silence ot
   t.equal(answers.length, 1, 'only the query has an answer')
 })
 
-void t.test('TCP: many queries in one go, in pieces, and a client that sends no queries', async t => {
+void t.test('TCP handles pipelined and fragmented queries, and clients that send something else', async t => {
   const dns = await startDns(t, { entries: web })
   const queries = Array.from({ length: 200 }, (_, i) =>
     encodeQuestion({ name: i % 2 === 0 ? 'web.service.consul' : 'nope.service.consul' }),
@@ -263,7 +263,7 @@ void t.test('TCP: many queries in one go, in pieces, and a client that sends no 
   t.equal((await dns.ask({ name: 'web.service.consul', transport: 'tcp' })).answers.length, 3)
 })
 
-void t.test('ports: free ones for all addresses, the same over UDP and TCP', async t => {
+void t.test('port 0 binds the same free port on every address, for UDP and TCP', async t => {
   const dns = await startDns(t, {
     entries: web,
     settings: { addresses: { dns: ['127.0.0.1', '127.0.0.2'], http: [], https: [] } },
@@ -279,7 +279,7 @@ void t.test('ports: free ones for all addresses, the same over UDP and TCP', asy
   t.equal(packet.decode(await exchangeTcp(dns.port, query)).answers?.length, 3)
 })
 
-void t.test('a port that is taken is an error with a hint, and leaves nothing bound', async t => {
+void t.test('a port in use fails the start with a hint and leaves nothing bound', async t => {
   const first = await startDns(t)
   const make = (port: number, address = '127.0.0.1') =>
     createDnsServer({
@@ -310,7 +310,7 @@ void t.test('a port that is taken is an error with a hint, and leaves nothing bo
   await off.close()
 })
 
-void t.test('settings take effect at once', async t => {
+void t.test('updated DNS settings take effect immediately', async t => {
   const dns = await startDns(t, { entries: web })
   t.equal((await dns.ask('web.service.consul')).rcode, 'NOERROR')
   dns.update({ domain: 'example.org', datacenter: 'east' })
@@ -321,7 +321,7 @@ void t.test('settings take effect at once', async t => {
   })
 })
 
-void t.test('the catalog that is not loaded is not answered from', async t => {
+void t.test('a datacenter whose catalog is not loaded gets SERVFAIL', async t => {
   const catalog = await openCatalog(t, web)
   const unloaded = Object.create(catalog, { loaded: { value: false } }) as typeof catalog
   const dns = await startDns(t, { remote: () => unloaded })

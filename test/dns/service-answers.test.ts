@@ -11,7 +11,7 @@ const web = (
   checks: RegisterRequest['checks'] = [],
 ): RegisterRequest => ({ node, address, service: { id: 'web', name: 'web', port: 80, ...rest }, checks })
 
-void t.test('an instance is left out while a check of its own or of its node is critical', async t => {
+void t.test("an instance is omitted while one of its checks or its node's checks is critical", async t => {
   const dns = await startDns(t, {
     entries: [
       web('none', '10.0.0.1'),
@@ -37,7 +37,7 @@ void t.test('an instance is left out while a check of its own or of its node is 
   t.strictSame(await tail(), ['1', '2'])
 })
 
-void t.test('weights follow the worst check', async t => {
+void t.test('the SRV weight depends on the worst check status', async t => {
   const weights = { passing: 10, warning: 3 }
   const dns = await startDns(t, {
     entries: [
@@ -57,7 +57,7 @@ void t.test('weights follow the worst check', async t => {
   )
 })
 
-void t.test('one record for one address, one SRV for one node, address and port', async t => {
+void t.test('address records are deduplicated by address, and SRV records by node, address and port', async t => {
   const dns = await startDns(t, {
     entries: [
       web('a', '10.0.0.1', { id: 'w1', port: 1 }),
@@ -76,7 +76,7 @@ void t.test('one record for one address, one SRV for one node, address and port'
   t.strictSame(srv.additionals, ['0a000001.addr.dc1.consul 0 A 10.0.0.1', 'a.node.dc1.consul 0 A 10.0.0.1'])
 })
 
-void t.test('a loopback service address is the node to everyone else', async t => {
+void t.test("an SRV record targets the node if the service address is loopback and the node's is not", async t => {
   const dns = await startDns(t, {
     entries: [
       web('far', '10.0.0.1', { address: '127.0.0.1' }),
@@ -96,7 +96,7 @@ void t.test('a loopback service address is the node to everyone else', async t =
   ])
 })
 
-void t.test('names that DNS cannot carry are said by address', async t => {
+void t.test('a node name that is invalid in DNS is replaced by its .addr name in SRV records', async t => {
   const dns = await startDns(t, {
     entries: [
       web('my node', '10.0.0.1'),
@@ -112,7 +112,7 @@ void t.test('names that DNS cannot carry are said by address', async t => {
   t.equal((await dns.ask({ name: '1.0.0.10.in-addr.arpa', type: 'PTR' })).rcode, 'SERVFAIL')
 })
 
-void t.test('host names: followed in the zone, in no circle, and only where there is no address', async t => {
+void t.test('host names in the zone are resolved without loops, and used only if no instance has an IP', async t => {
   const dns = await startDns(t, {
     entries: [
       web('a', '10.0.0.1', { name: 'itself', id: 'itself', address: 'itself.service.consul' }),
@@ -143,7 +143,7 @@ void t.test('host names: followed in the zone, in no circle, and only where ther
   ])
 })
 
-void t.test('addresses by family', async t => {
+void t.test('A and AAAA queries select the address of their family', async t => {
   const dual = { lan_ipv4: '10.0.0.1', lan_ipv6: '2001:db8::1', wan: '198.51.100.1' }
   const dns = await startDns(t, {
     entries: [
@@ -172,7 +172,7 @@ void t.test('addresses by family', async t => {
   t.strictSame(await answers('own.service.consul', 'AAAA'), [], "the node's other address is not the service's")
 })
 
-void t.test('other datacenters, with and without their WAN addresses', async t => {
+void t.test('services of other datacenters resolve, with and without WAN address translation', async t => {
   const far = await openCatalog(t, [
     {
       node: 'f',
@@ -212,7 +212,7 @@ void t.test('other datacenters, with and without their WAN addresses', async t =
   ])
 })
 
-void t.test('TTLs: exact name, longest prefix, any', async t => {
+void t.test('service_ttl matches the exact name, then the longest prefix, then the wildcard', async t => {
   const names = ['web', 'web-a', 'web-ab', 'db']
   const dns = await startDns(t, {
     entries: names.map(name => web('n', '10.0.0.1', { id: name, name })),
@@ -224,7 +224,7 @@ void t.test('TTLs: exact name, longest prefix, any', async t => {
   t.strictSame(got, ['5', '7', '7', '8'])
 })
 
-void t.test('prepared queries: TTL, order, who asks, another datacenter, later', async t => {
+void t.test("prepared queries get the client's address, and their result sets the TTL and order", async t => {
   const catalog = await openCatalog(t, [web('a', '10.0.0.1'), web('b', '10.0.0.2'), web('c', '10.0.0.3')])
   const instances = catalog.health.instances('web')
   const seen: string[] = []
@@ -260,7 +260,7 @@ void t.test('prepared queries: TTL, order, who asks, another datacenter, later',
   )
 })
 
-void t.test('what may not be read is as if it were not there', async t => {
+void t.test('entries that the DNS token cannot read are treated as absent', async t => {
   const access = {
     epoch: 0,
     hidden: new Set<string>(),

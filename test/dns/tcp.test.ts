@@ -48,13 +48,13 @@ async function openClient(t: Test, port: number): Promise<Client> {
 
 const query = framed(encodeQuestion({ name: 'web.service.consul', type: 'SRV' }))
 
-void t.test('a connection without anything to do is closed', async t => {
+void t.test('an idle TCP connection is closed', async t => {
   const { open } = await listen(t, { connections: 10, idle: 50, pending: 4, perTurn: 32 })
   const client = await open()
   await until('it is closed', () => client.closed)
 })
 
-void t.test('one connection too many closes the oldest', async t => {
+void t.test('a connection above the limit closes the oldest one', async t => {
   const { open } = await listen(t, { connections: 2, idle: 60_000, pending: 4, perTurn: 32 })
   const [first, second, third] = [await open(), await open(), await open()]
   await until('the first is closed', () => first.closed)
@@ -62,7 +62,7 @@ void t.test('one connection too many closes the oldest', async t => {
   await until('the others are answered', () => second.bytes > 0 && third.bytes > 0)
 })
 
-void t.test('a client that asks and does not read is not answered without end', async t => {
+void t.test('the server stops reading queries from a client that does not read its responses', async t => {
   const { open, counts } = await listen(t, { connections: 2, idle: 60_000, pending: 4, perTurn: 32 })
   const client = await open()
   client.socket.pause()
@@ -81,7 +81,7 @@ void t.test('a client that asks and does not read is not answered without end', 
   await until('it goes on when the client reads', () => counts.queries === total)
 })
 
-void t.test('a connection with many questions lets others have their turn', async t => {
+void t.test('a connection with many queries does not starve other connections', async t => {
   const perTurn = 5
   const { open, counts } = await listen(t, { connections: 10, idle: 60_000, pending: 4, perTurn })
   const [greedy, modest] = [await open(), await open()]
@@ -109,7 +109,7 @@ const hasIpv6 = Object.values(os.networkInterfaces())
   .flat()
   .some(address => address?.address === '::1')
 
-void t.test('IPv6 listeners', { skip: hasIpv6 ? false : 'no ::1 here' }, async t => {
+void t.test('the DNS server listens on IPv6 addresses', { skip: hasIpv6 ? false : 'no ::1 here' }, async t => {
   const dns = await startDns(t, {
     settings: { addresses: { dns: ['127.0.0.1', '::1'], http: [], https: [] } },
     entries: [{ node: 'n', address: '10.0.0.1' }],

@@ -71,7 +71,7 @@ async function start(t: Test, deps: Partial<DnsServerDeps> = {}) {
   }
 }
 
-void t.test('an agent without a catalog answers as a server does, from the first question on', async t => {
+void t.test('a client agent returns the same DNS answers as a server, from the first query on', async t => {
   const { catalog, ask: query } = await start(t)
   await catalog.execute(
     register({
@@ -103,7 +103,7 @@ void t.test('an agent without a catalog answers as a server does, from the first
   t.equal((await query('nothing.nowhere.consul')).rcode, 'NXDOMAIN')
 })
 
-void t.test('changes are seen, births of names that were asked for too', async t => {
+void t.test("a client agent's answers reflect changes, including names that were NXDOMAIN before", async t => {
   const { catalog, ask: query } = await start(t)
   t.equal((await query('web.service.consul')).rcode, 'NXDOMAIN')
   await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80 } }))
@@ -119,7 +119,7 @@ void t.test('changes are seen, births of names that were asked for too', async t
   await until('the failure is seen', async () => (await query('web.service.consul')).rcode === 'NXDOMAIN')
 })
 
-void t.test('without a server what was seen is still answered, and nothing else', async t => {
+void t.test('without a server, names with a view still resolve and others get SERVFAIL', async t => {
   const {
     catalog,
     ask: query,
@@ -138,7 +138,7 @@ void t.test('without a server what was seen is still answered, and nothing else'
 })
 
 void t.test(
-  'without allow_stale, every answer has the writes before it, and there is none without a server',
+  'without allow_stale, answers reflect all earlier writes, and fail if no server is reachable',
   async t => {
     const { catalog, ask: query, cutOff } = await start(t, { settings: dnsSettings({ dns: { allowStale: false } }) })
     for (let last = 1; last <= 20; last++) {
@@ -169,7 +169,7 @@ async function withFixedViews(t: Test, deps: Partial<DnsServerDeps>) {
   return { state, result }
 }
 
-void t.test('max_stale applies to views', async t => {
+void t.test("max_stale applies to answers from a client agent's views", async t => {
   const { state, result } = await withFixedViews(t, { settings: dnsSettings({ dns: { maxStale: seconds(5) } }) })
   state.age = 5000
   for (let i = 0; i < 3; i++) t.equal(await result('web.service'), '192.0.2.1')
@@ -177,7 +177,7 @@ void t.test('max_stale applies to views', async t => {
   t.equal(await result('web.service'), 'SERVFAIL')
 })
 
-void t.test("without a view, the agent's own healthy instances are the answer, but never a denial", async t => {
+void t.test('without a view, a client agent falls back to its own healthy instances, never to NXDOMAIN', async t => {
   const local = await openCatalog(t)
   for (const name of ['web', 'own', 'sick', 'hidden']) {
     const checks = [{ name, serviceId: name, status: name === 'sick' ? 'critical' : 'passing' }]
@@ -211,7 +211,7 @@ void t.test("without a view, the agent's own healthy instances are the answer, b
   t.equal(await strict.result('own.service'), 'SERVFAIL', 'not without allow_stale')
 })
 
-void t.test('a token that no server can resolve makes names fail, not vanish', async t => {
+void t.test('a DNS token that no server can resolve causes SERVFAIL, not NXDOMAIN', async t => {
   const access = { epoch: 0, isTokenUnresolved: true, node: () => false, service: () => false }
   t.equal(await (await withFixedViews(t, { access })).result('web.service'), 'SERVFAIL')
 })

@@ -13,7 +13,7 @@ const server = (i: number, status = 'passing'): RegisterRequest => ({
   checks: [{ name: 'serfHealth', status }],
 })
 
-void t.test('name servers: three healthy ones at most, and their addresses', async t => {
+void t.test('an NS answer lists at most three healthy servers, with their addresses', async t => {
   const dns = await startDns(t, {
     entries: [server(1), server(2, 'critical'), server(3), server(4), server(5), { ...server(6), node: 'not a name' }],
   })
@@ -26,13 +26,13 @@ void t.test('name servers: three healthy ones at most, and their addresses', asy
   t.equal(soa.authorities.length, 3)
 })
 
-void t.test('without servers NS is an empty answer with the SOA record', async t => {
+void t.test('without servers, an NS query gets an empty answer with the SOA record', async t => {
   const dns = await startDns(t)
   const ns = await dns.ask({ name: 'consul', type: 'NS' })
   t.match(ns, { rcode: 'NOERROR', answers: EmptyArray, authorities: [/SOA/] })
 })
 
-void t.test('negative answers may be remembered: 1 s for resolvers, 0 for old stubs, or what min_ttl says', async t => {
+void t.test('the negative TTL is min_ttl if set, otherwise 1 s with EDNS and 0 without', async t => {
   const dns = await startDns(t, { entries: [{ node: 'a', address: '10.0.0.1', service: { id: 'web', name: 'web' } }] })
   const soa = async (edns: number, name = 'nope.service.consul', type: 'A' | 'AAAA' = 'A'): Promise<string> =>
     (await dns.ask({ name, type, edns })).authorities.join()
@@ -47,7 +47,7 @@ void t.test('negative answers may be remembered: 1 s for resolvers, 0 for old st
   }
 })
 
-void t.test('the SOA record belongs to the zone that was asked', async t => {
+void t.test('the SOA record names the queried domain', async t => {
   const dns = await startDns(t, { settings: { altDomain: 'test.example' } })
   t.match((await dns.ask('nope.service.test.example')).authorities, [
     /^test\.example 0 SOA ns\.test\.example hostmaster\.test\.example/,
@@ -55,7 +55,7 @@ void t.test('the SOA record belongs to the zone that was asked', async t => {
   t.match((await dns.ask('nope.service.consul')).authorities, [/^consul 0 SOA/])
 })
 
-void t.test('names for addresses', async t => {
+void t.test('a reverse lookup returns the node or service that has the address', async t => {
   const dns = await startDns(t, {
     entries: [
       { node: 'n', address: '2001:DB8::6', service: { id: 'web', name: 'web', address: '10.0.0.9' } },
@@ -84,7 +84,7 @@ void t.test('names for addresses', async t => {
   t.match(await dns.ask({ name: reverse('10.0.0.2'), type: 'PTR' }), { rcode: 'NOERROR', aa: true, answers: [/late/] })
 })
 
-void t.test('nodes by id and by the beginning of one', async t => {
+void t.test('a node resolves by its ID or an ID prefix', async t => {
   const id = '5f0d9fc2-8f3c-4f6a-9d5a-6f6cf6c1f3a1'
   const dns = await startDns(t, { entries: [{ node: 'n', id, address: '10.0.0.1' }] })
   for (const name of [id, id.toUpperCase(), id.slice(0, 8)])
@@ -93,7 +93,7 @@ void t.test('nodes by id and by the beginning of one', async t => {
   t.equal((await dns.ask(`${id.slice(0, 8)}.node.consul`)).rcode, 'NXDOMAIN', 'no longer the only one')
 })
 
-void t.test('metadata as texts (RFC 1464)', async t => {
+void t.test('node metadata is served as TXT records (RFC 1464)', async t => {
   const long = 'v'.repeat(300)
   const dns = await startDns(t, {
     entries: [{ node: 'n', address: '10.0.0.1', meta: { 'a=b': 'c`d=e', ' lead ': 'x', 'rfc1035-a': 'plain', long } }],
@@ -105,7 +105,7 @@ void t.test('metadata as texts (RFC 1464)', async t => {
   )
 })
 
-void t.test('addresses that a name says itself', async t => {
+void t.test('a .addr name resolves to the address that it encodes', async t => {
   const dns = await startDns(t)
   const table = [
     ['c0000201.addr.consul', 'A', 'NOERROR', 1],
@@ -128,7 +128,7 @@ void t.test('zone transfers are not implemented', async t => {
   t.match(await dns.ask({ name: 'consul', type: 'AXFR', transport: 'tcp' }), { rcode: 'NOTIMP', answers: EmptyArray })
 })
 
-void t.test('a kept answer ages by the time that passes, whatever becomes of the wall clock', async t => {
+void t.test('cached answers expire by monotonic time, even if the wall clock jumps', async t => {
   let wall = 2_000_000_000_000
   let elapsed = 0
   const clock = {

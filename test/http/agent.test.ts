@@ -27,7 +27,7 @@ const definition = (id: string, name = id): ServiceDefinition => ({
   checks: [],
 })
 
-void t.test('services and checks, with their origin', async t => {
+void t.test('the agent lists its services and checks with their origin', async t => {
   const { get, put, agent } = await serve(t)
   agent.declare(definition('web3', 'web'), 'conf/web3.json', 4)
   t.equal((await put('/v1/agent/service/register', { Name: 'api', Port: 7 })).body, '')
@@ -109,7 +109,7 @@ void t.test('services and checks, with their origin', async t => {
   t.ok(agent.told.includes('register api replacing'))
 })
 
-void t.test('what files are warned about is said of what clients register, too', async t => {
+void t.test('API registrations get the same warnings as configuration files', async t => {
   const { put } = await serve(t)
   const warningOf = async (path: string, body: Json): Promise<string> => {
     const reply = await put(path, body)
@@ -148,7 +148,7 @@ void t.test('what files are warned about is said of what clients register, too',
   )
 })
 
-void t.test('the lists are written out once for each state, and never show an older one', async t => {
+void t.test('the service and check lists are serialized once per change and are never stale', async t => {
   const { get, put, agent, metrics } = await serve(t)
   await put('/v1/agent/service/register', { Name: 'api', Port: 7, Tags: ['a'] })
   await put('/v1/agent/check/register', { ID: 'c', Name: 'c', TTL: '1h' })
@@ -203,7 +203,7 @@ void t.test('the lists are written out once for each state, and never show an ol
   t.strictSame((await get('/v1/agent/services')).json(), {})
 })
 
-void t.test('one service, and waiting for its content to change', async t => {
+void t.test('/v1/agent/service/:id returns a service and blocks on its content hash', async t => {
   const { get, put } = await serve(t)
   t.equal((await get('/v1/agent/service/moving')).status, 404)
   t.equal((await get('/v1/agent/service/moving')).body, 'unknown service ID: moving')
@@ -220,7 +220,7 @@ void t.test('one service, and waiting for its content to change', async t => {
   t.equal((await get('/v1/agent/service/moving?wait=x')).body, 'Invalid wait time')
 })
 
-void t.test('health of services as status codes', async t => {
+void t.test('/v1/agent/health/service reports health as an HTTP status code', async t => {
   const { get, put, agent } = await serve(t)
   for (const id of ['web-1', 'web-2'])
     await agent.registerService({ definition: definition(id, 'web'), replaceExistingChecks: false })
@@ -283,7 +283,7 @@ void t.test('health of services as status codes', async t => {
   t.equal((await get('/v1/agent/health/service/id/')).status, 500)
 })
 
-void t.test('maintenance refuses what it cannot do', async t => {
+void t.test('maintenance requests with invalid parameters or an unknown service are rejected', async t => {
   const { put } = await serve(t)
   for (const [path, status, body] of [
     ['/v1/agent/maintenance', 400, 'Missing value for enable'],
@@ -296,7 +296,7 @@ void t.test('maintenance refuses what it cannot do', async t => {
   }
 })
 
-void t.test('what the agent is', async t => {
+void t.test('/v1/agent/self returns the configuration and member details of the agent', async t => {
   const { get, agent } = await serve(t)
   agent.next = report('applied', {
     needsRestart: [
@@ -347,7 +347,7 @@ void t.test('what the agent is', async t => {
   )
 })
 
-void t.test('what the agent is, is kept until something of it changes, and figures for a second', async t => {
+void t.test('/v1/agent/self is cached until the agent changes, and its statistics for one second', async t => {
   const clock = new FakeClock()
   const { get, put, agent, membership, server, settings } = await serve(t, {}, { clock })
   const self = async () => (await get('/v1/agent/self')).json() as Record<string, Record<string, Json>>
@@ -374,7 +374,7 @@ void t.test('what the agent is, is kept until something of it changes, and figur
   t.match(await self(), { Meta: { rack: 'r9' } })
 })
 
-void t.test('join, leave, force-leave', async t => {
+void t.test('the join, leave and force-leave endpoints call the membership and the agent', async t => {
   const { put, membership, agent } = await serve(t)
   t.equal((await put('/v1/agent/join/127.0.0.1:8301')).body, '')
   t.equal((await put('/v1/agent/join/127.0.0.1:8302?wan=1')).status, 200)
@@ -386,7 +386,7 @@ void t.test('join, leave, force-leave', async t => {
   t.strictSame(agent.told, ['leave'])
 })
 
-void t.test('reload, plan and the state of the files', async t => {
+void t.test('the reload, plan and config endpoints report changes, diagnostics and file states', async t => {
   const { get, put, agent } = await serve(t)
   t.matchStrict(await put('/v1/agent/reload'), { status: 200, body: '' })
   const declared = { definition: definition('web3'), origin: { file: 'conf/web3.json', line: 4, column: 3 } }
@@ -465,7 +465,7 @@ void t.test('reload, plan and the state of the files', async t => {
   t.notMatch(config.body + asJson.body, 'secret', 'no token is shown')
 })
 
-void t.test('the log as it is written', async t => {
+void t.test('/v1/agent/monitor streams the log and rejects unknown levels', async t => {
   const { get, port, logs, server } = await serve(t)
   t.match(await get('/v1/agent/monitor?loglevel=loud'), { status: 400, body: 'Bad request: Unknown log level: loud' })
   t.equal((await get('/v1/agent/monitor?loglevel=constructor')).status, 400)

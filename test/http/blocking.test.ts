@@ -8,7 +8,7 @@ import { settingsWith } from './support/settings.js'
 const register = (served: Served, node: string, service: string, port = 1): Promise<Reply> =>
   served.put('/v1/catalog/register', { Node: node, Address: '192.0.2.1', Service: { Service: service, Port: port } })
 
-void t.test('each endpoint wakes for what it asked for', async t => {
+void t.test('each blocking endpoint wakes when the data that it reads changes', async t => {
   const served = await serve(t)
   await register(served, 'a', 'web')
   await register(served, 'b', 'other')
@@ -81,7 +81,7 @@ void t.test('each endpoint wakes for what it asked for', async t => {
   }
 })
 
-void t.test('index and wait', async t => {
+void t.test('a read returns immediately for an old index, and otherwise after the wait time', async t => {
   const served = await serve(t)
   await register(served, 'a', 'web')
   const first = await served.get('/v1/catalog/service/web')
@@ -104,7 +104,7 @@ void t.test('index and wait', async t => {
   t.ok(indexOf(await served.get('/v1/catalog/service/never-seen')) >= 1, 'never 0')
 })
 
-void t.test('writing an unchanged entry wakes no reader', async t => {
+void t.test('writing an unchanged entry wakes no blocking query', async t => {
   const served = await serve(t)
   await register(served, 'a', 'web')
   const index = indexOf(await served.get('/v1/health/service/web'))
@@ -117,7 +117,7 @@ void t.test('writing an unchanged entry wakes no reader', async t => {
   await waiting.reply
 })
 
-void t.test('many waiters share one answer, and those that go are forgotten', async t => {
+void t.test('identical blocking queries share one response, and disconnected ones are released', async t => {
   const served = await serve(t, { limits: { ...settingsWith().limits, httpMaxConnsPerClient: 0 } })
   await register(served, 'a', 'web')
   const index = indexOf(await served.get('/v1/health/service/web'))
@@ -138,7 +138,7 @@ void t.test('many waiters share one answer, and those that go are forgotten', as
   await until('nobody waits any more', () => served.metrics.values.get('http.blocked_queries') === 0)
 })
 
-void t.test('closing ends blocked queries with an answer, and the connection with it', async t => {
+void t.test('closing the server responds to blocking queries and closes their connections', async t => {
   const served = await serve(t)
   await register(served, 'a', 'web')
   const index = indexOf(await served.get('/v1/catalog/service/web'))
@@ -151,7 +151,7 @@ void t.test('closing ends blocked queries with an answer, and the connection wit
   await t.rejects(served.get('/v1/status/leader'), { code: 'ECONNREFUSED' })
 })
 
-void t.test('default reads pass a barrier where the store is elsewhere, stale ones do not', async t => {
+void t.test('with an external store, default reads wait for a barrier and stale reads do not', async t => {
   const served = await serve(t, {}, { alwaysCurrent: false })
   await register(served, 'a', 'web')
   let barriers = 0

@@ -19,7 +19,7 @@ const ok = 200
 const foreignOrigin = /page of another origin/
 const foreignHost = /may not access this agent as/
 
-void t.test('what web pages may do', async t => {
+void t.test('browser requests are rejected for foreign host names and cross-origin writes', async t => {
   const { get, put } = await serve(t, {
     altDomain: 'corp.example',
     http: { ...settingsWith().http, allowedHosts: ['consul.example.com', '.wide.example'] },
@@ -70,7 +70,7 @@ void t.test('what web pages may do', async t => {
   }
 })
 
-void t.test('origins that answers allow may change things', async t => {
+void t.test('an origin allowed by Access-Control-Allow-Origin may write', async t => {
   const origin = 'https://app.example'
   const asked = async (allowed: string, from: string): Promise<number> => {
     const { get } = await serve(t, {

@@ -98,7 +98,7 @@ async function populate({ put }: Served): Promise<void> {
   }
 }
 
-void t.test('what was registered for a service mesh is found again as it was sent', async t => {
+void t.test('service mesh fields are returned as they were registered', async t => {
   const served = await serve(t)
   // As Go's client writes its structures.
   const proxy = {
@@ -157,7 +157,7 @@ void t.test('what was registered for a service mesh is found again as it was sen
   })
 })
 
-void t.test('how often a check runs is shown as it was registered', async t => {
+void t.test('the interval of a check is returned as it was registered', async t => {
   const { put, get } = await serve(t)
   t.equal(
     (
@@ -176,7 +176,7 @@ void t.test('how often a check runs is shown as it was registered', async t => {
   )
 })
 
-void t.test('views hold exactly what Consul shows', async t => {
+void t.test("catalog responses have exactly the fields of Consul's", async t => {
   const served = await serve(t)
   await populate(served)
   const shown = async (path: string): Promise<unknown> => withoutIndexes((await served.get(path)).json())
@@ -245,7 +245,7 @@ void t.test('views hold exactly what Consul shows', async t => {
   t.strictSame(await shown('/v1/catalog/services'), { Cache: ['x'], web: ['v1', 'v2'] })
 })
 
-void t.test('which items an answer has', async t => {
+void t.test('query parameters select and order the entries of catalog and health responses', async t => {
   const served = await serve(t)
   await populate(served)
   const ids: readonly [string, string, readonly string[]][] = [
@@ -331,7 +331,7 @@ void t.test('which items an answer has', async t => {
   ])
 })
 
-void t.test('headers of reads', async t => {
+void t.test("reads return Consul's consistency and index headers, cached or not", async t => {
   const served = await serve(t)
   await populate(served)
   for (const [query, consistency] of [
@@ -396,7 +396,7 @@ void t.test('headers of reads', async t => {
   )
 })
 
-void t.test('reads from within the process', async t => {
+void t.test('in-process reads return the same responses as HTTP reads, and can block', async t => {
   const served = await serve(t)
   await populate(served)
   const { signal } = new AbortController()
@@ -429,7 +429,7 @@ void t.test('reads from within the process', async t => {
   t.equal((await closing).status, 200, 'closing lets it answer')
 })
 
-void t.test('refused writes', async t => {
+void t.test('invalid catalog writes are rejected with a status and a reason', async t => {
   const { put, get, logs } = await serve(t)
   const cases: readonly [string, Json, number, string][] = [
     ['register', {}, 500, 'Must provide node'],
@@ -492,7 +492,7 @@ const definition = (id: string): ServiceDefinition => ({
   checks: [],
 })
 
-void t.test("writes on this live agent's own node say who owns it", async t => {
+void t.test("a catalog write to the agent's own node warns that the agent owns it", async t => {
   const { put, agent } = await serve(t)
   agent.declare(definition('filed'), 'conf/web3.json', 4)
   await agent.registerService({ definition: definition('asked'), replaceExistingChecks: false })

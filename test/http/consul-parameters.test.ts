@@ -133,7 +133,7 @@ void t.test('every route that lists the filter parameter evaluates it', async t 
       )
 })
 
-void t.test('an empty scope, and the default one of ACL objects and members, mean what muster has', async t => {
+void t.test('an empty scope is accepted, and so is "default" for ACL objects and members', async t => {
   const { ok } = await serveAcl(t)
   for (const path of [
     '/v1/health/service/web?peer=&sg=',

@@ -92,7 +92,7 @@ const rows: readonly Row[] = [
 ]
 
 for (const [column, consulVersion] of consulVersionNames.entries())
-  void t.test(`statuses and messages of ${consulVersion}`, async t => {
+  void t.test(`consul_version ${consulVersion} returns the statuses and messages of that version`, async t => {
     const { call } = await serveAcl(t, { consulVersion })
     for (const [request, v110, v121, body] of rows) {
       const [method = '', path = ''] = request.split(' ')
@@ -125,7 +125,7 @@ void t.test('the variable of a templated policy is spelled as the version spells
   }
 })
 
-void t.test('1.10 sorts identities, and 1.21 retains their order', async t => {
+void t.test('consul_version 1.10 sorts identities, and 1.21 retains their order', async t => {
   const inOrder = (names: readonly string[]) => ({
     ServiceIdentities: names.map(ServiceName => ({ ServiceName, Datacenters: names })),
     NodeIdentities: names.map(NodeName => ({ NodeName, Datacenter: 'dc1' })),
@@ -141,7 +141,7 @@ void t.test('1.10 sorts identities, and 1.21 retains their order', async t => {
   }
 })
 
-void t.test('without ACLs, 1.21 also rejects unknown IDs', async t => {
+void t.test('without ACLs, consul_version 1.21 also rejects unknown IDs', async t => {
   const { put } = await serve(t, { consulVersion: '1.21' })
   t.equal(shown(await put('/v1/agent/service/deregister/x')), unknown('service'))
   t.equal(shown(await put('/v1/agent/service/maintenance/x?enable=true')), unknown('service'))
@@ -152,7 +152,7 @@ void t.test('without ACLs, 1.21 also rejects unknown IDs', async t => {
   )
 })
 
-void t.test('a denial of 1.21 names the missing permission, but no name that the token may not see', async t => {
+void t.test('a denial in consul_version 1.21 names the missing permission, but no hidden name', async t => {
   const { call, ok } = await serveAcl(t, { consulVersion: '1.21' })
   const { AccessorID, SecretID } = await ok('PUT', '/v1/acl/token', {})
   const lacks = `Permission denied: token with AccessorID '${AccessorID}' lacks permission`
@@ -181,14 +181,14 @@ void t.test('a denial of 1.21 names the missing permission, but no name that the
   })
 })
 
-void t.test('1.21 reports that the ACL system is not bootstrapped yet', async t => {
+void t.test('consul_version 1.21 reports that the ACL system is not bootstrapped yet', async t => {
   const { call, ok } = await serveAcl(t, { consulVersion: '1.21' }, false)
   t.match(shown(await call('GET', '/v1/acl/tokens')), /^403 ACL system must be bootstrapped .*: ACL not found$/)
   await ok('PUT', '/v1/acl/bootstrap', undefined, '')
   t.equal(shown(await call('GET', '/v1/acl/tokens', undefined, master)), '403 ACL not found')
 })
 
-void t.test('the reported version', async t => {
+void t.test('the agent reports the Consul version that consul_version selects', async t => {
   const [old, current] = [await serve(t), await serve(t, { consulVersion: '1.21' })]
   for (const { membership } of [old, current]) {
     membership.operator = new OperatorTwin()
@@ -218,7 +218,7 @@ void t.test('the reported version', async t => {
   t.match((await harness.get('/v1/agent/self')).json(), { Meta: { 'consul-version': '9.9.9' } })
 })
 
-void t.test('the version of the agent that receives a request applies, whatever the client claims', async t => {
+void t.test('the consul_version of the receiving agent applies, whatever header the client sends', async t => {
   const upstream = await server(t)
   const [old, current] = [
     await client(t, [upstream.address]),
@@ -232,7 +232,7 @@ void t.test('the version of the agent that receives a request applies, whatever 
   t.strictSame(await statuses(), [200, 413, 200])
 })
 
-void t.test('the version also reaches another datacenter, through a server with another one', async t => {
+void t.test('consul_version is forwarded to another datacenter, through a server with a different one', async t => {
   const remote = await server(t, 0, {}, { datacenter: 'dc2' })
   const rpc = createRpcClient({ clock: systemClock })
   t.teardown(() => {

@@ -28,7 +28,7 @@ const nodesOf = (reply: Reply): string[] =>
   )
 
 void t.test(
-  'a sorted answer that is kept follows the coordinates; who waits is not woken by them, and then sees the new order',
+  'a coordinate change reorders cached ?near responses but does not wake blocking queries',
   async t => {
     const served = await serve(t)
     await withNodes(served, 'a', 'b', 'c', 'd')
@@ -67,7 +67,7 @@ void t.test(
   },
 )
 
-void t.test('reads of one node and of all block, each for what it asked for', async t => {
+void t.test('blocking coordinate reads wake only for the nodes that they cover', async t => {
   const served = await serve(t)
   await withNodes(served, 'a', 'b')
   await place(served, 'a', 1)
@@ -91,7 +91,7 @@ void t.test('reads of one node and of all block, each for what it asked for', as
   t.equal((await served.get('/v1/coordinate/node/')).status, 400)
 })
 
-void t.test('invalid coordinates are refused', async t => {
+void t.test('invalid coordinates are rejected', async t => {
   const served = await serve(t)
   await withNodes(served, 'a')
   for (const body of [
@@ -118,7 +118,7 @@ void t.test('invalid coordinates are refused', async t => {
   t.equal((await served.put('/v1/coordinate/update', { Node: 'absent', Coord: coord(1) })).status, 200)
 })
 
-void t.test('places of servers, and of this agent', async t => {
+void t.test('the API returns the coordinates of the servers and of this agent', async t => {
   const alone = await serve(t)
   t.strictSame((await alone.get('/v1/coordinate/datacenters')).json(), [
     {
@@ -148,7 +148,7 @@ void t.test('places of servers, and of this agent', async t => {
   ])
 })
 
-void t.test('a prepared query that finds nothing here looks in other datacenters', async t => {
+void t.test('a prepared query without local instances fails over to other datacenters', async t => {
   const asked: string[] = []
   const served = await serve(
     t,

@@ -18,7 +18,7 @@ const instance = (Node: string, Service: string, Tags: readonly string[], env: s
 
 const filtered = (path: string, expression: string): string => `${path}?filter=${encodeURIComponent(expression)}`
 
-void t.test('the list of services is gathered from the instances that match a filter', async t => {
+void t.test('a filtered service list is built from the instances that match', async t => {
   const upstream = await server(t)
   for (const one of [
     instance('a', 'web', ['x'], 'prod'),
@@ -140,7 +140,7 @@ void t.test('get-or-empty returns an absent key without a value', async t => {
   })
 })
 
-void t.test('a session check follows the sessions of its name', async t => {
+void t.test('a session check reflects the sessions with its name', async t => {
   const { get, put }: Served = await serve(t)
   const check = (CheckID: string, SessionName: string) => ({ CheckID, Type: 'session', Definition: { SessionName } })
   const Checks = [check('lead', 'leader'), check('other', 'other'), { CheckID: 'up', Status: 'passing' }]

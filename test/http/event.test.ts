@@ -10,7 +10,7 @@ interface Shown {
   readonly LTime: number
 }
 
-void t.test('events are fired, listed and waited for', async t => {
+void t.test('events can be fired, listed and awaited with a blocking query', async t => {
   const served = await serve(t)
   t.match(await served.get('/v1/event/list'), { status: 200, body: '[]', headers: { 'x-consul-index': '1' } })
   const fired = (await served.put('/v1/event/fire/deploy', 'now')).json() as Shown
@@ -51,7 +51,7 @@ void t.test('events are fired, listed and waited for', async t => {
   t.equal((await served.put('/v1/event/fire/big', 'x'.repeat(600))).status, 500)
 })
 
-void t.test('the event command', async t => {
+void t.test('muster event fires an event and validates its arguments', async t => {
   const served = await serve(t)
   const event = (...args: readonly string[]) => commandLine(['event', ...args], { port: served.port })
   t.match(await event('-name=a/b', 'x y'), { code: 0, out: /^Event ID: [0-9a-f-]{36}\n$/ })

@@ -40,7 +40,7 @@ function calls(t: Test): RpcClient {
 const to = (rpc: RpcClient, ...addresses: readonly string[]): Forwarding['servers'] & object =>
   upstreams(rpc, { addresses: () => addresses })
 
-void t.test('a client agent has everything answered by a server, but what is about itself', async t => {
+void t.test('a client agent forwards all but agent-local requests to a server', async t => {
   const s1 = await server(t, { http: { ...settingsWith().http, responseHeaders: { 'X-Where': 'server' } } })
   const client = await serve(
     t,
@@ -69,7 +69,7 @@ void t.test('a client agent has everything answered by a server, but what is abo
   t.strictSame([invalid.status, invalid.body], [400, 'Invalid value for ?passing'])
 })
 
-void t.test("who asks is told along: sessions are of the client's node, and near=_agent is near it", async t => {
+void t.test("forwarded sessions and near=_agent refer to the client agent's node", async t => {
   const s1 = await server(t)
   const client = await serve(t, clientParts, { forward: { servers: to(calls(t), s1.address) } })
   for (const node of ['a1', 'c1', 'z1'])
@@ -89,7 +89,7 @@ void t.test("who asks is told along: sessions are of the client's node, and near
   t.ok(forged.status >= 400, 'a stranger cannot speak for an agent: n1 is no node')
 })
 
-void t.test('a batched write follows the rules of a single one', async t => {
+void t.test('a batched write is subject to the same rules as a single one', async t => {
   const s1 = await server(t, { limits: { ...settingsWith().limits, kvMaxValueSize: 4 } }, { debug: true })
   const batch = [
     ['/v1/kv/a?flags=7', [], 'PUT', btoa('abcd')],
@@ -127,7 +127,7 @@ void t.test('a server caches the responses for each consul_version separately', 
     t.equal((await agent.get('/v1/health/service/web')).body.split('"PeerName":""').length - 1, count)
 })
 
-void t.test('guards are those of every agent that a request passes', async t => {
+void t.test('every agent that a request passes applies its own HTTP restrictions', async t => {
   const guarded = (...allowWriteHttpFrom: readonly string[]): Partial<Settings> => ({
     http: { ...settingsWith().http, allowWriteHttpFrom },
   })
@@ -143,7 +143,7 @@ void t.test('guards are those of every agent that a request passes', async t => 
   t.equal(Buffer.from(s1.catalog.kv.get('a')?.value ?? []).toString(), '1')
 })
 
-void t.test('blocking queries wait through a client, and the next server takes over', async t => {
+void t.test('a blocking query works through a client agent and fails over to the next server', async t => {
   const s1 = await server(t)
   const s2 = await server(t)
   for (const { catalog } of [s1, s2])
@@ -172,7 +172,7 @@ void t.test('blocking queries wait through a client, and the next server takes o
   )
 })
 
-void t.test('without a server everything that is not about the agent itself is refused at once', async t => {
+void t.test('without a server, a client agent immediately rejects all but agent-local requests', async t => {
   const client = await serve(t, clientParts, { forward: { servers: to(calls(t)) } })
   for (const path of [
     '/v1/kv/a',
@@ -199,7 +199,7 @@ void t.test('without a server everything that is not about the agent itself is r
   })
 })
 
-void t.test('other datacenters answer for themselves', async t => {
+void t.test('a request with ?dc is served by that datacenter', async t => {
   const away = await server(t, { datacenter: 'dc2', nodeName: 'm1' })
   const rpc = calls(t)
   const here = await server(
@@ -228,7 +228,7 @@ void t.test('other datacenters answer for themselves', async t => {
   t.equal(here.catalog.nodes.find('m8'), undefined)
 })
 
-void t.test('an agent that prefers WAN addresses shows those of what is in other datacenters', async t => {
+void t.test('translate_wan_addrs returns WAN addresses for entries of other datacenters', async t => {
   const rpc = calls(t)
   const wan = { lan: '10.0.0.9', wan: '198.51.100.9' }
   const registration = {
@@ -322,7 +322,7 @@ void t.test('an agent that prefers WAN addresses shows those of what is in other
   }
 })
 
-void t.test('what another agent owns is taken out there', async t => {
+void t.test('a deregistration with ?node is forwarded to the agent that owns the entry', async t => {
   const owner = await server(t, { nodeName: 'n1' })
   const rpc = calls(t)
   const other = await serve(
@@ -346,7 +346,7 @@ void t.test('what another agent owns is taken out there', async t => {
   t.equal(other.agent.services().get('api'), undefined)
 })
 
-void t.test('a client agent that is taken for a server does not hand on', async t => {
+void t.test('a client agent does not forward a request that was already forwarded', async t => {
   const rpc = calls(t)
   const s1 = await server(t)
   const mistaken = await server(t, clientParts, { forward: { servers: to(rpc, s1.address) } })
@@ -354,7 +354,7 @@ void t.test('a client agent that is taken for a server does not hand on', async 
   t.match(await client.get('/v1/catalog/nodes'), { status: 500, body: 'No known Consul servers' })
 })
 
-void t.test('a server that lost its leader says how old its answers are', async t => {
+void t.test('a server that lost its leader reports the age of its data', async t => {
   let age = 0
   const s1 = await serve(
     t,
@@ -387,7 +387,7 @@ void t.test('a server that lost its leader says how old its answers are', async 
   t.equal((await s1.get('/v1/status/leader')).json(), '')
 })
 
-void t.test('a server of a cluster that has not formed has no leader; one on its own is loading', async t => {
+void t.test('before the catalog loads, a cluster server reports no leader and a single server returns 503', async t => {
   for (const [engine, status, body] of [
     ['etcd', 500, 'No cluster leader'],
     ['lmdb', 503, 'the catalog is being loaded'],

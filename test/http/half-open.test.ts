@@ -4,7 +4,7 @@ import type { Forwarding } from '../../src/http/index.js'
 import { until } from '../support/until.js'
 import { serve } from './support/serve.js'
 
-t.test('who has said all that it wants to gets its answer; who seems to have gone while it waits does not', async t => {
+t.test('a half-closed connection gets its response, unless it is a blocking query', async t => {
   let gone = 0
   /** Answers only once the client's half of the connection is closed. */
   const servers: Forwarding['servers'] = {

@@ -148,7 +148,7 @@ const refused: readonly (readonly [
   ['PUT', '/v1/agent/service/deregister/web?node=__proto__', undefined, 404, /no live agent/],
 ]
 
-void t.test('what cannot be done is refused, with a reason and without a trace', async t => {
+void t.test('invalid cluster requests are rejected with a reason and change nothing', async t => {
   const served = await cluster(t)
   for (const [method, path, body, status, text] of refused) {
     const what = `${method} ${path.slice(0, 80)} ${typeof body === 'object' && !Buffer.isBuffer(body) ? JSON.stringify(body) : typeof body === 'string' ? body.slice(0, 40) : ''}`
@@ -287,7 +287,7 @@ const known = [
   /^failed to (decompress snapshot|read snapshot file)/,
 ]
 
-void t.test('whatever is asked of the cluster, 500 is answered only in the words that Consul has for it', async t => {
+void t.test("random cluster requests get a 500 only with one of Consul's messages", async t => {
   const served = await cluster(t)
   await fc.assert(
     fc.asyncProperty(

@@ -157,7 +157,7 @@ const body = fc.oneof(
   fc.uint8Array().map(bytes => Buffer.from(bytes)),
 )
 
-void t.test('whatever comes, an answer goes: no crash, no hang, and no 5xx whose reason is not in the log', async t => {
+void t.test('random requests cause no crash, no hang, and no 5xx without a logged reason', async t => {
   const { port, logs } = await serve(t)
   await fc.assert(
     fc.asyncProperty(
@@ -201,7 +201,7 @@ void t.test('whatever comes, an answer goes: no crash, no hang, and no 5xx whose
   t.equal((await ask(port, '/v1/status/leader')).status, 200)
 })
 
-void t.test('bytes that are no HTTP', async t => {
+void t.test('the server survives bytes that are not valid HTTP', async t => {
   const { port } = await serve(t)
   await fc.assert(
     fc.asyncProperty(
@@ -239,7 +239,7 @@ void t.test('bytes that are no HTTP', async t => {
   t.equal((await ask(port, '/v1/status/leader')).status, 200)
 })
 
-void t.test('paths are cleaned to something clean, and never split a header', t => {
+void t.test('path cleaning yields a canonical path that cannot split a header', t => {
   fc.assert(
     fc.property(
       fc.oneof(

@@ -31,7 +31,7 @@ const answerTo = (port: number, bytes: string): Promise<string> =>
     })
   })
 
-void t.test('the same API over TLS, to curl and openssl', async t => {
+void t.test('curl and openssl can connect to the HTTPS API', async t => {
   const { server, secure, curl, folder, port } = await serveSecurely(t)
   t.match(
     server.addresses.map(({ url }) => url),
@@ -58,7 +58,7 @@ void t.test('the same API over TLS, to curl and openssl', async t => {
   )
 })
 
-void t.test('a client that speaks no TLS is told so, or gets nothing', async t => {
+void t.test('a plaintext client of the HTTPS port gets an error message or is disconnected', async t => {
   const { secure, curl } = await serveSecurely(t)
   t.equal(
     await answerTo(secure, `GET ${leader} HTTP/1.1\r\nHost: a\r\n\r\n`),
@@ -68,7 +68,7 @@ void t.test('a client that speaks no TLS is told so, or gets nothing', async t =
   t.equal((await curl()).code, 0, 'others are served')
 })
 
-void t.test('clients must show a certificate of a known authority', async t => {
+void t.test('verify_incoming requires a client certificate from a trusted CA', async t => {
   const { curl, folder, authority, logs } = await serveSecurely(t, { verifyIncoming: true })
   const pair = (name: string, { cert, key }: { cert: string; key: string }): readonly string[] => {
     const files = writePem(folder, { [`${name}-cert`]: cert, [`${name}-key`]: key })
@@ -107,14 +107,14 @@ void t.test('a renewed certificate is used by the next handshake, and a broken o
   t.equal(await nameNow(), 'renewed.test')
 })
 
-void t.test('a connection that does not get on with its handshake is closed', async t => {
+void t.test('a connection with a stalled TLS handshake is closed', async t => {
   const { secure, metrics } = await serveSecurely(t, {}, { httpsHandshakeTimeout: seconds(0.2) })
   t.equal(await answerTo(secure, ''), '', 'nothing said')
   t.equal(await answerTo(secure, '\x16\x03\x01'), '', 'half a record')
   t.equal(metrics.values.get('http.failed_handshakes'), 1)
 })
 
-void t.test('one address may have so many connections, those in their handshake too', async t => {
+void t.test('the per-client connection limit includes connections in their TLS handshake', async t => {
   const { secure, server, curl } = await serveSecurely(t, {}, { httpMaxConnsPerClient: 2 })
   const silent = [1, 2].map(() => net.connect(secure, '127.0.0.1'))
   const ends = silent.map(socket => new Promise(resolve => socket.once('close', resolve)))

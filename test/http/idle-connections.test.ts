@@ -2,7 +2,7 @@ import t from 'tap'
 import { ask } from './support/ask.js'
 import { serve } from './support/serve.js'
 
-t.test('answers of the API say how long their connection is kept', async t => {
+t.test('keep-alive responses announce the idle timeout', async t => {
   const { port } = await serve(t)
   const keepAlive = async (connection: string): Promise<unknown> =>
     (await ask(port, '/v1/status/leader', { headers: { connection } })).headers['keep-alive']

@@ -9,7 +9,7 @@ import { settingsWith } from './support/settings.js'
 
 const addresses = (http: readonly string[]) => ({ dns: [], https: [], http })
 
-void t.test('several addresses, a unix socket among them with its mode', async t => {
+void t.test('the API listens on several addresses, including a Unix socket with the configured mode', async t => {
   const directory = temporaryDirectory(t)
   const socket = path.join(directory, 'muster.sock')
   // What a process that was killed leaves behind.
@@ -46,7 +46,7 @@ void t.test('several addresses, a unix socket among them with its mode', async t
   t.notOk(fs.existsSync(socket), 'the file goes with the server')
 })
 
-void t.test('a unix socket belongs to the group of the settings, by name or number', async t => {
+void t.test('a Unix socket gets the configured group, by name or ID', async t => {
   const file = path.join(temporaryDirectory(t), 'muster.sock')
   const groups = fs
     .readFileSync('/etc/group', 'utf8')
@@ -73,7 +73,7 @@ void t.test('a unix socket belongs to the group of the settings, by name or numb
   t.notOk(fs.existsSync(file), 'nothing listens then')
 })
 
-void t.test('all addresses or none', async t => {
+void t.test('if one address cannot be bound, the API listens on none', async t => {
   const taken = net.createServer().listen(0, '127.0.0.1')
   await new Promise(resolve => taken.once('listening', resolve))
   t.teardown(() => {

@@ -60,7 +60,7 @@ const isForwarded = [
 
 const plus = (path: string, parameter: string): string => `${path}${path.includes('?') ? '&' : '?'}${parameter}`
 
-void t.test('what a client agent answers itself is byte for byte what a server answers', async t => {
+void t.test("a client agent's responses from views are byte for byte those of a server", async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   // A question is handed on when its view takes longer than 2 s, which a busy machine may do: that is 40 s here.
@@ -93,7 +93,7 @@ void t.test('what a client agent answers itself is byte for byte what a server a
   }
 })
 
-void t.test('other reads are handed on: as new as every acknowledged write', async t => {
+void t.test('a client agent forwards reads that must reflect every acknowledged write', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address])
@@ -112,7 +112,7 @@ void t.test('other reads are handed on: as new as every acknowledged write', asy
 })
 
 void t.test(
-  'without use_streaming_backend servers answer blocking reads, and views those that may be cached',
+  'without use_streaming_backend, blocking reads are forwarded and ?cached reads use views',
   async t => {
     const s1 = await server(t)
     await fill(s1.catalog)
@@ -126,7 +126,7 @@ void t.test(
   },
 )
 
-void t.test('cache.entry_fetch_rate: changes of one view in between are told together', async t => {
+void t.test('cache.entry_fetch_rate batches the changes of a view', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   let pace = { rate: 0.001, burst: 2 }
@@ -149,7 +149,7 @@ void t.test('cache.entry_fetch_rate: changes of one view in between are told tog
   await until('another pace is taken over', async () => (await port()) === '5')
 })
 
-void t.test('headers say where an answer is from', async t => {
+void t.test('response headers show whether a view served the request', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address])
@@ -166,7 +166,7 @@ void t.test('headers say where an answer is from', async t => {
   })
 })
 
-void t.test('a blocked query wakes with the server index, whatever it waits for', async t => {
+void t.test("a blocking query on a view wakes with the server's index", async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address])
@@ -182,7 +182,7 @@ void t.test('a blocked query wakes with the server index, whatever it waits for'
   t.strictSame(s1.asked(), [])
 })
 
-void t.test('1,000 programs that watch 50 services through a client agent cost the servers 50 views', async t => {
+void t.test('1,000 watchers of 50 services on a client agent cost the servers 50 views', async t => {
   const s1 = await server(t)
   for (let i = 0; i < 50; i++)
     await s1.catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: `s${i}`, port: i + 1 } }))
@@ -201,7 +201,7 @@ void t.test('1,000 programs that watch 50 services through a client agent cost t
   t.strictSame(s1.asked(), [], 'nothing else was asked of it')
 })
 
-void t.test('while servers are away, answers go on and grow old, and blocked queries wait on', async t => {
+void t.test('without servers, views serve data of increasing age and blocking queries continue to wait', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address])
@@ -234,7 +234,7 @@ void t.test('while servers are away, answers go on and grow old, and blocked que
   await until('it is current', async () => (await c1.get('/v1/health/service/web?cached')).headers.age === '0')
 })
 
-void t.test('a server that comes back empty: its indexes count from then on', async t => {
+void t.test('after a server restarts empty, views adopt its lower indexes', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   for (let i = 0; i < 20; i++) await s1.catalog.execute(instance(1, i % 2 === 0 ? 'critical' : 'passing'))
@@ -252,7 +252,7 @@ void t.test('a server that comes back empty: its indexes count from then on', as
   t.equal((await c1.get('/v1/health/service/web?cached')).body, (await s2.get('/v1/health/service/web')).body)
 })
 
-void t.test('views are bounded in number: those longest unused, and those that show nothing, go first', async t => {
+void t.test('the number of views is limited, and unused or empty ones are evicted first', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address], { maxExactViews: 10 })
@@ -266,7 +266,7 @@ void t.test('views are bounded in number: those longest unused, and those that s
 
 const rows = ({ health }: CatalogReads) => health.instances('web').length
 
-void t.test('a change of one instance travels as that one', async t => {
+void t.test('a change to one instance sends only that instance to the client agent', async t => {
   const s1 = await server(t)
   for (let node = 1; node <= 200; node++) await s1.catalog.execute(instance(node))
   t.equal(rows(s1.catalog), 200)

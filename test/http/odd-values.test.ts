@@ -1,7 +1,7 @@
 import t from 'tap'
 import { serve } from './support/serve.js'
 
-void t.test('weights that DNS cannot use are both 1, in registrations and transactions', async t => {
+void t.test('invalid weights are both reset to 1, in registrations and transactions', async t => {
   const { put, get } = await serve(t)
   const cases: readonly [weights: object | null, shown: { Passing: number; Warning: number }][] = [
     [null, { Passing: 1, Warning: 1 }],
@@ -34,7 +34,7 @@ void t.test('weights that DNS cannot use are both 1, in registrations and transa
   }
 })
 
-void t.test('a tag that is empty is asked for like any other', async t => {
+void t.test('an empty ?tag is matched like any other tag', async t => {
   const { put, get } = await serve(t)
   const register = (id: string, tags: readonly string[]) =>
     put('/v1/catalog/register', { Node: 'a', Address: '192.0.2.1', Service: { ID: id, Service: 'web', Tags: tags } })

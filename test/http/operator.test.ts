@@ -6,7 +6,7 @@ import { ask } from './support/ask.js'
 import { operatorIds as ids, OperatorTwin } from './support/operator-twin.js'
 import { serve } from './support/serve.js'
 
-t.test('Raft: voters, removal, transfer of leadership', async t => {
+t.test('the Raft endpoints list voters, remove a peer and transfer leadership', async t => {
   const { get, port, membership } = await serve(t)
   const operator = (membership.operator = new OperatorTwin())
   t.strictSame((await get('/v1/operator/raft/configuration')).json(), {
@@ -38,7 +38,7 @@ t.test('Raft: voters, removal, transfer of leadership', async t => {
   t.match(await get('/v1/operator/raft/configuration?dc=nowhere'), { status: 500, body: 'No path to datacenter' })
 })
 
-t.test('the Raft configuration of 1.21 does not depend on the health report', async t => {
+t.test('with consul_version 1.21, the Raft configuration does not depend on the health report', async t => {
   const clock = new FakeClock()
   const { get, membership } = await serve(t, { consulVersion: '1.21' }, { clock })
   const operator = (membership.operator = new OperatorTwin())
@@ -56,7 +56,7 @@ t.test('the Raft configuration of 1.21 does not depend on the health report', as
   t.match((await stale).json(), withoutIndexes)
 })
 
-t.test('autopilot: missing fields get defaults, and cas is checked', async t => {
+t.test('an autopilot update resets missing fields to their defaults and checks cas', async t => {
   const { get, put, membership } = await serve(t)
   membership.operator = new OperatorTwin()
   const path = '/v1/operator/autopilot/configuration'
@@ -98,7 +98,7 @@ t.test('autopilot: missing fields get defaults, and cas is checked', async t => 
   t.equal((await put(`${path}?cas=x`, {})).status, 400)
 })
 
-t.test('autopilot: health and state', async t => {
+t.test('the autopilot health and state endpoints report each server', async t => {
   const { get, membership } = await serve(t)
   const operator = (membership.operator = new OperatorTwin())
   const health = await get('/v1/operator/autopilot/health')
@@ -142,7 +142,7 @@ t.test('autopilot: health and state', async t => {
   })
 })
 
-t.test('keyring: there are no keys, and attempts to install some are refused', async t => {
+t.test('without encryption, keyring requests are rejected', async t => {
   const { get, put, port } = await serve(t)
   t.match(await get('/v1/operator/keyring'), { status: 500, body: 'Keyring is empty (encryption not enabled)' })
   t.match(await put('/v1/operator/keyring', { Key: 'x' }), {
@@ -155,7 +155,7 @@ t.test('keyring: there are no keys, and attempts to install some are refused', a
   })
 })
 
-t.test('texts that clients compare as a whole go out without their hints, which the log has', async t => {
+t.test('error bodies that clients compare exactly omit the hint, which is logged', async t => {
   const { get, membership, logs } = await serve(t)
   const operator = (membership.operator = new OperatorTwin())
   for (const [code, message] of [
@@ -177,12 +177,12 @@ t.test('texts that clients compare as a whole go out without their hints, which 
   })
 })
 
-t.test('an agent that is no server says so', async t => {
+t.test('an agent that is not a server rejects Raft requests', async t => {
   const { get } = await serve(t)
   t.match(await get('/v1/operator/raft/configuration'), { status: 500, body: 'No known Consul servers' })
 })
 
-t.test('a password of the settings is not shown', async t => {
+t.test('the API does not reveal a password in the settings', async t => {
   const { get, settings } = await serve(t, {})
   const { get: getSecret } = await serve(t, { etcd: { ...settings.etcd, password: 'opensesame' } })
   for (const path of ['/v1/agent/self', '/v1/agent/config']) t.notMatch((await getSecret(path)).body, /opensesame/)
@@ -190,7 +190,7 @@ t.test('a password of the settings is not shown', async t => {
   t.match((await get('/v1/agent/config')).body, /"store.etcd.password":""/)
 })
 
-t.test('usage: how much is registered', async t => {
+t.test('/v1/operator/usage counts what is registered', async t => {
   const { get, put } = await serve(t)
   const before = (await get('/v1/operator/usage')).json() as {
     Usage: Record<

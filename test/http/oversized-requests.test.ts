@@ -44,22 +44,22 @@ async function check(t: Parameters<typeof serve>[0], connect: () => net.Socket):
   for (const [name, request, response] of cases) t.match(await writeThenRead(connect(), request), response, name)
 }
 
-void t.test('an oversized request gets a message over HTTP', async t => {
+void t.test('an oversized request gets an error message over HTTP', async t => {
   const { port } = await serve(t)
   await check(t, () => net.connect(port, '127.0.0.1'))
 })
 
-void t.test('and over HTTPS', async t => {
+void t.test('an oversized request gets an error message over HTTPS', async t => {
   const { secure, authority } = await serveSecurely(t)
   await check(t, () => tls.connect({ port: secure, host: '127.0.0.1', ca: authority.ca }))
 })
 
-void t.test('and through a client agent', async t => {
+void t.test('an oversized request gets an error message through a client agent', async t => {
   const { port } = await client(t, [(await server(t)).address])
   await check(t, () => net.connect(port, '127.0.0.1'))
 })
 
-void t.test('headers that a client agent accepts and the cluster port does not get a message too', async t => {
+void t.test('headers too large only for the cluster port get an error message through a client agent', async t => {
   const { address, settings } = await server(t)
   const { port } = await client(t, [address], { http: { ...settings.http, maxHeaderBytes: 4 * mebibyte } })
   const request = head('GET /v1/kv/a', `X-Large: ${large.slice(0, 3 * mebibyte)}`)

@@ -2,7 +2,7 @@ import t from 'tap'
 import { until } from '../support/until.js'
 import { serve } from './support/serve.js'
 
-void t.test('profiles are taken one of a kind at a time, for as long as is asked', async t => {
+void t.test('a profile runs for the requested time, and only one of each kind at once', async t => {
   const served = await serve(t, { enableDebug: true })
   const [cpu, again, heap] = await Promise.all(
     ['profile', 'profile', 'heap'].map(name => served.get(`/debug/pprof/${name}?seconds=1`)),
@@ -27,7 +27,7 @@ void t.test('profiles are taken one of a kind at a time, for as long as is asked
   t.equal((await served.get('/debug/pprof/heap', { method: 'HEAD' })).status, 404)
 })
 
-void t.test("what Consul's own debug command asks for beside them", async t => {
+void t.test('the trace and goroutine endpoints for consul debug work if enable_debug is set', async t => {
   const served = await serve(t, { enableDebug: true })
   const [trace, again, goroutine] = await Promise.all(
     ['trace?seconds=1', 'trace?seconds=1', 'goroutine'].map(name => served.get(`/debug/pprof/${name}`)),
@@ -40,7 +40,7 @@ void t.test("what Consul's own debug command asks for beside them", async t => {
     t.match(await served.get(`/debug/pprof/${name}`), { status: 404, headers: { 'x-muster-hint': /enable_debug/ } })
 })
 
-void t.test('a client that goes ends its profile', async t => {
+void t.test('a profile stops when its client disconnects', async t => {
   const served = await serve(t, { enableDebug: true })
   const gone = new AbortController()
   const asking = served.get('/debug/pprof/heap?seconds=300', { signal: gone.signal })

@@ -3,7 +3,7 @@ import { RequestFailureLog } from '../../src/http/server/failure-log.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 
-t.test('of one reason a few lines are written, and how many others there were with the next one', async t => {
+t.test('request failures are logged a few times per code, followed by the suppressed count', async t => {
   const log = new RecordingLog()
   const clock = new FakeClock()
   const refusals = new RequestFailureLog(log, clock)

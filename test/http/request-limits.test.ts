@@ -16,7 +16,7 @@ async function statuses(count: number, send: () => Promise<Reply>): Promise<read
   return found
 }
 
-void t.test('reads and writes over their rates are rejected until there is room again', async t => {
+void t.test('reads and writes over their rate limits are rejected until the limit refills', async t => {
   const clock = new FakeClock()
   const { get, put } = await serve(t, limited({ mode: 'enforcing', readRate: 2, writeRate: 0.2 }), { clock })
   t.strictSame(await statuses(4, () => get('/v1/catalog/nodes')), [200, 200, 429, 429], 'cached responses count')

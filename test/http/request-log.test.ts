@@ -2,7 +2,7 @@ import t from 'tap'
 import { until } from '../support/until.js'
 import { serve } from './support/serve.js'
 
-t.test('no token stands in the log of requests, however it was written', async t => {
+t.test('the request log redacts tokens, however they are encoded', async t => {
   const { get, logs } = await serve(t, {}, { debug: true })
   const targets = {
     '/v1/kv/a?raw': '/v1/kv/a?raw',

@@ -20,7 +20,7 @@ const topicAt = (index: number): MovingTopic => ({ name: 'test', index: index as
 const bodyOf = (topic: Topic, text: string): PreparedBody =>
   new PreparedBody({ status: 200, type: 'application/json', bytes: Buffer.from(text) }, topic, topic.index)
 
-void t.test('limits hold whatever is asked for, and what is used stays', t => {
+void t.test('the response cache respects its limits and retains entries in use', t => {
   const limits = { bodies: 8, bytes: 100_000, urlsPerBody: 2, urlLength: 64 }
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(30), fc.nat(3), fc.nat(20_000)), { maxLength: 200 }), steps => {
@@ -63,7 +63,7 @@ const request = (path: string, search: string, pretty = false) => ({
   consul: consulVersions['1.10'],
 })
 
-void t.test('keys: what differs in content differs in key', t => {
+void t.test('requests with different content get different cache keys', t => {
   const key = (search: string): string =>
     contentKey(request('/v1/health/service/web', search), ['filter', 'near', 'node-meta', 'passing', 'tag'], unfiltered)
   t.equal(key('index=5&wait=1s&stale&token=secret&dc=dc1'), key(''), 'the manner of asking is no content')
@@ -100,7 +100,7 @@ void t.test('keys: what differs in content differs in key', t => {
   t.end()
 })
 
-void t.test('which Accept-Encoding headers allow gzip', t => {
+void t.test('acceptsGzip recognizes the Accept-Encoding headers that allow gzip', t => {
   const cases: readonly [string | undefined, boolean][] = [
     [undefined, false],
     ['', false],
@@ -117,7 +117,7 @@ void t.test('which Accept-Encoding headers allow gzip', t => {
   t.end()
 })
 
-void t.test('large answers are packed for those who ask, kept or not, with the same content', async t => {
+void t.test('large responses are gzipped on request, with the same content whether cached or not', async t => {
   const { put, get } = await serve(t)
   for (let i = 0; i < 30; i++)
     await put('/v1/catalog/register', { Node: `n${i}`, Address: '192.0.2.1', Service: { Service: 'web', Port: i } })
@@ -163,7 +163,7 @@ const paths = [
   '/v1/catalog/service/absent',
 ]
 
-void t.test('a kept answer is always the one that would be built now', async t => {
+void t.test('a cached response always equals a freshly built one', async t => {
   const step: fc.Arbitrary<Step> = fc.oneof(
     fc.tuple(fc.constant('write' as const), fc.nat(2), fc.nat(3), fc.constantFrom('passing', 'critical')),
     fc.tuple(fc.constant('drop' as const), fc.nat(2), fc.nat(3)),

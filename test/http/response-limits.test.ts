@@ -34,7 +34,7 @@ void t.test('a transaction with too large results is rejected, and not applied',
   t.equal(((await served.put('/v1/txn', times(2, tree))).json() as { Results: unknown[] }).Results.length, 8)
 })
 
-void t.test('every verb that returns an entry counts', async t => {
+void t.test('every transaction verb that returns an entry counts toward the size limit', async t => {
   const served = await serve(t, { limits: { ...limits, txnMaxResponseBytes: 20_000 } })
   const text = 'x'.repeat(500)
   await fill(served, 1, 500)
@@ -76,7 +76,7 @@ void t.test('a read above the limit gets 413, also when only ?pretty makes it to
   }
 })
 
-void t.test('a list is abandoned at the limit, and the next large body waits for its turn', async t => {
+void t.test('serializing a list stops at the size limit, and the next large body is delayed', async t => {
   const serializer = new BodySerializer()
   let serialized = 0
   const list = jsonList(times(1000, {}), () => `"${++serialized}${'x'.repeat(mebibyte)}"`)
@@ -88,7 +88,7 @@ void t.test('a list is abandoned at the limit, and the next large body waits for
   t.equal(serialized, 21)
 })
 
-void t.test('?pretty is what JSON.stringify makes of the value', async t => {
+void t.test('?pretty output matches that of JSON.stringify', async t => {
   const property = fc.property(
     fc.jsonValue({ stringUnit: fc.constantFrom('\\', '"', '{', ',', 'é', 'x'.repeat(70)) }),
     value => {
@@ -113,7 +113,7 @@ for (const role of ['a server', 'a client agent'])
   })
 
 void t.test(
-  'watches share the limit of their stream, streams that of the agent, and a closed stream returns its share',
+  'watches share a per-stream and a per-agent limit, and closing a stream frees its share',
   async t => {
     const memory = new StreamMemory()
     const [first, second, third] = [memory.open(), memory.open(), memory.open()]

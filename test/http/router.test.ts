@@ -39,7 +39,7 @@ const cases: readonly (readonly [path: string, endpoint: string | undefined])[] 
 ]
 
 for (const [path, endpoint] of cases) {
-  t.test(`${path} leads to ${endpoint ?? 'nothing'}`, async t => {
+  t.test(`${path} is routed to ${endpoint ?? 'no endpoint'}`, async t => {
     const { path: read, route } = new Router(routes).locate(path)
     t.equal(read.kind, 'ok')
     t.equal(route?.path, endpoint)
@@ -56,11 +56,11 @@ const moves: readonly (readonly [target: string, to: string])[] = [
 ]
 
 for (const [target, to] of moves) {
-  t.test(`${target} moves to ${to}`, async t => {
+  t.test(`${target} redirects to ${to}`, async t => {
     t.strictSame(new Router(routes).locate(target), { path: { kind: 'moved', to }, route: undefined })
   })
 }
 
-t.test('two endpoints at one path are refused', async t => {
+t.test('the router rejects two endpoints with the same path', async t => {
   t.throws(() => new Router([...routes, { path: '/v1/kv/*', accepts: 'local' }]), /two endpoints at \/v1\/kv\/\*/)
 })

@@ -7,7 +7,7 @@ import { ask } from './support/ask.js'
 import { serve } from './support/serve.js'
 import { settingsWith } from './support/settings.js'
 
-void t.test('requests with a namespace are not answered from the whole catalog', async t => {
+void t.test('requests that name a namespace or partition are rejected', async t => {
   const { get, put } = await serve(t)
   await put('/v1/kv/k', "everybody's")
   const refused = (what: string) => `Invalid ${what} are a Consul Enterprise feature`
@@ -37,7 +37,7 @@ void t.test('requests with a namespace are not answered from the whole catalog',
   t.equal((await get('/v1/kv/k?raw')).body, "everybody's")
 })
 
-void t.test('methods, unknown paths and odd paths', async t => {
+void t.test('unsupported methods and unknown or malformed paths get the expected status', async t => {
   const { get, put, port } = await serve(t)
   const cases: readonly [string, string, number, Record<string, string | undefined>, string][] = [
     ['OPTIONS', '/v1/agent/self', 200, { allow: 'OPTIONS,GET' }, ''],
@@ -120,7 +120,7 @@ void t.test('methods, unknown paths and odd paths', async t => {
   t.equal((await put('/v1/agent/token/nonsense', { Token: 'x' })).status, 404)
 })
 
-void t.test('blocked endpoints, restricted writers and configured headers, and their change while running', async t => {
+void t.test('block_endpoints, allow_write_http_from and response_headers apply and can be reloaded', async t => {
   const { get, put, server, settings, logs } = await serve(t, {
     http: {
       ...settingsWith().http,
@@ -160,7 +160,7 @@ void t.test('blocked endpoints, restricted writers and configured headers, and t
   t.equal((await get('/v1/status/leader')).headers['x-new'], 'yes')
 })
 
-void t.test('pretty', async t => {
+void t.test('?pretty and dev mode indent JSON responses', async t => {
   const { get } = await serve(t)
   t.equal((await get('/v1/status/peers?pretty')).body, '[\n    "127.0.0.1:8300"\n]\n')
   t.equal((await get('/v1/catalog/service/none?pretty')).body, '[]\n')
@@ -169,7 +169,7 @@ void t.test('pretty', async t => {
   t.equal((await dev.get('/v1/status/peers')).body, '[\n    "127.0.0.1:8300"\n]\n')
 })
 
-void t.test('an agent that is not ready', async t => {
+void t.test('an agent that is not ready returns 503, except on endpoints that need no loaded state', async t => {
   const { get, put, agent } = await serve(t, {
     cluster: { ...settingsWith().cluster, rpcHoldTimeout: milliseconds(20) },
   })
@@ -200,9 +200,9 @@ void t.test('an agent that is not ready', async t => {
 
 for (const { phase, notReady } of [
   { phase: 'is starting', notReady: { ready: false, reason: 'not yet' } },
-  { phase: 'brings its entries into the catalog', notReady: { ready: false, reason: 'not yet', restored: true } },
+  { phase: 'syncs its entries to the catalog', notReady: { ready: false, reason: 'not yet', restored: true } },
 ] as const) {
-  void t.test(`what is asked of an agent on its own while it ${phase} waits for it`, async t => {
+  void t.test(`a single server holds requests while it ${phase}`, async t => {
     const { get, put, agent } = await serve(t, {
       cluster: { ...settingsWith().cluster, rpcHoldTimeout: milliseconds(500) },
     })
@@ -220,7 +220,7 @@ for (const { phase, notReady } of [
   })
 }
 
-void t.test('an agent that is ending refuses at once', async t => {
+void t.test('an agent that is shutting down rejects requests immediately', async t => {
   const { get, agent } = await serve(t, {
     cluster: { ...settingsWith().cluster, rpcHoldTimeout: milliseconds(3_600_000) },
   })
@@ -228,7 +228,7 @@ void t.test('an agent that is ending refuses at once', async t => {
   t.match(await get('/v1/agent/services'), { status: 503, body: 'the agent is leaving' })
 })
 
-void t.test('bodies: limits, faults and unknown keys', async t => {
+void t.test('oversized or malformed bodies and unknown keys are rejected', async t => {
   const { put, port } = await serve(t)
   const faults: readonly [string, string | Buffer, number, RegExp][] = [
     ['/v1/catalog/register', '', 400, /^Request decode failed: EOF/],
@@ -297,7 +297,7 @@ void t.test('bodies: limits, faults and unknown keys', async t => {
   t.equal(endless, 413, 'a body without an announced end is cut at the limit')
 })
 
-void t.test('connections: the limit for one client, and what is no HTTP', async t => {
+void t.test('connections over the per-client limit get 429, and invalid HTTP is rejected', async t => {
   const { port, metrics, logs } = await serve(t, { limits: { ...settingsWith().limits, httpMaxConnsPerClient: 3 } })
   const open = (): Promise<net.Socket> =>
     new Promise(resolve => {
@@ -343,7 +343,7 @@ void t.test('connections: the limit for one client, and what is no HTTP', async 
   }
 })
 
-void t.test('pipelined requests are answered in order, and too many at once end the connection', async t => {
+void t.test('pipelined requests get responses in order, and too many close the connection', async t => {
   const { port } = await serve(t)
   const exchange = (requests: string): Promise<string> =>
     new Promise(resolve => {

@@ -6,7 +6,7 @@ import t from 'tap'
 import { until } from '../support/until.js'
 import { serve } from './support/serve.js'
 
-void t.test('an upload lies in a file of its own while it comes, one at a time, and leaves nothing', async t => {
+void t.test('snapshot uploads run one at a time, through a temporary file that is removed afterward', async t => {
   const dataDir = t.testdir()
   const served = await serve(t, { dataDir })
   await served.put('/v1/kv/a', 'one')
@@ -50,7 +50,7 @@ void t.test('an upload lies in a file of its own while it comes, one at a time, 
   t.equal((await served.put('/v1/snapshot', saved)).status, 200, "and is in nobody's way")
 })
 
-void t.test('archives are made one after the other, and not for disconnected clients', async t => {
+void t.test('snapshots are saved one at a time, and not for disconnected clients', async t => {
   const served = await serve(t)
   await served.put('/v1/kv/a', 'one')
   const save = served.catalog.save.bind(served.catalog)

@@ -5,7 +5,7 @@ import { until } from '../support/until.js'
 import { follow } from './support/follow.js'
 import { serve } from './support/serve.js'
 
-void t.test('several requests are answered over one connection, and again when their answers change', async t => {
+void t.test('a stream sends the responses to several requests, and resends each when it changes', async t => {
   const served = await serve(t)
   const { put, membership } = served
   const { events, bodies } = follow(t, served, ['/v1/kv/a?raw', '/v1/kv/list?keys', '/v1/agent/members'])
@@ -25,7 +25,7 @@ void t.test('several requests are answered over one connection, and again when t
   t.equal(events.filter(({ watch }) => watch === 0).length, 2, 'nothing was told of what did not change')
 })
 
-void t.test('of a long answer only what changed is sent', async t => {
+void t.test('a stream sends only the changed part of a long response', async t => {
   const served = await serve(t)
   const { catalog } = served
   const value = (text: string): Buffer => Buffer.from(text)
@@ -38,7 +38,7 @@ void t.test('of a long answer only what changed is sent', async t => {
   t.equal(bodies[0], (await served.get('/v1/kv/many?recurse')).body, 'that makes the whole')
 })
 
-void t.test('a client that names an index hears of what is newer alone', async t => {
+void t.test('a watch with an index gets only newer responses', async t => {
   const served = await serve(t)
   const { get, put } = served
   await put('/v1/kv/a', 'old')
@@ -50,7 +50,7 @@ void t.test('a client that names an index hears of what is newer alone', async t
   t.equal(events.filter(({ watch }) => watch === 0).length, 1)
 })
 
-void t.test('each request is judged by the token of the client, anew with each answer', async t => {
+void t.test("each watched request is authorized with the client's token, again for every response", async t => {
   const served = await serve(t, {}, { acl: true })
   const { catalog } = served
   for (const key of ['mine', 'theirs']) await catalog.execute(kvPut({ key, value: Buffer.from(key), flags: 0n }))
@@ -71,7 +71,7 @@ void t.test('each request is judged by the token of the client, anew with each a
   )
 })
 
-void t.test('what cannot be followed is refused', async t => {
+void t.test('a stream rejects requests that cannot be watched', async t => {
   const { get } = await serve(t)
   for (const query of [
     '',

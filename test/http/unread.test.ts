@@ -40,7 +40,7 @@ async function turns(count = 50): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise(resolve => setImmediate(resolve))
 }
 
-void t.test('no answer is built while the one before on its connection is unread', async t => {
+void t.test('a pipelined response is not built while the previous one is unread', async t => {
   const served = await serveLarge(t)
   const before = served.metrics.now('http.requests') ?? 0
   // No two ask for the same, so that none can be answered with what was built for another.
@@ -62,7 +62,7 @@ void t.test('no answer is built while the one before on its connection is unread
   t.equal(served.built, paths.length)
 })
 
-void t.test('parameters that a read does not know make no other answer', async t => {
+void t.test('unknown query parameters do not create separate copies of a response', async t => {
   const served = await serveLarge(t)
   const sockets = await Promise.all(
     [1, 2, 3, 4].map(i => connectUnread(t, served.port, [`/v1/kv/big?recurse=${i}&x=${i}`])),
@@ -74,7 +74,7 @@ void t.test('parameters that a read does not know make no other answer', async t
   await until('nothing is held for those who have gone', () => served.metrics.now('http.unread_bytes') === 0)
 })
 
-void t.test('large unread answers have a common limit', async t => {
+void t.test('large unread responses share one memory limit', async t => {
   const served = await serveLarge(t, { unreadLimits: { bytes: 20 * 1024 * 1024, small: 1024, timeoutMs: 60_000 } })
   const first = await connectUnread(t, served.port, ['/v1/kv/big?recurse'])
   const held = await until('the first is on its way', () => served.metrics.now('http.unread_bytes'))
@@ -91,7 +91,7 @@ void t.test('large unread answers have a common limit', async t => {
   t.equal((await served.get('/v1/kv/bi?recurse')).status, 200)
 })
 
-void t.test('a client that takes nothing of a large answer is cut off', async t => {
+void t.test('a client that does not read a large response is disconnected', async t => {
   const served = await serveLarge(t, { unreadLimits: { bytes: 20 * 1024 * 1024, small: 1024, timeoutMs: 50 } })
   await connectUnread(t, served.port, ['/v1/kv/big?recurse'])
   await until('it is on its way', () => served.built > 0)
@@ -99,7 +99,7 @@ void t.test('a client that takes nothing of a large answer is cut off', async t 
   t.equal(served.metrics.now('http.unread_bytes'), 0)
 })
 
-void t.test('a reader of the log that is too slow is told how many lines it has missed', async t => {
+void t.test('a slow reader of the log stream gets the number of dropped lines', async t => {
   const { port, logs } = await serve(t)
   const socket = await connectUnread(t, port, ['/v1/agent/monitor'])
   await until('it listens', () => logs.subscribers.size === 1)

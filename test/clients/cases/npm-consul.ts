@@ -53,15 +53,15 @@ const entry = async (call: Promise<unknown>): Promise<Record<string, unknown>> =
   (await call) as Record<string, unknown>
 
 const cases: Cases = {
-  'agent: itself, members, maintenance': itself,
-  'agent: checks': checks,
-  'agent: services': services,
-  'catalog and health': catalogAndHealth,
-  'kv': keys,
-  'sessions and locks': sessionsAndLocks,
-  'prepared queries': preparedQueries,
-  'transactions': transactions,
-  'watches see each change, and live through a restart of the agent': watches,
+  'the client reads the agent and its members, and sets maintenance mode': itself,
+  'the client registers, updates and deregisters checks': checks,
+  'the client registers and deregisters services': services,
+  'the client writes and reads the catalog and reads health': catalogAndHealth,
+  'the client writes, lists and deletes keys': keys,
+  'the client creates sessions and acquires locks': sessionsAndLocks,
+  'the client manages and executes prepared queries': preparedQueries,
+  'the client runs transactions': transactions,
+  'watches see each change, and survive a restart of the agent': watches,
 }
 
 /** Drives an agent by the client of applications in Node.js, the package `consul` of npm. */

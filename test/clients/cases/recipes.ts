@@ -30,11 +30,11 @@ async function read(agent: Target, target: string): Promise<{ readonly keys: rea
 }
 
 const cases: Cases = {
-  'leader election: one leads at any time, and the next one takes over when its session ends': leaderElection,
+  'one candidate leads at a time, and the next takes over when its session ends': leaderElection,
   'a leader whose health check fails loses the lock': unhealthyLeader,
-  'after a session that ended badly the lock rests for its lock-delay': lockDelay,
-  'semaphore: never more holders than slots, and who dies makes room': semaphore,
-  'failover of a database: members and leader are keys that go with the session of their agent': failover,
+  'a lock is unavailable for its lock delay after its session is destroyed': lockDelay,
+  'a semaphore never has more holders than slots, and a dead holder frees its slot': semaphore,
+  'Patroni-style failover deletes the member and leader keys with their session': failover,
 }
 
 /** Leader election and semaphores as applications make them of sessions, keys and blocking queries. */

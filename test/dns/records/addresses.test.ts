@@ -4,7 +4,7 @@ import t from 'tap'
 import { parseAddress } from '../../../src/lib/net/address-bytes.js'
 import { addressFromHex, addressToHex, formatAddress, isLoopback } from '../../../src/dns/records/addresses.js'
 
-void t.test('addresses as texts', async t => {
+void t.test('IPv4 and IPv6 addresses are parsed, and other strings are not', async t => {
   const table: readonly [text: string, hex: string | undefined][] = [
     ['192.0.2.1', 'c0000201'],
     ['255.255.255.255', 'ffffffff'],
@@ -26,7 +26,7 @@ void t.test('addresses as texts', async t => {
   }
 })
 
-void t.test('an IPv6 address comes back in the one spelling that the system has for it', async t => {
+void t.test('an IPv6 address is formatted in its canonical form', async t => {
   fc.assert(
     fc.property(
       fc.uint8Array({ minLength: 16, maxLength: 16 }),
@@ -45,12 +45,12 @@ void t.test('an IPv6 address comes back in the one spelling that the system has 
   )
 })
 
-void t.test('hex digits', async t => {
+void t.test('addressFromHex decodes hex digits and rejects other characters', async t => {
   t.strictSame(addressFromHex('C0000201'), Uint8Array.of(192, 0, 2, 1))
   t.equal(addressFromHex('c00002zz'), undefined)
 })
 
-void t.test('loopback addresses', async t => {
+void t.test('127.0.0.0/8 and ::1 are recognized as loopback addresses', async t => {
   for (const [text, loopback] of [
     ['127.0.0.1', true],
     ['127.8.9.1', true],

@@ -81,7 +81,7 @@ const decoded = (one: packet.Answer): unknown => {
   return 'data' in one ? one.data : undefined
 }
 
-void t.test('whatever is written can be read back, compressed or not', async t => {
+void t.test('every encoded message decodes to the same records, with or without compression', async t => {
   fc.assert(
     fc.property(
       name,
@@ -111,7 +111,7 @@ void t.test('whatever is written can be read back, compressed or not', async t =
   )
 })
 
-void t.test('names far into a large message are not pointed at', async t => {
+void t.test('names beyond the range of a compression pointer are not pointed to', async t => {
   const answers = Array.from({ length: 1000 }, (_, i): DnsRecord => ({
     type: 'SRV',
     priority: 1,
@@ -134,7 +134,7 @@ void t.test('names far into a large message are not pointed at', async t => {
   t.ok(reply.additionals.includes('node-999.node.dc1.consul 0 A 10.0.3.231'))
 })
 
-void t.test('60 addresses take 1008 bytes, as measured', async t => {
+void t.test('an answer with 60 addresses takes 1008 bytes', async t => {
   const query = queryOf('web.service.consul', 1232)
   const answers = Array.from({ length: 60 }, (_, i): DnsRecord => ({
     type: 'A',
@@ -145,7 +145,7 @@ void t.test('60 addresses take 1008 bytes, as measured', async t => {
   t.ok(Math.abs(encodeMessage(message(query, answers), true).length - 1008) <= 11)
 })
 
-void t.test('an owner that is the question repeats its spelling, another spelling is written anew', async t => {
+void t.test('name compression preserves the letter case of each owner name', async t => {
   const query = queryOf('WEB.service.Consul')
   const read = packet.decode(
     encodeMessage(

@@ -10,7 +10,7 @@ const many = (count: number, meta: Readonly<Record<string, string>> | null = nul
     service: { id: 'many', name: 'many', port: 8000 },
   }))
 
-void t.test('plain UDP: few answers, counted; TC is for SRV, and for addresses only where it is wanted', async t => {
+void t.test('udp_answer_limit caps plain UDP answers; TC is set for addresses only with enable_truncate', async t => {
   const dns = await startDns(t, { entries: many(60) })
   const table = [
     [3, 3],
@@ -53,7 +53,7 @@ void t.test('plain UDP: few answers, counted; TC is for SRV, and for addresses o
   )
 })
 
-void t.test('EDNS: as many as fit into what the client can take', async t => {
+void t.test('an EDNS answer has as many records as fit the advertised size', async t => {
   const dns = await startDns(t, { entries: many(60) })
   const whole = await dns.ask({ name: 'many.service.consul', edns: 1232 })
   t.match(whole, { tc: false, answers: { length: 60 } })
@@ -71,7 +71,7 @@ void t.test('EDNS: as many as fit into what the client can take', async t => {
   })
 })
 
-void t.test('TCP: all of them', async t => {
+void t.test('a TCP answer has all instances', async t => {
   const dns = await startDns(t, { entries: many(60, { rack: 'r1' }) })
   t.match(await dns.ask({ name: 'many.service.consul', type: 'SRV', transport: 'tcp' }), {
     tc: false,
@@ -80,7 +80,7 @@ void t.test('TCP: all of them', async t => {
   })
 })
 
-void t.test('TCP: no more than a message can hold', async t => {
+void t.test('a TCP answer is limited to the maximum message size', async t => {
   const dns = await startDns(t, { entries: many(1200, { text: 'x'.repeat(40) }) })
   const srv = await dns.ask({ name: 'many.service.consul', type: 'SRV', transport: 'tcp' })
   t.equal(srv.tc, true)
@@ -91,7 +91,7 @@ void t.test('TCP: no more than a message can hold', async t => {
   t.match(await dns.ask({ name: 'many.service.consul', transport: 'tcp' }), { tc: false, answers: { length: 1200 } })
 })
 
-void t.test('a_record_limit: addresses over every transport, without TC, and not SRV', async t => {
+void t.test('a_record_limit caps address records on every transport without TC, but not SRV records', async t => {
   const dns = await startDns(t, { entries: many(20), settings: { dns: { aRecordLimit: 2 } } })
   for (const transport of ['udp', 'tcp'] as const)
     t.match(await dns.ask({ name: 'many.service.consul', transport }), { tc: false, answers: { length: 2 } })
@@ -102,14 +102,14 @@ void t.test('a_record_limit: addresses over every transport, without TC, and not
   })
 })
 
-void t.test('addresses that do not fit: TC, but with enable_truncate off', async t => {
+void t.test('TC is set when addresses do not fit, unless enable_truncate is false', async t => {
   const dns = await startDns(t, { entries: many(100) })
   t.match(await dns.ask({ name: 'many.service.consul', edns: 1232 }), { tc: true, answers: { length: 73 } })
   dns.update({ dns: { enableTruncate: false } })
   t.match(await dns.ask({ name: 'many.service.consul', edns: 1232 }), { tc: false, answers: { length: 73 } })
 })
 
-void t.test('udp_answer_size: no UDP answer is larger, whatever the client takes', async t => {
+void t.test('udp_answer_size caps UDP answers, whatever size the client advertises', async t => {
   const dns = await startDns(t, { entries: many(600) })
   for (const [udpAnswerSize, type, edns] of [
     [4096, 'SRV', 65_535],
@@ -129,7 +129,7 @@ void t.test('udp_answer_size: no UDP answer is larger, whatever the client takes
   t.match(await dns.ask({ name: 'many.service.consul', transport: 'tcp' }), { tc: false, answers: { length: 600 } })
 })
 
-void t.test('a single answer above udp_answer_size is left out', async t => {
+void t.test('a single record larger than udp_answer_size is omitted', async t => {
   const entries: RegisterRequest[] = [{ node: 'n', address: '10.0.0.1', meta: { big: 'v'.repeat(600) } }]
   const dns = await startDns(t, { entries, settings: { dns: { udpAnswerSize: 512 } } })
   const reply = await dns.ask({ name: 'n.node.consul', type: 'TXT', edns: 4096 })
@@ -140,7 +140,7 @@ void t.test('a single answer above udp_answer_size is left out', async t => {
   })
 })
 
-void t.test('texts go before answers do, and nobody has to ask again for them', async t => {
+void t.test('additional TXT records are dropped before answers, without setting TC', async t => {
   const dns = await startDns(t, { entries: many(2, { text: 'x'.repeat(300) }) })
   t.match(await dns.ask({ name: 'many.service.consul', type: 'SRV' }), {
     tc: false,
@@ -165,14 +165,14 @@ void t.test('a node with more metadata than a packet holds still resolves', asyn
   t.match(await dns.ask({ name: 'n.node.consul', transport: 'tcp' }), { tc: false, additionals: { length: 64 } })
 })
 
-void t.test('the metadata of a node are no alternatives: plain UDP clients get all that fits', async t => {
+void t.test('udp_answer_limit does not apply to the TXT records of a node', async t => {
   const meta = { a: '1', b: '2', c: '3', d: '4' }
   const dns = await startDns(t, { entries: [{ node: 'n', address: '10.0.0.1', meta }] })
   t.match(await dns.ask({ name: 'n.node.consul', type: 'TXT' }), { tc: false, answers: { length: 4 } })
   t.match(await dns.ask({ name: 'n.node.consul', type: 'ANY' }), { tc: false, answers: { length: 5 } })
 })
 
-void t.test('one answer stays even when it alone is too big', async t => {
+void t.test("one record is returned even if it exceeds the client's size", async t => {
   const dns = await startDns(t, {
     entries: [{ node: 'n', address: '10.0.0.1', meta: { big: 'v'.repeat(600), small: 'x' } }],
   })
@@ -181,7 +181,7 @@ void t.test('one answer stays even when it alone is too big', async t => {
   t.ok(reply.size > 512)
 })
 
-void t.test('disable_compression writes every name whole', async t => {
+void t.test('disable_compression writes every name in full', async t => {
   const dns = await startDns(t, { entries: many(10) })
   const packed = await dns.ask({ name: 'many.service.consul', edns: 4096 })
   dns.update({ dns: { disableCompression: true } })
@@ -190,7 +190,7 @@ void t.test('disable_compression writes every name whole', async t => {
   t.equal(plain.size - packed.size, 10 * ('many.service.consul'.length + 2 - 2))
 })
 
-void t.test('the subset that is given is fair', async t => {
+void t.test('truncated answers include each instance about equally often', async t => {
   const dns = await startDns(t, { entries: many(20) })
   const seen = new Map<string, number>()
   for (let i = 0; i < 600; i++)

@@ -61,7 +61,7 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
 for (const lists of [false, true])
   void t.test(
-    `what a token may do is what its rules say, ${lists ? 'with' : 'without'} a right to list keys`,
+    `ACL decisions match a reference model, ${lists ? 'with' : 'without'} the key list policy`,
     async t => {
       const { acl } = settingsWith()
       const served = await serve(t, { acl: { ...acl, enableKeyListPolicy: lists } }, { acl: true })

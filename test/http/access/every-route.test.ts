@@ -7,7 +7,7 @@ import { expected, type Expected, type Told } from './expected.js'
 import { allBut, only } from './holders.js'
 import { ids, startWorld } from './world.js'
 
-void t.test('what each registered request takes is written down, and nothing else is', async t => {
+void t.test('the table of required permissions lists exactly the registered routes', async t => {
   t.strictSame(registered().toSorted(), Object.keys(expected).sort())
 })
 
@@ -47,7 +47,7 @@ const askers = ({ takes, gives = { status: 200 } }: Expected): readonly (readonl
 }
 
 for (const [endpoint, requests] of Object.entries(expected)) {
-  void t.test(endpoint, async t => {
+  void t.test(`${endpoint} requires exactly the listed permissions`, async t => {
     const [method = '', path = ''] = endpoint.split(' ')
     for (const request of requests) {
       const world = await startWorld(t)

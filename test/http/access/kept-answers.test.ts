@@ -45,7 +45,7 @@ const ways: readonly ((secret: string, other: string) => { readonly search?: str
   (secret, other) => ({ search: `%74oken=${secret}`, headers: { Authorization: `Bearer ${other}` } }),
 ]
 
-void t.test('an answer that is kept is given only to those who may have it, whatever their tokens become', async t => {
+void t.test('a cached response is served only to tokens that may read it, even as tokens change', async t => {
   const { catalog, get } = await serve(t, {}, { acl: true })
   await fill(catalog)
   const seed = Date.now() % 1_000_000
@@ -97,7 +97,7 @@ void t.test('an answer that is kept is given only to those who may have it, what
 })
 
 void t.test(
-  'a blocked query ends with 403 when its token is gone, and shows no more than its token may see then',
+  'a blocking query gets 403 if its token is deleted, and is filtered by its current permissions',
   async t => {
     const { catalog, get, metrics } = await serve(t, {}, { acl: true })
     await fill(catalog)
@@ -126,7 +126,7 @@ void t.test(
   },
 )
 
-void t.test('a token that is deleted while its client sends a body writes nothing any more', async t => {
+void t.test('a write is denied if its token is deleted while the body is being sent', async t => {
   const { catalog, port, metrics } = await serve(t, {}, { acl: true })
   await addPolicy(catalog, 'w', 'key_prefix "" { policy = "write" }')
   const { accessor, secret } = await addToken(catalog, { policies: [byName('w')] })

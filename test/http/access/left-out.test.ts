@@ -27,7 +27,7 @@ const filtered = Object.entries(expected).flatMap(([endpoint, requests]) => {
       )
 })
 
-void t.test('who brings a token hears that something was left out, in each list', async t => {
+void t.test('every filtered list sets X-Consul-Results-Filtered-By-ACLs for a request with a token', async t => {
   const world = await startWorld(t)
   const all = await world.holder(everything)
   t.ok(filtered.length > 20, 'the table of requests has them')
@@ -42,7 +42,7 @@ void t.test('who brings a token hears that something was left out, in each list'
   }
 })
 
-void t.test('who can see nothing, whatever there is, hears which rule that takes', async t => {
+void t.test('a caller that can read no entry gets a hint with the missing rule', async t => {
   const world = await startWorld(t)
   const hint = async (path: string, token = ''): Promise<unknown> =>
     (await world.get(path, { headers: token === '' ? {} : { 'X-Consul-Token': token } })).headers['x-muster-hint']

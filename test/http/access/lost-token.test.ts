@@ -4,7 +4,7 @@ import { ids, startWorld } from './world.js'
 
 const paths = ['/v1/kv/app/key', '/v1/health/service/web', '/v1/session/list', '/v1/event/list']
 
-void t.test('whoever waits for a change is refused as soon as their token is gone, and nobody else is', async t => {
+void t.test('deleting a token immediately denies its blocking queries, and no others', async t => {
   const { catalog, get, put, holder, metrics } = await startWorld(t)
   const rules = ['agent', 'key', 'service'].map(word => `${word}_prefix "" { policy = "read" }`).join(' ')
   const [lost, kept] = [await holder(rules), await holder(rules)]

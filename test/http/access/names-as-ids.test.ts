@@ -1,7 +1,7 @@
 import t from 'tap'
 import { serveAcl } from '../acl/served.js'
 
-void t.test('a name that stands for the id is judged by the entry that has this id', async t => {
+void t.test('a name used as the default ID is authorized against the existing entry with that ID', async t => {
   const { ok, call } = await serveAcl(t)
   await ok('PUT', '/v1/catalog/register', {
     Node: 'n2',

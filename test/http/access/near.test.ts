@@ -3,7 +3,7 @@ import { register, updateCoordinates } from '../../../src/catalog/index.js'
 import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
 import { startWorld } from './world.js'
 
-void t.test('the order of a list does not tell where a node is that one may not know of', async t => {
+void t.test('?near does not reveal the coordinate of a node that the token cannot read', async t => {
   const { catalog, get, holder } = await startWorld(t)
   // The further a node is from `box`, the earlier its name comes.
   for (const [at, node] of ['a', 'b', 'c'].entries()) {

@@ -44,7 +44,7 @@ const dnsNames: Readonly<Record<NamedQuestion['kind'], readonly Asked[]>> = {
   outside: [{ question: { name: 'example.com' }, takes: [], shows: /REFUSED/ }],
 }
 
-void t.test('each kind of name in DNS shows what its token may see', async t => {
+void t.test('every kind of DNS name is filtered by the DNS token', async t => {
   const world = await startWorld(t)
   let secret = ''
   const port = await startDnsOf(t, world.catalog, () => secret)
@@ -82,7 +82,7 @@ const watched: Readonly<Record<string, Watched>> = {
   agent_service: { written: { service_id: 'api-1' }, takes: ['service:read api'], shows: /api-1/ },
 }
 
-void t.test('each type of watch sees what its token may see', async t => {
+void t.test('every type of watch is filtered by its token', async t => {
   t.strictSame(Object.keys(watched).sort(), Object.keys(watchTypes).sort(), 'all are listed')
   const world = await startWorld(t)
   const { signal } = new AbortController()

@@ -5,7 +5,7 @@ import { startWorld } from './world.js'
 
 const odd = ['ключ', 'a b', '100%', '=&?#', 'ß€😀']
 
-void t.test('a secret is in no line of the log and in no answer, wherever a request has it', async t => {
+void t.test('a token secret in any part of a request never appears in the log or the response', async t => {
   const world = await startWorld(t, { debug: true })
   const secret = '5ec7e700-0000-4000-8000-000000000001'
   const manager = await world.holder('acl = "write" operator = "write" key_prefix "" { policy = "write" }')
@@ -42,7 +42,7 @@ void t.test('a denied request is recorded without the secret in its path', async
   )
 })
 
-void t.test('tokens of the first access control may be any text, and are sent in every way', async t => {
+void t.test('a legacy token may be any string, and works in every header and parameter for tokens', async t => {
   const { holder, put, get, port } = await startWorld(t)
   const manager = { headers: { 'X-Consul-Token': await holder('acl = "write"') } }
   for (const ID of odd) {

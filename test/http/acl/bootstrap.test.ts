@@ -4,7 +4,7 @@ import t from 'tap'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { serveAcl } from './served.js'
 
-void t.test('the first token is made once, and once more where an operator says so on the server', async t => {
+void t.test('ACL bootstrap succeeds once, and again only with the reset file', async t => {
   const dataDir = temporaryDirectory(t)
   const { ok, call } = await serveAcl(t, { dataDir }, false)
   const first = await ok('PUT', '/v1/acl/bootstrap', undefined, '')

@@ -58,7 +58,7 @@ async function secondary(t: Test, enableTokenReplication: boolean) {
   return { ask, policy, local: local.accessor, global: global.accessor, login: login.secret }
 }
 
-void t.test('what is the same in all datacenters is written in the primary one, the rest here', async t => {
+void t.test('global ACL objects are written in the primary datacenter, and local ones in their own', async t => {
   const { ask, policy, local, global, login } = await secondary(t, true)
   const there = [
     'PUT policy {"Name":"web"}',
@@ -97,7 +97,7 @@ void t.test('what is the same in all datacenters is written in the primary one, 
   t.equal(await ask('POST logout', login), 'true')
 })
 
-void t.test('a datacenter without tokens says so, or asks the primary one', async t => {
+void t.test('without token replication, token requests go to the primary datacenter or are rejected', async t => {
   const { ask, policy, global } = await secondary(t, false)
   for (const request of ['GET tokens', 'GET token/self', `GET token/${global}`, `DELETE policy/${policy}`])
     t.equal(await ask(request), `dc1 was asked: ${request.replace(' ', ' /v1/acl/')}`)

@@ -2,7 +2,7 @@ import t from 'tap'
 import { signed, signingKey } from '../../acl/auth/signing.js'
 import { serveAcl } from './served.js'
 
-void t.test('a login gives a token that lives as long as its method says, and a logout takes it away', async t => {
+void t.test('a login creates a token with the TTL of its auth method, and a logout deletes it', async t => {
   const { ok, call } = await serveAcl(t)
   const key = signingKey('ES256')
   const method = await ok('PUT', '/v1/acl/auth-method', {

@@ -14,7 +14,7 @@ interface Missing {
   readonly Rules: string
 }
 
-void t.test('what was refused comes back as rules, and with them the same requests pass', async t => {
+void t.test('/v1/acl/missing returns rules that make the denied requests succeed', async t => {
   const { ok, call } = await serveAcl(t)
   const { AccessorID: accessor = '', SecretID: secret = '' } = await ok('PUT', '/v1/acl/token', { Description: 'app' })
   const requests: readonly (readonly [method: string, path: string, body?: unknown])[] = [
@@ -61,7 +61,7 @@ void t.test('what was refused comes back as rules, and with them the same reques
   t.equal(left, undefined, 'nothing is missing')
 })
 
-void t.test('what DNS does not show counts as well, and with the rules it is shown', async t => {
+void t.test('/v1/acl/missing also returns rules for entries that ACLs hid from DNS', async t => {
   const { ok, call, catalog, refusals } = await serveAcl(t)
   await call('PUT', '/v1/catalog/register', { Node: 'n9', Address: '192.0.2.9', Service: { Service: 'web' } })
   const { AccessorID: accessor = '', SecretID: secret = '' } = await ok('PUT', '/v1/acl/token', { Description: 'dns' })

@@ -4,7 +4,7 @@ import { master, serveAcl } from './served.js'
 type Fields = Readonly<Record<string, unknown>>
 const nobody = '11111111-2222-3333-4444-555555555555'
 
-void t.test('tokens: what is written is shown, secrets to those alone who may write', async t => {
+void t.test('a token reads back as written, and its secret is visible only with acl:write', async t => {
   const { ok, call } = await serveAcl(t)
   await ok('PUT', '/v1/acl/policy', { Name: 'reader', Rules: 'acl = "read"' })
   const role = await ok('PUT', '/v1/acl/role', { Name: 'crew', Policies: [{ Name: 'reader' }] })
@@ -49,7 +49,7 @@ void t.test('tokens: what is written is shown, secrets to those alone who may wr
   t.match(await call('GET', path), { status: 403, body: 'ACL not found' })
 })
 
-void t.test('a misspelled rule is taken, as by Consul, with a warning', async t => {
+void t.test('a misspelled ACL rule is accepted with a warning, as in Consul', async t => {
   const { call } = await serveAcl(t)
   const { status, headers } = await call('PUT', '/v1/acl/policy', { Name: 'a', Rules: 'kye "a" { policy = "read" }' })
   t.equal(status, 200)
@@ -58,7 +58,7 @@ void t.test('a misspelled rule is taken, as by Consul, with a warning', async t 
   t.equal(right.headers['x-muster-warning'], undefined)
 })
 
-void t.test('what is refused, and how', async t => {
+void t.test('invalid or unauthorized ACL requests get the expected status and message', async t => {
   const { ok, call } = await serveAcl(t)
   const { ID: role } = await ok('PUT', '/v1/acl/role', { Name: 'crew' })
   const rows: readonly (readonly [string, string, unknown, number, string | RegExp, string?])[] = [
@@ -101,7 +101,7 @@ void t.test('what is refused, and how', async t => {
   }
 })
 
-void t.test('reads block until what they are about changes', async t => {
+void t.test('a blocking read of ACL objects returns when they change', async t => {
   const { ok, call } = await serveAcl(t)
   const first = await call('GET', '/v1/acl/roles')
   const waiting = call('GET', `/v1/acl/roles?index=${String(first.headers['x-consul-index'])}&wait=20s`)
@@ -113,7 +113,7 @@ void t.test('reads block until what they are about changes', async t => {
   t.match((await call('GET', '/v1/acl/roles?pretty')).body, /^\[\n {4}\{\n {8}"ID"/)
 })
 
-void t.test('what somebody may do is answered question by question', async t => {
+void t.test('/v1/internal/acl/authorize returns one decision for each permission', async t => {
   const { ok, call } = await serveAcl(t)
   await ok('PUT', '/v1/acl/policy', { Name: 'p', Rules: 'key_prefix "a/" { policy = "write" }' })
   const { SecretID: secret } = await ok('PUT', '/v1/acl/token', { Policies: [{ Name: 'p' }] })
@@ -133,7 +133,7 @@ void t.test('what somebody may do is answered question by question', async t => 
   t.equal((await call('POST', path, ask, '')).status, 200, 'without a token too')
 })
 
-void t.test('policy templates', async t => {
+void t.test('policy templates can be listed, read and previewed', async t => {
   const { ok, call } = await serveAcl(t)
   const all = await ok<Fields>('GET', '/v1/acl/templated-policies')
   t.strictSame(Object.keys(all), [
@@ -156,7 +156,7 @@ void t.test('policy templates', async t => {
   })
 })
 
-void t.test('tokens of the first ACL system', async t => {
+void t.test('legacy tokens can be created, read, updated and cloned', async t => {
   const { ok, call } = await serveAcl(t)
   const rules = 'key "app/" { policy = "write" }'
   const { ID: id } = await ok('PUT', '/v1/acl/create', { Name: 'app', Rules: rules })
@@ -181,7 +181,7 @@ void t.test('tokens of the first ACL system', async t => {
   t.strictSame(await ok('GET', `/v1/acl/info/${copy}`), [])
 })
 
-void t.test('why somebody may do something or not', async t => {
+void t.test('/v1/acl/explain reports why a permission is granted or denied', async t => {
   const { ok, call } = await serveAcl(t)
   await ok('PUT', '/v1/acl/policy', { Name: 'readers', Rules: 'service_prefix "" { policy = "read" }' })
   const token = await ok('PUT', '/v1/acl/token', { Description: 'd', Policies: [{ Name: 'readers' }] })

@@ -44,7 +44,7 @@ async function follow(
   return { faults, line }
 }
 
-void t.test('another datacenter has the same access rules as soon as they change', async t => {
+void t.test('ACL changes are replicated to a secondary datacenter immediately', async t => {
   const primary = await serveAcl(t)
   const { catalog } = await openCatalog(t)
   const { faults, line } = await follow(t, primary, catalog)
@@ -71,7 +71,7 @@ void t.test('another datacenter has the same access rules as soon as they change
   t.equal(catalog.tokens.withSecret(local.SecretID ?? ''), undefined, 'a local one was never there')
 })
 
-void t.test('a replication token that may not copy is told what it lacks', async t => {
+void t.test('replication with an insufficient token reports the missing permission', async t => {
   const primary = await serveAcl(t)
   const { ID: policy } = await primary.ok('PUT', '/v1/acl/policy', { Name: 'reader', Rules: 'acl = "read"' })
   const { SecretID: token = '' } = await primary.ok('PUT', '/v1/acl/token', { Policies: [{ ID: policy }] })
@@ -88,7 +88,7 @@ void t.test('a replication token that may not copy is told what it lacks', async
   t.strictSame([...unknown], ['roles: dc1 does not know the replication token'])
 })
 
-void t.test('how it goes can be asked for', async t => {
+void t.test('/v1/acl/replication reports the replication status', async t => {
   const none = '0001-01-01T00:00:00Z'
   const off = { Enabled: false, Running: false, SourceDatacenter: '', ReplicationType: '', LastSuccess: none }
   t.match(await (await serveAcl(t)).ok('GET', '/v1/acl/replication'), off)
@@ -107,7 +107,7 @@ void t.test('how it goes can be asked for', async t => {
   })
 })
 
-void t.test('what a token may do elsewhere is told to its holder', async t => {
+void t.test('a token resolves to the policies that apply in the requesting datacenter', async t => {
   const primary = await serveAcl(t)
   const rules = 'key "a" { policy = "write" }'
   await primary.ok('PUT', '/v1/acl/policy', { Name: 'everywhere', Rules: rules })

@@ -2,7 +2,7 @@ import t from 'tap'
 import { block, indexOf } from '../support/block.js'
 import { serve } from '../support/serve.js'
 
-void t.test('keys, prefixes and sessions wake for what was asked, deletions included', async t => {
+void t.test('blocking reads of keys, prefixes and sessions wake on their changes, including deletions', async t => {
   const served = await serve(t)
   await served.put('/v1/catalog/register', { Node: 'n1', Address: '192.0.2.1' })
   await served.put('/v1/catalog/register', { Node: 'n2', Address: '192.0.2.2' })
@@ -55,7 +55,7 @@ void t.test('keys, prefixes and sessions wake for what was asked, deletions incl
   }
 })
 
-void t.test('the index of a key that is there is its ModifyIndex', async t => {
+void t.test('the index of an existing key is its ModifyIndex', async t => {
   const served = await serve(t)
   for (let i = 0; i < 3; i++) {
     await served.put('/v1/kv/k', String(i))
@@ -65,7 +65,7 @@ void t.test('the index of a key that is there is its ModifyIndex', async t => {
   }
 })
 
-void t.test('a released lock wakes those who wait for its key', async t => {
+void t.test('releasing a lock wakes blocking reads of its key', async t => {
   const served = await serve(t)
   await served.put('/v1/catalog/register', {
     Node: 'n1',

@@ -6,7 +6,7 @@ import { settingsWith } from '../support/settings.js'
 const { limits } = settingsWith()
 const remove = (served: Served, path: string) => served.get(path, { method: 'DELETE' })
 
-void t.test('whatever bytes, names and flags: what was put comes back', async t => {
+void t.test('any key, value and flags read back as written', async t => {
   const served = await serve(t)
   const names = [
     'plain',
@@ -49,7 +49,7 @@ void t.test('whatever bytes, names and flags: what was put comes back', async t 
   t.equal((await served.get('/v1/kv/?recurse&pretty')).body, `${JSON.stringify(compact.json(), null, 4)}\n`)
 })
 
-void t.test('numbers that are none, and flags that exclude each other', async t => {
+void t.test('invalid numbers and conflicting KV parameters are rejected', async t => {
   const served = await serve(t)
   const cases: readonly [string, string, string, 400?][] = [
     ['PUT', '/v1/kv/k?flags=', 'strconv.ParseUint: parsing "": invalid syntax'],
@@ -89,7 +89,7 @@ void t.test('numbers that are none, and flags that exclude each other', async t 
   t.equal((await served.get('/v1/kv/k')).status, 404)
 })
 
-void t.test('a value over the limit is refused however it comes, and changes nothing', async t => {
+void t.test('an oversized value is rejected however it is sent, and changes nothing', async t => {
   const served = await serve(t, { limits: { ...limits, kvMaxValueSize: 100 } })
   t.equal((await served.put('/v1/kv/k', 'x'.repeat(100))).body, 'true')
   const large = 'y'.repeat(101)
@@ -101,7 +101,7 @@ void t.test('a value over the limit is refused however it comes, and changes not
   t.equal((await served.get('/v1/kv/k?raw')).body, 'x'.repeat(100))
 })
 
-void t.test('an unchanged write moves no index, every other one does', async t => {
+void t.test('a KV write advances the index only if it changes the value or flags', async t => {
   const { catalog, put } = await serve(t)
   await put('/v1/kv/k?flags=1', 'v')
   const first = catalog.revision
@@ -113,7 +113,7 @@ void t.test('an unchanged write moves no index, every other one does', async t =
   t.equal(catalog.revision, first + 2, 'other bytes')
 })
 
-void t.test('keys are cut at separators of any length', async t => {
+void t.test('?keys truncates keys at a separator of any length', async t => {
   const served = await serve(t)
   for (const key of ['a', 'b--1', 'b--2', 'b--c--3', 'x']) await served.put(`/v1/kv/${key}`, '1')
   const keys = async (query: string): Promise<unknown> => (await served.get(`/v1/kv/${query}`)).json()

@@ -12,7 +12,7 @@ const prepared = async (...parts: Parameters<typeof serve>): Promise<Served> => 
   return served
 }
 
-void t.test('what a session is created from', async t => {
+void t.test('session creation applies the fields of the body and their defaults', async t => {
   const served = await prepared(t)
   const defaults = {
     Name: '',
@@ -59,7 +59,7 @@ void t.test('what a session is created from', async t => {
   }
 })
 
-void t.test('refused: bodies and ids that are none', async t => {
+void t.test('invalid session bodies and IDs are rejected', async t => {
   const served = await prepared(t)
   const bodies: readonly [string, string, number?][] = [
     ['{', 'Request decode failed: 1:2 expected "}", found the end of the body'],

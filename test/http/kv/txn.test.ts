@@ -7,7 +7,7 @@ const { limits } = settingsWith()
 const set = (key: string, value = 'eA==') => ({ KV: { Verb: 'set', Key: key, Value: value } })
 const shown = ({ status, body }: Reply) => [status, body]
 
-void t.test('numbers of 64 bits survive, in compact and in pretty answers', async t => {
+void t.test('64-bit numbers survive a transaction, in compact and pretty responses', async t => {
   const served = await serve(t)
   const body =
     '[{"KV":{"Verb":"set","Key":"a \\"9999999999999999999\\" \\\\","Value":"eA==","Flags":18446744073709551615}},{"KV":{"verb":"SET","Key":"b"}}]'
@@ -25,7 +25,7 @@ void t.test('numbers of 64 bits survive, in compact and in pretty answers', asyn
   t.match((await served.put('/v1/txn', '[{"KV":{"Verb":"cas","Key":"b","Index":18446744073709551615}}]')).status, 409)
 })
 
-void t.test('invalid lists of operations', async t => {
+void t.test('a transaction with an invalid operation list is rejected', async t => {
   const served = await serve(t, { limits: { ...limits, kvMaxValueSize: 10 } })
   const cases: readonly [string, number, string][] = [
     ['', 400, 'Failed to parse body: EOF: the body is empty, JSON was expected'],
@@ -92,7 +92,7 @@ void t.test('invalid lists of operations', async t => {
   t.strictSame((await served.get('/v1/kv/?keys')).json(), [])
 })
 
-void t.test('a transaction may be as large as one value', async t => {
+void t.test('a transaction may be as large as the maximum KV value', async t => {
   const sizes: readonly [number, number, number][] = [
     [1000, 200, 1000],
     [200, 1000, 1000],
@@ -108,13 +108,13 @@ void t.test('a transaction may be as large as one value', async t => {
   }
 })
 
-void t.test('names are UTF-8 whatever the escapes say', async t => {
+void t.test('an unpaired surrogate in a transaction key becomes U+FFFD', async t => {
   const served = await serve(t)
   await served.put('/v1/txn', '[{"KV":{"Verb":"set","Key":"half \\ud800 pair \\u0000","Value":"eA=="}}]')
   t.strictSame((await served.get('/v1/kv/?keys')).json(), ['half \ufffd pair \u0000'])
 })
 
-void t.test('an operation that cannot be tried is told alone', async t => {
+void t.test('an invalid operation is the only error that its transaction reports', async t => {
   const served = await serve(t)
   const fails = { KV: { Verb: 'get', Key: 'none' } }
   const cases: readonly [unknown, string][] = [
@@ -135,7 +135,7 @@ void t.test('an operation that cannot be tried is told alone', async t => {
   })
 })
 
-void t.test('all or nothing, and each failure by its place', async t => {
+void t.test('a transaction is atomic and reports each failure with its operation index', async t => {
   const served = await serve(t)
   const failed = await served.put('/v1/txn', [
     set('a'),
@@ -169,7 +169,7 @@ void t.test('all or nothing, and each failure by its place', async t => {
   t.equal((await served.get('/v1/health/service/s')).status, 200)
 })
 
-void t.test('lists that only read say how current they are', async t => {
+void t.test('a read-only transaction returns consistency metadata', async t => {
   const served = await serve(t)
   await served.put('/v1/kv/a', 'x')
   const reply = await served.put('/v1/txn?stale', [{ KV: { Verb: 'get', Key: 'a' } }])

@@ -10,7 +10,7 @@ import { EmptyArray } from '../../support/empty.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 
-void t.test('prepared queries by DNS, on the server that agents run', async t => {
+void t.test('stored prepared queries resolve over DNS', async t => {
   const catalog = await openCatalog(t, [
     {
       node: 'a',

@@ -33,7 +33,7 @@ async function withWeb({ catalog }: Served): Promise<void> {
 const nodesOf = (value: unknown): string =>
   (value as { Nodes: { Node: { Node: string } }[] }).Nodes.map(one => one.Node.Node).join('')
 
-void t.test('a query is shown as it was given, with what it left out', async t => {
+void t.test('a prepared query reads back as written, with defaults for omitted fields', async t => {
   const served = await serve(t)
   t.equal((await served.get('/v1/query')).body, '[]')
   const id = await post(served, { name: 'plain', SERVICE: { service: 'web' } })
@@ -96,7 +96,7 @@ void t.test('a query is shown as it was given, with what it left out', async t =
   t.match(await served.get(`/v1/query/${id}`), { status: 404, body: 'Query not found' })
 })
 
-void t.test('what is refused', async t => {
+void t.test('invalid prepared query requests are rejected', async t => {
   const served = await serve(t)
   await post(served, { Name: 'taken', Service: { Service: 'web' } })
   const cases: [string, AskOptions, number, string | RegExp][] = [
@@ -156,7 +156,7 @@ void t.test('what is refused', async t => {
   }
 })
 
-void t.test('what a query gives', async t => {
+void t.test('executing a prepared query returns its instances and query metadata', async t => {
   const served = await serve(t)
   await withWeb(served)
   const id = await post(served, { Name: 'a/b.c', Service: { Service: 'web' }, DNS: { TTL: '9s' } })
@@ -210,7 +210,7 @@ void t.test('what a query gives', async t => {
   )
 })
 
-void t.test('near instances come first', async t => {
+void t.test('a prepared query with near returns the nearest instances first', async t => {
   let turns = 0
   const served = await serve(t, {}, { random: () => ((turns++ * 7) % 10) / 10 })
   for (const node of ['n1', 'n2', 'n3', 'n4'])
@@ -234,7 +234,7 @@ void t.test('near instances come first', async t => {
   t.ok((await first('&near=nobody')).size > 1, 'without a place it is by chance')
 })
 
-void t.test('templates answer to many names, and can be looked into', async t => {
+void t.test('a query template matches names by prefix and can be explained', async t => {
   const served = await serve(t)
   await withWeb(served)
   const id = await post(served, {
@@ -270,7 +270,7 @@ void t.test('templates answer to many names, and can be looked into', async t =>
   t.match(await served.get(`/v1/query/h${'a'.repeat(5000)}/execute`), { status: 404 })
 })
 
-void t.test('blocked reads wake for what they asked for, and for nothing else', async t => {
+void t.test('blocking reads of prepared queries wake only for their own changes', async t => {
   const served = await serve(t)
   const id = await post(served, { Name: 'q', Service: { Service: 'web' } })
   const indexOf = async (path: string): Promise<string> => String((await served.get(path)).headers['x-consul-index'])
@@ -295,7 +295,7 @@ void t.test('blocked reads wake for what they asked for, and for nothing else', 
   t.match(await gone, { status: 404, body: 'Query not found' })
 })
 
-void t.test('a query ends with its session', async t => {
+void t.test('a prepared query is deleted with its session', async t => {
   const served = await serve(t)
   await served.catalog.execute(register({ node: 'n1', address: '192.0.2.1' }))
   const session = 'aaaaaaaa-0000-4000-8000-000000000000'

@@ -21,7 +21,7 @@ async function populated(served: Served): Promise<void> {
 
 const filtered = (expression: string): string => `/v1/health/service/web?filter=${encodeURIComponent(expression)}`
 
-t.test('a hostile filter is answered, and what is asked meanwhile is answered before it', async t => {
+t.test('an expensive filter does not delay requests that arrive while it runs', async t => {
   const served = await serve(t)
   await populated(served)
   const order: string[] = []
@@ -42,7 +42,7 @@ t.test('a hostile filter is answered, and what is asked meanwhile is answered be
   )
 })
 
-t.test('a filter that takes too much work is refused with what to do, and the same for as many at once', async t => {
+t.test('a filter over the work limit is rejected with a hint, also for concurrent requests', async t => {
   const served = await serve(t)
   await populated(served)
   const costly = filtered('Service.Meta.k matches "(a|b)*a(a|b){500}Z"')
@@ -55,7 +55,7 @@ t.test('a filter that takes too much work is refused with what to do, and the sa
   }
 })
 
-t.test('sixty that wait with filters of their own are woken in turns, and writes are answered meanwhile', async t => {
+t.test('writes are served while 60 blocking queries with different filters are evaluated', async t => {
   const served = await serve(t)
   await populated(served)
   const { revision } = served.catalog
@@ -82,7 +82,7 @@ t.test('sixty that wait with filters of their own are woken in turns, and writes
   t.ok(order.indexOf('write') < 10 && order.lastIndexOf('write') < 40, order.join(' '))
 })
 
-t.test('those who ask for the same at once share one evaluation, and an answer is of one moment', async t => {
+t.test('identical concurrent requests share one filter evaluation of one catalog state', async t => {
   const served = await serve(t)
   await populated(served)
   const path = filtered('Service.Meta.k matches "(a|b)*a(a|b){11}Z" or Service.ID matches "^(web|new)-"')

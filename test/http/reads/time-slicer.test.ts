@@ -43,7 +43,7 @@ function work(name: string, units: number, slices: string[]): SlicedWork {
   }
 }
 
-t.test('short work is over at once, long work comes in turns with others', async t => {
+t.test('short tasks finish immediately, and long tasks are interleaved', async t => {
   const { turns, toTheEnd } = handCranked()
   const slices: string[] = []
   await turns.run(work('short', 10, slices))
@@ -62,7 +62,7 @@ t.test('short work is over at once, long work comes in turns with others', async
   )
 })
 
-t.test('what fails ends alone', async t => {
+t.test('a task that throws does not affect other tasks', async t => {
   const { turns, toTheEnd } = handCranked()
   const slices: string[] = []
   const failing = turns.run({
@@ -93,7 +93,7 @@ const letters = (length: number): string =>
   ).join('')
 
 t.test(
-  'an expression over thousands of texts is worked off in small pieces, and no other waits for its end',
+  'a filter over thousands of items runs in slices and does not block other filters',
   async t => {
     const { turns, turn, toTheEnd } = handCranked()
     const items = Array.from({ length: 2000 }, (_, i) => item(`Z${letters(500)}${i === 7 ? 'Z' : ''}`))
@@ -132,7 +132,7 @@ t.test(
   },
 )
 
-t.test('the work of one request is limited, whatever the size of the catalog', async t => {
+t.test('the filter work of one request is limited, whatever the size of the catalog', async t => {
   const { turns, toTheEnd } = handCranked()
   const outcome = async (expression: string, items: readonly object[], perItem: number): Promise<unknown> => {
     let seen = 0
@@ -187,7 +187,7 @@ t.test('the work of one request is limited, whatever the size of the catalog', a
   )
 })
 
-t.test('no work is done for disconnected clients', async t => {
+t.test('filter evaluation stops for disconnected clients', async t => {
   const { turns, turn, toTheEnd } = handCranked()
   let wanted = true
   const outcome = new ItemFilter(hostile, 'check', { turns, ...ticking(0.1) }).keep(
