@@ -72,7 +72,7 @@ export interface FetchedData {
   readonly failed: boolean
 }
 
-/** A view that the catalog lacks, or has in a state that is too old. `done` is undefined if fetching it has failed. */
+/** The fetch of a view that is missing or too old. `done` is undefined if it has failed. */
 interface Fetching {
   readonly key: string
   readonly done: Promise<boolean> | undefined

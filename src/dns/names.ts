@@ -98,7 +98,7 @@ function readPortName(labels: readonly string[], zone: string): NamedQuestion | 
   return { kind: 'service', zone, ...serviceAndTag(labels.slice(0, at)), port, datacenter }
 }
 
-/** Splits what stands in the place of a tag, if it has the RFC 2782 form `_PORT._tcp[.TAG]`. */
+/** Splits the tag part of a name, if it has the RFC 2782 form `_PORT._tcp[.TAG]`. */
 export function splitPortPrefix(labels: string): { readonly port: string; readonly tag: string } | undefined {
   const [, port, tag = ''] = /^_([^.]+)\._(?:tcp|udp)(?:\.(.+))?$/.exec(labels) ?? []
   return port === undefined ? undefined : { port, tag }

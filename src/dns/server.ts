@@ -30,7 +30,7 @@ export interface DnsServerDeps {
   readonly remote?: (datacenter: string) => CatalogReads | undefined
   /** For partial catalogs: a client agent's, and those of other datacenters. If absent, all catalogs are complete. */
   readonly views?: DnsViews
-  /** On a client agent, the last resort during an outage. */
+  /** A client agent's own entries, used during an outage. */
   readonly own?: OwnEntries
   /** ACL filter for answers. If absent, everything is visible. */
   readonly access?: DnsAccess
@@ -48,7 +48,7 @@ export interface DnsServer {
   /**
    * Binds every address in `addresses.dns` to `ports.dns`, for both UDP and TCP. Port 0 picks a port that is free on
    * all of them; -1 disables DNS. Rejects with DNS_LISTEN, leaving nothing bound.
-   * @param absent addresses to skip
+   * @param skipped addresses not to bind
    */
   start(absent?: ReadonlySet<string>): Promise<void>
   /** Binds one more address after `start`. Rejects with DNS_LISTEN. */

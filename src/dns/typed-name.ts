@@ -1,4 +1,4 @@
-// Names as people type them.
+// Completes and parses DNS names that users type, which may be abbreviated.
 import { readName, type NamedQuestion, type Zones } from './names.js'
 import { recordType } from './wire/protocol.js'
 
@@ -35,7 +35,7 @@ export function parseLabels(name: string): readonly string[] | undefined {
   return labels.every(({ length }) => length > 0 && length <= 63) && labels.join('.').length <= 253 ? labels : undefined
 }
 
-/** What a name is about. Fields that do not apply are ''. */
+/** The components of a name. Fields that do not apply are ''. */
 export interface NameParts {
   /** `invalid` if no query can contain the name. */
   readonly kind: NamedQuestion['kind'] | 'invalid'

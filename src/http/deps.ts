@@ -87,7 +87,7 @@ export interface Deps {
   readonly callers: Callers
   readonly permissions: PermissionWatch
   readonly revocations: Revocations
-  /** Network coordinates; undefined if none are measured. */
+  /** Undefined if coordinates are not measured. */
   readonly places: ServerCoordinates | undefined
   /** Failover targets for prepared queries; undefined if there are no other datacenters. */
   readonly others: RemoteDatacenters | undefined
@@ -116,7 +116,7 @@ export interface Deps {
   readonly traceDns?: ((name: string) => Promise<DnsTrace>) | undefined
   readonly templates?: TemplateReports | undefined
   readonly problems?: { of(caller: Caller): readonly Problem[] } | undefined
-  /** The web UI; undefined if it is disabled. */
+  /** Undefined if the web UI is disabled. */
   readonly page: WebUi | undefined
   /** Aborted when the server closes, to end all waits. */
   readonly closing: AbortSignal

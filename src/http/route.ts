@@ -72,7 +72,7 @@ export interface OperationDocs {
 }
 
 /**
- * One method of an endpoint. `needs` and `shows` are mandatory, so that no operation is left unprotected by accident.
+ * One method of an endpoint. `requires` and `filtersBy` are mandatory, so that none is left unprotected by accident.
  */
 export interface Operation extends OperationDocs {
   readonly needs: RequestNeeds

@@ -11,6 +11,6 @@ export interface WebUiFile {
 export interface WebUi {
   /** Returns a file by its path relative to the UI root; undefined if it does not exist. */
   file(path: string): WebUiFile | undefined | Promise<WebUiFile | undefined>
-  /** Whether this is a custom UI (`ui_config.dir`), whose scripts muster does not restrict. */
+  /** True for a UI from `ui_config.dir`, whose scripts muster does not restrict. */
   readonly isForeign: boolean
 }

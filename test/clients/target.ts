@@ -3,7 +3,7 @@ import { startAgent } from '../support/agent-process.js'
 import { populate, type Cluster } from '../support/cluster.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 
-/** The agent that a client talks to, and what it is part of. */
+/** The agent that a client talks to, and its cluster. */
 export interface Target {
   readonly host: string
   readonly port: number
@@ -15,24 +15,24 @@ export interface Target {
   /** Raft addresses of all servers, sorted. */
   readonly peers: readonly string[]
   readonly api: (path: string, init?: RequestInit) => Promise<Response>
-  /** Ends the agent as a crash does. */
+  /** Kills the agent. */
   readonly stop: () => Promise<unknown>
-  /** Starts it again. */
+  /** Restarts the agent. */
   readonly start: () => Promise<unknown>
 }
 
-/** Gives a test an agent that has nothing but itself: no keys, sessions, queries, services or checks. */
+/** Provides an empty agent: no keys, sessions, queries, services or checks. */
 export type Open = (t: Test) => Promise<Target>
 
-/** What is tried with a client, by title. */
+/** Test cases for a client, by title. */
 export type Cases = Readonly<Record<string, (t: Test, open: Open) => Promise<void>>>
 
-/** Runs them one after the other. */
+/** Runs the cases in sequence. */
 export async function runCases(t: Test, open: Open, cases: Cases): Promise<void> {
   for (const [name, run] of Object.entries(cases)) await t.test(name, t => run(t, open))
 }
 
-/** An agent of the test's own, a server alone. */
+/** Starts a single server for the test. */
 export const alone: Open = async t => {
   const agent = await startAgent(t)
   return {
@@ -48,7 +48,7 @@ export const alone: Open = async t => {
   }
 }
 
-/** Fills an empty cluster: three servers and a client agent, which tests use one after the other. */
+/** Starts three servers and a client agent in an empty cluster. Tests share them, one at a time. */
 export async function amongOthers(cluster: Cluster): Promise<{ readonly follower: Open; readonly client: Open }> {
   await populate(cluster, { servers: 3, clients: 1 })
   const [client] = cluster.clients
@@ -81,7 +81,7 @@ function targetOf(cluster: Cluster, agent: ClusterAgent): Target {
   }
 }
 
-/** Takes away what the tests before have left. */
+/** Removes the data of earlier tests. */
 async function empty(target: Target): Promise<void> {
   const ask = async (path: string, method: string): Promise<unknown> => {
     const response = await target.api(path, { method })

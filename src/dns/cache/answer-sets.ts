@@ -3,7 +3,7 @@ import type { LookupContext } from '../lookup-context.js'
 import { rcode } from '../wire/protocol.js'
 import { unitsOf, type AnswerSet, type DnsRecord } from '../records/records.js'
 
-/** Learns which entries an answer is built from. */
+/** Is notified of the entries that an answer is built from. */
 export interface AnswerObserver {
   onNode(node: Node): void
   /** The healthy instances that the name selects, and their datacenter in lowercase; '' for the local one. */

@@ -8,7 +8,7 @@ import type { DnsRecord } from './records.js'
 
 /**
  * Classifies a name that is queried for a non-address type: an alias of a host name, an IP address (so not an alias),
- * or nothing that DNS can express. `placeFor` returns the address for a question type.
+ * or nothing that DNS can express. `targetFor` returns the address for a question type.
  */
 export function classifyTarget(
   ask: ZoneQuestion,

@@ -52,7 +52,7 @@ interface AliasTargets {
 /**
  * Requires read permission on an alias check's target, whose output the check would otherwise leak. An unknown target
  * could become anything, so it requires permission to read all.
- * @param brought the service registered along with the check, which it may alias
+ * @param registeredWith the service registered along with the check, which it may alias
  * @throws MusterError ACL_DENIED (403)
  */
 export function requireAliasTargetRead(

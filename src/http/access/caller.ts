@@ -24,7 +24,7 @@ export interface AccessDeps {
     readonly dns: string
     /** Grants access to this agent only, even while tokens cannot be resolved. */
     readonly agentRecovery: string
-    /** `keep` persists the token, unless the settings decide that. Returns whether it was persisted. */
+    /** `persist` saves the token, unless the settings decide that. Returns whether it was persisted. */
     set(kind: AgentToken, secret: string, keep: boolean): Promise<boolean>
   }
   readonly nodeName: string
@@ -39,7 +39,7 @@ export class Callers {
   readonly #readers = new WeakMap<Caller['authorizer'], string>()
   #recovery: Caller['authorizer'] | undefined
 
-  /** @param parts undefined if ACLs are disabled */
+  /** @param deps undefined if ACLs are disabled */
   constructor(parts: AccessDeps | undefined) {
     this.#deps = parts
   }
@@ -84,8 +84,8 @@ export class Callers {
   }
 
   /**
-   * Like `readerOf`, but from request headers. Returns undefined if the slow path is needed: the token does not exist,
-   * or another agent must resolve it.
+   * Like `cacheKeyOf`, but from request headers. Returns undefined if the slow path is needed: the token does not
+   * exist, or another agent must resolve it.
    */
   readerWith(headers: HeaderList, isForwarded: boolean): string | undefined {
     if (this.#deps === undefined) return ''
@@ -104,7 +104,7 @@ export class Callers {
 
   /**
    * Sets an agent token; '' clears it.
-   * @param keep whether to persist the token, unless the settings decide that
+   * @param persist whether to save the token, unless the settings decide that
    * @returns whether the token was persisted
    * @throws MusterError ACL_DISABLED (401) if ACLs are disabled; AGENT_NOT_SAVED
    */

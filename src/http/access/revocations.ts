@@ -9,7 +9,7 @@ import type { Callers } from './caller.js'
 /** The parts of a request needed to reauthorize it. */
 export type LongRequest = Pick<ApiRequest, 'caller' | 'callerNow' | 'gone' | 'shows'>
 
-/** Milliseconds between two lookups by {@link Revocations.keepFresh}. */
+/** Milliseconds between two lookups by {@link Revocations.refreshUntil}. */
 const refreshMs = 2000
 
 /** Ends long-lived requests whose token loses a permission that they rely on. */
@@ -44,8 +44,8 @@ export class Revocations {
 
   /**
    * Runs a long-lived part of a request. Its signal ends when the client disconnects, when the request would now be
-   * denied, and when its results would be filtered differently. Call `callerNow` afterwards to get the denial.
-   * @param authorize a check that the handler makes in addition to the route's `needs`; throws to deny
+   * denied, and when its results would be filtered differently. Call `reauthorize` afterwards to get the denial.
+   * @param authorize a check that the handler makes in addition to the route's `requires`; throws to deny
    */
   async during<Result>(
     request: LongRequest,

@@ -4,7 +4,6 @@ import type { Settings } from '../../config/index.js'
 
 type Header = (name: string) => string | undefined
 
-/** Safe methods. */
 const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 
 /** Headers that only browsers send. Excludes `Sec-Fetch-Mode`, which Node.js `fetch` also sends. */

@@ -18,7 +18,7 @@ export type ResolvedProxyOptions = ProxyOptions & Required<Omit<ProxyOptions, 'b
 /** A client agent's live views of the server catalog. */
 export interface LocalViews {
   /**
-   * Returns the view for a kind and name, filtered by the permissions fingerprint `rights`. `token` is any token with
+   * Returns the view for a kind and name, filtered by the `permissions` fingerprint. `token` is any token with
    * those permissions. `ready` is true, or resolves to true, once the view has data, and resolves to false if it could
    * not be loaded.
    */
@@ -66,7 +66,7 @@ export interface Destination {
   readonly home?: string
 }
 
-/** Inputs to the forwarding decision. `served` is true if another agent forwarded the request here. */
+/** Inputs to the forwarding decision. `isForwarded` is true if another agent sent the request here. */
 export interface ForwardingInput {
   readonly endpoint: Endpoint
   readonly query: Query

@@ -55,7 +55,7 @@ export class Readiness {
     }
   }
 
-  /** Waits up to `ms` for the agent's readiness to satisfy `farEnough`. */
+  /** Waits up to `ms` for the agent's readiness to satisfy `isSufficient`. */
   async #waitForAgent(farEnough: (readiness: AgentReadiness) => boolean, ms: number): Promise<void> {
     const { agent } = this.#deps
     const isDecided = (readiness: AgentReadiness): boolean =>

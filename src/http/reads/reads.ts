@@ -19,7 +19,7 @@ import { isEmptyBody, aclFilterHeaders } from './acl-filter-headers.js'
 import type { ApiRequest } from '../route.js'
 
 /**
- * A catalog read. Its result depends only on the path and the `shapedBy` parameters, and changes only when `topic`
+ * A catalog read. Its result depends only on the path and the `varyBy` parameters, and changes only when `topic`
  * does.
  */
 export interface Read {
@@ -35,7 +35,7 @@ export interface Read {
    * queries.
    */
   readonly order?: Topic
-  /** Checks a permission that the route's `needs` cannot express, before and after a wait. Throws to deny. */
+  /** Checks a permission that the route's `requires` cannot express, before and after a wait. Throws to deny. */
   readonly authorize?: (caller: Caller) => void
   /** Supports `?cached`, reported in X-Cache and Age. */
   readonly cacheable?: true

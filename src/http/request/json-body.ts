@@ -11,7 +11,7 @@ export const decodeFailed = (detail: string, hint?: string): MusterError => deco
 export const invalidDuration = (text: string): MusterError =>
   decodeFailed(`time: invalid duration ${JSON.stringify(text)}`)
 
-/** Runs `read` and replaces the default prefix of its decode errors with `words`. */
+/** Runs `read` and replaces the default prefix of its decode errors with `prefix`. */
 export function decodedAs<Value>(words: string, read: () => Value): Value {
   try {
     return read()

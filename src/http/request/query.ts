@@ -34,7 +34,7 @@ export class Query {
 
   /**
    * Reads a boolean: false if absent, true if present without a value.
-   * @throws MusterError 400 with the message `refusal` if the value is not a boolean
+   * @throws MusterError 400 with `errorMessage` if the value is not a boolean
    */
   flag(name: string, refusal: string): boolean {
     if (!this.has(name)) return false

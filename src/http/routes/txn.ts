@@ -91,7 +91,7 @@ async function transact(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   ])
 }
 
-/** Returns a transaction's response content. `more` holds additional members of the object. */
+/** Returns a transaction's response content. `extra` holds additional members of the object. */
 function txnContent(outcome: TxnOutcome, datacenter: string, more: object = {}): Content {
   if ('errors' in outcome) {
     const Errors = outcome.errors.map(({ opIndex, what }) => ({ OpIndex: opIndex, What: what }))

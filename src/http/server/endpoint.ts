@@ -97,7 +97,7 @@ export class Endpoints {
     this.#errors = new ErrorResponses(deps, callers)
   }
 
-  /** Handles one request. `served` is the cluster port where it arrived, if another agent forwarded it. */
+  /** Handles one request. `clusterPort` is where it arrived, if another agent forwarded it. */
   async run(request: IncomingMessage, response: ServerResponse, served: RpcPort | undefined): Promise<void> {
     const began = this.#deps.clock.monotonic()
     const requested = this.#parseTarget(
@@ -346,7 +346,7 @@ function requestOf(
   body: Buffer = noBody,
   bodyLimit = 0,
 ): ApiRequest {
-  // Copy the fields one by one: spreading `parts` takes 5% of the time of a small write.
+  // Copy the fields one by one: spreading `parsed` takes 5% of the time of a small write.
   const { path, query, pretty, gone, url, consul } = parts
   return {
     path,

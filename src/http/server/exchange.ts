@@ -79,7 +79,7 @@ export const batchedExchange = (
   forward: () => Promise.resolve(undefined),
 })
 
-/** Wraps an in-process request, which `gone` cancels. */
+/** Wraps an in-process request, which `signal` cancels. */
 export const inProcessExchange = (
   { method, body = noBody, headers: own = [], reserve }: InternalRequest,
   gone: AbortSignal,

@@ -58,7 +58,7 @@ export const listenerOpener =
     return { server, acceptor, address: await listen(server, scheme, address, settings) }
   }
 
-/** Listens on `addresses.http` and `addresses.https`, except for `absent`. If one fails, closes the others. */
+/** Listens on `addresses.http` and `addresses.https`, except for `skipped`. If one fails, closes the others. */
 export async function openListeners(
   { ports, addresses }: Settings,
   openListener: OpenListener,

@@ -29,7 +29,7 @@ export function currentResponse(socket: Duplex): ServerResponse | undefined {
  */
 export class PipelineQueue {
   /**
-   * Calls `begin` when the request reaches the head of the queue. Never calls it if the connection closes first or has
+   * Calls `start` when the request reaches the head of the queue. Never calls it if the connection closes first or has
    * too many requests in flight.
    */
   take(socket: Socket, response: ServerResponse, begin: () => void): void {

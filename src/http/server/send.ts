@@ -15,7 +15,6 @@ import { noBody } from './exchange.js'
 export interface SendOptions {
   readonly common: HeaderList
   readonly pretty: boolean
-  /** Close the connection after this response. */
   readonly last: boolean
   readonly gone: () => EndSignal
   readonly unread: UnreadResponses
@@ -138,7 +137,7 @@ const gzipBuffer = (bytes: Buffer): Promise<Buffer> =>
     })
   })
 
-/** Returns the full header list of a prepared response; the gzip variant if `packed` is given. */
+/** Returns the full header list of a prepared response; the gzip variant if `compressed` is given. */
 export function preparedHeaders(body: PreparedBody, headers: HeaderList, packed?: Buffer): HeaderList {
   const { built } = body
   const typed = built.type === '' ? headers : [...headers, 'Content-Type', built.type]

@@ -60,7 +60,7 @@ export interface HttpServerOptions {
   readonly acl?: AclEndpointDeps | undefined
   /** ACL enforcement; absent if ACLs are disabled. */
   readonly access?: AccessDeps | undefined
-  /** Network coordinates; absent if they are not measured. */
+  /** Absent if coordinates are not measured. */
   readonly places?: ServerCoordinates | undefined
   /** Failover targets for prepared queries; absent if there is no other datacenter. */
   readonly others?: RemoteDatacenters | undefined
@@ -83,7 +83,7 @@ export interface HttpServerOptions {
   /** Forwarding destinations; absent if there are no other agents. */
   readonly forward?: Forwarding
   /**
-   * Milliseconds since this server last heard from a leader. Called only while there is no known leader. Defaults to 0.
+   * Milliseconds since the last contact with a leader. Called only while there is no known leader. Defaults to 0.
    */
   readonly lastContact?: () => number
   /** Reports whether writes would succeed and whether member statuses are current. Defaults to always true. */
@@ -96,7 +96,7 @@ export interface HttpServerOptions {
   readonly traceDns?: Deps['traceDns']
   readonly templates?: TemplateReports | undefined
   readonly problems?: Deps['problems']
-  /** The web UI; absent if it is disabled. */
+  /** Absent if the web UI is disabled. */
   readonly page?: WebUi | undefined
   /** Overrides the default limits on large responses that clients have not read yet. */
   readonly unreadLimits?: UnreadLimits | undefined
@@ -105,7 +105,7 @@ export interface HttpServerOptions {
 export interface HttpServer {
   /**
    * Listens on all configured addresses, or on none if one fails.
-   * @param absent addresses to skip
+   * @param skipped addresses not to bind
    * @throws MusterError HTTP_LISTEN
    */
   start(absent?: ReadonlySet<string>): Promise<void>

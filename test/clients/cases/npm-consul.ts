@@ -5,7 +5,7 @@ import { EmptyArray } from '../../support/empty.js'
 import { until } from '../../support/until.js'
 import { runCases, type Cases, type Open, type Target } from '../target.js'
 
-/** Calls of the client by area, as they are made here: options in, the parsed answer out. */
+/** A client method: takes options and resolves with the parsed response. */
 type Call = (options?: unknown, ...more: readonly unknown[]) => Promise<unknown>
 type Area<Name extends string> = Readonly<Record<Name, Call>>
 interface Client {
@@ -37,7 +37,7 @@ const Consul = createRequire(import.meta.url)('consul') as new (options: {
   readonly port: number
 }) => Client
 
-/** An agent, and the client that applications in Node.js use for it. */
+/** Opens an agent and connects the npm client to it. */
 async function connect(t: Test, open: Open): Promise<Target & { readonly client: Client }> {
   const target = await open(t)
   const client = new Consul({ host: target.host, port: target.port })
@@ -64,7 +64,7 @@ const cases: Cases = {
   'watches see each change, and survive a restart of the agent': watches,
 }
 
-/** Drives an agent by the client of applications in Node.js, the package `consul` of npm. */
+/** Tests an agent with the npm package `consul`. */
 export async function npmConsul(t: Test, open: Open): Promise<void> {
   await runCases(t, open, cases)
 }
@@ -86,7 +86,7 @@ async function itself(t: Test, open: Open): Promise<void> {
   await client.agent.maintenance({ enable: false })
   t.notOk('_node_maintenance' in (await entry(client.agent.checks())))
   await t.rejects(client.agent.join('127.0.0.1:1'), 'nobody is there')
-  // The client says no more of an error than its status; the text is in the answer.
+  // The client's error message has only the status; the reason is in the response body.
   const refused = await client.agent.forceLeave('nobody').then(
     () => undefined,
     (error: unknown) => error as { readonly response: { readonly body: unknown } },
@@ -252,7 +252,7 @@ async function preparedQueries(t: Test, open: Open): Promise<void> {
   })
   await client.query.update({ query: ID, name: 'renamed', service: { service: 'web' } })
   t.match(await client.query.list(), [{ ID, Name: 'renamed' }])
-  // It shows only the first item of a list, and this is none; what counts is that there is an answer.
+  // The client returns the first item of a list, and this response is not a list, so only success is checked.
   await client.query.explain('renamed')
   await client.query.destroy(ID)
   t.strictSame(await client.query.list(), [])

@@ -4,10 +4,7 @@ import type { Test } from 'tap'
 import { run } from '../../support/run.js'
 import type { Open } from '../target.js'
 
-/**
- * Drives an agent by the client of Debian, `python3-consul`. The script tells each thing that it tried as a line of
- * JSON.
- */
+/** Tests an agent with Debian's `python3-consul`. The script prints one line of JSON for each check. */
 export async function pythonConsul(t: Test, open: Open): Promise<void> {
   const { host, port, node, nodes } = await open(t)
   const { code, out, err } = await run('/usr/bin/python3', [

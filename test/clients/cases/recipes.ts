@@ -37,7 +37,7 @@ const cases: Cases = {
   'Patroni-style failover deletes the member and leader keys with their session': failover,
 }
 
-/** Leader election and semaphores as applications make them of sessions, keys and blocking queries. */
+/** Tests leader election and semaphores built from sessions, keys and blocking queries. */
 export async function recipes(t: Test, open: Open): Promise<void> {
   await runCases(t, open, cases)
 }
@@ -101,7 +101,7 @@ async function semaphore(t: Test, open: Open): Promise<void> {
   let holders = 0
   let most = 0
   let turns = 0
-  /** Puts itself among the contenders, then into the list of holders when there is room, by compare-and-set. */
+  /** Registers as a contender, then adds itself to the holders by compare-and-set once a slot is free. */
   const take = async (session: string): Promise<void> => {
     await put(agent, `${prefix}/${session}?acquire=${session}`, 'contender')
     for (;;) {
@@ -142,7 +142,7 @@ async function semaphore(t: Test, open: Open): Promise<void> {
     }
     await agent.api(`/v1/kv/${prefix}/${session}`, { method: 'DELETE' })
   }
-  // Each change wakes all who wait: what they ask grows with the square of their number.
+  // Each change wakes every waiter, so the number of requests grows quadratically.
   await Promise.all(
     Array.from({ length: 5 }, async (_, number) => {
       const session = await newSession(agent, { Behavior: 'delete' })
@@ -151,10 +151,10 @@ async function semaphore(t: Test, open: Open): Promise<void> {
         holders++
         most = Math.max(most, holders)
         turns++
-        // The first ones wait for each other, so that all slots are taken once.
+        // The first holders wait for each other, so that all slots are in use once.
         await until('all slots are taken', () => most >= limit)
         holders--
-        // Some end their session without giving back their slot: whoever comes next finds it dead.
+        // Some destroy their session without releasing the slot; the next contender must prune it.
         if (number % 4 === 0 && turn === 1) await endSession(agent, session)
         else await release(session)
       }
@@ -164,7 +164,7 @@ async function semaphore(t: Test, open: Open): Promise<void> {
   t.equal(most, limit)
 }
 
-/** What Patroni, which looks after PostgreSQL, asks of Consul. */
+/** Replays the requests that Patroni, a PostgreSQL failover manager, sends to Consul. */
 async function failover(t: Test, open: Open): Promise<void> {
   const agent = await open(t)
   const refused = await agent.api('/v1/session/create', { method: 'PUT', body: '{"name":"main-a","ttl":"5.0s"}' })

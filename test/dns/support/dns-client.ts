@@ -2,21 +2,21 @@ import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
 import packet, { type Answer, type Packet, type RecordType } from 'dns-packet'
 
-/** What a test asks. `edns` is the size the client says it takes; 0: it does not speak EDNS. */
+/** A test query. `edns` is the advertised UDP size; 0 disables EDNS. */
 export interface Question {
   readonly name: string
-  /** `ANY` is known to the package and missing from its types; `UNKNOWN_65` is how it writes HTTPS. */
+  /** dns-packet supports `ANY`, but its types omit it. `UNKNOWN_65` is its name for HTTPS. */
   readonly type?: RecordType | 'ANY' | 'UNKNOWN_65'
   readonly transport?: 'udp' | 'tcp'
   readonly edns?: number
   readonly rd?: boolean
   /** Client subnet, as `192.0.2.0/24`. */
   readonly subnet?: string
-  /** Where the server is; 127.0.0.1 unless given. */
+  /** The server's address; defaults to 127.0.0.1. */
   readonly host?: string
 }
 
-/** An answer as tests compare it: records as text, each section sorted, OPT and the SOA's serial left out. */
+/** A response in comparable form: records as strings, sections sorted, without OPT and the SOA serial. */
 export interface Reply {
   readonly rcode: string
   readonly aa: boolean
@@ -25,7 +25,7 @@ export interface Reply {
   readonly answers: readonly string[]
   readonly authorities: readonly string[]
   readonly additionals: readonly string[]
-  /** The same answers in the order in which they came. */
+  /** The answers in their original order. */
   readonly ordered: readonly string[]
   readonly size: number
   readonly packet: Packet
@@ -33,7 +33,7 @@ export interface Reply {
 
 let nextId = 1
 
-/** The packet of a question, with an id of its own. */
+/** Encodes a query with a new ID. */
 export function encodeQuestion({ name, type = 'A', edns = 0, rd = true, subnet }: Question): Buffer {
   const options =
     subnet === undefined
@@ -58,10 +58,10 @@ export function encodeQuestion({ name, type = 'A', edns = 0, rd = true, subnet }
   })
 }
 
-/** How long an answer may take, in milliseconds: it only ends what hangs, on the busiest machine. */
+/** Long enough for a busy machine; it only ends tests that hang. */
 const patience = 60_000
 
-/** Asks over a real socket. Rejects when no answer comes. */
+/** Sends a query over a real socket. Rejects on timeout. */
 export async function ask(port: number, question: Question): Promise<Reply> {
   const query = encodeQuestion(question)
   const answer = await (question.transport === 'tcp'
@@ -71,7 +71,6 @@ export async function ask(port: number, question: Question): Promise<Reply> {
   return readReply(answer)
 }
 
-/** Reads an answer. */
 export function readReply(answer: Buffer): Reply {
   const read = packet.decode(answer) as unknown as Packet & {
     rcode: string
@@ -94,7 +93,7 @@ export function readReply(answer: Buffer): Reply {
   }
 }
 
-/** Sends bytes as they are and resolves with the first packet that comes back. */
+/** Sends raw bytes and resolves with the first reply. */
 export function exchangeUdp(port: number, bytes: Buffer, host = '127.0.0.1', ms = patience): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const socket = createSocket('udp4')
@@ -111,7 +110,7 @@ export function exchangeUdp(port: number, bytes: Buffer, host = '127.0.0.1', ms 
   })
 }
 
-/** The same over a connection of its own, framed. */
+/** Like {@link exchangeUdp}, over a new TCP connection. */
 export function exchangeTcp(port: number, bytes: Buffer, host = '127.0.0.1'): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const socket = connect(port, host, () => {
@@ -133,7 +132,7 @@ export function exchangeTcp(port: number, bytes: Buffer, host = '127.0.0.1'): Pr
   })
 }
 
-/** A message with its length before it. */
+/** Prepends the TCP length prefix. */
 export const framed = (bytes: Buffer): Buffer =>
   Buffer.concat([Buffer.from([bytes.length >> 8, bytes.length & 0xff]), bytes])
 

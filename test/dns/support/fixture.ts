@@ -8,7 +8,7 @@ import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { ask, type Question, type Reply } from './dns-client.js'
 import { dnsSettings, type DnsChanges } from './settings.js'
 
-/** A DNS server on a catalog of its own, both closed at the test's end. */
+/** A DNS server with its own catalog. Both close when the test ends. */
 export interface DnsFixture {
   readonly catalog: Catalog
   readonly server: DnsServer
@@ -20,7 +20,7 @@ export interface DnsFixture {
   update(changes: DnsChanges): void
 }
 
-/** A catalog on a memory store, holding what the requests register. */
+/** Opens an in-memory catalog with these registrations. */
 export async function openCatalog(
   t: Test,
   requests: readonly RegisterRequest[] = [],

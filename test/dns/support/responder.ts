@@ -7,7 +7,7 @@ import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { dnsSettings } from './settings.js'
 
-/** What answers questions from a catalog, with the usual settings, and its counts. */
+/** Returns a responder for a catalog, with default settings, and its counters. */
 export function responderOn(catalog: Catalog, log = new RecordingLog()): { responder: Responder; counts: DnsCounters } {
   const counts = new DnsCounters(new RecordingMetrics(), systemClock)
   const responder = new Responder(dnsSettings(), {

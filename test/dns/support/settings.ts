@@ -1,13 +1,10 @@
 import { hours, seconds, type Duration } from '../../../src/lib/time/duration.js'
 import type { Settings } from '../../../src/config/index.js'
 
-/** DNS settings as a test may change them. */
+/** Overrides of the default settings. */
 export type DnsChanges = Omit<Partial<Settings>, 'dns'> & { readonly dns?: Partial<Settings['dns']> }
 
-/**
- * The default DNS settings with changes: port 0 on 127.0.0.1, domain `consul`, datacenter `dc1`. Only what DNS reads is
- * in it.
- */
+/** Returns the settings that DNS reads. Defaults: port 0 on 127.0.0.1, domain `consul`, datacenter `dc1`. */
 export function dnsSettings(changes: DnsChanges = {}): Settings {
   const zero = seconds(0)
   const settings: Pick<
@@ -41,7 +38,7 @@ export function dnsSettings(changes: DnsChanges = {}): Settings {
       udpAnswerSize: 4096,
       aRecordLimit: 0,
       disableCompression: false,
-      // For those that answer, on the busiest machine; tests of those that do not have their own.
+      // Long enough for a busy machine. Tests of unresponsive recursors override it.
       recursorTimeout: seconds(60),
       recursorStrategy: 'sequential',
       enableAdditionalNodeMetaTxt: true,
@@ -52,6 +49,6 @@ export function dnsSettings(changes: DnsChanges = {}): Settings {
   return { ...settings, ...rest, dns: { ...settings.dns, ...dns } } as Settings
 }
 
-/** TTLs in seconds as `service_ttl` holds them. */
+/** Converts TTLs in seconds to a `service_ttl` setting. */
 export const ttls = (given: Readonly<Record<string, number>>): Readonly<Record<string, Duration>> =>
   Object.fromEntries(Object.entries(given).map(([name, count]) => [name, seconds(count)]))

@@ -6,15 +6,15 @@ import { commonNode, tenants, type Tenant } from './tenants.js'
 /** The management token of agents that tenants share. */
 const manager = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
 
-/** What such an agent declares: nothing is allowed that no rule allows. */
+/** The configuration of a shared agent: ACLs with default deny. */
 export const sharedAccess = {
   acl: { enabled: true, default_policy: 'deny', tokens: { initial_management: manager, agent: manager } },
 }
 
-/** Makes a request of the API as the manager. @throws Error unless it was done */
+/** Sends a PUT with the management token. @throws Error unless the status is 200 */
 export type Manage = (path: string, body: object) => Promise<Reply>
 
-/** Asks an agent as its manager, by `get`. */
+/** Returns a {@link Manage} that sends its requests through `get`. */
 export const manageBy =
   (get: (path: string, options: AskOptions) => Promise<Reply>): Manage =>
   async (path, body) => {
@@ -23,7 +23,7 @@ export const manageBy =
     return reply
   }
 
-/** Gives each tenant a policy and a token over the API, and both a node to share. Returns whose secret is whose. */
+/** Creates a policy and a token for each tenant, and a shared node. Returns a lookup of their secrets. */
 export async function admitTenants(put: Manage): Promise<(tenant: Tenant) => string> {
   await put('/v1/catalog/register', { Node: commonNode, Address: '192.0.2.9' })
   const secrets = new Map<Tenant, string>()
@@ -35,7 +35,7 @@ export async function admitTenants(put: Manage): Promise<(tenant: Tenant) => str
   return tenant => secrets.get(tenant) ?? ''
 }
 
-/** Asks DNS as a tenant, by `ask`, whose token the agent is given for it before. */
+/** Queries DNS as a tenant, after setting the agent's DNS token to the tenant's. */
 export function askDnsAs(
   put: Manage,
   secretOf: (tenant: Tenant) => string,

@@ -7,10 +7,7 @@ import { dnsSettings } from '../../dns/support/settings.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 
-/**
- * Starts DNS over a catalog where nothing is allowed that no rule allows, and gives its port. `token` is asked for each
- * question: the secret that answers are filtered by.
- */
+/** Starts a DNS server with default deny and returns its port. `token` supplies the DNS token for each query. */
 export async function startDnsOf(
   t: Test,
   catalog: Catalog,

@@ -1,7 +1,7 @@
 import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
 import { ids } from './world.js'
 
-/** An answer: its status, and its body as it is, what it matches, or what it does not show. */
+/** A status, and a body that equals or matches `body` and does not match `hides`. */
 export interface Told {
   readonly status: number
   readonly body?: string | RegExp
@@ -9,26 +9,27 @@ export interface Told {
 }
 
 /**
- * What a request takes: rights with what it answers to those who lack one of them, the first to those without a token.
- * `a token`: one that there is. `anybody`: a token that is sent has to exist. `nothing`: none is even looked at.
+ * The permissions that a request requires, each with the response to a token that lacks it. A request without a token
+ * gets the first response. `a token`: any existing token. `anybody`: no token is required, but one that is sent must
+ * exist. `nothing`: the token is ignored.
  */
 export type Takes = Readonly<Record<string, Told>> | 'a token' | 'anybody' | 'nothing'
 
 /**
- * A request to a {@link World} and what it takes. A right is `service:read web`; with `*` behind a beginning of names,
- * and with `|` between two of which one is enough.
+ * A request to a {@link World} and its required permissions, written like `service:read web`. A trailing `*` marks a
+ * name prefix, and `|` separates alternatives.
  */
 export interface Expected {
-  /** Path and parameters, unless they are those that the endpoint is registered with. */
+  /** Path and query string; defaults to the path of the route. */
   readonly ask?: string
   readonly body?: unknown
   readonly takes: Takes
-  /** What those are answered who have exactly these rights; 200 unless given. */
+  /** The response to a token with exactly these permissions; defaults to 200. */
   readonly gives?: Told
 }
 
 const denied: Told = { status: 403, body: 'Permission denied' }
-/** The name is left out for those who neither brought it nor may read it. */
+/** The name is omitted if the caller neither sent it nor may read it. */
 const missing = (access: string, name: string): Told => ({
   status: 403,
   body: new RegExp(`^Permission denied: Missing ${access}(?: on ${name})?$`),
@@ -38,7 +39,7 @@ const without = (hides: RegExp): Told => ({ status: 200, hides })
 const shows = (body: RegExp): Told => ({ status: 200, body })
 const told = (status: number, body?: RegExp): Told => ({ status, ...(body && { body }) })
 
-/** What Consul refuses in its usual words. */
+/** Permissions whose absence causes Consul's plain `Permission denied`. */
 const may = (...rights: readonly string[]): Readonly<Record<string, Told>> =>
   Object.fromEntries(rights.map(right => [right, denied]))
 const mayWrite = (...rights: readonly string[]): Readonly<Record<string, Told>> =>
@@ -52,7 +53,7 @@ const operation = (kind: string, given: object, ...rights: readonly string[]): E
   body: [{ [kind]: given }],
   takes: Object.fromEntries(rights.map(right => [right, noOperation])),
 })
-/** One that only reads also says how the answer was read. */
+/** A read-only transaction, whose response also has query metadata. */
 const checking = (given: object, right: string, gives?: Told): Expected => ({
   body: [{ KV: given }],
   takes: { [right]: told(409, /^{"Results":null,"Errors":\[{"OpIndex":0,"What":"Permission denied"}\],/) },
@@ -100,7 +101,7 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
       body: { Name: 'other', Checks: [{ CheckID: 'ssd', TTL: '1s' }] },
       takes: mayWrite('service:write other', 'node:write n1'),
     },
-    // A check that mirrors something shows what that says.
+    // An alias check reveals the output of its target.
     {
       body: { Name: 'other', Check: { AliasService: 'api-1' } },
       takes: { ...mayWrite('service:write other'), ...may('service:read api') },
@@ -148,21 +149,21 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
   'GET /v1/agent/plan': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/templates': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/dns': [{ takes: may('agent:read n1') }],
-  // What it shows to whom is in test/cli/explain-verdicts.test.ts.
+  // test/cli/explain-verdicts.test.ts covers its filtering.
   'GET /v1/agent/dns/verdict': [{ ask: '/v1/agent/dns/verdict?name=web', takes: 'anybody', gives: told(404) }],
   'GET /v1/agent/problems': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/sources': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/config': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/config/file': [{ takes: may('agent:read n1'), gives: told(404) }],
   'GET /v1/agent/config/settings': [{ takes: may('agent:read n1') }],
-  // What it follows is judged one by one, see stream.test.ts.
+  // Each watched request is authorized separately; see stream.test.ts.
   'GET /v1/agent/stream': [{ takes: 'nothing', gives: told(400) }],
   'GET /v1/agent/check/history/*': [
     { ask: '/v1/agent/check/history/beat', takes: may('service:read api') },
     { ask: '/v1/agent/check/history/ssd', takes: may('node:read n1') },
   ],
   'PUT /v1/agent/token/*': [{ ask: '/v1/agent/token/default', body: { Token: '' }, takes: may('agent:write n1') }],
-  // An allowed one would go on for ever.
+  // A valid request would stream forever.
   'GET /v1/agent/monitor': [{ ask: '/v1/agent/monitor?loglevel=x', takes: may('agent:read n1'), gives: told(400) }],
   'GET /v1/agent/metrics': [{ takes: may('agent:read n1') }],
   'GET /v1/agent/metrics/stream': [
@@ -198,7 +199,7 @@ const ofCatalog: Readonly<Record<string, readonly Expected[]>> = {
     { body: { ...nodeMeta, Check: { Name: 'new', ServiceID: 'web-1' } }, takes: may('service:write web') },
     { body: { ...nodeMeta, Check: { Name: 'new' } }, takes: may('node:write box') },
     { body: { ...nodeMeta, Check: { Name: 'up' } }, takes: may('node:write box', 'service:write web') },
-    // The id decides which node is meant: this renames it, and what it has goes.
+    // The ID selects the node, so this renames it and removes its entries.
     { body: { ...nodeMeta, Node: 'new' }, takes: may('node:write new', 'node:write box') },
   ],
   'PUT /v1/catalog/deregister': [
@@ -414,7 +415,7 @@ const ofAccessControl: Readonly<Record<string, readonly Expected[]>> = {
   'POST /v1/acl/login': [
     { body: { AuthMethod: 'x' }, takes: 'nothing', gives: told(403, /auth method "x" not found/) },
   ],
-  // An ordinary token is no login that could end.
+  // Only a token from a login can log out.
   'POST /v1/acl/logout': [{ takes: 'a token', gives: denied }],
   'GET /v1/acl/token/self': [{ takes: 'a token' }],
   'POST /v1/internal/acl/authorize': [{ body: [], takes: 'anybody' }],
@@ -466,7 +467,7 @@ const ofAccessControl: Readonly<Record<string, readonly Expected[]>> = {
   'PUT /v1/acl/update': onAcl('update', { ID: 'old', Name: 'new' }),
   'PUT /v1/acl/clone/*': onAcl('clone/old'),
   'PUT /v1/acl/destroy/*': onAcl('destroy/old'),
-  // The id that is asked about is the secret.
+  // The ID in the path is the secret.
   'GET /v1/acl/info/*': [{ ask: '/v1/acl/info/old', takes: 'nothing', gives: shows(/"old"/) }],
   'GET /v1/acl/list': onAcl('list'),
   'GET /v1/acl/missing': seen('missing'),
@@ -474,7 +475,7 @@ const ofAccessControl: Readonly<Record<string, readonly Expected[]>> = {
   'GET /v1/acl/rules/translate/*': seen(`rules/translate/${ids.legacy}`),
 }
 
-/** What every method of every endpoint takes, written down from what Consul asks for. */
+/** The required permissions of every operation, based on Consul's. */
 export const expected: Readonly<Record<string, readonly Expected[]>> = {
   ...ofAgent,
   ...ofCatalog,

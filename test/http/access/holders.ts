@@ -1,4 +1,4 @@
-/** A right as tables of tests write it: `service:read web`, `operator:write`, or `key:write app/*` for a beginning. */
+/** A permission as test tables write it: `service:read web`, `operator:write`, or `key:write app/*` for a prefix. */
 interface Right {
   readonly resource: string
   readonly access: string
@@ -17,17 +17,17 @@ function rule({ resource, access, name }: Right): string {
   return `${word} ${JSON.stringify(text)} { policy = "${access}" }`
 }
 
-/** Of a right that may be had in two ways: `query:read geo|acl:write`. */
+/** Splits alternatives such as `query:read geo|acl:write`. */
 const waysTo = (right: string): readonly Right[] => right.split('|').map(readRight)
 
-/** Rules that give these rights, each in the first way that is named, and nothing else. */
+/** Returns rules that grant only these permissions, using the first alternative of each. */
 export const only = (rights: readonly string[]): string =>
   rights.flatMap(right => waysTo(right).slice(0, 1).map(rule)).join('\n')
 
 const whole = ['acl', 'keyring', 'operator']
 const named = ['agent', 'event', 'key', 'node', 'query', 'service', 'session']
 
-/** Rules that give everything but this right: of what it is about, only the next lower access. */
+/** Returns rules that grant everything except this permission, which is lowered by one access level. */
 export function allBut(right: string): string {
   const ways = waysTo(right)
   return [

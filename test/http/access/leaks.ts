@@ -7,19 +7,19 @@ import type { AskOptions, Reply } from '../support/ask.js'
 import { settingsWith } from '../support/settings.js'
 import { belongings, keptNames, Requests, said, tenants, type Request, type Tenant } from './tenants.js'
 
-/** How long tenants look for what is not theirs, and the number from which it follows what they ask. */
+/** Duration of the random search for leaks. `seed` determines its requests. */
 export const leakSeconds = Number(process.env.LEAK_SECONDS ?? 5)
 const seed = Number(process.env.LEAK_SEED ?? Date.now() % 1_000_000)
 
-/** For the name of a test: with these it can be run again. */
+/** For the test title, so that a run can be reproduced. */
 export const leakRun = `LEAK_SEED=${seed}, ${leakSeconds} s`
 
-/** An agent that tenants share. `ofOthers`: paths that show nothing of theirs to anybody. */
+/** An agent that tenants share. `ofOthers`: paths that never return tenant data. */
 export interface SharedAgent {
   readonly ofOthers?: readonly string[]
   readonly get: (path: string, options: AskOptions) => Promise<Reply>
   readonly secretOf: (tenant: Tenant) => string
-  /** Each asks a question of DNS that is answered by a tenant's token; one question at a time. */
+  /** Each sends a DNS query that is filtered by a tenant's token, one query at a time. */
   readonly dns: readonly ((asker: Tenant, question: Question) => Promise<DnsReply>)[]
 }
 
@@ -42,7 +42,7 @@ const readable = allRoutes({ settings: () => settingsWith() } as Deps)
     GET === undefined || path === ownRules ? [] : [{ path, isFiltered: GET.shows !== 'nothing secret' }],
   )
 
-/** Two tenants write, read, wait and ask DNS at random, and never see anything of each other. */
+/** Two tenants write, read, block and query DNS at random, and must never see each other's data. */
 export async function lookForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] }: SharedAgent): Promise<void> {
   const random = seeded(seed)
   const requests = new Requests(
@@ -54,7 +54,7 @@ export async function lookForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] 
   let answers = 0
   let own = 0
 
-  /** Asks as a tenant, or as nobody, and looks for what is the other's. */
+  /** Sends a request as a tenant or anonymously, and checks the response for another tenant's data. */
   const ask = async (tenant: Tenant | undefined, { path, named, ...options }: Request) => {
     const headers = { ...options.headers, ...(tenant && { 'X-Consul-Token': secretOf(tenant) }) }
     const reply = await get(path, { ...options, headers })
@@ -80,7 +80,7 @@ export async function lookForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] 
   const read = async (tenant: Tenant | undefined): Promise<void> => {
     while (running()) await ask(tenant, requests.read(ids))
   }
-  /** Waits for changes of everything that there is, as programs do. */
+  /** Sends blocking queries to every filtered list. */
   const watch = async (tenant: Tenant): Promise<void> => {
     const lists = readable.filter(({ path, isFiltered }) => isFiltered && !path.includes('*'))
     const seen = new Map<string, string>()
@@ -92,7 +92,7 @@ export async function lookForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] 
   }
   const askDns = async (answer: SharedAgent['dns'][number]): Promise<void> => {
     while (running()) {
-      // The token that answers are filtered by is replaced again and again.
+      // The DNS token changes constantly.
       const asker = random() < 0.5 ? tenants[0] : tenants[1]
       const question = questionAbout(random() < 0.5 ? tenants[0] : tenants[1], random)
       const text = JSON.stringify(await answer(asker, question)).replaceAll(question.name, '')
@@ -132,7 +132,7 @@ const kinds = [
 ] as const
 const types = ['A', 'SRV', 'ANY', 'TXT', 'PTR'] as const
 
-/** A question at random about something of a tenant. */
+/** Returns a random query for one of a tenant's names. */
 function questionAbout({ word }: Tenant, random: () => number): Question {
   const [kind, zone] = kinds[Math.floor(random() * kinds.length)] ?? []
   const name = random() < 0.1 ? '1.2.0.192.in-addr.arpa' : `${word}${kind}-${Math.floor(random() * 4)}.${zone}.consul`

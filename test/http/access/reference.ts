@@ -1,7 +1,4 @@
-/**
- * A rule as a policy has it: of one name, of all that begin with a text, or (`name` undefined) of a resource as a
- * whole.
- */
+/** A policy rule for an exact name, for a prefix, or (`name` undefined) for a resource without names. */
 export interface PlainRule {
   readonly resource: string
   readonly match: 'exact' | 'prefix'
@@ -11,7 +8,7 @@ export interface PlainRule {
 
 export type Level = 'deny' | 'write' | 'list' | 'read'
 
-/** The text of rules in JSON, where each name of a resource stands once. */
+/** Serializes rules as JSON. Each name of a resource appears once. */
 export function rulesText(rules: readonly PlainRule[]): string {
   const blocks: Record<string, unknown> = {}
   for (const { resource, match, name, policy } of rules) {
@@ -24,16 +21,16 @@ export function rulesText(rules: readonly PlainRule[]): string {
   return JSON.stringify(blocks)
 }
 
-/** What the words of the documentation come to, without a thought of speed: where no rule says anything, no. */
+/** A naive implementation of the documented ACL semantics, with default deny. */
 export class Reference {
   readonly #rules: readonly PlainRule[]
 
-  /** @param rules of all policies of a token together */
+  /** @param rules the rules of all policies of a token */
   constructor(rules: readonly PlainRule[]) {
     this.#rules = rules
   }
 
-  /** The exact rule, else the longest beginning; rules about the same are merged first. */
+  /** Uses the exact rule, otherwise the longest prefix. Rules for the same name are merged first. */
   allows(resource: string, access: string, name?: string): boolean {
     const about = this.#rules.filter(rule => rule.resource === resource)
     if (name === undefined) return includes(merged(about), access)
@@ -41,7 +38,7 @@ export class Reference {
     return includes(exact.length > 0 ? merged(exact) : this.#byPrefix(resource, name), access)
   }
 
-  /** A recursive deletion: the prefix rule for what is asked, and no rule below it, may be less than write. */
+  /** A recursive delete requires write in the matching prefix rule and in every rule below the prefix. */
   deletesTree(prefix: string): boolean {
     const below = this.#rules.filter(({ resource, name }) => resource === 'key' && name?.startsWith(prefix) === true)
     const segments = new Set(below.map(({ match, name }) => `${match} ${name}`))

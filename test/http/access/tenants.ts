@@ -3,12 +3,12 @@ import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
 import type { AskOptions, Reply } from '../support/ask.js'
 
 /**
- * Somebody all of whose names and values begin with a word. The words of the two are chosen to be mistaken for each
- * other: one of them is a beginning of the other.
+ * A tenant whose names and values all start with `word`. One tenant's word is a prefix of the other's, to provoke
+ * mismatches.
  */
 export interface Tenant {
   readonly word: string
-  /** Finds what is theirs in a text, and not what is the other's. */
+  /** Matches this tenant's data, but not the other's. */
   readonly theirs: RegExp
   readonly rules: string
 }
@@ -16,7 +16,7 @@ export interface Tenant {
 const resources = ['node', 'service', 'key', 'session', 'event', 'query']
 const prefixRules = (word: string, policy: string): string =>
   resources.map(resource => `${resource}_prefix "${word}" { policy = "${policy}" }`).join('\n')
-/** A node that both see, each with their own services on it. */
+/** A node that both tenants can read, each with its own services on it. */
 export const commonNode = 'common'
 const seesCommon = `node "${commonNode}" { policy = "read" }`
 
@@ -29,31 +29,31 @@ export const tenants: readonly [Tenant, Tenant] = [
   { word: 'kim-o-', theirs: /kim-o-/i, rules: [prefixRules('kim-o-', 'write'), seesCommon].join('\n') },
 ]
 
-/** Kinds of things that have names. */
+/** Kinds of named entries. */
 const kinds = ['node', 'web', 'key', 'query', 'api', 'event']
 
-/** What an API is asked, and the names in it that an answer may therefore repeat. */
+/** An API request, and the names in it that the response may therefore repeat. */
 export interface Request extends AskOptions {
   readonly path: string
   readonly named: readonly string[]
 }
 
-/** Ids that were given out: of sessions and queries. */
+/** IDs of the sessions and queries created so far. */
 export type Ids = readonly string[]
 
-/** So many things of a kind are written and deleted at random. */
+/** Number of entries of each kind that are written and deleted at random. */
 const count = 4
-/** The number of what is not, so that there is something to be seen in the end. */
+/** Name suffix of the entries that random writes never touch, so that some data remains at the end. */
 const kept = 9
 
-/** Names and ids of {@link belongings}, the latest ids first. */
+/** Names and IDs of {@link permanentEntries}, newest IDs first. */
 export const keptNames = (ids: Ids): readonly string[] => [
   'any',
   ...tenants.flatMap(({ word }) => kinds.map(kind => `${word}${kind}-${kept}`)),
   ...ids.slice(-2 * count).reverse(),
 ]
 
-/** Makes requests at random. Each tenant now and then uses a name of the other. */
+/** Generates random requests. Each tenant occasionally uses a name of the other. */
 export class Requests {
   readonly #random: () => number
   readonly #routes: readonly string[]
@@ -68,13 +68,13 @@ export class Requests {
     return items[Math.floor(this.#random() * items.length)] as Item
   }
 
-  /** A name of a kind, mostly a tenant's own one. */
+  /** Returns a name of this kind, usually one of the tenant's own. */
   #name(kind: string, { word }: Tenant): string {
     const whose = this.#random() < 0.9 ? word : this.#pick(tenants).word
     return `${whose}${kind}-${Math.floor(this.#random() * count)}`
   }
 
-  /** What may stand in the place of a `*`. */
+  /** Candidates for the `*` of a route. */
   names(ids: Ids): readonly string[] {
     const ofTenants = tenants.flatMap(({ word }) =>
       kinds.flatMap(kind => [...Array(count).keys(), kept].map(number => `${word}${kind}-${number}`)),
@@ -131,7 +131,7 @@ export class Requests {
   }
 }
 
-/** Names that decide who may write, and ids, which may be the other's. */
+/** Names, which determine who may write, and IDs, which may belong to the other tenant. */
 interface Named {
   readonly node: string
   readonly web: string
@@ -150,7 +150,7 @@ const put = (path: string, body: unknown = {}, method = 'PUT'): Request => ({
   named: (JSON.stringify(body) + path).match(/kim-[a-z0-9-]+/g) ?? [],
 })
 
-/** What there is to write. Ids of services and checks are the same ones for both tenants. */
+/** Returns the possible writes. Both tenants use the same service and check IDs. */
 function writes({ word }: Tenant, { node, web, key, query, api, event, number, id }: Named): readonly Request[] {
   const service = { ID: `id-${number}`, Service: web, Tags: [`${word}tag`], Meta: { a: `${word}meta` }, Port: 1 }
   const check = { CheckID: `check-${number}`, Name: `${word}check`, Notes: `${word}notes`, Output: `${word}output` }
@@ -181,14 +181,14 @@ function writes({ word }: Tenant, { node, web, key, query, api, event, number, i
   ]
 }
 
-/** One of each thing of a tenant, so that there is something to be seen, with ids that nobody else uses. */
+/** Requests that create one entry of each kind for a tenant, with IDs that no other request uses. */
 export const belongings = (tenant: Tenant): readonly Request[] => {
   const name = (kind: string): string => `${tenant.word}${kind}-${kept}`
   const named = { node: name('node'), web: name('web'), key: name('key'), query: name('query'), api: name('api') }
   return writes(tenant, { ...named, event: name('event'), number: kept + tenants.indexOf(tenant), id: '' }).slice(0, 15)
 }
 
-/** Everything that an answer says, what it says in base64 too, but for names that the request itself brought. */
+/** Returns the headers and body of a response, with base64 values decoded and the names from the request removed. */
 export function said({ headers, bytes }: Reply, named: readonly string[]): string {
   const body = (headers['content-encoding'] === 'gzip' ? gunzipSync(bytes) : bytes).toString()
   const encoded = [...body.matchAll(/"(?:Value|Payload)":\s*"([^"]+)"/g)].map(([, text = '']) =>

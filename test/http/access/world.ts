@@ -38,7 +38,7 @@ import { serve, type Served } from '../support/serve.js'
 
 const id = (number: number): string => `c0ffee00-0000-4000-8000-${String(number).padStart(12, '0')}`
 
-/** Ids of what is in a {@link World}. */
+/** IDs of the entries in a {@link World}. */
 export const ids = {
   session: id(1),
   query: id(2),
@@ -50,21 +50,21 @@ export const ids = {
   legacy: id(8),
   /** Of the node `box`. */
   node: id(9),
-  /** Secret of the token that may do everything. */
+  /** Secret of the management token. */
   manager: id(11),
-  /** Of no token. */
+  /** Matches no token. */
   unknown: 'deadbeef-0000-4000-8000-000000000000',
 } as const
 
 /**
- * An API with access control, where nothing is allowed that no rule allows, and one thing of each kind. The catalog has
- * node `box` with service `web` (`web-1`), its check `up` and the node's check `disk`; the agent, `n1`, has service
- * `api` (`api-1`) with check `beat`, and a check `ssd` of its own. A session of `box` holds the key `lock`.
+ * An API with default deny and one entry of each kind. The catalog has node `box` with service `web` (`web-1`), its
+ * check `up` and the node check `disk`. The agent, `n1`, has service `api` (`api-1`) with check `beat`, and the node
+ * check `ssd`. A session of `box` holds the key `lock`.
  */
 export interface World extends Served {
-  /** Creates a token with these rules, and gives its secret. */
+  /** Creates a token with these rules and returns its secret. */
   readonly holder: (rules: string) => Promise<string>
-  /** What has been done to it: a refused request leaves this as it is. */
+  /** A fingerprint of all state, which a denied request must not change. */
   readonly state: () => string
 }
 
@@ -108,7 +108,7 @@ const commands: readonly Command<unknown>[] = [
   putLegacyToken({ id: 'old', name: 'old', type: 'client', rules: 'key "a" { policy = "read" }' }, ids.legacy, now),
 ]
 
-/** Starts one; it ends with the test. `debug`: its log takes lines of that level. */
+/** Starts a world that closes with the test. `debug` enables debug logging. */
 export async function startWorld(t: Test, { debug = false } = {}): Promise<World> {
   const served = await serve(t, {}, { acl: true, debug })
   const { agent, catalog, membership, settings } = served

@@ -5,13 +5,13 @@ import type { Reply } from '../support/ask.js'
 import { ask } from '../support/ask.js'
 import { serve, type Served } from '../support/serve.js'
 
-/** Secret of the token that may do everything. */
+/** Secret of the management token. */
 export const master = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
 
-/** An API with access control that answers `call`s, by default those of the token that may do everything. */
+/** An API with ACLs enabled. Calls use the management token by default. */
 export interface ServedAcl extends Served {
   readonly call: (method: string, path: string, body?: unknown, token?: string) => Promise<Reply>
-  /** Calls and gives what the answer says; fails the test unless it is a 200. */
+  /** Returns the parsed response; fails the test unless the status is 200. */
   readonly ok: <Body = Readonly<Record<string, string>>>(
     method: string,
     path: string,
@@ -20,7 +20,7 @@ export interface ServedAcl extends Served {
   ) => Promise<Body>
 }
 
-/** Starts one; without `withMaster` there is no token yet but the anonymous one. */
+/** Starts the API. Without `withMaster`, only the anonymous token exists. */
 export async function serveAcl(t: Test, settings: Partial<Settings> = {}, withMaster = true): Promise<ServedAcl> {
   const served = await serve(t, settings, { acl: true })
   const initial = { accessor: 'aaaaaaaa-1111-4111-8111-000000000001', secret: master }

@@ -20,7 +20,7 @@ import {
 } from '../../../src/catalog/model/health.js'
 import type { CheckDefinition, Declared, LoadedFile, Settings } from '../../../src/config/index.js'
 
-/** An agent in memory that keeps what it is told and pushes it nowhere. Tests reach into its maps. */
+/** An in-memory agent that records calls and syncs nothing. Tests access its maps directly. */
 export class AgentTwin implements AgentApi {
   readonly nodeId = '0d7b4d0a-6f0e-4f9b-9f0a-6d1f5a3c2b10'
   readonly declared: Declared = {
@@ -83,7 +83,7 @@ export class AgentTwin implements AgentApi {
     return [...this.#checks.values()].filter(check => check.serviceId === serviceId)
   }
 
-  /** As a file at that place declares it. */
+  /** Adds a service as if a file declared it at this line. */
   declare(service: LocalService['definition'], file: string, line: number): void {
     this.#services.set(service.id, {
       definition: service,
@@ -212,7 +212,7 @@ export class AgentTwin implements AgentApi {
   }
 }
 
-/** A reload's outcome with nothing in it. */
+/** Returns an empty reload report. */
 export const report = (outcome: ReloadReport['outcome'], parts: Partial<ReloadReport> = {}): ReloadReport => ({
   number: 2,
   cause: 'api',

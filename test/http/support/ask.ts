@@ -1,6 +1,6 @@
 import http from 'node:http'
 
-/** A whole answer. `json` parses its body. */
+/** A complete response. `json` parses its body. */
 export interface Reply {
   readonly status: number
   readonly headers: http.IncomingHttpHeaders
@@ -16,13 +16,13 @@ export interface AskOptions {
   readonly signal?: AbortSignal
   readonly agent?: http.Agent
   readonly socketPath?: string
-  /** 127.0.0.1 unless given. */
+  /** Defaults to 127.0.0.1. */
   readonly host?: string
 }
 
 /**
- * Sends one request, the path as it stands, on a connection of its own unless an agent is given. Text bodies go as they
- * are, others as JSON.
+ * Sends one request with the path unchanged, on a new connection unless `agent` is set. String and Buffer bodies are
+ * sent as they are, others as JSON.
  */
 export function ask(
   port: number,

@@ -2,10 +2,10 @@ import { until } from '../../support/until.js'
 import type { Reply } from './ask.js'
 import type { Served } from './serve.js'
 
-/** The index that an answer tells. */
+/** Returns the `X-Consul-Index` of a response. */
 export const indexOf = (reply: Reply): number => Number(reply.headers['x-consul-index'])
 
-/** Sends a query that blocks, and resolves once it really does. */
+/** Sends a blocking query, and resolves once the server has blocked it. */
 export async function block(
   served: Served,
   path: string,

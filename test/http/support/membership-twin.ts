@@ -1,13 +1,13 @@
 import type { ClusterOperator, Member, Membership, ServerInfo } from '../../../src/cluster/index.js'
 import { MusterError } from '../../../src/lib/errors.js'
 
-/** One server, n1, that leads. */
+/** A cluster of one server, n1, which is the leader. */
 export class MembershipTwin implements Membership {
   readonly told: string[] = []
   leads = true
   operator: ClusterOperator | undefined
 
-  /** The same list until one of them changes, as of the real ones. */
+  /** As in the real implementations, the same array until a member changes. */
   list: readonly Member[] = [
     {
       name: 'n1',

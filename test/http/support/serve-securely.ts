@@ -14,7 +14,7 @@ interface Secured extends Served {
   readonly authority: TestAuthority
   /** Port of the HTTPS API. */
   readonly secure: number
-  /** Runs the program curl against the HTTPS API; gives its exit code and what it printed. */
+  /** Runs curl against the HTTPS API and returns its exit code and output. */
   readonly curl: (...args: readonly string[]) => Promise<{ readonly code: number | null; readonly out: string }>
 }
 

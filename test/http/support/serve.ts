@@ -13,7 +13,7 @@ import { TestLogHub } from './log-hub.js'
 import { MembershipTwin } from './membership-twin.js'
 import { settingsWith } from './settings.js'
 
-/** A running HTTP API over a real catalog, with twins of the agent and its membership. */
+/** A running HTTP API over a real catalog, with a fake agent and membership. */
 export interface Served {
   readonly server: HttpServer
   readonly agent: AgentTwin
@@ -23,14 +23,14 @@ export interface Served {
   readonly metrics: RecordingMetrics
   readonly settings: Settings
   readonly port: number
-  /** What was refused; undefined without access control. */
+  /** Undefined if ACLs are disabled. */
   readonly refusals: DenialTracker | undefined
   readonly get: (path: string, options?: AskOptions) => Promise<Reply>
-  /** PUTs; anything but a text or bytes goes as JSON. */
+  /** Sends a PUT. Bodies other than strings and Buffers are sent as JSON. */
   readonly put: (path: string, body?: unknown, options?: AskOptions) => Promise<Reply>
 }
 
-/** Starts one on a free port; it closes when the test ends. */
+/** Starts the API on a free port. It closes when the test ends. */
 export async function serve(
   t: Test,
   parts: Partial<Settings> = {},

@@ -10,13 +10,13 @@ import { serve, type Served } from './serve.js'
 export interface TestServer extends Served {
   readonly hub: ViewHub
   readonly address: string
-  /** Requests that were handed on to it. */
+  /** The targets of the requests that were forwarded to this server. */
   readonly asked: () => readonly string[]
   stop(): Promise<void>
   start(): Promise<void>
 }
 
-/** A server whose cluster port has views and takes requests for its API. It keeps its port while it is stopped. */
+/** Starts a server whose cluster port serves views and forwarded requests. The port is reused after a restart. */
 export async function server(
   t: Test,
   at = 0,
@@ -50,7 +50,7 @@ export async function server(
 
 const clientParts: Partial<Settings> = { nodeName: 'c1', server: false, engine: 'none', lone: false }
 
-/** An agent without a catalog that has its answers from some servers. */
+/** Starts a client agent that uses the servers at these addresses. */
 export async function client(
   t: Test,
   addresses: readonly string[],

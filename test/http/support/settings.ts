@@ -14,7 +14,7 @@ const noCertificates: TlsSettings = {
   tlsCipherSuites: [],
 }
 
-/** Settings of a server n1 in dc1 on a free loopback port, with parts of them replaced. */
+/** Returns the settings of server n1 in dc1 on a free loopback port, with overrides. */
 export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
   datacenter: 'dc1',
   primaryDatacenter: 'dc1',

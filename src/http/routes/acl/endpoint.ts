@@ -21,7 +21,7 @@ export interface AclCall extends AclEndpointDeps {
 export type AclNeeds = 'acl:read' | 'acl:write' | 'token' | 'anybody' | 'nothing'
 
 /**
- * Defines an ACL operation, which fails if ACLs are disabled and otherwise enforces `needs`.
+ * Defines an ACL operation, which fails if ACLs are disabled and otherwise enforces its requirement.
  * @param home selects the datacenter that handles it; defaults to this one
  */
 export const aclEndpoint = (

@@ -1,4 +1,4 @@
-// Turns the trace of a DNS lookup into what the caller's token may know about it.
+// Builds the verdict for a DNS lookup from its trace, filtered by the caller's token.
 import { tokenForHeader, tokenHeader } from '../../../acl/model/token-header.js'
 import type { Caller } from '../../../acl/model/access.js'
 import type { Instance } from '../../../catalog/index.js'

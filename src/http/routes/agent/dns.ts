@@ -5,7 +5,7 @@ import type { Deps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { dnsVerdict } from './dns-verdict.js'
 
-/** `/v1/agent/dns`: what decides this agent's DNS answers, and whether a name has any. */
+/** `/v1/agent/dns`: this agent's DNS settings and token, and whether a name resolves. */
 export const agentDnsRoutes = (deps: Deps): readonly Route[] => [
   {
     path: '/v1/agent/dns',
