@@ -9,7 +9,7 @@ import { until } from '../support/until.js'
 
 const quick = ['-http-port=0', '-dns-port=0', '-bind=127.0.0.1'] as const
 
-void t.test('a data directory that cannot be used: what and what to do, no stack', async t => {
+void t.test('an unusable data directory fails startup with the cause and a hint, and no stack trace', async t => {
   const folder = t.testdir({ file: 'x', taken: { registered: 'a file in the place of a folder' } })
   for (const [dataDir, why] of [
     [path.join(folder, 'file'), /file already exists/],
@@ -26,7 +26,7 @@ void t.test('a data directory that cannot be used: what and what to do, no stack
   }
 })
 
-void t.test('a log file that cannot be written', async t => {
+void t.test('a log file that cannot be written fails startup with a hint', async t => {
   const { code, err } = await muster([
     'agent',
     ...quick,
@@ -37,7 +37,7 @@ void t.test('a log file that cannot be written', async t => {
   t.match(err, /^==> cannot write the log file .*\n {4}set log_file to a path/)
 })
 
-void t.test('a second agent on a data directory changes nothing in it', async t => {
+void t.test('a second agent on the same data directory fails to start and changes nothing in it', async t => {
   const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
   const state = () =>
     ['config/last-good', 'checks/state/journal', 'node-id'].map(name => {
@@ -61,7 +61,7 @@ void t.test('a second agent on a data directory changes nothing in it', async t 
   t.equal((await agent.api('/v1/agent/services')).status, 200)
 })
 
-void t.test('a pid file: of another agent, of any other program, of nobody', async t => {
+void t.test('the PID file of a running agent blocks startup; a stale or invalid one is overwritten', async t => {
   const pidFile = path.join(t.testdir({}), 'pid')
   const agent = await startAgent(t, { dev: true, flags: [`-pid-file=${pidFile}`] })
   t.equal(fs.readFileSync(pidFile, 'utf8'), `${agent.child.pid ?? 0}\n`)
@@ -82,7 +82,7 @@ void t.test('a pid file: of another agent, of any other program, of nobody', asy
   }
 })
 
-void t.test('an address that cannot be had: why, and the way out', async t => {
+void t.test('an address that cannot be bound fails startup with the cause and the setting to change', async t => {
   const agent = await startAgent(t, { dev: true })
   for (const [flags, message, way] of [
     [
@@ -130,7 +130,7 @@ void t.test('an address that cannot be had: why, and the way out', async t => {
 })
 
 void t.test(
-  'a bind address of another machine refuses an agent that nobody told anything, too, and a taken cluster port one that others are to find',
+  "startup fails if the bind address is not local, or if a server's cluster port is in use",
   async t => {
     const folder = t.testdir({})
     const away = await muster([
@@ -165,7 +165,7 @@ void t.test(
   },
 )
 
-void t.test('a server that will need etcd and has none does not start, alone or not', async t => {
+void t.test('a server that is configured for a cluster fails to start if etcd is not installed', async t => {
   const none = path.join(t.testdir({}), 'no-etcd-here')
   for (const flags of [['-bootstrap-expect=3'], ['-retry-join=127.0.0.9']]) {
     const { code, err } = await muster([

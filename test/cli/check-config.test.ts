@@ -1,7 +1,7 @@
 import t from 'tap'
 import { musterProcess as muster } from '../support/muster.js'
 
-t.test('each key is said to carry over, to do nothing, or to be written otherwise', async t => {
+t.test('check-config lists each key as working unchanged, having no effect or having a newer spelling', async t => {
   const cwd = t.testdir({
     'consul.d': {
       'consul.hcl': [
@@ -44,7 +44,7 @@ t.test('each key is said to carry over, to do nothing, or to be written otherwis
   t.notMatch(out, /secret-of-the-agent/)
 })
 
-t.test('what keeps an agent from its start is told first, and by the exit code', async t => {
+t.test('check-config lists the keys that prevent startup first, and exits with 1', async t => {
   const cwd = t.testdir({
     'cloud.hcl': 'server = true\nretry_join = ["provider=azure tag_name=a tag_value=b"]',
     'half.json': '{"service": ',

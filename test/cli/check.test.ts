@@ -11,7 +11,7 @@ function fileOf(t: Test, content: object): string {
   return file
 }
 
-t.test('the exit code is the worst status, without tag checks and thresholds', async t => {
+t.test('muster check exits with the worst status, ignoring tag checks and failure thresholds', async t => {
   const [web, down] = [await startWebServer(t), await startWebServer(t)]
   down.status = 503
   const http = (port: number) => ({ http: `http://127.0.0.1:${port}/`, interval: '1h', failures_before_critical: 3 })
@@ -48,7 +48,7 @@ t.test('the exit code is the worst status, without tag checks and thresholds', a
   ])
 })
 
-t.test('scripts run, and the process waits for a timeout', async t => {
+t.test('muster check runs script checks, and reports one that times out as critical', async t => {
   const script = (name: string, line: string, more = {}) => ({
     name,
     args: ['sh', '-c', line],
@@ -64,7 +64,7 @@ t.test('scripts run, and the process waits for a timeout', async t => {
   })
 })
 
-t.test('nothing runs unless the files are valid', async t => {
+t.test('muster check runs no check if a file is invalid', async t => {
   const web = await startWebServer(t)
   const check = { name: 'a', http: `http://127.0.0.1:${web.port}/`, interval: '1h' }
   const invalid = await muster(['check', fileOf(t, { check }), fileOf(t, { service: { nmae: 'x' } })])

@@ -7,7 +7,7 @@ import type { Outcome } from '../support/run.js'
 const at = (stub: ApiStub, ...args: string[]): Promise<Outcome> =>
   muster(args, { env: { MUSTER_HTTP_ADDR: `127.0.0.1:${stub.port}` } })
 
-t.test('join: counts the addresses that answered, names the others', async t => {
+t.test('join counts the addresses that responded and prints an error for each of the others', async t => {
   const stub = await startApiStub(t, {
     'PUT /v1/agent/join/10.0.0.1': {},
     'PUT /v1/agent/join/%5B%3A%3A1%5D%3A8301': {},
@@ -25,7 +25,7 @@ t.test('join: counts the addresses that answered, names the others', async t => 
   t.match(await muster(['join', '-http-addr=127.0.0.1:1', 'a']), { code: 1, err: /no agent answers at 127\.0\.0\.1:1/ })
 })
 
-t.test('force-leave', async t => {
+t.test("force-leave requires exactly one node name, forwards -prune and reports the agent's error", async t => {
   const stub = await startApiStub(t, {
     'PUT /v1/agent/force-leave/n3': {},
     'PUT /v1/agent/force-leave/x': { status: 500, body: "agent: No node found with name 'x'" },
@@ -47,7 +47,7 @@ const peer = (n: number) => ({
   Voter: n < 3,
 })
 
-t.test('operator raft', async t => {
+t.test('operator raft lists peers, removes a peer, transfers leadership and reports errors', async t => {
   const stub = await startApiStub(t, {
     'GET /v1/operator/raft/configuration': { body: { Servers: [peer(1), peer(2), peer(3)], Index: 1 } },
     'DELETE /v1/operator/raft/peer': {},
@@ -96,7 +96,7 @@ t.test('operator raft', async t => {
   })
 })
 
-t.test('groups of three words', async t => {
+t.test('nested command groups such as "operator raft" list their subcommands', async t => {
   t.match(await muster(['operator']), { code: 1, err: 'operator autopilot state' })
   const group = await muster(['operator', 'raft'])
   t.equal(group.code, 1)
@@ -120,7 +120,7 @@ const autopilot = {
   ModifyIndex: 7,
 }
 
-t.test('operator autopilot', async t => {
+t.test('operator autopilot shows the configuration and state, and updates the configuration with CAS', async t => {
   let verdict = 'true'
   const server = (id: string, leader: boolean) => ({
     ID: id,
@@ -188,7 +188,7 @@ t.test('operator autopilot', async t => {
   t.equal((await at(stub, 'operator', 'autopilot', 'state', '-format=xml')).code, 1)
 })
 
-t.test('keys', async t => {
+t.test('keygen generates encryption and join keys, and keyring lists and installs keys', async t => {
   const { out: key } = await muster(['keygen'])
   t.match(key, /^[A-Za-z0-9+/]{43}=\n$/)
   const { out: joinKey } = await muster(['keygen', '-join', key.trim()])
@@ -226,7 +226,7 @@ const dead = [{ CheckID: 'serfHealth', Status: 'critical' }]
 const has = (service: string) => ({ body: { Node: {}, Services: [{ ID: 'web1', Service: service }] } })
 const hasNot = { body: { Node: {}, Services: [] } }
 
-t.test('services deregister finds the owner of a service', async t => {
+t.test('services deregister finds the node that has the service, and requires -node if several do', async t => {
   const answers = (nodes: Readonly<Record<string, { services: { body: unknown }; checks: unknown }>>) => ({
     'GET /v1/agent/services': { body: {} },
     'GET /v1/catalog/nodes': { body: Object.keys(nodes).map(Node => ({ Node })) },
@@ -275,7 +275,7 @@ t.test('services deregister finds the owner of a service', async t => {
   t.equal(two.asked.at(-1), 'PUT /v1/catalog/deregister {"Node":"n3","ServiceID":"web1"}')
 })
 
-t.test('services deregister against an agent', async t => {
+t.test('services deregister handles external, unknown and file-declared services on a real agent', async t => {
   const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web' } } } })
   await agent.api('/v1/catalog/register', {
     method: 'PUT',

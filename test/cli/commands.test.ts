@@ -9,7 +9,7 @@ import { EmptyArray } from '../support/empty.js'
 import { muster } from '../support/muster.js'
 import { until } from '../support/until.js'
 
-t.test('validate: warnings are fine, unless -strict is given', async t => {
+t.test('validate exits with 0 on warnings, unless -strict is given', async t => {
   const folder = t.testdir({ without: {}, empty: { 'web.json': '// later' }, good: { 'web.json': '{}' } })
   for (const [name, code] of [
     ['without', 'empty-directory'],
@@ -25,7 +25,7 @@ t.test('validate: warnings are fine, unless -strict is given', async t => {
   t.equal((await commandLine(['validate', '-strict', path.join(folder, 'good')])).code, 0)
 })
 
-t.test('without an agent: what was tried and what to do', async t => {
+t.test('if no agent is listening, commands print the address and how to start one', async t => {
   const members = await muster(['members', '-http-addr=127.0.0.1:1'])
   t.equal(members.code, 1)
   t.match(members.err, /no agent answers at 127\.0\.0\.1:1/)
@@ -34,14 +34,14 @@ t.test('without an agent: what was tried and what to do', async t => {
   t.match((await muster(['info', '-http-addr=ftp://x:y:z'])).err, /is not a valid agent address/)
 })
 
-t.test('https to an agent that speaks http', async t => {
+t.test('using https:// for a plaintext port fails with a hint to use http://', async t => {
   const agent = await startAgent(t, { dev: true })
   const { code, err } = await muster(['members', `-http-addr=https://127.0.0.1:${agent.http}`])
   t.equal(code, 1)
   t.match(err, /does not speak TLS\n {2}write http:\/\//)
 })
 
-t.test('where the agent is: flag before MUSTER_ before CONSUL_ before the settings file', async t => {
+t.test('the agent address comes from -http-addr, then MUSTER_*, then CONSUL_*, then the settings file', async t => {
   const agent = await startAgent(t, { dev: true })
   const here = `127.0.0.1:${agent.http}`
   const nowhere = '127.0.0.1:1'
@@ -64,7 +64,7 @@ t.test('where the agent is: flag before MUSTER_ before CONSUL_ before the settin
   t.match(typo.err, /did you mean "address"\?/)
 })
 
-t.test('the commands against an agent', async t => {
+t.test('members, info, catalog, services, maint, checks, reload and leave work against a real agent', async t => {
   const agent = await startAgent(t, {
     conf: { 'web.json': { service: { name: 'web', port: 80, tags: ['v1', 'a'] }, node_meta: { rack: 'r1' } } },
   })
@@ -180,7 +180,7 @@ t.test('the commands against an agent', async t => {
   t.equal(await agent.stop(), 0, 'a left agent ends with 0')
 })
 
-t.test('monitor streams the log until the agent ends', async t => {
+t.test('monitor streams the log, and exits with 1 when the agent stops', async t => {
   const agent = await startAgent(t)
   const monitor = spawn(...plainly(process.execPath, [program, 'monitor', `-http-addr=127.0.0.1:${agent.http}`]))
   let out = ''
@@ -199,7 +199,7 @@ t.test('monitor streams the log until the agent ends', async t => {
 })
 
 t.test(
-  'at debug level each request is a line of the log, also one that is answered from memory, and without a token',
+  'the debug log has a line for each HTTP request, cached ones included, with tokens hidden',
   async t => {
     const agent = await startAgent(t)
     const requests = [

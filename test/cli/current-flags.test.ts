@@ -9,7 +9,7 @@ import { commandLine } from '../support/command-line.js'
 
 // The commands and flags that Consul added after 1.10.
 
-void t.test('against an agent', async t => {
+void t.test('commands and flags that Consul added after 1.10 work against an agent', async t => {
   const { port, ok, membership } = await serveAcl(t, { consulVersion: '1.21' })
   membership.operator = new OperatorTwin()
   const cwd = t.testdir({ 'node.hcl': 'TemplatedPolicy "builtin/node" { Name = "n2" }' })
@@ -22,7 +22,7 @@ void t.test('against an agent', async t => {
   const json = async (line: string) =>
     JSON.parse(await out(`${line} -format=json`)) as Readonly<Record<string, unknown>>
 
-  await t.test('templated policies are appended or replaced, and other links stay', async t => {
+  await t.test('token and role updates append or replace templated policies and preserve other links', async t => {
     for (const [kind, made] of [
       ['token', ''],
       ['role', ' -name=r'],
@@ -44,7 +44,7 @@ void t.test('against an agent', async t => {
     t.match(await out('acl templated-policy read -name=builtin/service -meta'), /Schema:\n{/)
   })
 
-  await t.test('tokens by -accessor-id, and binding rules with variables', async t => {
+  await t.test('token commands accept -accessor-id, and binding rule commands accept -bind-vars', async t => {
     const { AccessorID } = await ok('PUT', '/v1/acl/token', { Description: 'first' })
     t.match(await json(`acl token clone -accessor-id=${AccessorID}`), { Description: 'first' })
     t.match(await out(`acl token delete -accessor-id=${AccessorID}`), /deleted/)
@@ -64,7 +64,7 @@ void t.test('against an agent', async t => {
     t.match(await run(`${create} -bind-vars=web`), { code: 1, err: /write -bind-vars Name=VALUE/ })
   })
 
-  await t.test('filters, the WAN, usage and Raft indexes', async t => {
+  await t.test('-filter, force-leave -wan, operator usage, list-peers and version match Consul 1.21', async t => {
     for (const Service of ['web', 'consul'])
       await ok('PUT', '/v1/catalog/register', { Node: 'a', Address: 'a', Service: { Service } })
     t.strictSame(JSON.parse(await out('watch -type=services -filter=ServiceName==web')), { web: [] })
@@ -85,7 +85,7 @@ void t.test('against an agent', async t => {
     })
   })
 
-  await t.test('snapshots are named after the agent, and decoded', async t => {
+  await t.test('snapshot save -append-filename extends the file name; snapshot decode prints records', async t => {
     await ok('PUT', '/v1/kv/a?flags=3', 'x')
     await out('snapshot save -append-filename=node,version,dc,status backup.snap')
     const [file = ''] = fs.readdirSync(cwd).filter(name => name.endsWith('.snap'))
@@ -99,7 +99,7 @@ void t.test('against an agent', async t => {
   })
 })
 
-void t.test('import carries the ACL objects of a current Consul, or names those that it cannot', async t => {
+void t.test('import copies the ACL objects of Consul 1.21, and names those that the destination rejects', async t => {
   const id = (n: number): string => `825194d1-7cb5-4005-a6a1-fcbf4b6fbef${n}`
   const method = {
     Name: 'ci',

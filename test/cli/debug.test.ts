@@ -8,7 +8,7 @@ import { muster } from '../support/muster.js'
 import { startCommand } from '../support/running-command.js'
 import { until } from '../support/until.js'
 
-t.test('a bundle as an archive, ended early by an interrupt', async t => {
+t.test('debug stops capturing on SIGINT and still writes an archive, without KV values', async t => {
   const agent = await startAgent(t, { dev: true, conf: { 'a.json': { node_meta: { rack: 'r1' } } } })
   await agent.api('/v1/kv/secret', { method: 'PUT', body: 'opensesame' })
   const output = path.join(agent.directory, 'bundle')
@@ -41,7 +41,7 @@ t.test('a bundle as an archive, ended early by an interrupt', async t => {
   t.match(await muster(['debug', `-output=${output}`], { agent }), { code: 1, err: 'already exists' })
 })
 
-t.test('profiles, where the agent takes them', async t => {
+t.test('debug captures CPU and heap profiles, and skips them if enable_debug is off', async t => {
   const agent = await startAgent(t, { dev: true })
   const output = path.join(agent.directory, 'profiles')
   t.matchStrict(
@@ -68,7 +68,7 @@ t.test('profiles, where the agent takes them', async t => {
   t.strictSame(fs.readdirSync(`${output}2`), ['index.json'])
 })
 
-t.test('a directory, and what is asked for only', async t => {
+t.test('debug -archive=false writes only the requested targets, and leaves no files after an error', async t => {
   const agent = await startAgent(t, { dev: true })
   const output = path.join(agent.directory, 'folder')
   const { code, out } = await muster(

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { unitResult } from '../../src/cli/doctor/units.js'
 
-t.test("a unit's state and status line decide the result", async t => {
+t.test('doctor rates a systemd unit by its active state and its status line', async t => {
   for (const [state, status, expected] of [
     ['inactive', '', undefined],
     ['active', '', 'good'],

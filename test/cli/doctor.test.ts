@@ -14,7 +14,7 @@ interface Finding {
   readonly Remedy: string
 }
 
-t.test('a healthy agent, with names that nobody forwards', async t => {
+t.test('doctor exits with 0 for a healthy agent, and warns that DNS forwarding is not set up', async t => {
   const first = await startAgent(t)
   await first.stop()
   // Now its DNS port is a configured one, which it reports.
@@ -35,7 +35,7 @@ t.test('a healthy agent, with names that nobody forwards', async t => {
   t.strictSame(of('ports'), [], 'they are its own')
 })
 
-t.test('an agent that may open few files', async t => {
+t.test('doctor warns about an agent with a low open file limit', async t => {
   const agent = await startAgent(t, { dev: true })
   t.equal((await run('prlimit', ['--nofile=500:500', `--pid=${agent.child.pid}`])).code, 0)
   const { out } = await commandLine(['doctor'], { port: agent.http })
@@ -45,7 +45,7 @@ t.test('an agent that may open few files', async t => {
   )
 })
 
-t.test('what keeps an agent from starting, each with its remedy', async t => {
+t.test('doctor lists each problem that prevents an agent from starting, with a remedy', async t => {
   const taken = net.createServer().listen(0, '127.0.0.1')
   await new Promise(resolve => taken.once('listening', resolve))
   t.teardown(() => taken.close())

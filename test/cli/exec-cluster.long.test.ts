@@ -7,7 +7,7 @@ import { isRunning } from '../support/processes.js'
 import { startCommand } from '../support/running-command.js'
 import { until } from '../support/until.js'
 
-t.test('agents that are told to run it, a server and a client agent', async t => {
+t.test('exec runs a command on the matching servers and client agents that allow remote exec', async t => {
   const cluster = await startCluster(t, {
     servers: 1,
     clients: 2,

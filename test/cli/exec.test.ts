@@ -14,7 +14,7 @@ interface Entry {
   readonly Session?: string
 }
 
-t.test('shows what agents write about a job, and leaves nothing behind', async t => {
+t.test('exec prints the output and exit code of each node, and removes its keys and session', async t => {
   const agent = await startAgent(t, { dev: true })
   const jobs = async (): Promise<Entry[]> => {
     const answer = await agent.api('/v1/kv/_rexec/?recurse')
@@ -55,7 +55,7 @@ t.test('shows what agents write about a job, and leaves nothing behind', async t
   t.strictSame(await (await agent.api('/v1/session/list')).json(), [])
 })
 
-t.test('no node answers', async t => {
+t.test('exec exits with 0 if no node responds, and with 1 for invalid arguments', async t => {
   const agent = await startAgent(t, { dev: true })
   t.match(await muster(['exec', '-wait=200ms', 'true'], { agent }), {
     code: 0,
@@ -72,7 +72,7 @@ t.test('no node answers', async t => {
     t.match(await muster(['exec', ...args], { agent }), { code: 1, err: message }, message)
 })
 
-t.test('silence counts from what was heard last, however often the store is asked', async t => {
+t.test('empty responses to blocking queries do not extend the -wait timeout of exec', async t => {
   const ID = 'adf4238a-882b-9ddc-4a9d-5b6758e4159e'
   const stub = await startApiStub(t, {
     'PUT /v1/session/create': { body: { ID } },
@@ -92,7 +92,7 @@ t.test('silence counts from what was heard last, however often the store is aske
   t.match(stub.asked.at(-1), `DELETE /v1/kv/a%20%3F%2F${ID}%2F?recurse=`)
 })
 
-t.test('interrupted before agents are told of it: nothing runs', async t => {
+t.test('exec runs nothing if it is interrupted before it fires the event', async t => {
   const agent = await startAgent(t, { dev: true, conf: { 'exec.json': { disable_remote_exec: false } } })
   const file = path.join(t.testdir(), 'ran')
   const exec = startCommand(t, agent, 'exec', '-verbose', '-wait-repl=60s', `touch ${file}`)

@@ -58,7 +58,7 @@ const answers = {
   'PUT /v1/agent/join/x': { status: 500, body: evil },
 }
 
-t.test('names and outputs from elsewhere neither drive a terminal nor forge lines', async t => {
+t.test('commands escape control characters and newlines in the names and output that the API returns', async t => {
   const stub = await startApiStub(t, answers)
   const env = { MUSTER_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   const commands = [
@@ -96,7 +96,7 @@ t.test('names and outputs from elsewhere neither drive a terminal nor forge line
   }
 })
 
-t.test('a value goes byte for byte to a program, and written out to a terminal', async t => {
+t.test('kv get writes a value unchanged to a pipe, and escaped to a terminal', async t => {
   const stub = await startApiStub(t, answers)
   const env = { MUSTER_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   t.equal((await muster(['kv', 'get', 'a'], { env })).out, `${evil}\n`)
@@ -107,7 +107,7 @@ t.test('a value goes byte for byte to a program, and written out to a terminal',
   )
 })
 
-t.test('what is written out, and what of our own stays', async t => {
+t.test("output escapes control characters but preserves Unicode text and the CLI's own colors", async t => {
   t.equal(printable('a\tb\n\u001b[0m\u2028'), 'a\\u0009b\\n\\u001b[0m\\u2028')
   t.equal(printableLines('a\tb\nc\rd\u0000'), 'a\tb\nc\\u000dd\\u0000')
   t.equal(printable('gr\u00fc\u00df \u{1f600} e\u0301'), 'gr\u00fc\u00df \u{1f600} e\u0301')

@@ -29,7 +29,7 @@ const without: Readonly<Record<string, readonly string[]>> = {
   ],
 }
 
-t.test('every command that shows something prints JSON for programs, and nothing else beside it', async t => {
+t.test('every command that shows data supports -format=json and then prints only JSON', async t => {
   const agent = await startAgent(t, {
     conf: { 'web.json': { service: { name: 'web', port: 80 } } },
     flags: ['-encrypt=pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s='],
@@ -60,7 +60,7 @@ t.test('every command that shows something prints JSON for programs, and nothing
   t.strictSame(lacking.sort(), Object.values(without).flat().sort(), 'a command either has -format=json, or a reason')
 })
 
-t.test('JSON is written as JavaScript does, and whole numbers with all digits', t => {
+t.test('JSON output matches JSON.stringify, and preserves all digits of 64-bit integers', t => {
   const print = (value: unknown, indent?: string): string => {
     const printed: string[] = []
     printJson({ out: text => void printed.push(String(text)) }, value, indent)

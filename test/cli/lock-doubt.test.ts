@@ -20,7 +20,7 @@ const silence = (signal: AbortSignal): Promise<never> =>
   })
 
 t.test(
-  'an agent that does not answer any more has lost us the lock, after as many tries as were asked for',
+  'a lock counts as lost once the agent has not responded to the configured number of retries',
   async t => {
     for (const retries of [0, 2]) {
       const asked: string[] = []
@@ -45,7 +45,7 @@ t.test(
   },
 )
 
-t.test('an answer in time makes earlier failures forgotten', async t => {
+t.test('a successful response resets the failure count of the lock monitor', async t => {
   let asked = 0
   const lost = await untilLost(
     { isHeld: (_, signal) => (++asked % 2 === 0 ? silence(signal) : Promise.resolve({ held: asked < 9, index: '1' })) },
@@ -56,7 +56,7 @@ t.test('an answer in time makes earlier failures forgotten', async t => {
   t.strictSame([lost, asked], [true, 9], 'lost when it was said so, not before')
 })
 
-t.test('releasing the lock does not report it as lost', async t => {
+t.test('stopping the lock monitor does not report the lock as lost', async t => {
   const done = new AbortController()
   const watching = untilLost(
     {
@@ -111,7 +111,7 @@ async function front(
   return { ...agent, http: (server.address() as AddressInfo).port }
 }
 
-t.test('a lock that is given after one has stopped to wait for it is given back', async t => {
+t.test('a lock that is acquired after -timeout has expired is released without running the program', async t => {
   const agent = await startAgent(t, { dev: true })
   let given = 0
   // Long enough for a busy machine to ask for the lock in.
@@ -135,7 +135,7 @@ t.test('a lock that is given after one has stopped to wait for it is given back'
   t.strictSame(await (await agent.api('/v1/session/list')).json(), [])
 })
 
-t.test('an incomplete answer counts as a failure', async t => {
+t.test('a command reports a truncated HTTP response as an unreachable agent', async t => {
   const agent = await startAgent(t, { dev: true })
   await agent.api('/v1/kv/k', { method: 'PUT', body: 'value' })
   const torn = await front(t, agent, (_, response) => {

@@ -38,7 +38,7 @@ async function startSilentServer(t: Test): Promise<{ readonly port: number; read
 /** One for all tests, each with keys of its own. */
 const agent = await startAgent(t, { dev: true })
 
-t.test('a lock that is lost ends the program, with all that it started', async t => {
+t.test('losing the lock terminates the program and its child processes', async t => {
   const alive = path.join(agent.directory, 'alive')
   const holder = startCommand(
     t,
@@ -61,7 +61,7 @@ t.test('a lock that is lost ends the program, with all that it started', async t
   await until('what it started is gone', () => hasEnded(pid))
 })
 
-t.test('signals reach the program', async t => {
+t.test('lock forwards signals to the program, and releases the lock when it exits', async t => {
   const script =
     "process.on('SIGHUP', () => console.log('hup')); process.on('SIGTERM', () => { console.log('term'); process.exit(0) }); setInterval(() => 0, 1e6); console.log('begun')"
   const holder = startCommand(t, agent, 'lock', '-shell=false', 'jobs/d', process.execPath, '-e', script)
@@ -76,7 +76,7 @@ t.test('signals reach the program', async t => {
 })
 
 t.test(
-  'a program that ignores that it was told to end is killed, with what it started, and the lock given back',
+  'a program that ignores SIGTERM or SIGINT is killed with its children, and the lock is released',
   async t => {
     const begun = (name: string): string => path.join(agent.directory, `begun-${name}`)
     // Each waits out the grace time, so all of them do it at once. Neither shells nor what they wait for care for
@@ -127,7 +127,7 @@ t.test(
   },
 )
 
-t.test('what a shell waited for may tidy up when the shell has ended at once', async t => {
+t.test('lock lets the children of a shell finish their cleanup after the shell has exited on SIGTERM', async t => {
   const holder = startCommand(
     t,
     agent,
@@ -142,7 +142,7 @@ t.test('what a shell waited for may tidy up when the shell has ended at once', a
   t.strictSame(await entries(agent, 'jobs/tidy'), [], 'the lock was given back')
 })
 
-t.test('an agent that does not answer keeps nobody who wants to end', async t => {
+t.test('lock exits on SIGTERM while it waits for an unresponsive agent', async t => {
   const stub = await startSilentServer(t)
   const waiting = startCommand(t, { http: stub.port }, 'lock', 'jobs/h', 'echo never')
   await until('it has asked', () => stub.asked() > 0, timeoutMs)

@@ -9,7 +9,7 @@ import { entries, sessions, timeoutMs } from './lock-entries.js'
 /** One for all tests, each with keys of its own. */
 const agent = await startAgent(t, { dev: true })
 
-t.test('runs its program once it holds the lock, and leaves nothing behind', async t => {
+t.test('lock runs the program while it holds the lock, then removes its key and session', async t => {
   const { code, out } = await muster(['lock', '-verbose', '/jobs/a/', 'echo "held $CONSUL_LOCK_HELD"'], { agent })
   t.equal(code, 0)
   t.equal(
@@ -78,7 +78,7 @@ t.test('runs its program once it holds the lock, and leaves nothing behind', asy
   })
 })
 
-t.test('holders count however their clients mark their keys', async t => {
+t.test('a semaphore counts holders whose contender keys lack the semaphore flags', async t => {
   const semaphore = '16210313421097356768'
   const held = async (): Promise<string> => {
     const { ID: id } = (await (
@@ -115,7 +115,7 @@ t.test('holders count however their clients mark their keys', async t => {
   t.strictSame(await entries(agent, 'jobs/g'), [])
 })
 
-t.test('one at a time; the next goes on when the first ends', async t => {
+t.test('a second lock command waits until the first one releases the lock', async t => {
   const first = startCommand(t, agent, 'lock', '-pass-stdin', 'jobs/b', 'echo first; cat')
   await until('the first holds it', () => first.out().includes('first'), timeoutMs)
   const [entry] = await entries(agent, 'jobs/b')
@@ -139,7 +139,7 @@ t.test('one at a time; the next goes on when the first ends', async t => {
   t.strictSame(await entries(agent, 'jobs/b'), [])
 })
 
-t.test("a semaphore, laid out as Consul's", async t => {
+t.test("lock -n admits at most n holders and uses Consul's semaphore key layout", async t => {
   const [one, two] = ['one', 'two'].map(name =>
     startCommand(t, agent, 'lock', '-n=2', '-pass-stdin', 'jobs/e', `echo ${name}; cat`),
   )
@@ -174,7 +174,7 @@ t.test("a semaphore, laid out as Consul's", async t => {
   t.strictSame(await entries(agent, 'jobs/e'), [])
 })
 
-t.test('a key that is something else is left alone', async t => {
+t.test('lock fails without changing an existing key that is not a lock or semaphore', async t => {
   await agent.api('/v1/kv/jobs/f/.lock', { method: 'PUT', body: 'mine' })
   t.match(await muster(['lock', 'jobs/f', 'true'], { agent }), { code: 1, err: 'does not match lock use' })
   t.match(await muster(['lock', '-n=2', 'jobs/f', 'true'], { agent }), { code: 1, err: 'does not match semaphore use' })

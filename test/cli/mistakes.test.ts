@@ -6,7 +6,7 @@ import { commandLine } from '../support/command-line.js'
 
 const tokenHeader = 'x-consul-token'
 
-t.test('an option behind an argument is named when the command fails', async t => {
+t.test('a command that fails points out a flag that was written after an argument', async t => {
   const cases: readonly (readonly [args: readonly string[], late: string | undefined])[] = [
     [['kv', 'put', 'color', 'red', '-token-file', 'api.token'], '-token-file'],
     [['kv', 'get', 'color', '--token=secret'], '--token'],
@@ -22,7 +22,7 @@ t.test('an option behind an argument is named when the command fails', async t =
   }
 })
 
-t.test('arguments that a command does not take are refused, or ignored aloud where Consul ignores them', async t => {
+t.test('unexpected arguments are rejected, or ignored with a note where Consul ignores them', async t => {
   const { port } = await startApiStub(t, {
     'GET /v1/agent/members': {
       body: [{ Name: 'n', Addr: '10.0.0.1', Port: 8301, Status: 1, ProtocolCur: 2, Tags: {} }],
@@ -49,7 +49,7 @@ t.test('arguments that a command does not take are refused, or ignored aloud whe
   })
 })
 
-t.test('variables that are neither true nor false count as false, and that is told', async t => {
+t.test('an invalid boolean environment variable counts as false and causes a warning', async t => {
   const { port } = await startApiStub(t, { 'GET /v1/agent/members': { body: [] } })
   for (const [name, told] of [
     ['CONSUL_HTTP_SSL', 'yes'],
@@ -62,7 +62,7 @@ t.test('variables that are neither true nor false count as false, and that is to
   t.notMatch((await commandLine(['members'], { port, env: { CONSUL_HTTP_SSL: 'F' } })).err, 'counts as')
 })
 
-t.test('who sees nothing for want of rights is told so, once', async t => {
+t.test("a result that ACLs have emptied prints the agent's hint once", async t => {
   const hint = 'a request without a token lacks node:read'
   const { port } = await startApiStub(t, {
     'GET /v1/agent/members': { body: [], headers: { 'X-Muster-Hint': hint } },
@@ -70,7 +70,7 @@ t.test('who sees nothing for want of rights is told so, once', async t => {
   t.strictSame(await commandLine(['members'], { port }), { code: 2, out: '', err: `Nothing is shown: ${hint}\n` })
 })
 
-t.test('a token that is written counts before files that the environment names', async t => {
+t.test('-token and -token-file take precedence over a token file from the environment', async t => {
   const cwd = t.testdir({ 'a.token': 'of-a\n', 'b.token': 'of-b\n' })
   const env = { MUSTER_HTTP_TOKEN_FILE: path.join(cwd, 'a.token'), CONSUL_HTTP_TOKEN: 'of-consul' }
   const cases: readonly (readonly [flags: readonly string[], token: string])[] = [
@@ -91,14 +91,14 @@ t.test('a token that is written counts before files that the environment names',
   )
 })
 
-t.test('an address without a port is not the one that agents listen on', async t => {
+t.test('an address without a port uses port 80, and the error mentions port 8500', async t => {
   // Nothing listens on port 80 of this address, which no other test uses.
   const { code, err } = await commandLine(['members', '-http-addr=127.80.80.80'])
   t.equal(code, 1)
   t.match(err, /no agent answers at 127\.80\.80\.80:80\n.*agents listen on 8500/)
 })
 
-t.test('what the agent warns of in the rules of a policy is told', async t => {
+t.test("acl policy create prints the agent's warning about the rules", async t => {
   const warning = '1:1: "kye" is not a rule keyword and has no effect; did you mean "key"?'
   const policy = { ID: 'p1', Name: 'colors', Description: '', Rules: 'kye "color" { policy = "write" }' }
   const { port } = await startApiStub(t, {

@@ -8,7 +8,7 @@ import { muster } from '../support/muster.js'
 
 const record = (key: string, value: string) => ({ key, value: Buffer.from(value), created: 1, modified: 1 })
 
-t.test('wrong arguments and files end with what to do', async t => {
+t.test('snapshot commands reject invalid arguments and files with a hint', async t => {
   const folder = t.testdir({ 'junk.snap': 'junk', 'empty.snap': '' })
   const file = (name: string): string => path.join(folder, name)
   for (const [args, message, advice] of [
@@ -37,7 +37,7 @@ t.test('wrong arguments and files end with what to do', async t => {
     )
 })
 
-t.test('inspect sums by type, and keys by their prefixes', async t => {
+t.test('snapshot inspect totals records by type, and keys by prefix', async t => {
   const file = path.join(t.testdir(), 'x.snap')
   const meta = { ID: '3-61-1', Index: 61, Term: 3, Build: '0.1.0', Datacenter: 'dc1' }
   const records = [
@@ -64,7 +64,7 @@ t.test('inspect sums by type, and keys by their prefixes', async t => {
   t.strictSame(await rows('-kvdepth=1', '-kvfilter=app/a'), ['app 2'])
 })
 
-t.test("inspect counts in Consul's archives what Consul counts", async t => {
+t.test('snapshot inspect reports the same counts for a Consul archive as Consul does', async t => {
   const rows = (text: string): readonly string[] => text.split('\n').map(line => line.trim().replace(/ +/g, ' '))
   const file = 'test/fixtures/snapshots/consul-1.10-acl'
   const { out } = await muster(['snapshot', 'inspect', `${file}.snap`])
@@ -73,7 +73,7 @@ t.test("inspect counts in Consul's archives what Consul counts", async t => {
   t.match(out, /\n muster does not restore:\n[^]*records \(ConfigEntry, FederationState\): service mesh data/)
 })
 
-t.test('commands against an agent that answers as Consul does', async t => {
+t.test('snapshot save and reload work against a Consul agent, and a truncated snapshot is not saved', async t => {
   const archive = fs.readFileSync('test/fixtures/snapshots/consul-1.10-open.snap')
   const damaged = Buffer.from(archive.subarray(0, -40))
   const kept = { snapshot: archive, asked: [] as string[] }

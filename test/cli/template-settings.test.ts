@@ -28,7 +28,7 @@ function configured(t: Test, files: Readonly<Record<string, string | Buffer>>, e
   return { directory, io, read, err: () => err.replaceAll(`${directory}/`, '') }
 }
 
-t.test('a directory is read in lexical order, with subdirectories and whatever the names', async t => {
+t.test('template -config reads a directory recursively in lexical order, regardless of file extensions', async t => {
   const { directory, read, err } = configured(t, {
     'a.hcl': template('a'),
     'b/deep/c': '{ "template": { "contents": "x", "destination": "/c" } }',
@@ -39,7 +39,7 @@ t.test('a directory is read in lexical order, with subdirectories and whatever t
   t.strictSame([[...read().templates.keys()], err()], [['/a', '/c', '/d', '/e'], ''])
 })
 
-t.test('dot names, backups and unrelated files are skipped with a warning', async t => {
+t.test('template -config skips dotfiles, backups and unrelated files with a warning', async t => {
   const others = {
     ...{ '.git/x.hcl': template('x'), '.x.hcl': template('x'), 'x.hcl.bak': template('x'), 'x.hcl~': template('x') },
     ...{
@@ -56,7 +56,7 @@ t.test('dot names, backups and unrelated files are skipped with a warning', asyn
   t.notMatch(err(), 'hunter2')
 })
 
-t.test('an error is fatal in a top-level .hcl file, and in any file that is in use', async t => {
+t.test('a template config error is fatal in a top-level .hcl file, and in any file that is in use', async t => {
   t.throws(() => configured(t, { 'a.hcl': template('a'), 'b.hcl': 'template {' }).read(), /has errors/)
   const { directory, read } = configured(t, { 'a.hcl': template('a'), 'b': template('b'), 'notes': '' })
   const running = read()
@@ -66,7 +66,7 @@ t.test('an error is fatal in a top-level .hcl file, and in any file that is in u
   t.throws(() => read([], running), /has errors/)
 })
 
-t.test("consul-template's spellings are accepted", async t => {
+t.test("muster template accepts consul-template's alternative spellings of keys and flags", async t => {
   for (const [text, flag, value] of [
     ['consul = "a:1"', 'consul-addr', 'a:1'],
     ['Consul { Address = "a:1" }', 'consul-addr', 'a:1'],
@@ -94,7 +94,7 @@ t.test("consul-template's spellings are accepted", async t => {
   t.match(await commandLine(['template', '-version']), { code: 0, out: /^muster v\d/ })
 })
 
-t.test('a duration other than 0 needs a unit', async t => {
+t.test('a template duration other than 0 requires a unit', async t => {
   for (const text of [
     'command_timeout = 30',
     'exec { timeout = -1 }',
@@ -107,7 +107,7 @@ t.test('a duration other than 0 needs a unit', async t => {
   }
 })
 
-t.test('flags override variables, which override files; lists add up', async t => {
+t.test('template flags override environment variables, which override files; lists are concatenated', async t => {
   const text = 'exec { command = ["a", "b"] kill_timeout = "1s" splay = "1s" env { whitelist = "A,B" } }'
   const env = { CT_LOCAL_CONFIG: 'exec { kill_timeout = "2s" splay = "2s" }', CONSUL_TEMPLATE_LOG: 'DEBUG' }
   const { exec, log } = configured(t, { 'a.hcl': text }, env).read(['-exec-splay=3s', '-exec-env-allowlist=C'])
@@ -117,7 +117,7 @@ t.test('flags override variables, which override files; lists add up', async t =
   )
 })
 
-t.test('commands are pointed at the same agent', async t => {
+t.test('template commands get environment variables that point to the same agent', async t => {
   for (const [args, env, expected] of [
     [[], {}, { CONSUL_HTTP_ADDR: '127.0.0.1:8500' }],
     [[], { MUSTER_HTTP_ADDR: 'a:1' }, { CONSUL_HTTP_ADDR: 'a:1' }],

@@ -30,7 +30,7 @@ function commandLine(cwd: string) {
 }
 
 void t.test(
-  'certificates are made under the names, with the modes and for the purposes that Consul gives them',
+  "tls ca create and tls cert create use Consul's file names, modes and key usages",
   async t => {
     const folder = temporaryDirectory(t)
     const muster = commandLine(folder)
@@ -85,7 +85,7 @@ function certificate(folder: string, name: string) {
   return { subject, subjectAltName, keyUsage, validFrom, validTo }
 }
 
-void t.test('an authority speaks for the domains that it was made for', async t => {
+void t.test('a CA created with -name-constraint is valid only for the permitted domains', async t => {
   const folder = temporaryDirectory(t)
   const muster = commandLine(folder)
   await muster('tls ca create -domain corp -name-constraint -additional-name-constraint extra.test -cluster-id c1')
@@ -97,7 +97,7 @@ void t.test('an authority speaks for the domains that it was made for', async t 
   t.equal(certificate(folder, 'corp-agent-ca').subjectAltName, 'URI:spiffe://c1.corp')
 })
 
-void t.test('what is asked for wrongly', async t => {
+void t.test('tls commands reject invalid flags and a missing CA without writing any file', async t => {
   const folder = temporaryDirectory(t)
   const muster = commandLine(folder)
   for (const [line, message] of [
@@ -128,7 +128,7 @@ async function listening(t: Test, server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-void t.test('what is wrong with which certificate, and which flag helps', async t => {
+void t.test('a TLS connection error names the certificate problem and the flag that fixes it', async t => {
   const folder = temporaryDirectory(t)
   const muster = commandLine(folder)
   const [authority, other] = [testAuthority(), testAuthority('Other CA')]

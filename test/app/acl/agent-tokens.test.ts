@@ -24,7 +24,7 @@ function start(
 const fileIn = (dataDir: string): string => path.join(dataDir, 'acl-tokens.json')
 const read = (dataDir: string): unknown => JSON.parse(fs.readFileSync(fileIn(dataDir), 'utf8'))
 
-void t.test('what has no token of its own has the default one, but the recovery token', async t => {
+void t.test('unset agent tokens, except agent_recovery, use the default; changes notify listeners', async t => {
   const { tokens } = start('', 'none', { default: 'd' })
   const all = ({ agent, configFileServiceRegistration, dns, agentRecovery }: AgentTokens) => [
     agent,
@@ -64,7 +64,7 @@ void t.test('what has no token of its own has the default one, but the recovery 
   t.equal(told, 4)
 })
 
-void t.test('tokens that were set are there after a restart, and beat those of the settings', async t => {
+void t.test('agent tokens set through the API survive a restart and override the configured ones', async t => {
   const dataDir = t.testdir()
   const first = start(dataDir, 'all').tokens
   for (const kind of ['default', 'agent', 'agentRecovery', 'replication', 'dns'] as const)
@@ -94,7 +94,7 @@ void t.test('tokens that were set are there after a restart, and beat those of t
   t.equal(start(dataDir, 'all', { agent: 'written' }).tokens.agent, 'written', 'a cleared one is taken out')
 })
 
-void t.test('which are kept: all, those that were asked for, or none', async t => {
+void t.test('the token persistence setting decides which agent tokens are written to disk', async t => {
   const keep = async (t: Test, kept: Acl['tokensKept']) => {
     const dataDir = t.testdir()
     const { tokens } = start(dataDir, kept)
@@ -105,19 +105,19 @@ void t.test('which are kept: all, those that were asked for, or none', async t =
     ]
     return { said, file: fs.existsSync(fileIn(dataDir)) ? read(dataDir) : undefined }
   }
-  await t.test('all', async t => {
+  await t.test('with token persistence on, every agent token is persisted', async t => {
     t.strictSame(await keep(t, 'all'), { said: [true, true, true], file: { default: 'd1', agent: 'a2' } })
   })
-  await t.test('asked: the one that takes the place of a kept one is kept too', async t => {
+  await t.test('by default, an agent token is persisted only on request or if it replaces a persisted one', async t => {
     t.strictSame(await keep(t, 'asked'), { said: [false, true, true], file: { agent: 'a2' } })
   })
-  await t.test('none', async t => {
+  await t.test('with token persistence off, no agent token is persisted', async t => {
     t.strictSame(await keep(t, 'none'), { said: [false, false, false], file: undefined })
   })
 })
 
 void t.test(
-  'a file of a later Consul is read; one that cannot be read refuses the start, and is not quoted',
+  "a newer Consul's acl-tokens.json is read; an invalid one fails startup without leaking its content",
   async t => {
     const later = t.testdir({ 'acl-tokens.json': '{"agent_recovery": "r", "config_file_service_registration": "c"}' })
     const { tokens } = start(later, 'all')
@@ -135,7 +135,7 @@ void t.test(
   },
 )
 
-void t.test('a token that cannot be kept is set, and the caller hears of it', async t => {
+void t.test('an agent token that cannot be persisted is still set, and the caller gets an error', async t => {
   const dataDir = path.join(t.testdir(), 'gone')
   const { tokens } = start(dataDir, 'all')
   await t.rejects(tokens.set('agent', 'a', false), { code: 'AGENT_NOT_SAVED' })

@@ -36,7 +36,7 @@ async function secondary(enableTokenReplication: boolean) {
   }
 }
 
-void t.test('without copies of tokens the primary datacenter says what a token may do', async t => {
+void t.test('without token replication, a secondary datacenter resolves tokens through the primary', async t => {
   const { rights, primary, clock, catalog } = await secondary(false)
   const stale = await addToken(catalog)
   t.throws(() => rights.now(stale.secret), { code: 'ACL_NOT_FOUND' }, 'nobody has asked yet')
@@ -53,7 +53,7 @@ void t.test('without copies of tokens the primary datacenter says what a token m
   t.throws(() => rights.now(stale.secret), { code: 'ACL_NOT_FOUND' })
 })
 
-void t.test('with copies it is asked only until the first are there', async t => {
+void t.test('with token replication, the primary is queried only until tokens have been replicated', async t => {
   const { rights, primary, catalog } = await secondary(true)
   t.equal((await rights.of('new')).token?.accessor, 'a')
   const local = await addToken(catalog, { local: true })

@@ -15,7 +15,7 @@ const policy = (name: string, line: number): DeclaredAclEntry => ({
   place: `conf/acl.hcl:${line}`,
 })
 
-t.test('a server says when nobody writes what its files declare', async t => {
+t.test('a server warns if ACL objects declared in its files do not appear in the catalog', async t => {
   const clock = new FakeClock()
   const catalog = await Catalog.open({ store: openMemoryStore({ clock }), clock })
   await catalog.execute(initializeAcls({ now: clock.now() }))

@@ -8,7 +8,7 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-void t.test('files that stay broken are told once, and once more when they are mended', async t => {
+void t.test('certificate files that stay invalid are reported once, and again when they are fixed', async t => {
   const folder = temporaryDirectory(t)
   const authority = testAuthority()
   const files = writePem(folder, authority.sign('a.test'))
@@ -71,7 +71,7 @@ void t.test('files that stay broken are told once, and once more when they are m
   t.throws(() => new AgentCertificates(settings, { clock, metrics, changed }), { code: 'TLS_CERT_FILE' })
 })
 
-void t.test('a certificate that nobody renews is warned of before its end and after it, once each', async t => {
+void t.test('a certificate that is not renewed causes one warning before it expires and one after', async t => {
   const authority = testAuthority()
   const files = writePem(temporaryDirectory(t), authority.sign('a.test', 10))
   const { tls } = settingsWith()

@@ -8,7 +8,7 @@ import { readStartConfig } from '../../../src/app/lifecycle/read-config.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-t.test('an emptied file stands for what is remembered of it at a restart', async t => {
+t.test('at a restart, an emptied config file falls back to its last good content', async t => {
   const directory = temporaryDirectory(t)
   const conf = path.join(directory, 'conf')
   fs.mkdirSync(conf)
@@ -54,7 +54,7 @@ const damages: Record<string, (file: string, dataDir: string) => void> = {
 
 for (const [what, damage] of Object.entries(damages))
   for (const hasStateDirectory of /key|parsed/.test(what) ? [true, false] : [true])
-    void t.test(`data_dir is found if its file ${what}${hasStateDirectory ? '' : ', without a home'}`, async t => {
+    void t.test(`data_dir is found if its file ${what}${hasStateDirectory ? '' : ' (no state dir)'}`, async t => {
       const directory = temporaryDirectory(t)
       const [file, dataDir] = [path.join(directory, 'conf/agent.json'), path.join(directory, 'data')]
       fs.mkdirSync(path.dirname(file))

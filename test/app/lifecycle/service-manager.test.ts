@@ -6,7 +6,7 @@ import { startAgent } from '../../support/agent-process.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 
-t.test('the service manager is told that the agent has started, and then that it lives, by nobody else', async t => {
+t.test('the agent sends READY and WATCHDOG to systemd, and script checks do not inherit NOTIFY_SOCKET', async t => {
   const folder = temporaryDirectory(t)
   const told = path.join(folder, 'told')
   // Stands in for the program of systemd, which sends its argument to the socket.
@@ -32,7 +32,7 @@ t.test('the service manager is told that the agent has started, and then that it
   t.notMatch(output, /NOTIFY_SOCKET|WATCHDOG/)
 })
 
-t.test('an agent that cannot tell its service manager runs on and says so', async t => {
+t.test('without systemd-notify, the agent logs the failure and continues to run', async t => {
   const folder = temporaryDirectory(t)
   // The one program that starting an agent here needs.
   fs.symlinkSync('/usr/bin/env', path.join(folder, 'env'))

@@ -4,7 +4,7 @@ import { until } from '../../support/until.js'
 
 const patient = { leave_on_terminate: true, performance: { leave_drain_time: '100s' } }
 
-void t.test('a second signal ends the drain time', async t => {
+void t.test('a second SIGTERM stops the agent without waiting for leave_drain_time', async t => {
   const agent = await startAgent(t, { conf: { 'agent.json': patient } })
   agent.child.kill('SIGTERM')
   await until('it has left', () => agent.output().includes('left the cluster; draining'))
@@ -12,14 +12,14 @@ void t.test('a second signal ends the drain time', async t => {
   t.equal(await agent.stop('SIGTERM'), 1)
 })
 
-void t.test('the response to a leave follows the drain time, and then the port is closed', async t => {
+void t.test('/v1/agent/leave responds after leave_drain_time, and the HTTP port is then closed', async t => {
   const agent = await startAgent(t, { conf: { 'agent.json': { performance: { leave_drain_time: '500ms' } } } })
   t.equal((await agent.api('/v1/agent/leave', { method: 'PUT' })).status, 200)
   await t.rejects(agent.api('/v1/status/leader'))
   await until('it has exited', () => agent.child.exitCode === 0)
 })
 
-void t.test('signals that are no concern of an agent', async t => {
+void t.test('SIGPIPE and SIGUSR1 neither stop the agent nor start a debugger', async t => {
   const agent = await startAgent(t, { dev: true })
   agent.child.kill('SIGPIPE')
   agent.child.kill('SIGUSR1')

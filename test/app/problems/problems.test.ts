@@ -29,7 +29,7 @@ const untilCodes = (agent: AgentProcess, ...codes: readonly string[]) =>
     return problems
   })
 
-void t.test('the API, doctor, the web UI, the metric and systemd show the same problems until they end', async t => {
+void t.test('the API, doctor, the web UI, the metric and systemd show the same problems until fixed', async t => {
   const folder = temporaryDirectory(t)
   const [notified, blocker] = [path.join(folder, 'notified'), path.join(folder, 'blocker')]
   fs.writeFileSync(path.join(folder, 'systemd-notify'), `#!/bin/sh\necho "$*" >> ${notified}\n`, { mode: 0o755 })
@@ -65,7 +65,7 @@ void t.test('the API, doctor, the web UI, the metric and systemd show the same p
   await until('systemd shows none', () => status() === 'STATUS=No problems')
 })
 
-void t.test('a token sees only the problems and the health of what it may read', async t => {
+void t.test('/v1/agent/problems and /metrics show only the services that the token may read', async t => {
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: root, agent: root } }
   const service = (name: string, status: string) => ({ name, token: root, check: { ttl: '1h', status } })
   const agent = await startAgent(t, {
@@ -96,7 +96,7 @@ void t.test('a token sees only the problems and the health of what it may read',
   t.match(await get(agent, '/metrics'), /^consul_catalog_service_healthy_instances\{service_name="vault"\} 0$/m)
 })
 
-void t.test('the log and the list say why an external etcd cannot be used, and that its CA expires', async t => {
+void t.test('the agent reports why an external etcd is unusable, and that its CA is about to expire', async t => {
   const etcd = tls.createServer(testAuthority('Other CA').sign('etcd')).listen(0, '127.0.0.1')
   t.teardown(() => etcd.close())
   await once(etcd, 'listening')
@@ -110,12 +110,12 @@ void t.test('the log and the list say why an external etcd cannot be used, and t
   await until('the log has the reason', () => /WARN.*cannot use etcd.*127\.0\.0\.1.*certificate/.test(agent.output()))
 })
 
-void t.test('a client agent reports that it has no server', async t => {
+void t.test('a client agent that reaches no server reports the problem no-servers', async t => {
   const agent = await startAgent(t, { flags: [...freePorts, '-retry-join=127.0.0.1:1'] })
   t.match(await until('it is listed', async () => (await problemsOf(agent))[0]), { Code: 'no-servers', Subject: 'dc1' })
 })
 
-void t.test('a mirror reports that its source is unreachable', async t => {
+void t.test('the agent reports the problem mirror-failing if the mirrored Consul cluster is unreachable', async t => {
   const agent = await startAgent(t, { dev: true, conf: { 'a.json': { mirror: { address: 'http://127.0.0.1:1' } } } })
   t.match(await untilCodes(agent, 'mirror-failing'), [{ Subject: 'http://127.0.0.1:1', Cause: /ECONNREFUSED/ }])
 })

@@ -15,12 +15,12 @@ import { RecordingLog } from '../../support/recording-log.js'
 
 const named = (problems: readonly Problem[]) => problems.map(({ code, subject }) => `${code} ${subject}`)
 
-void t.test('the troubleshooting chapter has every code, with its severity', async t => {
+void t.test('docs/troubleshooting.md lists every problem code with its severity', async t => {
   const rows = fs.readFileSync('docs/troubleshooting.md', 'utf8').matchAll(/^\| `([a-z-]+)` \| (error|warning) \| \S/gm)
   t.strictSame(Object.fromEntries([...rows].map(([, code, severity]) => [code, severity])), problemSeverities)
 })
 
-void t.test('a condition is a problem from its threshold on', async t => {
+void t.test('stale views, sync lag, etcd usage and other conditions are reported above a threshold', async t => {
   const clock = new FakeClock()
   const facts = { state: undefined, led: true, silence: 0, loaded: true, full: false, now: 0, heard: [] }
   const server = (changed: object) => readinessProblems(() => ({ ...facts, ...changed }), 'dc1')

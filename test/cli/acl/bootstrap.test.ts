@@ -24,7 +24,7 @@ const answers = {
   'PUT /v1/agent/token/dns': { status: 404, body: 'Token "dns" is unknown' },
 } satisfies Readonly<Record<string, StubAnswer>>
 
-t.test('the agent gets what it needs itself, and the output says how it goes on elsewhere', async t => {
+t.test("acl bootstrap creates and sets the agent's tokens, and prints the command for other agents", async t => {
   const stub = await startApiStub(t, answers)
   const { code, out, err } = await runCommand(stub, ['acl', 'bootstrap'])
   t.matchStrict({ code, err }, { code: 0, err: '' })
@@ -64,7 +64,7 @@ For each other agent, create a file and copy it into its configuration directory
   t.ok(stub.asked.includes('DELETE /v1/acl/token/a1'), 'nobody would know the secret of one that was not given')
 })
 
-t.test('an agent may be given its tokens at any time, and what it did not get is a failure', async t => {
+t.test('acl agent-tokens works without a bootstrap, and exits with 1 if a token could not be set', async t => {
   const stub = await startApiStub(t, answers)
   const failed = await runCommand(stub, ['acl', 'agent-tokens'])
   t.match(failed, { code: 1, out: /^Tokens that the agent n1 .*\n {3}agent +a1 /, err: /^The agent lacks a token/ })
@@ -73,7 +73,7 @@ t.test('an agent may be given its tokens at any time, and what it did not get is
   t.notOk(all.asked.includes('PUT /v1/acl/bootstrap'))
 })
 
-t.test('programs read the first token alone, and nothing else is made where nobody wants it', async t => {
+t.test('acl bootstrap prints only the management token as JSON, and -no-agent-tokens creates no others', async t => {
   const stub = await startApiStub(t, answers)
   const json = await runCommand(stub, ['acl', 'bootstrap', '-format=json'])
   t.match(JSON.parse(json.out), first)
@@ -89,7 +89,7 @@ t.test('programs read the first token alone, and nothing else is made where nobo
   })
 })
 
-t.test('renewal deletes the tokens of earlier runs for this agent, and no others', async t => {
+t.test('acl agent-tokens deletes the tokens of earlier runs for this agent, and no others', async t => {
   const listed = (AccessorID: string, Description: string, CreateTime = first.CreateTime) => ({
     AccessorID,
     Description,

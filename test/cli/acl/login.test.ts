@@ -5,7 +5,7 @@ import t from 'tap'
 import { startApiStub } from '../../support/api-stub.js'
 import { runCommand } from './command-line.js'
 
-t.test('a login writes the secret where only its owner can read it, and complains in order', async t => {
+t.test('login validates its flags in order, and writes the secret to a file with mode 0600', async t => {
   const dir = mkdtempSync(path.join(os.tmpdir(), 'login-'))
   t.teardown(() => {
     rmSync(dir, { recursive: true })

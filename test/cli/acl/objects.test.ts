@@ -106,7 +106,7 @@ Templated Policies:
    builtin/dns (Datacenters: all)
 `
 
-t.test('what commands print', async t => {
+t.test('acl commands print tokens, policies, roles, auth methods and binding rules as text or JSON', async t => {
   const stub = await startApiStub(t, answers)
   const rows: readonly (readonly [line: string, out: string])[] = [
     ['token read -id ad31', shownToken + shownLinks],
@@ -152,7 +152,7 @@ t.test('what commands print', async t => {
   t.strictSame(JSON.parse(read.out), { ...policy, Datacenters: null }, 'the API leaves them out, Consul prints null')
 })
 
-t.test('what commands refuse', async t => {
+t.test('acl commands exit with 1 and a message for invalid flags, missing objects and denied requests', async t => {
   const stub = await startApiStub(t, answers)
   const rows: readonly (readonly [line: string, err: string | RegExp])[] = [
     [
@@ -189,7 +189,7 @@ t.test('what commands refuse', async t => {
   })
 })
 
-t.test('what commands ask for', async t => {
+t.test('acl create and update commands translate their flags into the expected API requests', async t => {
   const stub = await startApiStub(t, answers)
   const asked = async (line: string): Promise<unknown> => {
     t.equal((await runCommand(stub, ['acl', ...line.split(' ')])).code, 0, line)
@@ -249,7 +249,7 @@ t.test('what commands ask for', async t => {
   t.strictSame(await asked('set-agent-token master x'), ['PUT /v1/agent/token/agent_master?keep=', { Token: 'x' }])
 })
 
-t.test('rules of old tokens are translated without an agent', async t => {
+t.test('acl translate-rules translates legacy rules without an agent', async t => {
   const nowhere = { port: 1 }
   t.strictSame(await runCommand(nowhere, ['acl', 'translate-rules', '-'], 'key "a/" { policy = "read" }'), {
     code: 0,
@@ -266,7 +266,7 @@ t.test('rules of old tokens are translated without an agent', async t => {
   })
 })
 
-t.test('explanations say which policy decides, and the exit code whether it allows', async t => {
+t.test('acl explain names the deciding policy, and exits with 0 if allowed and 2 if denied', async t => {
   const said = { Resource: 'service', Segment: 'web', Access: 'write', AccessorID: 'a1', Description: '' }
   const grant = { GrantedBy: 'service "web" { policy = "write" }' }
   let body: object = { ...said, ...grant, Allow: false, Policy: 'p', Rule: 'service_prefix "" { policy = "read" }' }
@@ -290,7 +290,7 @@ t.test('explanations say which policy decides, and the exit code whether it allo
   t.match(await explain('service:web'), { code: 1, err: /a resource and an access level are required/ })
 })
 
-t.test('an update keeps what it was not told to change, and warns of what it removes', async t => {
+t.test('acl update commands preserve unspecified fields and warn about removed ones', async t => {
   const k8s = { ...method, Type: 'kubernetes', Config: { Host: 'https://old', ServiceAccountJWT: 'secret' } }
   const stub = await startApiStub(t, {
     [`GET /v1/acl/token/${accessor}`]: { body: { ...token, Policies: [{ Name: 'a' }], Roles: [{ Name: 'r' }] } },
@@ -312,7 +312,7 @@ t.test('an update keeps what it was not told to change, and warns of what it rem
   t.match(stub.asked.at(-1), '"BindType":"role"')
 })
 
-t.test('shows the variable of a templated policy as Consul 1.21 spells it', async t => {
+t.test('acl commands show template variables that Consul 1.21 returns in lower case', async t => {
   const templated = (name: string) => ({ TemplateName: 'builtin/service', TemplateVariables: { name } })
   const stub = await startApiStub(t, {
     [`GET /v1/acl/token/${accessor}`]: { body: { ...token, TemplatedPolicies: [templated('web')] } },

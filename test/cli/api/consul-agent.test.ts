@@ -41,7 +41,7 @@ const withLeader = (leader: string): Readonly<Record<string, StubAnswer>> => ({
   'GET /v1/status/leader': { body: JSON.stringify(leader) },
 })
 
-t.test('commands that need more than Consul has say so, or do without', async t => {
+t.test('against a Consul agent, plan explains why it fails, while ready, services, checks and debug work', async t => {
   const stub = await startApiStub(t, withLeader('127.0.0.1:8300'))
   const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   t.matchStrict(await muster(['plan'], { env }), {
@@ -60,7 +60,7 @@ t.test('commands that need more than Consul has say so, or do without', async t 
   t.match(JSON.parse(fs.readFileSync(path.join(output, 'index.json'), 'utf8')), { AgentVersion: '1.10.0' })
 })
 
-t.test('an agent of Consul without a leader has started, and is not ready', async t => {
+t.test('ready reports a Consul agent without a leader as started but not ready', async t => {
   const stub = await startApiStub(t, withLeader(''))
   const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   t.matchStrict(await muster(['ready'], { env }), {
@@ -71,7 +71,7 @@ t.test('an agent of Consul without a leader has started, and is not ready', asyn
   t.match(await muster(['ready', '-level=started'], { env }), { code: 0, out: 'The agent has started.\n' })
 })
 
-t.test('a server that is no agent is not taken for a Consul agent', async t => {
+t.test('an HTTP server that returns 404 for everything is not treated as a Consul agent', async t => {
   const stub = await startApiStub(t, {})
   const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   t.match(await muster(['plan'], { env }), { code: 1, err: /^Error: Unexpected response code: 404/ })

@@ -5,7 +5,7 @@ import { watchRequest } from '../../../src/cli/api/watch-request.js'
 
 const { signal } = new AbortController()
 
-t.test('a blocking query waits less than a minute', async t => {
+t.test('the CLI limits the wait of a blocking query to 45 seconds', async t => {
   const queries: unknown[] = []
   const request = (_method: string, _path: string, query?: Query) => {
     queries.push(query)
@@ -16,7 +16,7 @@ t.test('a blocking query waits less than a minute', async t => {
   t.strictSame(queries, [{ tag: ['a', 'b'] }, { index: ['1'], wait: ['45s'] }, { hash: ['a'], wait: ['4s'] }])
 })
 
-t.test('a silent connection fails shortly after the wait', async t => {
+t.test('a blocking query that gets no response fails shortly after its wait time', async t => {
   const request: Client['request'] = async (_method, _path, _query, _body, limited = signal) => {
     await once(limited, 'abort')
     throw new Error('aborted')

@@ -4,7 +4,7 @@ import t from 'tap'
 import { startAgent } from '../../support/agent-process.js'
 import { muster, musterProcess } from '../../support/muster.js'
 
-t.test('kv: put, get, delete, export, import', async t => {
+t.test('kv put, get, delete, export and import give the expected output and exit codes', async t => {
   const agent = await startAgent(t, { dev: true })
   const run = async (args: readonly string[], input?: string): Promise<readonly [number | null, string]> => {
     const { code, out, err } = await muster(['kv', ...args], { agent, ...(input !== undefined && { input }) })

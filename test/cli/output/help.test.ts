@@ -3,7 +3,7 @@ import { commands, tasks } from '../../../src/cli/commands.js'
 import { commandLine } from '../../support/command-line.js'
 import { muster } from '../../support/muster.js'
 
-t.test("help: every command has a description, examples and its options; exit codes are Consul's", async t => {
+t.test("every command has help with usage and examples, and usage errors exit with Consul's codes", async t => {
   const overview = await muster(['help'])
   t.equal(overview.code, 0)
   for (const { name, load } of commands) {
@@ -26,7 +26,7 @@ t.test("help: every command has a description, examples and its options; exit co
   t.match(wrong.err, 'flag provided but not defined: -no-such-flag')
 })
 
-t.test('the overview lists each command once, under its task, and tells the similar names apart', async t => {
+t.test('the help overview lists each command once under its heading, and explains the similar names', async t => {
   const sections = (await commandLine(['--help'])).out.split('\n\n')
   const namesUnder = (title: string) =>
     [...(sections.find(text => text.startsWith(`${title}:\n`)) ?? '').matchAll(/^ {2}(\S.*?) {2}/gm)].map(
