@@ -19,7 +19,7 @@ interface ClientListenersDeps {
   readonly http: HttpServer
   readonly clock: Clock
   readonly log: Logger
-  /** Called when a template has found the address that it lacked. */
+  /** Called when an address template that matched no interface at startup has resolved. */
   readonly onResolved: () => void
 }
 
@@ -30,7 +30,7 @@ interface ClientListenersDeps {
 export class ClientListeners {
   readonly #deps: ClientListenersDeps
   readonly #closing = closingController()
-  /** By listener and address. */
+  /** Listen failures by listener kind and address. */
   readonly #failures = new Map<string, Problem>()
   #polling: Promise<unknown> = Promise.resolve()
 
@@ -41,7 +41,7 @@ export class ClientListeners {
   readonly problems = (): readonly Problem[] => [...this.#failures.values()]
 
   /**
-   * @param waits whether to start without addresses that the machine lacks, provided that it has one of the others
+   * @param allowAbsent whether to start without addresses that the machine lacks, if it has one of the others
    * @throws MusterError DNS_LISTEN, HTTP_LISTEN
    */
   async start(waits: boolean): Promise<void> {

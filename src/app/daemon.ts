@@ -50,7 +50,7 @@ export interface DaemonOptions {
   readonly clock: Clock
   /** In [0, 1). */
   readonly random: () => number
-  /** Requests that the process stop, after the agent was asked to leave. */
+  /** Requests that the process stop, after a leave request. */
   readonly stop: () => void
   /** Restarts the agent within the process, after a join has changed its role. */
   readonly startAnew: () => void
@@ -225,7 +225,6 @@ function createAgent({ options, nodeId, role, membership, metrics, tokens, certi
   })
 }
 
-/** Whether DNS may answer from the catalog. */
 const mayAnswer = ({ alone, catalog }: Role, agent: Agent): boolean =>
   alone ? agent.readiness().ready : catalog.loaded
 

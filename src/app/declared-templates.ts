@@ -117,7 +117,7 @@ export class DeclaredTemplates {
     const response = current().ready ? await api().get(path, signal) : undefined
     const readiness = current()
     if (readiness.ready) return response ?? this.#get(path, signal)
-    // A leave may fail, and then the agent goes on.
+    // A leave may fail, in which case the agent continues to run.
     if (readiness.ending === true) await pause(clock, syncWaitMs.limit, signal)
     if (readiness.ending === true && !signal.aborted) return this.#get(path, signal)
     throw new MusterError('NOT_READY', readiness.reason, { status: 503 })
@@ -165,7 +165,7 @@ export class DeclaredTemplates {
   }
 }
 
-/** Points commands at this agent, unless the operator has given it an address for them. */
+/** Points template commands at this agent, unless the agent's own environment sets CONSUL_HTTP_ADDR. */
 function connectionEnv(addresses: HttpServer['addresses']): NodeJS.ProcessEnv {
   const address = addresses.find(({ scheme }) => scheme === 'http') ?? addresses[0]
   if (address === undefined || isNonEmpty(process.env.CONSUL_HTTP_ADDR)) return {}

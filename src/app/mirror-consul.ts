@@ -20,7 +20,6 @@ interface MirroringDeps {
   readonly log: Logger
 }
 
-/** Retry delay in milliseconds. */
 const retryAfter = 5000
 /** The pause between protection checks as a multiple of their duration, since each lists the whole source. */
 const checkPauseFactor = 50

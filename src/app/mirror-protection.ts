@@ -84,7 +84,7 @@ export class MirrorProtection {
     this.#repeats.tell('error', messages[state], cause, { cause, data: exposedNames(objects), hint: remedy })
   }
 
-  /** Returns why anyone has every permission here, if that is so. */
+  /** Returns why requests without a token have every permission here, or undefined if they do not. */
   #openReason(): string | undefined {
     const { settings, catalog, callers } = this.#deps
     if (callers === undefined) return 'ACLs are disabled'

@@ -21,7 +21,7 @@ export interface Child {
 
 export interface ChildOptions {
   /**
-   * If true, runs the words as a command line in $SHELL (default /bin/sh). If false, they are an executable and its
+   * If true, runs `argv` as a command line in $SHELL (default /bin/sh). If false, it is an executable and its
    * arguments.
    */
   readonly shell: boolean
@@ -112,7 +112,7 @@ export function startChild(
   }
 }
 
-/** Poll interval in milliseconds for process group exit, for which the OS has no notification. */
+/** The OS has no notification for the exit of a process group, so it is polled. */
 const groupPoll = 20
 
 /**

@@ -38,7 +38,7 @@ export interface CommandEntry {
   readonly load: () => Promise<{ readonly command: Command }>
 }
 
-/** A heading of the help, and the commands under it. */
+/** A heading in the help that names a task, and the commands under it. */
 export interface Task {
   readonly title: string
   readonly commands: readonly CommandEntry[]

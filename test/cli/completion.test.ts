@@ -5,10 +5,10 @@ import { commandLine } from '../support/command-line.js'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
-/** Has a shell that has read our script complete a line; resolves with the candidates, without what explains them. */
+/** Completes a line in a shell that has loaded the script. Resolves with the candidates, without descriptions. */
 type Complete = (line: string) => Promise<readonly string[]>
 
-/** Each shell is asked as nearly as it is by somebody who presses the tabulator. */
+/** Simulates the Tab key in each shell as closely as possible. */
 const shells: Readonly<Record<string, (script: string, folder: string) => Complete>> = {
   bash: (script, folder) => async line => {
     const { out } = await run(

@@ -80,7 +80,7 @@ t.test('empty responses to blocking queries do not extend the -wait timeout of e
     'PUT /v1/event/fire/_rexec': { body: { ID: 'e' } },
     [`PUT /v1/kv/a%20%3F%2F${ID}%2Fjob`]: { body: true },
     [`DELETE /v1/kv/a%20%3F%2F${ID}%2F`]: { body: true },
-    // A question that waits comes back empty when its time is over.
+    // A blocking query returns an empty result when it times out.
     [`GET /v1/kv/a%20%3F%2F${ID}%2F`]: { status: 404, headers: { 'x-consul-index': '7' } },
   })
   t.matchStrict(

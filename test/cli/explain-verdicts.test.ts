@@ -49,7 +49,7 @@ const instance = fc.record({
 })
 type Instance = typeof instance extends fc.Arbitrary<infer One> ? One : never
 
-/** What is typed, and the name that it stands for. */
+/** Maps each short name to its full DNS name. */
 const shortNames: Readonly<Record<string, string>> = {
   'db': 'db.service.consul',
   'primary.db': 'primary.db.service.consul',

@@ -6,7 +6,7 @@ import { MusterError } from '../../src/lib/errors.js'
 import { startAgent, type AgentProcess } from '../support/agent-process.js'
 import { musterProcess as muster } from '../support/muster.js'
 
-// What `lock` does when it cannot know, or learns late, whether it holds what it wants to hold.
+// How `lock` behaves when the agent's responses are missing, late or truncated.
 const times = { pause: 1, answer: 50, change: 100 }
 const running = (): AbortSignal => new AbortController().signal
 const silence = (signal: AbortSignal): Promise<never> =>
@@ -74,7 +74,7 @@ t.test('stopping the lock monitor does not report the lock as lost', async t => 
   t.equal(await watching, false)
 })
 
-/** Stands in front of an agent and does as `meddle` says with an answer before the client gets it. */
+/** Proxies an agent, and lets `intercept` delay or replace each response. */
 async function front(
   t: Test,
   agent: AgentProcess,
@@ -114,7 +114,7 @@ async function front(
 t.test('a lock that is acquired after -timeout has expired is released without running the program', async t => {
   const agent = await startAgent(t, { dev: true })
   let given = 0
-  // Long enough for a busy machine to ask for the lock in.
+  // Long enough for a busy machine to request the lock.
   const timeoutMs = 3000
   const slow = await front(t, agent, (request, _, answer) => {
     if (
@@ -126,7 +126,7 @@ t.test('a lock that is acquired after -timeout has expired is released without r
       return
     }
     given++
-    // The clock of the command began to run before this one.
+    // The command's timeout started earlier, so it expires first.
     setTimeout(answer, timeoutMs)
   })
   const { code, out, err } = await muster(['lock', `-timeout=${timeoutMs}ms`, 'late', 'echo started'], { agent: slow })

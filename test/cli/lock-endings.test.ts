@@ -8,7 +8,7 @@ import { startCommand } from '../support/running-command.js'
 import { until } from '../support/until.js'
 import { entries, sessions, timeoutMs } from './lock-entries.js'
 
-/** Whether a process is gone; what nobody has waited for counts as gone. */
+/** A zombie counts as exited. */
 function hasEnded(pid: number): boolean {
   try {
     return fs.readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z ')
@@ -17,7 +17,7 @@ function hasEnded(pid: number): boolean {
   }
 }
 
-/** Takes every question and answers none. */
+/** Accepts requests and never responds. */
 async function startSilentServer(t: Test): Promise<{ readonly port: number; readonly asked: () => number }> {
   let asked = 0
   const server = net.createServer(socket => {
@@ -35,7 +35,7 @@ async function startSilentServer(t: Test): Promise<{ readonly port: number; read
   return { port: (server.address() as AddressInfo).port, asked: () => asked }
 }
 
-/** One for all tests, each with keys of its own. */
+/** Shared by all tests, each of which uses its own keys. */
 const agent = await startAgent(t, { dev: true })
 
 t.test('losing the lock terminates the program and its child processes', async t => {
@@ -87,9 +87,9 @@ t.test(
       [
         ['mutex', 'SIGTERM', [], ignoreForgotten('mutex'), 0],
         ['semaphore', 'SIGINT', ['-n=2'], ignoreForgotten('semaphore'), 0],
-        // It was told to end, and so did not fail.
+        // A program that was signaled to stop does not count as failed.
         ['code', 'SIGTERM', ['-child-exit-code'], ignoreForgotten('code'), 0],
-        // The shell obeys, what it waits for does not.
+        // The shell exits on the signal, but its child ignores it.
         [
           'left',
           'SIGTERM',

@@ -1,6 +1,6 @@
 import type { AgentProcess } from '../support/agent-process.js'
 
-/** A key as the API gives it. */
+/** A KV entry as the API returns it. */
 export interface Entry {
   readonly Key: string
   readonly Session?: string
@@ -20,5 +20,5 @@ export const sessions = async (
 ): Promise<{ ID: string; Name: string; TTL: string; Behavior: string }[]> =>
   (await (await agent.api('/v1/session/list')).json()) as { ID: string; Name: string; TTL: string; Behavior: string }[]
 
-/** How long a program may take to start, in ms: they start slowly on a busy machine. */
+/** Time allowed for a program to start, which is slow on a busy machine. */
 export const timeoutMs = 30_000

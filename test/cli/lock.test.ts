@@ -6,7 +6,7 @@ import { startCommand } from '../support/running-command.js'
 import { until } from '../support/until.js'
 import { entries, sessions, timeoutMs } from './lock-entries.js'
 
-/** One for all tests, each with keys of its own. */
+/** Shared by all tests, each of which uses its own keys. */
 const agent = await startAgent(t, { dev: true })
 
 t.test('lock runs the program while it holds the lock, then removes its key and session', async t => {

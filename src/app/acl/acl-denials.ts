@@ -21,7 +21,7 @@ export const recordDnsDenial =
 const maxReasons = 1000
 
 /**
- * Opens the record of ACL denials. Logs the first denial for each token and permission, then a count once a minute, so
+ * Creates the ACL denial tracker. Logs the first denial for each token and permission, then a count once a minute, so
  * that a client trying many names cannot flood the log.
  */
 export function openDenials(clock: Clock, log: Logger): DenialTracker {

@@ -18,7 +18,6 @@ interface AclInitDeps {
   readonly log: Logger
 }
 
-/** Retry delay in milliseconds. */
 const retryAfter = 1000
 
 /**

@@ -30,7 +30,7 @@ export class AgentTokens {
 
   /**
    * Sets a token for the lifetime of the agent; '' clears it. Resolves once the previous token is out of use.
-   * @param keep whether to persist the token, unless the settings decide that
+   * @param persist requests persistence; `acl.enable_token_persistence` overrides it if set
    * @returns whether the token was persisted
    * @throws MusterError AGENT_NOT_SAVED if the token was set but could not be persisted
    */
@@ -45,7 +45,7 @@ export class AgentTokens {
     }
   }
 
-  /** Calls `run` after each token change, until closed. If `run` returns a promise, `set` waits for it. */
+  /** Calls `listener` after each token change, until closed. If it returns a promise, `set` waits for it. */
   onSet(run: () => unknown): { close(): void } {
     this.#listeners.add(run)
     return {

@@ -27,8 +27,8 @@ export class DeclaredAccessFiles implements DeclaredAccessSource {
   }
 
   /**
-   * Applies a reload. `isAsked` marks an explicit reload, which always counts as a change because a token's secret is
-   * in a separate file that may have changed.
+   * Applies a reload. An explicit reload always counts as a change, because a token's secret is in a separate
+   * file that may have changed.
    */
   update(declared: Declared['access'], { isAsked }: { readonly isAsked: boolean }): void {
     if (declared === this.#declared && !isAsked) return

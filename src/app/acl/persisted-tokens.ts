@@ -39,7 +39,7 @@ export class PersistedTokens {
   }
 
   /**
-   * Persists a token if all tokens are persisted, if the caller asked for it, or if it replaces a persisted token; ''
+   * Persists a token if all tokens are persisted, if `isRequested` is set, or if it replaces a persisted token; ''
    * removes it. The write is durable on return.
    * @returns whether the change survives a restart
    * @throws MusterError AGENT_NOT_SAVED

@@ -43,7 +43,7 @@ const denialCode = (text: string): string => (text.includes('ACL not found') ? '
 interface ServerPermissionsDeps {
   readonly settings: Settings
   readonly catalog: Catalog
-  /** Both resolve tokens from the catalog: `own` immediately, `callers` after waiting for a lagging catalog. */
+  /** Both resolve tokens from the catalog: `local` immediately, `callers` after waiting for a lagging catalog. */
   readonly own: TokenPermissions
   readonly callers: RpcTokenResolver
   readonly wan: Pick<Wan, 'route'>

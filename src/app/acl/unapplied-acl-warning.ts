@@ -17,7 +17,7 @@ export interface UnappliedAclDeps {
 
 /** Grace period for the leader, whose files may be updated slightly later than this server's. */
 const graceMs = 10_000
-/** Maximum number of file positions in the warning. */
+/** Maximum number of file locations in the warning. */
 const maxNamed = 3
 const hint = 'the leader applies only its own files: give all servers the same ACL files'
 

@@ -1,7 +1,7 @@
 import { AutoJoin, isLookup } from '../../auto-join/index.js'
 import type { RoleDeps } from '../roles/role.js'
 
-/** Splits `retry_join` or `retry_join_wan` into plain addresses and, if it has lookups, what runs them. */
+/** Splits `retry_join` or `retry_join_wan` into plain addresses and an `AutoJoin` for its lookups, if any. */
 export function openAutoJoin(
   { settings: { cluster }, secrets, clock, random, log, opened }: RoleDeps,
   scope: 'lan' | 'wan',

@@ -20,7 +20,7 @@ interface ClientDnsDeps {
   readonly permissions: RemoteTokenResolver | undefined
 }
 
-/** A client agent's DNS data: live views that contain only what the DNS token may read, and what replaces them. */
+/** Opens a client agent's DNS data: live views filtered by the DNS token, and the fallbacks for an outage. */
 export function openClientDns(
   deps: RoleDeps,
   { pool, views, permissions }: ClientDnsDeps,
@@ -43,7 +43,7 @@ export function openClientDns(
     }
     return permissions?.lookUp(token())?.then(ready) ?? ready()
   }
-  /** Whether DNS may go on without a server's current verdict on the token. */
+  /** Whether DNS may serve cached data while no server can resolve the token. */
   const mayUseCache = (): boolean =>
     permissions === undefined || (permissions.extendsCache && typeof permissions.lastVerdict(token()) === 'object')
   return {

@@ -86,7 +86,7 @@ function identityByKey(
   })
 }
 
-/** @param applicant the identity used to request a certificate: it verifies servers but presents no certificate */
+/** @param requester the identity used to request a certificate: it verifies servers but presents no certificate */
 const identityByServers = (
   applicant: AgentIdentity,
   names: AgentNames,

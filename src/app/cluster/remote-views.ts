@@ -128,7 +128,7 @@ export function serverRemoteViews(
   }
 }
 
-/** Opens a client agent's views of other datacenters, forwarded by its servers. `own` covers the local datacenter. */
+/** Opens a client agent's views of other datacenters, forwarded by its servers. `localReady` covers the local one. */
 export function clientRemoteViews(
   deps: RemoteViewsDeps,
   pool: ServerPool,

@@ -11,7 +11,7 @@ const stopSignals = ['SIGINT', 'SIGTERM', 'SIGUSR2'] as const
 type StopSignal = (typeof stopSignals)[number]
 
 const leaveTimeoutMs = 15_000
-/** How long a restart waits for a server to learn of it. The agent serves requests meanwhile. */
+/** How long to wait for a server to acknowledge a restart. The agent serves requests meanwhile. */
 const announceTimeoutMs = 8000
 
 /**

@@ -41,13 +41,13 @@ export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number
   }
 }
 
-/** What outlives a restart in another role. */
+/** State that survives an in-process restart in another role. */
 interface AcrossRestarts {
   readonly manager: ServiceManager
   readonly moveFailures: MoveFailures
 }
 
-/** Runs the agent once. Resolves with the exit code, or 'anew' if the agent must restart in another role. */
+/** Runs the agent once. Resolves with the exit code, or 'restart' if the agent must restart in another role. */
 async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: AcrossRestarts): Promise<number | 'anew'> {
   const { manager, moveFailures } = shared
   const early = new EarlyLog()

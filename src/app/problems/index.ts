@@ -21,7 +21,7 @@ interface AgentParts extends Pick<RoleDeps, 'settings' | 'views' | 'previous' | 
   readonly moveFailures: MoveFailures
 }
 
-/** Returns the sources that every agent has. A role adds its own when it opens. */
+/** Returns the problem sources that every agent has. A role adds its own when it opens. */
 export function agentProblems(parts: AgentParts): readonly ProblemSource[] {
   const { agent, settings, clock } = parts
   return [

@@ -12,7 +12,7 @@ export const unusedCatalogProblems =
     return [{ code: 'catalog-unused', subject: unused.directory, cause, remedy: unused.remedy }]
   }
 
-/** A failed move to etcd. Its cause may name any key. */
+/** Reports a failed move to etcd. The cause may name any KV key, so only callers that may read all keys see it. */
 export const moveProblems =
   (failures: Pick<MoveFailures, 'last'>, node: string): ProblemSource =>
   ({ authorizer }) => {

@@ -4,12 +4,12 @@ import { problemSeverities, type Problem, type ProblemCode } from '../../lib/pro
 import type { Metrics } from '../../lib/telemetry/index.js'
 
 /**
- * Returns the current problems of one part, as far as the caller may see them. Computes them from state, so that none
+ * Returns the current problems of one component that the caller may see. Computes them from state, so that none
  * outlives its cause.
  */
 export type ProblemSource = (caller: Caller) => readonly Problem[]
 
-/** The one list that the API, `doctor`, the web UI, the metric and systemd's status line read. */
+/** The agent's current problems, as shown by the API, `doctor`, the web UI, the metric and systemd's status line. */
 export class ProblemList {
   readonly #sources: ProblemSource[] = []
 

@@ -3,7 +3,7 @@ import { serverReadiness, type ServerFacts } from '../../cluster/index.js'
 import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import type { ProblemSource } from './problem-list.js'
 
-/** The share of its quota from which etcd is nearly full. */
+/** The fraction of its quota above which etcd counts as nearly full. */
 const nearQuota = 0.8
 
 /** Why a server cannot write. */

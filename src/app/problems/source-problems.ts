@@ -4,7 +4,7 @@ import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import type { ProblemSource } from './problem-list.js'
 
-/** An unreachable container engine, and containers that cannot be registered as their labels say. */
+/** An unreachable container engine, and containers whose labels have errors or warnings. */
 export const sourceProblems =
   (agent: Pick<AgentApi, 'sources'>): ProblemSource =>
   ({ authorizer }) =>

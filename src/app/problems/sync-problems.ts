@@ -4,7 +4,7 @@ import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import type { ProblemSource } from './problem-list.js'
 
-/** A change that waits longer for the catalog is a problem, in milliseconds. An election takes less. */
+/** The sync lag that counts as a problem. A leader election takes less time. */
 const maxLagMs = 30_000
 
 /** The entries that the servers deny. A check that is denied for the same reason as its service is left out. */

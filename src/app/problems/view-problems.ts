@@ -3,10 +3,10 @@ import type { Clock } from '../../lib/async/clock.js'
 import type { Problem } from '../../lib/problem.js'
 import type { ProblemSource } from './problem-list.js'
 
-/** Older views are a problem, in milliseconds. A change of server or an election takes less. */
+/** The age at which a view counts as stale. Switching servers or electing a leader takes less time. */
 const maxAgeMs = 10_000
 
-/** @param views by datacenter; '' is the agent's `own` */
+/** @param views by datacenter; '' is the local one */
 export const viewProblems =
   (views: ReadonlyMap<string, Pick<Views, 'age'>>, own: string, clock: Clock): ProblemSource =>
   () =>

@@ -1,9 +1,9 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 
-/** An error is lasting after this many attempts in a row, or once the server has been unavailable for this long. */
+/** An error is persistent after this many attempts in a row, or once the server has been unavailable for this long. */
 const lasting = { attempts: 3, ms: 15_000 }
-/** How long a server that went back rejects other servers. The delay doubles, because each move interrupts it. */
+/** How long a server rejects other servers after a reverted move. It doubles, because each move causes downtime. */
 const retryMs = { first: 60_000, max: 3_600_000 }
 
 export interface MoveFailure {

@@ -113,7 +113,7 @@ function openProcess({ settings, nodeId, identities, clock, log, metrics }: Role
   })
 }
 
-/** `full.is` is whether etcd last reported that it rejects writes for lack of space. */
+/** `quota.isExhausted` is whether etcd last reported that it rejects writes for lack of space. */
 function openRaftMembership(
   deps: RoleDeps,
   process: EtcdProcess,

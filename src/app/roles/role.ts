@@ -37,7 +37,7 @@ export interface RoleDeps {
   /** In [0, 1). */
   readonly random: () => number
   readonly tokens: AgentTokens
-  /** The secrets that references in the config files have yielded. */
+  /** Masks the secrets that were substituted for references in the config files. */
   readonly secrets: SecretMask
   readonly views: RateLimitedViews
   readonly declaredAccess: DeclaredAccessFiles
@@ -69,7 +69,7 @@ export interface Role {
   readonly eventFeed?: EventFeed
   /** DNS dependencies other than the catalog. */
   readonly dns: Pick<DnsServerDeps, 'queries' | 'remote' | 'views' | 'freshness' | 'access'>
-  /** On a client agent, what DNS answers with when it has no view of a name. */
+  /** On a client agent, its own node and services, which DNS falls back to when it has no view of a name. */
   readonly ownEntries?: (agent: AgentApi) => NonNullable<DnsServerDeps['own']>
   /** Token permissions. Absent if ACLs are disabled or other agents resolve them. */
   readonly rights?: TokenPermissions
@@ -78,7 +78,7 @@ export interface Role {
   readonly lastContact?: () => number
   /** Reports whether writes would succeed and whether member statuses are reliable. */
   readonly standing: ReadinessSource
-  /** Whether the catalog is available as soon as the agent starts. If so, startup waits until the agent is ready. */
+  /** A single server's catalog is available immediately, so startup waits until the agent is ready. */
   readonly alone: boolean
   /**
    * Joins the cluster.

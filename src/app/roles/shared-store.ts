@@ -13,7 +13,7 @@ import type { RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 
 /**
- * Opens the store on etcd. `full.is` is whether etcd last reported that it rejects writes for lack of space.
+ * Opens the etcd store. `quota.isExhausted` is whether etcd last reported that it rejects writes for lack of space.
  * `isLeaving` is whether this server is leaving the cluster, in which case losing the store is expected.
  */
 export function openSharedStore(

@@ -39,8 +39,8 @@ interface Joined {
 }
 
 /**
- * Membership of an agent with no configured role. It is a single server until asked to join a cluster; it then becomes
- * a client agent, unless data in its catalog would be lost.
+ * Membership of an agent with no configured role. It is a single server until it receives a join request; it then
+ * becomes a client agent, unless data in its catalog would be lost.
  */
 export function unassignedRoleMembership(inner: Membership, deps: UnassignedRoleDeps): Membership {
   let joined: Joined | undefined

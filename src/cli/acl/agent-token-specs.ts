@@ -8,7 +8,7 @@ import type { Links, Token } from './objects.js'
 export interface AgentTokenSpec {
   /** The token's name in the agent API and under `acl.tokens`. */
   readonly kind: 'agent' | 'config_file_service_registration' | 'dns'
-  /** A later run finds the token by this. */
+  /** Identifies the token in later runs. */
   readonly description: string
   readonly links: Links
   /** Human-readable summary of its permissions. */
@@ -72,7 +72,7 @@ export async function prepareAgentTokens(
 export const createAgentToken = (client: Client, { description, links }: AgentTokenSpec): Promise<Token> =>
   putObject<Token>(client, '/v1/acl/token', { Description: description, ...links })
 
-/** What a node identity grants, for a name that an identity cannot have, such as one with dots or capitals. */
+/** Returns a policy equivalent to a node identity, for a name that identities reject, such as one with dots. */
 function nodePolicy(node: string, datacenter: string): PolicySpec {
   // Policy names allow few characters, so the digest keeps those of similar nodes apart.
   const digest = createHash('sha256').update(`${datacenter}/${node}`).digest('hex').slice(0, 16)

@@ -68,7 +68,7 @@ export async function accessorOf(client: Client, secret: string): Promise<string
 
 /**
  * GETs an object.
- * @throws MusterError CLI_ACL with the message `missing` if it does not exist
+ * @throws MusterError CLI_ACL with `notFoundMessage` if it does not exist
  */
 export async function readObject<Found>(
   client: Client,

@@ -10,7 +10,7 @@ export const bindingRuleFlags: readonly FlagSpec[] = [
   stringFlag('bind-vars', 'Name=VALUE', 'the name variable of a templated policy; may contain ${...}'),
 ]
 
-/** What flags say of a binding rule; what they do not say is left out. */
+/** Returns the fields of a binding rule that the flags set. */
 export function bindingRuleFromFlags(flags: ParsedFlags): Readonly<Record<string, unknown>> {
   const [description, selector] = [flagValue(flags, 'description'), flagValue(flags, 'selector')]
   const [type, name] = [flagValue(flags, 'bind-type'), flagValue(flags, 'bind-name')]

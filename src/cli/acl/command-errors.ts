@@ -10,7 +10,7 @@ export const aclCommandError = (message: string, hint = '-h shows the options, w
   new MusterError('CLI_ACL', message, { hint })
 
 /**
- * Runs a command body and returns the exit code. On failure, prints the error prefixed with `tried` and returns 1.
+ * Runs a command body and returns the exit code. On failure, prints the error after `prefix` and returns 1.
  * Usage errors are rethrown.
  */
 export async function runWithErrorPrefix(io: Io, tried: string, run: () => Promise<void>): Promise<number> {

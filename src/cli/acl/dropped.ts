@@ -1,7 +1,7 @@
 import { fieldsOf, isObject } from '../../lib/data/plain-data.js'
 import type { Io } from '../output/io.js'
 
-/** Warns of the list items, configuration keys and fields that an update has removed from an ACL object. */
+/** Warns about the list items, configuration keys and fields that an update has removed from an ACL object. */
 export function warnOfDropped(io: Io, before: object, after: object, hint: string): void {
   const now = fieldsOf(after)
   const dropped = Object.entries(before).flatMap(([field, value]) => droppedOf(field, value, now[field]))

@@ -68,7 +68,7 @@ export const formatGoTime = (time: string): string =>
       `${day} ${clock}${(fraction ?? '').replace(/\.?0+$/, '')} +0000 UTC`,
   )
 
-/** Prints objects formatted by `show` and separated by `between`, or as JSON with the indexes first. */
+/** Prints objects formatted by `format` and joined with `separator`, or as JSON with the indexes first. */
 export function printObjects<Shown extends object>(
   io: Io,
   flags: ParsedFlags,

@@ -7,8 +7,8 @@ import type { Links } from './objects.js'
 export type LinkList = keyof FlagLinks
 
 /**
- * Returns the links after an update: appends to the lists for which `isKept` is true and replaces the others. The agent
- * removes duplicates.
+ * Returns the links after an update: appends to the lists for which `appendsTo` is true and replaces the others. The
+ * agent removes duplicates.
  */
 export const mergedLinks = (before: Links, given: FlagLinks, isKept: (list: LinkList) => boolean): Links =>
   Object.fromEntries(

@@ -11,7 +11,7 @@ import { waitTime } from '../input/wait-flag.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { denialWarnings, readDenials } from '../services/sync-denials.js'
 
-// Poll interval in milliseconds: precise enough for a startup of a few hundred milliseconds, at negligible cost.
+// Precise enough for a startup of a few hundred milliseconds, at negligible cost.
 const pauseBetweenTries = 25
 
 /** The messages for an agent that has reached a level, and for one that has not. */

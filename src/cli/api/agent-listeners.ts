@@ -1,7 +1,7 @@
 import { MusterError } from '../../lib/errors.js'
 import type { Client } from './client.js'
 
-/** The part of `/v1/agent/self` that tells where an agent listens. */
+/** The part of `/v1/agent/self` that lists an agent's listen addresses. */
 export interface AgentListeners {
   readonly Member?: { readonly Addr: string; readonly Port: number } | null
   readonly DebugConfig?: { readonly DNSAddrs?: readonly string[]; readonly DNSDomain?: string }

@@ -43,7 +43,6 @@ export class Client {
     return this.#settings.token !== ''
   }
 
-  /** Returns a copy that uses another token. */
   holding(token: string): Client {
     return new Client({ ...this.#settings, token }, this.#reportHint)
   }
@@ -67,7 +66,7 @@ export class Client {
     return JSON.parse((await this.#expect('GET', path, query, undefined, signal)).body) as Body
   }
 
-  /** PUTs a body (JSON unless it is undefined). @throws as {@link Client.get}. */
+  /** PUTs a body (JSON unless it is undefined). @throws as {@link ApiClient.get}. */
   async put(path: string, query: Query = {}, body?: unknown): Promise<AgentResponse> {
     return this.#expect('PUT', path, query, body === undefined ? undefined : JSON.stringify(body))
   }
@@ -96,7 +95,7 @@ export class Client {
 
   /**
    * GETs a binary body and its headers.
-   * @throws as {@link Client.get}.
+   * @throws as {@link ApiClient.get}.
    */
   async download(
     path: string,
@@ -109,7 +108,7 @@ export class Client {
     return { headers: response.headers, bytes }
   }
 
-  /** Streams a GET's body as text to `on` until it ends or `signal` aborts. @throws as {@link Client.get}. */
+  /** Streams a GET's body as text to `onData` until it ends or `signal` aborts. @throws as {@link ApiClient.get}. */
   async stream(path: string, query: Query, on: (text: string) => void, signal: AbortSignal): Promise<void> {
     const response = await this.#send('GET', path, query, undefined, signal)
     response.setEncoding('utf8')

@@ -19,7 +19,7 @@ export async function consulVersion(client: Client): Promise<string | undefined>
 
 /**
  * GETs JSON from a muster-only endpoint.
- * @throws MusterError CLI_CONSUL if the agent is Consul; otherwise as {@link Client.get}
+ * @throws MusterError CLI_CONSUL if the agent is Consul; otherwise as {@link ApiClient.get}
  */
 export async function getMusterOnly<Body>(client: Client, path: string, what: string): Promise<Body> {
   try {

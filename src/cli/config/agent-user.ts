@@ -23,7 +23,7 @@ interface AgentFiles extends Pick<Validation, 'files' | 'templates' | 'settings'
 /**
  * Reports the files that the agent's user cannot read, although root can. They are errors if the user is known, and
  * warnings if it is only the owner of `data_dir`, since the files may be a copy that no agent reads.
- * @throws MusterError USAGE if `given` cannot be checked
+ * @throws MusterError USAGE if files cannot be checked as `requestedUser`
  */
 export function unreadableByAgent(
   { paths, files, templates, settings }: AgentFiles,

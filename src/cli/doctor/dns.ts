@@ -43,7 +43,7 @@ export async function examineNames(patient: DoctorContext): Promise<readonly Doc
 /** Where this machine reaches the agent's DNS; undefined if that is off, or on the loopback of another machine. */
 async function dnsListener({ client, settings }: DoctorContext): Promise<(HostPort & { domain: string }) | undefined> {
   const { DNSAddrs: reported, DNSDomain: domain = settings.domain } = (await agentListeners(client)).DebugConfig ?? {}
-  // Without agent:read, use the files; where they name no other host, the one that the command was pointed at.
+  // Without agent:read, use the address in the config files, or the agent's HTTP host if they have only 127.0.0.1.
   const written = settings.addresses.dns.find(one => one !== '127.0.0.1') ?? client.host
   const [first = ''] = reported ?? [hostPort(written, settings.ports.dns)]
   const listener = parseHostPort(first.replace(/^\w+:\/\//, ''), 0)

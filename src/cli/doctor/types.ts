@@ -17,7 +17,6 @@ export interface AgentContext {
   readonly answers: boolean
 }
 
-/** What the examinations know about the agent. */
 export interface DoctorContext extends AgentContext {
   /** The settings that an agent would load from the files. */
   readonly settings: Settings

@@ -1,4 +1,4 @@
-// What systemd knows of muster's units. Every local user can read their status lines, so this needs no token.
+// Checks muster's systemd units. Every local user can read their status lines, so this needs no token.
 import { problemSeverities } from '../../lib/problem.js'
 import { runProcess } from '../../lib/process/process.js'
 import type { DoctorResult } from './types.js'

@@ -23,10 +23,10 @@ export interface InstanceExplanation {
   readonly InDNS: boolean | null
   /** Why it is not in DNS. */
   readonly Reasons: readonly string[]
-  /** '' if unknown, and then `OriginUnknown` says why. */
+  /** '' if unknown, in which case `OriginUnknown` has the reason. */
   readonly Origin: string
   readonly OriginUnknown?: string
-  /** Whether the catalog has what its agent declares; null if that agent could not be asked. */
+  /** Whether the catalog has what its agent declares; null if that agent could not be queried. */
   readonly Synced: boolean | null
   readonly SyncProblem?: string
   readonly Priority: number
@@ -84,7 +84,7 @@ export function explain(facts: Facts): Explanation {
 
 const isAnswered = ({ types = [] }: InstanceFacts): boolean => types.length > 0
 
-/** DNS decides. The other facts only supply the reasons. */
+/** The DNS server's verdict decides `InDNS`. The other facts only supply the reasons. */
 function instanceVerdict(instance: InstanceFacts, facts: Facts): Pick<InstanceExplanation, 'InDNS' | 'Reasons'> {
   if (isAnswered(instance)) return { InDNS: true, Reasons: [] }
   const { InDNS, Kind, Cause } = facts.verdict
@@ -118,7 +118,7 @@ const causes = {
     'this agent is too old to report its verdict; upgrade it, or use a token with agent:read and a name in its domain',
 }
 
-/** Why a name without instances is not in DNS. */
+/** Why a name without instances is not in DNS, by kind of name. */
 const absences: Readonly<Record<string, (facts: Facts) => string>> = {
   service: ({ service, verdict: { Datacenter } }) =>
     Datacenter === ''
@@ -149,7 +149,7 @@ export function summary(facts: Facts): string {
   return `${head}: ${absences[Kind]?.(facts) ?? 'DNS has no name of this form'}`
 }
 
-/** Younger data is normal between two heartbeats. */
+/** Data of a lower age gets no note, since that is normal between two heartbeats. */
 const minNotedAgeSeconds = 5
 
 function verdictNotes({ verdict: { AgeSeconds, InDNS, Instances }, isComplete }: Facts): readonly string[] {

@@ -1,4 +1,4 @@
-// Collects from the HTTP API the verdict of DNS on a name, and the facts that explain it.
+// Fetches the DNS server's verdict on a name from the HTTP API, and the facts that explain it.
 import { serfHealthCheckId, silentAgentOutput } from '../../catalog/model/health.js'
 import { verdictOfOlderAgent } from '../../compat/dns-verdict.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
@@ -11,7 +11,7 @@ import { readDenials, type Denial } from '../services/sync-denials.js'
 import type { DnsVerdict, SelectedInstance } from './verdict.js'
 
 const concurrency = 16
-/** How many instances on other nodes are looked up on their agents. */
+/** Maximum number of instances on other nodes whose definitions are fetched from their agents. */
 const maxRemoteLookups = 200
 const remoteTimeoutMs = 5000
 
@@ -37,10 +37,10 @@ export interface ServiceRow {
 export interface InstanceFacts {
   readonly node: string
   readonly nodeAddress: string
-  /** As the catalog has it, or else as its agent does. */
+  /** The catalog's entry, or the agent's if the catalog has none. */
   readonly service: ServiceRow
   readonly isInCatalog: boolean
-  /** As its agent has it, or why that is unknown. */
+  /** The definition on its agent, or the reason why that is unknown. */
   readonly declared: ServiceRow | string
   readonly checks: readonly CheckRow[]
   readonly denial: Denial | undefined
@@ -64,7 +64,7 @@ export interface DnsFacts {
 
 export interface Facts {
   readonly verdict: DnsVerdict
-  /** '' if the name stands for none. */
+  /** '' if the name refers to no service. */
   readonly service: string
   readonly instances: readonly InstanceFacts[]
   /** False if the caller's token or an outage may hide instances. */
@@ -205,7 +205,7 @@ async function describeInstances(
   return { instances: [...known, ...unlisted], dns }
 }
 
-/** Describes an instance that only DNS has, as in an outage. `own` and `checks` apply if it is on this agent. */
+/** Describes an instance that only DNS has, as in an outage. `local` and `checks` apply if it is on this agent. */
 const factsFromDns = (
   { Node: node, Types: types, ...row }: SelectedInstance,
   own: ServiceRow | undefined,
@@ -241,7 +241,7 @@ interface Problem {
   readonly Origin?: string
 }
 
-/** A similar name, and the errors that keep files and containers of this agent from declaring anything. */
+/** Suggests a similar name, and lists the errors that stop this agent's files and containers from being registered. */
 async function absenceNotes(client: Client, name: string): Promise<readonly string[]> {
   const [catalog, config, sources] = await Promise.all([
     optional<object>(client, '/v1/catalog/services', { stale: '' }),

@@ -37,7 +37,7 @@ async function readNodes({ client, leftOut }: ImportReadContext): Promise<readon
   return held
 }
 
-/** Sessions are not copied, so a check that follows one is critical until the destination has its own. */
+/** Sessions are not copied, so a session check is critical until the destination has its own session. */
 const withoutSession = (check: Fields): Fields =>
   check.Type === 'session' ? { ...check, Status: 'critical', Output: '' } : check
 

@@ -1,6 +1,5 @@
 import { isObject, type Fields } from '../../lib/data/plain-data.js'
 
-/** Fields whose values are specific to one cluster. */
 const own: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'Origin'])
 
 /**

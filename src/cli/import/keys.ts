@@ -51,7 +51,7 @@ const concurrency = 32
 
 /**
  * Writes keys with their flags concurrently.
- * @param onFault called for each write that fails
+ * @param onError called for each write that fails
  */
 export async function writeKeys(
   to: Client,

@@ -29,12 +29,12 @@ export interface ImportKind {
   readonly title: string
   /** @throws MusterError CLI_ANSWER with the HTTP status */
   readonly read: (reading: ImportReadContext) => Promise<readonly ImportItem[]>
-  /** What a reader of the item gets to see, for comparing its protection. */
+  /** The resources that reading the item exposes, for comparing their ACL protection in both clusters. */
   readonly reveals?: (item: ImportItem) => readonly CopiedObject[]
-  /** Whether an object with another name already serves as the wanted one. */
+  /** Whether an object with another name already serves as the desired one. */
   readonly isEquivalent?: (wanted: ImportItem, present: ImportItem) => boolean
   /**
-   * Creates the object, or replaces `standing` if given.
+   * Creates the object, or replaces `existing` if given.
    * @throws MusterError CLI_ANSWER
    */
   readonly write: (client: Client, wanted: ImportItem, standing: ImportItem | undefined) => Promise<void>

@@ -107,7 +107,7 @@ const cleanPrefix = (given: string): string => posix.normalize(`/${given}`).repl
 interface LockWait {
   /** Aborted on timeout or on a termination signal. */
   readonly signal: AbortSignal
-  /** Cancels the timeout once the lock is held. */
+  /** Call it once the lock is held. */
   held(): void
   /** Restores default signal handling when the command finishes. */
   release(): void

@@ -8,7 +8,6 @@ import { PollPacer } from '../../lib/async/poll-pacer.js'
 
 /** All values are in milliseconds. */
 export interface MonitorTimes {
-  /** Delay after a failed request. */
   readonly pause: number
   /** Timeout for a non-blocking query. */
   readonly answer: number

@@ -18,8 +18,8 @@ export interface LockSession {
 /**
  * Creates a session in the client's datacenter. `behavior` determines whether its keys are released or deleted when it
  * is invalidated.
- * @param enough aborts the creation, so that the command does not wait for an unresponsive agent
- * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE (also if `enough` is aborted), CLI_NO_SERVER
+ * @param signal aborts the creation, so that the command does not wait for an unresponsive agent
+ * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE (also if `signal` is aborted), CLI_NO_SERVER
  */
 export async function createSession(
   client: Client,

@@ -8,9 +8,9 @@ import { objectsOf } from '../../lib/data/plain-data.js'
 /** Together they stay well below an agent's default of 200 connections from one address. */
 const maxBlocking = 100
 const maxImmediate = 16
-/** How often a query without a blocking connection is repeated, at the least. */
+/** Maximum poll interval for a query that has no blocking connection. */
 const pollMs = 10_000
-/** The same for a service while the summary shows that nothing in the catalog changes. */
+/** Maximum poll interval for a service while the summary shows no change in the catalog. */
 const idlePollMs = 120_000
 /** Minimum time between two requests for the summary, which covers the whole catalog. */
 const summaryIntervalMs = 250

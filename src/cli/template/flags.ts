@@ -145,6 +145,6 @@ export const templateFlags: readonly TemplateFlag[] = [
   ...ineffectiveFlags,
 ]
 
-/** The same for keys. */
+/** Config file keys that, like {@link ineffectiveFlags}, only cause a warning. */
 export const ineffectiveKeys =
   /^(?:(?:max_stale|block_query_wait|err_on_failed_lookup|exec\.(?:enabled|timeout)|consul\.ssl\.ca_cert_bytes)$|(?:deduplicate|syslog|vault|nomad|consul\.transport)\.)/

@@ -39,7 +39,7 @@ export class Runner {
   #settings: TemplateSettings
   #connection: Connection
   #usesAcls = false
-  /** The templates that hold back the child and the readiness; undefined once there are none. */
+  /** The templates that must finish before the child starts and readiness is reported; undefined once all have. */
   #unfinished: Set<string> | undefined
   #signals: readonly NodeJS.Signals[] = []
   #reloading = Promise.resolve()
@@ -85,7 +85,7 @@ export class Runner {
   async run(): Promise<number> {
     this.#serviceManager.showProblems(this.#deps.files.log, () => this.#problems())
     this.#apply()
-    // A turn later, so that the listener that knows which signal it is comes first.
+    // Wait one event loop turn, so that the listener that knows the actual signal runs first.
     void untilEnded(this.#deps.io.interrupted)
       .then(nextTurn)
       .then(() => {
@@ -104,7 +104,7 @@ export class Runner {
     return code
   }
 
-  /** The codes that an agent would report. */
+  /** The problem codes that an agent would report in this state. */
   #problems(): string {
     const states = this.#templates.statuses().map(({ state }) => state)
     const codes = (['failed', 'waiting'] as const)

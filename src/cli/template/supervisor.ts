@@ -36,7 +36,7 @@ export class Supervisor {
     this.#log = log
   }
 
-  /** Resolves with the exit code when the child exits of its own accord. */
+  /** Resolves with the exit code when the child exits without having been stopped. */
   get exited(): Promise<number> {
     return this.#exited.promise
   }
@@ -58,7 +58,7 @@ export class Supervisor {
   }
 
   /**
-   * Stops the child for good. Resolves with its exit code, or undefined if it has none.
+   * Stops the child permanently. Resolves with its exit code, or undefined if it has none.
    * @param fallback the signal to send if no kill signal is configured
    */
   async stop(fallback: NodeJS.Signals): Promise<number | undefined> {
@@ -126,8 +126,8 @@ export class Supervisor {
 const shellWords = /^(?:\w+=.*|[.:!{]|cd|command|eval|exec|exit|export|read|set|source|time|trap|ulimit|umask|wait)$/
 
 /**
- * Keeps the shell from dying of a signal that is meant for the program: a simple command replaces the shell, and with
- * any other the shell traps the signals that do not ask it to exit.
+ * Prevents a signal that is meant for the program from killing the shell. A simple command replaces the shell with
+ * `exec`; for any other script, the shell traps the signals that do not request termination.
  */
 function shielded(script: string, reloadSignal: ExecSettings['reloadSignal']): string {
   const line = script.trim()

@@ -84,7 +84,7 @@ function save(file: string, content: string | Buffer, mode: number, io: Io): voi
   io.out(`==> Saved ${file}\n`)
 }
 
-/** @throws MusterError CLI_FILE with `what` as the message prefix */
+/** @throws MusterError CLI_FILE whose message starts with `errorPrefix` */
 export function readText(file: string, what: string, io: Io): string {
   try {
     return decodeText(readFileSync(path.resolve(io.cwd, file)), file)

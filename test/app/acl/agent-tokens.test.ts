@@ -10,7 +10,7 @@ type Acl = Settings['acl']
 
 const { acl: plain } = settingsWith()
 
-/** An agent's tokens as a start with these settings finds them. */
+/** Opens the agent's tokens as a start with these settings would. */
 function start(
   dataDir: string,
   tokensKept: Acl['tokensKept'],

@@ -25,7 +25,7 @@ t.test('a new secret in the secret_file of a declared token takes effect at the 
   await until('the token is there', async () => (await status(former)) === 200)
   fs.writeFileSync(file, next)
   t.match(await muster(['reload', `-token=${management}`], { agent }), { code: 0 })
-  // Without a reload it is looked at once a minute.
+  // Without a reload the file is read once a minute.
   await until('the new secret counts', async () => (await status(next)) === 200, 30_000)
   t.equal(await status(former), 403)
 })

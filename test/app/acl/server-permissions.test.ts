@@ -11,7 +11,7 @@ import { FakeClock } from '../../support/fake-clock.js'
 const part = { id: 'p', policy: 'p', rules: 'key "x" { policy = "write" }', language: 'current' }
 const told = { status: 200, index: '', body: JSON.stringify({ accessor: 'a', parts: [part] }) }
 
-/** The rights on a server of dc2, whose access rules come from dc1, where the test answers. */
+/** Opens the permissions of a server in dc2, with a stub for its primary datacenter dc1. */
 async function secondary(enableTokenReplication: boolean) {
   const { catalog } = await openCatalog(t)
   await run(catalog, initializeAcls({ now }))

@@ -9,7 +9,7 @@ import { until } from '../../support/until.js'
 t.test('the agent sends READY and WATCHDOG to systemd, and script checks do not inherit NOTIFY_SOCKET', async t => {
   const folder = temporaryDirectory(t)
   const told = path.join(folder, 'told')
-  // Stands in for the program of systemd, which sends its argument to the socket.
+  // A stub for systemd-notify, which sends its argument to the socket.
   const program = `#!/bin/sh\necho "$NOTIFY_SOCKET $*" >> ${told}\n`
   fs.writeFileSync(path.join(folder, 'systemd-notify'), program, { mode: 0o755 })
   const agent = await startAgent(t, {

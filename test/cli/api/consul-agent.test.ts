@@ -4,7 +4,7 @@ import t from 'tap'
 import { startApiStub, type StubAnswer } from '../../support/api-stub.js'
 import { musterProcess as muster } from '../../support/muster.js'
 
-/** What an agent of Consul 1.10 answers; to anything else 404, with an empty body. */
+/** The responses of a Consul 1.10 agent. Any other request gets 404 with an empty body. */
 const consul: Readonly<Record<string, StubAnswer>> = {
   'GET /v1/agent/self': {
     body: { Config: { Datacenter: 'dc1', NodeName: 'n1', Version: '1.10.0' }, DebugConfig: { EnableDebug: false } },
