@@ -57,7 +57,7 @@ const placeWithMount = async (mount: string): Promise<Place> => ({
   command: (program, args) => ['unshare', ['--mount', 'sh', '-c', `${mount} && exec "$@"`, 'sh', program, ...args]],
 })
 
-void t.test('moto accepts the signature, and filters by tag and state', async t => {
+void t.test('moto accepts the AWS request signature, and the lookup filters by tag and state', async t => {
   const mock = await startCloudMock(t)
   const moto = await startMoto(t, mock)
   await moto.run('10.0.0.1', 'muster server')
@@ -106,7 +106,7 @@ void t.test('servers bootstrap through EC2 tags, and all agents find them again 
   t.ok(await reads(await restarted.start()))
 })
 
-void t.test('agents in pods find each other through the API server, with a token that is replaced', async t => {
+void t.test('agents in pods find each other through the Kubernetes API, also after the token rotates', async t => {
   const [kube, cluster, directory] = [await startKubeApiServer(t), newCluster(t), temporaryDirectory(t)]
   const account = path.join(directory, 'secrets/kubernetes.io/serviceaccount')
   fs.mkdirSync(account, { recursive: true })
@@ -198,7 +198,7 @@ void t.test('a client agent gets its certificate although the lookup also finds 
   await t.resolves(cluster.membersAre({ s1: 'alive', c1: 'alive' }))
 })
 
-void t.test('a silent metadata service and a hanging program time out', async t => {
+void t.test('a lookup times out on a silent metadata service and on a hanging program', async t => {
   const mock = await startCloudMock(t)
   mock.api = () => 'hang'
   const entry = `provider=aws tag_key=a tag_value=b endpoint=${mock.url}`

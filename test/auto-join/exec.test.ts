@@ -8,7 +8,7 @@ import { lookUp, newAutoJoin, scriptEntry } from './lookups.js'
 
 const count = (addresses: readonly string[]): Promise<number> => Promise.resolve(addresses.length)
 
-void t.test('the standard output of a program gives the addresses', async t => {
+void t.test('an exec lookup returns the addresses that the program prints', async t => {
   const { entry } = scriptEntry(t, `echo note > /dev/stderr; printf '"10.0.0.2"\\t10.0.0.1\\r\\n%s\\n' "$*"`)
   t.strictSame(await lookUp(t, `${entry}  10.0.0.1 [fd00::1]:7000 2001:db8:1:2:3:4:5:6`), [
     ...['10.0.0.1', '10.0.0.2', '2001:db8:1:2:3:4:5:6', '[fd00::1]:7000'],
@@ -16,7 +16,7 @@ void t.test('the standard output of a program gives the addresses', async t => {
   t.equal((await lookUp(t, scriptEntry(t, 'seq -f 10.0.0.%g 200').entry)).length, 64)
 })
 
-void t.test('a failure says what the program did', async t => {
+void t.test('the error of an exec lookup describes how the program failed', async t => {
   for (const [script, message] of [
     ['echo 10.0.0.1; echo access denied >&2; exit 3', 'exec=/bin/sh: the program exited with code 3: access denied'],
     ['true', 'no addresses were found'],
@@ -58,7 +58,7 @@ void t.test('a hanging lookup does not delay plain addresses, and closing cancel
   t.strictSame(autoJoin.failures, [])
 })
 
-void t.test('repeated lookups back off up to the interval, with jitter, and start over after a quiet time', async t => {
+void t.test('repeated lookups back off up to the interval, with jitter, and reset after a quiet period', async t => {
   const clock = new FakeClock()
   const autoJoin = newAutoJoin(t, ['exec=echo ::1'], { clock, interval: 8000, random: () => 0.5 })
   const times: number[] = []

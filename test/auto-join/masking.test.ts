@@ -54,14 +54,14 @@ void t.test('no diagnostic, excerpt or file view shows a secret, whether or not 
   t.strictSame(leaks, [])
 })
 
-void t.test('the other pairs and settings stay readable', async t => {
+void t.test("masking a lookup's secret leaves its other pairs and other settings readable", async t => {
   t.equal(
     withoutSecretValues('{"retry_join": ["provider=aws access_key_id=abc region=eu session_token=de"], "ui": true}'),
     '{"retry_join": ["provider=aws access_key_id=*** region=eu session_token=**"], "ui": true}',
   )
 })
 
-void t.test('a logged request to the join route shows no entry', async t => {
+void t.test('the log of a join request does not show the lookup entry', async t => {
   const path = `/v1/agent/join/${encodeURIComponent('provider=aws secret_access_key=Zq9Kp4')}?wan=1`
   t.equal(withoutRequestSecrets(path), '/v1/agent/join/provider%3D<hidden>')
   t.equal(withoutRequestSecrets('/v1/agent/join/10.0.0.1?wan=1'), '/v1/agent/join/10.0.0.1?wan=1')

@@ -18,7 +18,7 @@ const signer = (request: MockRequest | undefined): readonly unknown[] => [
   request?.headers['x-amz-security-token'],
 ]
 
-void t.test('aws returns the own address of each instance on all pages', async t => {
+void t.test('aws returns the primary address of each instance, from all pages', async t => {
   const { mock, find } = await ec2(t)
   t.strictSame(await find(), ['10.0.0.1', '10.0.0.2', '10.0.0.3'])
   t.match(mock.requests.at(-1)?.body, 'Filter.1.Name=tag%3Arole&Filter.1.Value.1=a+b&Filter.2.Name=instance-state-name')
@@ -41,7 +41,7 @@ void t.test('aws prefers the keys of the entry, then those of the environment, t
   t.strictSame(signer(mock.requests.at(-1)), [['NEXT', 'eu-west-1'], 'next-session'])
 })
 
-void t.test('other credential types are errors that name exec=', async t => {
+void t.test('unsupported credential types are errors that suggest exec=', async t => {
   const { mock, find } = await ec2(t)
   for (const name of ['AWS_PROFILE', 'AWS_WEB_IDENTITY_TOKEN_FILE', 'AWS_CONTAINER_CREDENTIALS_RELATIVE_URI'])
     await t.rejects(find('', { [name]: 'a' }), { message: new RegExp(`${name} selects are not supported.*exec=`) })
@@ -55,7 +55,7 @@ void t.test('other credential types are errors that name exec=', async t => {
   await t.rejects(lookUp(t, 'provider=gce tag_value=a', mock.env), { message: /404; attach a service account.*exec=/ })
 })
 
-void t.test('a bad response is an error without credentials or request IDs', async t => {
+void t.test('a bad API response is an error without credentials or request IDs', async t => {
   const { mock, find } = await ec2(t)
   const denied =
     '<Response><Errors><Error><Message>Bad: role-session</Message></Error></Errors><RequestID>1</RequestID>'

@@ -7,7 +7,7 @@ import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'
 import { newAutoJoin, scriptEntry } from './lookups.js'
 
-void t.test('servers whose first lookups find only themselves still form a cluster, and then stop looking', async t => {
+void t.test('servers whose first lookups find only themselves still form a cluster, and then stop the lookups', async t => {
   const world = new MemoryServers()
   const servers = [world.make(), world.make(), world.make()]
   const script = scriptEntry(t, 'echo $1')

@@ -21,7 +21,7 @@ async function listening(t: Test, server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-void t.test('checks show the certificate of the agent, and expect the name that it is told', async t => {
+void t.test("checks present the agent's client certificate and verify the configured server name", async t => {
   const authority = testAuthority()
   const [own, served] = [authority.sign('agent.test'), authority.sign('served.test')]
   const files = writePem(temporaryDirectory(t), { ca: authority.ca, cert: own.cert, key: own.key })

@@ -12,7 +12,7 @@ import { context, plainTls } from './definition.js'
 const timed = { interval: 10_000, timeout: 3000 }
 const tls = { tlsServerName: '', tlsSkipVerify: false }
 
-void t.test('tcp', async t => {
+void t.test('a TCP check passes if the connection or TLS handshake succeeds, and is critical otherwise', async t => {
   const port = await listening(t, createServer())
   const check = (address: string, more = {}) =>
     kinds.tcp.run({ type: 'tcp', address, useTls: false, ...timed, ...tls, ...more }, context())
@@ -53,7 +53,7 @@ void t.test('tcp', async t => {
   })
 })
 
-void t.test('tcp, many at once and again and again: each learns of its own connection', async t => {
+void t.test('concurrent and repeated TCP checks each get the result of their own connection', async t => {
   const port = await listening(t, createServer())
   const second = await listening(t, createServer(), '::1')
   const check = (address: string, signal: EndSignal) =>
@@ -79,7 +79,7 @@ void t.test('tcp, many at once and again and again: each learns of its own conne
   }
 })
 
-void t.test('tcp over IPv6 where the name has both', async t => {
+void t.test('a TCP check connects to an IPv6 address, with or without a zone', async t => {
   const port = await listening(t, createServer(), '::1').catch(() => undefined)
   if (port === undefined) {
     t.comment('no IPv6 here')
@@ -95,7 +95,7 @@ void t.test('tcp over IPv6 where the name has both', async t => {
   )
 })
 
-void t.test('udp', async t => {
+void t.test('a UDP check passes on a reply or on silence, and is critical if the port is closed', async t => {
   const bound = async (answer: boolean): Promise<{ socket: Socket; port: number }> => {
     const socket = createSocket('udp4')
     if (answer)
@@ -132,7 +132,7 @@ void t.test('udp', async t => {
   t.match(await check('nowhere.invalid:1'), { status: 'critical', output: /no such host|temporary failure/ })
 })
 
-void t.test('h2ping', async t => {
+void t.test('an h2ping check passes only if an HTTP/2 server acknowledges the ping', async t => {
   const check = (address: string, more = {}): ReturnType<typeof kinds.h2ping.run> =>
     kinds.h2ping.run({ type: 'h2ping', address, useTls: false, ...timed, ...tls, ...more }, context())
   const plain = await listening(t, createHttp2Server())

@@ -63,7 +63,7 @@ function setup({ concurrency = 100, took = () => 0, random = () => 0 }: Setup = 
   return { clock, began, reports, checks, start, most: () => most, overlaps: () => overlaps }
 }
 
-void t.test('the next run comes an interval after the end of the last', async t => {
+void t.test('a check runs again one interval after its last run finished', async t => {
   const { clock, began, start, checks } = setup({ took: () => 300 })
   start('a', 1000)
   await clock.advance(4000)
@@ -77,7 +77,7 @@ void t.test('the next run comes an interval after the end of the last', async t 
   t.equal(clock.pending, 0)
 })
 
-void t.test('checks whose turns are near run together, at the interval that they have', async t => {
+void t.test('checks that are due at nearly the same time run together, without changing their interval', async t => {
   let seed = 1
   const random = (): number => (seed = (seed * 16_807) % 2_147_483_647) / 2_147_483_647
   const { clock, began, start } = setup({ random, took: () => random() * 10 })
@@ -99,14 +99,14 @@ void t.test('checks whose turns are near run together, at the interval that they
   t.ok(runs('short').length > 1500, 'short intervals are not moved')
 })
 
-void t.test('first runs', t => {
-  void t.test('a single new check runs within the fifth of a second, whatever its interval', async t => {
+void t.test('the first run of a check is staggered', t => {
+  void t.test('a single new check runs within 200 ms, whatever its interval', async t => {
     const { clock, began, start } = setup({ random: () => 0.999 })
     start('a', 3_600_000)
     await clock.advance(200)
     t.equal(began.length, 1)
   })
-  void t.test('a check declared as standing well waits for a moment within its interval', async t => {
+  void t.test('a check with the initial status passing first runs at a random time within its interval', async t => {
     const { clock, began, checks } = setup({ random: () => 0.5 })
     const kind = { ...someTcp(3_600_000), address: 'a/' }
     checks.start({ ...definition(kind, { id: 'a' }), status: 'passing' }, kind, false)
@@ -115,7 +115,7 @@ void t.test('first runs', t => {
     await clock.advance(1000)
     t.equal(began.length, 1)
   })
-  void t.test('a check with a known status waits for up to its interval, but no longer than ten seconds', async t => {
+  void t.test('a check with a restored status first runs within its interval, and within ten seconds', async t => {
     const { clock, began, start } = setup({ random: () => 0.999 })
     start('short', 5000, true)
     start('long', 3_600_000, true)
@@ -126,7 +126,7 @@ void t.test('first runs', t => {
     await clock.advance(5000)
     t.ok(began.some(b => b.address.startsWith('long')))
   })
-  void t.test('five thousand at once are spread over seconds', async t => {
+  void t.test('the first runs of 5,000 new checks are spread over several seconds', async t => {
     let seed = 1
     const { clock, began, start } = setup({
       random: () => (seed = (seed * 16_807) % 2_147_483_647) / 2_147_483_647,
@@ -143,7 +143,7 @@ void t.test('first runs', t => {
     await clock.advance(200)
     t.equal(began.length, 1, 'and one that comes later does not wait for them')
   })
-  void t.test('no first run is later than an interval', async t => {
+  void t.test('every new check first runs within its interval', async t => {
     const { clock, began, start } = setup({ random: () => 0.5 })
     for (let i = 0; i < 3000; i++) start(`c${i}`, 1000)
     await clock.advance(999)
@@ -152,7 +152,7 @@ void t.test('first runs', t => {
   t.end()
 })
 
-void t.test('no more runs at once than the concurrency, and none is forgotten', async t => {
+void t.test('concurrent runs stay within the limit, and every queued check runs', async t => {
   const { clock, began, start, most } = setup({ took: () => 100, concurrency: 3 })
   for (let i = 0; i < 10; i++) start(`c${i}`, 100_000)
   await clock.advance(1000)
@@ -174,7 +174,7 @@ void t.test('a stopped check reports nothing and does not run again', async t =>
   t.equal(clock.pending, 0)
 })
 
-void t.test('a run that throws is a critical result, and the check goes on', async t => {
+void t.test('a run that throws is a critical result, and the check stays scheduled', async t => {
   const clock = new FakeClock()
   const reports: CheckResult[] = []
   const checks = new PolledChecks(
@@ -189,7 +189,7 @@ void t.test('a run that throws is a critical result, and the check goes on', asy
   t.strictSame(reports, Array(2).fill({ status: 'critical', output: 'the check could not be run: no luck' }))
 })
 
-void t.test('thresholds stand between a result and its report', async t => {
+void t.test('a failure is reported only once failures_before_critical is reached', async t => {
   const clock = new FakeClock()
   const reports: string[] = []
   const statuses = ['passing', 'critical', 'critical', 'critical', 'passing'] as const
@@ -206,7 +206,7 @@ void t.test('thresholds stand between a result and its report', async t => {
   t.strictSame(reports, ['passing 0', 'critical 3', 'passing 4'])
 })
 
-void t.test('runs of one check never overlap, whatever is started, replaced and stopped when', async t => {
+void t.test('runs of one check never overlap, in any sequence of starts, replacements and stops', async t => {
   const action = fc.record({ id: fc.constantFrom('a', 'b'), stop: fc.boolean(), wait: fc.nat(400), took: fc.nat(900) })
   await fc.assert(
     fc.asyncProperty(
@@ -232,7 +232,7 @@ void t.test('runs of one check never overlap, whatever is started, replaced and 
   t.end()
 })
 
-void t.test('hanging checks of a container delay neither other containers nor the rest', async t => {
+void t.test('hanging checks of a container do not delay other containers or other checks', async t => {
   const { clock, began, reports, start, checks } = setup({
     concurrency: 2,
     took: address => (address.startsWith('hangs') ? 60_000 : 0),

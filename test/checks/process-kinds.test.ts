@@ -16,7 +16,7 @@ const alive = async (pid: number): Promise<boolean> => {
   return stat !== '' && !stat.includes(') Z ')
 }
 
-void t.test('script: exit status and output', async t => {
+void t.test('a script check maps the exit code to a status and reports the output', async t => {
   for (const [line, status, output] of [
     ['echo fine', 'passing', 'fine\n'],
     ['echo hm; exit 1', 'warning', 'hm\n'],
@@ -38,7 +38,7 @@ void t.test('script: exit status and output', async t => {
   t.matchStrict(await script(['cat']), { status: 'passing', output: '' }, 'nothing to read from')
 })
 
-void t.test('script: the last bytes are kept', async t => {
+void t.test('the output of a script check is truncated to its last bytes', async t => {
   const result = await script(
     ['sh', '-c', 'i=0; while [ $i -lt 2000 ]; do echo 123456789; i=$((i+1)); done; printf end'],
     10_000,
@@ -47,7 +47,7 @@ void t.test('script: the last bytes are kept', async t => {
   t.strictSame(result, { status: 'passing', output: 'Captured 13 of 20003 bytes\n...\n123456789\nend' })
 })
 
-void t.test('script: what does not start bypasses the thresholds', async t => {
+void t.test('a script that cannot start is critical and bypasses the thresholds', async t => {
   const dir = t.testdir({ plain: 'no program' })
   t.strictSame(await script(['no-such-program-here']), {
     status: 'critical',
@@ -63,7 +63,7 @@ void t.test('script: what does not start bypasses the thresholds', async t => {
   t.match(await script([]), { status: 'critical', bypassThresholds: true })
 })
 
-void t.test('script: a timeout kills the whole process group', async t => {
+void t.test("a script's timeout kills its whole process group", async t => {
   const dir = t.testdir({})
   const pids = join(dir, 'pids')
   const result = await script(
@@ -81,14 +81,14 @@ void t.test('script: a timeout kills the whole process group', async t => {
   t.match(await script(['sleep', '600'], 50), { output: 'Timed out (50ms) running check' })
 })
 
-void t.test('script: a grandchild that left the group does not hold the check up', async t => {
+void t.test('a script check times out even if a grandchild has left the process group', async t => {
   const dir = t.testdir({})
   const result = await script(['setsid', '--fork', 'sh', '-c', `echo $$ > ${join(dir, 'pid')}; exec sleep 600`], 400)
   t.match(result, { status: 'critical', output: 'Timed out (400ms) running check' })
   process.kill(Number(await readFile(join(dir, 'pid'), 'utf8')), 'SIGKILL')
 })
 
-void t.test('script: an aborted run is killed', async t => {
+void t.test('aborting a script check kills the process', async t => {
   const dir = t.testdir({})
   const abort = new AbortController()
   const pidFile = join(dir, 'pid')
@@ -103,7 +103,7 @@ void t.test('script: an aborted run is killed', async t => {
   t.notOk(await alive(pid))
 })
 
-void t.test('os_service', async t => {
+void t.test('an os_service check maps the state of the systemd unit to a status', async t => {
   const dir = t.testdir({})
   const systemctl = join(dir, 'systemctl')
   const path = process.env.PATH ?? ''

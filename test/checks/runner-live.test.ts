@@ -28,7 +28,7 @@ function live(): { runner: CheckRunner; last: Map<string, string>; reports: () =
 
 const timed = { interval: 40, timeout: 2000 }
 
-void t.test('a check follows its service down and up', async t => {
+void t.test('an HTTP check turns critical when its service fails, and passes again when it recovers', async t => {
   const web = await startWebServer(t)
   const { runner, last } = live()
   const url = `http://127.0.0.1:${web.port}/`
@@ -56,7 +56,7 @@ void t.test('a check follows its service down and up', async t => {
   await runner.close()
 })
 
-void t.test('close kills what still runs and reports nothing of it', async t => {
+void t.test('closing the runner kills running checks without reporting their results', async t => {
   const { runner, last, reports } = live()
   runner.start(definition({ type: 'script', args: ['true'], ...timed }, { id: 'quick' }))
   for (let i = 0; i < 10; i++) {

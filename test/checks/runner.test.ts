@@ -47,8 +47,8 @@ function setup() {
 const ttl = (ms: number) => ({ type: 'ttl', ttl: ms }) as const
 const alias = (service: string, node = '') => ({ type: 'alias', service, node }) as const
 
-void t.test('ttl', t => {
-  void t.test('expires a TTL after the start, once, without output', async t => {
+void t.test('a TTL check turns critical without updates', t => {
+  void t.test('a TTL check without updates expires once, one TTL after its start', async t => {
     const { clock, reports, runner } = setup()
     runner.start(definition(ttl(10_000)))
     t.equal(runner.ttlDeadline('c'), clock.now() + 10_000)
@@ -58,7 +58,7 @@ void t.test('ttl', t => {
     t.strictSame(reports, ['c critical TTL expired'])
     t.equal(runner.ttlDeadline('c'), undefined)
   })
-  void t.test('each heartbeat gives it another TTL, also after it expired; the last output is quoted', async t => {
+  void t.test('each update renews the TTL, also after expiry, and the expiry quotes the last output', async t => {
     const { clock, reports, runner } = setup()
     runner.start(definition(ttl(10_000), { outputMaxSize: 8 }))
     await clock.advance(8000)
@@ -75,7 +75,7 @@ void t.test('ttl', t => {
     ])
     t.equal(runner.ttlDeadline('c'), clock.now() + 10_000)
   })
-  void t.test('goes on towards a resumed deadline, but never beyond its own TTL', async t => {
+  void t.test('a TTL check resumes a restored deadline, capped at its own TTL', async t => {
     const { clock, reports, runner } = setup()
     runner.start(definition(ttl(10_000), { id: 'soon' }), {
       status: 'passing',
@@ -99,7 +99,7 @@ void t.test('ttl', t => {
     await clock.advance(1)
     t.equal(reports[2], `again critical ${said}`)
   })
-  void t.test('reports are refused for other checks, and for none', async t => {
+  void t.test('a TTL update for another kind of check or an unknown ID is rejected', async t => {
     const { runner } = setup()
     runner.start(definition(someTcp(60_000), { id: 'tcp' }))
     for (const id of ['tcp', 'absent', '']) {
@@ -115,7 +115,7 @@ void t.test('ttl', t => {
   t.end()
 })
 
-void t.test('starting what runs already', async t => {
+void t.test('starting a running check again changes nothing, unless its kind or options differ', async t => {
   const { clock, reports, runner } = setup()
   runner.start(definition(ttl(10_000)))
   await clock.advance(6000)
@@ -140,23 +140,23 @@ void t.test('starting what runs already', async t => {
   t.equal(clock.pending, 0, 'nothing runs after close')
 })
 
-void t.test('alias', t => {
+void t.test('an alias check mirrors the worst status of its target', t => {
   const check = (name: string, status: CheckStatus, output = ''): AliasedCheck => ({ name, status, output })
   for (const [name, found, expected] of [
-    ['no checks', [], 'c passing No checks found.'],
-    ['all well', [check('a', 'passing'), check('b', 'passing')], 'c passing All checks passing.'],
-    ['a warning', [check('a', 'passing'), check('b', 'warning', 'hm')], 'c warning Aliased check "b" failing: hm'],
+    ['a target without checks is passing', [], 'c passing No checks found.'],
+    ['a target whose checks all pass is passing', [check('a', 'passing'), check('b', 'passing')], 'c passing All checks passing.'],
+    ['a warning on the target makes the alias warn', [check('a', 'passing'), check('b', 'warning', 'hm')], 'c warning Aliased check "b" failing: hm'],
     [
-      'critical beats warning',
+      'a critical check takes precedence over a warning',
       [check('a', 'warning', 'hm'), check('b', 'critical', 'no')],
       'c critical Aliased check "b" failing: no',
     ],
     [
-      'itself left out',
+      'an alias check ignores its own status',
       [{ ...check('self', 'critical'), id: 'c' }, check('a', 'passing')],
       'c passing All checks passing.',
     ],
-    ['nothing but itself', [{ ...check('self', 'critical'), id: 'c' }], 'c passing No checks found.'],
+    ['a target with only the alias check itself is passing', [{ ...check('self', 'critical'), id: 'c' }], 'c passing No checks found.'],
   ] as const) {
     void t.test(name, async t => {
       const { clock, reports, targets, runner } = setup()
@@ -166,7 +166,7 @@ void t.test('alias', t => {
       t.strictSame(reports, [expected])
     })
   }
-  void t.test('an absent target', async t => {
+  void t.test('an alias check is critical if its target does not exist', async t => {
     const { clock, reports, runner } = setup()
     runner.start(definition(alias('db', 'n2'), { id: 'a' }))
     runner.start(definition(alias('', 'n2'), { id: 'b' }))
@@ -177,7 +177,7 @@ void t.test('alias', t => {
     ])
   })
   void t.test(
-    'follows at once, reports only what is new, looks each minute too, and lets go of its source',
+    'an alias check updates on a change and every minute, reports only changes, and unsubscribes',
     async t => {
       const { clock, reports, targets, listeners, changed, runner } = setup()
       targets.set('db', [check('a', 'passing')])
@@ -199,7 +199,7 @@ void t.test('alias', t => {
       t.equal(clock.pending, 0)
     },
   )
-  void t.test('two that mirror each other come to rest', async t => {
+  void t.test('two alias checks that mirror each other stop reporting eventually', async t => {
     const { clock, reports, targets, runner } = setup()
     const last = (id: string): string => reports.findLast(line => line.startsWith(`${id} `)) ?? `${id} critical `
     const seen = (id: string): AliasedCheck[] => [
@@ -216,9 +216,9 @@ void t.test('alias', t => {
   t.end()
 })
 
-void t.test('deregister_critical_service_after', t => {
+void t.test('deregister_critical_service_after reaps a service that stays critical', t => {
   void t.test(
-    'counts from the first critical report, is looked at each half minute, and again until the check is gone',
+    'the timer starts at the first critical report, and reaping repeats every 30 s until removal',
     async t => {
       const { clock, reaped, runner } = setup()
       runner.start(definition(ttl(3_600_000), { deregisterCriticalServiceAfter: 60_000 }))
@@ -239,7 +239,7 @@ void t.test('deregister_critical_service_after', t => {
       t.equal(clock.pending, 0)
     },
   )
-  void t.test('any other status, or a replacement, starts it afresh; node checks have none', async t => {
+  void t.test('another status or a replaced check resets the timer, and node checks are never reaped', async t => {
     const { clock, reaped, runner } = setup()
     runner.start(definition(ttl(3_600_000), { deregisterCriticalServiceAfter: 60_000 }))
     runner.start(definition(ttl(3_600_000), { id: 'node', serviceId: '', deregisterCriticalServiceAfter: 60_000 }))

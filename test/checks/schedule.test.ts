@@ -11,7 +11,7 @@ interface Item {
 
 const item = (name: number): Item => ({ due: 0, place: -1, name })
 
-void t.test('items wake at their times and in order, whatever was moved or taken out before', async t => {
+void t.test('scheduled items wake on time and in order, after any reschedules and removals', async t => {
   const step = fc.record({ name: fc.nat(20), due: fc.integer({ min: 0, max: 1000 }), remove: fc.boolean() })
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 120 }), async steps => {
@@ -44,7 +44,7 @@ void t.test('items wake at their times and in order, whatever was moved or taken
   t.end()
 })
 
-void t.test('an item may set itself again, stop others, and is not woken twice in one round', async t => {
+void t.test('a waking item can reschedule itself and postpone another that was due in the same round', async t => {
   const clock = new FakeClock()
   const a = item(1)
   const b = item(2)
@@ -69,7 +69,7 @@ void t.test('an item may set itself again, stop others, and is not woken twice i
   t.equal(clock.pending, 0)
 })
 
-void t.test('times that are no whole milliseconds do not wake early', async t => {
+void t.test('an item that is due at a fractional millisecond does not wake early', async t => {
   const clock = new FakeClock()
   let at = -1
   const schedule = new Schedule<Item>(clock, () => {

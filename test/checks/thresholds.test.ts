@@ -29,17 +29,17 @@ function reported(sequence: string, success: number, critical: number, warning =
 }
 
 for (const [name, sequence, expected, success, critical, warning] of [
-  ['without thresholds each result counts', 'pcwpc', 'pcwpc', 0, 0, 0],
-  ['one is the same as none', 'pcwpc', 'pcwpc', 1, 1, 1],
-  ['the first result always counts, critical', 'cccc', 'cccc', 0, 3, 0],
-  ['the first result always counts, passing', 'pp', 'pp', 5, 0, 0],
-  ['failures in a row', 'pcccc', 'p--cc', 0, 3, 0],
-  ['a success starts the failures afresh', 'pccpccc', 'p--p--c', 0, 3, 0],
-  ['successes in a row, warnings are some', 'cpwp', 'c--p', 3, 0, 0],
-  ['a failure starts the successes afresh', 'cppcppp', 'c--c--p', 3, 0, 0],
-  ['a warning stage before critical', 'pccccc', 'p-wwcc', 0, 4, 2],
-  ['a warning stage above the critical one never shows', 'pccc', 'p-cc', 0, 2, 5],
-  ['bypassing counts at once', 'pCpcC', 'pcp-c', 0, 3, 0],
+  ['without thresholds, every result is reported', 'pcwpc', 'pcwpc', 0, 0, 0],
+  ['a threshold of 1 is the same as none', 'pcwpc', 'pcwpc', 1, 1, 1],
+  ['a first critical result is reported immediately', 'cccc', 'cccc', 0, 3, 0],
+  ['a first passing result is reported immediately', 'pp', 'pp', 5, 0, 0],
+  ['a check turns critical after enough consecutive failures', 'pcccc', 'p--cc', 0, 3, 0],
+  ['a success resets the failure count', 'pccpccc', 'p--p--c', 0, 3, 0],
+  ['warnings count as consecutive successes', 'cpwp', 'c--p', 3, 0, 0],
+  ['a failure resets the success count', 'cppcppp', 'c--c--p', 3, 0, 0],
+  ['a failing check warns before it turns critical', 'pccccc', 'p-wwcc', 0, 4, 2],
+  ['a warning threshold above the critical one has no effect', 'pccc', 'p-cc', 0, 2, 5],
+  ['a result that bypasses the thresholds is reported immediately', 'pCpcC', 'pcp-c', 0, 3, 0],
 ] as const) {
   void t.test(name, t => {
     t.equal(reported(sequence, success, critical, warning), expected)

@@ -4,7 +4,7 @@ import { openConf } from './support.js'
 
 type Acl = Settings['acl']
 
-void t.test('the tokens of the agent, under the names of every version', async t => {
+void t.test('agent tokens are read from the keys of every Consul version', async t => {
   const cases: readonly (readonly [written: Record<string, unknown>, kind: keyof Acl['tokens']])[] = [
     [{ acl: { tokens: { master: 'x' } } }, 'initialManagement'],
     [{ acl: { tokens: { initial_management: 'x' } } }, 'initialManagement'],
@@ -31,7 +31,7 @@ void t.test('the tokens of the agent, under the names of every version', async t
   }
 })
 
-void t.test('which tokens are kept over a restart', async t => {
+void t.test('enable_token_persistence selects which agent tokens are persisted', async t => {
   const kept = (acl: object): unknown => openConf(t, { 'a.json': { acl } }).source.load().settings?.acl.tokensKept
   t.equal(kept({}), 'asked')
   t.equal(kept({ enable_token_persistence: true }), 'all')

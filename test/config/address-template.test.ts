@@ -95,7 +95,7 @@ const texts: readonly (readonly [template: string, text: string])[] = [
   ['{{ GetAllInterfaces | include "address" "^100\\." | attr "name" }}', 'tun0'],
 ]
 
-t.test('templates and what they stand for on a machine', t => {
+t.test('address templates expand to the addresses of the matching interfaces', t => {
   for (const [template, text] of texts) t.equal(expand(template), text, template)
   t.end()
 })
@@ -124,7 +124,7 @@ const faults: readonly (readonly [template: string, fault: RegExp])[] = [
   ['{{ GetPrivateIP', /the action is not closed/],
 ]
 
-t.test('what is wrong with a template, also where the network is not asked', t => {
+t.test('an invalid address template is an error, also if the interfaces are not queried', t => {
   for (const [template, fault] of faults) {
     t.match(expand(template), fault, template)
     const judged = expandTemplates(template, undefined)
@@ -135,7 +135,7 @@ t.test('what is wrong with a template, also where the network is not asked', t =
   t.end()
 })
 
-t.test('the default route is that of the smallest metric', t => {
+t.test('the default interface is that of the default route with the lowest metric', t => {
   const line = (...fields: readonly string[]): string => fields.join('\t')
   const routes = [
     line('Iface', 'Destination', 'Gateway', 'Flags', 'RefCnt', 'Use', 'Metric', 'Mask'),
@@ -149,7 +149,7 @@ t.test('the default route is that of the smallest metric', t => {
   t.end()
 })
 
-t.test('this machine has a loopback interface that is up', t => {
+t.test("the machine's interfaces include a loopback interface that is up", t => {
   const found = machineInterfaces().find(({ address }) => address === '127.0.0.1')
   t.equal(found?.prefix, 8)
   t.equal((found?.flags ?? up) & up, up)
@@ -157,7 +157,7 @@ t.test('this machine has a loopback interface that is up', t => {
   t.end()
 })
 
-t.test('a template that finds nothing is empty, with a warning', async t => {
+t.test('an address template that finds no address is empty, with a warning', async t => {
   t.match(
     expandTemplates('127.0.0.1 {{ GetInterfaceIP "eth9" }}', () => machine),
     {

@@ -13,32 +13,32 @@ const needy: readonly (readonly [
   counts: readonly [services: number, checks: number],
 ])[] = [
   [
-    'a script check',
+    'a script check with scripts disabled',
     'scripts-disabled',
     { service: { name: 'web', check: { args: ['/bin/true'], interval: '10s' } } },
     [1, 1],
   ],
   [
-    'a script check of the node',
+    'a node script check with scripts disabled',
     'scripts-disabled',
     { check: { name: 'x', args: ['/bin/true'], interval: '10s' } },
     [0, 1],
   ],
   [
-    'a check of a service elsewhere',
+    'a check of an undeclared service',
     'unknown-service',
     { check: { name: 'x', ttl: '10s', service_id: 'web' } },
     [0, 1],
   ],
-  ['a number of servers', 'bootstrap', { bootstrap_expect: 3 }, [0, 0]],
-  ['a leader', 'bootstrap', { bootstrap: true }, [0, 0]],
-  ['another datacenter', 'client-mode', { retry_join: ['10.0.0.1'], retry_join_wan: ['10.1.0.1'] }, [0, 0]],
+  ['bootstrap_expect without server', 'bootstrap', { bootstrap_expect: 3 }, [0, 0]],
+  ['bootstrap without server', 'bootstrap', { bootstrap: true }, [0, 0]],
+  ['retry_join_wan without server', 'client-mode', { retry_join: ['10.0.0.1'], retry_join_wan: ['10.1.0.1'] }, [0, 0]],
 ]
 
 const found = ({ diagnostics }: Validation): string[] => diagnostics.map(({ severity, code }) => `${severity} ${code}`)
 
 for (const [name, code, content, [services, checks]] of needy) {
-  t.test(`${name}: a warning in a file alone, an error in a folder`, t => {
+  t.test(`${name} is a warning in a single file and an error in a directory`, t => {
     const folder = t.testdir()
     const file = path.join(folder, 'part.json')
     const text = JSON.stringify(content)
@@ -56,7 +56,7 @@ for (const [name, code, content, [services, checks]] of needy) {
   })
 }
 
-t.test('what a file says itself is an error there too', t => {
+t.test('an error that no other file could resolve is also an error in a single file', t => {
   for (const content of [
     { server: false, bootstrap_expect: 3 },
     { server: false, retry_join_wan: ['10.1.0.1'] },
@@ -68,7 +68,7 @@ t.test('what a file says itself is an error there too', t => {
   t.end()
 })
 
-t.test('checks inside services are counted', t => {
+t.test('the check count of a validation includes checks inside services', t => {
   const service = {
     name: 'web',
     check: { ttl: '10s' },
@@ -81,7 +81,7 @@ t.test('checks inside services are counted', t => {
   t.end()
 })
 
-t.test('one mistake is one error', t => {
+t.test('a misspelled required key is one error, not also a missing key', t => {
   for (const content of [
     { service: { nmae: 'web' } },
     { service: { name: 'web', tagged_addresses: { lan: { adress: '10.0.0.1' } } } },
@@ -100,7 +100,7 @@ t.test('one mistake is one error', t => {
   t.end()
 })
 
-t.test('alias checks in a circle, in one file and over files', t => {
+t.test('a cycle of alias checks is a warning, within one file and across files', t => {
   const alias = (name: string, of: string): object => ({ name, check: { alias_service: of } })
   const message = 'the alias checks form a cycle: "a" -> "b" -> "a"'
   t.match(
@@ -127,7 +127,7 @@ t.test('alias checks in a circle, in one file and over files', t => {
   t.end()
 })
 
-t.test('addresses that DNS cannot carry', t => {
+t.test('a service address that DNS cannot serve is a warning', t => {
   for (const address of ['10.1.2.3:80', '[fd00::1]', 'a b', 'fe80::1%eth0', 'http://web', 'host..dots']) {
     const text = JSON.stringify({ service: { name: 'web', address, tagged_addresses: { wan: { address } } } })
     t.strictSame(found(validateText('web.json', text, 'json')), ['warning dns-address', 'warning dns-address'], address)

@@ -38,7 +38,7 @@ void t.test('the keys of current Consul releases are accepted, and those with an
   t.match(JSON.stringify([...load.declared.access.values()]), '"bindVars":{"name":"web"}')
 })
 
-void t.test('an unknown version is an error, and an unknown mode of the request limits a warning', async t => {
+void t.test('an unknown consul_version is an error, and an unknown request_limits mode is a warning', async t => {
   const found = (content: object) => openConf(t, { 'agent.json': content }).source.load()
   t.match(found({ consul_version: '1.15' }).diagnostics, [{ severity: 'error', message: /consul_version/ }])
   const load = found({ limits: { request_limits: { mode: 'strict' } } })

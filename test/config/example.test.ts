@@ -3,7 +3,7 @@ import path from 'node:path'
 import t from 'tap'
 import { diagnosticLine, validatePaths } from '../../src/config/index.js'
 
-t.test('the example configuration is without a finding', t => {
+t.test('the example configuration has no errors or warnings', t => {
   const { diagnostics, files, services } = validatePaths(['conf.example'])
   t.strictSame(diagnostics.map(diagnosticLine), [])
   t.ok(files.length >= 4)
@@ -11,7 +11,7 @@ t.test('the example configuration is without a finding', t => {
   t.end()
 })
 
-t.test('the schemas it names are there', t => {
+t.test('the schemas that the example configuration references exist', t => {
   for (const name of fs.readdirSync('conf.example').filter(name => name !== 'templates')) {
     const reference = /\$schema"?: ['"]([^'"]+)['"]/.exec(fs.readFileSync(path.join('conf.example', name), 'utf8'))?.[1]
     if (reference !== undefined) t.ok(fs.existsSync(path.join('conf.example', reference)), `${name}: ${reference}`)

@@ -18,7 +18,7 @@ const read = (service: object, variables: Record<string, string> = env) =>
     secrets: new SecretValues(),
   })
 
-t.test('references in strings', async t => {
+t.test('references to variables and files are expanded in string values', async t => {
   const folder = temporaryDirectory(t)
   fs.writeFileSync(`${folder}/lines`, 'a\nb\r\n')
   const cases = {
@@ -45,7 +45,7 @@ t.test('references in strings', async t => {
   t.strictSame(hcl.written, { service: { name: 'web', port: 81, tags: ['${x}'] } })
 })
 
-t.test('a value never changes the structure', async t => {
+t.test('an expanded value never changes the structure of the file', async t => {
   const pieces = fc.constantFrom('"', "'", '}', ']', ',', '\n', '\\', '${A}', '$$', '$&', 'port: 1', '//', '\ud800')
   const property = fc.property(fc.array(pieces), list => {
     const A = list.join('')
@@ -83,12 +83,12 @@ t.test('a reference that fails is one error with its position', async t => {
   }
 })
 
-t.test('without the flag, a reference is text', async t => {
+t.test('without -config-expand-env, a reference stays literal', async t => {
   t.strictSame(readContent('f', '{ service: { name: "${A}$$" } }', 'json').written, { service: { name: '${A}$$' } })
   t.match(validateText('f', '{ ports: { dns: "${A}" } }', 'json').diagnostics, [{ hint: /-config-expand-env/ }])
 })
 
-t.test('diagnostics quote no secret', async t => {
+t.test('diagnostics never quote an expanded secret', async t => {
   const file = path.join(temporaryDirectory(t), 'secret')
   const value = `\${file:${file}}`
   const configs = [
@@ -110,7 +110,7 @@ t.test('diagnostics quote no secret', async t => {
     }
 })
 
-t.test('a reload reads referenced files again, and only references are remembered', async t => {
+t.test('a reload reads referenced files again, and only the references are persisted', async t => {
   const file = path.join(temporaryDirectory(t), 'secret')
   fs.writeFileSync(file, 'first')
   const conf = openConf(t, { 'a.json': { service: { name: 'a', token: `\${file:${file}}` } } }, [], { expandFrom: {} })
@@ -132,7 +132,7 @@ t.test('a reload reads referenced files again, and only references are remembere
   t.equal(service(conf.restart().load())?.definition.token, 'third', 'the last good version is expanded too')
 })
 
-t.test('masking', async t => {
+t.test('secrets are masked in plain, URL-encoded and JSON-escaped form', async t => {
   const secrets = new SecretValues()
   for (const value of ['a b/"C"', 'hidden', 'hidden-too', '81', ' ']) secrets.add(value)
   t.equal(secrets.mask('?a%20b/%22C%22 a b/\\"C\\" hidden-too hidden 81'), '?<hidden> <hidden> <hidden> <hidden> 81')
@@ -140,7 +140,7 @@ t.test('masking', async t => {
   t.strictSame(secrets.maskAll([81, 82], { numbers: true }), ['<hidden>', 82])
 })
 
-t.test('a variable is a secret where a URL, header or argument holds one', async t => {
+t.test('a variable counts as a secret in a URL password, a token parameter or an auth header', async t => {
   const cases = {
     'http://u:${V}@host/': true,
     'http://u:a@b/${V}@host/': true,
@@ -155,7 +155,7 @@ t.test('a variable is a secret where a URL, header or argument holds one', async
   }
 })
 
-t.test('the name in a reference is not taken for the key of a secret', async t => {
+t.test('a reference with a name such as DB_PASSWORD does not cause masking of the text around it', async t => {
   for (const reference of ['${DB_PASSWORD}', '${file:/run/secrets/token}', '${NAME:-default}']) {
     const text = `service { name = "a" tags = ["${reference}"] check { ttl = "often" } }`
     t.equal(withoutSecretValues(text), text)

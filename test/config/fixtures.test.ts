@@ -33,7 +33,7 @@ const placeOf = ({ at }: Diagnostic): string => (at === undefined ? '' : `${at.f
 
 for (const name of fs.readdirSync(path.join(root, 'bad'))) {
   const entry = path.join(root, 'bad', name)
-  t.test(`bad/${name}`, t => {
+  t.test(`the fixture bad/${name} gives exactly its expected diagnostics`, t => {
     const expected = filesUnder(entry).flatMap(expectations)
     t.ok(expected.length > 0, 'carries an expectation')
     const { diagnostics } = validatePaths([entry])
@@ -51,7 +51,7 @@ for (const name of fs.readdirSync(path.join(root, 'bad'))) {
 }
 
 for (const name of fs.readdirSync(path.join(root, 'good'))) {
-  t.test(`good/${name}`, t => {
+  t.test(`the fixture good/${name} gives no diagnostics`, t => {
     t.strictSame(validatePaths([path.join(root, 'good', name)]).diagnostics.map(found), [])
     t.end()
   })

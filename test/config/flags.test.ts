@@ -5,7 +5,7 @@ import type { Settings } from '../../src/config/index.js'
 import { nodeAt } from '../../src/config/read/keys.js'
 import { findings, openConf } from './support.js'
 
-t.test('every flag sets a key that exists, in its type', t => {
+t.test('every flag sets an existing config key of the same type', t => {
   for (const flag of agentFlags) {
     if (flag.key === undefined) continue
     const node = nodeAt(flag.key.split('.'))
@@ -20,12 +20,12 @@ t.test('every flag sets a key that exists, in its type', t => {
   t.end()
 })
 
-t.test('the help of a flag says so if its key has no effect', async t => {
+t.test('a flag\'s help mentions "no effect" exactly if its key has none', async t => {
   for (const { name, key = '', help } of agentFlags)
     t.equal(help.includes('no effect'), nodeAt(key.split('.'))?.noEffect !== undefined, name)
 })
 
-t.test('paths stay in order, whichever flag names them', t => {
+t.test('-config-dir and -config-file form one list in command-line order', t => {
   const flags = parseFlags(agentFlags, ['-config-dir=a', '-config-file', 'b', '--config-dir', 'c'])
   t.strictSame(configPaths(flags), ['a', 'b', 'c'])
   t.end()
@@ -92,7 +92,7 @@ const cases: readonly [string[], (settings: Settings) => unknown, unknown][] = [
   [['-dev', '-log-level=INFO'], s => s.log.level, 'info'],
 ]
 for (const [flags, read, expected] of cases) {
-  t.test(`flags ${flags.join(' ')}`, t => {
+  t.test(`the flags [${flags.join(' ')}] give the expected settings`, t => {
     const load = openConf(
       t,
       { 'agent.json': { node_meta: { rack: 'r1' }, recursors: ['192.0.2.9'] } },
@@ -115,13 +115,13 @@ const wrong: readonly [string[], string][] = [
   [['-bind=nowhere'], 'error bad-address'],
 ]
 for (const [flags, expected] of wrong) {
-  t.test(`finding of ${flags.join(' ')}`, t => {
+  t.test(`the flag ${flags.join(' ')} gives "${expected}"`, t => {
     t.strictSame(findings(openConf(t, { 'agent.json': {} }, flags).source.load()), [expected])
     t.end()
   })
 }
 
-t.test('a finding of a flag names the flag', t => {
+t.test('the diagnostic for an invalid flag names the flag', t => {
   t.match(
     openConf(t, { 'agent.json': {} }, ['-http-port=70000']).source.load().diagnostics[0]?.message,
     /^-http-port: /,

@@ -12,7 +12,7 @@ const web = (port: number): unknown => ({ service: { name: 'web', port } })
 const services = (load: ConfigLoad): string[] =>
   [...load.declared.services.values()].map(({ definition: { id, port } }) => `${id}:${port}`).sort()
 
-t.test('texts that say nothing', t => {
+t.test('a file with only whitespace and comments counts as blank', t => {
   for (const text of ['', ' ', '\n\t\r\n', '// a', '/* a */\n // b\n', '\u00a0'])
     for (const format of ['json', 'hcl'] as const) t.ok(isBlankText(text, format), JSON.stringify(text))
   t.ok(isBlankText('# a\n  # b', 'hcl'))
@@ -25,11 +25,11 @@ t.test('texts that say nothing', t => {
 
 for (const [kind, text] of [
   ['0 bytes', ''],
-  ['a blank', ' '],
+  ['a space', ' '],
   ['a comment', '// to be written\n'],
   ['a byte order mark', '\ufeff'],
 ] as const) {
-  t.test(`a file of ${kind} takes nothing away`, t => {
+  t.test(`replacing a file's content with ${kind} removes no declarations`, t => {
     const conf = openConf(t, {
       'web.json': web(1),
       'checks.json': { check: { name: 'up', service_id: 'web', ttl: '1m' } },
@@ -48,7 +48,7 @@ for (const [kind, text] of [
     t.strictSame(services(conf.change({ 'web.json': '{}' })), [], 'an empty object is a statement')
     t.end()
   })
-  t.test(`a new file of ${kind} declares nothing`, t => {
+  t.test(`a new file with ${kind} declares nothing`, t => {
     const load = openConf(t, { 'web.json': text }).source.load()
     t.ok(load.mayStart)
     t.strictSame(
@@ -59,7 +59,7 @@ for (const [kind, text] of [
   })
 }
 
-t.test('settings in an emptied file stay, and those of others change', t => {
+t.test('the settings of an emptied file stay in force while other files change', t => {
   const conf = openConf(t, { 'agent.json': { node_name: 'kept' }, 'log.json': { log_level: 'WARN' } })
   conf.source.load()
   const load = conf.change({ 'agent.json': '', 'log.json': { log_level: 'ERR' } })
@@ -69,7 +69,7 @@ t.test('settings in an emptied file stay, and those of others change', t => {
   t.end()
 })
 
-t.test('a removed file has no earlier content', t => {
+t.test('a file that is removed and recreated empty does not fall back to its old content', t => {
   const conf = openConf(t, { 'web.json': web(1) })
   conf.source.load()
   const source = conf.restart()
@@ -81,7 +81,7 @@ t.test('a removed file has no earlier content', t => {
   t.end()
 })
 
-t.test('a folder without files', t => {
+t.test('a directory without config files is a warning and declares nothing', t => {
   const folder = t.testdir({ 'notes.txt': '' })
   t.match(
     validatePaths([folder])
@@ -114,7 +114,7 @@ function hcl(t: Parameters<typeof openConf>[0], text: string, more: Readonly<Rec
   return { ...conf, at }
 }
 
-t.test('what an HCL file no longer says is taken away two seconds after its last change', t => {
+t.test("an entry dropped from an HCL file is removed two seconds after the file's last change", t => {
   const { at, source, path: place } = hcl(t, block('a') + block('b'))
   const half = at(0, block('a', 2))
   t.strictSame(services(half), ['a:2', 'b:1'], 'what changed applies at once')
@@ -135,7 +135,7 @@ t.test('what an HCL file no longer says is taken away two seconds after its last
   t.end()
 })
 
-t.test('two blocks written one after the other never take the second away', t => {
+t.test('rewriting an HCL file block by block never removes a service', t => {
   const { at } = hcl(t, block('a') + block('b'))
   for (const [now, text] of [
     [0, ''],
@@ -147,7 +147,7 @@ t.test('two blocks written one after the other never take the second away', t =>
   t.end()
 })
 
-t.test('what goes at once', t => {
+t.test('entries are removed immediately on a manual reload, with a deleted file, and from JSON', t => {
   const explicit = hcl(t, block('a') + block('b'))
   explicit.at(0, block('a'))
   const load = explicit.source.load()
@@ -164,7 +164,7 @@ t.test('what goes at once', t => {
   t.end()
 })
 
-t.test('a held entry yields to another file that declares it', t => {
+t.test('another file can take over an entry whose removal is pending', t => {
   for (const other of ['0.json', 'z.json']) {
     const conf = hcl(t, block('a') + block('b'))
     conf.write('a.hcl', block('a'))
@@ -177,7 +177,7 @@ t.test('a held entry yields to another file that declares it', t => {
   t.end()
 })
 
-t.test('checks, watches and settings are held, also while the file is broken', t => {
+t.test('checks, watches and settings dropped from HCL are retained too, also while the file is broken', t => {
   const rest =
     'check { name = "c" ttl = "1m" }\nwatches = [{ type = "key" key = "k" handler_type = "http" http_handler_config { path = "http://x/" } }]\n'
   const { at, remembered, path: place } = hcl(t, `node_meta { row = "1" rack = "r1" }\n${rest}`)
@@ -196,7 +196,7 @@ t.test('checks, watches and settings are held, also while the file is broken', t
   t.end()
 })
 
-t.test('a file that changes on and on keeps a limited past', t => {
+t.test('an HCL file that changes constantly retains a limited number of previous versions', t => {
   const { at } = hcl(t, block('first'))
   const sizes = Array.from({ length: 40 }, (_, i) => at(i, block(`s${i}`)).declared.services.size)
   t.equal(Math.max(...sizes), 17)
@@ -204,7 +204,7 @@ t.test('a file that changes on and on keeps a limited past', t => {
   t.end()
 })
 
-t.test('a link whose target is away is a broken file', t => {
+t.test('a dangling symbolic link counts as a broken file, whose last good content stays', t => {
   const conf = openConf(t, {})
   const target = path.join(conf.folder, 'rel/current/dep.json')
   fs.mkdirSync(path.dirname(target), { recursive: true })
@@ -232,7 +232,7 @@ t.test('a link whose target is away is a broken file', t => {
   t.end()
 })
 
-t.test('a folder that was moved away, seen by its files', t => {
+t.test('file events from a moved or replaced directory remove no declarations', t => {
   const conf = openConf(t, { 'a.json': web(1), 'b.json': { service: { name: 'b' } } })
   conf.source.load()
   const away = `${conf.folder}-away`

@@ -2,7 +2,7 @@ import t from 'tap'
 import { readContent } from '../../src/config/read/content.js'
 import { validateText } from '../../src/config/index.js'
 
-t.test('a list of one is its element wherever one value is expected', t => {
+t.test('a one-element list is accepted wherever a single value is expected', t => {
   const text =
     '{ "service": [{ "name": ["web"], "tags": ["a"], "meta": [{ "k": ["v"] }], "check": [{ "ttl": ["10s"], "header": { "h": ["v"] } }] }], "recursors": ["10.0.0.1"] }'
   const content = readContent('web', text, 'json')
@@ -18,7 +18,7 @@ t.test('a list of one is its element wherever one value is expected', t => {
   t.end()
 })
 
-t.test('errors inside have their place', t => {
+t.test('an error inside a one-element list has the right line and column', t => {
   t.match(
     validateText('web', '{\n"service": [{\n"name": "web", "check": [{\n"tll": "10s" }] }] }', 'json').diagnostics,
     [{ code: 'unknown-key', at: { line: 4, column: 1 } }],

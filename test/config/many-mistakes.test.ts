@@ -23,18 +23,18 @@ const mistakes: readonly (readonly [
   text: string,
   format?: ConfigFormat,
 ])[] = [
-  ['one id for all', 'duplicate-id', many - 1, services(() => ({ name: 'same' }))],
-  ['one key for all', 'duplicate-key', many - 1, `{${each(() => '"log_level": "INFO"').join()}}`],
+  ['one ID for all services', 'duplicate-id', many - 1, services(() => ({ name: 'same' }))],
+  ['one key repeated many times', 'duplicate-key', many - 1, `{${each(() => '"log_level": "INFO"').join()}}`],
   [
-    'keys twice in each',
+    'a duplicate key in each service',
     'duplicate-key',
     many,
     `{"services":[${each(i => `{"name":"s${i}","port":1,"port":2}`).join()}]}`,
   ],
-  ['an unknown key in each', 'unknown-key', many, services(i => ({ name: `s${i}`, prot: 1 }))],
-  ['unknown keys in one', 'unknown-key', many, `{"service":{"name":"x",${keys(i => [`prot${i}`, 1]).slice(1)}}`],
+  ['an unknown key in each service', 'unknown-key', many, services(i => ({ name: `s${i}`, prot: 1 }))],
+  ['many unknown keys in one service', 'unknown-key', many, `{"service":{"name":"x",${keys(i => [`prot${i}`, 1]).slice(1)}}`],
   ['unknown settings', 'unknown-key', many, keys(i => [`serv${i}`, 1])],
-  ['misspelled names', 'unknown-key', many, services(i => ({ nmae: `s${i}` }))],
+  ['a misspelled "name" in each service', 'unknown-key', many, services(i => ({ nmae: `s${i}` }))],
   ['wrong types', 'wrong-type', many, services(i => ({ name: `s${i}`, port: '80' }))],
   [
     'wrong types in a map',
@@ -50,16 +50,16 @@ const mistakes: readonly (readonly [
     JSON.stringify({ checks: each(i => ({ name: `c${i}`, ttl: '10s', service_id: `s${i}` })) }),
   ],
   [
-    'scripts',
+    'disabled scripts',
     'scripts-disabled',
     many,
     JSON.stringify({ checks: each(i => ({ name: `c${i}`, args: ['x'], interval: '10s' })) }),
   ],
-  ['HCL blocks', 'duplicate-key', many - 1, each(() => 'service { name = "same" }').join('\n'), 'hcl'],
+  ['repeated HCL blocks', 'duplicate-key', many - 1, each(() => 'service { name = "same" }').join('\n'), 'hcl'],
 ]
 
 for (const [name, code, errors, text, format = 'json'] of mistakes) {
-  t.test(`${name}: the first ${shown} are written out, the others counted`, t => {
+  t.test(`with ${name}, the first ${shown} diagnostics are shown and the rest are counted`, t => {
     const { diagnostics } = validateText('web', text, format)
     t.strictSame([...new Set(diagnostics.slice(0, shown).map(diagnostic => diagnostic.code))], [code])
     // What other files may bring is missed with a warning.
@@ -75,7 +75,7 @@ for (const [name, code, errors, text, format = 'json'] of mistakes) {
   })
 }
 
-t.test('warnings do not hide errors, and are counted apart', t => {
+t.test('thousands of warnings do not hide an error, and are counted separately', t => {
   const list: object[] = each(i => ({ name: `s_${i}` }))
   list.push({ name: 'last', port: 'x' })
   const { diagnostics } = validateText('web', JSON.stringify({ services: list }), 'json')
@@ -88,7 +88,7 @@ t.test('warnings do not hide errors, and are counted apart', t => {
   t.end()
 })
 
-t.test('names are compared for suggestions only so often, however many are unknown', t => {
+t.test('suggestions for unknown services use a bounded number of name comparisons', t => {
   let compared = 0
   class Counting extends Set<string> {
     override [Symbol.iterator](): SetIterator<string> {
@@ -110,7 +110,7 @@ t.test('names are compared for suggestions only so often, however many are unkno
   t.end()
 })
 
-t.test('a file is read once for all findings that quote it, and only the part around the mark is worked on', t => {
+t.test('the text report reads a file once and shows only a short excerpt of a long line', t => {
   const text = services(i => ({ name: `s${i}`, port: '80' }))
   const { diagnostics } = validateText('web', text, 'json')
   let reads = 0
@@ -128,7 +128,7 @@ t.test('a file is read once for all findings that quote it, and only the part ar
   t.end()
 })
 
-t.test('the other forms count what is not written out', t => {
+t.test('the json, github, sarif and junit reports count the omitted diagnostics', t => {
   const { diagnostics } = validateText(
     'web',
     services(i => ({ name: `s${i}`, port: '80' })),
@@ -150,9 +150,9 @@ for (const [name, text] of [
   ['a port', JSON.stringify({ service: { name: 'x', port: large } })],
   ['a key', JSON.stringify({ [large]: 1 })],
   ['a missing quote', `{"service":{"name":"${large}`],
-  ['levels', `{"a":${'['.repeat(10_000)}`],
+  ['nesting', `{"a":${'['.repeat(10_000)}`],
 ] as const) {
-  t.test(`${name} of megabytes is a finding of a few words`, t => {
+  t.test(`oversized input (${name}) gives one short error`, t => {
     const [diagnostic, ...others] = validateText('web', text, 'json').diagnostics
     t.equal(diagnostic?.severity, 'error')
     t.ok((diagnostic?.message.length ?? 0) < 600)
@@ -161,7 +161,7 @@ for (const [name, text] of [
   })
 }
 
-t.test('a file that is too large is not read at all', t => {
+t.test('a file over the size limit is rejected with a too-large error', t => {
   const file = path.join(t.testdir(), 'web.json')
   fs.writeFileSync(file, '')
   fs.truncateSync(file, 16 * 1024 * 1024 + 1)

@@ -11,11 +11,11 @@ const merged = (...values: Record<string, unknown>[]): unknown =>
   merge(values.map((value, i) => source(`f${i}`, value))).value
 
 const cases: readonly [string, Record<string, unknown>[], unknown][] = [
-  ['nothing', [], {}],
-  ['the last single value wins', [{ log_level: 'INFO' }, { log_level: 'WARN' }], { log_level: 'WARN' }],
-  ['absent is not zero', [{ retry_max: 3 }, {}], { retry_max: 3 }],
+  ['merging no sources gives an empty object', [], {}],
+  ['the last scalar value wins', [{ log_level: 'INFO' }, { log_level: 'WARN' }], { log_level: 'WARN' }],
+  ['an absent key does not reset a value', [{ retry_max: 3 }, {}], { retry_max: 3 }],
   [
-    'zero, false and empty are values',
+    'zero, false and the empty string override earlier values',
     [
       { a: 3, b: true, c: 'x' },
       { a: 0, b: false, c: '' },
@@ -23,13 +23,13 @@ const cases: readonly [string, Record<string, unknown>[], unknown][] = [
     { a: 0, b: false, c: '' },
   ],
   [
-    'lists are joined in order, twins kept',
+    'lists are concatenated in order, including duplicates',
     [{ recursors: ['1', '2'] }, { recursors: ['2', '3'] }],
     { recursors: ['1', '2', '2', '3'] },
   ],
   ['an empty list changes nothing', [{ recursors: ['1'] }, { recursors: [] }], { recursors: ['1'] }],
   [
-    'maps overlay key by key',
+    'maps are merged key by key',
     [{ node_meta: { a: '1', b: '1' } }, { node_meta: { b: '2', c: '3' } }],
     { node_meta: { a: '1', b: '2', c: '3' } },
   ],
@@ -46,7 +46,7 @@ for (const [name, values, expected] of cases) {
   })
 }
 
-t.test('remembers where the winner stands', t => {
+t.test('a merged setting has the location of the source that wins', t => {
   const result = merge([
     { value: { log_level: 'DEBUG' } },
     source('a', { log_level: 'INFO', recursors: ['1'] }),
@@ -60,7 +60,7 @@ t.test('remembers where the winner stands', t => {
   t.end()
 })
 
-t.test('only two files that say different things disagree', t => {
+t.test('a conflict is reported only if two files set a scalar to different values', t => {
   const codes = (...sources: Source[]): string[] =>
     merge(sources).disagreements.map(({ key, at, other }) => `${key ?? ''} ${other?.file ?? ''}<${at?.file ?? ''}`)
   t.strictSame(codes(source('a', { log_level: 'INFO' }), source('b', { log_level: 'WARN' })), ['log_level a<b'])
@@ -88,7 +88,7 @@ const key = fc.constantFrom('a', 'b', 'c')
 const plain = { noNullPrototype: true }
 const settings = fc.dictionary(key, fc.oneof(leaf, fc.dictionary(key, leaf, plain)), plain)
 
-t.test('properties', t => {
+t.test('merging is idempotent and associative, and does not modify its sources', t => {
   fc.assert(
     fc.property(settings, value => {
       t.strictSame(merged(value), value, 'one source is itself', { diagnostic: false })

@@ -39,93 +39,93 @@ const was: Record<'server' | 'alone' | 'told' | 'both', AgentHistory> = {
 
 const modes: readonly [string, Record<string, unknown>, Given, Partial<Settings>][] = [
   [
-    'nothing written',
+    'an empty config gives a single server without a role',
     {},
     {},
     { engine: 'lmdb', lone: true, server: true, bootstrap: true, bootstrapExpect: 1, bindAddr: '127.0.0.1' },
   ],
   [
-    'nothing written, told to join before',
+    'an agent that joined before stays a client agent',
     {},
     { history: was.told },
     { engine: 'none', lone: false, server: false, bootstrap: false, bootstrapExpect: 0, bindAddr: '0.0.0.0' },
   ],
   [
-    'nothing written, told to be a server before',
+    'an agent that was a single server stays one',
     {},
     { history: was.alone },
     { engine: 'lmdb', lone: false, server: true, bootstrap: true },
   ],
   [
-    'told to join now, whatever it was alone',
+    'retry_join makes a previous single server a client agent',
     { retry_join: ['n1'] },
     { history: was.alone },
     { engine: 'none', server: false },
   ],
   [
-    'nothing written, once one of several servers',
+    'a clustered server stays clustered with an empty config',
     {},
     { history: was.server },
     { engine: 'etcd', lone: false, server: true, bootstrapExpect: 0 },
   ],
   [
-    'a server by its words is no client, whatever it was told',
+    'server = true overrides a previous client role',
     { server: true },
     { history: was.told },
     { engine: 'lmdb', lone: false, server: true },
   ],
   [
-    '-dev',
+    '-dev gives an in-memory server on loopback',
     { server: true },
     { dev: true },
     { engine: 'memory', lone: false, server: true, bindAddr: '127.0.0.1', dataDir: '' },
   ],
   [
-    '-dev knows no data directory',
+    '-dev ignores the previous role',
     { server: true },
     { dev: true, history: was.both },
     { engine: 'memory', server: true },
   ],
   [
-    'one server',
+    'bootstrap_expect = 1 gives a single server',
     { server: true, bootstrap_expect: 1 },
     {},
     { engine: 'lmdb', lone: false, bootstrap: true, bootstrapExpect: 1, bindAddr: '127.0.0.1' },
   ],
-  ['the same, in other words', { server: true, bootstrap: true }, {}, { engine: 'lmdb', bootstrap: true }],
-  ['a server, without more words', { server: true }, {}, { engine: 'lmdb', lone: false }],
+  ['bootstrap = true gives a single server', { server: true, bootstrap: true }, {}, { engine: 'lmdb', bootstrap: true }],
+  ['server = true alone gives a single server', { server: true }, {}, { engine: 'lmdb', lone: false }],
   [
-    'several servers',
+    'bootstrap_expect = 3 gives a clustered server',
     { server: true, bootstrap_expect: 3 },
     {},
     { engine: 'etcd', bootstrap: false, bootstrapExpect: 3, bindAddr: '0.0.0.0', advertiseAddr: '192.168.1.5' },
   ],
-  ['a server that waits to be let in', { server: true, retry_join: ['a'] }, {}, { engine: 'etcd', bootstrapExpect: 0 }],
-  ['a server of a datacenter of its own', { server: true, retry_join_wan: ['a'] }, {}, { engine: 'lmdb' }],
-  ['WAN alone makes no client', { retry_join_wan: ['a'] }, {}, { engine: 'lmdb', lone: false, server: true }],
+  ['a server with retry_join waits to join a cluster', { server: true, retry_join: ['a'] }, {}, { engine: 'etcd', bootstrapExpect: 0 }],
+  ['a server with only retry_join_wan is a single server', { server: true, retry_join_wan: ['a'] }, {}, { engine: 'lmdb' }],
+  ['retry_join_wan alone does not make a client agent', { retry_join_wan: ['a'] }, {}, { engine: 'lmdb', lone: false, server: true }],
   [
-    'one of several stays one',
+    'a clustered server stays clustered with bootstrap_expect = 1',
     { server: true, bootstrap_expect: 1 },
     { history: was.server },
     { engine: 'etcd', bootstrapExpect: 1 },
   ],
-  ['a client', { server: false }, {}, { engine: 'none', leaveOnTerminate: true, skipLeaveOnInterrupt: false }],
-  ['a client by what it joins', { start_join: ['a:1'] }, {}, { engine: 'none', server: false }],
-  ['a client that leaves by its words', { server: false, leave_on_terminate: false }, {}, { leaveOnTerminate: false }],
+  ['server = false gives a client agent that leaves when stopped', { server: false }, {}, { engine: 'none', leaveOnTerminate: true, skipLeaveOnInterrupt: false }],
+  ['start_join alone gives a client agent', { start_join: ['a:1'] }, {}, { engine: 'none', server: false }],
+  ['leave_on_terminate overrides the default of a client agent', { server: false, leave_on_terminate: false }, {}, { leaveOnTerminate: false }],
   [
-    'servers stay when stopped',
+    'servers do not leave when stopped',
     { server: true, bootstrap_expect: 3 },
     {},
     { leaveOnTerminate: false, skipLeaveOnInterrupt: true },
   ],
   [
-    'an etcd of someone else',
+    'etcd endpoints give a server on an external etcd',
     { store: { etcd: { endpoints: ['http://e:2379'] } } },
     {},
     { engine: 'external', server: true, bootstrap: false, bootstrapExpect: 0, bindAddr: '0.0.0.0' },
   ],
   [
-    'and what it was before',
+    'etcd endpoints override the previous role',
     { store: { etcd: { endpoints: ['http://e:2379'] } } },
     { history: was.both },
     { engine: 'external', server: true },
@@ -139,91 +139,91 @@ for (const [name, value, given, expected] of modes) {
 }
 
 const refused: readonly [string, Record<string, unknown>, Given, RegExp][] = [
-  ['-dev beside others', { server: true, bootstrap_expect: 3 }, { dev: true }, /can only be 1/],
-  ['-dev that joins', { server: true, retry_join: ['a'] }, { dev: true }, /joins no others/],
-  ['-dev as a client', { server: false }, { dev: true }, /-dev runs a single server/],
+  ['-dev with bootstrap_expect = 3', { server: true, bootstrap_expect: 3 }, { dev: true }, /can only be 1/],
+  ['-dev with retry_join', { server: true, retry_join: ['a'] }, { dev: true }, /joins no others/],
+  ['-dev with server = false', { server: false }, { dev: true }, /-dev runs a single server/],
   [
-    '-dev on etcd',
+    '-dev with an external etcd',
     { server: true, store: { etcd: { endpoints: ['http://e:1'] } } },
     { dev: true },
     /keeps everything in memory/,
   ],
   [
-    'a client that expects servers',
+    'a client agent with bootstrap_expect',
     { retry_join: ['a'], bootstrap_expect: 3 },
     {},
     /^'bootstrap_expect > 0' requires 'server = true'/,
   ],
   [
-    'a client on etcd',
+    'a client agent with an external etcd',
     { server: false, store: { etcd: { endpoints: ['http://e:1'] } } },
     {},
     /makes this agent a server/,
   ],
   [
-    'no cluster port',
+    'a disabled cluster port',
     { server: true, bootstrap_expect: 3, ports: { serf_lan: -1 } },
     {},
     /"ports.serf_lan" is disabled/,
   ],
-  ['no Raft port', { server: true, bootstrap_expect: 3, ports: { server: -1 } }, {}, /"ports.server" is disabled/],
-  ['a network that is none', { serf_wan_allowed_cidrs: ['10.0.0.1'] }, {}, /^a network must be in CIDR notation/],
-  ['a grace without a bound', { restart_grace: '11m' }, {}, /^"restart_grace" must be at most 10m, found "11m"/],
-  ['attempts without a pause', { retry_interval: '0s' }, {}, /"retry_interval" must be at least/],
-  ['a negative quorum', { autopilot: { min_quorum: -1 } }, {}, /at least 0/],
+  ['a disabled Raft port', { server: true, bootstrap_expect: 3, ports: { server: -1 } }, {}, /"ports.server" is disabled/],
+  ['a network that is not in CIDR notation', { serf_wan_allowed_cidrs: ['10.0.0.1'] }, {}, /^a network must be in CIDR notation/],
+  ['a restart_grace above the maximum', { restart_grace: '11m' }, {}, /^"restart_grace" must be at most 10m, found "11m"/],
+  ['a retry_interval of 0', { retry_interval: '0s' }, {}, /"retry_interval" must be at least/],
+  ['a negative min_quorum', { autopilot: { min_quorum: -1 } }, {}, /at least 0/],
   [
-    'a node name that drives a terminal',
+    'a node name with terminal escapes',
     { server: true, node_name: 'evil\u001b[2J\nname' },
     {},
     /^the node name "evil\\u001b\[2J\\nname" has control characters$/,
   ],
   [
-    'a node name that reorders the text around it',
+    'a node name with a bidirectional override',
     { server: true, node_name: 'n\u202e1' },
     {},
     /^the node name "n\\u202e1" has control characters$/,
   ],
-  ['no program', { store: { etcd: { program: '' } } }, {}, /cannot be empty/],
+  ['an empty etcd program', { store: { etcd: { program: '' } } }, {}, /cannot be empty/],
   [
-    'a key of the wrong size',
+    'an encrypt key of the wrong size',
     { encrypt: 'AAAA' },
     {},
     /^Failed to configure keyring: Invalid key: key size must be 16, 24 or 32 bytes$/,
   ],
   [
-    'a key that is no base64',
+    'an encrypt key that is not base64',
     { encrypt: 'no base64 at all' },
     {},
     /^encrypt has invalid key: illegal base64 data at input byte 2$/,
   ],
   ['a server with a join key', { server: true, encrypt: joinKey }, {}, /is a join key/],
   [
-    'certificates without a key for Raft',
+    'TLS verification on a clustered server without encrypt',
     { server: true, bootstrap_expect: 3, ca_file: 'ca', verify_server_hostname: true },
     {},
     /^"verify_server_hostname" asks for encryption, but Raft traffic between servers/,
   ],
   [
-    'a server that wants a certificate of servers',
+    'auto_encrypt.tls on a server',
     { server: true, encrypt: testKey, auto_encrypt: { tls: true }, ca_file: 'ca' },
     {},
     /^auto_encrypt.tls can only be used on a client.$/,
   ],
   [
-    'a client agent that hands out certificates',
+    'auto_encrypt.allow_tls on a client agent',
     { retry_join: ['a'], encrypt: testKey, auto_encrypt: { allow_tls: true } },
     {},
     /^auto_encrypt.allow_tls can only be used on a server.$/,
   ],
   [
-    'certificates that come from no key',
+    'auto_encrypt.allow_tls without encrypt',
     { server: true, bootstrap_expect: 3, auto_encrypt: { allow_tls: true } },
     {},
     /^"auto_encrypt.allow_tls" needs "encrypt"/,
   ],
 ]
 for (const [name, value, given, message] of refused) {
-  t.test(`refused: ${name}`, t => {
+  t.test(`the settings are rejected for ${name}`, t => {
     const { settings, diagnostics } = attempt(value, given)
     t.equal(settings, undefined)
     t.match(
@@ -234,7 +234,7 @@ for (const [name, value, given, message] of refused) {
   })
 }
 
-t.test('rules that deny hold on agents that others talk to as well', t => {
+t.test('default_policy "deny" is accepted on client agents and clustered servers', t => {
   const acl = { enabled: true, default_policy: 'deny' }
   for (const others of [{ retry_join: ['192.0.2.1'] }, { server: true, bootstrap_expect: 3 }])
     t.equal(attempt({ acl, ...others }, {}).settings?.acl.defaultPolicy, 'deny')
@@ -242,45 +242,45 @@ t.test('rules that deny hold on agents that others talk to as well', t => {
 })
 
 const warned: readonly [string, Record<string, unknown>, Given, string[]][] = [
-  ['two servers', { server: true, bootstrap_expect: 2 }, {}, ['no-fault-tolerance']],
-  ['six servers', { server: true, bootstrap_expect: 6 }, {}, ['even-servers']],
-  ['five servers', { server: true, bootstrap_expect: 5 }, {}, []],
+  ['a cluster of two servers', { server: true, bootstrap_expect: 2 }, {}, ['no-fault-tolerance']],
+  ['a cluster of six servers', { server: true, bootstrap_expect: 6 }, {}, ['even-servers']],
+  ['a cluster of five servers', { server: true, bootstrap_expect: 5 }, {}, []],
   [
-    'a client agent with the whole key, where names of servers are checked',
+    'verify_server_hostname on a client agent with the server key',
     { retry_join: ['a'], encrypt: testKey, ca_file: 'ca', verify_server_hostname: true },
     {},
     ['whole-key'],
   ],
   [
-    'the same with a join key',
+    'verify_server_hostname on a client agent with a join key',
     { retry_join: ['a'], encrypt: joinKey, ca_file: 'ca', verify_server_hostname: true },
     {},
     [],
   ],
   [
-    'a server that leads on its own and joins',
+    'bootstrap_expect = 1 with retry_join',
     { server: true, bootstrap_expect: 1, retry_join: ['a'] },
     {},
     ['joins-no-servers'],
   ],
   [
-    'leading on its own after being one of several',
+    'bootstrap on a previously clustered server',
     { server: true, bootstrap: true },
     { history: was.server },
     ['ignored-key'],
   ],
-  ['a password for nobody', { store: { etcd: { user: 'x', password: 'y' } } }, {}, ['ignored-key', 'ignored-key']],
+  ['an etcd password without an external etcd', { store: { etcd: { user: 'x', password: 'y' } } }, {}, ['ignored-key', 'ignored-key']],
   [
-    'a password that anyone can read',
+    'an etcd password over plain HTTP',
     { store: { etcd: { endpoints: ['http://e:1'], user: 'x', password: 'y' } } },
     {},
     ['plain-password'],
   ],
-  ['encryption of a server alone', { encrypt: 'pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=' }, {}, []],
-  ['access rules that allow', { acl: { enabled: true } }, {}, []],
+  ['encrypt on a single server', { encrypt: 'pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=' }, {}, []],
+  ['enabling ACLs with the default policy', { acl: { enabled: true } }, {}, []],
 ]
 for (const [name, value, given, codes] of warned) {
-  t.test(`warned: ${name}`, t => {
+  t.test(`${name} gives ${codes.length === 0 ? 'no warning' : 'a warning'}`, t => {
     const { settings, diagnostics } = attempt(value, given)
     t.ok(settings)
     t.strictSame(
@@ -291,7 +291,7 @@ for (const [name, value, given, codes] of warned) {
   })
 }
 
-t.test("settings of a cluster, with Consul's defaults", t => {
+t.test("cluster settings have Consul's defaults and can be overridden", t => {
   t.matchStrict(settingsOf({}).cluster, {
     startJoin: EmptyArray,
     retryInterval: 30_000,
@@ -330,7 +330,7 @@ t.test("settings of a cluster, with Consul's defaults", t => {
   t.end()
 })
 
-t.test('a password is shown to nobody', t => {
+t.test('the etcd password is hidden in settings, restart notices and conflict warnings', t => {
   const etcd = (password: string): Settings =>
     settingsOf({ store: { etcd: { endpoints: ['https://e:1'], user: 'x', password } } })
   t.notMatch(JSON.stringify(withoutSecrets(etcd('opensesame'))), /opensesame/)

@@ -2,61 +2,61 @@ import t from 'tap'
 import { normalize } from '../../src/config/read/normalize.js'
 
 const cases: readonly [string, Record<string, unknown>, unknown, string[]][] = [
-  ['case is levelled', { Service: { NAME: 'web', Tags: ['A'] } }, { service: { name: 'web', tags: ['A'] } }, []],
+  ['keys are converted to lowercase', { Service: { NAME: 'web', Tags: ['A'] } }, { service: { name: 'web', tags: ['A'] } }, []],
   [
-    'keys of maps stay',
+    'the keys of maps preserve their case',
     { node_meta: { Rack: 'r1' }, dns_config: { service_ttl: { Web: '1s' } } },
     { node_meta: { Rack: 'r1' }, dns_config: { service_ttl: { Web: '1s' } } },
     [],
   ],
   [
-    'an alias beside its key',
+    'an alias is renamed to its canonical key',
     { check: { serviceid: 'a', TLSSkipVerify: true } },
     { check: { service_id: 'a', tls_skip_verify: true } },
     [],
   ],
-  ['an alias into an object', { acl_token: 'x' }, { acl: { tokens: { default: 'x' } } }, ['deprecated-key']],
+  ['a flat legacy key is moved into a new block', { acl_token: 'x' }, { acl: { tokens: { default: 'x' } } }, ['deprecated-key']],
   [
-    'an alias into an object that is there',
+    'a flat legacy key is moved into an existing block',
     { acl_enable_key_list_policy: true, acl: { enabled: false } },
     { acl: { enabled: false, enable_key_list_policy: true } },
     ['deprecated-key'],
   ],
   [
-    'an old spelling that turns something on',
+    'acl_datacenter also enables ACLs',
     { acl_datacenter: 'dc1' },
     { primary_datacenter: 'dc1', acl: { enabled: true } },
     ['deprecated-key'],
   ],
   [
-    'the same where the file says otherwise',
+    'acl_datacenter does not override acl.enabled = false',
     { acl_datacenter: 'dc1', acl: { enabled: false } },
     { primary_datacenter: 'dc1', acl: { enabled: false } },
     ['deprecated-key'],
   ],
-  ['one text where a list is taken', { recursor: '192.0.2.1' }, { recursors: ['192.0.2.1'] }, ['deprecated-key']],
+  ['a single recursor becomes a list', { recursor: '192.0.2.1' }, { recursors: ['192.0.2.1'] }, ['deprecated-key']],
   [
-    'a command for the shell',
+    '"script" becomes args that run a shell',
     { services: [{ name: 'a', check: { script: 'x | y' } }] },
     { services: [{ name: 'a', check: { args: ['/bin/sh', '-c', 'x | y'] } }] },
     ['deprecated-key'],
   ],
   [
-    'the newer spelling wins',
+    'the newer spelling of a key wins over the old one',
     { recursor: '192.0.2.1', recursors: ['192.0.2.2'] },
     { recursors: ['192.0.2.2'] },
     ['ignored-key'],
   ],
-  ['an alias whose object is no object', { acl_token: 'x', acl: 5 }, { acl: 5 }, ['ignored-key']],
+  ['a legacy key is ignored if its target block is not an object', { acl_token: 'x', acl: 5 }, { acl: 5 }, ['ignored-key']],
   [
-    'null is not there',
+    'a known key with the value null is removed',
     { segments: null, service: { name: 'a', Tags: null, check: null, meta: { b: null } }, acl_token: null },
     { service: { name: 'a', meta: { b: null } } },
     [],
   ],
-  ['unknown keys stay, null or not', { Nonsense: null }, { Nonsense: null }, []],
-  ['unknown keys stay', { Nonsense: { Deep: 1 } }, { Nonsense: { Deep: 1 } }, []],
-  ['names of the language', { constructor: 1, toString: 2 }, { constructor: 1, toString: 2 }, []],
+  ['an unknown key with the value null is unchanged', { Nonsense: null }, { Nonsense: null }, []],
+  ['an unknown key is unchanged', { Nonsense: { Deep: 1 } }, { Nonsense: { Deep: 1 } }, []],
+  ['keys such as "constructor" are ordinary unknown keys', { constructor: 1, toString: 2 }, { constructor: 1, toString: 2 }, []],
 ]
 for (const [name, value, expected, codes] of cases) {
   t.test(name, t => {
@@ -72,13 +72,13 @@ for (const [name, value, expected, codes] of cases) {
   })
 }
 
-t.test('what needs nothing is not copied', t => {
+t.test('a config whose keys are already canonical is not copied', t => {
   const value = { service: { name: 'web', checks: [{ ttl: '5s' }] }, node_meta: { a: '1' } }
   t.equal(normalize(value).value, value)
   t.end()
 })
 
-t.test('finds the way back to the text', t => {
+t.test('a normalized path maps back to its spelling in the file', t => {
   const { written } = normalize({ Services: [{ Name: 'a' }, { name: 'b', Check: { ServiceID: 'x' } }], acl_token: 'y' })
   t.strictSame(written(['services', 0, 'name']), ['Services', 0, 'Name'])
   t.strictSame(written(['services', 1, 'name']), ['Services', 1, 'name'])

@@ -8,7 +8,7 @@ import { findings, openConf, states } from './support.js'
 
 const web = (port: number): string => JSON.stringify({ service: { name: 'web', port } })
 
-t.test('only plain configuration files directly inside a folder are read', t => {
+t.test('only regular config files directly inside a directory are read', t => {
   const folder = t.testdir({
     'a.json': '{}',
     'B.JSON': '{}',
@@ -37,7 +37,7 @@ t.test('only plain configuration files directly inside a folder are read', t => 
   t.end()
 })
 
-t.test('names stand in byte order', t => {
+t.test('the files of a directory are read in byte order of their names', t => {
   const names = ['a.json', 'Z.json', 'ä.json', '10.json', '9.json', '\u{1f600}.json', '\ufb01.json']
   const folder = t.testdir(Object.fromEntries(names.map(name => [name, '{}'])))
   const expected = [...names].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
@@ -48,7 +48,7 @@ t.test('names stand in byte order', t => {
   t.end()
 })
 
-t.test('a pipe in the folder is not waited for', t => {
+t.test('a named pipe in a config directory is reported without blocking the load', t => {
   const folder = t.testdir({ 'a.json': '{}' })
   execFileSync('mkfifo', [path.join(folder, 'x.json')])
   fs.symlinkSync(path.join(folder, 'nowhere.json'), path.join(folder, 'y.json'))
@@ -70,7 +70,7 @@ t.test('a pipe in the folder is not waited for', t => {
   t.end()
 })
 
-t.test('files and folders in the order given, each file once', t => {
+t.test('files and directories are read in the given order, each file once', t => {
   const folder = t.testdir({ 'conf': { 'a.json': web(1) }, 'b.json': '{"service": {"name": "b"}}' })
   const [conf, a, b] = [path.join(folder, 'conf'), path.join(folder, 'conf', 'a.json'), path.join(folder, 'b.json')]
   t.strictSame(validatePaths([b, conf, a]).files, [b, a])
@@ -79,7 +79,7 @@ t.test('files and folders in the order given, each file once', t => {
   t.end()
 })
 
-t.test('paths and formats', t => {
+t.test('an unknown extension or a missing path is an error, and a forced format applies to every file', t => {
   const folder = t.testdir({ 'a.conf': 'service { name = "x" }', 'b.json': '{}' })
   const codes = (...options: Parameters<typeof validatePaths>): string[] =>
     validatePaths(...options).diagnostics.map(({ code }) => code)
@@ -90,7 +90,7 @@ t.test('paths and formats', t => {
   t.end()
 })
 
-t.test('a folder mounted by Kubernetes: links behind a link that is turned', t => {
+t.test('a Kubernetes volume is reloaded when its ..data link is swapped', t => {
   const conf = openConf(t, {})
   const version = (name: string, port: number): void => {
     fs.mkdirSync(conf.path(name))
@@ -113,7 +113,7 @@ t.test('a folder mounted by Kubernetes: links behind a link that is turned', t =
   t.end()
 })
 
-t.test('a file named on its own', t => {
+t.test('a file named on the command line is watched, and its services stay if it disappears', t => {
   const conf = openConf(t, { 'web.json': web(1) })
   const file = conf.path('web.json')
   const source = conf.restart({ paths: [file] })

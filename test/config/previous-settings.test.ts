@@ -39,7 +39,7 @@ for (const [what, damage] of Object.entries(damages))
   for (const when of ['reload', 'restart'] as const) {
     const load = (conf: Conf) => (when === 'reload' ? conf.source : conf.restart()).load()
 
-    void t.test(`a new file with ${what} holds back other settings at a ${when}, but no service`, async t => {
+    void t.test(`a new file with ${what} blocks other settings at a ${when}, but no service`, async t => {
       const conf = openConf(t, { 'web.json': web })
       conf.source.load()
       conf.write('listen.json', { client_addr: '0.0.0.0', service: { name: 'db' } })
@@ -72,7 +72,7 @@ const securityChanges = {
 }
 for (const [name, change] of Object.entries(securityChanges))
   for (const broken of ['new.json', 'agent.json'])
-    void t.test(`a start is rejected if an error in ${broken} would hold back a change to ${name}`, async t => {
+    void t.test(`a start is rejected if an error in ${broken} would block a change to ${name}`, async t => {
       const conf = openConf(t, { 'agent.json': { log_level: 'WARN' } })
       conf.source.load()
       conf.write('security.json', change)
@@ -93,7 +93,7 @@ void t.test('a start is rejected if a new flag would expose the previous setting
   ])
 })
 
-void t.test('a broken file with a last good version holds nothing back, unless it has a security block', async t => {
+void t.test('a broken file with a last good version blocks no settings, unless it has a security block', async t => {
   const conf = openConf(t, { 'web.json': web })
   conf.source.load()
   t.equal(conf.change({ 'web.json': '{service: {', 'a.json': { log_level: 'WARN' } }).settings?.log.level, 'warn')
@@ -107,7 +107,7 @@ void t.test('a broken new file does not count as rejected settings while none ha
   t.strictSame([load.settingsRefused, errors(load)], [false, ['syntax']])
 })
 
-void t.test('the last good contents of an earlier release stand in for the previous settings', async t => {
+void t.test('the last good contents from an earlier release serve as the previous settings', async t => {
   const conf = openConf(t, { 'b.json': { log_level: 'WARN' }, 'a.json': { log_level: 'ERROR', ...acl } })
   for (const name of ['b.json', 'a.json'])
     conf.remembered.set(conf.path(name), fs.readFileSync(conf.path(name), 'utf8'))
@@ -116,7 +116,7 @@ void t.test('the last good contents of an earlier release stand in for the previ
   t.match(conf.restart().load(), { mayStart: true, settings: { log: { level: 'warn' }, acl: { enabled: true } } })
 })
 
-void t.test('whatever happens to the files, the settings equal a valid configuration that was on disk', async t => {
+void t.test('after any file changes, the settings equal a valid configuration that was on disk', async t => {
   const names = ['a.json', 'b.json', 'c.json', 'd.json']
   const outcomes = new Set<string>()
   const describe = (meta: object, hasAcl: boolean) => JSON.stringify([Object.keys(meta).sort(), hasAcl])

@@ -26,7 +26,7 @@ const before = (...values: readonly unknown[]): Combination => {
   return { ...combine(contributions, rules), contributions, scriptsAllowed: rules.scriptsAllowed }
 }
 
-t.test('one changed file gives what combining anew gives, and leaves the outcome before as it is', async t => {
+t.test('an incremental update equals a full combine and does not modify the previous result', async t => {
   const first = before(web(80), db)
   const contributions = [read('0.json', web(81)), ...first.contributions.slice(1)]
   const made = recombine(first, contributions, true)
@@ -41,7 +41,7 @@ t.test('one changed file gives what combining anew gives, and leaves the outcome
   t.equal(first.declared.services.get('web')?.definition.port, 80)
 })
 
-t.test('what may change more than values is combined anew', async t => {
+t.test('a change that affects IDs, scripts or the set of files requires a full combine', async t => {
   const changes: Readonly<Record<string, readonly [readonly unknown[], readonly unknown[]]>> = {
     'another id': [
       [web(80), db],
@@ -92,7 +92,7 @@ t.test('what may change more than values is combined anew', async t => {
   t.equal(recombine(first, first.contributions, false), undefined, 'scripts are not allowed any more')
 })
 
-t.test('a map with replacements is the map that it stands for', async t => {
+t.test('a ReplacedMap behaves like a Map with the same entries', async t => {
   const keys = ['a', 'b', 'c', 'd']
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.constantFrom(...keys), fc.integer()), { maxLength: 300 }), changes => {

@@ -35,7 +35,7 @@ const settingsOf = (value: Record<string, unknown>, interfaces: readonly Interfa
   return settings
 }
 
-t.test('nothing written: a lone server on the loopback address, with every default of the schemas', t => {
+t.test('an empty config gives a single server on loopback, with the schema defaults', t => {
   const settings = settingsOf({})
   t.matchStrict(settings, {
     datacenter: 'dc1',
@@ -68,7 +68,7 @@ t.test('nothing written: a lone server on the loopback address, with every defau
   t.end()
 })
 
-t.test('the HTTP timeouts, and a warning for one that cuts off blocking queries', t => {
+t.test('HTTP timeouts are resolved, with a warning if write_timeout cuts off blocking queries', t => {
   const defaults = { readHeaderTimeout: 10_000, readTimeout: 60_000, writeTimeout: 0, idleTimeout: 120_000 }
   t.match(settingsOf({}).http, defaults)
   const http_config = { read_header_timeout: '1s', read_timeout: '2s', write_timeout: '30s', idle_timeout: '4s' }
@@ -79,7 +79,7 @@ t.test('the HTTP timeouts, and a warning for one that cuts off blocking queries'
   t.end()
 })
 
-t.test('frozen all the way down', t => {
+t.test('the resolved settings are deeply frozen', t => {
   const settings = settingsOf({ node_meta: { a: '1' } })
   const visit = (value: unknown): void => {
     if (typeof value !== 'object' || value === null) return
@@ -92,49 +92,49 @@ t.test('frozen all the way down', t => {
 
 const addresses: readonly [string, Record<string, unknown>, readonly InterfaceAddress[], Partial<Settings>][] = [
   [
-    'bind is told to others',
+    'the bind address is advertised by default',
     { bind_addr: '10.1.1.1' },
     laptop,
     { bindAddr: '10.1.1.1', advertiseAddr: '10.1.1.1', advertiseAddrWan: '10.1.1.1' },
   ],
   [
-    'a wildcard takes the one private address',
+    'binding to 0.0.0.0 advertises the only private address',
     { bind_addr: '0.0.0.0' },
     server,
     { bindAddr: '0.0.0.0', advertiseAddr: '192.168.1.5' },
   ],
   [
-    'a wildcard takes the one public IPv6 address',
+    'binding to :: advertises the only public IPv6 address',
     { bind_addr: '[::]' },
     server,
     { bindAddr: '::', advertiseAddr: '2001:db8::5' },
   ],
   [
-    'an advertised address binds to all',
+    'advertise_addr without bind_addr binds to all interfaces',
     { advertise_addr: '192.168.1.5' },
     laptop,
     { bindAddr: '0.0.0.0', advertiseAddr: '192.168.1.5' },
   ],
   [
-    'templates',
+    'bind_addr and advertise_addr accept templates',
     { bind_addr: '{{ GetInterfaceIP "docker0" }}', advertise_addr: '{{GetPublicIP}}' },
     laptop,
     { bindAddr: '172.17.0.1', advertiseAddr: '93.184.215.14' },
   ],
   [
-    'several listeners',
+    'client_addr accepts several addresses and drops duplicates',
     { client_addr: '127.0.0.1 {{ GetPrivateIPs }} [::1] 127.0.0.1' },
     laptop,
     { clientAddrs: ['127.0.0.1', '192.168.1.5', '172.17.0.1', '::1'] },
   ],
   [
-    'addresses of their own',
+    'addresses.http overrides client_addr for its listener only',
     { addresses: { http: 'unix:///tmp/x 10.0.0.1' } },
     laptop,
     { addresses: { dns: ['127.0.0.1'], http: ['unix:///tmp/x', '10.0.0.1'], https: ['127.0.0.1'] } },
   ],
   [
-    'tagged addresses',
+    'tagged addresses include the advertise address of each family',
     {
       tagged_addresses: { special: '203.0.113.1' },
       advertise_addr_ipv6: '2001:db8::5',
@@ -144,7 +144,7 @@ const addresses: readonly [string, Record<string, unknown>, readonly InterfaceAd
     { taggedAddresses: { special: '203.0.113.1', lan_ipv6: '2001:db8::5' }, advertiseAddrWan: '198.51.100.1' },
   ],
   [
-    'recursors, each once',
+    'recursors get the default port and are deduplicated',
     { recursors: ['192.0.2.1', '192.0.2.1:53', '2001:db8::1', '[2001:db8::1]:54', '{{ GetPrivateIP }}:5353'] },
     server,
     { recursors: ['192.0.2.1:53', '[2001:db8::1]:53', '[2001:db8::1]:54', '192.168.1.5:5353'] },
@@ -161,31 +161,31 @@ const refusals: readonly [string, Record<string, unknown>, RegExp, (readonly Int
   ['several private addresses', { bind_addr: '0.0.0.0' }, /^Multiple private IPv4 addresses found/, laptop],
   ['no private address', { bind_addr: '0.0.0.0' }, /^No private IPv4 address found/, []],
   ['a template without an address', { bind_addr: '{{ GetInterfaceIP "eth9" }}' }, /finds no address/, laptop],
-  ['an open template', { bind_addr: '{{ GetPrivateIP' }, /the action is not closed/, laptop],
-  ['two addresses where one is taken', { bind_addr: '10.0.0.1 10.0.0.2' }, /takes one address/],
-  ['an empty address', { bind_addr: '' }, /^bind_addr cannot be empty/],
-  ['both ways to bootstrap', { server: true, bootstrap: true, bootstrap_expect: 3 }, /mutually exclusive/],
-  ['bootstrap of a client', { bootstrap: true }, /^'bootstrap = true' requires 'server = true'/],
-  ['an empty data folder', { data_dir: '' }, /^data_dir cannot be empty/],
-  ['a file as data folder', { data_dir: '/etc/hosts' }, /is not a folder/],
+  ['an unclosed template', { bind_addr: '{{ GetPrivateIP' }, /the action is not closed/, laptop],
+  ['two addresses in bind_addr', { bind_addr: '10.0.0.1 10.0.0.2' }, /takes one address/],
+  ['an empty bind_addr', { bind_addr: '' }, /^bind_addr cannot be empty/],
+  ['bootstrap together with bootstrap_expect', { server: true, bootstrap: true, bootstrap_expect: 3 }, /mutually exclusive/],
+  ['bootstrap without server', { bootstrap: true }, /^'bootstrap = true' requires 'server = true'/],
+  ['an empty data_dir', { data_dir: '' }, /^data_dir cannot be empty/],
+  ['a data_dir that is a file', { data_dir: '/etc/hosts' }, /is not a folder/],
   [
     'two listeners on one port',
     { ports: { dns: 8301 }, client_addr: '0.0.0.0' },
     /^Serf Advertise LAN address 127.0.0.1:8301 already configured for DNS/,
   ],
   [
-    'too much meta',
+    'too many node_meta pairs',
     { node_meta: Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`k${i}`, ''])) },
     /may hold 64 pairs, found 65/,
   ],
-  ['a long meta value', { node_meta: { a: 'x'.repeat(513) } }, /longer than 512/],
-  ['a bad mode', { unix_sockets: { mode: 'rw' } }, /octal/],
-  ['a bad header', { http_config: { response_headers: { 'a b': 'c' } } }, /is not a header/],
-  ['a bad page path', { ui_config: { content_path: '/a b/' } }, /content_path/],
-  ['an IPv4 address that is none', { advertise_addr_ipv4: '::1' }, /must be an IPv4 address/],
+  ['a too long node_meta value', { node_meta: { a: 'x'.repeat(513) } }, /longer than 512/],
+  ['an invalid Unix socket mode', { unix_sockets: { mode: 'rw' } }, /octal/],
+  ['an invalid response header', { http_config: { response_headers: { 'a b': 'c' } } }, /is not a header/],
+  ['an invalid UI content_path', { ui_config: { content_path: '/a b/' } }, /content_path/],
+  ['an IPv6 address in advertise_addr_ipv4', { advertise_addr_ipv4: '::1' }, /must be an IPv4 address/],
 ]
 for (const [name, value, message, interfaces = []] of refusals) {
-  t.test(`refused: ${name}`, t => {
+  t.test(`the settings are rejected for ${name}`, t => {
     const { settings, messages } = attempt(value, interfaces)
     t.equal(settings, undefined)
     t.match(messages, [message])
@@ -193,7 +193,7 @@ for (const [name, value, message, interfaces = []] of refusals) {
   })
 }
 
-t.test('validation never asks the network', t => {
+t.test('validation accepts wildcards and address templates without querying the interfaces', t => {
   for (const value of [
     { bind_addr: '0.0.0.0' },
     { bind_addr: '{{ GetPrivateIP }}' },
@@ -206,14 +206,14 @@ t.test('validation never asks the network', t => {
   t.end()
 })
 
-t.test('-dev keeps nothing and says so', t => {
+t.test('-dev ignores data_dir with a warning', t => {
   const { settings, messages } = attempt({ data_dir: '/var/x' }, [], true)
   t.equal(settings?.dataDir, '')
   t.match(messages, [/"data_dir" is ignored/])
   t.end()
 })
 
-t.test('every part of the settings is a key of the schemas with an effect', t => {
+t.test('every setting corresponds to a schema key that has an effect', t => {
   const keys = settingParts(settingsOf({}))
   for (const { key } of keys) {
     if (
@@ -237,7 +237,7 @@ t.test('every part of the settings is a key of the schemas with an effect', t =>
   t.end()
 })
 
-t.test('every key of the schemas that claims an effect is part of the settings', t => {
+t.test('every schema key that has an effect corresponds to a setting', t => {
   const known = new Set(settingParts(settingsOf({})).map(({ key }) => key))
   // These shape other settings than the one of their own name.
   const indirect = new Set([

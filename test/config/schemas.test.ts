@@ -44,7 +44,7 @@ t.strictSame(files, [
   'watch.schema.json',
 ])
 
-t.test('the schema of a check is what the kinds of checks say', async t => {
+t.test('check.schema.json matches the schema generated from the check kinds', async t => {
   const { checkSchemaText } = (await import(pathToFileURL(path.resolve('tools/generate.mjs')).href)) as {
     checkSchemaText: () => Promise<string>
   }
@@ -54,7 +54,7 @@ t.test('the schema of a check is what the kinds of checks say', async t => {
 
 for (const [file, schema] of Object.entries(schemas)) {
   const all = properties(schema, '')
-  t.test(`${file}: every key is described, every object is closed`, t => {
+  t.test(`${file} describes every key and allows no additional properties`, t => {
     t.equal(schema.$id, file, 'found by editors through a relative path')
     for (const [key, property] of all) {
       t.ok((property.description ?? '').length > 5, `${key} has a description`)
@@ -68,7 +68,7 @@ for (const [file, schema] of Object.entries(schemas)) {
     t.equal(schema.additionalProperties, false)
     t.end()
   })
-  t.test(`${file}: aliases lead to keys`, t => {
+  t.test(`every alias in ${file} refers to an existing key`, t => {
     const paths = new Set(all.map(([key]) => key))
     for (const [key, property] of all) {
       const target = property['x-alias-of']
@@ -78,7 +78,7 @@ for (const [file, schema] of Object.entries(schemas)) {
   })
 }
 
-t.test('every setting says whether a reload applies it', t => {
+t.test('the schema specifies for every setting whether a reload applies it', t => {
   for (const [key, property] of properties(schemas['agent.schema.json'] ?? {}, '')) {
     if (property.properties !== undefined || property.$ref !== undefined || property['x-alias-of'] !== undefined)
       continue
@@ -88,7 +88,7 @@ t.test('every setting says whether a reload applies it', t => {
   t.end()
 })
 
-t.test('the schemas are schemas, and every default is what its key allows', t => {
+t.test('the schemas are valid JSON Schema, and every default is valid for its key', t => {
   const ajv = new Ajv2020({ strict: false })
   for (const [file, schema] of Object.entries(schemas)) ajv.addSchema(schema, file)
   for (const [file, schema] of Object.entries(schemas)) {
@@ -119,7 +119,7 @@ t.test('the generated validator and key table know the same keys as the schemas'
   t.end()
 })
 
-t.test('what Consul 1.11 to 1.21 added is known', t => {
+t.test('the schema knows the keys that Consul 1.11 to 1.21 added', t => {
   const keys = `addresses.grpc_tls ports.grpc_tls raft_logstore raft_boltdb raft_prevote_disabled locality experiments default_intention_policy peering xds cloud reporting
     telemetry.enable_host_metrics telemetry.disable_per_tenancy_usage_metrics telemetry.retry_failed_connection dns_config.prefer_namespace acl.tokens.dns
     acl.tokens.config_file_service_registration acl.tokens.initial_management acl.tokens.agent_recovery limits.request_limits limits.rpc_client_timeout
@@ -129,7 +129,7 @@ t.test('what Consul 1.11 to 1.21 added is known', t => {
   t.end()
 })
 
-t.test('what the reference of Consul 1.10 names is known', t => {
+t.test('the schema knows the top-level keys in the reference of Consul 1.10', t => {
   const keys = `datacenter primary_datacenter data_dir node_name node_id disable_host_node_id node_meta tagged_addresses pid_file enable_debug
     disable_update_check disable_anonymous_signature disable_remote_exec disable_coordinates disable_http_unprintable_char_filter discard_check_output
     check_update_interval check_output_max_size enable_script_checks enable_local_script_checks session_ttl_min default_query_time max_query_time

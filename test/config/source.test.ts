@@ -6,7 +6,7 @@ import { findings, openConf, states } from './support.js'
 
 const web = (port: number): unknown => ({ service: { name: 'web', port } })
 
-t.test('a first load', t => {
+t.test('the first load applies all config files and warns about skipped and empty ones', t => {
   const conf = openConf(t, {
     'b.json': web(80),
     'a.hcl': 'service { name = "api" }\ncheck { name = "disk", ttl = "1m" }',
@@ -31,7 +31,7 @@ t.test('a first load', t => {
   t.end()
 })
 
-t.test('an origin prints like any other', t => {
+t.test("a declaration's origin is a plain object with file, line and column", t => {
   const conf = openConf(t, { 'a.json': '\n\n  {"service": {"name": "web"}}' })
   const origin = conf.source.load().declared.services.get('web')?.origin
   t.equal(JSON.stringify(origin), JSON.stringify({ file: conf.path('a.json'), line: 3, column: 15 }))
@@ -39,7 +39,7 @@ t.test('an origin prints like any other', t => {
   t.end()
 })
 
-t.test('what did not change stays the same object', t => {
+t.test('unchanged settings and declarations are the same objects after a reload', t => {
   const conf = openConf(t, {
     'a.json': web(1),
     'b.json': { service: { name: 'api' } },
@@ -61,7 +61,7 @@ t.test('what did not change stays the same object', t => {
   t.end()
 })
 
-t.test('adds, removes and renames by the paths that changed', t => {
+t.test('loading only the changed paths picks up added, removed and renamed files', t => {
   const conf = openConf(t, { 'a.json': web(1) })
   conf.source.load()
   t.strictSame([...conf.change({ 'b.json': { service: { name: 'api' } } }).declared.services.keys()], ['web', 'api'])
@@ -94,7 +94,7 @@ t.test('adds, removes and renames by the paths that changed', t => {
   t.end()
 })
 
-t.test('a broken file keeps its last good content while others apply', t => {
+t.test('a broken file falls back to its last good content while other files apply', t => {
   const conf = openConf(t, { 'a.json': web(1), 'b.json': { service: { name: 'api', port: 1 } } })
   const before = conf.source.load()
   const broken = conf.change({
@@ -127,7 +127,7 @@ t.test('a broken file keeps its last good content while others apply', t => {
   t.end()
 })
 
-t.test('a new broken file gives nothing and takes nothing', t => {
+t.test('a new broken file is rejected and does not affect other files', t => {
   const conf = openConf(t, { 'a.json': web(1) })
   conf.source.load()
   const load = conf.change({ 'new.json': '{' })
@@ -136,7 +136,7 @@ t.test('a new broken file gives nothing and takes nothing', t => {
   t.end()
 })
 
-t.test('a first start with a broken file is refused, a restart is not', t => {
+t.test('a broken file prevents a first start, but not a restart', t => {
   const conf = openConf(t, { 'a.json': web(1), 'bad.json': '{' })
   t.notOk(conf.source.load().mayStart)
   t.strictSame([...conf.remembered.keys()], ['-settings', conf.path('a.json')])
@@ -152,7 +152,7 @@ t.test('a first start with a broken file is refused, a restart is not', t => {
   t.end()
 })
 
-t.test('two files with one id: the one that had it keeps it', t => {
+t.test('if two files declare one ID, the file that had it first wins', t => {
   const conf = openConf(t, { 'b.json': web(1) })
   const before = conf.source.load()
   const load = conf.change({ 'a.json': web(2) })
@@ -167,7 +167,7 @@ t.test('two files with one id: the one that had it keeps it', t => {
   t.end()
 })
 
-t.test('a file that takes over the id of another keeps what it had itself', t => {
+t.test("a file that claims another file's ID falls back to its last good content", t => {
   const conf = openConf(t, { 'a.json': web(1), 'b.json': { service: { name: 'api' } } })
   conf.source.load()
   const load = conf.change({ 'b.json': { services: [{ name: 'api', port: 5 }, { name: 'web' }] } })
@@ -177,7 +177,7 @@ t.test('a file that takes over the id of another keeps what it had itself', t =>
   t.end()
 })
 
-t.test('check ids are one namespace, those of services included', t => {
+t.test('top-level checks and service checks share one ID namespace', t => {
   const conf = openConf(t, {
     'a.json': { service: { name: 'web', check: { ttl: '5s' } } },
     'b.json': { check: { id: 'service:web', name: 'x', ttl: '5s' } },
@@ -186,7 +186,7 @@ t.test('check ids are one namespace, those of services included', t => {
   t.end()
 })
 
-t.test('a check of a service that nobody knows', t => {
+t.test('a check of an unknown service is an error, and returns with its service', t => {
   const bound = { check: { name: 'x', ttl: '5s', service_id: 'web' } }
   const conf = openConf(t, { 'a.json': web(1), 'b.json': bound })
   t.strictSame(findings(conf.source.load()), [])
@@ -199,7 +199,7 @@ t.test('a check of a service that nobody knows', t => {
   t.end()
 })
 
-t.test('scripts need a switch', t => {
+t.test('script checks require enable_script_checks or enable_local_script_checks', t => {
   const script = { service: { name: 'web', check: { args: ['true'], interval: '5s' } } }
   const refused = openConf(t, { 'a.json': script }).source.load()
   t.strictSame(findings(refused), ['a.json:1:42 error scripts-disabled'])
@@ -216,7 +216,7 @@ t.test('scripts need a switch', t => {
   t.end()
 })
 
-t.test('settings are all or nothing', t => {
+t.test('one invalid setting blocks all changes to settings, but not to services', t => {
   const conf = openConf(t, {
     'agent.json': { log_level: 'WARN', dns_config: { node_ttl: '1s' } },
     'more.json': { node_meta: { a: '1' } },
@@ -242,7 +242,7 @@ t.test('settings are all or nothing', t => {
   t.end()
 })
 
-t.test('a file of settings and services that breaks in one keeps both', t => {
+t.test('a file with an invalid setting falls back to its previous settings and services', t => {
   const conf = openConf(t, { 'all.json': { log_level: 'WARN', service: { name: 'web', port: 1 } } })
   conf.source.load()
   const load = conf.change({ 'all.json': { log_level: 5, service: { name: 'web', port: 2 } } })
@@ -253,14 +253,14 @@ t.test('a file of settings and services that breaks in one keeps both', t => {
   t.end()
 })
 
-t.test('a first start with bad settings has none', t => {
+t.test('invalid settings prevent a first start', t => {
   const load = openConf(t, { 'agent.json': { log_level: 'LOUD' } }).source.load()
   t.equal(load.settings, undefined)
   t.notOk(load.mayStart)
   t.end()
 })
 
-t.test('where a setting comes from', t => {
+t.test('settings have their file location, and changes are classified as live or restart', t => {
   const conf = openConf(
     t,
     { '1.json': '{\n "recursors": ["192.0.2.1"], "log_level": "WARN" }', '2.json': { recursors: ['192.0.2.2'] } },
@@ -285,7 +285,7 @@ t.test('where a setting comes from', t => {
   t.end()
 })
 
-t.test('the limit of outputs reaches checks in all files', t => {
+t.test('check_output_max_size applies to the checks in all files', t => {
   const conf = openConf(t, { 'web.json': { service: { name: 'web', check: { ttl: '5s' } } } })
   t.equal(conf.source.load().declared.services.get('web')?.definition.checks[0]?.outputMaxSize, 4096)
   t.equal(
@@ -296,7 +296,7 @@ t.test('the limit of outputs reaches checks in all files', t => {
   t.end()
 })
 
-t.test('a file that cannot be read keeps its last good content', t => {
+t.test('an unreadable file falls back to its last good content', t => {
   const conf = openConf(t, { 'a.json': web(1) })
   conf.source.load()
   conf.remove('a.json')
@@ -309,7 +309,7 @@ t.test('a file that cannot be read keeps its last good content', t => {
   t.end()
 })
 
-t.test('a folder that goes away takes nothing with it', t => {
+t.test('a config directory that disappears is an error and removes no services', t => {
   const conf = openConf(t, { 'a.json': web(1) })
   conf.source.load()
   fs.renameSync(conf.folder, `${conf.folder}-away`)
@@ -324,7 +324,7 @@ t.test('a folder that goes away takes nothing with it', t => {
   t.end()
 })
 
-t.test('a preview says what a load would, and leaves everything as it is', t => {
+t.test('a preview returns what a load would, without changing any state', t => {
   const conf = openConf(t, { 'a.json': web(1), 'agent.json': { log_level: 'WARN' } })
   const before = conf.source.load()
   conf.write('a.json', web(2))
@@ -343,7 +343,7 @@ t.test('a preview says what a load would, and leaves everything as it is', t => 
   t.end()
 })
 
-t.test('a reload that asks for access rules that deny is refused, and what runs stays', t => {
+t.test('a reload that enables verify_outgoing without encrypt on a clustered server is rejected', t => {
   const conf = openConf(t, { 'agent.json': { log_level: 'WARN' } })
   const before = conf.source.load().settings
   const { settings, settingsRefused, diagnostics } = conf.change({
@@ -364,7 +364,7 @@ t.test('a reload that asks for access rules that deny is refused, and what runs 
   t.end()
 })
 
-t.test('what an agent was before is asked once for each data directory', t => {
+t.test("the agent's previous role is read only once per data directory", t => {
   const asked: string[] = []
   const history = (dataDir: string) => {
     asked.push(dataDir)

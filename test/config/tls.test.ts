@@ -19,7 +19,7 @@ function attempt(
 
 const pair = { cert_file: 'flat-cert', key_file: 'flat-key', ca_file: 'flat-ca' }
 
-t.test("a listener's block beats the defaults, and these the flat keys", t => {
+t.test("a listener's TLS block overrides tls.defaults, which overrides the top-level keys", t => {
   t.match(attempt(pair).tls, {
     https: { certFile: 'flat-cert', caFile: 'flat-ca', tlsMinVersion: 'TLSv1.2', verifyIncoming: false },
     internalRpc: { certFile: 'flat-cert', verifyIncoming: false, verifyOutgoing: false, verifyServerHostname: false },
@@ -107,7 +107,7 @@ const faults: readonly (readonly [Record<string, unknown>, string, string, byVal
   ],
 ]
 for (const [value, key, message, byValidate] of faults) {
-  t.test(message, t => {
+  t.test(`an invalid ${key} prevents a start: ${message}`, t => {
     const started = attempt(value)
     t.equal(started.tls, undefined)
     t.match(

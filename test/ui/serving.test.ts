@@ -7,7 +7,7 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 /** What the page may weigh on the wire, in bytes. */
 const maxWeight = 120_000
 
-void t.test('the page is light, kept by browsers, and runs nothing but its own files', async t => {
+void t.test('the web UI is small and cacheable, and its CSP allows only its own files', async t => {
   const agent = await startAgent(t, { dev: true })
   const root = await agent.api('/', { redirect: 'manual' })
   t.strictSame([root.status, root.headers.get('location')], [301, '/ui/'])
@@ -41,7 +41,7 @@ void t.test('the page is light, kept by browsers, and runs nothing but its own f
   t.equal((await agent.api('/v1/agent/self', { method: 'HEAD' })).status, 405, "the API has Consul's methods")
 })
 
-void t.test('looking whether it is there is no write', async t => {
+void t.test('a HEAD request for the web UI does not count as a write', async t => {
   const agent = await startAgent(t, {
     dev: true,
     conf: { 'http.json': { http_config: { allow_write_http_from: ['192.0.2.0/24'] } } },
@@ -50,7 +50,7 @@ void t.test('looking whether it is there is no write', async t => {
   t.equal((await agent.api('/v1/agent/leave', { method: 'PUT' })).status, 403)
 })
 
-void t.test('it may stand elsewhere, be another one, or be off', async t => {
+void t.test('the web UI can be moved to another path, replaced or disabled', async t => {
   const folder = temporaryDirectory(t)
   fs.writeFileSync(path.join(folder, 'index.html'), '<h1>ours</h1>')
   const agent = await startAgent(t, {

@@ -11,7 +11,7 @@ const keys = new Map(rows)
 /** A value that a check can have under a key, long enough to say something. */
 const someValue = (key: string): unknown => (keys.get(key)?.value === 'texts' ? ['true'] : '10s')
 
-t.test('names, keys and spellings of the API stand once', async t => {
+t.test('kind names, check keys and API spellings are unique', async t => {
   const once = (what: string, all: readonly string[]): void => {
     t.strictSame(
       all.filter((one, i) => all.indexOf(one) !== i),
@@ -34,7 +34,7 @@ t.test('names, keys and spellings of the API stand once', async t => {
 })
 
 for (const kind of checkKinds) {
-  t.test(kind.name, async t => {
+  t.test(`the ${kind.name} kind is selected by its target keys, and its options can be stored`, async t => {
     for (const target of kind.targets) {
       t.ok(Object.hasOwn(kind.keys, target), `"${target}" is a key of its own`)
       const inside = JSON.stringify({ id: 'x', [target]: someValue(target) })

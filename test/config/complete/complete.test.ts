@@ -19,7 +19,7 @@ function check(written: WrittenCheck): CheckDefinition {
   return definition
 }
 
-t.test('a service with nothing but its name', async t => {
+t.test('a service with only a name gets all defaults', async t => {
   t.strictSame(service({ name: 'web' }), {
     id: 'web',
     name: 'web',
@@ -37,7 +37,7 @@ t.test('a service with nothing but its name', async t => {
   })
 })
 
-t.test('a service with everything', async t => {
+t.test('the configured fields of a service end up in its definition', async t => {
   const written: WrittenService = {
     name: 'web',
     id: 'web-1',
@@ -87,7 +87,7 @@ t.test('a service with everything', async t => {
   })
 })
 
-t.test('the address stands under the names of its family', async t => {
+t.test("a service's IP address becomes the lan and wan tagged addresses of its family", async t => {
   const address = (text: string) => Object.keys(service({ name: 'a', address: text, port: 1 }).taggedAddresses ?? {})
   t.strictSame(address('10.0.0.1'), ['lan_ipv4', 'wan_ipv4'])
   t.strictSame(address('2001:db8::1'), ['lan_ipv6', 'wan_ipv6'])
@@ -95,7 +95,7 @@ t.test('the address stands under the names of its family', async t => {
   t.strictSame(address('web.example.org'), [])
 })
 
-t.test('checks of a service are numbered by position, checks before check', async t => {
+t.test('the checks of a service are numbered by position, with "checks" before "check"', async t => {
   const ids = (written: WrittenService) => service(written).checks.map(({ id, name }) => [id, name])
   const unnamed = "Service 'db' check"
   t.strictSame(ids({ name: 'db', checks: [{ ttl: '1h' }] }), [['service:db', unnamed]])
@@ -115,7 +115,7 @@ t.test('checks of a service are numbered by position, checks before check', asyn
   )
 })
 
-t.test('every kind of check with its defaults', async t => {
+t.test('each check kind gets its default options', async t => {
   const timed = { interval: 5000, timeout: 10_000 }
   const tls = { tlsServerName: '', tlsSkipVerify: false }
   const cases: readonly (readonly [WrittenCheck, CheckDefinition['kind']])[] = [
@@ -193,7 +193,7 @@ t.test('every kind of check with its defaults', async t => {
     t.strictSame(check({ name: 'c', ...written }).kind, kind, JSON.stringify(written))
 })
 
-t.test('the rest of a check', async t => {
+t.test('the fields common to all checks are completed, and the output size is capped', async t => {
   const one = check({
     name: 'c',
     service_id: 'web',
@@ -237,7 +237,7 @@ t.test('the rest of a check', async t => {
   t.equal(check({ name: 'c', ttl: '1h', status: '' }).status, 'critical')
 })
 
-t.test('what a check gets wrong', async t => {
+t.test('an invalid check gives exactly one error, at the offending key', async t => {
   const cases: readonly (readonly [WrittenCheck, path: string, code: string, message: RegExp, hint?: RegExp])[] = [
     [{}, '', 'missing-kind', /what to test/, /ttl: "30s"/],
     [{ interval: '10s' }, '', 'missing-kind', /what to test/],
@@ -287,7 +287,7 @@ t.test('what a check gets wrong', async t => {
   t.match(completeCheck({ ttl: '1h' }, limits).problems, [{ code: 'missing-name', severity: 'error' }])
 })
 
-t.test('addresses and URLs that Go reads, and with it Consul', async t => {
+t.test('checks accept the unusual addresses and URLs that Go, and so Consul, accepts', async t => {
   for (const url of [
     'http://[127.0.0.1]:9001/',
     'http://:8080/health',
@@ -310,7 +310,7 @@ t.test('addresses and URLs that Go reads, and with it Consul', async t => {
   })
 })
 
-t.test('corrected with a warning', async t => {
+t.test('too short durations are raised and keys without effect are accepted, each with a warning', async t => {
   const warned = (written: WrittenCheck, path: string, code: string): CheckDefinition | undefined => {
     const { definition, problems } = completeCheck({ name: 'c', service_id: 'web', ...written }, limits)
     t.match(problems, [{ severity: 'warning', code }], JSON.stringify(written))
@@ -333,7 +333,7 @@ t.test('corrected with a warning', async t => {
   )
 })
 
-t.test('what a service gets wrong', async t => {
+t.test('an invalid service field gives exactly one error or warning, at the offending key', async t => {
   const pairs = Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`k${i}`, '']))
   const cases: readonly (readonly [
     Partial<WrittenService>,
@@ -411,7 +411,7 @@ t.test('all problems of a declaration are found in one pass', async t => {
   )
 })
 
-t.test('what the catalog could not hold is an error where it is declared', async t => {
+t.test('a name or ID that is too long for the catalog is an error in its declaration', async t => {
   const errors = ({ problems }: { readonly problems: readonly Problem[] }) =>
     problems.map(({ path, code, severity }) => `${path.join('.')} ${severity} ${code}`)
   t.strictSame(errors(completeService({ name: 'n'.repeat(1001) }, limits)), ['name error too-long'])

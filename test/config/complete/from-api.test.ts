@@ -16,7 +16,7 @@ function refusal(run: () => unknown): MusterError | undefined {
   }
 }
 
-t.test('keys in any case, and the snake_case ones that Consul takes', async t => {
+t.test("request keys are case-insensitive, and Consul's snake_case spellings are accepted", async t => {
   const expected = {
     id: 'lower',
     name: 'lower',
@@ -79,14 +79,14 @@ t.test('keys in any case, and the snake_case ones that Consul takes', async t =>
   )
 })
 
-t.test('the token is that of the request, whatever the body says', async t => {
+t.test("a registration uses the request's token and ignores Token in the body", async t => {
   const service = serviceFromApi({ Name: 'a', Token: 'x', Checks: [{ TTL: '1h' }] }, limits, 'mine')
   t.strictSame([service.token, service.checks[0]?.token], ['mine', 'mine'])
   t.equal(checkFromApi({ Name: 'c', Token: 'x', TTL: '1h' }, limits, 'mine').token, 'mine')
   t.equal(checkFromApi({ Name: 'c', Token: 'x', TTL: '1h' }, limits).token, '')
 })
 
-t.test('null is left out, mesh keys are kept as they came', async t => {
+t.test('null and empty fields count as omitted, and service mesh fields are retained unchanged', async t => {
   t.match(
     serviceFromApi(
       {
@@ -132,7 +132,7 @@ t.test('null is left out, mesh keys are kept as they came', async t => {
   t.equal(serviceFromApi({ Name: 'a', Port: 100_000 }, limits).port, 100_000, 'ports are not range-checked here')
 })
 
-t.test('Check comes before Checks, ids by position', async t => {
+t.test('in a request, Check comes before Checks, and default check IDs are numbered by position', async t => {
   const ids = (body: object) => serviceFromApi(body, limits).checks.map(check => check.id)
   t.strictSame(
     ids({ Name: 'both', Check: { CheckID: 'both-a', TTL: '1h' }, Checks: [{ CheckID: 'both-b', TTL: '1h' }] }),
@@ -150,13 +150,13 @@ t.test('Check comes before Checks, ids by position', async t => {
   t.equal(serviceFromApi({ Name: 'one', Check: { TTL: '1h', ServiceID: 'other' } }, limits).checks[0]?.serviceId, 'one')
 })
 
-t.test('the id of a check', async t => {
+t.test("a check's ID comes from ID, CheckID or Name, in that order", async t => {
   t.equal(checkFromApi({ Name: 'n', TTL: '1h' }, limits).id, 'n')
   t.equal(checkFromApi({ ID: 'i', CheckID: '', Name: 'n', TTL: '1h' }, limits).id, 'i')
   t.equal(checkFromApi({ CheckID: 'c', Name: 'n', TTL: '1h' }, limits).id, 'c')
 })
 
-t.test('durations as Go texts or nanoseconds', async t => {
+t.test('durations in a request are Go duration strings or nanoseconds', async t => {
   const { kind, written, deregisterCriticalServiceAfter } = checkFromApi(
     {
       Name: 'c',
@@ -178,7 +178,7 @@ t.test('durations as Go texts or nanoseconds', async t => {
   t.match(checkFromApi({ Name: 'c', TCP: 'h:1', Interval: 1 }, limits).kind, { interval: 1000 }, 'raised to the floor')
 })
 
-t.test("the first kind in Consul's order runs", async t => {
+t.test("a check with several kinds runs as the first one in Consul's order", async t => {
   t.equal(
     checkFromApi({ Name: 'c', TCP: 'h:1', HTTP: 'http://h/', GRPC: 'h:1', Interval: '5s' }, limits).kind.type,
     'http',
@@ -191,7 +191,7 @@ t.test("the first kind in Consul's order runs", async t => {
   t.equal(checkFromApi({ Name: 'c', TTL: 0, TCP: 'h:1', Interval: '5s' }, limits).kind.type, 'tcp')
 })
 
-t.test("refused services, in Consul's words", async t => {
+t.test('an invalid service registration is rejected with status 400 and the expected message', async t => {
   const pairs = Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`k${i}`, '']))
   const long = 'k'.repeat(129)
   const cases: readonly (readonly [unknown, string | RegExp])[] = [
@@ -254,7 +254,7 @@ t.test("refused services, in Consul's words", async t => {
   t.equal(refusal(() => serviceFromApi({ Name: 'a', Check: { ID: 'x' } }, limits))?.hint, 'write CheckID')
 })
 
-t.test("refused checks, in Consul's words", async t => {
+t.test("an invalid check registration is rejected with status 400 and Consul's message", async t => {
   const cases: readonly (readonly [unknown, string])[] = [
     [{}, 'Missing check name'],
     [{ Name: 'nothing' }, 'Invalid check: TTL must be > 0 for TTL checks'],
@@ -289,7 +289,7 @@ t.test("refused checks, in Consul's words", async t => {
     )
 })
 
-t.test('whatever the body, it is a definition or a 400', async t => {
+t.test('any request body yields either a definition or a 400 error', async t => {
   const names = [
     'ID',
     'Name',
@@ -328,7 +328,7 @@ t.test('whatever the body, it is a definition or a 400', async t => {
 })
 
 t.test(
-  'what the catalog could not hold is refused at the door, where one entry would keep all others of the node out of it',
+  'a name or ID that is too long for the catalog is rejected at registration',
   async t => {
     const check = { TTL: '1h' }
     const refused: [unknown, RegExp][] = [

@@ -9,7 +9,7 @@ const problems = (service: Partial<WrittenService>): string[] =>
     ({ severity, path, message }) => `${severity} ${path.join('.')}: ${message}`,
   )
 
-t.test('the default port is the port, also of the tagged addresses', async t => {
+t.test('the default of "ports" becomes the port of the service and of its tagged addresses', async t => {
   const ports = [{ name: 'metrics', port: 90 }, http, { name: 'again', port: 80 }]
   t.hasStrict(completeService({ name: 'web', address: '192.0.2.1', ports }, limits).definition, {
     port: 80,
@@ -19,14 +19,14 @@ t.test('the default port is the port, also of the tagged addresses', async t => 
   t.strictSame(problems({ port: 80, ports: [http] }), [])
 })
 
-t.test('empty options leave a service as it is without them', async t => {
+t.test('empty ports, an empty locality and the default priority are the same as omitting them', async t => {
   t.strictSame(
     completeService({ name: 'web', ports: [], locality: {}, priority: 1 }, limits),
     completeService({ name: 'web' }, limits),
   )
 })
 
-t.test('invalid ports', async t => {
+t.test('invalid ports are errors in a file and in an API request', async t => {
   const cases: [Partial<WrittenService>, string][] = [
     [{ ports: [{ name: 'http', port: 80 }] }, 'ports: none of the ports is the default'],
     [{ ports: [http, { ...http, name: 'b' }] }, 'ports.1.default: port "b" is a second default'],

@@ -42,7 +42,7 @@ const kinds: readonly (readonly [name: string, contents: string, path: string, b
 ]
 
 for (const [name, contents, path, body] of kinds)
-  t.test(`the file stays when ACLs start to hide an entry of ${name}`, async t => {
+  t.test(`the destination is not replaced when ACLs start to hide an entry of ${name}`, async t => {
     const rig = new Rig(t)
     rig.api.set(path, body('ab'))
     rig.declare({ out: { contents } })
@@ -56,7 +56,7 @@ for (const [name, contents, path, body] of kinds)
     t.strictSame([rig.read('out'), status.filtered.map(({ text }) => text)], ['bc', [name]])
   })
 
-t.test('a query that was already filtered follows removals, until it is unfiltered again', async t => {
+t.test('removals from an already filtered query are applied, until it is unfiltered again', async t => {
   const rig = new Rig(t)
   rig.api.set(web, instances('abc'))
   rig.declare({ out })
@@ -74,7 +74,7 @@ t.test('a query that was already filtered follows removals, until it is unfilter
   await rig.holds('out', 'b')
 })
 
-t.test('a filtered result is read again when a wait ends without a change', async t => {
+t.test('a filtered result is read again when a blocking query returns without a change', async t => {
   // As on a client agent: new permissions end the wait with the old result, and do not move the index.
   const responses = [
     { index: '1', body: 'ab' },

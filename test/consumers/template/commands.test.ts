@@ -28,7 +28,7 @@ t.test('all files of a change are written, then the commands run once each in th
   t.strictSame(changes, ['prepare 1 reload ', 'prepare 1 reload reload prepare 2 '])
 })
 
-t.test('a change during a round gets a whole round of its own', async t => {
+t.test('a change while commands run causes another full round of commands', async t => {
   const rig = new Rig(t)
   rig.api.setKey('a', '1')
   rig.declare({
@@ -112,7 +112,7 @@ t.test("commands and the env function get the agent's address", async t => {
   await Promise.all([rig.holds('out', 'a:1'), rig.holds('env', 'a:1 x\n')])
 })
 
-t.test('the rules of an environment', async t => {
+t.test("a command's environment obeys pristine, allowlist, denylist and custom", async t => {
   const none = { isPristine: false, allowlist: [], denylist: [], custom: [] }
   for (const [rules, expected] of [
     [{}, { A1: '1', A2: '2', B: '3', AGENT: 'a' }],

@@ -250,15 +250,15 @@ async function resultOf(template: string): Promise<string | undefined> {
   return lastError?.message.redacted ?? rig.read(name)
 }
 
-t.test('the functions give the results of consul-template', async t => {
+t.test('template functions give the same results as in consul-template', async t => {
   for (const [template, output] of outputs) t.equal(await resultOf(template), output, template)
 })
 
-t.test('misuse and excess are errors', async t => {
+t.test('invalid function calls and exceeded limits are template errors', async t => {
   for (const [template, error] of errors) t.match(await resultOf(template), error, template.slice(0, 80))
 })
 
-t.test('an error inside ranges names their elements, for those who may read them', async t => {
+t.test('an error inside ranges names their elements, for callers who may read them', async t => {
   const { lastError } = await rig.status(String(all.indexOf(inRanges)), ({ state }) => state === 'failed')
   t.match(lastError?.message, {
     text: '; in range element 2 (ID "w2", Node "b") of range element 1 (Name "..")',
@@ -266,13 +266,13 @@ t.test('an error inside ranges names their elements, for those who may read them
   })
 })
 
-t.test('no error quotes a value', async t => {
+t.test('template errors never quote a data value', async t => {
   for (const template of secretUses)
     t.match(await resultOf(template), /^(contents:1:|cannot read file with a computed name)/, template)
   t.notMatch(JSON.stringify(rig.log.lines), /hunter2/)
 })
 
-t.test('time layouts', async t => {
+t.test('times are formatted with Go layouts', async t => {
   const time = new Date('2021-02-03T16:05:06.070Z')
   t.equal(formatTime(time, 'Mon, _2 Jan 06 3:04:05.000PM MST -07:00'), 'Wed,  3 Feb 21 4:05:06.070PM UTC +00:00')
   t.equal(

@@ -15,7 +15,7 @@ t.test('only the main process of a unit counts as running under systemd', async 
   t.equal(ownUnit({}), undefined)
 })
 
-t.test('errors of files that the unit may have caused name it', async t => {
+t.test('a file error that the systemd sandbox may have caused gets a hint about the unit', async t => {
   const readOnly = failure({ code: 'EROFS', path: '/etc/x' })
   for (const error of [readOnly, failure({ cause: readOnly }), failure({ code: 'EACCES', address: '/run/x.sock' })])
     t.match(sandboxHint(error, unit), /^systemd runs muster\.service as .* \/var\/lib\/muster, .*ReadWritePaths=/)
@@ -25,7 +25,7 @@ t.test('errors of files that the unit may have caused name it', async t => {
   t.notMatch(writeHint(readOnly, { ...unit, user: 'root' }), /muster-template@/)
 })
 
-t.test('a command that lacks privileges names the template unit', async t => {
+t.test('a command that lacks privileges gets a hint about muster-template@.service', async t => {
   t.match(commandHint('Failed to reload haproxy.service: Access denied', unit), /muster-template@\.service/)
   t.equal(commandHint('syntax error', unit), '')
   t.equal(commandHint('Access denied', { ...unit, user: 'root' }), '')

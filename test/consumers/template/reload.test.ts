@@ -36,7 +36,7 @@ t.test('a reload that fixes the token does not accept the result of the old one'
   t.strictSame([rig.read('out'), writes, before.blocked.size], ['abc', 2, 0])
 })
 
-t.test('a source that is edited in place is deployed once it has stayed the same', async t => {
+t.test('a source that is edited without a rename is deployed once it stops changing', async t => {
   const clock = new FakeClock()
   const outputs: string[] = []
   const rig = new Rig(t, { clock, print: (_, output) => outputs.push(output.toString()) })

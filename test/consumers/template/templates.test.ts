@@ -46,7 +46,7 @@ t.test('nothing is written while data is missing, hidden or failing', async t =>
   await rig.status('out', ({ state }) => state === 'ok')
 })
 
-t.test('templates share queries, release unused ones, and are updated by difference', async t => {
+t.test('templates share queries and release unused ones, and an update restarts only changed templates', async t => {
   const rig = new Rig(t)
   rig.api.set(web, [])
   rig.api.setKey('next', 'a')
@@ -77,7 +77,7 @@ t.test('templates share queries, release unused ones, and are updated by differe
   )
 })
 
-t.test('a check keeps the last good file', async t => {
+t.test('a failing check command leaves the last good file unchanged', async t => {
   const rig = new Rig(t)
   const name = "new/it's $here"
   rig.api.setKey('a', 'good')
@@ -140,7 +140,7 @@ t.test('a failed command is retried, also after a restart', async t => {
   t.strictSame(fs.readdirSync(rig.directory).sort(), ['out', 'runs', 'works'])
 })
 
-t.test('sources and included files are watched, and a broken source keeps its last version', async t => {
+t.test('sources and included files are watched, and a broken source falls back to its last version', async t => {
   const clock = new FakeClock()
   const rig = new Rig(t, { clock })
   const write = async (name: string, text: string): Promise<void> => {
@@ -212,7 +212,7 @@ t.test('wait batches changes up to its maximum', async t => {
   t.strictSame([outputs[2], rig.read('out')], ['7', undefined])
 })
 
-t.test('options restrict a template', async t => {
+t.test('sandbox_path, function_denylist and error_on_missing_key are enforced', async t => {
   const rig = new Rig(t)
   fs.mkdirSync(rig.path('box'))
   fs.writeFileSync(rig.path('outside'), 'a')
@@ -230,7 +230,7 @@ t.test('options restrict a template', async t => {
     t.match((await rig.status(name, ({ state }) => state === 'failed')).lastError?.message.text, error)
 })
 
-t.test('a status holds no part of a secret', async t => {
+t.test("a template's status contains no part of a secret", async t => {
   const secret = 'QZXJ'.repeat(200)
   const secrets = new SecretValues()
   secrets.add(secret)

@@ -59,7 +59,7 @@ const values = ({ headers }: Seen, name: string): readonly string[] =>
   headers.filter((_, i) => i % 2 === 1 && headers[i - 1]?.toLowerCase() === name)
 
 void t.test(
-  'a URL is called with the data, the index and the headers of the watch, which replace the usual ones',
+  "an HTTP handler sends the data, the index and the watch's headers, which override the defaults",
   async t => {
     const { url, seen } = await listener(t, (_request, response) => {
       response.end('thanks')
@@ -88,7 +88,7 @@ void t.test(
 )
 
 void t.test(
-  'a URL that has moved is called where it is now; what it answers otherwise, or not in time, is said',
+  'an HTTP handler follows redirects, and reports an error status or a timeout',
   async t => {
     const { url, seen } = await listener(t, (request, response) => {
       if (request.url === '/silent') return
@@ -114,7 +114,7 @@ void t.test(
   },
 )
 
-void t.test('headers for one origin are not sent to another', async t => {
+void t.test('an HTTP handler sends no credentials or data to another origin after a redirect', async t => {
   const other = await listener(t, (_request, response) => {
     response.end('there')
   })
@@ -135,7 +135,7 @@ void t.test('headers for one origin are not sent to another', async t => {
   )
 })
 
-void t.test('a program gets the data as one line and the index, and how it ends is said', async t => {
+void t.test('a script handler gets the data as one line and the index, and its failure is reported', async t => {
   const run = (...args: string[]): Promise<string> =>
     runHandler({ type: 'script', args }, ['ä', null], '42', new AbortController().signal)
   t.equal(await run('sh', '-c', 'cat; echo $CONSUL_INDEX'), '["ä",null]\n42\n')
@@ -150,7 +150,7 @@ void t.test('a program gets the data as one line and the index, and how it ends 
   t.ok(output.endsWith('end\n') && output.length < 5000, 'the end of its output is kept')
 })
 
-void t.test('while a handler runs nothing piles up: then it gets what there is by then', async t => {
+void t.test('changes during a handler run are coalesced into one run with the latest data', async t => {
   const waiting: ServerResponse[] = []
   const { url, seen } = await listener(t, (_request, response) => {
     waiting.push(response)

@@ -6,7 +6,7 @@ import { liveQuery, watchPlan } from '../../../src/consumers/watch/index.js'
 const origin = { file: 'conf/w.json', line: 3, column: 5 }
 const plan = (written: Record<string, unknown>) => watchPlan({ written, origin })
 
-t.test('what each type asks', async t => {
+t.test('each watch type queries the right API path', async t => {
   const args = ['true']
   const cases: readonly (readonly [written: Record<string, unknown>, path: string])[] = [
     [{ type: 'key', key: 'a b/c' }, '/v1/kv/a%20b/c'],
@@ -57,7 +57,7 @@ t.test('handlers receive the empty fields that the API omits', async t => {
   ])
 })
 
-t.test('missing and surplus parameters are refused, with the place', async t => {
+t.test('missing and conflicting watch parameters are rejected, with the location', async t => {
   const cases: readonly (readonly [written: Record<string, unknown>, message: RegExp])[] = [
     [{}, /conf\/w\.json:3: Watch type must be specified/],
     [{ type: 'x', args: ['a'] }, /Unsupported watch type: x/],
@@ -73,7 +73,7 @@ t.test('missing and surplus parameters are refused, with the place', async t => 
   for (const [written, message] of cases) t.throws(() => plan(written), { code: 'WATCH_INVALID', message })
 })
 
-t.test('plans are the same when their content is, whatever the order of keys or the place', async t => {
+t.test('watches with the same content have the same identity, regardless of key order and location', async t => {
   const a = watchPlan({ written: { type: 'services', args: ['x'] }, origin })
   const b = watchPlan({ written: { args: ['x'], type: 'services' }, origin: { ...origin, line: 9 } })
   t.equal(a.identity, b.identity)

@@ -91,7 +91,7 @@ async function start(t: Test): Promise<ReturnType<typeof engine>> {
   return made
 }
 
-void t.test('over a unix socket', async t => {
+void t.test('a docker check runs its command over a Unix socket and maps the exit code to a status', async t => {
   const { commands, closed } = await start(t)
   t.strictSame(await check('exit0'), { status: 'passing', output: 'out and err' })
   t.match(await check('exit1'), { status: 'warning' })
@@ -119,7 +119,7 @@ void t.test('over a unix socket', async t => {
   ])
 })
 
-void t.test('over TCP, and where nobody listens', async t => {
+void t.test('a docker check works over TCP, and is critical if the engine is unreachable', async t => {
   const { server } = engine()
   await new Promise<void>(resolve => {
     server.listen(0, '127.0.0.1', resolve)
@@ -142,14 +142,14 @@ void t.test('over TCP, and where nobody listens', async t => {
   t.match(await check('exit0'), { status: 'critical', output: /DOCKER_HOST is "ssh:\/\/x"/ })
 })
 
-void t.test('where the engine is', t => {
+void t.test("DOCKER_HOST selects the engine's endpoint, which defaults to the standard socket", t => {
   t.strictSame(dockerEndpoint(undefined), { socketPath: '/var/run/docker.sock' })
   t.strictSame(dockerEndpoint('unix:///x.sock'), { socketPath: '/x.sock' })
   t.strictSame(dockerEndpoint('tcp://[::1]'), { host: '::1', port: 2375 })
   t.end()
 })
 
-void t.test('frames come out whole however the stream is cut', t => {
+void t.test('Docker stream frames are decoded however the stream is split into chunks', t => {
   fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.constantFrom(1, 2), fc.string()), { maxLength: 12 }),

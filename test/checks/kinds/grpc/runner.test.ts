@@ -68,7 +68,7 @@ async function serve(t: Test, credentials = grpc.ServerCredentials.createInsecur
   return port
 }
 
-void t.test('statuses', async t => {
+void t.test('a gRPC check passes on SERVING, and is critical on any other status or error', async t => {
   const at = `127.0.0.1:${await serve(t)}`
   t.strictSame(await check(at), { status: 'passing', output: `gRPC check ${at}: success` })
   t.strictSame(await check(at, 'down'), { status: 'critical', output: `gRPC check ${at}/down: NOT_SERVING` })
@@ -83,7 +83,7 @@ void t.test('statuses', async t => {
   t.match(await check('127.0.0.1'), { status: 'critical', output: /not an address/ })
 })
 
-void t.test('tls', async t => {
+void t.test('a gRPC check over TLS rejects an untrusted certificate unless tls_skip_verify is set', async t => {
   const { cert, key } = await testCertificate('check.test')
   const credentials = grpc.ServerCredentials.createSsl(null, [
     { cert_chain: Buffer.from(cert), private_key: Buffer.from(key) },
@@ -96,7 +96,7 @@ void t.test('tls', async t => {
   })
 })
 
-void t.test('the health messages', t => {
+void t.test('gRPC health requests are encoded and responses decoded as protobuf', t => {
   t.strictSame(encodeHealthRequest(''), Buffer.alloc(0))
   t.strictSame(encodeHealthRequest('ab'), Buffer.from([0x0a, 2, 0x61, 0x62]))
   t.strictSame(encodeHealthRequest('x'.repeat(300)).subarray(0, 3), Buffer.from([0x0a, 0xac, 0x02]))

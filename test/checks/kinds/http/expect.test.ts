@@ -13,7 +13,7 @@ type Expect = NonNullable<WrittenCheck['expect']>
 
 const limits = { checkOutputMaxSize: 4096 }
 
-t.test('the first expectation that is missed, and what was found', async t => {
+t.test('a mismatch describes the first failed expectation and the actual value', async t => {
   const document = { 'status': 'UP', 'db': [{ lag: 0, error: null }], 'a/b': { '~': true } }
   const response = {
     code: 200,
@@ -58,7 +58,7 @@ t.test('the first expectation that is missed, and what was found', async t => {
   )
 })
 
-t.test('against a server', async t => {
+t.test('an HTTP check applies its expectations to the response of a real server', async t => {
   const server = createServer(({ url = '' }, response) => {
     if (url === '/endless') response.write(`ready${'.'.repeat(300_000)}`)
     else if (url === '/stalled') response.write('ready')
@@ -143,7 +143,7 @@ t.test('expectations apply to the whole response, decompressed', async t => {
   }
 })
 
-t.test('invalid expectations, in a file and in a request', async t => {
+t.test('invalid expectations are errors in a file and in an API request', async t => {
   const cases: [Partial<WrittenCheck>, string, string][] = [
     [{ expect: { status: [] } }, 'expect.status', 'no response can pass'],
     [{ expect: { status: [200, '20x'] } }, 'expect.status.1', '"20x" is not a status code or class'],
@@ -167,7 +167,7 @@ t.test('invalid expectations, in a file and in a request', async t => {
   }
 })
 
-t.test('the API spells the keys in CamelCase', async t => {
+t.test('the API accepts and returns the keys of Expect in CamelCase', async t => {
   const Expect = { Status: [401], Body: 'a', Headers: { A: 'b' }, JSON: { '/a': null }, MaxLatency: '1s' }
   const { kind, written } = checkFromApi({ Name: 'c', HTTP: 'http://localhost/', Interval: '1s', Expect }, limits)
   t.hasStrict(kind, {

@@ -29,7 +29,7 @@ const check = (url: string, overrides: Partial<Options> = {}, outputMaxSize = 40
 const serve = (t: Parameters<typeof listening>[0], listener: RequestListener): Promise<number> =>
   listening(t, createServer(listener))
 
-void t.test('status and output', async t => {
+void t.test('an HTTP check maps the status code to a check status and reports the body', async t => {
   const port = await serve(t, (request, response) => {
     response.writeHead(Number((request.url ?? '').slice(1)))
     response.end('the body')
@@ -51,7 +51,7 @@ void t.test('status and output', async t => {
   }
 })
 
-void t.test('what is sent', async t => {
+void t.test('an HTTP check sends the configured method, headers, body and URL credentials', async t => {
   const seen: (IncomingMessage & { text?: string })[] = []
   const port = await serve(t, (request: IncomingMessage & { text?: string }, response) => {
     seen.push(request)
@@ -102,7 +102,7 @@ void t.test('a password in the URL does not show in the output', async t => {
   t.match(output, /^HTTP GET http:\/\/me:xxxxx@host\/: ECONNREFUSED; in a password, write "\/" as %2F[^1]*$/)
 })
 
-void t.test('only the last bytes of a large body are kept', async t => {
+void t.test('the output of an HTTP check has only the last bytes of a large body', async t => {
   const port = await serve(t, (_request, response) => {
     for (let i = 0; i < 200; i++) response.write('x'.repeat(10_000))
     response.end('the end')
@@ -111,7 +111,7 @@ void t.test('only the last bytes of a large body are kept', async t => {
   t.equal(result.output, `HTTP GET http://127.0.0.1:${port}/: 200 OK Output: xxxthe end`)
 })
 
-void t.test('redirects', async t => {
+void t.test('an HTTP check follows up to 10 redirects and sends no credentials or body to another origin', async t => {
   const seen: string[] = []
   const elsewhere = await serve(t, (request, response) => {
     const { host, authorization, 'x-kept': kept } = request.headers
@@ -173,7 +173,7 @@ void t.test('redirects', async t => {
   t.equal(seen.length, 1, 'method and body stay with their origin')
 })
 
-void t.test('the timeout is for the headers; of a body that does not end, what came in time is shown', async t => {
+void t.test('an HTTP check times out without headers, but reports the status if only the body stalls', async t => {
   const silent = await listening(
     t,
     createTcpServer(() => undefined),
@@ -199,7 +199,7 @@ void t.test('the timeout is for the headers; of a body that does not end, what c
   }
 })
 
-void t.test('the status of an answer decides, whatever else is odd about it', async t => {
+void t.test('the status code decides an HTTP check even if the rest of the response is malformed', async t => {
   const ok = 'Content-Length: 2\r\n\r\nok'
   const answers: Readonly<Record<string, readonly [answer: string, output: string]>> = {
     'long headers': [`HTTP/1.1 200 OK\r\nX: ${'a'.repeat(2_000_000)}\r\n${ok}`, '200 OK Output: ok'],
@@ -250,7 +250,7 @@ void t.test('the status of an answer decides, whatever else is odd about it', as
   t.match(await check(url), { status: 'critical', output: /socket hang up|reset/ }, 'headers without an end')
 })
 
-void t.test('addresses as Go reads them', async t => {
+void t.test('an HTTP check accepts bracketed and empty hosts, as Go does', async t => {
   const hosts: unknown[] = []
   const port = await serve(t, (request, response) => {
     hosts.push(request.headers.host)
@@ -261,7 +261,7 @@ void t.test('addresses as Go reads them', async t => {
   t.strictSame(hosts, [`127.0.0.1:${port}`, `localhost:${port}`, `localhost:${port}`])
 })
 
-void t.test('what cannot be sent is critical, not thrown', async t => {
+void t.test('an HTTP request that cannot be sent makes the check critical instead of throwing', async t => {
   t.match(await check('not a url'), { status: 'critical', output: /"not a url" is not a URL/ })
   t.match(await check('http://127.0.0.1:1/', { header: { 'bad name': ['x'] } }), {
     status: 'critical',
@@ -274,7 +274,7 @@ void t.test('what cannot be sent is critical, not thrown', async t => {
   })
 })
 
-void t.test('an aborted run ends at once', async t => {
+void t.test('an aborted HTTP check returns immediately', async t => {
   const silent = await listening(
     t,
     createTcpServer(() => undefined),
@@ -299,7 +299,7 @@ void t.test('an aborted run ends at once', async t => {
   )
 })
 
-void t.test('https', async t => {
+void t.test('an HTTPS check verifies the certificate and takes SNI from the URL or tls_server_name', async t => {
   const names: unknown[] = []
   const server = createSecureServer(await testCertificate('check.test'), (_request, response) => {
     response.end('safe')

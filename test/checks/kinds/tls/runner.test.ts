@@ -44,7 +44,7 @@ function expiredCertificate(): TestCertificate {
 
 const dateOf = (time: number): string => new Date(time).toISOString().slice(0, 10)
 
-t.test('the days that a certificate has left', async t => {
+t.test('the status of a TLS check depends on the days until the certificate expires', async t => {
   const port = await listening(t, createTlsServer(await testCertificate('check.test')))
   // It has two days, less the moments since it was made.
   const output = `The certificate "check.test" of 127.0.0.1:${port} expires on ${dateOf(Date.now() + 2 * day)}, in 1 day`
@@ -62,7 +62,7 @@ t.test('the days that a certificate has left', async t => {
     )
 })
 
-t.test('a certificate that has expired, is not trusted, or is for others', async t => {
+t.test('a TLS check is critical for an expired or untrusted certificate', async t => {
   const expired = await listening(t, createTlsServer(expiredCertificate()))
   const gone = { status: 'critical', output: /^The certificate "check.test" of \S+ expired on \d{4}-\d\d-\d\d$/ }
   t.match(await check(expired), gone, 'accepting any certificate is no reason to accept one that has expired')
@@ -74,7 +74,7 @@ t.test('a certificate that has expired, is not trusted, or is for others', async
   })
 })
 
-t.test('a server that shows no certificate', async t => {
+t.test('a TLS check is critical if the connection or the handshake fails', async t => {
   t.strictSame(await check(1), { status: 'critical', output: 'dial tcp 127.0.0.1:1: connect: connection refused' })
   const silent = await listening(t, createServer())
   t.strictSame(await check(silent, { timeout: 100 }), {
@@ -89,7 +89,7 @@ t.test('a server that shows no certificate', async t => {
   t.match(await check(0, { address: 'nowhere' }), { status: 'critical', output: /"nowhere" is not an address/ })
 })
 
-t.test('what a file and a request may say', async t => {
+t.test('the options of a TLS check are read from a file and an API request, and validated in the file', async t => {
   const judged = (more: object) => completeCheck({ name: 'c', tls: 'web.test:443', interval: '1h', ...more }, limits)
   t.matchStrict(judged({}).definition, {
     kind: {
@@ -117,7 +117,7 @@ t.test('what a file and a request may say', async t => {
   t.match(checkFromApi(body, limits).kind, { type: 'tls', address: 'web.test:443', warningDays: 14, criticalDays: 3 })
 })
 
-t.test('an agent runs what a file declares, and trusts whom it is told to trust', async t => {
+t.test('an agent runs the TLS checks of a config file and trusts NODE_EXTRA_CA_CERTS', async t => {
   const certificate = await testCertificate('check.test')
   const port = await listening(t, createTlsServer(certificate))
   const trusted = join(t.testdir({}), 'trusted.pem')

@@ -13,7 +13,7 @@ function parsed(text: string, format: ConfigFormat, listKeys?: ListKeys): Docume
   return result.document
 }
 
-t.test('what JSON5 allows beyond JSON', async t => {
+t.test('JSON files may use JSON5 syntax, such as comments, unquoted keys and trailing commas', async t => {
   const text =
     '//web3.json\n{\n  service: {name: \'web\', "port": 0x50, tags: [\'a\', "b",],}, // end\n  /* and */ $ok: +Infinity, caf\\u00e9: .5,\n}\n'
   t.strictSame(parsed(text, 'json').value, {
@@ -25,7 +25,7 @@ t.test('what JSON5 allows beyond JSON', async t => {
     t.strictSame(parsed(empty, 'json').value, {}, JSON.stringify(empty))
 })
 
-t.test('HCL means the same with the line breaks of Windows', async t => {
+t.test('HCL with CRLF line endings parses to the same value', async t => {
   const text =
     'server = true,\nservice {\n  name = "crlf"\n  meta {\n    plain = <<EOF\nline1\n  line2\nEOF\n    taken = <<-EOF\n      line1\n      EOF\n  }\n}\n'
   const expected = { server: true, service: { name: 'crlf', meta: { plain: 'line1\n  line2\n', taken: 'line1\n' } } }
@@ -33,7 +33,7 @@ t.test('HCL means the same with the line breaks of Windows', async t => {
   t.strictSame(parsed(text.replaceAll('\n', '\r\n'), 'hcl').value, expected)
 })
 
-t.test('HCL has the shape that JSON of the same meaning has', async t => {
+t.test('HCL parses to the same structure as the equivalent JSON', async t => {
   const cases: readonly [string, unknown][] = [
     ['', {}],
     ['# nothing\n// yet\n/* at all */', {}],
@@ -98,7 +98,7 @@ t.test('the schema decides which HCL blocks are lists', async t => {
   ])
 })
 
-t.test('a key that stands twice is an error that names both places', async t => {
+t.test('a duplicate key is an error with both locations', async t => {
   const cases: readonly [ConfigFormat, string, string, string, string][] = [
     ['json', '{"a": 1,\n "a": 2}', 'a', '1:2', '2:2'],
     ['json', '{"s": [{"x": {"b": 1, "b": 1}}]}', 's[0].x.b', '1:15', '1:23'],
@@ -126,7 +126,7 @@ t.test('a key that stands twice is an error that names both places', async t => 
   t.match(parseDocument('f', 'service { }\nservice { }', 'hcl').diagnostics[0]?.hint, /services {/)
 })
 
-t.test('__proto__ is refused and reaches nobody', async t => {
+t.test('a __proto__ key is rejected and pollutes no prototype', async t => {
   for (const [format, text] of [
     ['json', '{"a": {"__proto__": {"polluted": true}}}'],
     ['json', "{a: {'\\x5f_proto__': {polluted: true}}}"],
@@ -145,7 +145,7 @@ t.test('__proto__ is refused and reaches nobody', async t => {
   }
 })
 
-t.test('places of keys and values', async t => {
+t.test('a document locates keys and values by line and column, in JSON and HCL', async t => {
   const texts: readonly [ConfigFormat, string][] = [
     [
       'json',
@@ -177,7 +177,7 @@ t.test('places of keys and values', async t => {
   t.strictSame(parsed('\n {}', 'json').locate([]), { line: 2, column: 2 })
 })
 
-t.test('bytes are UTF-8, or the first that is not is named', async t => {
+t.test('a file is decoded as UTF-8, and the first invalid byte is reported with its location', async t => {
   t.strictSame(decodeFile('f', Buffer.from('\ufeff{"a": "é"}')), { ok: true, text: '{"a": "é"}' })
   const bad = (bytes: readonly number[]) => {
     const result = decodeFile('f', Uint8Array.from(bytes))

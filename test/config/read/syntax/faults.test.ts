@@ -139,7 +139,7 @@ for (const [format, cases] of [
   ['json', json],
   ['hcl', hcl],
 ] as [ConfigFormat, readonly Case[]][]) {
-  t.test(`what ${format} gets wrong is named with its place`, async t => {
+  t.test(`a ${format} syntax error is reported with its line and column`, async t => {
     for (const { text, at, message, hint, other, code = 'syntax' } of cases) {
       const name = JSON.stringify(text.slice(0, 40))
       const { diagnostics } = parseDocument('conf/zz', text, format)
@@ -156,7 +156,7 @@ for (const [format, cases] of [
   })
 }
 
-t.test('a file beyond the size limit is refused before it is parsed', async t => {
+t.test('a file over the size limit is rejected before it is parsed', async t => {
   const { ok, diagnostics } = parseDocument('f', ' '.repeat(16 * 1024 * 1024 + 1), 'json')
   t.equal(ok, false)
   t.equal(diagnostics[0]?.code, 'too-large')

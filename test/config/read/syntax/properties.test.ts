@@ -35,7 +35,7 @@ function read(text: string, format: 'json' | 'hcl'): Document {
   return result.document
 }
 
-t.test('JSON and JSON5 come back as they went', async () => {
+t.test('random values round-trip through JSON and JSON5', async () => {
   fc.assert(
     fc.property(object, fc.constantFrom(0, 2), (value, indent) => {
       assert.deepEqual(read(JSON.stringify(value, null, indent), 'json').value, value)
@@ -47,7 +47,7 @@ t.test('JSON and JSON5 come back as they went', async () => {
   )
 })
 
-t.test('HCL comes back as it went', async () => {
+t.test('random values round-trip through HCL', async () => {
   fc.assert(
     fc.property(object, fc.boolean(), (value, blocks) => {
       const plain = withoutNull(value) as Record<string, Json>
@@ -57,7 +57,7 @@ t.test('HCL comes back as it went', async () => {
   )
 })
 
-t.test('places agree with another parser', async () => {
+t.test('the locations of JSON keys and values agree with the momoa parser', async () => {
   fc.assert(
     fc.property(object, fc.constantFrom(0, 1, 3), fc.boolean(), (value, indent, json5) => {
       const text = json5 ? JSON5.stringify(value, null, indent) : JSON.stringify(value, null, indent)
@@ -81,7 +81,7 @@ t.test('places agree with another parser', async () => {
   }
 })
 
-t.test('whatever the text, nothing throws and every finding lies inside it', async () => {
+t.test('parsing arbitrary text never throws, and every diagnostic points inside the text', async () => {
   const pieces = [
     '{',
     '}',
