@@ -41,7 +41,7 @@ export class AutoJoin {
   readonly #log: DeduplicatingLog
   readonly #failures = new Map<string, string>()
   #attempts = 0
-  /** When `rejoin` may look up again, in monotonic milliseconds. */
+  /** When `rejoin` may run the lookups again, in monotonic milliseconds. */
   #dueAt = 0
   #hasJoined = false
 
@@ -78,8 +78,8 @@ export class AutoJoin {
   }
 
   /**
-   * Looks up again, for an agent that lacks servers although it has joined. It may be called at any rate: it backs off,
-   * and does nothing while the caller still retries `join`.
+   * Runs the lookups again, for an agent that lacks servers although it has joined. It may be called at any rate: it
+   * backs off, and does nothing while the caller still retries `join`.
    */
   rejoin(join: Join): void {
     if (!this.#hasJoined || this.#options.clock.monotonic() < this.#dueAt) return

@@ -61,7 +61,7 @@ function parsePairs(entry: string): ReadonlyMap<string, string> {
 const unquoted = (text: string): string | undefined =>
   text.startsWith('"') ? (tryParseJson(text) as string | undefined) : text
 
-/** What does not look like a name may be part of a secret. */
+/** Hides anything that is not a plain name, since it may be part of a secret. */
 const quoted = (name: string): string => (/^[a-z][a-z_]{0,23}$/i.test(name) ? `"${name}"` : '<hidden>')
 
 const secretName = new RegExp(lookupSecretWords, 'i')

@@ -43,7 +43,7 @@ class Polled implements Scheduled {
   stopped = false
   /** Aborts the run in progress. */
   run: End | undefined
-  /** Where it last ran or waited. */
+  /** The queue in which it last ran or waited. */
   queue: RunQueue<Polled> | undefined
   /** The check that replaced this one and became due before this one's last run had finished. */
   successor: Polled | undefined
@@ -83,7 +83,7 @@ export class PolledChecks {
     this.#shared = new RunQueue(deps.concurrency)
   }
 
-  /** `known` means that the check has a restored status, so its first run is not urgent. */
+  /** The first run of a check with a restored status is not urgent. */
   start(definition: CheckDefinition, options: PolledOptions, known: boolean): void {
     const check = new Polled(definition, options)
     this.#checks.set(definition.id, check)

@@ -20,7 +20,7 @@ export class RunQueue<Item> {
     return isFree
   }
 
-  /** Ends a run. Returns the waiting item that runs in its place, if there is one. */
+  /** Frees a slot. Returns the waiting item that gets it, if there is one. */
   leave(): Item | undefined {
     const [next] = this.#waiting
     if (next === undefined) this.#running--

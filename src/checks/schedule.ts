@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../lib/async/clock.js'
 
-/** An item in a {@link Schedule}, which manages both fields. `place` is the heap index and must start as -1. */
+/** An item in a {@link Schedule}, which manages both fields. `heapIndex` must start as -1. */
 export interface Scheduled {
   due: number
   place: number
@@ -86,7 +86,7 @@ export class Schedule<Item extends Scheduled> {
           })
   }
 
-  /** Sifts an item up or down the heap. */
+  /** Moves an item up or down until the heap is ordered. */
   #settle(item: Item): void {
     const heap = this.#heap
     while (item.place > 0) {

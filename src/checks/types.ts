@@ -35,7 +35,7 @@ export interface RunContext {
   readonly ofContainer?: boolean
 }
 
-/** A check type that polls its target. Each has its own file and an entry in `kinds.ts`. */
+/** A check type that polls its target. Each has a `runner.ts` and an entry in `runners.ts`. */
 export interface PolledKind<Name extends PolledName> {
   readonly type: Name
   /** Never rejects because of the target: an unreachable target is a critical result. */

@@ -44,10 +44,7 @@ export function classifyKeys(paths: readonly string[], options: Pick<LoadOptions
   return { keys, others: diagnostics.filter(diagnostic => !told.has(diagnostic)), files }
 }
 
-/**
- * Classifies the keys of one file.
- * @param said the file's diagnostics
- */
+/** Classifies the keys of one file, given its diagnostics. */
 function keysOf(file: string, said: readonly Diagnostic[]): readonly ClassifiedKey[] {
   const parsed = parseDocument(file, tryReadFile(file) ?? '', formatOf(file, undefined) ?? 'json', listKeys)
   // The parse error is already among the file's diagnostics.

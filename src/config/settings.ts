@@ -36,9 +36,7 @@ export interface Settings {
    * member, or is waiting to. `external`: a separately managed etcd.
    */
   readonly engine: 'memory' | 'lmdb' | 'etcd' | 'external' | 'none'
-  /**
-   * No role is configured: the agent runs as a single server and becomes a client agent if it is told to join others.
-   */
+  /** No role is configured: the agent runs as a single server, and becomes a client agent when it joins others. */
   readonly lone: boolean
   readonly bootstrap: boolean
   readonly bootstrapExpect: number
@@ -157,8 +155,8 @@ export interface Settings {
     /** Whether a secondary datacenter also replicates tokens from the primary. */
     readonly enableTokenReplication: boolean
     /**
-     * Which agent tokens set over the API are persisted across restarts. `asked`, the default, persists them only on
-     * request.
+     * Which agent tokens set over the API are persisted across restarts. By default, only those whose request specifies
+     * it.
      */
     readonly tokensKept: 'all' | 'asked' | 'none'
     /** Secrets; '' for none. */

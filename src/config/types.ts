@@ -116,7 +116,7 @@ export interface TemplateDefinition {
   readonly user: string
   readonly group: string
   readonly backup: boolean
-  /** A program and its arguments, in which `checkedFile` stands for the new file. */
+  /** A program and its arguments, in which `checkedFile` is replaced with the path of the new file. */
   readonly check: readonly string[]
   readonly command: readonly string[]
   /** In milliseconds. With 0, the command runs in the background. */

@@ -32,7 +32,7 @@ export interface Validation {
 const limits = { checkOutputMaxSize: 4096 }
 
 export interface LoadOptions extends Pick<SourceInput, 'format' | 'expandFrom'> {
-  /** Accept script checks whatever the settings say. */
+  /** Accept script checks regardless of the settings. */
   readonly allowScripts?: boolean
 }
 

@@ -3,7 +3,7 @@ import type { CheckTls, RunContext } from '../../src/checks/index.js'
 import type { CheckKindOptions } from '../../src/checks/schema/index.js'
 import type { CheckDefinition } from '../../src/config/index.js'
 
-/** A complete check definition around one kind, of service `web` unless told otherwise. */
+/** A complete check definition of the given kind. It belongs to the service `web` unless overridden. */
 export const definition = (kind: CheckKindOptions, overrides: Partial<CheckDefinition> = {}): CheckDefinition => ({
   id: 'c',
   name: 'c',
@@ -20,7 +20,7 @@ export const definition = (kind: CheckKindOptions, overrides: Partial<CheckDefin
   ...overrides,
 })
 
-/** Options of a tcp check that is never really asked. */
+/** Options of a TCP check that never really runs. */
 export const someTcp = (interval: number): Extract<CheckKindOptions, { type: 'tcp' }> => ({
   type: 'tcp',
   address: '127.0.0.1:1',
@@ -33,10 +33,10 @@ export const someTcp = (interval: number): Extract<CheckKindOptions, { type: 'tc
 
 const trusting = createSecureContext()
 
-/** Trusts whom Node.js trusts, and shows no certificate. */
+/** Trusts Node's default CAs and presents no client certificate. */
 export const plainTls: CheckTls = { context: () => trusting, serverName: () => '' }
 
-/** A context that nobody aborts. */
+/** A run context that is never aborted. */
 export const context = (outputMaxSize = 4096, tls = plainTls): RunContext => ({
   signal: new AbortController().signal,
   outputMaxSize,

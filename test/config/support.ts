@@ -9,14 +9,14 @@ import type { ConfigLoad, LastGoodStore, SourceInput } from '../../src/config/in
 export interface Conf {
   readonly folder: string
   readonly source: ConfigSource
-  /** What was remembered, by path. */
+  /** The persisted last good contents, by path. */
   readonly remembered: Map<string, string>
   readonly path: (name: string) => string
   readonly write: (name: string, content: unknown) => void
   readonly remove: (name: string) => void
   /** Changes files (undefined removes) and loads just these. */
   change(files: Readonly<Record<string, unknown>>): ConfigLoad
-  /** The same folder read by a new process that remembers what this one did. */
+  /** Simulates a restart: a new source for the same folder and the same last good store. */
   restart(input?: Partial<SourceInput>): ConfigSource
 }
 
@@ -78,11 +78,11 @@ export function openConf(
   }
 }
 
-/** What became of each file: `web.json applied`. */
+/** The state of each file: `web.json applied`. */
 export const states = (load: ConfigLoad): string[] =>
   load.files.map(file => `${path.basename(file.path)} ${file.state}`)
 
-/** The findings as `web.json:4:7 error unknown-key`. */
+/** The diagnostics as `web.json:4:7 error unknown-key`. */
 export const findings = (load: ConfigLoad): string[] =>
   load.diagnostics.map(
     ({ at, severity, code }) =>

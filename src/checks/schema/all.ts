@@ -14,8 +14,8 @@ import { ttl } from '../kinds/ttl/schema.js'
 import { udp } from '../kinds/udp/schema.js'
 
 /**
- * All check kinds, in the order that the schema and messages list them. Polled kinds are implemented in
- * `checks/kinds.ts`, which fails to compile if one is missing.
+ * All check kinds, in the order that the schema and messages list them. Polled kinds are also listed in
+ * `checks/runners.ts`, which fails to compile if one is missing.
  */
 export const checkKinds = [http, tcp, udp, grpc, h2ping, script, osService, docker, alias, ttl, tls] as const
 

@@ -101,7 +101,7 @@ const ofPaidEdition = {
   'x-effect-note': 'it is a Consul Enterprise feature',
 }
 
-/** Consul Enterprise keys, accepted only in files. */
+/** Accepted only in files. */
 export const editionKeys: CheckKeys = {
   namespace: { value: 'text', description: 'Namespace.', default: '', schema: ofPaidEdition },
   partition: { value: 'text', description: 'Admin partition.', default: '', schema: ofPaidEdition },

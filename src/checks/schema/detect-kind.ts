@@ -51,8 +51,8 @@ const isSet = (value: unknown): boolean =>
   value !== undefined && value !== '' && !(Array.isArray(value) && value.length === 0)
 
 /**
- * Infers the kind of a check definition in a catalog write, or returns '' if there is none. `says` returns whether an
- * API field is set.
+ * Infers the kind of a check definition in a catalog write, or returns '' if there is none. `isFieldSet` takes the name
+ * of an API field.
  */
 export const impliedType = (says: (apiName: string) => boolean): KindName | '' =>
   byType.find(kind => matchesKind(kind, key => says(apiNames.get(key) ?? '')))?.name ?? ''

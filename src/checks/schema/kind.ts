@@ -41,7 +41,7 @@ export interface CheckKind {
   readonly startsProgram?: boolean
   /** Another kind whose targets it also requires. Error messages name that kind instead. */
   readonly variantOf?: string
-  /** An additional test for this kind, where a target key alone is ambiguous. */
+  /** An additional condition for selecting this kind, where a target key alone is ambiguous. */
   readonly isAsked?: (says: IsKeySet) => boolean
   /** Validates the kind-specific keys of a check in a file that specifies only this kind. */
   readonly judge?: (written: WrittenCheck, findings: CheckDiagnostics) => void
@@ -49,7 +49,7 @@ export interface CheckKind {
   readonly judgeIncomplete?: (written: WrittenCheck, findings: CheckDiagnostics) => boolean
   /** Builds the options of a validated check, with defaults. */
   readonly options: (written: WrittenCheck) => { readonly type: string }
-  /** Validators for persisted options. Options that fail them come from another version. */
+  /** Type checks for the options read from disk. Options that fail them come from another version. */
   readonly kept: Readonly<Record<string, TypeCheck>>
 }
 

@@ -44,7 +44,7 @@ export interface Combined {
 }
 
 /**
- * Combines the declarations of all files. For a duplicate ID only the owner's entry is kept, and checks of unknown
+ * Combines the declarations of all files. For a duplicate ID only the owner's entry is used, and checks of unknown
  * services are dropped. Disallowed scripts are reported but left for the caller to handle.
  */
 export function combine(contributions: readonly Contribution[], rules: Rules): Combined {

@@ -25,7 +25,7 @@ function apiSpelling(written: object, keys = checkKeys): Readonly<Record<string,
 /** Minimum `deregister_critical_service_after`, in milliseconds. */
 export const minDeregister = 60_000
 
-/** A check's resolved identity. `alone` means that it was declared at the top level rather than inside its service. */
+/** A check's resolved identity. */
 export interface CheckIdentity {
   readonly id: string
   readonly name: string

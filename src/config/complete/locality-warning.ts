@@ -5,7 +5,7 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
  * Earlier releases accepted any object as `locality` in a file. An invalid one is therefore a warning and is ignored.
  */
 
-/** Says why the `locality` of a file is invalid, if it is. */
+/** Returns the warning for an invalid `locality` in a file, or undefined if it is valid. */
 export function localityWarning(written: unknown): string | undefined {
   const odd = Object.entries(fieldsOf(written)).find(
     ([key, value]) => !['region', 'zone'].includes(key) || typeof value !== 'string',

@@ -177,7 +177,7 @@ export class FileSet {
   }
 
   /**
-   * Returns warnings for skipped names, including dangling links (`gone`). Each name is examined only once while it
+   * Returns warnings for skipped names, including dangling links (`removed`). Each name is examined only once while it
    * exists.
    */
   #skippedNames(gone: ReadonlySet<string>): readonly Diagnostic[] {

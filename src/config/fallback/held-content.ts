@@ -107,7 +107,7 @@ export function heldContribution(content: HeldContent, now: Contribution, before
   }
 }
 
-/** Whether `now` lacks any entry or setting that `before` has. */
+/** Whether `current` lacks any entry or setting that `before` has. */
 export function removesAnything(now: Contribution, before: Contribution): boolean {
   const ids = (list: Contribution['services' | 'checks' | 'templates']): ReadonlySet<string> =>
     new Set(list.map(({ claim }) => claim.id))

@@ -16,7 +16,7 @@ export const hasInvalidSettings = ({ faulty }: Content): boolean =>
 export function mayHideSettings({ file: { candidate }, content }: Choice): boolean {
   if (content === candidate) return false
   if (candidate.parsed) return hasInvalidSettings(candidate)
-  // The last good version stands in for the file, unless the file visibly has a security block.
+  // The last good version replaces the file, unless the file visibly has a security block.
   return content === undefined || /\b(acl|encrypt|tls)["']?\s*[:={]/i.test(candidate.text)
 }
 

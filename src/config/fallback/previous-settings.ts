@@ -3,7 +3,7 @@ import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { formatOf } from '../read/listing.js'
 import type { ConfigFormat } from '../read/syntax/index.js'
 
-/** The name of the record among the last good contents. Earlier releases take it for a deleted file and remove it. */
+/** The record's key among the last good contents. Earlier releases treat it as a deleted file and remove it. */
 export const previousSettingsKey = '-settings'
 
 /** The files with agent settings, in merge order, from the last load in which all settings were valid. */
@@ -15,7 +15,7 @@ export interface PreviousSettings {
 
 /**
  * Returns the record in `stored`, or undefined at a first start. Earlier releases persisted only each file's last good
- * content, so these stand in for a missing record.
+ * content, which is used if the record is missing.
  * @param roots the paths on the command line
  */
 export function readPreviousSettings(

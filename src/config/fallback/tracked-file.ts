@@ -36,7 +36,7 @@ export class TrackedFile {
   newest: Content
   /**
    * The effective content: the newest, the previous one if the newest is blank, or temporarily both. See
-   * {@link decide}.
+   * {@link chooseCandidate}.
    */
   candidate: Content
   /** The content that the latest load applied. */

@@ -48,7 +48,7 @@ export interface Content {
   readonly written: WrittenConfig
   /** The agent settings that passed schema validation; undefined if there are none. */
   readonly settings: Readonly<Record<string, unknown>> | undefined
-  /** Files that it references. */
+  /** The files that its settings name, such as certificates. */
   readonly named: readonly { readonly path: Path; readonly file: string }[]
   /** The files that `${file:PATH}` has read; undefined without any. */
   readonly referenced?: Expanded['files'] | undefined
@@ -64,7 +64,7 @@ const nothing: readonly never[] = Object.freeze([])
 const noneFaulty: ReadonlySet<string> = new Set()
 const orNothing = <Item>(list: readonly Item[]): readonly Item[] => (list.length === 0 ? nothing : list)
 
-/** Parses a file, normalizes its keys, expands its references if asked to, and validates it. Never throws. */
+/** Parses a file, normalizes its keys, optionally expands its references, and validates it. Never throws. */
 export function readContent(file: string, text: string, format: ConfigFormat, expansion?: Expansion): Content {
   const parsed = parseDocument(file, text, format, listKeys)
   if (!parsed.ok) return unreadable(file, text, parsed.diagnostics)

@@ -16,8 +16,8 @@ const none: KeyNotes = { findings: [], files: [] }
 
 /**
  * Returns warnings for deprecated keys and keys without effect (unless set to what happens anyway), and the files that
- * a normalized config references. `made` lists the dotted paths that legacy keys were moved to; those are reported at
- * their original position.
+ * a normalized config references. `created` lists the dotted paths that legacy keys were moved to; those are reported
+ * at their original position.
  */
 export function keyNotes(value: Readonly<Record<string, unknown>>, made: ReadonlySet<string> = nothingMade): KeyNotes {
   const notes = { findings: [] as KeyDiagnostic[], files: [] as { path: Path; file: string }[] }

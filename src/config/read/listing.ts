@@ -32,7 +32,6 @@ export const formatOf = (file: string, forced: ConfigFormat | undefined): Config
 /** Temporary and backup files of editors and package managers, which are ignored silently. */
 const leftovers = /^\.|~$|^#.*#$|\.(swp|swx|tmp|bak|orig|rej|rpmnew|rpmsave|dpkg-\w+)$|^sed[A-Za-z0-9]{6}$|^4913$/
 
-/** Whether a name is not a temporary or backup file of an editor or package manager. */
 export const isNoLeftover = (name: string): boolean => !leftovers.test(name)
 
 /** Whether a directory entry is a config file, based on its name and extension. */

@@ -193,7 +193,8 @@ function asTarget(value: unknown, { aliasPrefix, aliasOf }: KeyNode): unknown {
 }
 
 /**
- * Returns the object that contains the last key of a path. With `made`, creates missing objects and records them there.
+ * Returns the object that contains the last key of a path. With `created`, creates missing objects and records them
+ * there.
  */
 function containerOf(
   root: Readonly<Record<string, unknown>>,

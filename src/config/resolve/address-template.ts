@@ -18,7 +18,7 @@ interface Problem {
 
 const compile = createCompiler(addressFunctions)
 
-/** Stands in for the machine when only the template is validated. */
+/** Sample interfaces for when only the template is validated. */
 const sampleMachine: readonly InterfaceAddress[] = [
   { name: 'eth0', address: '10.0.0.1', family: 4, prefix: 8, isDefault: true },
 ]

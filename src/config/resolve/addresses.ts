@@ -11,7 +11,7 @@ const loopback = '127.0.0.1'
 const wildcards = new Set(['0.0.0.0', '::'])
 
 /**
- * Resolves listener and node addresses. `alone` means that no other agent needs to reach this one. Without
+ * Resolves listener and node addresses. With `singleServer`, no other agent needs to reach this one. Without
  * `interfaces`, 127.0.0.1 substitutes for addresses that would have to be detected.
  */
 export function resolveAddresses(
@@ -55,7 +55,7 @@ export function resolveAddresses(
   }
 }
 
-/** Returns the IP addresses that a listener's setting stands for now, and whether a template in it finds none. */
+/** Returns the IP addresses that a listener's setting expands to now, and whether a template in it finds none. */
 export function expandListener(
   text: string,
   interfaces: () => readonly InterfaceAddress[],

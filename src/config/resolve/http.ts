@@ -41,7 +41,7 @@ export function resolveHttp(reader: SettingsReader): Settings['http'] {
 function resolveWriteTimeout(reader: SettingsReader): Duration {
   const key = 'http_config.write_timeout'
   const timeout = reader.duration(key)
-  // A blocking query waits up to a sixteenth longer than it asks for.
+  // A blocking query waits up to a sixteenth longer than requested.
   const longestQuery = ((parseDuration(reader.text('max_query_time')) ?? 0) * 17) / 16
   if (timeout > 0 && timeout <= longestQuery) {
     reader.report(key, {

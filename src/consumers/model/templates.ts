@@ -1,5 +1,5 @@
 /**
- * Data that a template has read. Without a name, it stands for every resource of the kind. `unclassified` is data that
+ * Data that a template has read. Without a name, it covers every resource of the kind. `unclassified` is data that
  * no ACL rule of this datacenter covers: local files, environment variables and other datacenters.
  */
 export type DataRead =
@@ -33,7 +33,7 @@ export interface TemplateStatus {
   readonly lastWrite: number | undefined
   /** Stays after the template has recovered. */
   readonly lastError: { readonly at: number; readonly message: GuardedText } | undefined
-  /** The missing keys that hold the template back. */
+  /** The missing keys that block the template. */
   readonly waitingFor: readonly GuardedText[]
   /** The queries whose results ACLs have filtered. */
   readonly filtered: readonly GuardedText[]
@@ -51,7 +51,7 @@ export interface TemplatePreview {
   readonly problem: { readonly isError: boolean; readonly message: GuardedText } | undefined
 }
 
-/** Stands for the path of the new file in a template's `check`. */
+/** The placeholder for the path of the new file in a template's `check`. */
 export const checkedFile = '{{.src}}'
 
 /** Whether the result of a query includes the agent's own node and services, which are missing around a restart. */

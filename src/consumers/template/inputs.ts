@@ -52,7 +52,7 @@ export class Input {
   #loaded = deferred()
   #isLoading = true
 
-  /** @param follow updates the input until `signal` aborts */
+  /** @param watch updates the input until `signal` aborts */
   constructor(follow: (input: Input, signal: AbortSignal) => void) {
     this.#follow = follow
     follow(this, this.#stop.signal)

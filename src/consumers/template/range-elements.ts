@@ -27,7 +27,7 @@ function identify({ key, element }: Iteration): string {
   return (typeof key === 'string' ? [`key ${quote(key)}`, ...fields] : fields).join(', ')
 }
 
-/** A suffix for an error's message that says where its ranges were. `redacted` has their positions only. */
+/** A suffix for an error's message that names the current range elements. `redacted` has their positions only. */
 export function describeIterations(iterations: readonly Iteration[]): { text: string; redacted: string } {
   const describe = (name: (iteration: Iteration) => string): string =>
     iterations

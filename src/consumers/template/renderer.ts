@@ -29,7 +29,7 @@ export interface RendererDeps {
 export interface Failure {
   readonly message: GuardedText
   readonly isTransient: boolean
-  /** Whether the template itself is at fault, as opposed to a query, the disk or a command. */
+  /** Whether the cause is the template itself, as opposed to a query, the disk or a command. */
   readonly isInTemplate?: true
 }
 
@@ -174,7 +174,7 @@ class Pass implements RenderContext {
 
   read<Result>(query: Query<Result>): Result | undefined {
     const { result, failure } = this.#use(query)
-    // A query after a missing key may be built from the empty value that stands in for it.
+    // A query after a missing key may be built from the empty value that replaces it.
     if (failure !== undefined && this.#missing.size === 0 && !this.#lacksResult) this.#failed = { query, failure }
     this.#lacksResult ||= result === undefined
     return result?.value as Result | undefined

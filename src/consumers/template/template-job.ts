@@ -41,7 +41,7 @@ export interface JobDeps extends RendererDeps, StatusDeps {
   readonly goodSources: GoodSources
   /** Limits concurrent file operations, which share a thread pool with the rest of the process. */
   readonly disk: PQueue
-  /** Tells the operator how to accept a result that ACLs have shortened. */
+  /** Returns instructions for accepting a result that ACLs have shortened. */
   readonly howToAccept: (destination: string) => string
   /** Stop after the first output. */
   readonly once?: boolean
@@ -125,7 +125,7 @@ export class TemplateJob {
     return this.#isHeld
   }
 
-  /** Writes a file that is held. A loss that has not been reported yet is not accepted. */
+  /** Writes a blocked file. Does not accept hidden entries that have not been reported yet. */
   acceptFiltered(): void {
     if (!this.#isHeld) return
     this.baseline.replace(new Map())

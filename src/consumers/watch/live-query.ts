@@ -6,11 +6,11 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 import type { WatchQuery, WatchSource } from './types.js'
 
-/** A catalog query that follows changes, on a server or through the views of a client agent. */
+/** A catalog query that watches for changes, on a server or through the views of a client agent. */
 export interface LiveQuery<Result> {
   /**
    * Yields the first complete result, then each different one, until `signal` is aborted. The next query starts when
-   * the consumer asks for it, so a slow consumer skips intermediate results.
+   * the consumer requests it, so a slow consumer skips intermediate results.
    */
   results(signal: AbortSignal): AsyncIterable<Result>
 }
@@ -39,7 +39,7 @@ type Position = readonly [parameter: 'index' | 'hash', value: string]
 /** The delay after a failure is `base` times the square of the failure count, in milliseconds. */
 const retry = { base: 5000, max: 10_000 }
 
-/** Follows a query with blocking requests to the HTTP API. */
+/** Watches a query with blocking requests to the HTTP API. */
 export const liveQuery = (query: WatchQuery, deps: LiveQueryDeps): LiveQuery<QueryResult> => ({
   async *results(signal) {
     const pacer = new PollPacer(deps.clock, deps.pollInterval)

@@ -7,7 +7,7 @@ const shapes: Readonly<Record<Status, string>> = {
   critical: 'M1.500 1.500h13v13h-13zM5 3.900 3.900 5l3 3-3 3L5 12.100l3-3 3 3 1.100-1.100-3-3 3-3L11 3.900l-3 3z',
 }
 
-/** Shows a status as an icon, color and label. With `quiet`, only screen readers get the label. */
+/** Shows a status as an icon, color and label. With `iconOnly`, only screen readers get the label. */
 export function StatusMark({ status, quiet = false }: { readonly status: Status; readonly quiet?: boolean }) {
   return (
     <span class={`status ${status}`}>

@@ -12,7 +12,7 @@ const order = ['critical', 'warning', 'passing']
 
 const agentCheck = 'serfHealth'
 
-/** Lists checks with their latest output, status age and history. `wanted` is the ID of the check to highlight. */
+/** Lists checks with their latest output, status age and history. */
 export function Checks({ checks, wanted }: { readonly checks: readonly Check[]; readonly wanted: string }) {
   return (
     <ul class="checks">

@@ -7,8 +7,8 @@ import { barriers, picture, visit } from '../support/browser.js'
 const secret = '0d7b4d0a-6f0e-4f9b-9f0a-6d1f5a3c2b10'
 
 /**
- * Who has not logged in is told what that takes. A login shows what its token may see and nothing else; one that may do
- * everything makes policies and tokens.
+ * An anonymous user is prompted to log in. After a login, the UI shows only what the token may read. A management token
+ * can create policies and tokens.
  */
 export async function access(t: Test, browser: Browser): Promise<void> {
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: secret, agent: secret } }
@@ -74,7 +74,7 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await page.locator('.lines').getByText('"db"').waitFor()
   t.notMatch(await page.content(), secret, 'a secret in a file is not shown')
   await makeToken(t, page, go)
-  // The console of a browser names each request that was refused, the wrong secret among them.
+  // The browser console logs every denied request, including the one with the wrong secret.
   t.strictSame(
     faults.filter(fault => !fault.includes('status of 403')),
     [],
@@ -86,7 +86,7 @@ async function logIn(page: Page, token: string): Promise<void> {
   await page.getByRole('button', { name: 'Log in' }).first().click()
 }
 
-/** Lists and forms of each kind, and a token with a new policy. */
+/** Visits the list of each ACL kind, then creates a policy and a token that uses it. */
 async function makeToken(t: Test, page: Page, go: (hash: string) => Promise<void>): Promise<void> {
   const kinds = [
     ['tokens', 'Master Token'],

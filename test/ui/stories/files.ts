@@ -5,7 +5,7 @@ import { startAgent, writeConf } from '../../support/agent-process.js'
 import { startWebServer } from '../../support/web-server.js'
 import { visit } from '../support/browser.js'
 
-/** A file is dropped, broken and mended, its service stops, the agent dies: the page shows it all. */
+/** The UI updates as a file is added, broken and fixed, its service stops, and the agent is killed. */
 export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
   const web = await startWebServer(t)
   const agent = await startAgent(t)

@@ -4,7 +4,7 @@ import { startAgent } from '../../support/agent-process.js'
 import { until } from '../../support/until.js'
 import { visit } from '../support/browser.js'
 
-/** Who writes a key that somebody else has changed sees that, and decides. */
+/** A user who edits a key that has changed meanwhile sees the conflict and chooses a value. */
 export async function keyConflict(t: Test, browser: Browser): Promise<void> {
   const agent = await startAgent(t, { dev: true })
   const put = (value: string): Promise<Response> => agent.api('/v1/kv/app/limit', { method: 'PUT', body: value })

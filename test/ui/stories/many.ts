@@ -4,7 +4,7 @@ import type { Test } from 'tap'
 import { startAgent, writeConf } from '../../support/agent-process.js'
 import { barriers, visit } from '../support/browser.js'
 
-/** Of 5,000 services only what can be seen is in the document, one change appears, and keys lead everywhere. */
+/** With 5,000 services, only visible rows are in the DOM, a change appears, and keyboard navigation works. */
 export async function manyServices(t: Test, browser: Browser): Promise<void> {
   const service = (at: number, tag: string) => ({
     name: `service-${String(at).padStart(4, '0')}`,
@@ -43,7 +43,7 @@ export async function manyServices(t: Test, browser: Browser): Promise<void> {
   await go('#/services')
   for (let row = 0; row < 30; row++) {
     await page.keyboard.press('j')
-    // Rows come into the document with the next frame, for which a busy machine takes its time.
+    // Rows are rendered in the next frame, which can take long on a busy machine.
     await page.evaluate('new Promise(requestAnimationFrame)')
   }
   t.equal(await page.locator(':focus strong').textContent(), 'service-0027', 'j goes beyond what could be seen')

@@ -8,7 +8,7 @@ import { loopbackAddress } from '../../support/loopback-address.js'
 import { startWebServer } from '../../support/web-server.js'
 import { barriers, picture, visit } from '../support/browser.js'
 
-/** Every page, the place it is at, and something that it shows once it is whole. */
+/** Each page's name, its URL fragment, and a text that it shows once it has loaded. */
 const pages = [
   ['overview', '#/', 'Members'],
   ['services', '#/services', 'batch'],
@@ -31,14 +31,14 @@ const pages = [
 const wide = { width: 1280, height: 860 }
 const narrow = { width: 360, height: 860 }
 
-/** Lists are laid out anew with the first frame of a window that has changed its size, and stand in the next one. */
+/** After a resize, lists are laid out again in the first frame and are stable in the second. */
 const widthOfNextFrame = `new Promise(resolve => {
   requestAnimationFrame(() => requestAnimationFrame(() => resolve(document.documentElement.scrollWidth)))
 })`
 
 /**
- * Every page can be used by everybody, fits into any window, and asks nobody but the agent. One of them is the picture
- * of the README.
+ * Every page is accessible, fits a narrow window, and sends requests only to the agent. One of them is the README's
+ * screenshot.
  */
 export async function allPages(t: Test, browser: Browser): Promise<void> {
   const { agent, client } = await busyAgents(t)
@@ -91,7 +91,7 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
 async function busyAgents(t: Test): Promise<{ readonly agent: AgentProcess; readonly client: AgentProcess }> {
   const web = await startWebServer(t)
   const address = await loopbackAddress()
-  // Valid from yesterday on: of its life less than a tenth is left.
+  // Valid since yesterday, so less than a tenth of its lifetime remains.
   const { cert, key } = testAuthority().sign('n1', 1.05)
   const agent = await startAgent(t, {
     shortPaths: true,

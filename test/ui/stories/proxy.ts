@@ -5,7 +5,7 @@ import type { Test } from 'tap'
 import { startAgent, type AgentProcess } from '../../support/agent-process.js'
 import { visit } from '../support/browser.js'
 
-/** Behind a proxy that has the agent below a path of its own, the page finds the API, and follows changes. */
+/** Behind a proxy that serves the agent under a path prefix, the UI finds the API and shows changes. */
 export async function belowPath(t: Test, browser: Browser): Promise<void> {
   const agent = await startAgent(t, { dev: true })
   const { page, faults } = await visit(
@@ -21,7 +21,7 @@ export async function belowPath(t: Test, browser: Browser): Promise<void> {
   t.strictSame(faults, [])
 }
 
-/** Hands on what comes below a path, without it, and refuses the rest. Resolves with its port. */
+/** Forwards requests under `path` without that prefix, and responds 404 to others. Resolves with its port. */
 async function startProxy(t: Test, agent: AgentProcess, path: string): Promise<number> {
   const server = http.createServer((request, response) => {
     const { method, headers, url = '' } = request

@@ -7,22 +7,22 @@ import { chromium, type Browser, type BrowserContext, type Page } from 'playwrig
 import type { Test } from 'tap'
 import type { AgentProcess } from '../../support/agent-process.js'
 
-/** Where pictures of the pages are put, for people to look at: `SCREENSHOTS`, a folder. Without it none are taken. */
+/** The directory for screenshots. Without `SCREENSHOTS`, none are taken. */
 const pictures = process.env.SCREENSHOTS ?? ''
 
-/** How long something may take to appear, in milliseconds: it only ends what hangs. */
+/** How long an element may take to appear. It is generous, since it only has to catch hangs. */
 const patience = 120_000
 
 /** Starts Debian's browser. */
 export const launchBrowser = (): Promise<Browser> =>
   chromium.launch({
     executablePath: '/usr/bin/chromium',
-    // Root may use a browser without a sandbox alone, and containers have little shared memory.
+    // Root can run Chromium only without its sandbox, and containers have little shared memory.
     args: ['--no-sandbox', '--disable-dev-shm-usage', '--disable-gpu'],
     timeout: patience,
   })
 
-/** Starts the browser; it ends with the test. */
+/** Starts the browser and closes it after the test. */
 export async function startBrowser(t: Test): Promise<Browser> {
   const browser = await launchBrowser()
   t.teardown(() => browser.close())
@@ -30,8 +30,8 @@ export async function startBrowser(t: Test): Promise<Browser> {
 }
 
 /**
- * Opens a window in the browser. Playwright itself waits for ever when the process that is to show the page dies before
- * the page is there.
+ * Opens a window in the browser. Has its own timeout, since Playwright waits forever if the renderer process dies
+ * before the page exists.
  */
 async function openWindow(context: BrowserContext): Promise<Page> {
   const waited = new AbortController()
@@ -46,16 +46,16 @@ async function openWindow(context: BrowserContext): Promise<Page> {
   }
 }
 
-/** The web page of an agent in a window of its own. */
+/** An agent's web UI in its own browser window. */
 export interface Visit {
   readonly page: Page
-  /** What went wrong in the browser, and requests to anywhere else. */
+  /** Console errors and warnings, uncaught errors, and requests to other origins. */
   readonly faults: string[]
-  /** Goes to a page of the web page: `#/services`. */
+  /** Navigates to a route such as `#/services`. */
   readonly go: (hash: string) => Promise<void>
 }
 
-/** Opens the page of an agent, or of what stands before it. `path`: where it is, if `/` does not lead there. */
+/** Opens the web UI of an agent or its proxy. Set `path` if `/` does not redirect to the UI. */
 export async function visit(
   browser: Browser,
   agent: Pick<AgentProcess, 'http'>,
@@ -83,11 +83,11 @@ export async function visit(
   }
 }
 
-/** What keeps people from using the page as it is now with a keyboard or a screen reader: serious findings of axe. */
+/** Returns the serious and critical violations that axe finds on the current page. */
 export async function barriers(page: Page): Promise<readonly string[]> {
-  // It stays until another document is loaded, which a way from page to page is not.
+  // axe stays loaded across routes, since they do not load a new document.
   if (!(await page.evaluate<boolean>("'axe' in window"))) await page.evaluate(axe.source)
-  // What fades in is pale until it is there.
+  // Wait for animations, since an element that fades in has low contrast.
   await page.evaluate('Promise.allSettled(document.getAnimations().map(({ finished }) => finished))')
   const { violations }: AxeResults = await page.evaluate("axe.run({ resultTypes: ['violations'] })")
   return violations
@@ -95,7 +95,7 @@ export async function barriers(page: Page): Promise<readonly string[]> {
     .map(({ id, nodes }) => `${id}: ${nodes.map(({ html }) => html.slice(0, 120)).join(' ')}`)
 }
 
-/** Takes pictures of what a window shows, in light and in dark unless told otherwise; of its first `height` pixels. */
+/** Takes a screenshot of the window in each color scheme. */
 export async function picture(
   page: Page,
   name: string,

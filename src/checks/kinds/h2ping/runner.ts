@@ -25,7 +25,7 @@ export const h2ping: PolledKind<'h2ping'> = {
           failed(socket)
           return
         }
-        // A ping has no authority.
+        // The URL is a placeholder, since a ping sends no `:authority`.
         session = connect('http://localhost', { createConnection: () => socket })
         session.on('error', failed)
         session.on('close', () => {

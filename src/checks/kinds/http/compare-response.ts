@@ -28,7 +28,7 @@ export const acceptsStatus = (status: readonly string[], code: number): boolean 
 
 export const needsBody = ({ body, json }: Expectations): boolean => body !== undefined || json !== undefined
 
-/** Describes the first expectation that a response misses, and what it has instead. */
+/** Describes the first expectation that a response fails, and the actual value. */
 export function missedExpectation(
   expect: Expectations,
   response: ReceivedResponse,
@@ -77,7 +77,7 @@ function missedBody(expect: Expectations, { body }: ReceivedResponse, secrets: S
   return `expected ${part} to match ${quoted(expect.body, secrets)}, found ${quoted(body.toString(), secrets)}`
 }
 
-/** Requires a character after the match, so that `$` does not take a cut for the end of the body. */
+/** Requires a character after the match, so that `$` does not match where the body was truncated. */
 function beforeTheEnd(expect: Expectations, pattern: string): Regex {
   try {
     return regexOf(expect, `(?:${pattern})(?s:.)`)

@@ -15,12 +15,12 @@ const decoders = new Map<string, () => Transform>([
 
 /** Reads the body of a check's response, as far as its expectations need it. */
 export class ResponseBody {
-  /** Completes "a response that ...". Undefined once the response is whole, or as much of it as is compared. */
+  /** Completes "a response that ...". Undefined once the response, or the compared part of it, is complete. */
   defect: string | undefined = 'did not end'
   readonly #expect: Expectations
   readonly #ofContainer: boolean
   readonly #tail: TailBuffer
-  /** One buffer, since a chunk of one byte takes hundreds. */
+  /** A single buffer, since each separate chunk has hundreds of bytes of overhead. */
   #start = Buffer.alloc(0)
   #length = 0
   #hasEnded = false
@@ -43,7 +43,7 @@ export class ResponseBody {
     return this.#tail.text({ hasEnded: this.#hasEnded })
   }
 
-  /** Ends the reading. What the closing connection still reports changes nothing. */
+  /** Stops reading. Later events of the closing connection are ignored. */
   close(): void {
     this.#isClosed = true
     this.#decoder?.destroy()

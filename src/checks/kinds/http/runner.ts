@@ -58,12 +58,12 @@ export const http: PolledKind<'http'> = {
   },
 }
 
-/** The end of an exchange. `message` gives the reason if there was no response. */
+/** `message` gives the reason if there was no response. */
 interface Ended {
   readonly message?: string
 }
 
-/** Returns the status of a response, and what the output says about the expectations. */
+/** Returns the status of a response, and a note about the expectations for the output. */
 function evaluate(
   { expect }: Options,
   { ofContainer = false, secrets }: RunContext,

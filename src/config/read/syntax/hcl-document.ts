@@ -68,7 +68,7 @@ class Builder {
     this.#listKeys = listKeys
   }
 
-  /** Builds an object from the items of one block and records their positions in `place`. */
+  /** Builds an object from the items of one block and records their positions in `offsets`. */
   object(items: readonly HclItem[], path: Path, place: ValueOffsets): Record<string, unknown> {
     const scope = newScope({}, path, place)
     for (const item of items) this.#put(scope, item)

@@ -3,14 +3,14 @@ import JSON5 from 'json5'
 import { isQuote, skipComment, skipString, skipTrivia } from '../../../lib/json/skip.js'
 import type { ValueOffsets } from './value-offsets.js'
 
-/** Two keys of one object that are the same; the offsets are the keys'. */
+/** A key that appears twice in one object, with the offsets of both occurrences. */
 export interface Duplicate {
   readonly path: readonly (string | number)[]
   readonly first: number
   readonly second: number
 }
 
-/** A text's keys and elements with their offsets, and what was met on the way. */
+/** The offsets of a document's keys and elements, and its duplicate keys. */
 export interface JsonPlaces {
   readonly root: ValueOffsets
   readonly duplicates: readonly Duplicate[]
@@ -23,8 +23,8 @@ const closeBracket = 93
 const comma = 44
 
 /**
- * Records where the keys and elements of a text stand, `levels` containers deep; what lies deeper is stepped over.
- * The text must be valid JSON5 (it was parsed before) and nest no deeper than the stack bears.
+ * Records the offsets of keys and elements, `levels` containers deep, and skips anything deeper. The text must be valid
+ * JSON5 (it was parsed before) and must not be nested deeply enough to overflow the stack.
  */
 export function jsonPlaces(text: string, levels: number): JsonPlaces {
   const scanner = new Scanner(text)
@@ -44,7 +44,7 @@ class Scanner {
     this.#text = text
   }
 
-  /** Steps over the value at `place`, filling in its members while levels are left. */
+  /** Scans the value at `offsets`, and records its members while `levels` is above 0. */
   value(place: ValueOffsets, levels: number): void {
     this.#at = place.value
     const code = this.#text.charCodeAt(place.value)
@@ -85,13 +85,13 @@ class Scanner {
     this.#at++
   }
 
-  /** Behind the opening brace and to the first thing inside. */
+  /** Skips an opening bracket or a comma, and returns the code of the next significant character. */
   #enter(): number {
     this.#at = skipTrivia(this.#text, this.#at + 1)
     return this.#text.charCodeAt(this.#at)
   }
 
-  /** Behind a value: over the comma, if there is one, to the next thing. */
+  /** After a value, skips an optional comma and returns the code of the next significant character. */
   #separator(): number {
     this.#at = skipTrivia(this.#text, this.#at)
     return this.#text.charCodeAt(this.#at) === comma ? this.#enter() : this.#text.charCodeAt(this.#at)

@@ -99,7 +99,7 @@ export function nodesQuery(argument: string): Query<List> {
 
 const nodeForm = new RegExp(`^(?<name>\\w[\\w.-]*)?${scopePattern}$`)
 
-/** Returns undefined if no request can name the node, or if it is the agent's and `ownName` is not known yet. */
+/** Returns undefined if no request can name the node, or if it is the agent's and that name is not known yet. */
 export function nodeQuery(
   argument: string,
   knownNames: readonly string[],

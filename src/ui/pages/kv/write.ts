@@ -16,9 +16,9 @@ export function textOf(value: string | null): string | undefined {
 export const bytesOf = (value: string | null): number => atob(value ?? '').length
 
 /**
- * Writes a value if the key is still as it was at `index` (0: not there). False: it is not, and nothing was written.
- * The key keeps its flags.
- * @throws Refusal
+ * Writes a value with check-and-set on `index` (0: the key must not exist), and preserves the key's flags. Returns
+ * false if the key has changed and nothing was written.
+ * @throws ApiError
  */
 export async function writeKey(name: string, value: string, index: number): Promise<boolean> {
   const flags = index === 0 ? '0' : await flagsOf(name)
