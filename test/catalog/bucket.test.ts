@@ -8,7 +8,7 @@ interface Value {
   readonly order: string
 }
 
-t.test('an index lists what it holds in order, whenever it is asked between changes', async t => {
+t.test('a secondary index returns its rows in order after every change', async t => {
   const change = fc.record({
     key: fc.constantFrom(...'abcde'),
     rank: fc.option(fc.nat(2)),

@@ -54,7 +54,7 @@ function lagging(store: Store): Store & { hold(): void; release(): void } {
   }
 }
 
-void t.test('hundreds of writes of one tick that depend on each other all succeed, in order', async t => {
+void t.test('300 dependent writes in one tick all succeed, in order', async t => {
   const { catalog } = await openCatalog(t)
   const counts = await Promise.all(Array.from({ length: 300 }, () => catalog.execute(countUp)))
   t.strictSame(
@@ -65,7 +65,7 @@ void t.test('hundreds of writes of one tick that depend on each other all succee
   t.equal(catalog.revision, 301)
 })
 
-void t.test('servers that write the same entry try again', async t => {
+void t.test('two servers that write the same entry retry, and lose no update', async t => {
   const { catalog, store } = await openCatalog(t)
   const other = await Catalog.open({ store, clock: systemClock })
   t.teardown(() => {
@@ -76,7 +76,7 @@ void t.test('servers that write the same entry try again', async t => {
   t.strictSame(contents(other), contents(catalog))
 })
 
-void t.test('registrations of one tick on a new node see each other', async t => {
+void t.test('concurrent registrations on a new node all succeed and write the node once', async t => {
   const { catalog } = await openCatalog(t)
   await Promise.all(
     Array.from({ length: 50 }, (_, i) =>
@@ -87,7 +87,7 @@ void t.test('registrations of one tick on a new node see each other', async t =>
   t.equal(catalog.nodes.find('n1')?.created, catalog.nodes.find('n1')?.modified, 'the node was written once')
 })
 
-void t.test('a removal and a registration of one tick leave nothing half there', async t => {
+void t.test('a concurrent node removal and registration leave no orphaned services or checks', async t => {
   for (const order of ['register first', 'remove first']) {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register(node))
@@ -115,7 +115,7 @@ void t.test('a removal and a registration of one tick leave nothing half there',
   }
 })
 
-void t.test('what another server left on a node that is gone does not come back with the node', async t => {
+void t.test('orphaned services of a deleted node do not reappear when it is registered again', async t => {
   const { catalog, store } = await openCatalog(t)
   await catalog.execute(register({ ...node, service: { name: 'web' } }))
   await store.commit({ when: [], then: [{ kind: 'delete', key: nodeKey('n1') }] })
@@ -133,7 +133,7 @@ void t.test('what another server left on a node that is gone does not come back 
   t.strictSame(catalog.services.ofNode('n1'), [])
 })
 
-void t.test('a condition that never holds ends in CATALOG_CONFLICT', async t => {
+void t.test('a write whose condition never holds fails with CATALOG_CONFLICT after 10 attempts', async t => {
   const { catalog } = await openCatalog(t)
   let plans = 0
   await t.rejects(
@@ -150,7 +150,7 @@ void t.test('a condition that never holds ends in CATALOG_CONFLICT', async t => 
   t.equal(plans, 10)
 })
 
-void t.test('a failing store fails the write, and the next one that depends on it goes on', async t => {
+void t.test('a store error fails one write, and a write that waited for it still succeeds', async t => {
   const store = openMemoryStore()
   let failures = 1
   const { catalog } = await openCatalog(t, {
@@ -164,7 +164,7 @@ void t.test('a failing store fails the write, and the next one that depends on i
   t.match(second, { status: 'fulfilled', value: { result: 1 } })
 })
 
-void t.test('a server that is behind', async t => {
+void t.test('a catalog that lags behind the store catches up before it responds', async t => {
   const setUp = async (clock = new FakeClock()) => {
     const store = openMemoryStore()
     const { catalog: ahead } = await openCatalog(t, { store })
@@ -189,7 +189,7 @@ void t.test('a server that is behind', async t => {
     return done
   }
 
-  await t.test('refuses nothing that was true elsewhere', async t => {
+  await t.test('a lagging catalog does not reject a write that is valid in the current state', async t => {
     const { behind, slow } = await setUp()
     const check = behind.execute(
       register({ node: 'n1', skipNodeUpdate: true, checks: [{ id: 'c', serviceId: 'web' }] }),
@@ -200,7 +200,7 @@ void t.test('a server that is behind', async t => {
     t.equal(behind.checks.get('n1', 'c')?.serviceName, 'web')
   })
 
-  await t.test('calls nothing done that was undone elsewhere', async t => {
+  await t.test('a lagging catalog does not skip a write as redundant if another server undid it', async t => {
     const { ahead, behind, slow } = await setUp()
     slow.release()
     slow.hold()
@@ -212,7 +212,7 @@ void t.test('a server that is behind', async t => {
     t.equal(ahead.health.instances('web').length, 1)
   })
 
-  await t.test('passes a barrier when it has caught up', async t => {
+  await t.test('a barrier resolves once a lagging catalog has caught up', async t => {
     const { behind, slow } = await setUp()
     const barrier = behind.barrier()
     t.equal(await settled(barrier), false)
@@ -221,7 +221,7 @@ void t.test('a server that is behind', async t => {
     t.equal(behind.health.instances('web').length, 1)
   })
 
-  await t.test('gives up after a while', async t => {
+  await t.test('a barrier fails with CATALOG_BEHIND if the catalog has not caught up in 15 s', async t => {
     const { behind, clock } = await setUp()
     const barrier = behind.barrier()
     const refused = t.rejects(barrier, {
@@ -233,7 +233,7 @@ void t.test('a server that is behind', async t => {
     await refused
   })
 
-  await t.test('answers with CATALOG_CLOSED when it is closed meanwhile', async t => {
+  await t.test('a pending barrier and later writes fail with CATALOG_CLOSED once the catalog closes', async t => {
     const { behind } = await setUp()
     const waiting = behind.barrier()
     const refused = t.rejects(waiting, { code: 'CATALOG_CLOSED', status: 503 })
@@ -245,7 +245,7 @@ void t.test('a server that is behind', async t => {
   })
 })
 
-void t.test('one barrier serves a whole tick', async t => {
+void t.test('barriers requested in the same tick share one store barrier', async t => {
   const store = openMemoryStore()
   let barriers = 0
   const { catalog } = await openCatalog(t, {
@@ -263,7 +263,7 @@ void t.test('one barrier serves a whole tick', async t => {
   t.equal(barriers, 2)
 })
 
-void t.test("values that are not muster's are told of and count as absent", async t => {
+void t.test('an unreadable store value is reported and treated as absent', async t => {
   const store = openMemoryStore()
   await store.commit({
     when: [],
@@ -292,7 +292,7 @@ void t.test("values that are not muster's are told of and count as absent", asyn
   await store.close()
 })
 
-void t.test('the instances of a service are one list until something about it changes', async t => {
+void t.test('the instance list of a service is cached until a change affects it', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(register({ ...node, service: { name: 'web' } }))
   const list = catalog.health.instances('web')

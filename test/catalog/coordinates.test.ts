@@ -20,7 +20,7 @@ async function withNodes(...names: readonly string[]) {
   return { store, catalog }
 }
 
-void t.test('a batch writes what is new, of nodes that are there', async t => {
+void t.test('a coordinate batch writes only the changed coordinates of known nodes', async t => {
   const { catalog } = await withNodes('a', 'B')
   const { result } = await catalog.execute(
     updateCoordinates([
@@ -79,7 +79,7 @@ void t.test('a batch writes what is new, of nodes that are there', async t => {
   t.equal(catalog.coordinates.get('a')?.coordinate.vec[0], 3, 'of a refused batch nothing is written')
 })
 
-void t.test('a coordinate goes with its node, also one that another server writes meanwhile', async t => {
+void t.test('a coordinate is deleted with its node, even if another server writes it concurrently', async t => {
   const { store, catalog } = await withNodes('a', 'b', 'c')
   for (const node of ['a', 'b']) await catalog.execute(updateCoordinates([{ node, coordinate: at(1) }]))
   await catalog.execute(removeNode('a'))
@@ -100,7 +100,7 @@ void t.test('a coordinate goes with its node, also one that another server write
   )
 })
 
-void t.test('a value that is no coordinate counts as absent', async t => {
+void t.test('an invalid stored coordinate is treated as absent', async t => {
   const { store, catalog } = await withNodes('a')
   for (const value of [
     '{',
@@ -115,7 +115,7 @@ void t.test('a value that is no coordinate counts as absent', async t => {
 
 const name = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'g')
 
-void t.test('sorting by nearness: a stable order by estimate, the node itself first, the unknown last', t => {
+void t.test('sorting by distance is stable, with the origin first and nodes without a coordinate last', t => {
   fc.assert(
     fc.property(
       fc.array(name, { maxLength: 20 }),

@@ -8,7 +8,7 @@ import { laggingStore } from './kv/lagging-store.js'
 
 const noLeader = { code: 'STORE_NO_LEADER', message: 'No cluster leader', status: 500 }
 
-void t.test('a catalog at once, of a store that comes later', async t => {
+void t.test('a catalog opened before its store is ready holds writes until it loads or they time out', async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   const before = await Catalog.open({ store, clock })
@@ -96,7 +96,7 @@ void t.test('a topic requested before the load has the same index as one request
   await store.close()
 })
 
-void t.test('a load that fails is tried again, and told of', async t => {
+void t.test('a failed load of the store is reported and retried', async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   let failures = 2
@@ -122,7 +122,7 @@ void t.test('a load that fails is tried again, and told of', async t => {
   t.match(told, [{ code: 'STORE_NO_LEADER' }, { code: 'STORE_NO_LEADER' }])
 })
 
-void t.test('a store that never comes', async t => {
+void t.test('if the store never opens, loading rejects with its error and closing ends pending writes', async t => {
   const clock = new FakeClock()
   const lost = Catalog.follow({ store: Promise.reject(new MusterError('CLUSTER_CLOSED', 'the agent stops')), clock })
   await t.rejects(lost.whenLoaded, { code: 'CLUSTER_CLOSED' })

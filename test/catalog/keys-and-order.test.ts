@@ -27,13 +27,13 @@ const sign = (value: number): number => Math.sign(value)
 const entry = (value: Uint8Array) => ({ key: 'k', value, created: revision(3), modified: revision(7) })
 const at = { created: 3, modified: 7 }
 
-void t.test('text is compared by its bytes', async () => {
+void t.test('strings are compared in UTF-8 byte order', async () => {
   fc.assert(
     fc.property(text, text, (a, b) => sign(compareText(a, b)) === sign(Buffer.compare(Buffer.from(a), Buffer.from(b)))),
   )
 })
 
-void t.test('pairs sort by the first, then by the second, and are never mixed up', async () => {
+void t.test('encoded pairs sort by their first part, then by their second, and never collide', async () => {
   fc.assert(
     fc.property(
       text,
@@ -45,7 +45,7 @@ void t.test('pairs sort by the first, then by the second, and are never mixed up
   )
 })
 
-void t.test('keys are proper UTF-8 without control characters, and different for different entries', async () => {
+void t.test('store keys are valid UTF-8 without control characters, and unique per entry', async () => {
   fc.assert(
     fc.property(anyUnits, anyUnits, anyUnits, anyUnits, (a, b, c, d) => {
       const [one, other] = [serviceKey(a, b), serviceKey(c, d)]
@@ -56,19 +56,19 @@ void t.test('keys are proper UTF-8 without control characters, and different for
 })
 
 for (const [name, key, expected] of [
-  ['a node', nodeKey('Web.Host-1'), 'node/web.host-1'],
-  ['a service id keeps its case', serviceKey('N1', 'Web'), 'service/n1/Web'],
-  ['separators and percent signs', checkKey('a/b', '100%/x'), 'check/a%2fb/100%25%2fx'],
-  ['control characters', checkKey('a', 'b\nc'), 'check/a/b%0ac'],
-  ['other languages stay readable', nodeKey('Größe'), 'node/größe'],
-  ['half a character', nodeKey('a\ud800'), 'node/a%ud800'],
+  ['lowercases the node name', nodeKey('Web.Host-1'), 'node/web.host-1'],
+  ['preserves the case of a service ID', serviceKey('N1', 'Web'), 'service/n1/Web'],
+  ['escapes slashes and percent signs', checkKey('a/b', '100%/x'), 'check/a%2fb/100%25%2fx'],
+  ['escapes control characters', checkKey('a', 'b\nc'), 'check/a/b%0ac'],
+  ['leaves non-ASCII letters unescaped', nodeKey('Größe'), 'node/größe'],
+  ['escapes an unpaired surrogate', nodeKey('a\ud800'), 'node/a%ud800'],
 ] as const) {
-  void t.test(`key: ${name}`, async t => {
+  void t.test(`a store key ${name}`, async t => {
     t.equal(key, expected)
   })
 }
 
-void t.test('entries come back from their bytes, with the revisions of the store', async t => {
+void t.test('nodes, services and checks survive encoding, and get their revisions from the store', async t => {
   const node = nodeData({ node: 'n1', meta: { a: 'ü' }, taggedAddresses: { wan: '198.51.100.1' } })
   t.strictSame(decodeNode(entry(encodeNode(node))), { ...node, ...at })
   const service = serviceData({
@@ -89,7 +89,7 @@ void t.test('entries come back from their bytes, with the revisions of the store
   t.strictSame(encodeNode(read), encodeNode(node), 'revisions are not written into the value')
 })
 
-void t.test('fields that are left out for being empty read back as they were', async t => {
+void t.test('empty fields that the encoding omits decode to the same values', async t => {
   const text = fc.constantFrom('', 'x')
   const weight = fc.nat(2)
   const map = fc.constantFrom(null, {})
@@ -112,7 +112,7 @@ void t.test('fields that are left out for being empty read back as they were', a
   t.notMatch(String(encodeService(serviceData({ id: 'web' }))), 'socketPath')
 })
 
-void t.test('fields of older and newer versions: missing ones are empty, unknown ones left out', async t => {
+void t.test('missing fields of a stored entry decode as empty, and unknown fields are ignored', async t => {
   const bytes = (value: unknown) => entry(Buffer.from(JSON.stringify(value)))
   t.strictSame(decodeNode(bytes({ node: 'n1', colour: 'red' })), { ...nodeData({ node: 'n1', address: '' }), ...at })
   t.strictSame(decodeService(bytes({ node: 'n1', id: 'a', name: 'a', meta: 5, tags: 'x' })), {
@@ -128,17 +128,17 @@ void t.test('fields of older and newer versions: missing ones are empty, unknown
 })
 
 for (const [name, bytes] of [
-  ['text', 'garbage'],
+  ['not JSON', 'garbage'],
   ['a list', '[]'],
-  ['nothing', ''],
+  ['empty', ''],
   ['null', 'null'],
 ] as const) {
-  void t.test(`a value that is ${name} is unreadable`, async t => {
+  void t.test(`a stored node that is ${name} fails to decode with CATALOG_UNREADABLE`, async t => {
     t.throws(() => decodeNode(entry(Buffer.from(bytes))), { code: 'CATALOG_UNREADABLE', message: /key k/ })
   })
 }
 
-void t.test('one spelling for each address', async t => {
+void t.test('IPv6 addresses and host names are normalized to one spelling', async t => {
   for (const [given, expected] of [
     ['192.0.2.1', '192.0.2.1'],
     ['2001:DB8:0:0::1', '2001:db8::1'],

@@ -236,7 +236,7 @@ async function runStep({ catalog, model, written, engine }: Run, { text, step }:
 
 for (const engine of engines(t)) {
   void t.test(
-    `any sequence of writes leaves the catalog as the model has it, and moves exactly the topics whose answer changed (${engine.name})`,
+    `any writes match a model, and advance exactly the topics whose result changed (${engine.name})`,
     async () => {
       await fc.assert(
         fc.asyncProperty(steps, async sequence => {
@@ -275,7 +275,7 @@ for (const engine of engines(t)) {
   )
 }
 
-void t.test('a sync in pieces of any size ends like one in a piece', async () => {
+void t.test('a sync split into batches of any size gives the same result as a single transaction', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(registration, { maxLength: 8 }),

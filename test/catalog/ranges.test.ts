@@ -21,7 +21,7 @@ import { nodeData, openCatalog, serviceData, uuid } from './samples.js'
 
 const kv = (key: string, value = 'x') => ({ key, flags: 0n, value: Buffer.from(value) })
 
-void t.test('the range of a prefix holds what begins so, and nothing else', async t => {
+void t.test('the key range of a prefix contains exactly the keys with that prefix', async t => {
   for (const [prefix, to] of [
     ['kv/', 'kv0'],
     ['kv/a', 'kv/b'],
@@ -43,7 +43,7 @@ void t.test('the range of a prefix holds what begins so, and nothing else', asyn
     t.notOk(inRange(prefixRange(prefix), key))
 })
 
-void t.test('a key is written once, and nothing of a range that goes otherwise', async t => {
+void t.test('a write set writes each key once, and never inside a deleted range', async t => {
   const put = (key: string): PlannedWrite => ({ kind: 'put', key, value: Buffer.from(key) })
   const del = (key: string): PlannedWrite => ({ kind: 'delete', key })
   const range = (from: string, keys: string[]): PlannedWrite => ({ kind: 'delete-range', ...prefixRange(from), keys })
@@ -66,7 +66,7 @@ void t.test('a key is written once, and nothing of a range that goes otherwise',
   }
 })
 
-void t.test('a removal of thousands is a few operations', async t => {
+void t.test('removing a node with 5,000 services or a large KV tree takes fewer than 20 operations', async t => {
   const { catalog, store } = await openCatalog(t)
   const services = Array.from({ length: 5000 }, (_, i) => serviceData({ id: `s${i}`, node: 'n1' }))
   await catalog.execute(
@@ -91,7 +91,7 @@ void t.test('a removal of thousands is a few operations', async t => {
   t.ok(Math.max(...sizes) < 20, `at most ${Math.max(...sizes)} operations`)
 })
 
-void t.test('a tree goes with the locks on it; sessions stay, and hold nothing', async t => {
+void t.test('deleting a KV tree deletes the locks in it and no others', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(register({ node: 'n1', address: '192.0.2.1' }))
   const session = {
@@ -112,7 +112,7 @@ void t.test('a tree goes with the locks on it; sessions stay, and hold nothing',
   t.equal(catalog.locks.get('a/1'), undefined)
 })
 
-void t.test('in one transaction a tree goes and something is put into it again', async t => {
+void t.test('one transaction can delete a KV tree and write into it again', async t => {
   const { catalog } = await openCatalog(t)
   for (const key of ['a/1', 'a/2', 'b']) await catalog.execute(kvPut(kv(key)))
   const op = (verb: string, key: string) => ({ kind: 'kv' as const, verb, data: kv(key, 'new'), index: 0, session: '' })
@@ -130,7 +130,7 @@ void t.test('in one transaction a tree goes and something is put into it again',
 })
 
 void t.test(
-  'a node that goes and comes in one transaction has what it was given, even where that is what it had',
+  'a node deleted and recreated in one transaction has exactly the services written again',
   async t => {
     const { catalog } = await openCatalog(t)
     const service = serviceData({ id: 'web', node: 'n1' })
@@ -159,7 +159,7 @@ void t.test(
   },
 )
 
-void t.test('one id has one node', async t => {
+void t.test('a node ID belongs to at most one node', async t => {
   const { catalog } = await openCatalog(t)
   const place = (name: string, id: string) =>
     catalog.execute(drafted(draft => upsertNode(draft, nodeData({ node: name, id }))))

@@ -10,21 +10,21 @@ for (const [name, request, code, message, status] of [
   ['no node', { node: '', address: '192.0.2.1' }, 'REGISTER_INVALID', 'Must provide node', 500],
   ['no address', { node: 'x' }, 'REGISTER_INVALID', 'Must provide address if SkipNodeUpdate is not set', 500],
   [
-    'an id of the wrong length',
+    'a node ID of the wrong length',
     { ...node, id: 'not-a-uuid' },
     'REGISTER_INVALID',
     'Bad node ID: uuid string is wrong length',
     500,
   ],
   [
-    'an id without dashes',
+    'a node ID without dashes',
     { ...node, id: '0'.repeat(36) },
     'REGISTER_INVALID',
     'Bad node ID: uuid is improperly formatted',
     500,
   ],
   [
-    'an id that is not hexadecimal',
+    'a node ID that is not hexadecimal',
     { ...node, id: uuid('z') },
     'REGISTER_INVALID',
     "Bad node ID: encoding/hex: invalid byte: U+007A 'z'",
@@ -37,23 +37,23 @@ for (const [name, request, code, message, status] of [
     'Must provide service name with ID',
     500,
   ],
-  ['a service with nothing', { ...node, service: {} }, 'REGISTER_INVALID', 'Must provide service name', 500],
+  ['an empty service', { ...node, service: {} }, 'REGISTER_INVALID', 'Must provide service name', 500],
   [
-    'any address for IPv4',
+    'the service address 0.0.0.0',
     { ...node, service: { name: 's', address: '0.0.0.0' } },
     'REGISTER_INVALID',
     'Invalid service address',
     500,
   ],
   [
-    'any address for IPv6',
+    'the service address ::',
     { ...node, service: { name: 's', address: '::' } },
     'REGISTER_INVALID',
     'Invalid service address',
     500,
   ],
   [
-    'a check of no service',
+    'a check of an unknown service',
     { ...node, checks: [{ id: 'c', serviceId: 'absent' }] },
     'CATALOG_MISSING_SERVICE',
     'failed inserting check: Missing service registration on node "x"',
@@ -67,28 +67,28 @@ for (const [name, request, code, message, status] of [
     500,
   ],
   [
-    'a check without id and name',
+    'a check with neither ID nor name',
     { ...node, checks: [{}] },
     'REGISTER_INVALID',
     'failed inserting check: Must provide check id or name',
     500,
   ],
   [
-    'a node name that fits nowhere',
+    'a node name that is too long',
     { ...node, node: 'ü'.repeat(128) },
     'CATALOG_NAME_TOO_LONG',
     /^node name "ü+…" is 256 bytes long, at most 255 are allowed$/,
     400,
   ],
   [
-    'a service name that fits nowhere',
+    'a service name that is too long',
     { ...node, service: { name: 's'.repeat(1025) } },
     'CATALOG_NAME_TOO_LONG',
     /1025 bytes long/,
     400,
   ],
 ] as readonly [string, RegisterRequest, string, string | RegExp, number][]) {
-  void t.test(`refused: ${name}`, async t => {
+  void t.test(`a registration is rejected if it has ${name}`, async t => {
     const { catalog } = await openCatalog(t)
     await t.rejects(catalog.execute(register(request)), { code, message, status })
     t.strictSame([...catalog.nodes.all()], [])
@@ -96,7 +96,7 @@ for (const [name, request, code, message, status] of [
   })
 }
 
-void t.test('missing fields get their defaults', async t => {
+void t.test('omitted fields of a registration get their defaults', async t => {
   const { catalog } = await openCatalog(t)
   const { result, revision } = await catalog.execute(
     register({
@@ -122,7 +122,7 @@ void t.test('missing fields get their defaults', async t => {
   t.match(catalog.checks.get('x', 'c'), { status: 'odd', serviceName: 'web' })
 })
 
-void t.test('the same again writes nothing and moves nothing', async t => {
+void t.test('repeating a registration writes nothing and does not advance the revision', async t => {
   const { catalog } = await openCatalog(t)
   const request: RegisterRequest = {
     ...node,
@@ -155,7 +155,7 @@ void t.test('SkipNodeUpdate leaves an existing node alone, and creates a missing
   t.matchStrict(catalog.nodes.find('new'), { address: '' })
 })
 
-void t.test('a check keeps name and tags of its service as they were when it was written', async t => {
+void t.test('a check has the tags that its service had when the check was last written', async t => {
   const { catalog } = await openCatalog(t)
   const up = { id: 'up', serviceId: 'web', status: 'passing' }
   await catalog.execute(register({ ...node, service: { name: 'web', tags: ['old'] }, checks: [up] }))
@@ -165,7 +165,7 @@ void t.test('a check keeps name and tags of its service as they were when it was
   t.strictSame(catalog.checks.get('x', 'up')?.serviceTags, ['new'])
 })
 
-void t.test('definitions are kept in one spelling, and give the type of a check that says none', async t => {
+void t.test('a check definition is normalized, and determines the type if the check has none', async t => {
   const { catalog } = await openCatalog(t)
   const cases = [
     [
@@ -195,12 +195,12 @@ void t.test('definitions are kept in one spelling, and give the type of a check 
   t.equal(catalog.checks.get('x', 'c')?.type, 'mine')
 })
 
-void t.test('the id decides who a node is', async t => {
+void t.test('a node is identified by its ID', async t => {
   const a = uuid('a')
   const b = uuid('b')
   const serfHealth = (status: string) => ({ id: 'serfHealth', status })
 
-  await t.test('a known id under a new name renames the node, and what ran under the old name goes', async t => {
+  await t.test('a known node ID with a new name renames the node and removes its services and checks', async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ ...node, id: a, service: { name: 'web' }, checks: [serfHealth('passing')] }))
     await catalog.execute(register({ ...node, node: 'y', id: a }))
@@ -210,7 +210,7 @@ void t.test('the id decides who a node is', async t => {
     t.equal(catalog.revision, 3, 'in one transaction')
   })
 
-  await t.test('a new spelling of the own name renames nothing away', async t => {
+  await t.test('changing the case of a node name preserves its services and checks', async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(
       register({ ...node, id: a, service: { name: 'web' }, checks: [{ id: 'c', serviceId: 'web' }] }),
@@ -221,7 +221,7 @@ void t.test('the id decides who a node is', async t => {
     t.equal(catalog.checks.get('x', 'c')?.node, 'X')
   })
 
-  await t.test('the name of another id is refused while its owner lives', async t => {
+  await t.test('the name of a live node cannot be registered with another node ID', async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ ...node, id: a, checks: [serfHealth('passing')] }))
     await t.rejects(catalog.execute(register({ ...node, node: 'X', id: b })), {
@@ -234,7 +234,7 @@ void t.test('the id decides who a node is', async t => {
     t.equal(catalog.nodes.find('x')?.id, b, 'and may be taken over once the owner is down')
   })
 
-  await t.test('a node without an id may get one; a rename onto one is refused', async t => {
+  await t.test('a live node without an ID can get one, but another node cannot be renamed to its name', async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ ...node, checks: [serfHealth('passing')] }))
     await catalog.execute(register({ ...node, node: 'y', id: a }))
@@ -245,7 +245,7 @@ void t.test('the id decides who a node is', async t => {
     t.equal(catalog.nodes.find('x')?.id, b)
   })
 
-  await t.test('a node without an agent may get another id at any time, and keeps what runs on it', async t => {
+  await t.test('a node without an agent can get another ID at any time, and retains its services', async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ ...node, id: a, service: { name: 'web' } }))
     await catalog.execute(register({ ...node, id: b, service: { name: 'db' } }))
@@ -264,14 +264,14 @@ void t.test('the id decides who a node is', async t => {
     )
   })
 
-  await t.test('a write without an id says nothing about it', async t => {
+  await t.test('a registration without a node ID preserves the existing ID', async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ ...node, id: a }))
     await catalog.execute(register({ ...node, address: '192.0.2.7' }))
     t.match(catalog.nodes.find('x'), { id: a, address: '192.0.2.7' })
   })
 
-  await t.test('a node is found by its id and by a prefix that no other id has', async t => {
+  await t.test('a node is found by its ID and by a unique ID prefix', async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ ...node, id: 'abcdef01-0000-4000-8000-000000000000' }))
     await catalog.execute(register({ ...node, node: 'y', id: 'abcdef02-0000-4000-8000-000000000000' }))
@@ -293,7 +293,7 @@ void t.test('the id decides who a node is', async t => {
   })
 })
 
-void t.test('deregister', async t => {
+void t.test('a deregistration removes a check, a service or a node', async t => {
   const setUp = async (t: Parameters<typeof openCatalog>[0]) => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(
@@ -307,15 +307,15 @@ void t.test('deregister', async t => {
     return catalog
   }
   for (const [name, request, services, checks, writes] of [
-    ['a check', { node: 'X', checkId: 'c3' }, ['a1', 'b'], ['c1', 'c2'], 1],
-    ['a service, with its checks', { node: 'x', serviceId: 'a1' }, ['b'], ['c2', 'c3'], 2],
-    ['a service goes before a check', { node: 'x', serviceId: 'b', checkId: 'c3' }, ['a1'], ['c1', 'c2', 'c3'], 1],
-    ['a node, with everything', { node: 'X' }, [], [], 6],
-    ['an unknown service', { node: 'x', serviceId: 'absent' }, ['a1', 'b'], ['c1', 'c2', 'c3'], 0],
-    ['an unknown check', { node: 'x', checkId: 'absent' }, ['a1', 'b'], ['c1', 'c2', 'c3'], 0],
-    ['an unknown node', { node: 'absent' }, ['a1', 'b'], ['c1', 'c2', 'c3'], 0],
+    ['a check removes only that check', { node: 'X', checkId: 'c3' }, ['a1', 'b'], ['c1', 'c2'], 1],
+    ['a service also removes its checks', { node: 'x', serviceId: 'a1' }, ['b'], ['c2', 'c3'], 2],
+    ['both IDs removes only the service', { node: 'x', serviceId: 'b', checkId: 'c3' }, ['a1'], ['c1', 'c2', 'c3'], 1],
+    ['a node also removes its services and checks', { node: 'X' }, [], [], 6],
+    ['an unknown service does nothing', { node: 'x', serviceId: 'absent' }, ['a1', 'b'], ['c1', 'c2', 'c3'], 0],
+    ['an unknown check does nothing', { node: 'x', checkId: 'absent' }, ['a1', 'b'], ['c1', 'c2', 'c3'], 0],
+    ['an unknown node does nothing', { node: 'absent' }, ['a1', 'b'], ['c1', 'c2', 'c3'], 0],
   ] as const) {
-    await t.test(name, async t => {
+    await t.test(`deregistering ${name}`, async t => {
       const catalog = await setUp(t)
       const { result } = await catalog.execute(deregister(request))
       t.equal(result.writes, writes)
@@ -329,7 +329,7 @@ void t.test('deregister', async t => {
       )
     })
   }
-  await t.test('no node is refused', async t => {
+  await t.test('a deregistration without a node is rejected', async t => {
     const { catalog } = await openCatalog(t)
     await t.rejects(catalog.execute(deregister({ node: '' })), {
       code: 'DEREGISTER_INVALID',
@@ -339,7 +339,7 @@ void t.test('deregister', async t => {
   })
 })
 
-void t.test('removeNode spares a successor of the same name', async t => {
+void t.test('removeNode with an ID does not remove a node that has the same name and another ID', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(register({ ...node, id: uuid('a'), service: { name: 'web' } }))
   t.equal((await catalog.execute(removeNode('x', uuid('b')))).result, false)

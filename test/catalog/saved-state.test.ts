@@ -23,7 +23,7 @@ const entries = fc
     })),
   )
 
-void t.test('the steps turn the saved part of any state into any other, and touch nothing else', t => {
+void t.test('a restore turns the snapshot tables of any state into the snapshot, and changes nothing else', t => {
   fc.assert(
     fc.property(entries, entries, (present, saved) => {
       const state = new Map(present.map(({ key, value }) => [key, value]))
@@ -48,7 +48,7 @@ void t.test('the steps turn the saved part of any state into any other, and touc
   t.end()
 })
 
-void t.test('what others refer to comes before what refers to it, and goes after it', t => {
+void t.test('a restore writes entries in dependency order and deletes them in reverse', t => {
   const entry = (key: string): Entry => ({ key, value: Buffer.from('x'), created: revision(2), modified: revision(2) })
   const some = ['session/s', 'check/n/c', 'service/n/s', 'node/n'].map(entry)
   const keys = (present: readonly Entry[], saved: readonly Entry[]): readonly string[] =>
@@ -60,7 +60,7 @@ void t.test('what others refer to comes before what refers to it, and goes after
   t.end()
 })
 
-void t.test('a large state is written in several transactions, an entry larger than one alone', t => {
+void t.test('a restore is split into transactions by size and count, with an oversized entry alone', t => {
   const large = (i: number, bytes: number): Entry => ({
     key: `kv/${i}`,
     value: Buffer.alloc(bytes, 1),
@@ -83,7 +83,7 @@ void t.test('a large state is written in several transactions, an entry larger t
   t.end()
 })
 
-void t.test('a node that is called as a member is that member; its id belongs to no other', t => {
+void t.test("a restored node with a member's name gets that member's ID, and no other node retains it", t => {
   const nodes = { n1: 'a', N2: 'b', old: 'c', ext: '', other: 'd' }
   const saved = Object.entries(nodes).map(([node, id]) => ({
     key: nodeKey(node),
@@ -105,7 +105,7 @@ void t.test('a node that is called as a member is that member; its id belongs to
   t.end()
 })
 
-void t.test('a catalog is saved and restored, into itself and into another', async t => {
+void t.test('a snapshot can be restored into the same catalog and into an empty one', async t => {
   const open = async (): Promise<Catalog> => {
     const catalog = await Catalog.open({ store: openMemoryStore(), clock: systemClock })
     t.teardown(() => {

@@ -34,7 +34,7 @@ function counting(clock: FakeClock): { store: Store; granted: Duration[]; fail: 
   }
 }
 
-void t.test('a long life is had together, a short one alone', async t => {
+void t.test('leases with a long TTL are shared for ten seconds, and short ones are not shared', async t => {
   const clock = new FakeClock()
   const { store, granted } = counting(clock)
   const leases = new SharedLeases(clock)
@@ -54,7 +54,7 @@ void t.test('a long life is had together, a short one alone', async t => {
   await store.close()
 })
 
-void t.test('a lease that was not granted, or may have ended, is not shared', async t => {
+void t.test('a lease that was not granted, or may have expired, is not shared', async t => {
   const clock = new FakeClock()
   const { store, granted, fail } = counting(clock)
   const leases = new SharedLeases(clock)
@@ -68,7 +68,7 @@ void t.test('a lease that was not granted, or may have ended, is not shared', as
   await store.close()
 })
 
-void t.test('a thousand events hang on one lease, and run out with it', async t => {
+void t.test('a thousand events share one lease and expire with it', async t => {
   const clock = new FakeClock()
   const { store, granted } = counting(clock)
   const catalog = await Catalog.open({ store, clock })
@@ -96,7 +96,7 @@ void t.test('a thousand events hang on one lease, and run out with it', async t 
   await store.close()
 })
 
-void t.test('an event fired after its lease was lost is refused, the next one is not', async t => {
+void t.test('an event fired after the shared lease was lost is rejected, and the next one succeeds', async t => {
   const clock = new FakeClock()
   const { store } = counting(clock)
   const catalog = await Catalog.open({ store, clock })

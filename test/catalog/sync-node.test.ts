@@ -18,7 +18,7 @@ const web = serviceData({ id: 'web', tags: ['old'] })
 const webCheck = checkData({ id: 'service:web', serviceId: 'web' })
 const first = request([web, serviceData({ id: 'db' })], [webCheck, checkData({ id: 'node' })])
 
-void t.test('puts a node with its services and checks in one transaction, and once only', async t => {
+void t.test('a sync writes a node with its services and checks in one transaction, and a repeat nothing', async t => {
   const { catalog } = await openCatalog(t)
   const { result, revision } = await catalog.execute(syncNode(first))
   t.strictSame(result, { writes: 5, complete: true, refused: [] })
@@ -31,7 +31,7 @@ void t.test('puts a node with its services and checks in one transaction, and on
   t.equal(catalog.revision, 2)
 })
 
-void t.test('writes only what differs', async t => {
+void t.test('a sync writes only the entries that differ', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode(first))
   const { result } = await catalog.execute(syncNode(request([web, serviceData({ id: 'db', port: 1 })], [webCheck])))
@@ -47,7 +47,7 @@ void t.test('writes only what differs', async t => {
 })
 
 void t.test(
-  'a changed name of a service reaches all its checks, changed tags those that are written with it',
+  'a renamed service updates its checks, but new tags reach a check only when it is synced',
   async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(syncNode(first))
@@ -64,7 +64,7 @@ void t.test(
   },
 )
 
-void t.test('removes what is named, a service with its checks, and leaves the rest', async t => {
+void t.test('a sync removes the listed checks and services with their checks, and nothing else', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode(first))
   await catalog.execute(
@@ -88,14 +88,14 @@ void t.test('a check that moves to another service survives the removal of its o
   t.match(catalog.checks.get('n1', 'service:web'), { serviceId: 'db', serviceName: 'db' })
 })
 
-void t.test('what is put and removed at once is put', async t => {
+void t.test('an entry that a sync both puts and removes is put', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode({ ...first, remove: { services: ['web'], checks: ['node'] } }))
   t.ok(catalog.services.get('n1', 'web'))
   t.ok(catalog.checks.get('n1', 'node'))
 })
 
-void t.test('refusals: a check of no service, a name that is taken', async t => {
+void t.test('a sync is rejected for a check of an unknown service, or a node name that is taken', async t => {
   const { catalog } = await openCatalog(t)
   await t.rejects(catalog.execute(syncNode(request([], [webCheck]))), { code: 'CATALOG_MISSING_SERVICE' })
   await catalog.execute(
@@ -109,7 +109,7 @@ for (const [title, limits] of [
   ['few bytes', { writes: Infinity, bytes: 600 }],
 ] as const) {
   void t.test(
-    `in pieces of ${title}, no service is ever seen without its checks, nor before the checks of its node`,
+    `a sync limited to ${title} per batch never shows a service without its checks and node checks`,
     async t => {
       const { catalog } = await openCatalog(t)
       const ids = Array.from({ length: 20 }, (_, i) => `s${i}`)
@@ -138,7 +138,7 @@ for (const [title, limits] of [
   )
 }
 
-void t.test('an etcd that takes little at once gets it in pieces', async t => {
+void t.test('a sync is split into smaller transactions if etcd rejects it as too large', async t => {
   // Its own limits are 128 operations and 1.5 MiB.
   for (const [args, size] of [
     [[], 10],
@@ -171,7 +171,7 @@ void t.test('an etcd that takes little at once gets it in pieces', async t => {
   }
 })
 
-void t.test('five thousand services and their checks are one revision', async t => {
+void t.test('a sync of 5,000 services and their checks commits at one revision', async t => {
   const { catalog } = await openCatalog(t)
   const ids = Array.from({ length: 5000 }, (_, i) => `s${i}`)
   const { writes, revision } = await pushNode(

@@ -30,31 +30,31 @@ const named = (catalog: Catalog): Record<string, Topic> => ({
 for (const [name, command, moved] of [
   ['a new instance of a service', on('n2', 'web'), ['nodes', 'servicesOnNodes', 'web', 'n2']],
   ['a new service', on('n1', 'cache'), ['services', 'servicesOnNodes', 'n1']],
-  ['another port', on('n1', 'web', 81), ['web', 'n1']],
+  ['a changed service port', on('n1', 'web', 81), ['web', 'n1']],
   [
-    'another tag',
+    'a changed service tag',
     register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80, tags: ['t'] } }),
     ['services', 'servicesOnNodes', 'web', 'n1'],
   ],
-  ["a node's address", register({ node: 'n1', address: '192.0.2.9' }), ['nodes', 'web', 'db', 'n1']],
+  ['a changed node address', register({ node: 'n1', address: '192.0.2.9' }), ['nodes', 'web', 'db', 'n1']],
   [
-    "a node's meta",
+    'changed node meta',
     register({ node: 'n1', address: '192.0.2.1', meta: { a: 'b' } }),
     ['nodes', 'servicesOnNodes', 'web', 'db', 'n1'],
   ],
-  ['another node', register({ node: 'n3', address: '192.0.2.3' }), ['nodes']],
+  ['a new node', register({ node: 'n3', address: '192.0.2.3' }), ['nodes']],
   [
-    'a check of the node',
+    'a new node check',
     register({ node: 'n1', skipNodeUpdate: true, checks: [{ id: 'node', status: 'passing' }] }),
     ['web', 'db', 'n1', 'any', 'passing'],
   ],
   [
-    'a status',
+    'a changed check status',
     register({ node: 'n1', skipNodeUpdate: true, checks: [{ id: 'up', serviceId: 'web', status: 'critical' }] }),
     ['web', 'n1', 'webChecks', 'any', 'passing', 'critical'],
   ],
   [
-    'an output',
+    'a changed check output',
     register({
       node: 'n1',
       skipNodeUpdate: true,
@@ -62,15 +62,15 @@ for (const [name, command, moved] of [
     }),
     ['web', 'n1', 'webChecks', 'any', 'passing'],
   ],
-  ['the end of a check', deregister({ node: 'n1', checkId: 'up' }), ['web', 'n1', 'webChecks', 'any', 'passing']],
-  ['the end of a service', deregister({ node: 'n1', serviceId: 'db' }), ['services', 'servicesOnNodes', 'db', 'n1']],
+  ['removing a check', deregister({ node: 'n1', checkId: 'up' }), ['web', 'n1', 'webChecks', 'any', 'passing']],
+  ['removing a service', deregister({ node: 'n1', serviceId: 'db' }), ['services', 'servicesOnNodes', 'db', 'n1']],
   [
-    'the end of a node',
+    'removing a node',
     deregister({ node: 'n1' }),
     ['nodes', 'services', 'servicesOnNodes', 'web', 'db', 'n1', 'webChecks', 'any', 'passing'],
   ],
 ] as const) {
-  void t.test(`${name} moves what it concerns and nothing else`, async t => {
+  void t.test(`${name} advances only the affected topics`, async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(
       register({
@@ -93,7 +93,7 @@ for (const [name, command, moved] of [
   })
 }
 
-void t.test('names match without regard to case', async t => {
+void t.test('topic names are case-insensitive', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(on('N1', 'Web'))
   t.equal(catalog.health.topics.instances('WEB'), catalog.health.topics.instances('web'))
@@ -101,7 +101,7 @@ void t.test('names match without regard to case', async t => {
   t.equal(catalog.health.instances('wEB')[0]?.service.name, 'Web')
 })
 
-void t.test('what never existed stands still until it is born, and keeps the index of its end', async t => {
+void t.test('the topic of a missing service advances only when it is created or deleted', async t => {
   const { catalog } = await openCatalog(t)
   const topic = catalog.health.topics.instances('web')
   t.equal(topic.index, 1)
@@ -115,7 +115,7 @@ void t.test('what never existed stands still until it is born, and keeps the ind
   t.equal(catalog.health.topics.instances('web').index, end)
 })
 
-void t.test('a reader of an unknown node id wakes when the node appears, and its index never goes back', async t => {
+void t.test('a wait on an unknown node ID wakes when the node appears, and its index never decreases', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(on('n2', 'web'))
   for (const asked of [uuid('a'), uuid('a').slice(0, 8)]) {
@@ -133,7 +133,7 @@ void t.test('a reader of an unknown node id wakes when the node appears, and its
   }
 })
 
-void t.test('only so many ends are remembered one by one; indexes never go back for it', async t => {
+void t.test('topic tombstones are bounded, and dropping them never lowers an index', async t => {
   const { catalog } = await openCatalog(t, { tombstones: 10 })
   const names = Array.from({ length: 40 }, (_, i) => `s${i}`)
   const ends = new Map<string, number>()
@@ -147,7 +147,7 @@ void t.test('only so many ends are remembered one by one; indexes never go back 
   t.equal(catalog.health.topics.instances('s39').index, ends.get('s39'))
 })
 
-void t.test('asking for strangers leaves nothing behind, while a topic in use stays the same object', async t => {
+void t.test('topics of unknown names are garbage collected, while a topic in use retains its identity', async t => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   const { catalog } = await openCatalog(t)
@@ -163,7 +163,7 @@ void t.test('asking for strangers leaves nothing behind, while a topic in use st
   t.equal(kept.index, at, 'and it learns of the birth')
 })
 
-void t.test('waiting', async t => {
+void t.test('a wait on a topic ends on a change, a timeout, an abort or a close', async t => {
   const clock = new FakeClock()
   const setUp = async () => {
     const { catalog } = await openCatalog(t, { clock })
@@ -171,13 +171,13 @@ void t.test('waiting', async t => {
     return { catalog, topic: catalog.health.topics.instances('web') }
   }
 
-  await t.test('is over at once when the topic has moved already', async t => {
+  await t.test('a wait resolves immediately if the topic has already advanced', async t => {
     const { catalog, topic } = await setUp()
     t.equal(await catalog.wait(topic, revision(topic.index - 1), 1000), true)
     t.equal(clock.pending, 0)
   })
 
-  await t.test('ends after its time', async t => {
+  await t.test('a wait resolves to false after its timeout', async t => {
     const { catalog, topic } = await setUp()
     let answer: boolean | undefined
     void catalog.wait(topic, topic.index, 1000).then(moved => {
@@ -191,7 +191,7 @@ void t.test('waiting', async t => {
     t.equal(clock.pending, 0)
   })
 
-  await t.test('ends when it is aborted', async t => {
+  await t.test('a wait resolves to false when it is aborted', async t => {
     const { catalog, topic } = await setUp()
     const stop = new AbortController()
     const waiting = catalog.wait(topic, topic.index, 1000, stop.signal)
@@ -201,7 +201,7 @@ void t.test('waiting', async t => {
     t.equal(clock.pending, 0)
   })
 
-  await t.test('goes on below an index that lies ahead', async t => {
+  await t.test('a wait on a future index continues until the topic exceeds it', async t => {
     const { catalog, topic } = await setUp()
     let over = false
     const waiting = catalog.wait(topic, revision(topic.index + 1), 1000).then(moved => {
@@ -214,7 +214,7 @@ void t.test('waiting', async t => {
     t.equal(await waiting, true)
   })
 
-  await t.test('ten thousand wake together, and leave no timer', async t => {
+  await t.test('one change wakes 10,000 waits and leaves no timer', async t => {
     const { catalog, topic } = await setUp()
     const waiting = Array.from({ length: 10_000 }, () => catalog.wait(topic, topic.index, 1000))
     t.equal(clock.pending, 10_000)
@@ -223,7 +223,7 @@ void t.test('waiting', async t => {
     t.equal(clock.pending, 0)
   })
 
-  await t.test('all of a batch can be read when a waiter wakes', async t => {
+  await t.test('a whole batch of changes is readable when a waiter wakes', async t => {
     const { catalog, topic } = await setUp()
     const seen = catalog
       .wait(topic, topic.index, 1000)
@@ -239,7 +239,7 @@ void t.test('waiting', async t => {
     t.strictSame(await seen, [['192.0.2.77', 2]])
   })
 
-  await t.test('ends with the catalog', async t => {
+  await t.test('a wait resolves to false when the catalog closes', async t => {
     const { catalog, topic } = await setUp()
     const waiting = catalog.wait(topic, topic.index, 1000)
     catalog.close()
@@ -248,7 +248,7 @@ void t.test('waiting', async t => {
     t.equal(clock.pending, 0)
   })
 
-  await t.test('is not for topics of another making', async t => {
+  await t.test('a wait on a topic that is not from a catalog throws a TypeError', async t => {
     const { catalog } = await setUp()
     t.throws(() => catalog.wait({ name: 'x', index: revision(1) }, revision(1), 1), { name: 'TypeError' })
     t.equal(new Topics(clock).floor, 1)

@@ -61,7 +61,7 @@ async function servers(inner: Store, clock: FakeClock, lag: () => number) {
 }
 
 void t.test(
-  'two servers, whatever is asked of them at once: both end up the same, and nothing is left half there',
+  'two servers converge after any concurrent writes, and leave no orphaned entries',
   async () => {
     await fc.assert(
       fc.asyncProperty(
@@ -197,7 +197,7 @@ function assertSound(catalog: Catalog): void {
   }
 }
 
-void t.test('no acknowledged write is lost: counters, and entries of one node', async () => {
+void t.test('two servers lose no acknowledged write to a counter or to the services of one node', async () => {
   const clock = new FakeClock()
   const inner = openMemoryStore({ clock })
   let turn = 0

@@ -14,7 +14,7 @@ const isAccepted = (parse: (text: string) => unknown, text: string): boolean => 
   }
 }
 
-t.test('faults of a body have places, and repeat no words of it', t => {
+t.test('a syntax error in a JSON body has a position and quotes no words from the body', t => {
   const cases: readonly [string, string][] = [
     ['{', '1:2 expected "}", found the end of the body'],
     ['{"a":1,', '1:8 expected a key, found the end of the body'],
@@ -63,7 +63,7 @@ for (const [name, dialect, parse] of [
   ['JSON', jsonBody, JSON.parse],
   ['JSON5', json5File, JSON5.parse],
 ] as const) {
-  t.test(`the finder has a fault for exactly what is not ${name}`, t => {
+  t.test(`a syntax error is found exactly for input that is not valid ${name}`, t => {
     fc.assert(
       fc.property(
         fc.oneof(

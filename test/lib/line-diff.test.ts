@@ -4,7 +4,7 @@ import { lineDiff } from '../../src/lib/text/line-diff.js'
 
 const lines = (letters: string): string => [...letters].map(letter => `${letter}\n`).join('')
 
-t.test('changes are grouped in hunks with context', async t => {
+t.test('a diff groups changed lines in hunks with context', async t => {
   t.equal(lineDiff('a\n', 'a\n'), '')
   t.equal(lineDiff('', 'a'), '@@ -0,0 +1,1 @@\n+a\n\\ No newline at end of file\n')
   t.equal(

@@ -7,7 +7,7 @@ const compileCaptures = (expression: string) => {
   return (text: string) => regex.captures(text)
 }
 
-void t.test('what the groups of an expression match', t => {
+void t.test('captures returns the match and its groups', t => {
   const cases: [string, string, readonly string[] | undefined][] = [
     ['^tag-(.*?)-svc-([^-]+)$', 'tag-eu-svc-cache', ['tag-eu-svc-cache', 'eu', 'cache']],
     ['^tag-(.*?)-svc-([^-]+)$', 'nothing-like-it', undefined],
@@ -30,13 +30,13 @@ void t.test('what the groups of an expression match', t => {
   t.end()
 })
 
-void t.test('invalid expressions are refused, and so are groups that cost too much', t => {
+void t.test('invalid, unsupported and too large regular expressions are rejected', t => {
   for (const expression of ['(', '(?=a)', '(a)\\1', '((a){1000}){1000}'])
     t.throws(() => compileCaptures(expression), expression)
   t.end()
 })
 
-void t.test('an expression that others take years for', t => {
+void t.test('a regular expression that would backtrack exponentially still finishes', t => {
   const text = `${'a'.repeat(1000)}!`
   t.equal(compileCaptures('^(a+)+$')(text), undefined)
   t.equal(compileCaptures('(a|aa|a*)*b')(text), undefined)
@@ -44,7 +44,7 @@ void t.test('an expression that others take years for', t => {
   t.end()
 })
 
-void t.test('finds what the engine of JavaScript finds, where the syntax is the same', t => {
+void t.test('captures equal those of JavaScript where the regex syntax is the same', t => {
   const atom = fc.constantFrom('a', 'b', '1', '.', '\\w', '\\d', '[ab]', '[^a]', '\\b', '^', '$')
   // Repetitions of something empty are left out: the two languages differ in how often they go round.
   const { expression } = fc.letrec<{ expression: string; sequence: string; part: string }>(tie => ({

@@ -26,7 +26,7 @@ const secretsOf = (...values: readonly string[]): SecretValues => {
 }
 const secrets = secretsOf(secret)
 
-t.test('no cut reveals a part of a secret', async t => {
+t.test('truncating a string at any offset reveals no part of a secret', async t => {
   const text = `ab${secret}é${secret}cd`
   const cuts = Array.from({ length: text.length }, (_, at) => {
     const tail = new TailBuffer(at, secrets)
@@ -57,7 +57,7 @@ t.test('a secret is masked after it was quoted or encoded', async t => {
       t.match(secretsOf(written).mask(Buffer.from(`${user}:${value}`).toString('base64')), /^.{2,6}<hidden>.?=*$/)
 })
 
-t.test('expect masks what it quotes', async t => {
+t.test('the message of a failed HTTP check expectation masks the secrets that it quotes', async t => {
   const text = `token ${secret}`
   const response = { code: 200, headers: { a: [text] }, latency: 0 }
   const cases = [

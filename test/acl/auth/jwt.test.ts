@@ -24,7 +24,7 @@ function stopping(t: Test): AbortController {
   return controller
 }
 
-void t.test('tokens are known by any of the given keys, of any kind', async t => {
+void t.test('a JWT logs in if any configured public key signed it, for RSA, EC and Ed25519 keys', async t => {
   for (const algorithm of ['RS256', 'RS512', 'PS384', 'ES256', 'ES384', 'ES512', 'EdDSA']) {
     const key = signingKey(algorithm)
     const { logins } = loginsWith(stopping(t), method({ JWTValidationPubKeys: [rs256.pem, key.pem], ...bounds }))
@@ -38,7 +38,7 @@ void t.test('tokens are known by any of the given keys, of any kind', async t =>
   }
 })
 
-void t.test('tokens that nobody vouches for are refused in the words that programs compare', async t => {
+void t.test("a malformed, unsigned, expired or foreign JWT is rejected with Consul's message", async t => {
   const { logins } = loginsWith(stopping(t), method({ JWTValidationPubKeys: [rs256.pem], ...bounds }))
   const login = (bearer: string): Promise<unknown> => logins.login({ method: 'm', bearer, meta: {} })
   const validation = 'error validating claims: square/go-jose/jwt: validation failed, '
@@ -77,7 +77,7 @@ void t.test('tokens that nobody vouches for are refused in the words that progra
   )
 })
 
-void t.test('a token without bound audiences must name none, and clocks may be apart', async t => {
+void t.test('an audience requires BoundAudiences, and the time claims are checked with leeway', async t => {
   const config = { JWTValidationPubKeys: [rs256.pem] }
   const strict = { ...config, ClockSkewLeeway: -1, ExpirationLeeway: 2e9, NotBeforeLeeway: 3e9 }
   const outcome = async (claims: JWTPayload, given: Readonly<Record<string, unknown>>): Promise<string> => {
@@ -106,7 +106,7 @@ void t.test('a token without bound audiences must name none, and clocks may be a
   for (const [claims, given, wanted] of rows) t.equal(await outcome(claims, given), wanted, JSON.stringify(claims))
 })
 
-void t.test('claims become values and lists that rules look at', async t => {
+void t.test('claims are mapped to the values and lists that binding rules use', async t => {
   const config = {
     JWTValidationPubKeys: [rs256.pem],
     ClaimMappings: { 'user': 'user', '/project/name': 'project', 'build': 'build', 'fine': 'fine', 'absent': 'absent' },
@@ -165,7 +165,7 @@ void t.test('claims become values and lists that rules look at', async t => {
   })
 })
 
-void t.test('published keys are fetched once, and again for those that are not known yet', async t => {
+void t.test('a JWKS is cached, and fetched again for an unknown key or after it has aged', async t => {
   const provider = await startIdentityServer(t)
   const [first, second] = [signingKey('RS256'), signingKey('ES256')]
   provider.reply = () => ({ status: 500, text: 'broken' })
@@ -202,7 +202,7 @@ void t.test('published keys are fetched once, and again for those that are not k
   t.equal(provider.asked.length, 5, 'old keys are asked for again, and count on where nobody answers')
 })
 
-void t.test('answers that are too large, of strangers, or no key set fail', async t => {
+void t.test('a JWKS response is rejected if it is too large, not JSON, or from an untrusted server', async t => {
   const provider = await startIdentityServer(t)
   const stranger = await startIdentityServer(t)
   const config = (caCert: string) => method({ JWKSURL: `${provider.url}/keys`, JWKSCACert: caCert })
@@ -216,7 +216,7 @@ void t.test('answers that are too large, of strangers, or no key set fail', asyn
   await t.rejects(logins.login({ method: 'm', bearer, meta: {} }), /^error verifying token: fetching keys oidc: failed/)
 })
 
-void t.test('an identity provider is found by its issuer, and keeps to its algorithms', async t => {
+void t.test('OIDC discovery verifies the issuer and accepts only the configured algorithms', async t => {
   const provider = await startIdentityServer(t)
   const [es, rs] = [signingKey('ES256'), rs256]
   const set = await keySet(['e', es], ['r', rs])

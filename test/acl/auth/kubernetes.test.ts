@@ -7,7 +7,7 @@ import { loginsWith, method, rule } from './setup.js'
 const jwt = `${Buffer.from('{"alg":"RS256"}').toString('base64url')}.${Buffer.from('{"sub":"s"}').toString('base64url')}.c2ln`
 const account = { authenticated: true, user: { username: 'system:serviceaccount:shop:web', uid: 'u-1' } }
 
-void t.test('a cluster says whose token it is, and what its services are called', async t => {
+void t.test('a Kubernetes login resolves the service account and applies its service name annotation', async t => {
   const cluster = await startIdentityServer(t)
   const closing = new AbortController()
   const config = method({ Host: `${cluster.url}/`, CACert: cluster.caCert, ServiceAccountJWT: jwt }, 'kubernetes')
@@ -66,7 +66,7 @@ void t.test('a cluster says whose token it is, and what its services are called'
   await t.rejects(login(), { code: 'ACL_LOGIN_FAILED' }, 'an agent that stops waits for nobody')
 })
 
-void t.test('selectors are judged by what identities of the method have', t => {
+void t.test("a binding rule's selector is validated against the fields of its auth method type", t => {
   const invalid = (selector: string, type: 'jwt' | 'kubernetes', problem: string): void => {
     t.throws(
       () => {

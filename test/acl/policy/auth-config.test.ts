@@ -16,10 +16,10 @@ const jwt = `${Buffer.from('{"alg":"RS256"}').toString('base64url')}.e30.c2ln`
 const oneSource = `exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`
 const undecodable = 'error decoding config: 1 error(s) decoding:\n\n* '
 
-t.test('configurations of auth methods', async t => {
+t.test('auth method configs are parsed and validated', async t => {
   const { cert } = await testCertificate('localhost')
 
-  t.test('of type jwt', async () => {
+  t.test('a jwt config is parsed with its keys, claim mappings and default leeways', async () => {
     const config = readAuthConfig('jwt', {
       JWTValidationPubKeys: [ec, ed25519, cert],
       boundAudiences: ['a'],
@@ -46,13 +46,13 @@ t.test('configurations of auth methods', async t => {
     assert.deepEqual(remote.source, { from: 'jwks', url: 'http://127.0.0.1:1', caCert: cert })
   })
 
-  t.test('of type kubernetes', async () => {
+  t.test('a kubernetes config is parsed with its host, CA and service account JWT', async () => {
     const config = readAuthConfig('kubernetes', { Host: 'https://k', CACert: cert, ServiceAccountJWT: jwt })
     assert.deepEqual(config, { type: 'kubernetes', host: 'https://k', caCert: cert, serviceAccountJwt: jwt })
     assert.deepEqual(variablesOf(config), ['serviceaccount.namespace', 'serviceaccount.name', 'serviceaccount.uid'])
   })
 
-  t.test('that are refused', async () => {
+  t.test('an invalid auth method config is rejected with the reason', async () => {
     const kept = { JWTValidationPubKeys: [ec] }
     const kubernetes = { Host: 'https://k', CACert: cert }
     const cases: readonly (readonly ['jwt' | 'kubernetes', Readonly<Record<string, unknown>>, string | RegExp])[] = [

@@ -31,7 +31,7 @@ function ask(rights: Authorizer, questions: Questions): void {
   }
 }
 
-t.test('an exact name wins over beginnings, of which the longest wins', async () => {
+t.test('an exact rule takes precedence over prefix rules, of which the longest applies', async () => {
   const rights = authorizer([
     `key_prefix "" { policy = "read" } key_prefix "app/" { policy = "write" } key_prefix "app/db/" { policy = "deny" }
      key "app/db/url" { policy = "read" } key "app/locked" { policy = "deny" }
@@ -79,7 +79,7 @@ t.test('an exact name wins over beginnings, of which the longest wins', async ()
   assert.equal(rights.allowsSome('event', 'read'), false)
 })
 
-t.test('of several policies the stronger word about the same thing holds', async () => {
+t.test('of rules for the same name in several policies, the strongest applies in any order', async () => {
   const one = `key "a" { policy = "read" } key_prefix "b" { policy = "write" } key "c" { policy = "write" }
     service "web" { policy = "read" } operator = "read" keyring = "write" acl = "read" node_prefix "" { policy = "write" }`
   const two = `key "a" { policy = "write" } key_prefix "b" { policy = "deny" } key "c" { policy = "list" }
@@ -104,7 +104,7 @@ t.test('of several policies the stronger word about the same thing holds', async
   assert.notEqual(authorizer([one]).fingerprint, authorizer([one], 'allow').fingerprint)
 })
 
-t.test('what no rule is about follows the default, access rules apart', async () => {
+t.test('the default policy applies where no rule matches, but never grants acl access', async () => {
   const rights = authorizer(['key_prefix "secret/" { policy = "deny" } node "ext" { policy = "read" }'], 'allow')
   ask(rights, {
     'key write open': true,
@@ -120,7 +120,7 @@ t.test('what no rule is about follows the default, access rules apart', async ()
   assert.equal(rights.allowsAll('key', 'write', 'open/'), true)
 })
 
-t.test('a recursive deletion needs the beginning and all that is below it', async () => {
+t.test('a recursive delete requires write access to the prefix and everything under it', async () => {
   const rights = authorizer([
     `key_prefix "t/" { policy = "write" } key_prefix "t/keep/" { policy = "read" } key "u/x" { policy = "write" }
      key_prefix "v/" { policy = "write" } key "v/pinned" { policy = "read" } key_prefix "z" { policy = "write" }`,
@@ -141,7 +141,7 @@ t.test('a recursive deletion needs the beginning and all that is below it', asyn
     assert.equal(rights.allowsAll('key', 'write', prefix), allowed, prefix)
 })
 
-t.test('a decision names the rule and its policy', async () => {
+t.test('an explained decision names the deciding rule and its policy', async () => {
   const rights = authorizer(['service "web" { policy = "write" }', 'service "web" { policy = "deny" }'])
   assert.deepEqual(rights.explain('service', 'read', 'web'), {
     allowed: false,
@@ -151,7 +151,7 @@ t.test('a decision names the rule and its policy', async () => {
   assert.deepEqual(rights.explain('service', 'read', 'api'), { allowed: false, byDefault: 'deny' })
 })
 
-t.test('intentions', async () => {
+t.test('intention permissions derive from service rules unless a rule sets intentions', async () => {
   const rights = authorizer([
     'service "a" { policy = "write" } service "b" { policy = "read" intentions = "write" } service "c" { policy = "deny" }',
     'service "b" { policy = "write" intentions = "read" }',
@@ -167,7 +167,7 @@ t.test('intentions', async () => {
   })
 })
 
-t.test('questions in words', async () => {
+t.test('a permission query is evaluated, and rejected for an unknown resource or access level', async () => {
   const rights = authorizer(['key_prefix "a/" { policy = "write" } key "a/b" { policy = "read" } operator = "read"'])
   const ask = (resource: string, access: string, segment = ''): boolean =>
     evaluatePermissionQuery(rights, { resource, access, segment })
@@ -184,7 +184,7 @@ t.test('questions in words', async () => {
     assert.throws(() => ask(resource, access), { message, status: 400 })
 })
 
-t.test('the recovery token of an agent', async () => {
+t.test('the agent recovery token can only write its own agent and read nodes', async () => {
   const rights = recoveryAuthorizer('n"1')
   ask(rights, {
     'agent write n"1': true,
@@ -195,7 +195,7 @@ t.test('the recovery token of an agent', async () => {
   })
 })
 
-t.test('tokens with equal read rights have the same view, whatever their write rights', async () => {
+t.test('tokens with equal read permissions have the same view hash, whatever they may write', async () => {
   const [web, api, node] = [serviceRules('web'), serviceRules('api'), nodeRules('n1')].map(text => authorizer([text]))
   assert.equal(web?.view('service', 'node'), api?.view('service', 'node'))
   assert.equal(web?.view('service'), node?.view('service'))
@@ -304,7 +304,7 @@ const question = fc.tuple(
   name.filter(text => text !== '*'),
 )
 
-t.test('every decision equals that of a plain reference implementation', async () => {
+t.test('every ACL decision equals that of a plain reference implementation', async () => {
   fc.assert(
     fc.property(policies, otherwise, fc.array(question, { minLength: 1, maxLength: 30 }), (given, fallback, asked) => {
       const rights = new Authorizer(given, fallback)
@@ -330,7 +330,7 @@ function mergedForm(given: readonly PolicyRules[]): { readonly rules: readonly R
   return { rules: [...winners.values()].map(({ one }) => one), owner: one => winners.get(target(one))?.policy ?? '' }
 }
 
-t.test('shared policies decide and explain like their merged form', async () => {
+t.test('an authorizer over shared policies decides and explains as one merged policy would', async () => {
   const many = fc.array(fc.array(rule, { maxLength: 8 }), { maxLength: 40, size: 'max' })
   const questions = fc.array(question, { minLength: 1, maxLength: 30, size: 'max' })
   fc.assert(
@@ -360,7 +360,7 @@ t.test('shared policies decide and explain like their merged form', async () => 
   )
 })
 
-t.test('a cached view is never that of a token with other read permissions', async () => {
+t.test('a cached view hash is never that of a token with other read permissions', async () => {
   const text = fc.stringMatching(/^[ab]{0,2}$/)
   const one = fc.record({ match: fc.constantFrom('exact', 'prefix'), resource: fc.constant('key'), name: text, level })
   const identities = fc.array(fc.array(one, { maxLength: 3 }), { maxLength: 3 })
@@ -407,7 +407,7 @@ t.test('access allowed for a prefix is allowed for all names with it', async () 
   )
 })
 
-t.test('an equal view is an equal sight of every name, and another one is not', async () => {
+t.test('two view hashes are equal exactly if the tokens can read the same names', async () => {
   const resource = fc.constantFrom<NamedResource>('key', 'service')
   let equal = 0
   fc.assert(
@@ -427,7 +427,7 @@ t.test('an equal view is an equal sight of every name, and another one is not', 
   assert.ok(equal > 100, 'too few of the pairs are equal for this to say much')
 })
 
-t.test('rules mean the same as text', async () => {
+t.test('ACL rules have the same fingerprint after a round trip through JSON', async () => {
   fc.assert(
     fc.property(fc.uniqueArray(rule, { maxLength: 6, selector: one => textOf(one).split(':')[0] }), rules => {
       fc.pre(!rules.some(one => one.match !== 'whole' && /\$\{|__proto__/.test(one.name)))

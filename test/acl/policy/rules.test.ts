@@ -58,7 +58,7 @@ const readable: Readonly<Record<string, readonly string[]>> = {
   ],
 }
 
-t.test('rules are read, HCL and JSON', async () => {
+t.test('ACL rules are parsed from HCL and JSON', async () => {
   for (const [text, rules] of Object.entries(readable)) assert.deepEqual(readRules(text).map(shown), rules, text)
 })
 
@@ -89,7 +89,7 @@ const refused: readonly (readonly [text: string, message: string | RegExp])[] = 
   [`# ${'x'.repeat(600_000)}`, /^Failed to parse ACL rules: the rules are 600002 bytes long, at most 524288/],
 ]
 
-t.test('invalid rules are refused', async () => {
+t.test('invalid ACL rules are rejected with ACL_RULES_INVALID and the reason', async () => {
   for (const [text, message] of refused) {
     const error = refusal(() => readRules(text))
     assert.equal(error.code, 'ACL_RULES_INVALID')
@@ -99,7 +99,7 @@ t.test('invalid rules are refused', async () => {
   }
 })
 
-t.test('rules of old tokens are about beginnings', async () => {
+t.test('legacy rules match by prefix and ignore the newer keywords', async () => {
   const text = 'key "a" { policy = "write" } key_prefix "b" { policy = "write" } acl = "write" operator = "read"'
   assert.deepEqual(readRules(text, 'legacy').map(shown), ['key prefix "a" write', 'operator=read'])
 })
@@ -122,7 +122,7 @@ const translations: Readonly<Record<string, string>> = {
     'service_prefix "a" {\n  policy     = "read"\n  intentions = "deny"\n}',
 }
 
-t.test('rules of old tokens are put into the words of today', async () => {
+t.test('legacy rules are translated to the current syntax, with their comments', async () => {
   for (const [text, translated] of Object.entries(translations)) {
     assert.equal(translateLegacyRules(text), translated)
     assert.deepEqual(
@@ -136,7 +136,7 @@ t.test('rules of old tokens are put into the words of today', async () => {
   assert.match(error.message, /^Failed to parse rules: At 1:/)
 })
 
-void t.test('words that no rule begins with are told, with what was probably meant', async () => {
+void t.test('an unknown rule keyword causes a warning that suggests the closest keyword', async () => {
   const told: Readonly<Record<string, readonly string[]>> = {
     'key "a" { policy = "read" } ACL = "read"': [],
     'acl = "read"\nkye "a" { policy = "read" }': [

@@ -72,7 +72,7 @@ const cases: readonly (readonly [string, ListedObject[], ListedObject[], string[
   ],
 ]
 
-void t.test('what differs between two datacenters', async t => {
+void t.test('the replication diff lists the objects to write and to delete', async t => {
   for (const [what, here, there, wanted, surplus] of cases) {
     const difference = replicationDiff(here, there)
     t.strictSame([[...difference.wanted.keys()], difference.surplus], [wanted, surplus], what)
@@ -101,7 +101,7 @@ const change = fc.oneof(
 )
 
 void t.test(
-  'whatever changes in one datacenter, copied it is the same in the other, and then nothing is written',
+  'after any policy changes, replication converges and then writes nothing',
   async t => {
     await fc.assert(
       fc.asyncProperty(fc.array(change, { maxLength: 25 }), async changes => {
@@ -140,7 +140,7 @@ void t.test(
 const said = ({ created: _created, modified: _modified, ...rest }: ReturnType<Catalog['policies']['all']>[number]) =>
   rest
 
-void t.test('tokens are copied whole, but for those that are valid in one datacenter only', async t => {
+void t.test('replication copies global tokens and leaves local tokens alone', async t => {
   const [{ catalog: from }, { catalog: to }] = await Promise.all([openCatalog(t), openCatalog(t)])
   await addPolicy(from, 'alpha')
   await addRole(from, 'crew', { policies: [byName('alpha')] })
@@ -163,7 +163,7 @@ void t.test('tokens are copied whole, but for those that are valid in one datace
   )
 })
 
-void t.test('the token of a login there lives here, where nobody knows its auth method', async t => {
+void t.test('a replicated login token is valid although its auth method exists only in the primary', async t => {
   const [{ catalog: from }, { catalog: to }] = await Promise.all([openCatalog(t), openCatalog(t)])
   await addRole(from, 'crew')
   await run(from, setAuthMethod(methodRequest({ tokenLocality: 'global' }), 'first'))
@@ -183,7 +183,7 @@ void t.test('the token of a login there lives here, where nobody knows its auth 
   t.equal(replicationDiff(listReplicated(to, 'tokens', now), listReplicated(from, 'tokens', now)).wanted.size, 0)
 })
 
-void t.test('each kind of object notes by itself how far it is copied, at the same time as others', async t => {
+void t.test('concurrent updates of the replication index of different kinds are all stored', async t => {
   const { catalog } = await openCatalog(t)
   await Promise.all(
     replicatedKinds.map((kind, i) => run(catalog, updateReplicationState('dc1', { copiedTo: { [kind]: i + 1 } }))),

@@ -4,7 +4,7 @@ import { openCatalog } from '../../catalog/samples.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
 
-void t.test('replication is retried every five seconds during a long outage', async t => {
+void t.test('ACL replication is retried every five seconds during a long outage', async t => {
   const { catalog } = await openCatalog(t)
   const clock = new FakeClock()
   const closed = new AbortController()

@@ -42,7 +42,7 @@ const login = (catalog: Catalog, method = 'm', given: { roles?: readonly string[
     ),
   )
 
-void t.test('auth methods', async t => {
+void t.test('an auth method is created and updated, and an invalid one is rejected', async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, set({ displayName: 'M', maxTokenTtl: minutes(90), tokenLocality: 'global' }))
   const { instance } = catalog.authMethods.get('M') ?? {}
@@ -72,7 +72,7 @@ void t.test('auth methods', async t => {
   t.equal(await run(catalog, deleteAuthMethod('none')), false)
 })
 
-void t.test('binding rules', async t => {
+void t.test('binding rules are validated, updated, and deleted with their auth method', async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, set({ config: { ...jwtConfig, ClaimMappings: { user: 'user' } } }))
   const { cert } = await testCertificate('localhost')
@@ -121,7 +121,7 @@ void t.test('binding rules', async t => {
   t.equal(await run(catalog, deleteBindingRule(id)), false)
 })
 
-void t.test('names of binding rules are filled in, in small letters', async t => {
+void t.test('variables in a bind name are interpolated in lowercase, and the result is validated', async t => {
   const pattern = { bindType: 'service', bindName: 'a-${value.x}-${ value.y }' } as const
   t.strictSame(
     bindName(
@@ -151,7 +151,7 @@ void t.test('names of binding rules are filled in, in small letters', async t =>
   )
 })
 
-void t.test('logins and logouts', async t => {
+void t.test('a login creates a token with the bound roles, and only such a token can log out', async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, set({ maxTokenTtl: hours(1) }))
   const role = await addRole(catalog, 'ops')
@@ -167,7 +167,7 @@ void t.test('logins and logouts', async t => {
   t.equal(catalog.tokens.get(result), undefined)
 })
 
-void t.test('tokens become invalid with their auth method, also before they are deleted', async t => {
+void t.test('login tokens become invalid with their auth method, even before they are deleted', async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, set())
   for (let i = 0; i < 35; i++) await login(catalog, 'm', { service: 'web' })

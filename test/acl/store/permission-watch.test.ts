@@ -6,7 +6,7 @@ import { openMemoryStore } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { addToken, now } from './requests.js'
 
-void t.test('expiry is noticed although the catalog does not change, and no timer is left behind', async t => {
+void t.test('a permission watch detects token expiry without a catalog change, and leaves no timer', async t => {
   const clock = new FakeClock()
   const catalog = await Catalog.open({ store: openMemoryStore({ clock }), clock })
   t.teardown(() => {

@@ -37,7 +37,7 @@ void t.test('policies are created, changed, renamed and deleted', async t => {
   await addPolicy(catalog, 'kv-write')
 })
 
-void t.test('policies that are refused', async t => {
+void t.test('a policy with a duplicate or invalid name, invalid rules or an unknown ID is rejected', async t => {
   const { catalog } = await openCatalog(t)
   const id = await addPolicy(catalog, 'taken')
   const second = await addPolicy(catalog, 'second')
@@ -65,7 +65,7 @@ void t.test('policies that are refused', async t => {
   t.equal(catalog.policies.all().filter(({ name }) => name.toLowerCase() === 'race').length, 1)
 })
 
-void t.test('the builtin policy stays what it is', async t => {
+void t.test('global-management can be renamed, but not deleted or given other rules or datacenters', async t => {
   const { catalog } = await openCatalog(t)
   t.equal(await run(catalog, initializeAcls({ now })), true)
   t.equal(await run(catalog, initializeAcls({ now })), false, 'nothing is founded twice')

@@ -22,7 +22,7 @@ const addToken = (catalog: Catalog, clock: FakeClock, life?: number) =>
     createToken(tokenRequest(life === undefined ? {} : { expirationTtl: milliseconds(life) }), ids(), clock.now()),
   )
 
-void t.test('tokens that have expired are deleted within a second or so, and nothing else', async t => {
+void t.test('the reaper deletes expired tokens within about a second, and no others', async t => {
   const clock = new FakeClock()
   const { catalog } = await openCatalog(t, { clock, store: openMemoryStore({ clock }) })
   const reaper = startTokenReaper({ catalog, clock })
@@ -44,7 +44,7 @@ void t.test('tokens that have expired are deleted within a second or so, and not
   t.equal(clock.pending, 0, 'nothing is left running')
 })
 
-void t.test('tokens whose auth method is gone are deleted', async t => {
+void t.test('the reaper deletes tokens whose auth method was deleted', async t => {
   const clock = new FakeClock()
   const { catalog } = await openCatalog(t, { clock, store: openMemoryStore({ clock }) })
   await run(catalog, setAuthMethod(methodRequest(), 'first'))
@@ -65,7 +65,7 @@ void t.test('tokens whose auth method is gone are deleted', async t => {
   await until('all are gone', () => catalog.tokens.all().length === 0)
 })
 
-void t.test('access rules are part of what is saved and restored', async t => {
+void t.test('ACL objects are saved in a snapshot and restored from it', async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, initializeAcls({ now, initial: ids() }))
   const policy = await addPolicy(catalog, 'kv', 'key_prefix "" { policy = "read" }')

@@ -139,7 +139,7 @@ const builtin = ['Anonymous Token', 'builtin/global-read-only', 'global-manageme
 const holding = (...names: readonly string[]): string => [...builtin, ...names].sort().join()
 
 for (const engine of engines(t)) {
-  void t.test(`on ${engine.name}: objects are as the files say, and what the API made is left alone`, async t => {
+  void t.test(`declared ACL objects match the files, and API objects are left alone (${engine.name})`, async t => {
     const { catalog, follow, secrets, faults } = await open(t, engine)
     await addPolicy(catalog, 'by-hand')
     const files = new Files()
@@ -177,7 +177,7 @@ for (const engine of engines(t)) {
   })
 }
 
-void t.test('a server without such files leaves alone what another declared, one with files takes over', async t => {
+void t.test("a leader deletes another server's declared ACL objects only if it has declarations itself", async t => {
   const [engine] = engines(t)
   if (engine === undefined) throw new Error('there is no engine')
   const { catalog, follow } = await open(t, engine)

@@ -33,7 +33,7 @@ const rightsIn = (
 const read = 'key_prefix "" { policy = "read" }'
 const write = 'key_prefix "" { policy = "write" }'
 
-void t.test('rights follow what a token links to, as it changes', async t => {
+void t.test("a token's permissions change with its linked policies and roles", async t => {
   const { catalog } = await openCatalog(t)
   const rights = rightsIn(catalog)
   const policy = await addPolicy(catalog, 'kv', read)
@@ -56,7 +56,7 @@ void t.test('rights follow what a token links to, as it changes', async t => {
   t.equal(may('read'), false)
 })
 
-void t.test('identities and templates hold in their datacenters', async t => {
+void t.test('identities and templated policies apply only in their datacenters', async t => {
   const { catalog } = await openCatalog(t)
   const fleet = await addRole(catalog, 'fleet', {
     serviceIdentities: [
@@ -81,7 +81,7 @@ void t.test('identities and templates hold in their datacenters', async t => {
   t.match(rightsIn(catalog).of(secret).authorizer.explain('service', 'write', 'db'), { policy: 'service identity db' })
 })
 
-void t.test('tokens that are not there, have expired, or cannot be one', async t => {
+void t.test('resolving an expired or unknown token, or a root policy name, fails', async t => {
   const { catalog } = await openCatalog(t)
   let at = now
   const rights = rightsIn(catalog, { at: () => at })
@@ -94,7 +94,7 @@ void t.test('tokens that are not there, have expired, or cannot be one', async t
     t.throws(() => rights.of(name), { message: 'Cannot resolve root ACL', status: 500 })
 })
 
-void t.test('rights of anonymous requests and of management tokens', async t => {
+void t.test('anonymous requests get the default policy, and management tokens get all permissions', async t => {
   const { catalog } = await openCatalog(t)
   t.equal(rightsIn(catalog).of('').authorizer.allows('key', 'read', 'a'), false, 'before anything is founded')
   const initial = { accessor: randomUUID(), secret: randomUUID() }
@@ -123,7 +123,7 @@ void t.test('rights of anonymous requests and of management tokens', async t => 
   t.equal(rights.of(other.secret).authorizer, authorizer, 'those with the same parts share one')
 })
 
-void t.test('rules of old tokens are about beginnings', async t => {
+void t.test('the rules of a legacy token match by prefix', async t => {
   const { catalog } = await openCatalog(t)
   const rules = 'key "app" { policy = "write" } key "app/secret" { policy = "deny" }'
   await run(catalog, putLegacyToken({ id: 'old', name: '', type: 'client', rules }, randomUUID(), now))
@@ -201,7 +201,7 @@ void t.test('creating unrelated policies rebuilds no authorizer', async t => {
   t.equal(tokens.filter(({ secret }, i) => rights.of(secret).authorizer !== before[i]).length, 0)
 })
 
-void t.test('cached rights always equal those of the catalog', async () => {
+void t.test('cached permissions always equal those computed from the catalog', async () => {
   const names = ['p0', 'p1', 'p2']
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 25 }), async steps => {

@@ -25,7 +25,7 @@ const reserved = 'Invalid Token: UUIDs with the prefix "00000000-0000-0000-0000-
 const accessor = 'aaaaaaaa-0000-4000-8000-000000000001'
 const secret = 'bbbbbbbb-0000-4000-8000-000000000001'
 
-void t.test('what a token is granted stands once, links by id', async t => {
+void t.test("a token's grants are deduplicated, and its links are stored by ID", async t => {
   const { catalog } = await openCatalog(t)
   const alpha = await addPolicy(catalog, 'alpha')
   const beta = await addPolicy(catalog, 'beta')
@@ -65,7 +65,7 @@ void t.test('what a token is granted stands once, links by id', async t => {
   t.strictSame(linksOf(token.roles, catalog.roles), [])
 })
 
-void t.test('tokens that cannot be created', async t => {
+void t.test('a token with invalid IDs, links, identities or expiry is rejected', async t => {
   const { catalog } = await openCatalog(t)
   await addToken(catalog, { accessor, secret })
   const cases: readonly (readonly [Parameters<typeof tokenRequest>[0], string])[] = [
@@ -115,7 +115,7 @@ void t.test('tokens that cannot be created', async t => {
   await addToken(catalog, { expirationTtl: milliseconds(0) })
 })
 
-void t.test('a token is changed but for what it keeps', async t => {
+void t.test('a token update cannot change its secret, locality, auth method or expiry', async t => {
   const { catalog } = await openCatalog(t)
   const alpha = await addPolicy(catalog, 'alpha')
   const login = await addToken(catalog, { accessor, secret, policies: [byId(alpha)] })
@@ -153,7 +153,7 @@ void t.test('a token is changed but for what it keeps', async t => {
   t.equal(catalog.tokens.get(day.accessor)?.expirationTime, now + 24 * 3_600_000)
 })
 
-void t.test('clones and deletions', async t => {
+void t.test("tokens are cloned and deleted, but deleting the anonymous or caller's token is rejected", async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, initializeAcls({ now }))
   const alpha = await addPolicy(catalog, 'alpha')
@@ -181,7 +181,7 @@ void t.test('clones and deletions', async t => {
   })
 })
 
-void t.test('of two concurrent writes of one id only one succeeds', async t => {
+void t.test('of concurrent token writes that use the same ID, only one succeeds', async t => {
   const { catalog } = await openCatalog(t)
   const outcomes = await Promise.allSettled([
     addToken(catalog, { secret }),
@@ -192,7 +192,7 @@ void t.test('of two concurrent writes of one id only one succeeds', async t => {
   t.equal(catalog.tokens.all().length, 1)
 })
 
-void t.test('the first token, and how another one is allowed', async t => {
+void t.test('ACL bootstrap succeeds once, and again only with the reset index', async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, initializeAcls({ now }))
   const first = await run(catalog, bootstrapAcl(ids(), now))
@@ -213,7 +213,7 @@ void t.test('the first token, and how another one is allowed', async t => {
   )
 })
 
-void t.test('a configured token takes the place of the first one', async t => {
+void t.test('a configured initial management token counts as the ACL bootstrap', async t => {
   const { catalog } = await openCatalog(t)
   const initial = { accessor: randomUUID(), secret: 'any text will do' }
   t.equal(await run(catalog, initializeAcls({ now, initial })), true)
@@ -233,7 +233,7 @@ void t.test('a configured token takes the place of the first one', async t => {
   )
 })
 
-void t.test('tokens of the first ACL system', async t => {
+void t.test('legacy tokens are created, updated, upgraded and destroyed', async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, initializeAcls({ now }))
   const put = (given: { id: string; type?: string; rules?: string }) =>

@@ -49,7 +49,7 @@ void t.test('of a hundred concurrent lock attempts one succeeds, and the others 
   t.equal(catalog.kv.get('lock')?.value.toString(), winner)
 })
 
-void t.test('a counter that many raise with cas loses nothing', async t => {
+void t.test('concurrent check-and-set increments of a counter lose no update', async t => {
   const { catalog } = await openCatalog(t)
   const raise = async (): Promise<void> => {
     for (;;) {
@@ -62,7 +62,7 @@ void t.test('a counter that many raise with cas loses nothing', async t => {
   t.equal(catalog.kv.get('n')?.value.toString(), '50')
 })
 
-void t.test('plain writers of one key do not wait for each other, and the last one counts', async t => {
+void t.test('unconditional writes to one key commit in arrival order, and the last one wins', async t => {
   const store = openMemoryStore()
   const { catalog } = await openCatalog(t, { store })
   const writes = Array.from({ length: 200 }, (_, i) => catalog.execute(kvPut(entry('k', `v${i}`))))
@@ -75,7 +75,7 @@ void t.test('plain writers of one key do not wait for each other, and the last o
   t.equal(catalog.kv.get('k')?.value.toString(), 'v199')
 })
 
-void t.test('what a transaction that writes shows of a tree is all there was when it was committed', async t => {
+void t.test('get-tree in a write transaction returns the keys as of the commit, even on a lagging server', async t => {
   const inner = openMemoryStore()
   const [near, far] = await Promise.all(
     [inner, laggingStore(inner, () => 20)].map(store => Catalog.open({ store, clock: new FakeClock() })),
@@ -124,7 +124,7 @@ const step = fc.record({
 })
 
 void t.test(
-  'two servers that hear of each other late: no lock is left to a session that is gone, no session to a check that is critical',
+  'on two lagging servers, no lock outlives its session and no session a critical check',
   async () => {
     await fc.assert(
       fc.asyncProperty(

@@ -59,7 +59,7 @@ const failWeb = (catalog: Catalog) =>
     register({ node: 'n1', address: '192.0.2.1', checks: [{ id: 'web', status: 'critical', serviceId: 'web' }] }),
   )
 
-void t.test('a session ends in the same transaction as what it depends on', async t => {
+void t.test('a session is invalidated in the same transaction as the change that causes it', async t => {
   const sync =
     (remove: { services: string[]; checks: string[] }, status = 'passing') =>
     (catalog: Catalog) =>
@@ -70,7 +70,7 @@ void t.test('a session ends in the same transaction as what it depends on', asyn
       })
   const nothing = { services: [], checks: [] }
   const causes: readonly [string, Partial<SessionRequest>, (catalog: Catalog) => Promise<unknown>][] = [
-    ['destroyed', {}, catalog => catalog.execute(destroySession(uuid('a')))],
+    ['it is destroyed', {}, catalog => catalog.execute(destroySession(uuid('a')))],
     [
       'its check turns critical',
       { nodeChecks: ['node'] },
@@ -95,7 +95,7 @@ void t.test('a session ends in the same transaction as what it depends on', asyn
     ['its node is deregistered', {}, catalog => catalog.execute(deregister({ node: 'n1' }))],
   ]
   for (const [what, depends, cause] of causes) {
-    await t.test(what, async t => {
+    await t.test(`a session releases its locks when ${what}`, async t => {
       const { catalog } = await openCatalog(t)
       await prepare(catalog)
       await create(catalog, { id: uuid('a'), ...depends })
@@ -114,14 +114,14 @@ void t.test('a session ends in the same transaction as what it depends on', asyn
       t.equal(catalog.sessions.get(uuid('a')), undefined)
       for (const topic of topics) t.equal(topic.index, before + 1, topic.name)
       t.matchStrict(catalog.kv.get('kept'), { session: '', lockIndex: 1, modified: before + 1 })
-      if (what === 'destroyed') return
+      if (what === 'it is destroyed') return
       t.equal(catalog.sessions.get(uuid('b')), undefined)
       t.equal(catalog.kv.get('gone'), undefined)
     })
   }
 })
 
-void t.test('what it does not depend on leaves a session alone', async t => {
+void t.test('a session survives changes to checks and nodes that it does not depend on', async t => {
   const { catalog } = await openCatalog(t)
   await prepare(catalog)
   await create(catalog, { id: uuid('a'), nodeChecks: ['node'] })
@@ -139,7 +139,7 @@ void t.test('what it does not depend on leaves a session alone', async t => {
   t.ok(catalog.sessions.get(uuid('A')), 'ids match in any case')
 })
 
-void t.test('refusals, in the words that clients know', async t => {
+void t.test("an invalid session request is rejected with Consul's message", async t => {
   const { catalog } = await openCatalog(t)
   await prepare(catalog)
   await failWeb(catalog)
@@ -159,7 +159,7 @@ void t.test('refusals, in the words that clients know', async t => {
   t.strictSame(catalog.sessions.all(), [])
 })
 
-void t.test('lock-delay: the key cannot be locked for a while, plain writes succeed', async t => {
+void t.test('during a lock delay a key cannot be locked, but plain writes succeed', async t => {
   const clock = new FakeClock()
   const { catalog } = await openCatalog(t, { clock, store: openMemoryStore({ clock }) })
   await prepare(catalog)
@@ -182,7 +182,7 @@ void t.test('lock-delay: the key cannot be locked for a while, plain writes succ
   t.equal(await acquire('b'), true, 'but a minute is the most')
 })
 
-void t.test('a restart keeps sessions, locks and lock-delays', async t => {
+void t.test('sessions, locks and lock delays survive a restart', async t => {
   const directory = temporaryDirectory(t)
   const open = async (): Promise<{ catalog: Catalog; store: Store; clock: FakeClock }> => {
     const clock = new FakeClock()
@@ -220,7 +220,7 @@ void t.test('a restart keeps sessions, locks and lock-delays', async t => {
   t.equal((await after.catalog.execute(kvAcquire(entry('delayed'), uuid('b')))).result, true)
 })
 
-void t.test('the reaper ends sessions at twice their TTL, renewal starts it anew', async t => {
+void t.test('a session expires after twice its TTL, counted from the last renewal', async t => {
   const clock = new FakeClock()
   const { catalog } = await openCatalog(t, { clock, store: openMemoryStore({ clock }) })
   await prepare(catalog)
@@ -253,7 +253,7 @@ void t.test('the reaper ends sessions at twice their TTL, renewal starts it anew
 })
 
 void t.test(
-  'a session that cannot be ended is tried again, and said to be; a closed reaper leaves nothing running',
+  'a failed session expiry is logged and retried, and a closed reaper leaves no timer',
   async t => {
     const clock = new FakeClock()
     const store = openMemoryStore({ clock })

@@ -13,7 +13,7 @@ const bytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), B
  */
 const name = fc.string({ unit: fc.constantFrom('a', 'b', '/', 'é', '\uffff', '\u{1f600}'), maxLength: 5 })
 
-void t.test('sorted keys are a set in the byte order of UTF-8', async t => {
+void t.test('SortedKeys behaves like a set sorted in UTF-8 byte order', async t => {
   fc.assert(
     fc.property(fc.array(fc.record({ add: fc.boolean(), key: name }), { maxLength: 80 }), name, (steps, text) => {
       const keys = new SortedKeys()
@@ -37,7 +37,7 @@ void t.test('sorted keys are a set in the byte order of UTF-8', async t => {
   )
 })
 
-void t.test('runs are split and dropped without losing a key', async t => {
+void t.test('SortedKeys loses no key when it splits and drops its runs', async t => {
   const keys = new SortedKeys()
   const all = Array.from({ length: 5000 }, (_, i) => `key/${(i * 7919) % 5000}`)
   for (const key of all) keys.add(key)
@@ -47,7 +47,7 @@ void t.test('runs are split and dropped without losing a key', async t => {
   t.strictSame([...keys.below('')], all.slice(0, 100).sort(bytes))
 })
 
-void t.test('a prefix set finds every prefix of a text, the longest first', async t => {
+void t.test('PrefixSet finds every prefix of a string, longest first', async t => {
   fc.assert(
     fc.property(
       fc.array(fc.record({ add: fc.boolean(), key: name }), { maxLength: 60 }),
@@ -74,7 +74,7 @@ void t.test('a prefix set finds every prefix of a text, the longest first', asyn
   )
 })
 
-void t.test('tombstones are bounded, and never make an index go back', async t => {
+void t.test('KV tombstones are bounded, and dropping them never lowers an index', async t => {
   const gone = new Tombstones(4)
   gone.begin(revision(3))
   t.equal(gone.of('never'), 3)

@@ -95,7 +95,7 @@ async function prepared(t: Parameters<typeof openCatalog>[0]): Promise<Catalog> 
   return catalog
 }
 
-void t.test('why operations fail, word for word', async t => {
+void t.test('a failed transaction operation reports its exact error, and nothing is written', async t => {
   const catalog = await prepared(t)
   const at = catalog.kv.get('k')?.modified ?? 0
   const cases: readonly [TxnOp, string][] = [
@@ -168,7 +168,7 @@ void t.test('why operations fail, word for word', async t => {
   t.equal(catalog.revision, revision, 'nothing of a failed transaction is kept')
 })
 
-void t.test('each operation sees what those before it did, all of it at one revision', async t => {
+void t.test('each operation of a transaction sees the earlier ones, and all commit at one revision', async t => {
   const catalog = await prepared(t)
   const revision = catalog.revision
   const outcome = await runTransaction(catalog, [
@@ -222,7 +222,7 @@ void t.test('each operation sees what those before it did, all of it at one revi
 })
 
 void t.test(
-  'what is set as it stands keeps its revisions; check-and-set with the right index goes through',
+  'an unchanged set writes nothing, and check-and-set succeeds with the current index',
   async t => {
     const catalog = await prepared(t)
     const revision = catalog.revision
@@ -265,7 +265,7 @@ void t.test(
   },
 )
 
-void t.test('removing catalog entries in a transaction ends the sessions on them', async t => {
+void t.test("a transaction that removes or fails a session's check or node invalidates the session", async t => {
   for (const [what, ops] of [
     ['check critical', [check('set', 'n1', 'c', { status: 'critical' })]],
     ['check deleted', [check('delete', 'n1', 'c'), check('set', 'n1', 'c', { status: 'passing' })]],
@@ -286,7 +286,7 @@ void t.test('removing catalog entries in a transaction ends the sessions on them
   }
 })
 
-void t.test('reads alone are answered from the state', async t => {
+void t.test('a read-only transaction runs on the current state, and throws if it has a write', async t => {
   const catalog = await prepared(t)
   t.match(entriesOf(readTransaction(catalog, [kv('get', 'k'), kv('get-tree', 'h')]))[0], { key: 'k' })
   t.strictSame(
@@ -296,7 +296,7 @@ void t.test('reads alone are answered from the state', async t => {
   t.throws(() => readTransaction(catalog, [kv('set', 'k')]), TypeError)
 })
 
-void t.test('what a transaction deletes stays deleted when it writes below the same prefix again', async t => {
+void t.test('keys that a transaction deletes stay deleted when it writes under the same prefix again', async t => {
   const catalog = await prepared(t)
   for (const key of ['a/1', 'a/b/2', 'a/b/3'])
     await catalog.execute(kvPut({ key, flags: 0n, value: Buffer.from('old') }))

@@ -28,7 +28,7 @@ const session = (digit: string): SessionRequest => ({
 })
 const node = { node: 'n1', address: '192.0.2.1' }
 
-void t.test('created, changed, deleted; unchanged ones are not written', async t => {
+void t.test('a prepared query is created, updated and deleted, and an unchanged one is not written', async t => {
   const { catalog } = await openCatalog(t)
   const query = queryData({
     id: queryId(1),
@@ -51,7 +51,7 @@ void t.test('created, changed, deleted; unchanged ones are not written', async t
   await t.rejects(catalog.execute(updateQuery(query)), { message: again })
 })
 
-void t.test("refusals, in Consul's words", async t => {
+void t.test('an invalid prepared query is rejected with the reason', async t => {
   const { catalog } = await openCatalog(t)
   const valid = queryData({ id: queryId(1), name: 'q' })
   const cases: [Partial<QueryData>, string | RegExp][] = [
@@ -97,7 +97,7 @@ void t.test("refusals, in Consul's words", async t => {
   t.equal(catalog.queries.all().length, 1, 'metadata that agents give themselves can be looked for')
 })
 
-void t.test('a name belongs to one query, and comes free with it', async t => {
+void t.test("a prepared query's name is unique, and is released by a rename or deletion", async t => {
   const { catalog } = await openCatalog(t)
   const [first, second] = [queryData({ id: queryId(1), name: 'Web' }), queryData({ id: queryId(2), name: 'api' })]
   await catalog.execute(createQuery(first))
@@ -127,7 +127,7 @@ void t.test('a name belongs to one query, and comes free with it', async t => {
   await catalog.execute(createQuery(queryData({ id: queryId(5), template: {} })))
 })
 
-void t.test('of many concurrent writers of one name, on two servers, one succeeds', async t => {
+void t.test('of concurrent queries created with one name on two servers, only one succeeds', async t => {
   const { catalog, store } = await openCatalog(t)
   const other = await Catalog.open({ store, clock: systemClock })
   t.teardown(() => {
@@ -143,7 +143,7 @@ void t.test('of many concurrent writers of one name, on two servers, one succeed
   t.strictSame(other.queries.all(), catalog.queries.all())
 })
 
-void t.test('bound to a session, a query needs no name and ends with it, in the same revision', async t => {
+void t.test('a query bound to a session needs no name, and is deleted in the same revision as the session', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(register(node))
   for (const digit of ['a', 'b']) await catalog.execute(createSession(session(digit), seconds(10)))
@@ -169,7 +169,7 @@ void t.test('bound to a session, a query needs no name and ends with it, in the 
 })
 
 void t.test(
-  'a query and the end of its session, at once and on two servers, leave no query without a session',
+  'a query created while another server destroys its session does not outlive the session',
   async t => {
     const { catalog, store } = await openCatalog(t)
     const other = await Catalog.open({ store, clock: systemClock })

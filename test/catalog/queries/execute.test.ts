@@ -26,7 +26,7 @@ async function withNodes(catalog: Catalog, query: Partial<ServiceQuery> = {}): P
 
 const nodesOf = (instances: readonly Instance[] = []): string => instances.map(({ node }) => node.node).join(' ')
 
-void t.test('shuffled, the node asked from first, then cut', async t => {
+void t.test('query results are shuffled, sorted with the near node first, and then limited', async t => {
   const { catalog } = await openCatalog(t)
   await withNodes(catalog)
   const cases: [string, Partial<QueryRun>, string, boolean][] = [
@@ -92,7 +92,7 @@ function others(
   }
 }
 
-void t.test('where nothing is found here, other datacenters are asked in turn', async t => {
+void t.test('a query without local results fails over to other datacenters in turn', async t => {
   const { catalog } = await openCatalog(t)
   await withNodes(catalog)
   for (const [i, failover] of [
@@ -137,7 +137,7 @@ void t.test('where nothing is found here, other datacenters are asked in turn', 
   t.strictSame(unneeded.asked, [])
 })
 
-void t.test('which datacenters are asked', t => {
+void t.test('failover targets are the nearest N datacenters, then the known named ones', t => {
   const cases: [number, string[] | null, string][] = [
     [0, null, ''],
     [0, [], ''],
@@ -157,7 +157,7 @@ void t.test('which datacenters are asked', t => {
 })
 
 void t.test(
-  'as DNS asks: TTL, order, the subnet of the client before its address, and the datacenter only where it is another',
+  'a DNS lookup of a query returns its TTL and failover datacenter, and sorts by client subnet',
   async t => {
     const { catalog } = await openCatalog(t)
     await withNodes(catalog, { near: '_ip' })

@@ -23,7 +23,7 @@ async function fill(catalog: Catalog): Promise<void> {
   await instance('e', null, {}, [{ id: 'disk', status: 'critical', serviceId: '' }, { id: 'c5' }])
 }
 
-void t.test('what each part of a query keeps', async t => {
+void t.test('a prepared query filters instances by health, tags and metadata', async t => {
   const { catalog } = await openCatalog(t)
   await fill(catalog)
   const cases: [string, Partial<ServiceQuery>, string][] = [

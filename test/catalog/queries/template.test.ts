@@ -3,7 +3,7 @@ import t from 'tap'
 import { compileTemplate } from '../../../src/catalog/queries/template.js'
 import { queryData, serviceQuery } from './samples.js'
 
-void t.test('every text of the service is filled, keys of maps stay', t => {
+void t.test('a query template interpolates every string of the service except map keys', t => {
   const full = '${name.full}'
   const template = compileTemplate(
     queryData({
@@ -35,7 +35,7 @@ void t.test('every text of the service is filled, keys of maps stay', t => {
   t.end()
 })
 
-void t.test('prefix and suffix, whatever the case of the name', t => {
+void t.test('name.prefix and name.suffix are found case-insensitively', t => {
   const template = compileTemplate(
     queryData({ name: 'geo-', template: {}, service: { service: '${name.suffix}', tags: ['${name.prefix}'] } }),
   )
@@ -44,7 +44,7 @@ void t.test('prefix and suffix, whatever the case of the name', t => {
   t.end()
 })
 
-void t.test('groups of an expression; without a match they are empty', t => {
+void t.test('match(N) returns a group of the regular expression, or an empty string without a match', t => {
   const template = compileTemplate(
     queryData({
       template: { regexp: '^tag-(.*?)-svc-([^-]+)$' },
@@ -56,7 +56,7 @@ void t.test('groups of an expression; without a match they are empty', t => {
   t.end()
 })
 
-void t.test('empty tags can be left out', t => {
+void t.test('RemoveEmptyTags drops the tags that are empty after interpolation', t => {
   const parts = { name: 'a', template: { regexp: '^a(.*)$', removeEmptyTags: true } }
   t.strictSame(compileTemplate(queryData({ ...parts, service: { tags: ['${match(1)}', 'eu', ''] } })).fill('a').tags, [
     'eu',
@@ -65,7 +65,7 @@ void t.test('empty tags can be left out', t => {
   t.end()
 })
 
-void t.test('invalid templates, with the reason', t => {
+void t.test('an invalid query template is rejected with the reason', t => {
   const cases: [Parameters<typeof queryData>[0], RegExp][] = [
     [{ template: { type: 'odd' } }, /^Bad Template\.Type 'odd'$/],
     [{ template: { regexp: '(' } }, /^Bad Regexp: error parsing regexp: missing closing \)/],
@@ -93,7 +93,7 @@ void t.test('invalid templates, with the reason', t => {
   t.end()
 })
 
-void t.test('a hostile expression ends as any other', t => {
+void t.test('a template regexp that would backtrack exponentially still finishes', t => {
   const template = compileTemplate(
     queryData({ template: { regexp: '^(([a-z])+.)+[A-Z]([a-z])+$' }, service: { service: 'x${match(1)}' } }),
   )
@@ -101,7 +101,7 @@ void t.test('a hostile expression ends as any other', t => {
   t.end()
 })
 
-void t.test('prefix and suffix of a name that begins so are the name', t => {
+void t.test('name.prefix followed by name.suffix equals the requested name', t => {
   const word = fc.string({ unit: fc.constantFrom('a', 'B', '-', '.', 'é', '\u{1f600}'), maxLength: 8 })
   fc.assert(
     fc.property(word, word, (prefix, suffix) => {

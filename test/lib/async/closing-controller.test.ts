@@ -3,7 +3,7 @@ import { closingController } from '../../../src/lib/async/closing-controller.js'
 import { pause } from '../../../src/lib/async/pause.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
-void t.test('many pauses end with what they belong to, and Node.js takes them for no leak', async t => {
+void t.test('aborting a closing controller ends 50 pauses without a listener leak warning', async t => {
   const warnings: string[] = []
   const onWarning = ({ name }: Error): void => {
     warnings.push(name)

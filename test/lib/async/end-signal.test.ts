@@ -1,7 +1,7 @@
 import t from 'tap'
 import { End, type EndSignal } from '../../../src/lib/async/end-signal.js'
 
-void t.test('listeners are called once, unless they were removed', async t => {
+void t.test('abort listeners are called once, unless they were removed', async t => {
   const end = new End()
   const told: string[] = []
   const first = (): void => {
@@ -23,7 +23,7 @@ void t.test('listeners are called once, unless they were removed', async t => {
   t.strictSame(told, ['second'], 'what has ended tells nobody any more')
 })
 
-void t.test('a listener may remove other listeners, or add some', async t => {
+void t.test('removing or adding listeners during an abort does not change which are called', async t => {
   const end = new End()
   const told: string[] = []
   const later = (): void => {
@@ -39,7 +39,7 @@ void t.test('a listener may remove other listeners, or add some', async t => {
   t.strictSame(told, ['first', 'later'], 'as with what was listening when it ended')
 })
 
-void t.test('an AbortSignal is one', async t => {
+void t.test('a native AbortSignal satisfies the lightweight signal interface', async t => {
   const controller = new AbortController()
   const signal: EndSignal = controller.signal
   let told = 0

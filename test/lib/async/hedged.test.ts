@@ -21,7 +21,7 @@ function start() {
   return { clock, result, settle, started: () => [...attempts.keys()].join('') }
 }
 
-void t.test('an attempt without a result starts the next one immediately', async t => {
+void t.test('a hedged attempt without a result starts the next one immediately', async t => {
   const { clock, result, settle, started } = start()
   await settle('a')
   await settle('b', 'B')
@@ -30,7 +30,7 @@ void t.test('an attempt without a result starts the next one immediately', async
   t.equal(started(), 'ab')
 })
 
-void t.test('a slow attempt starts the next one after the delay, and can still win', async t => {
+void t.test('a slow hedged attempt starts the next one after the delay, and can still win', async t => {
   const { clock, result, settle, started } = start()
   await clock.advance(99)
   t.equal(started(), 'a')
@@ -42,7 +42,7 @@ void t.test('a slow attempt starts the next one after the delay, and can still w
   t.equal(await result, 'A')
 })
 
-void t.test('an earlier attempt that ends does not shorten the time of the latest', async t => {
+void t.test('an earlier hedged attempt that finishes does not shorten the delay of the latest', async t => {
   const { clock, result, settle, started } = start()
   await clock.advance(100)
   await settle('a')
@@ -53,7 +53,7 @@ void t.test('an earlier attempt that ends does not shorten the time of the lates
   t.equal(await result, undefined)
 })
 
-void t.test('a rejection ends all attempts', async t => {
+void t.test('a rejected hedged attempt rejects the result and starts no further attempts', async t => {
   const { clock, result, settle, started } = start()
   const rejected = t.rejects(result, { message: 'broken' })
   await clock.advance(100)

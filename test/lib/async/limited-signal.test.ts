@@ -2,7 +2,7 @@ import t from 'tap'
 import { limitedSignal } from '../../../src/lib/async/limited-signal.js'
 import { until } from '../../support/until.js'
 
-void t.test('ends after the time, with the other signal, or not at all once released', async t => {
+void t.test('a limited signal aborts on its timeout or with its parent, unless it was released', async t => {
   const outer = new AbortController()
   const timed = limitedSignal(outer.signal, 20)
   const [long, released] = [limitedSignal(outer.signal, 60_000), limitedSignal(outer.signal, 10)]

@@ -16,12 +16,12 @@ async function starts(positions: readonly string[], takes = 0): Promise<readonly
   return times
 }
 
-void t.test('queries that return at once without news back off', async t => {
+void t.test('blocking queries back off if they return immediately without a change', async t => {
   t.strictSame(await starts(['7', '7', '7', '7', '7', '7']), [0, 40, 200, 840, 1840, 2840])
   t.strictSame(await starts(['', '', '']), [0, 40, 200])
 })
 
-void t.test('news resets the backoff', async t => {
+void t.test('a changed index resets the backoff of blocking queries', async t => {
   t.strictSame(await starts(['7', '7', '7', '8', '9', '9']), [0, 40, 200, 210, 220, 260])
 })
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { retryDelay } from '../../../src/lib/async/retry-delay.js'
 
-t.test('a delay doubles with each failure, from the first up to the longest', t => {
+t.test('the retry delay doubles with each failure, from the minimum up to the maximum', t => {
   const delays = { min: 100, max: 1000 }
   for (const [failures, delay] of [
     [0, 100],

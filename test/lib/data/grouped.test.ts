@@ -1,7 +1,7 @@
 import t from 'tap'
 import { addTo, grouped } from '../../../src/lib/data/grouped.js'
 
-t.test('items stand by their keys, in the order in which they came', t => {
+t.test('items are grouped by key in their original order', t => {
   const groups = grouped(['bee', 'ant', 'bat', 'cow', 'ape'], word => word[0])
   t.strictSame(
     [...groups],

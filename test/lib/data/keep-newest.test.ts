@@ -1,7 +1,7 @@
 import t from 'tap'
 import { keepNewest } from '../../../src/lib/data/keep-newest.js'
 
-t.test('of a set or map the oldest entries go until no more than the most are left', t => {
+t.test('the oldest entries of a set or map are evicted until the limit is met', t => {
   for (const [max, left] of [
     [0, []],
     [2, [2, 3]],

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
 import { fieldsOf, isObject, sameData } from '../../../src/lib/data/plain-data.js'
 
-t.test('an object is neither a list nor null, and nothing else has fields', t => {
+t.test('isObject and fieldsOf accept objects, but not arrays, null or primitives', t => {
   for (const [value, is] of [
     [{}, true],
     [{ a: 1 }, true],
@@ -19,7 +19,7 @@ t.test('an object is neither a list nor null, and nothing else has fields', t =>
   t.end()
 })
 
-t.test('sameness of JSON is that of its meaning', async t => {
+t.test('sameData compares JSON values deeply, ignoring key order and undefined fields', async t => {
   for (const [a, b, equal] of [
     [{ a: 1, b: 2 }, { b: 2, a: 1 }, true],
     [{ a: 1 }, { a: 1, b: undefined }, true],

@@ -8,7 +8,7 @@ const key = fc.oneof(
   fc.nat(3000).map(number => `k/${number}`),
 )
 
-void t.test('is a sorted set that can be read by range', async t => {
+void t.test('SortedKeys returns any key range in byte order after random changes', async t => {
   fc.assert(
     fc.property(
       fc.array(key, { maxLength: 2000 }),
@@ -43,7 +43,7 @@ void t.test('is a sorted set that can be read by range', async t => {
   )
 })
 
-void t.test('splits and joins its parts', async t => {
+void t.test('SortedKeys stays sorted while it grows to 5,000 keys and is emptied again', async t => {
   const keys = new SortedKeys([])
   const names = Array.from({ length: 5000 }, (_, i) => `k${String((i * 7919) % 5000).padStart(5, '0')}`)
   for (const name of names) keys.add(name)

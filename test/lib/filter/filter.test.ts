@@ -32,7 +32,7 @@ const entry = {
 const keeps = (expression: string, item: object = entry, tree: SelectorTree = selectors.healthEntry): boolean =>
   compileFilter(expression, tree, new Meter())(item)
 
-void t.test('what each operator keeps', t => {
+void t.test('each filter operator matches the expected entries', t => {
   const yes = [
     'Service.Service == "web"',
     'Service.Service==web',
@@ -132,7 +132,7 @@ void t.test('what each operator keeps', t => {
   t.end()
 })
 
-void t.test('refusals and their texts', t => {
+void t.test('an invalid filter is rejected with FILTER_INVALID and the reason', t => {
   const cases: [string, RegExp][] = [
     ['Nope == 1', /^Failed to create boolean expression evaluator: Selector "Nope" is not valid$/],
     ['Service.Nope == 1', /: Selector "Service.Nope" is not valid$/],
@@ -202,7 +202,7 @@ interface Sample {
 const small = { A: 'x', N: 5, L: ['p', 'q'] }
 const smallTree = { A: 'string', N: 'number', L: 'strings' } as const
 
-void t.test('not binds before and, and before or, brackets before all', t => {
+void t.test('filter precedence is parentheses, then "not", then "and", then "or"', t => {
   const leaf: fc.Arbitrary<Sample> = fc.oneof(
     fc.constantFrom('x', 'y').map(value => ({ text: `A == ${value}`, kept: value === 'x' })),
     fc.constantFrom(5, 6).map(value => ({ text: `N != ${value}`, kept: value !== 5 })),
@@ -234,7 +234,7 @@ void t.test('not binds before and, and before or, brackets before all', t => {
   t.end()
 })
 
-void t.test('any text is an expression or refused with FILTER_INVALID', t => {
+void t.test('any string compiles as a filter or is rejected with FILTER_INVALID', t => {
   const word = fc.constantFrom(
     'A',
     'N',

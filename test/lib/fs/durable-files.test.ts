@@ -15,18 +15,18 @@ import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 const ways: readonly (readonly [string, (file: string, content: string) => Promise<void>])[] = [
   [
-    'at once',
+    'replaceFileSync',
     (file, content) =>
       new Promise(resolve => {
         replaceFileSync(file, content)
         resolve()
       }),
   ],
-  ['without holding anything up', (file, content) => replaceFile(file, content)],
+  ['replaceFile', (file, content) => replaceFile(file, content)],
 ]
 
 for (const [way, replace] of ways) {
-  t.test(`a content is replaced whole, or not at all: ${way}`, async t => {
+  t.test(`${way} replaces a file completely or not at all`, async t => {
     const folder = temporaryDirectory(t)
     const file = path.join(folder, 'file')
     await replace(file, 'one, which is longer')
@@ -40,7 +40,7 @@ for (const [way, replace] of ways) {
   })
 }
 
-t.test('a content gets its name once it was looked at, and none where that finds a fault', async t => {
+t.test('replaceVerified renames the file only after the verification succeeds', async t => {
   const folder = temporaryDirectory(t)
   const file = path.join(folder, 'file')
   const seen = await replaceVerified(file, Buffer.from('good'), async temporary => {
@@ -56,7 +56,7 @@ t.test('a content gets its name once it was looked at, and none where that finds
   t.strictSame(fs.readdirSync(folder), ['file'])
 })
 
-t.test('an appended file is made where there is none, and grows', async t => {
+t.test('openToAppend creates a missing file with mode 0600 and appends to an existing one', async t => {
   const file = path.join(temporaryDirectory(t), 'file')
   for (const text of ['one\n', 'two\n']) {
     const opened = await openToAppend(file)
@@ -69,7 +69,7 @@ t.test('an appended file is made where there is none, and grows', async t => {
 
 const elsewhere = process.platform !== 'linux' && 'files are flushed by a call of its own there'
 
-t.test('a write to an appended file waits for the disk by itself', { skip: elsewhere }, async t => {
+t.test('a file for appending is opened with O_DSYNC', { skip: elsewhere }, async t => {
   const file = path.join(temporaryDirectory(t), 'log')
   const log = await openToAppend(file)
   const descriptor = fs.readdirSync('/proc/self/fd').find(name => targetOf(`/proc/self/fd/${name}`) === file)
@@ -87,7 +87,7 @@ function targetOf(link: string): string | undefined {
   }
 }
 
-t.test('a removal of what is not there is none', t => {
+t.test('removing a missing file is not an error', t => {
   const folder = temporaryDirectory(t)
   const file = path.join(folder, 'file')
   fs.writeFileSync(file, '')
@@ -98,7 +98,7 @@ t.test('a removal of what is not there is none', t => {
   t.end()
 })
 
-t.test('a folder whose file system flushes none is taken as it is, one that is not there is not', async t => {
+t.test('flushing a directory ignores a file system without fsync, but fails if it is missing', async t => {
   flushFolderSync('/proc')
   await flushFolder('/proc')
   t.throws(
@@ -110,7 +110,7 @@ t.test('a folder whose file system flushes none is taken as it is, one that is n
   await t.rejects(flushFolder('/absent'), { code: 'ENOENT' })
 })
 
-t.test('an appended file that is moved away or replaced takes nothing more that nobody would find', async t => {
+t.test('an append fails once the file was moved away or replaced', async t => {
   const folder = temporaryDirectory(t)
   const file = path.join(folder, 'file')
   const opened = await openToAppend(file)
@@ -123,7 +123,7 @@ t.test('an appended file that is moved away or replaced takes nothing more that 
   await opened.close()
 })
 
-t.test('remains are those files that end with tmp, where they are ours', async t => {
+t.test('removeTemporaries deletes only the files that end in tmp and match the filter', async t => {
   const folder = t.testdir({ 'a.12abtmp': '', 'b.tmp': '', 'kept': '', 'tmp.json': '', 'folder.tmp': {} })
   t.strictSame(
     removeTemporaries(folder, name => name.startsWith('a')),

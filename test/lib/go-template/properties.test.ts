@@ -15,7 +15,7 @@ const text = fc.string({ unit: 'binary' })
 const bytes = fc.uint8Array().map(array => Buffer.from(array).toString('latin1'))
 const float = fc.double({ noNaN: true, noDefaultInfinity: true })
 
-t.test('properties', async t => {
+t.test('bytes, text and floats survive template encoding, quoting and formatting', async t => {
   t.doesNotThrow(
     holds(bytes, given => toBytes(toText(given)) === given),
     'any bytes survive decoding',
@@ -48,7 +48,7 @@ t.test('properties', async t => {
   )
 })
 
-t.test('random token sequences give an output or a positioned error', async t => {
+t.test('a random template renders or fails with a position', async t => {
   const random = seeded(32)
   const pick = (items: readonly string[]): string => items[Math.floor(random() * items.length)] ?? ''
   const starts = [

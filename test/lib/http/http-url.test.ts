@@ -1,7 +1,7 @@
 import t from 'tap'
 import { isSameOrigin, portOf, readHttpUrl } from '../../../src/lib/http/http-url.js'
 
-void t.test('URLs, also as Go reads them', t => {
+void t.test('HTTP URLs are parsed, including the forms that only Go accepts', t => {
   for (const [text, expected] of [
     ['http://a.test', ['a.test', 80, '/']],
     ['HTTPS://A.test:8443/x?y=z', ['a.test', 8443, '/x?y=z']],
@@ -35,7 +35,7 @@ void t.test('URLs, also as Go reads them', t => {
   t.end()
 })
 
-void t.test('relative to another', t => {
+void t.test('a relative URL is resolved against its base and retains the IPv6 zone', t => {
   const base = readHttpUrl('http://me:pw@[fe80::1%25eth0]:81/a/b')
   for (const [text, host, href] of [
     ['/c', 'fe80::1%eth0', 'http://me:pw@[fe80::1]:81/c'],
@@ -50,7 +50,7 @@ void t.test('relative to another', t => {
   t.end()
 })
 
-void t.test('origins: scheme, host and port', t => {
+void t.test('two URLs have the same origin only if scheme, host and port match', t => {
   const same = (a: string, b: string): boolean => {
     const [one, two] = [readHttpUrl(a), readHttpUrl(b)]
     return one !== undefined && two !== undefined && isSameOrigin(one, two)

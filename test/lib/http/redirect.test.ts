@@ -14,7 +14,7 @@ const get: Hop = { ...post, method: 'GET', body: '' }
 
 const names = (hop: Hop | undefined): string[] | undefined => hop && Object.keys(hop.headers)
 
-void t.test('what goes along to where', t => {
+void t.test("a redirect's status and origin decide which method, body and headers are sent on", t => {
   const all = Object.keys(headers)
   const described = ['content-type', 'content-length']
   for (const [hop, status, location, href, method, body, expected] of [
@@ -53,7 +53,7 @@ void t.test('what goes along to where', t => {
   t.end()
 })
 
-void t.test('a body, or a method with effects, is not repeated to another origin', t => {
+void t.test('a 307 or 308 to another origin is not followed with a body or an unsafe method', t => {
   for (const hop of [post, { ...get, method: 'DELETE' }, { ...get, body: 'data' }]) {
     for (const status of [307, 308])
       t.equal(afterRedirect(hop, status, 'http://a.test:9103/'), undefined, `${hop.method} ${status}`)
@@ -61,14 +61,14 @@ void t.test('a body, or a method with effects, is not repeated to another origin
   t.end()
 })
 
-void t.test('secrets do not come back after a visit elsewhere', t => {
+void t.test('secret headers are not restored when a redirect returns to the first origin', t => {
   const away = afterRedirect(get, 302, 'http://b.test/')
   const back = away && afterRedirect(away, 302, 'http://a.test:9102/')
   t.strictSame(names(back), ['x-kept'])
   t.end()
 })
 
-void t.test('no redirect', t => {
+void t.test('a response without a redirect status or location is final, and an invalid location throws', t => {
   t.equal(afterRedirect(get, 302, undefined), undefined)
   for (const status of [200, 300, 304, 305, 404]) t.equal(afterRedirect(get, status, '/new'), undefined, String(status))
   t.throws(() => afterRedirect(get, 302, 'ftp://x/'), { message: 'unsupported protocol scheme "ftp"' })

@@ -64,7 +64,7 @@ t.test('a slow address still connects after the next one has been tried', async 
   t.match(await outcome, { remoteAddress: host })
 })
 
-t.test('silent and refusing addresses do not hold up one that works', async t => {
+t.test('unresponsive and closed addresses of a name do not block one that works', async t => {
   const { host, port } = await congested(t)
   const [closed, working] = [await loopbackAddress(), await loopbackAddress()]
   const server = createServer().listen(port, working)
@@ -85,7 +85,7 @@ t.test('a request that is still connecting ends when it is aborted', async t => 
     }
 })
 
-t.test('an agent reuses its connection', async t => {
+t.test('KeepAliveAgent reuses its connection', async t => {
   let connections = 0
   const server = createHttpServer((_request, response) => response.end()).on('connection', () => connections++)
   const [target, agent] = [{ host: '127.0.0.1', port: await listening(t, server) }, new KeepAliveAgent()]
@@ -165,7 +165,7 @@ t.test("a port that is the scheme's default is not replaced", async t => {
   t.equal(await isListenable(`${host}:80`), false)
 })
 
-t.test('only dial connects to a host that may be a name', async t => {
+t.test('no module but dial connects to a host that may be a name', async t => {
   const connects =
     /\b(?:net|tls|https?)\.(?:connect|get|request)\(|import \{[^}]*\b(?:connect|request)\b[^}]*\} from 'node:(?:net|tls|https?)'|new Agent\((?!\{\s+connect|\{\n)/
   const found = fs

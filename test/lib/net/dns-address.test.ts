@@ -39,12 +39,12 @@ const faulty: readonly (readonly [address: string, why: string, hint: string])[]
   ],
 ]
 
-t.test('addresses that DNS can carry', t => {
+t.test('IP addresses and host names can be served over DNS', t => {
   for (const address of fine) t.equal(dnsAddressError(address), undefined, address)
   t.end()
 })
 
-t.test('addresses that it cannot, why, and what to write', t => {
+t.test('an address that DNS cannot serve is reported with the reason and a hint', t => {
   for (const [address, why, hint] of faulty) {
     const found = dnsAddressError(address)
     t.ok(found?.text.endsWith(` cannot be served over DNS: ${why}`), `${address}: ${found?.text ?? 'fine'}`)
@@ -74,12 +74,12 @@ const circles: readonly (readonly [
   ['two ways around one service', { a: ['b', 'c'], b: ['d'], c: ['d'], d: ['a'] }, [['a', 'b', 'd']]],
 ]
 
-t.test('circles of alias checks', t => {
+t.test('cycles of alias checks are detected', t => {
   for (const [name, targets, found] of circles) t.strictSame(aliasCycles(new Map(Object.entries(targets))), found, name)
   t.end()
 })
 
-t.test('a chain of services is walked once, however long it is', t => {
+t.test('cycle detection takes linear time on a long chain of alias checks', t => {
   let looks = 0
   const targets = new Map<string, readonly string[]>(Array.from({ length: 20_000 }, (_, i) => [`s${i}`, [`s${i + 1}`]]))
   const counting = new (class extends Map<string, readonly string[]> {

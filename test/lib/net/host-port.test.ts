@@ -2,7 +2,7 @@ import t from 'tap'
 import { parseHostPort, splitHostPort } from '../../../src/lib/net/host-port.js'
 import { readAddress, readServices } from '../../../src/lib/net/service-ports.js'
 
-void t.test('addresses', t => {
+void t.test('host:port addresses are split as in Go, and invalid ones are rejected', t => {
   for (const [text, expected] of [
     ['a.test:80', { host: 'a.test', port: 80 }],
     ['[::1]:8500', { host: '::1', port: 8500 }],
@@ -33,7 +33,7 @@ void t.test('addresses', t => {
   t.end()
 })
 
-void t.test('names of ports', async t => {
+void t.test('a named port is resolved through /etc/services or the built-in names', async t => {
   const ports = readServices(
     '# comment\nweb\t8080/tcp  www2 # the web\nweb 8081/udp\nWWW2 1/tcp\nbad\nhttp 8000/tcp\nx 1/sctp\n',
   )

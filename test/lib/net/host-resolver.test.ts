@@ -34,7 +34,7 @@ async function startNameServer(t: Test, known: Readonly<Record<string, string>>)
   return server.address().port
 }
 
-t.test('names are found by the files of the machine, and a mute name server keeps no other waiting', async t => {
+t.test('names resolve through hosts and resolv.conf, and an unresponsive lookup blocks no other', async t => {
   const port = await startNameServer(t, { 'web.example': '192.0.2.1', 'db.corp.example': '192.0.2.2' })
   const directory = temporaryDirectory(t)
   const files = { hosts: path.join(directory, 'hosts'), nameServers: path.join(directory, 'resolv.conf') }
@@ -70,7 +70,7 @@ t.test('names are found by the files of the machine, and a mute name server keep
   t.equal(await mute[0], 'EAI_AGAIN')
 })
 
-t.test('what the files say', t => {
+t.test('the hosts file and resolv.conf are parsed, and ndots orders the search domains', t => {
   t.strictSame(parseHosts('::1 a\n 10.0.0.1\tA b\nnonsense c\n#1.1.1.1 d').get('a'), [
     { address: '::1', family: 6 },
     { address: '10.0.0.1', family: 4 },

@@ -17,7 +17,7 @@ for (const [code, says] of [
   ['EINVAL', /^cannot listen on 192\.0\.2\.77 .*set client_addr/],
   ['EMFILE', /^set client_addr \(-client\) and ports\.dns \(-dns-port\)/],
 ] as const) {
-  void t.test(`${code} names the settings and the way out`, t => {
+  void t.test(`the hint for the listen error ${code} names the setting to change`, t => {
     t.match(listenErrorHint(Object.assign(new Error(code), { code }), place), says)
     t.end()
   })

@@ -11,7 +11,7 @@ const specs: readonly FlagSpec[] = [
   { name: 'config-dir', type: 'string', repeatable: true, help: '' },
 ]
 
-t.test('one dash or two, an equals sign or a space', async t => {
+t.test('a flag takes one or two dashes, and its value after an equals sign or a space', async t => {
   const cases: readonly (readonly [argv: string[], values: Record<string, string[]>, positional: string[]])[] = [
     [['-node=a'], { node: ['a'] }, []],
     [['--node', 'a'], { node: ['a'] }, []],
@@ -36,7 +36,7 @@ t.test('one dash or two, an equals sign or a space', async t => {
   }
 })
 
-t.test('flags may stand behind arguments where the command says so', async t => {
+t.test('flags may follow positional arguments if the command allows it', async t => {
   const parsed = parseFlags(specs, ['a', '-server', 'b', '-node', 'c'], true)
   t.strictSame(parsed.positional, ['a', 'b'])
   t.ok(flagIsSet(parsed, 'server'))
@@ -44,7 +44,7 @@ t.test('flags may stand behind arguments where the command says so', async t => 
   t.equal(flagValue(parsed, 'http-port'), undefined)
 })
 
-t.test('mistakes name the flag, what it was given and what it takes', async t => {
+t.test('a usage error names the flag and has a hint with what is accepted', async t => {
   const cases: readonly (readonly [argv: string[], message: RegExp, hint: RegExp])[] = [
     [['-nod=a'], /flag provided but not defined: -nod/, /did you mean -node\?/],
     [['-node'], /flag needs an argument: -node/, /-node=VALUE/],
@@ -64,7 +64,7 @@ t.test('mistakes name the flag, what it was given and what it takes', async t =>
   }
 })
 
-t.test('the nearest word, when one is near enough', async t => {
+t.test('a misspelled word gets the closest candidate, if one is close enough', async t => {
   const known = ['http', 'tcp', 'interval', 'tags']
   for (const [word, expected] of [
     ['htpp', 'http'],

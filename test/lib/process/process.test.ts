@@ -26,7 +26,7 @@ t.test("a command never gets another command's output", async t => {
   t.strictSame(await shell(`touch $DIR/go; ${waitFor('done')}; echo own`, { env }), [success, 'own\n'])
 })
 
-t.test('runs leave no descriptors behind', { skip: process.platform !== 'linux' }, async t => {
+t.test('running commands leaks no file descriptors', { skip: process.platform !== 'linux' }, async t => {
   const round = async (): Promise<number> => {
     await shell('cat', { input: 'a' })
     await shell('sleep 100', { timeout: 10 })

@@ -3,7 +3,7 @@ import t from 'tap'
 import { TailBuffer } from '../../../src/lib/process/tail-buffer.js'
 import { firstBytes } from '../../../src/lib/http/first-bytes.js'
 
-void t.test('keeps exactly the last bytes, however they come', t => {
+void t.test('TailBuffer retains exactly the last bytes, however the input is chunked', t => {
   fc.assert(
     fc.property(
       fc.array(fc.string({ unit: 'binary-ascii', maxLength: 40 }), { maxLength: 200 }),
@@ -19,7 +19,7 @@ void t.test('keeps exactly the last bytes, however they come', t => {
   t.end()
 })
 
-void t.test('text that fits is unmarked, text that does not says how much there was', t => {
+void t.test('truncated output has a header with the total size, and complete output has none', t => {
   const tail = new TailBuffer(5)
   tail.push(Buffer.from('12345'))
   t.equal(tail.markedText(), '12345')
@@ -28,7 +28,7 @@ void t.test('text that fits is unmarked, text that does not says how much there 
   t.end()
 })
 
-void t.test('a character that the cut goes through is left out, at the front and at the back', t => {
+void t.test('a multi-byte character that truncation splits is dropped, at the start or the end', t => {
   const tail = new TailBuffer(3)
   tail.push(Buffer.from('aé日'))
   t.equal(tail.text(), '日')

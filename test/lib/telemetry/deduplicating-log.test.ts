@@ -10,7 +10,7 @@ const made = () => {
   return { log, clock, repeats, shown: () => log.lines.map(({ level, message, fields }) => [level, message, fields]) }
 }
 
-void t.test('a reason is said once, and counted once a minute while it lasts', async t => {
+void t.test('a repeated reason is logged once, and then once a minute with its count', async t => {
   const { clock, repeats, shown } = made()
   for (let attempt = 1; attempt <= 185; attempt++) {
     repeats.tell('warn', 'join failed', 'refused', { attempt })
@@ -24,7 +24,7 @@ void t.test('a reason is said once, and counted once a minute while it lasts', a
   ])
 })
 
-void t.test('a new reason is logged at once, alternating ones are not repeated', t => {
+void t.test('a new reason is logged immediately, and alternating ones are not repeated', t => {
   const { repeats, shown } = made()
   for (const reason of ['a', 'b', 'a', 'b', 'c', 'a']) repeats.tell('error', 'failed', reason, { reason })
   t.strictSame(
@@ -37,7 +37,7 @@ void t.test('a new reason is logged at once, alternating ones are not repeated',
   t.end()
 })
 
-void t.test('reasons without end take no memory without end', t => {
+void t.test('the deduplicating log evicts its oldest reasons, so its memory is bounded', t => {
   const { repeats, log } = made()
   for (let i = 0; i < 100; i++) repeats.tell('warn', 'failed', String(i))
   t.equal(log.lines.length, 100)

@@ -20,7 +20,7 @@ function setup(folder: string, options: Partial<LogFileOptions> = {}) {
   return { clock, errors, make, files: () => readdirSync(folder).sort() }
 }
 
-void t.test('names', async t => {
+void t.test('a log file is named after the configured path, with a timestamp', async t => {
   for (const [path, pattern] of [
     ['app.log', 'app-1000000000000000.log'],
     ['app', 'app-1000000000000000.log'],
@@ -38,7 +38,7 @@ void t.test('names', async t => {
   await Promise.resolve()
 })
 
-void t.test('a new file once enough bytes are in the old one', t => {
+void t.test('the log file rotates once it reaches the size limit', t => {
   const { make, files } = setup(t.testdir({}), { rotateBytes: 10 })
   const file = make()
   for (const line of ['12345\n', '67890\n', 'abc\n']) file.write(line)
@@ -50,7 +50,7 @@ void t.test('a new file once enough bytes are in the old one', t => {
   t.end()
 })
 
-void t.test('a new file once the old one is old enough', async t => {
+void t.test('the log file rotates once it reaches the age limit', async t => {
   const { clock, make, files } = setup(t.testdir({}), { rotateDuration: 60_000 })
   const file = make()
   file.write('a\n')
@@ -63,7 +63,7 @@ void t.test('a new file once the old one is old enough', async t => {
   file.close()
 })
 
-void t.test('how many old files are kept', t => {
+void t.test('rotation retains the configured number of old log files and deletes no others', t => {
   for (const [keep, expected] of [
     [0, 10],
     [2, 3],
@@ -84,7 +84,7 @@ void t.test('how many old files are kept', t => {
   t.end()
 })
 
-void t.test('a path that cannot be is refused; a failure later is told once, and writing goes on when it can', t => {
+void t.test('an unwritable log path fails at startup, and a later write failure is reported once', t => {
   const folder = t.testdir({ file: '' })
   t.throws(() => setup(join(folder, 'file')).make(), {
     code: 'LOG_FILE',
@@ -105,7 +105,7 @@ void t.test('a path that cannot be is refused; a failure later is told once, and
   t.end()
 })
 
-void t.test('the hub writes to it what it writes to the stream, without colours', async t => {
+void t.test('the log file gets the same lines as the stream, without colors', async t => {
   const folder = t.testdir({})
   const written: string[] = []
   const stream = new Writable({

@@ -22,7 +22,7 @@ function setup(options: Partial<LogHubOptions> = {}) {
   return { hub, lines, stream, clock }
 }
 
-void t.test('lines for people', async t => {
+void t.test('text log lines have a time, level, component, message and fields', async t => {
   const { hub, lines } = setup({ level: 'trace' })
   const dns = hub.root.child('dns')
   hub.root.info('started')
@@ -51,7 +51,7 @@ void t.test('lines for people', async t => {
   t.equal(lines.length, 6)
 })
 
-void t.test('JSON lines', async t => {
+void t.test('JSON log lines have a level, timestamp, module, message and masked fields', async t => {
   const { hub, lines } = setup({ json: true, colors: true })
   hub.root.child('http').warn('slow', { seconds: 2, path: '/v1/kv/a?token=x' })
   hub.root.info('plain')
@@ -72,14 +72,14 @@ void t.test('JSON lines', async t => {
   await hub.close()
 })
 
-void t.test('colours only the level', async t => {
+void t.test('only the level of a log line is colored', async t => {
   const { hub, lines } = setup({ colors: true })
   hub.root.info('x')
   t.strictSame(lines, [`${time} \u001b[32m[INFO] \u001b[0m x\n`])
   await hub.close()
 })
 
-void t.test('a line is always one line, whatever is in it', t => {
+void t.test('a log line never contains control characters, whatever is logged', t => {
   fc.assert(
     fc.property(
       fc.string({ unit: 'binary' }),
@@ -100,7 +100,7 @@ void t.test('a line is always one line, whatever is in it', t => {
   t.end()
 })
 
-void t.test('the level changes while it runs, for loggers made before too', async t => {
+void t.test('a change of the log level also applies to existing loggers', async t => {
   const { hub, lines } = setup()
   const part = hub.root.child('part')
   part.debug('1')
@@ -115,8 +115,8 @@ void t.test('the level changes while it runs, for loggers made before too', asyn
   await hub.close()
 })
 
-void t.test('listeners', t => {
-  void t.test('have a level of their own, and get both forms', async t => {
+void t.test('log listeners receive lines asynchronously', t => {
+  void t.test('a log listener has its own level, and gets each line as text and JSON', async t => {
     const { hub, lines } = setup()
     const heard: LogLine[] = []
     const subscription = hub.subscribe('debug', line => {
@@ -138,7 +138,7 @@ void t.test('listeners', t => {
     t.equal(heard.length, 1)
     await hub.close()
   })
-  void t.test('lose lines when there are too many at once, and are told', async t => {
+  void t.test('a log listener loses lines beyond its backlog, and is notified how many', async t => {
     const { hub } = setup({ level: 'error' })
     const heard: LogLine[] = []
     hub.subscribe('info', line => {
@@ -152,7 +152,7 @@ void t.test('listeners', t => {
     await until('heard again', () => heard.length === 1026)
     await hub.close()
   })
-  void t.test('that log themselves do not hang the process', async t => {
+  void t.test('a log listener that logs does not hang the process', async t => {
     const { hub } = setup({ level: 'error' })
     let heard = 0
     hub.subscribe('info', () => {
@@ -169,7 +169,7 @@ void t.test('listeners', t => {
   t.end()
 })
 
-void t.test('a stream that breaks silences the log, nothing more', async t => {
+void t.test('logging to a broken stream writes nothing and does not throw', async t => {
   const { hub, lines, stream } = setup()
   stream.destroy(new Error('EPIPE'))
   await new Promise(setImmediate)

@@ -10,7 +10,7 @@ function setup(options: Partial<MetricsOptions> = {}) {
   return { clock, metrics: createMetrics({ prefix: 'consul', clock, withoutProcess: true, ...options }) }
 }
 
-void t.test('Prometheus text', async t => {
+void t.test('counters, gauges and histograms are rendered in the Prometheus text format', async t => {
   const { metrics } = setup()
   const queries = metrics.counter('dns.queries', 'Queries answered')
   queries.add()
@@ -45,7 +45,7 @@ void t.test('Prometheus text', async t => {
   metrics.close()
 })
 
-void t.test('JSON shows the last complete interval, or the current one before that', async t => {
+void t.test('JSON metrics show the last complete interval, or the current one before that', async t => {
   const { clock, metrics } = setup({ hostname: 'n1' })
   const counter = metrics.counter('dns.queries', 'q')
   metrics.counter('never', 'q')
@@ -91,7 +91,7 @@ void t.test('JSON shows the last complete interval, or the current one before th
   t.equal(clock.pending, 0)
 })
 
-void t.test('a name is one instrument', async t => {
+void t.test('registering a metric name again returns the same instrument, or throws for another type', async t => {
   const { metrics } = setup()
   metrics.counter('a', 'A').add()
   metrics.counter('a', 'another help').add()
@@ -103,7 +103,7 @@ void t.test('a name is one instrument', async t => {
   metrics.close()
 })
 
-void t.test('the process itself', async t => {
+void t.test('process metrics report memory and event loop lag and utilization', async t => {
   const { metrics } = setup({ withoutProcess: false })
   const { Gauges } = (await metrics.json()) as { Gauges: { Name: string; Value: number }[] }
   const value = (name: string): number =>
@@ -115,7 +115,7 @@ void t.test('the process itself', async t => {
   metrics.close()
 })
 
-void t.test('aggregates', t => {
+void t.test('samples are aggregated to count, sum, min, max, mean and standard deviation', t => {
   fc.assert(
     fc.property(fc.array(fc.double({ min: -1e6, max: 1e6, noNaN: true }), { minLength: 2, maxLength: 50 }), values => {
       const collected = new SampleAggregator()

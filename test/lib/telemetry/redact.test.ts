@@ -5,7 +5,7 @@ import { allRoutes } from '../../../src/http/routes/index.js'
 import { cleanFields, scrub } from '../../../src/lib/telemetry/redact.js'
 import { settingsWith } from '../../http/support/settings.js'
 
-void t.test('texts', t => {
+void t.test('secrets in URLs and headers are masked in log messages, and long messages are truncated', t => {
   for (const [text, expected] of [
     ['GET /v1/kv/x?token=abc-1&raw', 'GET /v1/kv/x?token=<hidden>&raw'],
     [
@@ -34,7 +34,7 @@ void t.test('the path of every route that takes a secret is masked', async t => 
   for (const { path } of routes) t.equal(scrub(path.replace('*', 's3cret')), path.replace('*', '<hidden>'))
 })
 
-void t.test('fields', t => {
+void t.test('log fields are masked, limited in depth and length, and converted to JSON values', t => {
   const circle: Record<string, unknown> = {}
   circle.self = circle
   const cause = Object.assign(new Error('refused'), { code: 'ECONNREFUSED' })
@@ -72,7 +72,7 @@ void t.test('fields', t => {
   t.end()
 })
 
-void t.test('whatever is logged becomes JSON, and never shows a secret', t => {
+void t.test('any log fields serialize to JSON without revealing a secret', t => {
   fc.assert(
     fc.property(
       fc.dictionary(fc.string(), fc.anything({ withBigInt: true, withDate: true, withMap: true, withSet: true })),

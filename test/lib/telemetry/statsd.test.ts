@@ -29,7 +29,7 @@ for (const [dialect, expected] of [
     ],
   ],
 ] as const)
-  t.test(`a ${dialect} server gets the figures of each interval`, async t => {
+  t.test(`a ${dialect} server receives the metrics of each interval`, async t => {
     const server = dgram.createSocket('udp4')
     server.bind(0, '127.0.0.1')
     await once(server, 'listening')
@@ -63,7 +63,7 @@ for (const [dialect, expected] of [
     t.strictSame((await packet)[0].toString().split('\n'), expected)
   })
 
-t.test('many figures go in packets that fit', async t => {
+t.test('many statsd metrics are split into packets of at most 1,432 bytes', async t => {
   const server = dgram.createSocket('udp4')
   server.bind(0, '127.0.0.1')
   await once(server, 'listening')
@@ -89,7 +89,7 @@ t.test('many figures go in packets that fit', async t => {
   t.strictSame(lines.sort(), gauges.map(({ name, value }) => `${name}:${value}|g`).sort())
 })
 
-t.test('a name server that does not answer is asked for one interval at a time', async t => {
+t.test('the statsd sink skips intervals while a DNS lookup is pending', async t => {
   const server = dgram.createSocket('udp4')
   server.bind(0, '127.0.0.1')
   await once(server, 'listening')

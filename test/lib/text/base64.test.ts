@@ -1,7 +1,7 @@
 import t from 'tap'
 import { base64ErrorOffset, decodeBase64 } from '../../../src/lib/text/base64.js'
 
-t.test('base64 is padded, and holds nothing else', t => {
+t.test('decodeBase64 accepts only padded base64 without other characters', t => {
   for (const [text, bytes] of [
     ['', ''],
     ['YQ==', 'a'],
@@ -17,7 +17,7 @@ t.test('base64 is padded, and holds nothing else', t => {
   t.end()
 })
 
-t.test('what is no base64 is found where the decoder of Go finds it', t => {
+t.test('invalid base64 is reported at the same offset as in Go', t => {
   for (const [text, at] of [
     ['!!!!', 0],
     ['====', 0],

@@ -4,7 +4,7 @@ import { compileRegex } from '../../../src/lib/text/regex.js'
 
 const matches = (expression: string, text: string): boolean => compileRegex(expression).test(text)
 
-void t.test('what RE2 matches and does not', t => {
+void t.test('regular expressions match according to RE2 syntax', t => {
   const cases: [string, string[], string[]][] = [
     ['', ['', 'a'], []],
     ['abc', ['abc', 'xabcx'], ['', 'ab', 'aBc']],
@@ -48,7 +48,7 @@ void t.test('what RE2 matches and does not', t => {
   t.end()
 })
 
-void t.test('invalid expressions, with the reason', t => {
+void t.test('an invalid regular expression is rejected with the reason', t => {
   const cases: [string, string][] = [
     ['(', 'missing closing ): `(`'],
     [')', 'unexpected ): `)`'],
@@ -75,7 +75,7 @@ void t.test('invalid expressions, with the reason', t => {
   t.end()
 })
 
-void t.test('what matching may cost is known beforehand, and grows with the text alone', t => {
+void t.test('the cost of a regex match is known in advance and linear in the input length', t => {
   const text = `${'a'.repeat(4000)}!`
   for (const expression of [
     '(a+)+$',
@@ -95,7 +95,7 @@ void t.test('what matching may cost is known beforehand, and grows with the text
   t.end()
 })
 
-void t.test('what would be long to compile is refused before it is', t => {
+void t.test('a regular expression that would be slow to compile is rejected beforehand', t => {
   for (const expression of [
     'x{1000}'.repeat(100),
     '(x{1000}){1000}',
@@ -125,7 +125,7 @@ void t.test('what would be long to compile is refused before it is', t => {
   t.end()
 })
 
-void t.test('agrees with the engine of JavaScript where the syntax is the same', t => {
+void t.test('matches agree with JavaScript where the regex syntax is the same', t => {
   const atom = fc.constantFrom(
     'a',
     'b',

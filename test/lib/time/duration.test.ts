@@ -3,7 +3,7 @@ import t from 'tap'
 import { formatDuration, milliseconds, parseDuration } from '../../../src/lib/time/duration.js'
 import { goDurationError } from '../../../src/lib/time/go-duration.js'
 
-t.test("Go's syntax and nothing else", async t => {
+t.test("parseDuration accepts exactly Go's duration syntax", async t => {
   const good: readonly (readonly [string, number])[] = [
     ['300ms', 300],
     ['5s', 5000],
@@ -40,14 +40,14 @@ t.test("Go's syntax and nothing else", async t => {
     t.equal(parseDuration(text), undefined, JSON.stringify(text))
 })
 
-t.test('long texts are none, and take no time that grows with their square', async t => {
+t.test('a duration string of more than 100 characters is rejected', async t => {
   t.equal(parseDuration('1s'.repeat(50)), 50_000)
   t.equal(parseDuration('1s'.repeat(51)), undefined)
   t.equal(parseDuration('1'.repeat(1_000_000)), undefined)
   t.equal(goDurationError('1h'.repeat(500_000)), `time: invalid duration "${'1h'.repeat(20)}…"`)
 })
 
-t.test('written as Go writes it', async t => {
+t.test('durations are formatted as in Go', async t => {
   const cases: readonly (readonly [number, string])[] = [
     [0, '0s'],
     [300, '300ms'],
@@ -62,7 +62,7 @@ t.test('written as Go writes it', async t => {
   for (const [value, expected] of cases) t.equal(formatDuration(milliseconds(value)), expected)
 })
 
-t.test('written values are read back', async () => {
+t.test('a formatted duration parses back to the same value', async () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 1e12 }),

@@ -26,7 +26,7 @@ const vectors = [
 
 const sha256 = (pem: string): string => createHash('sha256').update(new X509Certificate(pem).raw).digest('hex')
 
-t.test('a key makes the same authorities everywhere, and so does its join key', t => {
+t.test('an encryption key and its join key derive the CAs of the documented test vectors', t => {
   for (const { key, id, servers, members, join } of vectors) {
     const full = readEncryptionKey(key)
     t.match(full, { id, joinKey: join, text: key })
@@ -42,7 +42,7 @@ t.test('a key makes the same authorities everywhere, and so does its join key', 
   t.end()
 })
 
-t.test('what is no key is refused, and one wrong letter of a join key is noticed', t => {
+t.test('an invalid encryption key is rejected, and so is a join key with one wrong character', t => {
   t.throws(() => readEncryptionKey('no base64 at all'), { message: 'illegal base64 data at input byte 2' })
   t.throws(() => readEncryptionKey('AAAA'), { message: 'key size must be 16, 24 or 32 bytes' })
   const { join } = vectors[0]
@@ -54,7 +54,7 @@ t.test('what is no key is refused, and one wrong letter of a join key is noticed
   t.end()
 })
 
-void t.test('OpenSSL takes the certificates of agents for what their authority makes them', async t => {
+void t.test('OpenSSL verifies server and client certificates only against their own CA', async t => {
   const { servers, members } = readEncryptionKey(vectors[0].key)
   const { servers: known } = readEncryptionKey(vectors[0].join)
   if (servers.issuer === undefined) throw new Error('a full key signs for servers')

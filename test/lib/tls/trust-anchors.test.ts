@@ -57,7 +57,7 @@ void t.test('an intermediate CA is a trust anchor, and its siblings are not trus
   t.equal(await members('issuing', 'leaf'), 0, 'HTTPS listener')
 })
 
-void t.test('a bundle is loaded whole or rejected', async t => {
+void t.test('a PEM bundle is loaded completely, or rejected if a certificate in it is damaged', async t => {
   const [root, issuing] = [read('root.pem'), read('issuing.pem')]
   for (const text of [
     root.trim() + issuing,
@@ -72,7 +72,7 @@ void t.test('a bundle is loaded whole or rejected', async t => {
     }
 })
 
-void t.test('validate loads the TLS files', async t => {
+void t.test('config validation loads the TLS files and reports invalid ones', async t => {
   fs.writeFileSync(file('cut.pem'), read('root.pem') + read('issuing.pem').slice(0, 200))
   const findings = (settings: object): readonly string[] =>
     validateText('a.json', JSON.stringify(settings), 'json').diagnostics.map(one => `${one.severity} ${one.key}`)

@@ -3,7 +3,7 @@ import { denied, unrestrictedCaller, DenialTracker, type MissingPermission } fro
 
 const right = (name: string): MissingPermission => ({ resource: 'key', access: 'read', name, isPrefix: false })
 
-t.test('what is refused is remembered for an hour, the newest of it, and counted', async t => {
+t.test('ACL denials are counted and retained for an hour, up to the newest 200 per token', async t => {
   const clock = { now: 0 }
   const told: string[] = []
   const refusals = new DenialTracker(

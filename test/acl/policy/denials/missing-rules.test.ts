@@ -18,12 +18,12 @@ const examples: readonly {
   readonly rules: readonly string[]
 }[] = [
   {
-    name: 'rules about one name are one',
+    name: 'suggested rules for the same name are merged',
     lacked: [right('service', 'read', 'web'), right('service', 'write', 'web'), right('operator', 'read')],
     rules: ['service "web" { policy = "write" }', 'operator = "read"'],
   },
   {
-    name: 'a rule that another includes is left out, one that asks for more is not',
+    name: 'a suggested rule is omitted if a prefix rule covers it',
     lacked: [
       right('key', 'read', 'app/a'),
       right('key', 'write', 'app/', true),
@@ -33,19 +33,19 @@ const examples: readonly {
     rules: ['key_prefix "app/" { policy = "write" }', 'key "other" { policy = "read" }'],
   },
   {
-    name: 'what the holder has by now is not missing',
+    name: 'no rule is suggested for a permission that the token already has',
     has: 'key_prefix "" { policy = "read" }',
     lacked: [right('key', 'read', 'a'), right('key', 'write', 'a')],
     rules: ['key "a" { policy = "write" }'],
   },
   {
-    name: 'a lesser rule of the holder below a prefix is raised too',
+    name: 'a weaker existing rule under a requested prefix is raised too',
     has: 'key "app/x" { policy = "read" }',
     lacked: [right('key', 'write', 'app/', true)],
     rules: ['key_prefix "app/" { policy = "write" }', 'key "app/x" { policy = "write" }'],
   },
   {
-    name: 'a right on what has no name is one on all names',
+    name: 'a missing permission with an empty name yields a rule for all names',
     lacked: [right('session', 'write', '')],
     rules: ['session_prefix "" { policy = "write" }'],
   },
@@ -56,7 +56,7 @@ for (const { name, has = '', lacked, rules } of examples)
     t.strictSame(missingRules(lacked, own(has), 'deny').rules, rules)
   })
 
-t.test('what is denied on purpose is told with the rule that does it', async t => {
+t.test('a permission that a deny rule blocks is reported with that rule and its policy', async t => {
   const { rules, denied } = missingRules(
     [right('key', 'read', 'a'), right('key', 'read', 'b')],
     own('key "a" { policy = "deny" }'),
@@ -84,7 +84,7 @@ const may = (authorizer: Authorizer, { resource, access, name: of, isPrefix }: M
     ? authorizer.allowsAll(resource, access, of)
     : authorizer.allows(resource, access, of)
 
-t.test('with the missing rules all is granted that no rule denies, and none of them is too many', async () => {
+t.test('the suggested rules grant every permission that no rule denies, and none is redundant', async () => {
   const defaults = fc.constantFrom('allow', 'deny')
   fc.assert(
     fc.property(

@@ -20,7 +20,7 @@ import {
 
 const part = (id: string, rules: string): PolicySource => ({ id, policy: id, rules, language: 'current' })
 
-t.test('a service identity lets a service be registered and others be found', async () => {
+t.test('a service identity grants registering the service and discovering others', async () => {
   const rights = new AuthorizerCache('deny').get([
     part('web', serviceRules('web')),
     part('strict', 'service_prefix "" { policy = "deny" } node "db1" { policy = "deny" }'),
@@ -32,14 +32,14 @@ t.test('a service identity lets a service be registered and others be found', as
   assert.ok(!rights.allows('node', 'read', 'db1'))
 })
 
-t.test('a node identity lets a node be registered and services be found', async () => {
+t.test('a node identity grants registering the node and discovering services', async () => {
   const rights = new AuthorizerCache('deny').get([part('n1', nodeRules('n1'))])
   assert.ok(rights.allows('node', 'write', 'n1'))
   assert.ok(rights.allows('service', 'read', 'db'))
   assert.ok(!rights.allows('node', 'read', 'n2'))
 })
 
-t.test('faults of identities, in the words of Consul', async () => {
+t.test('invalid identities and templated policies are rejected with the reason', async () => {
   const faults = [
     [
       serviceIdentityError({ service: 'Web', datacenters: [] }, 'token', false),
@@ -96,7 +96,7 @@ t.test('identities are deduplicated and retain their order', async () => {
   assert.deepEqual(joinTemplatedPolicies([use('b'), use('a')]), [use('b', 'a')])
 })
 
-t.test('every template gives rules that can be read', async () => {
+t.test('every policy template renders valid rules', async () => {
   for (const { name, isNamed } of policyTemplates.values()) {
     const text = templateRules({ template: name, name: isNamed ? 'web' : '', datacenters: [] })
     assert.ok(readRules(text).length > 0, name)
@@ -109,7 +109,7 @@ t.test('every template gives rules that can be read', async () => {
   assert.ok(!gateway.allows('service', 'write', 'api') && !gateway.allows('operator', 'read'))
 })
 
-t.test('tokens with the same parts share an authorizer', async () => {
+t.test('tokens with the same policy sources share an authorizer', async () => {
   const cache = new AuthorizerCache('deny')
   const [a, b] = [part('a', 'acl = "read"'), part('b', 'operator = "read"')]
   assert.equal(cache.get([a, b]), cache.get([b, a, b]))
@@ -118,7 +118,7 @@ t.test('tokens with the same parts share an authorizer', async () => {
   assert.ok(changed.allows('acl', 'write'))
 })
 
-t.test('a part is compiled once, however many authorizers use it', async () => {
+t.test('a policy source is compiled once, however many authorizers use it', async () => {
   const cache = new AuthorizerCache('deny')
   let reads = 0
   const counted = (id: string) => ({
