@@ -84,7 +84,7 @@ export class CatalogState extends WithTables implements CatalogReads {
     this.#topics.raise(at)
   }
 
-  /** Like {@link moveAllTo}, for a revision unrelated to earlier ones: indexes may go backward, and every wait ends. */
+  /** Like {@link advanceAllTo}, for a revision unrelated to earlier ones: indexes may decrease, and every wait ends. */
   protected moveBackTo(at: Revision): void {
     this.#topics.begin(at)
     this.#topics.reset(at)

@@ -83,8 +83,8 @@ export class TopicFamily {
 
   /**
    * @param title returns the display name for a name within the family
-   * @param alive whether the object exists
-   * @param forgotten makes all topics weakly held; called with the name of each one that is garbage collected
+   * @param exists whether the object exists
+   * @param onCollected makes all topics weakly held; called with the name of each one that is garbage collected
    */
   constructor(title: (name: string) => string, alive: (name: string) => boolean, forgotten?: (name: string) => void) {
     this.title = title

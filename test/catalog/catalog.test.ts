@@ -10,7 +10,7 @@ import { contents, openCatalog } from './samples.js'
 const node = { node: 'n1', address: '192.0.2.1' }
 
 /**
- * Counts up in a node's meta, on condition that the node is as it was read: each such write depends on the one before.
+ * Increments a counter in a node's meta if the node is unchanged, so each such write depends on the previous one.
  */
 const countUp: Command<number> = state => {
   const standing = state.nodes.find('n1')
@@ -24,7 +24,7 @@ const countUp: Command<number> = state => {
   }
 }
 
-/** A store whose watch keeps its batches back while told to, as a server does that is behind. */
+/** A store whose watch can hold back its batches, like a lagging server. */
 function lagging(store: Store): Store & { hold(): void; release(): void } {
   let held: (() => void)[] | undefined
   return {

@@ -10,8 +10,8 @@ import { counted, engines, type Counted, type Engine } from '../support/engines.
 import { Model } from './model.js'
 import { checkData, nodeData, serviceData, uuid } from './samples.js'
 
-// Few names, so that entries meet: two spellings of one node, one that sorts between them and a neighbour, one that
-// needs escaping.
+// Few names, so that entries collide: two spellings of one node, one that sorts between them and a neighbour, one
+// that needs escaping.
 const nodeNames = ['n1', 'N1', 'n1-b', 'ü/%']
 const serviceIds = ['web', 'web-2', 'db']
 const serviceNames = ['web', 'Web', 'db']
@@ -98,12 +98,12 @@ const push = fc
   })
 const steps = fc.array(fc.oneof(registration, push, removal), { maxLength: 20 })
 
-/** Each topic with the answer that it stands for, worked out by the model. */
+/** Each topic with the result of its query, computed by the model. */
 function topics(catalog: CatalogReads, engine: Engine): { topic: Topic; answer: (model: Model) => unknown }[] {
   const on = <T extends { node: string }>(rows: T[], name: string): T[] =>
     rows.filter(row => row.node.toLowerCase() === name.toLowerCase())
   return [
-    // Etcd counts work of its own, too.
+    // etcd's revision also counts its internal writes.
     ...(engine.clocked ? [{ topic: catalog.topics.all(), answer: (model: Model) => model.revision }] : []),
     { topic: catalog.nodes.topics.all(), answer: model => model.nodes() },
     { topic: catalog.services.topics.names(), answer: model => model.names() },

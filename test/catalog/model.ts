@@ -21,12 +21,12 @@ const low = (text: string): string => text.toLowerCase()
 const at = (node: string, id: string): string => `${low(node)}\n${id}`
 const bytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b))
 
-/** Thrown by the model where the catalog must refuse. */
+/** Thrown by the model where the catalog must reject a command. */
 class Refused extends Error {}
 
 /**
- * The catalog as maps of plain data, every answer worked out from scratch: slow, and too simple to be wrong in the same
- * way.
+ * A reference model of the catalog: plain maps, with every result computed from scratch. It is slow, but too simple to
+ * share the catalog's bugs.
  */
 export class Model {
   #plain: Plain = { nodes: new Map(), services: new Map(), checks: new Map() }
@@ -64,7 +64,7 @@ export class Model {
 
   sync({ node: wanted, put, remove }: SyncRequest): boolean {
     return this.#transact(plain => {
-      // A check learns its service's new name also when the node is respelled in the same request.
+      // A check gets its service's new name even if the same request changes the case of the node name.
       const namesBefore = new Map([...plain.checks].map(([key, { serviceName }]) => [key, serviceName]))
       const node = place(plain, wanted)
       const putChecks = new Set(put.checks.map(check => check.id))
@@ -131,7 +131,7 @@ export class Model {
   }
 
   /**
-   * Runs a change on a copy; what differs afterwards gets the next revision. Returns false when the change was refused.
+   * Runs a change on a copy; changed entries get the next revision. Returns false if the change was rejected.
    */
   #transact(change: (plain: Plain) => void): boolean {
     this.changed = false

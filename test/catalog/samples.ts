@@ -5,7 +5,7 @@ import type { CatalogReads, CheckData, NodeData, ServiceData } from '../../src/c
 import { openMemoryStore } from '../../src/store/index.js'
 import type { Store } from '../../src/store/index.js'
 
-/** Complete entries from what a test cares about. */
+/** Builds a complete entry from defaults and overrides. */
 export const nodeData = (given: Partial<NodeData> & { readonly node: string }): NodeData => ({
   id: '',
   address: '192.0.2.1',
@@ -41,10 +41,10 @@ export const checkData = (given: Partial<CheckData> & { readonly id: string }): 
   ...given,
 })
 
-/** A UUID that is told from others by its first digit. */
+/** A UUID that starts with eight copies of `digit`. */
 export const uuid = (digit: string): string => `${digit.repeat(8)}-0000-4000-8000-000000000000`
 
-/** An empty catalog on a store in memory, both closed when the test ends. */
+/** An empty catalog on an in-memory store, both closed when the test ends. */
 export async function openCatalog(
   t: { readonly teardown: (run: () => unknown) => unknown },
   options: { readonly clock?: Clock; readonly tombstones?: number; readonly store?: Store } = {},
@@ -59,7 +59,7 @@ export async function openCatalog(
   return { catalog, store }
 }
 
-/** What stands in a catalog, revisions left out, for comparing whole states. */
+/** The contents of a catalog without revisions, for comparing whole states. */
 export function contents(catalog: CatalogReads): unknown {
   const bare = <T extends object>(value: T): object => ({ ...value, created: undefined, modified: undefined })
   return [...catalog.nodes.all()].map(node => ({

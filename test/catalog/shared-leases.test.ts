@@ -6,7 +6,7 @@ import { minutes, seconds, type Duration } from '../../src/lib/time/duration.js'
 import { openMemoryStore, type Store } from '../../src/store/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 
-/** A store that notes the leases it grants. */
+/** A store that records the leases it grants. */
 function counting(clock: FakeClock): { store: Store; granted: Duration[]; fail: (next: boolean) => void } {
   const inner = openMemoryStore({ clock })
   const granted: Duration[] = []

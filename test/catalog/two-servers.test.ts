@@ -54,7 +54,7 @@ type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never
 
 const refusals = /reserved by node|Missing|critical state|conflicted with other writes 10 times|invalid session|no such/
 
-/** A store that several servers use, each hearing of changes in its own time. */
+/** A store shared by several servers, each receiving changes with its own delay. */
 async function servers(inner: Store, clock: FakeClock, lag: () => number) {
   const store = laggingStore(inner, lag)
   return Promise.all([Catalog.open({ store, clock }), Catalog.open({ store, clock })])

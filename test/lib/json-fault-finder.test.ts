@@ -73,7 +73,7 @@ for (const [name, dialect, parse] of [
           fc.json().chain(text => fc.nat(text.length).map(cut => text.slice(0, cut))),
         ),
         text => {
-          // A file holds an object, which is asked elsewhere.
+          // That a file must contain an object is tested elsewhere.
           const whole = dialect === json5File ? `{"a": ${text}}` : text
           return (findJsonSyntaxError(whole, dialect) === undefined) === isAccepted(parse, whole)
         },

@@ -46,7 +46,7 @@ void t.test('a regular expression that would backtrack exponentially still finis
 
 void t.test('captures equal those of JavaScript where the regex syntax is the same', t => {
   const atom = fc.constantFrom('a', 'b', '1', '.', '\\w', '\\d', '[ab]', '[^a]', '\\b', '^', '$')
-  // Repetitions of something empty are left out: the two languages differ in how often they go round.
+  // Repetitions of something empty are left out: the two languages differ in how often they iterate.
   const { expression } = fc.letrec<{ expression: string; sequence: string; part: string }>(tie => ({
     expression: fc.array(tie('sequence'), { minLength: 1, maxLength: 3 }).map(branches => branches.join('|')),
     sequence: fc.array(tie('part'), { minLength: 1, maxLength: 4 }).map(parts => parts.join('')),

@@ -34,7 +34,7 @@ export interface Caller {
   readonly unresolved?: true
 }
 
-/** A required permission. `Asked` is what is known of the request or RPC at the time of the check. */
+/** A required permission. `Request` is what is known of the request or RPC at the time of the check. */
 export interface Need<Asked> {
   readonly resource: Resource
   readonly access: Access

@@ -17,12 +17,12 @@ export class LayeredRulings {
     this.#size = tables.reduce((sum, { size }) => sum + size, 0)
   }
 
-  /** The ruling for exactly this name, or else for its longest prefix. */
+  /** The effective rule for exactly this name, or else for its longest prefix. */
   of(name: string): NamedRuling | undefined {
     return this.#at('exact', name) ?? this.longestPrefix(name)
   }
 
-  /** The ruling for the longest prefix of a string, itself included. */
+  /** The effective rule for the longest prefix of a string, itself included. */
   longestPrefix(text: string): NamedRuling | undefined {
     let best: NamedRuling | undefined
     for (const table of this.#searched()) {
@@ -34,7 +34,7 @@ export class LayeredRulings {
     return best
   }
 
-  /** All rulings for names and prefixes that start with `prefix`, possibly with duplicates. */
+  /** All effective rules for names and prefixes that start with `prefix`, possibly with duplicates. */
   *below(prefix: string): Generator<NamedRuling> {
     for (const table of this.#searched())
       for (const own of table.below(prefix)) yield this.#at(own.rule.match, own.rule.name) ?? own

@@ -18,7 +18,7 @@ export interface Ruling {
 const weight: Readonly<Record<Level, number>> = { deny: 4, write: 3, list: 2, read: 1 }
 
 /**
- * Merges two rulings for the same name: deny beats write beats list beats read, and the first wins a tie. `intentions`
+ * Merges two rules for the same name: deny beats write beats list beats read, and the first wins a tie. `intentions`
  * are merged separately by the same precedence.
  */
 export function mergeRulings<Kind extends Ruling>(first: Kind | undefined, second: Kind): Kind {

@@ -8,7 +8,7 @@ const rank: Readonly<Record<Level, number>> = { deny: 0, read: 1, list: 2, write
 /** Whether a level includes an access. */
 export const grants = (level: Level, access: Access): boolean => rank[level] >= rank[access]
 
-/** A ruling for a name or a prefix. */
+/** An effective rule for a name or a prefix. */
 export interface NamedRuling extends Ruling {
   readonly rule: NamedRule
 }
@@ -32,7 +32,7 @@ export class NameRulings {
     return this.#size
   }
 
-  /** Adds a ruling, merged with the existing one for the same name or prefix. */
+  /** Adds a rule, merged with the existing one for the same name or prefix. */
   add(ruling: NamedRuling): void {
     const { match, name } = ruling.rule
     const existing = this.at(match, name)
@@ -41,19 +41,19 @@ export class NameRulings {
     target.set(name, mergeRulings(existing, ruling))
   }
 
-  /** The ruling for exactly this name or prefix. */
+  /** The effective rule for exactly this name or prefix. */
   at(match: NamedRule['match'], name: string): NamedRuling | undefined {
     if (match === 'exact') return this.#exact.get(name)
     const longest = this.#prefixes.longest(name)
     return longest?.rule.name === name ? longest : undefined
   }
 
-  /** The ruling for the longest prefix of a string, itself included. */
+  /** The effective rule for the longest prefix of a string, itself included. */
   longestPrefix(text: string): NamedRuling | undefined {
     return this.#prefixes.longest(text)
   }
 
-  /** All rulings for names and prefixes that start with `prefix`. Scans every exact name. */
+  /** All effective rules for names and prefixes that start with `prefix`. Scans every exact name. */
   *below(prefix: string): Generator<NamedRuling> {
     yield* this.#prefixes.below(prefix)
     for (const [name, ruling] of this.#exact) if (name.startsWith(prefix)) yield ruling

@@ -7,7 +7,7 @@ import type { Ruling } from './merge.js'
 import { grants, NameRulings } from './name-rulings.js'
 import { PrefixTree } from './prefix-tree.js'
 
-/** A resource and a token's rulings for it. */
+/** A resource and a token's effective rules for it. */
 type ResourceRulings = readonly [resource: NamedResource, rulings: LayeredRulings]
 
 /** Hashes by {@link cacheKey}. Computing one visits every rule, so tokens that differ only in identities share it. */
@@ -54,7 +54,7 @@ function cacheKey(rulings: LayeredRulings, byDefault: boolean): string {
   return JSON.stringify([byDefault, shared.map(({ id }) => id), changes])
 }
 
-/** The shortest description of the readable names: omits rulings that change nothing for readers. */
+/** The shortest description of the readable names: omits rules that change nothing for readers. */
 function canonicalForm({ tables }: LayeredRulings, byDefault: boolean): string {
   const all = [...NameRulings.merged(tables).below('')].map(({ rule: { match, name }, level }) => ({
     match,

@@ -2,7 +2,7 @@ import type { Caller, Decisions, NamedResource, Shows } from '../model/access.js
 
 /**
  * Filters the entries of a response by the caller's permissions. Only the resources that the endpoint or RPC declares
- * in `shows` may be checked, since cached responses are shared by callers with the same permissions on those resources.
+ * in `filtersBy` may be checked, since callers with the same permissions on those resources share cached responses.
  */
 export class ResultFilter {
   readonly #authorizer: Decisions | undefined

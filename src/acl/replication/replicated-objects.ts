@@ -160,8 +160,7 @@ export interface ReplicationDiff {
 
 /**
  * Compares the local objects with those of the primary datacenter.
- * @param settled differences to ignore: they remained after replication because adjacent versions encode the object
- * differently
+ * @param ignored differences that remained after replication because adjacent versions encode the object differently
  */
 export function replicationDiff(
   here: readonly ListedObject[],

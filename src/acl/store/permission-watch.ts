@@ -17,7 +17,7 @@ export interface PermissionWatchOptions {
 /** Milliseconds between checks. Polling detects expiry, and changes to tokens that another agent resolves. */
 const intervalMs = { min: 50, poll: 1000 }
 const tokensPerTurn = 100
-/** Stands in for the fingerprint of a token that no longer exists. */
+/** The fingerprint used for a token that no longer exists. */
 const revoked = ''
 
 type Listener = () => void

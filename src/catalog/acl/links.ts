@@ -1,7 +1,4 @@
-/**
- * Resolves policy or role IDs to their current names, omitting deleted ones.
- * @param there the table to look them up in
- */
+/** Resolves policy or role IDs to their current names, omitting deleted ones. */
 export const linksOf = (
   ids: readonly string[],
   there: { get(id: string): { readonly id: string; readonly name: string } | undefined },

@@ -12,7 +12,7 @@ export const aclNotFound = (hint?: string): MusterError =>
 export const unknownSecret = (): MusterError =>
   aclNotFound('no token has the secret that was sent: it may be mistyped, or the token has expired or was deleted')
 
-/** Creates a permission denied error. `why` is for cases where Consul adds a reason. */
+/** Creates a permission denied error. Pass `reason` only where Consul includes one. */
 export const permissionDenied = (reason = '', hint?: string): MusterError =>
   new MusterError('ACL_DENIED', `Permission denied${reason === '' ? '' : `: ${reason}`}`, {
     status: 403,

@@ -101,7 +101,7 @@ export class Draft extends KeyDraft {
     if (written && owner?.asSeen !== undefined) this.when.set(owner.key, owner.asSeen)
   }
 
-  /** Sets the status of the checks that follow a session. */
+  /** Sets the status of the checks that track a session. */
   reportSession(session: SessionData, status: 'passing' | 'critical'): void {
     const output = `Session '${session.id}' ${status === 'passing' ? 'in force' : 'is invalid'}`
     for (const stored of this.state.checks.ofNode(session.node)) {
@@ -145,7 +145,7 @@ export class Draft extends KeyDraft {
     this.relyOnQuiet(nodeSessionsRange(node))
   }
 
-  /** Deletes a service and the checks that `chosen` selects (all by default). */
+  /** Deletes a service and the checks that `shouldDelete` selects (all by default). */
   deleteService(service: Service, chosen: (check: Check) => boolean = () => true): void {
     this.delete(serviceKey(service.node, service.id))
     // Fail if another server adds a check to the service at the same time: it would refer to a deleted service.
@@ -199,7 +199,7 @@ export class Draft extends KeyDraft {
     this.relyOnQuiet(nodeSessionsRange(node))
   }
 
-  /** Returns a check's service. If this draft does not write the service, `asSeen` requires that it is unmodified. */
+  /** Returns a check's service. If this draft does not write the service, `condition` requires it to be unmodified. */
   #ownerOf(check: CheckData): {
     readonly service: ServiceData
     readonly key: string

@@ -78,7 +78,7 @@ const maxStoredBytes = 32 * 1024 * 1024
 /**
  * Registers a node and optionally a service and checks in one transaction. Writes only what differs and returns the
  * number of writes. Errors have Consul's messages and statuses: REGISTER_INVALID for a bad request, and those of
- * {@link upsertNode} and {@link Draft.putCheck}.
+ * {@link upsertNode} and {@link CatalogDraft.putCheck}.
  */
 export const register = (request: RegisterRequest): Command<{ readonly writes: number }> =>
   drafted(draft => {

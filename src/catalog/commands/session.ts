@@ -20,8 +20,7 @@ const maxTtl = milliseconds(24 * 3_600_000)
 
 /**
  * Creates a session and returns its ID. The node and checks must exist, and the checks must not be critical unless
- * they follow this session. Rejects
- * with SESSION_INVALID and Consul's message.
+ * they track this session. Rejects with SESSION_INVALID and Consul's message.
  * @param minTtl the `session_ttl_min` setting
  */
 export const createSession = (request: SessionRequest, minTtl: Duration): Command<string> =>
@@ -46,7 +45,7 @@ export const createSession = (request: SessionRequest, minTtl: Duration): Comman
     return session.id
   })
 
-/** Invalidates a session if `still` returns true at planning time. Returns whether it did. */
+/** Invalidates a session if `shouldDestroy` returns true at planning time. Returns whether it did. */
 export const destroySession = (id: string, still: () => boolean = () => true): Command<boolean> =>
   drafted(draft => {
     const session = draft.state.sessions.get(id)

@@ -102,7 +102,7 @@ export interface QueryOutcome {
 /**
  * Executes a query by ID or name, failing over to other datacenters in turn if there are no local results. Returns
  * undefined if the query does not exist, and a promise only on failover.
- * @throws MusterError from {@link lookUp}
+ * @throws MusterError from {@link resolveQuery}
  */
 export function runQuery(
   runner: QueryRunner,

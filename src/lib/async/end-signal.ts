@@ -1,14 +1,14 @@
 /** The subset of AbortSignal needed to signal completion once. */
 export interface EndSignal {
   readonly aborted: boolean
-  /** `on` is not called if the signal has already aborted. */
+  /** `listener` is not called if the signal has already aborted. */
   addEventListener(type: 'abort', on: () => void, options?: { readonly once?: boolean }): void
   removeEventListener(type: 'abort', on: () => void): void
 }
 
 /**
- * A lightweight {@link EndSignal} for high-volume use. An AbortController takes several microseconds to create and as
- * many to collect.
+ * A lightweight {@link AbortSignalLike} for high-volume use. An AbortController takes several microseconds to create
+ * and as many to collect.
  */
 export class End implements EndSignal {
   aborted = false

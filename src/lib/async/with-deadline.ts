@@ -4,8 +4,8 @@ import type { EndSignal } from './end-signal.js'
 export type Interruption = 'timeout' | 'aborted'
 
 /**
- * Runs `begin` and waits until it calls `done`, `timeout` ms pass, or `signal` aborts. Later calls to `done` are
- * ignored. `begin` returns a cleanup function, which is called exactly once in every case.
+ * Runs `start` and waits until it calls `done`, `timeout` ms pass, or `signal` aborts. Later calls to `done` are
+ * ignored. `start` returns a cleanup function, which is called exactly once in every case.
  */
 export function withDeadline<T>(
   signal: EndSignal,
@@ -35,7 +35,7 @@ export function withDeadline<T>(
       return
     }
     const begun = begin(end)
-    // `begin` may call `done` before it returns.
+    // `start` may call `done` before it returns.
     if (ended) begun()
     else release = begun
   })

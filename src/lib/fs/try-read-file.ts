@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { tryDecodeText } from '../text/decode-text.js'
 
 /**
- * The text of a file; undefined where there is none, or where it cannot be read, for those to whom that is the same.
+ * Reads a text file. Returns undefined if it is missing or unreadable, for callers that treat both the same.
  * Invalid bytes are replaced, so the result must not be stored.
  */
 export function tryReadFile(file: string): string | undefined {

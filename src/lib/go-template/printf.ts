@@ -9,7 +9,7 @@ const directive =
 /** Go's limit for a width or precision. */
 const maxWidth = 1e6
 
-/** Go's fmt.Sprintf. Mistakes appear in the result, such as `%!d(string=a)`. */
+/** Go's fmt.Sprintf. Errors appear in the result, such as `%!d(string=a)`. */
 export function sprintf(layout: string, args: readonly Value[], budget: Budget): string {
   const operands = new Operands(args)
   let text = ''

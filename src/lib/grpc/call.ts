@@ -16,7 +16,7 @@ export interface CallRequest {
   /** `/package.Service/Method` */
   readonly path: string
   readonly metadata: http2.OutgoingHttpHeaders
-  /** Milliseconds after which the call fails, unless `lift` was called. */
+  /** Milliseconds after which the call fails, unless `clearDeadline` was called. */
   readonly timeout: number
   /** Size limit of a response message. */
   readonly maxMessageBytes: number
@@ -25,7 +25,7 @@ export interface CallRequest {
 export interface CallEvents {
   /** The stream is open; messages may be written. */
   readonly begun: (call: Call) => void
-  /** `bytes` may share memory with other messages. Throwing a GrpcFault ends the call. */
+  /** `bytes` may share memory with other messages. Throwing a GrpcError ends the call. */
   readonly message: (bytes: Buffer) => void
   /** Called once, unless the call is cancelled. Undefined means OK. */
   readonly end: (fault: GrpcFault | undefined) => void

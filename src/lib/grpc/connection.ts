@@ -122,7 +122,7 @@ export class GrpcConnection {
     return new GrpcFault(rstCode === http2.constants.NGHTTP2_CANCEL ? grpcCode.cancelled : grpcCode.internal, details)
   }
 
-  /** Closes the connection and fails its calls: those in flight with `fault`, waiting ones with `unsent`. */
+  /** Closes the connection and fails its calls: those in flight with `error`, waiting ones with `unsent`. */
   close(fault = new GrpcFault(grpcCode.cancelled, 'the connection was closed locally'), unsent = fault): void {
     const [open, waiting] = [[...this.#open.keys()], [...this.#waiting]]
     this.#open.clear()

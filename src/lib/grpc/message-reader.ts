@@ -32,7 +32,7 @@ export class MessageReader {
     return this.#inMessage || this.#have > 0
   }
 
-  /** @throws GrpcFault for a message that is compressed or too large, and whatever `take` throws */
+  /** @throws GrpcError for a message that is compressed or too large, and whatever `onMessage` throws */
   push(bytes: Buffer): void {
     let at = 0
     while (this.#have + bytes.length - at >= this.#need) {

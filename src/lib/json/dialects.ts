@@ -3,7 +3,7 @@ import { depthLimit } from '../syntax/syntax-problem.js'
 
 /** The syntax rules of a JSON dialect, and how much input its errors may quote. */
 export interface JsonDialect {
-  /** What messages call the input. */
+  /** As worded in messages. */
   readonly holder: string
   /** The expected top-level value, as worded in messages. */
   readonly root: '"{"' | 'a value'

@@ -16,7 +16,7 @@ interface Sources {
   readonly resolver: Resolver
 }
 
-/** In milliseconds. `files`: how long the parsed files are cached. `answer`: DNS query timeout. */
+/** In milliseconds. `files`: how long the parsed files are cached. `query`: DNS query timeout. */
 const timingMs = { files: 1000, answer: 2000 }
 /** Attempts per DNS query. */
 const tries = 3

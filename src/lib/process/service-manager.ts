@@ -14,10 +14,9 @@ const messageTimeout = 10_000
 const statusIntervalMs = 3000
 
 /**
- * Notifies the service manager, if it asks for that: readiness once, then periodic watchdog pings and changes of the
- * agent's problems. If the event loop
- * stalls, the pings stop and the manager restarts the process. Node.js cannot write to Unix datagram sockets, so this
- * runs `systemd-notify`.
+ * Notifies the service manager, if it expects that: readiness once, then periodic watchdog pings and changes of the
+ * agent's problems. If the event loop stalls, the pings stop and the manager restarts the process. Node.js cannot write
+ * to Unix datagram sockets, so this runs `systemd-notify`.
  */
 export class ServiceManager {
   readonly #env: NodeJS.ProcessEnv

@@ -27,7 +27,7 @@ export class LineMap {
     return { line: low + 1, column: at - (starts[low] ?? 0) + 1 }
   }
 
-  /** The inverse of {@link place}. */
+  /** The inverse of {@link position}. */
   offset({ line, column }: LineColumn): number {
     return ((this.#starts ??= lineStarts(this.#text))[line - 1] ?? this.#text.length) + column - 1
   }

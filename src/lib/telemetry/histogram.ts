@@ -12,7 +12,7 @@ export class Histogram {
   readonly #counts: number[]
   #sum = 0
 
-  /** @param atOnce returns the number of additional events that were too fast to measure */
+  /** @param untimedCount returns the number of additional events that were too fast to measure */
   constructor(bounds: readonly number[], atOnce: () => number) {
     this.#bounds = bounds
     this.#untimedCount = atOnce

@@ -11,7 +11,7 @@ const backlog = 1024
 
 /**
  * Delivers lines to one listener asynchronously and in order, so the listener cannot delay or break the logging code,
- * or recurse. Lines beyond the backlog are dropped, and the listener is told how many.
+ * or recurse. Lines beyond the backlog are dropped, and the listener receives their count.
  */
 class LogListener {
   readonly #on: (line: LogLine) => void

@@ -66,7 +66,7 @@ export class StatsdSink {
   #isClosed = false
 
   /**
-   * @param onFault called on send errors, such as an unknown host or an unreachable network
+   * @param onError called on send errors, such as an unknown host or an unreachable network
    * @param findAddress resolves the host
    */
   constructor(target: StatsdTarget, onFault: (error: Error) => void, findAddress = lookUpOne) {

@@ -32,7 +32,7 @@ export interface LogHub {
   setLevel(level: LogLevel): void
   /**
    * Subscribes to future lines at `level` or above, regardless of the log's own level. A slow listener loses lines and
-   * is told how many.
+   * receives their count.
    */
   subscribe(level: LogLevel, on: (line: LogLine) => void): { close(): void }
   close(): Promise<void>
@@ -69,7 +69,7 @@ export interface Metrics {
   gauges(name: string, help: string, labelled: LabeledValues): void
   /**
    * Registers a distribution of durations in seconds.
-   * @param atOnce returns the number of additional events that were too fast to measure; read at each collection
+   * @param untimedCount returns the number of additional events that were too fast to measure; read at each collection
    */
   distribution(name: string, help: string, atOnce?: () => number): Distribution
   /** Prometheus text format 0.0.4. */

@@ -18,7 +18,7 @@ export class Keyring {
   readonly #persist: (texts: readonly string[]) => void
   readonly #listeners = new Set<(change: KeyringChange) => void>()
 
-  /** @param keep persists the keys in `encrypt` format; if it throws, nothing changes */
+  /** @param persist saves the keys in `encrypt` format; if it throws, nothing changes */
   constructor(keys: Keys, keep: (texts: readonly string[]) => void) {
     this.#keys = keys
     this.#persist = keep

@@ -3,7 +3,6 @@ import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
 import { testCertificate } from '../../support/certificate.js'
 
-/** What a server was asked. */
 export interface Asked {
   readonly method: string
   readonly path: string
@@ -11,10 +10,10 @@ export interface Asked {
   readonly body: string
 }
 
-/** What it answers: a status and a text, or nothing at all. */
+/** Returns the status and body of the response, or 'nothing' to never respond. */
 export type Replies = (asked: Asked) => { readonly status?: number; readonly text: string } | 'nothing'
 
-/** A real HTTPS server with a certificate of its own that answers as it is told. */
+/** A real HTTPS server with its own certificate and scripted responses. */
 export interface IdentityServer {
   readonly url: string
   readonly caCert: string
@@ -22,7 +21,7 @@ export interface IdentityServer {
   reply: Replies
 }
 
-/** Starts one on a free port of the loopback interface; the test's end closes it. */
+/** Starts the server on a free loopback port and closes it when the test ends. */
 export async function startIdentityServer(t: Test): Promise<IdentityServer> {
   const { cert, key } = await testCertificate('localhost')
   const asked: Asked[] = []

@@ -3,10 +3,10 @@ import { milliseconds } from '../../../src/lib/time/duration.js'
 import { ask, Logins } from '../../../src/acl/auth/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
-/** Where a fake clock begins, in seconds since 1970: the time of the tests. */
+/** The start time of the fake clock, in Unix seconds. */
 export const now = 1_000_000
 
-/** An auth method `m` with a configuration. */
+/** An auth method named `m`. */
 export const method = (config: Readonly<Record<string, unknown>>, type: AuthMethod['type'] = 'jwt'): AuthMethod => ({
   name: 'm',
   type,
@@ -20,7 +20,7 @@ export const method = (config: Readonly<Record<string, unknown>>, type: AuthMeth
   modified: 1 as AuthMethod['modified'],
 })
 
-/** A rule of that method; everybody gets the service `web` where nothing else is given. */
+/** A binding rule of that method. By default it binds every login to the service `web`. */
 export const rule = (given: Partial<BindingRule> = {}): BindingRule => ({
   id: 'r',
   authMethod: 'm',

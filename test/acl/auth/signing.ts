@@ -6,13 +6,13 @@ export interface SigningKey {
   readonly algorithm: string
   readonly privateKey: KeyObject
   readonly publicKey: KeyObject
-  /** The public half in PEM. */
+  /** The public key as PEM. */
   readonly pem: string
 }
 
-/** Makes a key for an algorithm of JSON web signatures. */
+/** Generates a key for a JWS algorithm. */
 export function signingKey(algorithm: string): SigningKey {
-  // Read back from text, for the reason that src/lib/tls/new-key.ts gives.
+  // Re-imported from PEM; see src/lib/tls/new-key.ts for the reason.
   const privateKey = createPrivateKey(pairFor(algorithm).privateKey.export({ type: 'pkcs8', format: 'pem' }))
   const publicKey = createPublicKey(privateKey)
   return { algorithm, privateKey, publicKey, pem: publicKey.export({ type: 'spki', format: 'pem' }).toString() }
@@ -29,7 +29,7 @@ function pairFor(algorithm: string): { readonly privateKey: KeyObject; readonly 
 export const signed = (claims: JWTPayload, { algorithm, privateKey }: SigningKey, kid?: string): Promise<string> =>
   new SignJWT(claims).setProtectedHeader({ alg: algorithm, ...(kid !== undefined && { kid }) }).sign(privateKey)
 
-/** The text of a key set. */
+/** A JWKS document as JSON text. */
 export async function keySet(...keys: readonly (readonly [kid: string, key: SigningKey])[]): Promise<string> {
   const published = keys.map(async ([kid, { publicKey, algorithm }]) => ({
     ...(await exportJWK(publicKey)),

@@ -19,7 +19,7 @@ const authorizer = (texts: readonly string[], otherwise: DefaultPolicy = 'deny')
     otherwise,
   )
 
-/** `key app/x read` and the like, each with whether it is allowed. */
+/** Maps queries such as `key app/x read` to whether they are allowed. */
 type Questions = Readonly<Record<string, boolean>>
 
 function ask(rights: Authorizer, questions: Questions): void {
@@ -205,12 +205,12 @@ t.test('tokens with equal read permissions have the same view hash, whatever the
   assert.equal(authorizer(['key_prefix "" { policy = "read" }']).view('node'), authorizer([]).view('node'))
 })
 
-// Below: the same decisions, made the long way.
+// A naive reference implementation of the same decisions.
 
 const resources = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
 const order = ['read', 'list', 'write'] as const
 
-/** All rules at once, looked through from the first to the last for each question. */
+/** Holds all rules and scans them linearly for each query. */
 class Naive {
   readonly #rules: readonly Rule[]
   readonly #otherwise: DefaultPolicy
@@ -245,7 +245,7 @@ class Naive {
     return said ?? (level === undefined || level === 'deny' ? level : 'read')
   }
 
-  /** The rules about this very name, or else those about its longest beginning. */
+  /** The rules for exactly this name, or else those for its longest prefix. */
   #deciding(resource: NamedResource, name: string): readonly NamedRule[] {
     const about = this.#rules.flatMap(rule => (rule.match !== 'whole' && rule.resource === resource ? [rule] : []))
     const exact = about.filter(rule => rule.match === 'exact' && rule.name === name)
@@ -286,7 +286,7 @@ const rule: fc.Arbitrary<Rule> = fc.oneof(
     .map(given => ({ ...given, resource: 'service' as const })),
 )
 
-/** The text of a rule, so that reading it is tried as well. */
+/** The text of a rule, so that the parser is tested too. */
 const textOf = (given: Rule): string =>
   given.match === 'whole'
     ? `"${given.resource}": ${JSON.stringify(given.level)}`
@@ -416,7 +416,7 @@ t.test('two view hashes are equal exactly if the tokens can read the same names'
       const named = [...one, ...two]
         .flatMap(({ rules }) => rules)
         .flatMap(given => (given.match === 'whole' ? [] : [given.name]))
-      // No rule is about a name that ends so, and so it shows what its beginning says.
+      // No rule matches a name with this suffix exactly, so the prefix rule decides.
       const names = [...more, ...named, ...named.map(text => `${text}zz`), 'zz']
       const differ = names.some(text => a.allows(about, 'read', text) !== b.allows(about, 'read', text))
       assert.equal(a.view(about) === b.view(about), !differ)

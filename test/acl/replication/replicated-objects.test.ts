@@ -82,7 +82,7 @@ void t.test('the replication diff lists the objects to write and to delete', asy
   t.equal(replicationDiff([['a', '1']], [['a', '3']], settled).wanted.size, 1, 'it has changed since it was settled')
 })
 
-/** Copies one kind from a datacenter to another, as the one server does that does this, and tells what was late. */
+/** Replicates one kind of object between datacenters, as the replicator does, and reports conflicts. */
 async function copy<Kind extends ReplicatedKind>(kind: Kind, from: Catalog, to: Catalog): Promise<readonly string[]> {
   const { wanted, surplus } = replicationDiff(listReplicated(to, kind, now), listReplicated(from, kind, now))
   if (wanted.size + surplus.length === 0) return []

@@ -24,7 +24,7 @@ const absent = '11111111-2222-3333-4444-555555555555'
 const set = (given: Parameters<typeof methodRequest>[0] = {}) => setAuthMethod(methodRequest(given), randomUUID())
 const anySelector = (): void => undefined
 
-/** Logs somebody in with a method. The result is the accessor. */
+/** Logs in with an auth method and returns the accessor ID. */
 const login = (catalog: Catalog, method = 'm', given: { roles?: readonly string[]; service?: string } = {}) =>
   catalog.execute(
     createLoginToken(

@@ -71,7 +71,7 @@ class Files {
   entries: readonly DeclaredAclEntry[] = []
   #changed = deferred()
 
-  /** How often a round has begun. */
+  /** The number of rounds started. */
   rounds = 0
 
   get changed(): Promise<void> {
@@ -100,7 +100,7 @@ async function open(t: { teardown(run: () => unknown): unknown }, engine: Engine
   await run(catalog, initializeAcls({ now }))
   const secrets = new Map<string, string>()
   const faults: string[] = []
-  /** Has a server with these files look after the cluster until the result is called. */
+  /** Runs the reconciler with these files and returns a function that stops it. */
   const follow = (server: string, source: Files): (() => Promise<void>) => {
     const end = new AbortController()
     const done = reconcileDeclaredAcls(
@@ -143,7 +143,7 @@ for (const engine of engines(t)) {
     const { catalog, follow, secrets, faults } = await open(t, engine)
     await addPolicy(catalog, 'by-hand')
     const files = new Files()
-    // In an order in which each refers to one that comes later.
+    // Ordered so that each entry refers to a later one.
     const declared = { accessor: randomUUID().toUpperCase() }
     files.write({ ...token('admin', { roles: ['r'] }), ...declared }, rule, method, role('r', ['p']), policy('p'))
     follow('s1', files)
@@ -157,7 +157,7 @@ for (const engine of engines(t)) {
     await refused(catalog, deletePolicy(id), 'the policy "p" is declared at acl.hcl:5: change it there', 409)
     const change = updateToken(tokenRequest({ accessor: accessor ?? '' }), now)
     await refused(catalog, change, 'the token "admin" is declared at acl.hcl:1: change it there', 409)
-    // The old API knows tokens by their secrets.
+    // The legacy API identifies tokens by their secrets.
     const destroy = destroyLegacyToken(secret ?? '')
     await refused(catalog, destroy, 'the token "admin" is declared at acl.hcl:1: change it there', 409)
 

@@ -6,7 +6,7 @@ import { createPolicy, createRole, createToken } from '../../../src/acl/store/in
 import { milliseconds } from '../../../src/lib/time/duration.js'
 import { MusterError } from '../../../src/lib/errors.js'
 
-/** When everything in these tests happens, unless it is said. */
+/** The default time in these tests. */
 export const now = Date.UTC(2026, 0, 1)
 
 const noGrants = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] } as const
@@ -40,7 +40,7 @@ export const tokenRequest = (given: Partial<TokenRequest> = {}): TokenRequest =>
   ...given,
 })
 
-/** A key of an auth method of type jwt. */
+/** The config of a JWT auth method with a static key. */
 export const jwtConfig = {
   JWTValidationPubKeys: [
     generateKeyPairSync('ec', { namedCurve: 'prime256v1' })
@@ -84,14 +84,14 @@ export const addPolicy = (catalog: Catalog, name: string, rules = '', datacenter
 export const addRole = (catalog: Catalog, name: string, given: Partial<RoleRequest> = {}) =>
   run(catalog, createRole(roleRequest({ name, ...given })))
 
-/** Creates a token. The result is its ids. */
+/** Creates a token and returns its IDs. */
 export async function addToken(catalog: Catalog, given: Partial<TokenRequest> = {}) {
   const made = ids()
   const accessor = await run(catalog, createToken(tokenRequest(given), made, now))
   return { accessor, secret: given.secret ?? made.secret }
 }
 
-/** Runs a command that is refused, with this text and status. */
+/** Asserts that a command is rejected with this message and status. */
 export async function refused(catalog: Catalog, command: Command<unknown>, text: string, status = 500): Promise<void> {
   const before = catalog.revision
   const error = await catalog.execute(command).then(

@@ -132,7 +132,7 @@ void t.test('the rules of a legacy token match by prefix', async t => {
   t.equal(authorizer.allows('key', 'read', 'app/secret'), false)
 })
 
-/** What may happen, by the numbers of policies, roles and tokens. */
+/** The possible steps, which refer to policies, roles and tokens by number. */
 type Step =
   | { readonly kind: 'policy'; readonly i: number; readonly rules: string; readonly away: boolean }
   | { readonly kind: 'role'; readonly i: number; readonly links: readonly number[]; readonly named: boolean }
@@ -163,7 +163,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   fc.record({ kind: fc.constant('drop' as const), i: number, policy: fc.boolean() }),
 )
 
-/** The same rights, gathered from the catalog for each question. */
+/** The same permissions, read from the catalog for each query. */
 function gathered(catalog: Catalog, secret: string): Authorizer {
   const token = catalog.tokens.withSecret(secret)
   const holders =

@@ -1,4 +1,4 @@
-/** A key as the model keeps it. */
+/** A KV entry in the model. */
 export interface ModelEntry {
   value: string
   flags: bigint
@@ -32,7 +32,7 @@ export interface ModelOp {
 
 const bytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b))
 
-/** KV entries, sessions and the checks that they hang on, in plain maps: too simple to be wrong in the same way. */
+/** A reference model of KV entries, sessions and their checks: plain maps, too simple to share the catalog's bugs. */
 export class KvModel {
   revision: number
   now = 0
@@ -157,14 +157,14 @@ export class KvModel {
     this.#endSessions(session => session.node === node)
   }
 
-  /** Lets time pass: lock-delays run out. */
+  /** Advances time, so that lock-delays expire. */
   pass(ms: number): void {
     this.now += ms
   }
 
-  /** All KV operations or none; the places of those that failed. */
+  /** Applies all KV operations or none. Returns the positions of those that failed. */
   txn(ops: readonly ModelOp[]): readonly number[] {
-    // As in Consul, lock-delays are looked at first, and nothing else is tried when one stands in the way.
+    // As in Consul, lock-delays are checked first, and nothing else is tried if one blocks a lock.
     const delayed = ops.flatMap(({ verb, key }, i) => (verb === 'lock' && this.#isDelayed(key) ? [i] : []))
     if (delayed.length > 0) return delayed
     const before = {
@@ -189,12 +189,12 @@ export class KvModel {
       return failed
     }
     this.#settle(before.entries, before.changes, written)
-    // Whoever takes a lock leaves a mark on its session, even when the key is gone again by the end.
+    // Acquiring a lock writes to the session, even if the transaction later deletes the key.
     this.#dirty = before.dirty || locked || this.#changes.length > before.changes
     return failed
   }
 
-  /** A transaction counts by what it comes to: what is not there before and after has not changed. */
+  /** Only the net effect of a transaction counts: a key that is absent before and after has not changed. */
   #settle(before: ReadonlyMap<string, ModelEntry>, from: number, written: ReadonlySet<string>): void {
     this.#changes.length = from
     for (const key of written) {

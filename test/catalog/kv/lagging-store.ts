@@ -1,9 +1,6 @@
 import type { Batch, Store, Subscription } from '../../../src/store/index.js'
 
-/**
- * A store whose watchers hear of changes some turns of the event loop later than they happen, as a server far from the
- * leader does.
- */
+/** A store whose watchers receive changes some event loop iterations late, like a server far from the leader. */
 export function laggingStore(store: Store, turns: () => number): Store {
   return {
     load: () => store.load(),

@@ -53,7 +53,7 @@ const verb = fc.constantFrom(
   'check-not-exists',
 )
 
-/** What can be done. Where time cannot be moved, none passes, and a delay outlasts the test. */
+/** The possible steps. Without a fake clock, no step advances time and a delay outlasts the test. */
 const stepOn = ({ clocked }: Engine) =>
   fc.oneof(
     fc.record({ do: fc.constant('put' as const), key, value, flags }),
@@ -93,7 +93,7 @@ const stepOn = ({ clocked }: Engine) =>
   )
 type Step = ReturnType<typeof stepOn> extends fc.Arbitrary<infer Value> ? Value : never
 
-/** Random steps seldom come to this. */
+/** Random steps rarely reach this case. */
 const delayedLockBesideFailure: Step[] = [
   { do: 'create', node: 'n1', checks: [], behavior: 'release', lockDelay: 10_000 },
   { do: 'acquire', key: 'a', value: '', flags: 0n, session: 0 },
@@ -120,12 +120,12 @@ class Pair {
     this.model = new KvModel(catalog.revision)
   }
 
-  /** Takes a step in both; gives what each of them answered. */
+  /** Runs a step in both and returns both results. */
   async take(one: Step): Promise<{ real: unknown; expected: unknown }> {
     const before = this.written.commits
     const both = await this.#take(one)
     const commits = this.written.commits - before
-    // A transaction of operations may put something and take it away again, which writes and changes nothing.
+    // A transaction may put a key and delete it again, which writes and changes nothing.
     if (one.do !== 'pass')
       assert.equal(
         commits,
@@ -190,7 +190,7 @@ class Pair {
       case 'pass':
         await this.clock.advance(one.ms)
         model.pass(one.ms)
-        // What a lapse deletes shows nowhere but in the count of revisions.
+        // Deletions caused by an expiry are visible only in the revision count.
         model.revision = catalog.revision
         return same
       case 'txn':
@@ -321,7 +321,7 @@ for (const engine of engines(t)) {
                 assert.equal(await catalog.wait(topic, revision(before[i] ?? 0), 0), topic.index > (before[i] ?? 0))
               }
             }
-            // Prefixes that nobody asked for before have the index that they would have had.
+            // Prefixes that were never queried have the index that they would have had.
             for (const prefix of ['a/b/', 'ab', 'é/'])
               assert.equal(
                 catalog.kv.topics.below(prefix).index,

@@ -99,7 +99,7 @@ void t.test('get-tree in a write transaction returns the keys as of the commit, 
 
 const keys = ['a', 'a/b', 'c']
 const step = fc.record({
-  /** Which of two servers is asked. */
+  /** Which of two servers gets the request. */
   server: fc.nat(1),
   do: fc.constantFrom(
     'put',
@@ -202,7 +202,7 @@ void t.test(
   },
 )
 
-/** What must hold whatever raced with what. */
+/** Invariants that must hold after any interleaving. */
 function assertSound(catalog: Catalog): void {
   for (const key of keys) {
     const lock = catalog.locks.get(key)

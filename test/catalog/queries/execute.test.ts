@@ -74,7 +74,7 @@ void t.test("?near overrides the query's own Near", async t => {
   t.equal(nodesOf((await runQuery(runner(catalog), 'q', { ...plainRun, near: 'n4' }))?.instances), 'n4 n2 n3 n1')
 })
 
-/** Other datacenters that answer with so many instances, or not at all. */
+/** Other datacenters that respond with the given number of instances, or not at all. */
 function others(
   catalog: Catalog,
   answers: Readonly<Record<string, number | undefined>>,

@@ -1,6 +1,6 @@
 import type { QueryData, ServiceQuery } from '../../../src/catalog/index.js'
 
-/** A query's service part from what a test cares about. */
+/** Builds the service part of a query from defaults and overrides. */
 export const serviceQuery = (given: Partial<ServiceQuery> = {}): ServiceQuery => ({
   service: 'web',
   failover: { nearestN: 0, datacenters: null },
@@ -19,7 +19,7 @@ interface Given extends Partial<Omit<QueryData, 'template' | 'service'>> {
   readonly service?: Partial<ServiceQuery>
 }
 
-/** A query from what a test cares about; `template: {}` makes it one. */
+/** Builds a query from defaults and overrides; `template: {}` makes it a template. */
 export const queryData = ({ template, service, ...given }: Given): QueryData => ({
   id: '11111111-0000-4000-8000-000000000000',
   name: '',

@@ -4,7 +4,7 @@ import { GroupCommit } from '../../../src/lib/async/group-commit.js'
 
 const closed = (): MusterError => new MusterError('CLOSED', 'it is closed')
 
-/** Groups whose runs end when told to. */
+/** A group commit whose batches the test completes. */
 function gated() {
   const groups: (readonly number[])[] = []
   const gates: (() => void)[] = []
@@ -84,7 +84,7 @@ void t.test('a failed batch rejects only its own requests', async t => {
   await commits.close()
 })
 
-/** Requests as sockets bring them: each from a callback of its own, all within one turn of the event loop. */
+/** Submits requests as sockets do: each from its own callback, all within one event loop iteration. */
 async function comeOneByOne(commits: GroupCommit<number, number>, count: number): Promise<void> {
   for (let request = 0; request < count; request++)
     setImmediate(() => {
@@ -93,7 +93,7 @@ async function comeOneByOne(commits: GroupCommit<number, number>, count: number)
   await turn()
 }
 
-/** Groups of these sizes have run; the last is still under way. */
+/** Batches of these sizes have run; the last is still in flight. */
 async function afterGroups(...sizes: readonly number[]) {
   const { groups, gates, commits } = gated()
   const answered: number[] = []
@@ -107,7 +107,7 @@ async function afterGroups(...sizes: readonly number[]) {
   return { commits, answered, laterSizes, endGroup: () => gates.at(-1)?.() }
 }
 
-/** No group waits for more turns than these. */
+/** No batch waits for more event loop iterations than this. */
 async function settled(): Promise<void> {
   for (let turns = 0; turns < 4; turns++) await turn()
 }

@@ -193,7 +193,7 @@ void t.test('an invalid filter is rejected with FILTER_INVALID and the reason', 
   t.end()
 })
 
-/** An expression and, said independently, whether it keeps the item {@link small}. */
+/** An expression and, computed independently, whether it matches the item {@link small}. */
 interface Sample {
   readonly text: string
   readonly kept: boolean
@@ -208,7 +208,7 @@ void t.test('filter precedence is parentheses, then "not", then "and", then "or"
     fc.constantFrom(5, 6).map(value => ({ text: `N != ${value}`, kept: value !== 5 })),
     fc.constantFrom('p', 'r').map(value => ({ text: `"${value}" in L`, kept: value === 'p' })),
   )
-  // Each level holds only what binds tighter, so that the text needs no brackets to mean what `kept` says.
+  // Each level holds only what binds tighter, so that the text needs no brackets to mean what `isMatch` says.
   const { or } = fc.letrec<{ or: Sample; and: Sample; not: Sample; atom: Sample }>(tie => ({
     or: fc
       .array(tie('and'), { minLength: 1, maxLength: 3 })

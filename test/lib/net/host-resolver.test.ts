@@ -8,7 +8,7 @@ import { HostResolver } from '../../../src/lib/net/host-resolver.js'
 import { parseHosts, candidateNames, parseResolvConf } from '../../../src/lib/net/resolver-files.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-/** A name server that knows addresses of IPv4 by name, answers nothing for names that begin with `mute`. */
+/** A name server with IPv4 addresses by name. It never answers for names that start with `mute`. */
 async function startNameServer(t: Test, known: Readonly<Record<string, string>>): Promise<number> {
   const server = dgram.createSocket('udp4')
   server.on('message', (packet, { port, address }) => {

@@ -1,4 +1,4 @@
-// Makes keys and reads them in the ways that hold their lock, so often that garbage is collected in the middle of it.
+// Generates keys and reads them with calls that hold their lock, often enough for garbage collection to run during one.
 // Prints the curves that it has seen.
 import { newKey } from '../../../src/lib/tls/new-key.js'
 

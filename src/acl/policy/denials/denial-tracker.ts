@@ -13,10 +13,7 @@ export class DenialTracker {
   readonly #logDenial: DenialLogger
   #listener: ((accessor: string, denial: DenialRecord) => void) | undefined
 
-  /**
-   * @param now returns Unix milliseconds
-   * @param tell logs a denial
-   */
+  /** @param now returns Unix milliseconds */
   constructor(now: () => number, tell: DenialLogger) {
     this.#history = new DenialHistory(now)
     this.#now = now

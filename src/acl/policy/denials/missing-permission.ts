@@ -15,7 +15,7 @@ export class AccessDenied extends MusterError {
   readonly lacked: MissingPermission
   /** Accessor ID of the caller's token, or '' if there is none. */
   readonly accessor: string
-  /** What a response may say about the denial. */
+  /** What a response may disclose about the denial. */
   readonly disclosed: LackedPermission
 
   constructor(

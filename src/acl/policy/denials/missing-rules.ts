@@ -18,8 +18,8 @@ export interface MissingRules {
 }
 
 /**
- * Computes the rules to add to `own` to grant the missing permissions. Merges rules for the same name and drops
- * redundant ones, using an authorizer to verify that every permission is still granted.
+ * Computes the rules to add to `existingPolicies` to grant the missing permissions. Merges rules for the same name and
+ * drops redundant ones, using an authorizer to verify that every permission is still granted.
  */
 export function missingRules(
   missing: readonly MissingPermission[],
@@ -100,8 +100,8 @@ const greater = (a: Level, b: Level): Level => (b !== 'deny' && !grants(a, b) ? 
 
 /**
  * Removes redundant rules one at a time.
- * @param mayAllBeLeftOut try every rule, not only those that a broader rule covers: the default policy may be allow, or
- * the token may lack only a few names under a prefix
+ * @param tryEveryRule also try rules that no broader rule covers: the default policy may be allow, or the token may
+ * lack only a few names under a prefix
  */
 function fewest(
   rules: readonly Rule[],

@@ -138,7 +138,7 @@ interface BlockError {
 /**
  * Returns the blocks in an item. Names are labels in HCL and keys in JSON: `"key": {"a": {...}}`, or a list of such
  * objects.
- * @throws via `refuse` if the item has any other form
+ * @throws via `reject` if the item has any other form
  */
 function blocksOf(item: HclItem, refuse: (misplaced: BlockError) => never): readonly Block[] {
   const [label, surplus] = item.labels

@@ -20,9 +20,8 @@ export interface LegacyTokenRequest {
 }
 
 /**
- * Writes a token of the first ACL system, or puts it in the place of the one with its id. The result is the id. Refused
- * with ACL_INVALID, in Consul's words.
- * @param accessor for a token that is new
+ * Creates or replaces a legacy token and returns its ID. Rejects with ACL_INVALID and Consul's message.
+ * @param accessor the accessor ID to use if the token is new
  * @param parse validates the rules
  */
 export const putLegacyToken =

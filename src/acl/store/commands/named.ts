@@ -13,7 +13,7 @@ export interface NamedWrites<Data extends Named> {
   put(draft: KeyDraft, data: Data, existing: ExistingObject | undefined): void
   remove(draft: KeyDraft, existing: ExistingObject): void
   /**
-   * Applies replicated objects and removes `surplus`. The primary datacenter decides who has a name: a local object
+   * Applies replicated upserts and deletes. The primary datacenter decides which object has a name: a local object
    * that still has it is deleted, and is recreated when it is replicated itself.
    */
   copy(draft: KeyDraft, there: ExistingObjects, wanted: readonly Data[], surplus: readonly string[]): void

@@ -28,7 +28,7 @@ export interface TokenRequest extends GrantsRequest, ExpiryRequest {
 
 /**
  * Creates a token and returns its accessor ID. Rejects with ACL_INVALID and Consul's message.
- * @param made generated IDs, used where the client chose none
+ * @param generated IDs to use where the client chose none
  * @param now Unix milliseconds
  */
 export const createToken =

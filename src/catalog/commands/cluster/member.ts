@@ -123,8 +123,8 @@ export const membersFailed =
     })(state)
 
 /**
- * Records that members stay alive without heartbeats, and says so in the output of their liveness checks. Returns the
- * names of those that were not marked before.
+ * Records that members stay alive without heartbeats, and notes this in the output of their liveness checks. Returns
+ * the names of those that were not marked before.
  * @param now Unix milliseconds
  */
 export const membersSilent =

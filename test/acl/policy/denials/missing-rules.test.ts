@@ -78,7 +78,7 @@ const anyRight = fc.oneof(
   fc.constantFrom('acl', 'operator', 'keyring').map(resource => right(resource, 'write')),
 )
 
-/** Whether somebody may do it, asked as the places ask that refuse it. */
+/** Whether a permission is granted, checked the same way as by the code that denies requests. */
 const may = (authorizer: Authorizer, { resource, access, name: of, isPrefix }: MissingPermission): boolean =>
   isPrefix && (resource === 'key' || resource === 'service' || resource === 'node' || resource === 'session')
     ? authorizer.allowsAll(resource, access, of)
