@@ -120,7 +120,7 @@ const judges: Readonly<Record<string, Judge>> = {
   '': ({ text }) => (/[─▶]/.test(text) ? [] : ['it needs a language']),
 }
 
-t.test('every block in the documents is right, and of a language that somebody looks at', async t => {
+t.test('every code block in the docs is valid and has a language with a validator', async t => {
   for (const { name, text } of documents)
     for (const block of allFencedBlocks(text)) {
       const where = `${name}:${block.line}`
@@ -130,7 +130,7 @@ t.test('every block in the documents is right, and of a language that somebody l
     }
 })
 
-t.test('every command that the texts name is one, with its flags', async t => {
+t.test('every muster command that the docs mention exists and accepts the flags shown', async t => {
   // That page has names of certificates, which begin with the same word.
   for (const { name, text } of documents.filter(({ name }) => name !== 'docs/reference/key-derivation.md')) {
     const named = text.match(/(?<=`muster )[a-z][^`]*/g) ?? []
@@ -139,7 +139,7 @@ t.test('every command that the texts name is one, with its flags', async t => {
   }
 })
 
-t.test('a wrong block is found', async t => {
+t.test('the code block validators report invalid examples', async t => {
   const wrong = async (language: string, text: string): Promise<readonly string[]> =>
     (await judges[language]?.({ language, text, line: 1 }, 'docs/getting-started.md:1')) ?? []
   t.match(await wrong('json5', '{ service: { nmae: "web" } }'), [/nmae/])

@@ -36,7 +36,7 @@ function problem(document: string, link: string): string | undefined {
   return undefined
 }
 
-t.test('every link of the documents leads to a file and, where it names one, to a heading of it', async t => {
+t.test('every link in the docs points to an existing file and heading', async t => {
   let links = 0
   for (const { name, text } of documents)
     for (const [, link = ''] of withoutCode(text).matchAll(/\]\((?![a-z]+:)([^)\s]+)[^)]*\)/g)) {
@@ -59,7 +59,7 @@ t.test('every file that a document names in backticks exists', async t => {
   for (const { name, file } of named) t.ok(fs.existsSync(file), `${name}: ${file}`)
 })
 
-t.test('every page of docs/ is in the table of contents that lies in its folder', async t => {
+t.test('every page under docs/ is listed in the README of its folder', async t => {
   const pages = documents.map(({ name }) => name).filter(name => name.startsWith('docs/'))
   for (const contents of pages.filter(name => path.basename(name) === 'README.md')) {
     const folder = path.dirname(contents)
@@ -70,7 +70,7 @@ t.test('every page of docs/ is in the table of contents that lies in its folder'
   t.ok(groupsOf(fs.readFileSync('docs/README.md', 'utf8')).every(group => group.pages.length > 0))
 })
 
-t.test('every page that messages of the program name exists', async t => {
+t.test('every docs page mentioned in the source exists', async t => {
   const sources = fs
     .readdirSync('src', { recursive: true, withFileTypes: true })
     .filter(entry => entry.isFile())

@@ -64,7 +64,7 @@ t.test('every alert fires when it should, and has a runbook', async t => {
   t.strictSame(found(tried, /alertname: (\w+)/g), alerts)
 })
 
-t.test('Prometheus scrapes an agent, and has what the dashboard, the alerts and the page name', async t => {
+t.test('Prometheus scrapes an agent that exports the metrics used by the dashboard, alerts and docs', async t => {
   const agent = await startAgent(t, { dev: true, conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
   const prometheus = await startPrometheus(t, agent)
   const ask = async (

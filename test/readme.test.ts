@@ -7,7 +7,7 @@ t.test('the example configuration is valid', async t => {
   t.strictSame(validatePaths(['conf.example']).diagnostics, [])
 })
 
-t.test('what the example configuration suggests in comments is valid too', async t => {
+t.test('the commented-out settings in the example configuration are valid', async t => {
   const text = fs.readFileSync('conf.example/agent.json5', 'utf8')
   const suggestions = [...text.matchAll(/(?:^ {2}\/\/ {3}.+\n)+/gm)].map(([lines]) => lines.replace(/^ *\/\//gm, ''))
   t.ok(suggestions.length > 5)
@@ -27,7 +27,7 @@ t.test('docs/services-and-checks.md has an example of every kind of check', asyn
     t.match(page, new RegExp(`\\{ id: .* ${target}: `), target)
 })
 
-t.test('a licence that everyone may use', async t => {
+t.test('muster is MIT-licensed, and all its runtime dependencies have permissive licenses', async t => {
   const { license, dependencies } = JSON.parse(fs.readFileSync('package.json', 'utf8')) as {
     license: string
     dependencies: Record<string, string>

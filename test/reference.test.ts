@@ -29,7 +29,7 @@ interface KeySchema {
 const schemaOf = (part: string): KeySchema =>
   JSON.parse(fs.readFileSync(`schemas/${part}.schema.json`, 'utf8')) as KeySchema
 
-t.test('the reference is what the program says of itself', async t => {
+t.test('the generated pages in docs/reference are up to date', async t => {
   const { referencePages, handWrittenPages } = (await import(
     pathToFileURL(path.resolve('tools/reference.mjs')).href
   )) as {
@@ -58,7 +58,7 @@ t.test('the reference is what the program says of itself', async t => {
     )
 })
 
-t.test('every key that files may have is in the reference, or among those of Consul alone', async t => {
+t.test('every config key appears in the reference or on the page of differences from Consul', async t => {
   const text = ['configuration.md', 'declarations.md', 'consul.md']
     .map(name => fs.readFileSync(path.join(folder, name), 'utf8'))
     .join('')
@@ -67,7 +67,7 @@ t.test('every key that files may have is in the reference, or among those of Con
       t.ok(text.includes(`\`${key}\``) || text.includes(`\`${part}: ${key}\``), `${key} of ${part}.schema.json`)
 })
 
-t.test('every parameter that the reference lists is read, and every one that is read is listed', async t => {
+t.test('the HTTP reference lists exactly the query parameters that the code reads', async t => {
   const sources = fs
     .readdirSync('src/http', { recursive: true })
     .map(name => path.join('src/http', String(name)))
@@ -109,7 +109,7 @@ const withoutExample = [
   'PUT /v1/agent/leave',
 ]
 
-t.test('every other endpoint has a request and an answer in the reference', async t => {
+t.test('every endpoint in the HTTP reference has an example, except for a known list', async t => {
   const sections = files
     .filter(name => name.startsWith('http/'))
     .flatMap(name => fs.readFileSync(path.join(folder, name), 'utf8').split(/^## /m).slice(1))
@@ -123,7 +123,7 @@ const faults = (name: string, text: string): readonly string[] =>
     .diagnostics.filter(({ code }) => !['scripts-disabled', 'missing-file'].includes(code))
     .map(({ code, message }) => `${code}: ${message}`)
 
-t.test('an agent takes every declaration that the reference shows', async t => {
+t.test('every json5 example in the reference is a valid configuration', async t => {
   for (const name of files)
     for (const { text, line } of fencedBlocks(fs.readFileSync(path.join(folder, name), 'utf8'), 'json5'))
       t.strictSame(faults(name, text), [], `${name}:${line}`)
@@ -139,7 +139,7 @@ function exampleOf({ examples, properties = {} }: KeySchema): unknown {
   return below.length === 0 ? undefined : Object.fromEntries(below)
 }
 
-t.test('an agent takes every value that the reference gives as an example', async t => {
+t.test('every example value in the agent and service schemas is valid', async t => {
   const examplesOf = (part: string): readonly object[] => {
     return Object.entries(schemaOf(part).properties ?? {}).flatMap(([key, schema]) => {
       const example = exampleOf(schema)
@@ -161,7 +161,7 @@ const commandsOf = (line: string): readonly (readonly string[])[] =>
     .map(command => command.match(/(?:"[^"]*"|'[^']*'|[^\s"'])+/g) ?? [])
     .filter(([program]) => program === 'muster')
 
-t.test('the command line takes every example that it shows', async t => {
+t.test('every example in the CLI help has a valid command and valid flags', async t => {
   for (const { load } of commands)
     for (const [line] of (await load()).command.examples) {
       const found = commandsOf(line)

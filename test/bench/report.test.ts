@@ -5,7 +5,7 @@ import { withHeadlines } from '../../bench/report/page.js'
 import { sizingSection } from '../../bench/report/sizing.js'
 import { cellsOf } from '../../bench/support/row.js'
 
-t.test('the ratio is the median of the rounds, not the quotient of the medians', async t => {
+t.test('the benchmark ratio is the median of the per-round ratios, not the quotient of the medians', async t => {
   t.hasStrict(
     cellsOf({ what: 'a', unit: '/s', ours: 12_345, peer: { value: 10_000, ratios: [3, 0.5, 1.5] }, bare: 24_690 }),
     {
@@ -17,7 +17,7 @@ t.test('the ratio is the median of the rounds, not the quotient of the medians',
   )
 })
 
-t.test('a bar starts at 1, and half is as long as twice', async t => {
+t.test('a chart bar starts at 1, and the ratios 0.5 and 2 give bars of equal length', async t => {
   const svg = ratioChart('a & b', [
     { what: '<', ratio: '0.5' },
     { what: 'b', ratio: '2' },
@@ -30,14 +30,14 @@ t.test('a bar starts at 1, and half is as long as twice', async t => {
   t.match(svg, /a &amp; b.*>&lt;</s)
 })
 
-t.test('the first limit is the resource with the largest share', async t => {
+t.test('the sizing table names the resource that is closest to its limit', async t => {
   const costs = { agents: 2000, baseMegabytes: 410, agentMegabytes: 0, agentCpu: 0, memberBytes: 300 }
   const section = sizingSection({ ...costs, watchMegabytes: 0, deliverySeconds: 0, writeRate: 1e4 })
   t.match(section, '| Member lists during churn | 1 MB/s | 10 MB/s | 1,000 MB/s |')
   t.match(section, /First limit\*\* \| Memory with etcd: 10% .* \| Member lists during churn: 800% /)
 })
 
-t.test('the README repeats the ratios of the page', async t => {
+t.test("the README's performance table has the same ratios as the benchmark page", async t => {
   const [readme, page] = [fs.readFileSync('README.md', 'utf8'), fs.readFileSync('docs/benchmarks.md', 'utf8')]
   const comparisons = [...page.matchAll(/^\| (.+?) \|.*\*\*([\d.]+)\*\*/gm)].map(([, what = '', ratio]) => ({
     what,

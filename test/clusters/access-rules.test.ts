@@ -29,7 +29,7 @@ async function made(agent: ClusterAgent, request: string, body: unknown): Promis
   return JSON.parse(answer.slice(4)) as Readonly<Record<string, string>>
 }
 
-t.test('other datacenters have the access rules of the first, and go by them while that is away', async t => {
+t.test('secondary datacenters replicate ACLs from the primary and enforce them while it is down', async t => {
   const cluster = newCluster(t)
   const first = await cluster.add({
     name: 'first',

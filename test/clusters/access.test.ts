@@ -29,7 +29,7 @@ async function put<Answer>(agent: ClusterAgent, target: string, secret: string, 
   return (text === '' ? undefined : JSON.parse(text)) as Answer
 }
 
-void t.test('three servers and a client agent where everything is denied that no rule allows', async t => {
+void t.test('three servers and a client agent enforce default-deny ACLs in HTTP, DNS, templates and RPC', async t => {
   const network = await startNetwork(t, 4)
   const cluster = newCluster(t)
   const conf = {

@@ -4,7 +4,7 @@ import { loopbackPlace } from '../support/place.js'
 import { propertyRuns } from '../support/property-runs.js'
 import { startElsewhere } from './start-elsewhere.js'
 
-t.test('three servers, all killed, each started at another address of the same machine', async t => {
+t.test('a cluster recovers after all three servers are killed and restarted on new loopback addresses', async t => {
   const cluster = await startCluster(t, { servers: 3 })
   await (await cluster.leader()).put('/v1/kv/x', 'kept')
   for (let round = 0; round < propertyRuns(2); round++) {

@@ -4,7 +4,7 @@ import { startNetwork } from '../support/net.js'
 import { propertyRuns } from '../support/property-runs.js'
 import { startElsewhere } from './start-elsewhere.js'
 
-t.test("three machines, all killed and renumbered: the old addresses are nobody's any more", async t => {
+t.test('a cluster recovers after all three servers are killed and their hosts get new addresses', async t => {
   const network = await startNetwork(t, 3)
   const cluster = await startCluster(t, { servers: 3, places: network.hosts })
   await (await cluster.leader()).put('/v1/kv/x', 'kept')

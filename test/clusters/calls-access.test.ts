@@ -94,7 +94,7 @@ const expected: Readonly<Record<string, Expected>> = {
 }
 
 void t.test(
-  'who has no token learns and changes nothing over the ports between agents, and who has one what it allows',
+  'every RPC method enforces its ACL permission, and an anonymous caller gets only public data',
   async t => {
     // Only servers with auto_encrypt serve agent/certificate, and the tests of that feature cover it.
     const calls = namesOfCalls().filter(name => name !== 'agent/certificate')

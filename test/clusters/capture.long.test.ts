@@ -83,7 +83,7 @@ const callAsStranger = (host: string, port: number): Promise<void> =>
     socket.resume()
   })
 
-t.test('with a key, who listens to the network learns nothing, and nobody else gets in', async t => {
+t.test('with an encryption key, captured traffic has no secrets and agents without the key cannot join', async t => {
   const { cluster, free, secrets, inTheClear } = await overhear(t, 3, { 'encrypt.json': { encrypt: testKeys.one } })
   t.strictSame(secrets, [])
   t.equal(inTheClear, 0, 'Raft included, from the first message on')
@@ -109,7 +109,7 @@ t.test('with a key, who listens to the network learns nothing, and nobody else g
   t.equal((await server.get<unknown[]>('/v1/status/peers')).length, 3)
 })
 
-t.test('without a key all of it can be read', async t => {
+t.test('without an encryption key, captured traffic contains the secrets in plaintext', async t => {
   const overheard = await overhear(t, 1, {})
   t.strictSame(overheard.secrets, Object.values(secrets))
   t.ok(overheard.inTheClear > 0)

@@ -5,7 +5,7 @@ import { newCluster } from '../support/cluster.js'
 import { testKeys } from '../support/identity.js'
 import { until } from '../support/until.js'
 
-t.test('a cluster with a key goes over to certificates in three rounds', async t => {
+t.test('a cluster with an encryption key switches to TLS certificates in three rolling restarts', async t => {
   const authority = testAuthority()
   const cluster = newCluster(t)
   const server = await cluster.add({ name: 's1', role: 'server', expect: 1 })

@@ -23,7 +23,7 @@ const suiteTaken = (host: string, ciphers: string): Promise<string | undefined> 
     })
   })
 
-t.test('what people bring from Consul: an encryption key, and certificates of files for the calls', async t => {
+t.test('a cluster works with a Consul-style setup: an encryption key, certificate files and auto_encrypt', async t => {
   const folder = temporaryDirectory(t)
   const authority = testAuthority()
   const filesOf = (name: string, by = authority): object => {

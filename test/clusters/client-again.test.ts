@@ -5,7 +5,7 @@ import { until } from '../support/until.js'
 import { lone } from './lone-server.js'
 
 t.test(
-  'an agent that was a client agent is one again, whoever joins whom, and whatever is said at its next start',
+  'an agent that joined as a client agent restarts as one without flags, and can rejoin or be joined',
   async t => {
     const { cluster, server } = await lone(t)
     const statusOf = async (name: string): Promise<number | undefined> =>
@@ -44,7 +44,7 @@ t.test(
   },
 )
 
-t.test('a leave right after a join reaches the server', async t => {
+t.test('a leave request right after a join marks the agent as left on the server', async t => {
   const { cluster, server } = await lone(t)
   const agent = await (
     await cluster.add({ name: 'brief', role: 'lone', conf: { 'a.json': { performance: { leave_drain_time: '0s' } } } })

@@ -28,7 +28,7 @@ async function ask(agent: ClusterAgent, method: string, target: string, secret: 
   return `${answer.status} ${await answer.text()}`
 }
 
-void t.test('access rules are copied on when the server fails that copied them', async t => {
+void t.test('ACL replication continues after the replicating server crashes', async t => {
   const cluster = newCluster(t)
   const first = await cluster.add({
     name: 'first',

@@ -17,7 +17,7 @@ async function two(t: Parameters<typeof newCluster>[0]): Promise<{ readonly near
   return { near, far }
 }
 
-t.test('another datacenter is joined, asked, failed over to, and missed', async t => {
+t.test('a WAN-joined datacenter serves forwarded requests and query failover, and recovers from an outage', async t => {
   const { near, far } = await two(t)
   const [server] = near.servers
   const [client] = near.clients

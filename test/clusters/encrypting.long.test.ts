@@ -1,6 +1,6 @@
 import t from 'tap'
 import { goThrough, rounds } from './encryption-rounds.js'
 
-t.test('a cluster gets a key while it works', t =>
+t.test('encryption can be enabled by rolling restarts without a failed request', t =>
   goThrough(t, [rounds.clear, rounds.understandsBoth, rounds.encrypts, rounds.refusesOthers]),
 )

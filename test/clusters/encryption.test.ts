@@ -11,7 +11,7 @@ import { until } from '../support/until.js'
 
 const encrypted = (encrypt: string) => ({ 'encrypt.json': { encrypt } })
 
-t.test('agents with a key, or a join key made from it, belong together, and others get in nowhere', async t => {
+t.test('agents with the encryption key or its join key form a cluster, and other agents are rejected', async t => {
   const cluster = newCluster(t)
   const server = await (
     await cluster.add({ name: 's1', role: 'server', expect: 1, conf: encrypted(testKeys.one) })
@@ -77,7 +77,7 @@ async function refusedToClients(address: string): Promise<readonly string[]> {
   return refused
 }
 
-t.test('a join key makes no server, and those that run an etcd each talk encrypted', async t => {
+t.test('a join key cannot call server-only RPC methods, and Raft traffic between servers is encrypted', async t => {
   const conf = { ...encrypted(testKeys.one), 'acl.json': { acl: { enabled: true } } }
   const cluster = await startCluster(t, { servers: 2, conf })
   const [server] = cluster.servers

@@ -20,7 +20,7 @@ async function restartWith(agent: ClusterAgent, { program }: EtcdProgram): Promi
   await agent.start()
 }
 
-void t.test('servers with two minor versions of etcd', async t => {
+void t.test('a cluster handles servers with two different minor versions of etcd', async t => {
   const versions = await twoEtcdVersions()
   if (versions === undefined) {
     t.pass('needs a second etcd', { skip: 'set OTHER_ETCD to an etcd of another minor version' })
@@ -45,7 +45,7 @@ void t.test('servers with two minor versions of etcd', async t => {
       return health.FailureTolerance === 1
     })
 
-  await t.test('a newer server does not bootstrap a cluster that the others cannot join', async t => {
+  await t.test('a server with a newer etcd does not bootstrap a cluster that the others cannot join', async t => {
     const conflict = `has etcd ${older.version} and cannot join server s1, which has etcd ${newer.version}`
     for (const server of servers) {
       await untilLogged(server, conflict)
@@ -56,14 +56,14 @@ void t.test('servers with two minor versions of etcd', async t => {
     }
   })
 
-  await t.test('an older server bootstraps, and a newer one joins', async t => {
+  await t.test('a server with an older etcd bootstraps the cluster, and one with a newer etcd joins', async t => {
     await restartWith(third, newer)
     await restartWith(first, older)
     await untilHealthy()
     t.equal(await third.put('/v1/kv/key', 'value'), 'true')
   })
 
-  await t.test('a rolling upgrade keeps the data', async t => {
+  await t.test('a rolling upgrade of etcd preserves the data', async t => {
     for (const server of [second, first]) {
       await restartWith(server, newer)
       t.equal(await until('it reads again', () => rawValue(server, 'key')), 'value')
@@ -71,7 +71,7 @@ void t.test('servers with two minor versions of etcd', async t => {
     }
   })
 
-  await t.test('there is no way back, and no data is lost by trying', async t => {
+  await t.test('an etcd downgrade is rejected without losing data', async t => {
     const minor = newer.version.split('.').slice(0, 2).join('.')
     await until('the cluster version is raised', () =>
       new RegExp(`updated cluster version.*"to":"${minor}`).test(

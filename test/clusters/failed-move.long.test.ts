@@ -42,7 +42,7 @@ for (const [cause, script, bytes, reason] of [
   ['etcd stops working after the check', '[ -e "$0.ran" ] && exit 1; touch "$0.ran"', 0, 'its move to etcd failed'],
   ['a value is just too large', '', maxRequestBytes - 1, 'its move to etcd failed: the entry'],
 ] as const)
-  t.test(`a single server goes back if ${cause}, and moves after a fix`, async t => {
+  t.test(`a single server rolls back its move to etcd if ${cause}, and moves after a fix`, async t => {
     const { first, setEtcd, join } = await single(t)
     await putLarge(first, bytes)
     setEtcd(script)
@@ -57,7 +57,7 @@ for (const [cause, script, bytes, reason] of [
     t.equal(await valueOn(second, 'large'), 'x')
   })
 
-t.test('a value that etcd cannot hold prevents the move until it is replaced', async t => {
+t.test("a value too large for etcd blocks a single server's move to etcd until it is replaced", async t => {
   const { first, join } = await single(t)
   await putLarge(first, maxRequestBytes)
   const second = await join()

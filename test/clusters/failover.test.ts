@@ -11,7 +11,7 @@ import { levels } from './levels.js'
 const come = (agent: ClusterAgent, statuses: string): Promise<unknown> =>
   until(`${agent.name} answers ${statuses}`, async () => (await levels(agent)).statuses === statuses)
 
-t.test('servers fail, stand still and are cut off', async t => {
+t.test('a three-server cluster recovers from killed, paused and partitioned servers', async t => {
   const network = await startNetwork(t, 4)
   const cluster = await startCluster(t, {
     servers: 3,
@@ -22,7 +22,7 @@ t.test('servers fail, stand still and are cut off', async t => {
   const client = cluster.clients[0]
   if (client === undefined) throw new Error('no client')
 
-  await t.test('the leader is killed, paused, cut off: the others go on, and it comes back', async t => {
+  await t.test('writes continue while the leader is killed, paused or partitioned, and it then rejoins', async t => {
     const ledger = new Ledger()
     for (const agent of cluster.agents) await ledger.write(agent)
     await ledger.verify(t, cluster.agents)
@@ -78,7 +78,7 @@ t.test('servers fail, stand still and are cut off', async t => {
   })
 
   await t.test(
-    'a majority that is killed, or stands still: who is left serves what it knew, is not writable, and vouches for nobody',
+    'without quorum, the last server serves DNS, is not writable and marks member statuses as unknown',
     async t => {
       for (const agent of cluster.agents) await come(agent, '200 200 200')
       const metrics = await (await cluster.servers[0]?.api('/metrics'))?.text()

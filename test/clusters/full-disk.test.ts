@@ -25,7 +25,7 @@ function fill(file: string): void {
   }
 }
 
-t.test('no room on the disk of one server: the others go on, and it too once there is room', async t => {
+t.test("writes continue while one server's disk is full, and that server recovers once there is space", async t => {
   const disk = smallDisk(t, 400)
   if (disk === undefined) {
     t.comment('a disk of a fixed size cannot be mounted here')

@@ -10,7 +10,7 @@ const reaches = async (
 ): Promise<boolean> =>
   (await run(...from.command('curl', ['-s', '-o', '/dev/null', '--max-time', '1', '--retry', '0', url]))).code === 0
 
-t.test('hosts of a network can be parted, lose packets, move, and take agents', async t => {
+t.test('the test network can partition hosts, drop their packets and change their addresses', async t => {
   const network = await startNetwork(t, 2)
   const cluster = newCluster(t)
   const [one, two] = network.hosts
@@ -43,7 +43,7 @@ t.test('hosts of a network can be parted, lose packets, move, and take agents', 
   t.ok(await reaches(one, `${second.url}/v1/agent/self`))
 })
 
-t.test('agents on loopback addresses of their own are paused, killed, and asked by all ways', async t => {
+t.test('the test harness can pause, kill and restart an agent, and query it by HTTP, DNS and CLI', async t => {
   const cluster = newCluster(t)
   const agent = await (
     await cluster.add({

@@ -14,7 +14,7 @@ const failures = [
 ]
 for (const role of ['client', 'server'] as const)
   for (const { name, flags, says } of failures) {
-    t.test(`${name} of a ${role} that meets nobody ends it, and says why`, async t => {
+    t.test(`a ${role} with ${name} exits with an error if the join address is unreachable`, async t => {
       const nobody = await loopbackAddress()
       const agent = await newCluster(t).add({ name: 'a1', role, ...(role === 'server' && { expect: 2 }) })
       const words = [

@@ -3,7 +3,7 @@ import t from 'tap'
 import { until } from '../support/until.js'
 import { lone } from './lone-server.js'
 
-t.test('a host of several addresses is joined at the one that answers', async t => {
+t.test('retry_join with a host name that has several addresses joins through the reachable one', async t => {
   const { cluster, server } = await lone(t)
   // `localhost` is ::1 as well, where nobody listens; the server is not on 127.0.0.1 either, but what listens there
   // leads to it.
@@ -37,7 +37,7 @@ t.test('a host of several addresses is joined at the one that answers', async t 
 })
 
 t.test(
-  'an agent that is told to join is a member when that is answered, and one that lives is seen leaving when it is told to by force',
+  'an agent is a member once its join request returns, and a live agent refutes a force-leave',
   async t => {
     const { cluster, server } = await lone(t)
     for (const role of ['lone', 'client'] as const) {

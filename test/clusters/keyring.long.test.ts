@@ -8,7 +8,7 @@ import { until } from '../support/until.js'
 const encrypted = (encrypt: string) => ({ 'encrypt.json': { encrypt } })
 const quick = { performance: { leave_drain_time: '0s' } }
 
-t.test('keys are replaced on all agents while these go on, and who has only the old one gets in no more', async t => {
+t.test('the keyring rotates the key on running agents, and an agent with only the old key cannot join', async t => {
   const cluster = await startCluster(t, { servers: 1, clients: 1, conf: encrypted(testKeys.one) })
   const [server] = cluster.servers
   const [client] = cluster.clients
@@ -68,7 +68,7 @@ t.test('keys are replaced on all agents while these go on, and who has only the 
   t.match(await late.cli('join', server.address), { code: 1, err: /it has another encryption key \(09633f1e/ })
 })
 
-t.test('an agent that would be cut off stops the change, and other datacenters change too', async t => {
+t.test('a key change is rejected while an agent lacks the new key, and applies to all datacenters', async t => {
   const { one, other } = testKeys
   const near = await startCluster(t, { servers: 1, conf: encrypted(one) })
   const [server] = near.servers

@@ -8,7 +8,7 @@ import { until } from '../support/until.js'
 
 t.setTimeout((leakSeconds + 240) * 1000)
 
-void t.test(`nor do they through a client agent (${leakRun})`, async t => {
+void t.test(`no data leaks between ACL tokens through a client agent (${leakRun})`, async t => {
   const cluster = newCluster(t)
   const conf = { 'acl.json': sharedAccess }
   const server = await (await cluster.add({ name: 's1', role: 'server', expect: 1, conf })).start()

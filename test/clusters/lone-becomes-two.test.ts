@@ -4,7 +4,7 @@ import { newCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
 import { rawValue } from './raw-value.js'
 
-t.test('what a lone server kept in LMDB is there when it becomes one of two', async t => {
+t.test("a single server's LMDB data is preserved when it forms a cluster with a second server", async t => {
   const cluster = newCluster(t)
   const first = await (
     await cluster.add({

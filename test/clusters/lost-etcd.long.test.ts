@@ -21,7 +21,7 @@ const faults: Readonly<Record<string, (server: ClusterAgent, broken: string) => 
 }
 
 for (const [name, inject] of Object.entries(faults))
-  void t.test(`a client agent moves on when the etcd of its server ${name}`, async t => {
+  void t.test(`a client agent switches servers when the etcd of its server ${name}`, async t => {
     const program = path.join(temporaryDirectory(t), 'etcd')
     const broken = `${program}.broken`
     const script = `[ "$1" != --version ] && [ -e ${broken} ] && echo 'no space left on device' >&2 && exit 1`

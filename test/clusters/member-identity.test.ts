@@ -5,7 +5,7 @@ import { newCluster, startCluster, type MemberLine } from '../support/cluster.js
 import { until } from '../support/until.js'
 
 t.test(
-  'the id in the data directory decides: renamed is the same node, a name in use is refused with the time left',
+  'a renamed agent remains the same node, and a duplicate name is rejected until its lease expires',
   async t => {
     const cluster = await startCluster(t, { servers: 1, clients: 1 })
     const [client] = cluster.clients
@@ -36,7 +36,7 @@ t.test(
   },
 )
 
-t.test("the tutorial's way: a server that forgot how to find the others is told by join", async t => {
+t.test('muster join on a server adds a client agent, and reports an unreachable address', async t => {
   const cluster = newCluster(t)
   const one = await (await cluster.add({ name: 'one', role: 'server', expect: 1 })).start()
   const client = await (await cluster.add({ name: 'client', role: 'client' })).start()

@@ -8,14 +8,14 @@ interface Check {
   readonly Output: string
 }
 
-t.test('members stop, die, stand still, leave and come back', async t => {
+t.test('member statuses track agents that stop, crash, pause, leave and rejoin', async t => {
   const cluster = await startCluster(t, {
     servers: 3,
     clients: 2,
     conf: { 'web.json': { service: { name: 'web', port: 80 } } },
   })
 
-  await t.test('servers: stopping keeps them members, leave_on_terminate leaves, and -rejoin comes back', async t => {
+  await t.test('a stopped server is marked failed, leaves with leave_on_terminate, and can -rejoin', async t => {
     const [first, , third] = cluster.servers
     const [client] = cluster.clients
     if (first === undefined || third === undefined || client === undefined) throw new Error('no agents')
@@ -91,7 +91,7 @@ t.test('members stop, die, stand still, leave and come back', async t => {
   })
 
   await t.test(
-    'a client that dies fails within its lease, one that stands still comes back by itself, one that leaves is gone',
+    'a crashed or paused client agent is marked failed and recovers; one that leaves is deregistered',
     async t => {
       const [one, two] = cluster.clients
       const [server] = cluster.servers

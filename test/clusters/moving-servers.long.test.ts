@@ -5,12 +5,12 @@ import { startCluster } from '../support/cluster.js'
 import { loopbackPlace } from '../support/place.js'
 import { until } from '../support/until.js'
 
-t.test('servers move, and two of three are lost', async t => {
+t.test('a cluster survives server address changes and the loss of two of three servers', async t => {
   const cluster = await startCluster(t, { servers: 3, clients: 1 })
   const [client] = cluster.clients
   await (await cluster.leader()).put('/v1/kv/x', 'kept')
 
-  await t.test('one server at a time moves, while the others keep quorum', async t => {
+  await t.test('servers can change their address one at a time while the others maintain quorum', async t => {
     for (const server of cluster.servers) {
       await server.stop()
       server.place = await loopbackPlace()
@@ -30,7 +30,7 @@ t.test('servers move, and two of three are lost', async t => {
   })
 
   await t.test(
-    'two of three servers are lost for good: peers.json makes a cluster of the one that is left',
+    'peers.json recovers a cluster from the last server after two of three are lost',
     async t => {
       const [last, ...lost] = cluster.servers
       if (last === undefined) throw new Error('no server')

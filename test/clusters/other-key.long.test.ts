@@ -42,7 +42,7 @@ function load(agent: ClusterAgent): () => Promise<{ readonly failures: readonly 
 
 t.setTimeout(600_000)
 
-t.test('servers that run an etcd each go over to another key while DNS and writes go on', async t => {
+t.test('a three-server cluster rotates its encryption key without a failed lookup, read or write', async t => {
   // Servers of a busy machine are not to hold elections for want of a processor.
   const conf = { 'encrypt.json': { encrypt: testKeys.one }, 'raft.json': { performance: { raft_multiplier: 10 } } }
   const cluster = await startCluster(t, { servers: 3, clients: 1, conf })

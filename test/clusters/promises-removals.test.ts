@@ -4,13 +4,13 @@ import { until } from '../support/until.js'
 
 // What muster promises of a cluster beyond what Consul does.
 
-t.test('what others change of an agent', async t => {
+t.test('an agent remains the owner of its services when other agents change them', async t => {
   const cluster = await startCluster(t, { servers: 1, clients: 2 })
   const [owner, other] = cluster.clients
   const [server] = cluster.servers
   if (owner === undefined || other === undefined || server === undefined) throw new Error('no agents')
 
-  await t.test('a removal is sent to the owner of the entry, and it stays removed', async t => {
+  await t.test('a deregistration on another agent is forwarded to the owner and survives its restart', async t => {
     await owner.put('/v1/agent/service/register', { ID: 'web1', Name: 'web', Port: 80 })
     await until('it is there', async () => (await other.get<unknown[]>('/v1/catalog/service/web')).length === 1)
     const removed = await other.cli('services', 'deregister', '-id=web1')
@@ -25,7 +25,7 @@ t.test('what others change of an agent', async t => {
   })
 
   await t.test(
-    'what is written to the catalog for a living agent is answered with a warning, and put right with a line in the log',
+    "a catalog write to a live agent's node returns a warning, and the agent reverts and logs it",
     async t => {
       const {
         Member: { Addr },

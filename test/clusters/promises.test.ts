@@ -2,7 +2,7 @@ import t from 'tap'
 import { startCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
 
-t.test('a stopping agent leaves DNS and HTTP first, then drains, then ends', async t => {
+t.test('a stopping client agent deregisters its services, then waits for leave_drain_time before it exits', async t => {
   const cluster = await startCluster(t, {
     servers: 1,
     clients: 1,
@@ -25,7 +25,7 @@ t.test('a stopping agent leaves DNS and HTTP first, then drains, then ends', asy
   t.ok(ended - last >= 1900, `the last answer with it was ${Math.round(ended - last)} ms before its end`)
 })
 
-t.test('many watchers through all servers: one change reaches every one of them', async t => {
+t.test('one service change wakes 600 blocking queries spread over three servers', async t => {
   const cluster = await startCluster(t, {
     servers: 3,
     conf: { 'limits.json': { limits: { http_max_conns_per_client: 1000 } } },

@@ -3,7 +3,7 @@ import { newCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
 import { levels } from './levels.js'
 
-t.test('the first server of three has started, and says what it waits for', async t => {
+t.test('the first of three servers reports that it has started and is waiting for the other servers', async t => {
   const cluster = newCluster(t)
   const server = await cluster.add({ name: 's1', role: 'server', expect: 3 })
   await server.start()

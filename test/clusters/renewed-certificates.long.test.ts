@@ -63,7 +63,7 @@ const askSecurely = (agent: ClusterAgent, target: string, { ca, pairs }: Made): 
       .on('error', reject)
   })
 
-t.test('an authority gives way to another under load, and no request fails', async t => {
+t.test('the CA and all certificates can be replaced under load without a failed request', async t => {
   const [old, young] = [await make(t), await make(t)]
   const cluster = newCluster(t)
   const servers = await Promise.all(['s1', 's2'].map(name => add(cluster, name, 'server', old)))

@@ -5,11 +5,11 @@ import { someOf } from '../support/property-runs.js'
 import { until } from '../support/until.js'
 import { Ledger, allAlive, followers } from './ledger.js'
 
-t.test('etcd and agents end and begin again', async t => {
+t.test('a cluster recovers from restarts of its agents and their etcd processes', async t => {
   const cluster = await startCluster(t, { servers: 3, conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
   const ledger = new Ledger()
 
-  await t.test('etcd is killed under its agent, on a follower, on the leader, everywhere', async t => {
+  await t.test('a killed etcd is restarted without losing writes, on a follower, the leader or all', async t => {
     await ledger.write(await cluster.leader())
     const leader = await cluster.leader()
     const [follower] = followers(cluster, leader)
@@ -26,7 +26,7 @@ t.test('etcd and agents end and begin again', async t => {
     t.ok(cluster.servers.every(server => server.running))
   })
 
-  await t.test('an agent that is killed without its etcd takes it over at its next start', async t => {
+  await t.test('a killed agent adopts its still running etcd at the next start', async t => {
     const server = await cluster.leader()
     const [other] = followers(cluster, server)
     if (other === undefined) throw new Error('no follower')
@@ -51,7 +51,7 @@ t.test('etcd and agents end and begin again', async t => {
     await allAlive(cluster)
   })
 
-  await t.test('all servers stop and start again', async t => {
+  await t.test('a cluster recovers its data and members after all servers restart without join flags', async t => {
     for (const server of cluster.servers) await ledger.write(server)
     for (const signal of someOf(['SIGTERM', 'SIGKILL'])) {
       await Promise.all(cluster.servers.map(server => (signal === 'SIGKILL' ? server.crash() : server.stop(signal))))

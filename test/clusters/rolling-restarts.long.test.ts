@@ -67,7 +67,7 @@ async function start(t: Test): Promise<{ cluster: Cluster; client: ClusterAgent;
   return { cluster, client, away }
 }
 
-t.test('servers restarted one after the other: no question fails, and nothing is lost', async t => {
+t.test('a rolling restart of the servers fails no DNS query and loses no data', async t => {
   const { cluster, client, away } = await start(t)
   const ports = async (through: ClusterAgent): Promise<string> =>
     (await through.get<{ Node: string; ServicePort: number }[]>('/v1/catalog/service/own'))

@@ -29,7 +29,7 @@ const signals = [
     status: 'failed',
   },
 ] as const
-t.test('whether a stopped client leaves is as it is set', async t => {
+t.test('leave_on_terminate and skip_leave_on_interrupt decide whether a stopped client agent leaves', async t => {
   const { cluster, server } = await lone(t)
   await Promise.all(
     signals.map(async ({ name, role, signal, settings, code, status }, number) => {

@@ -28,7 +28,7 @@ async function onEtcd(
   return agents
 }
 
-t.test('two clusters share an etcd and see nothing of each other', async t => {
+t.test("two clusters with different prefixes share an external etcd without seeing each other's data", async t => {
   const etcd = await startEtcd(t)
   const cluster = newCluster(t)
   const [one, two] = await onEtcd(cluster, etcd.endpoint, 'first/', ['one', 'two'])
@@ -57,7 +57,7 @@ t.test('two clusters share an etcd and see nothing of each other', async t => {
   t.equal(one.etcd.length, 0, 'no etcd of its own')
 })
 
-t.test('etcd stops, is compacted and goes on, time and again: what is written is seen at once', async t => {
+t.test('servers still replicate writes after an external etcd is repeatedly restarted and compacted', async t => {
   let etcd = await startEtcd(t)
   const cluster = newCluster(t)
   const [one, two] = await onEtcd(cluster, etcd.endpoint, 'muster/', ['one', 'two'])

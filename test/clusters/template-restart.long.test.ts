@@ -10,7 +10,7 @@ const secret = '0d7b4d0a-6f0e-4f9b-9f0a-6d1f5a3c2b10'
 const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: secret, default: secret } }
 const contents = '{{range service "primary.db"}}{{.ID}}{{end}} {{range services}}{{.Name}},{{end}} {{key "round"}}'
 
-t.test('a restart of a client agent does not shorten the files of templates', async t => {
+t.test('a restart of a client agent does not drop entries from rendered template files', async t => {
   const directory = temporaryDirectory(t)
   const cluster = await startCluster(t, { servers: 1, clients: 1, conf: { 'acl.json': { acl } } })
   const [server, client] = [cluster.servers[0], cluster.clients[0]]

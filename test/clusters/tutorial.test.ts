@@ -6,7 +6,7 @@ import { until } from '../support/until.js'
 const web3 = (port: number) => ({ service: { name: 'web3', port, tags: ['rails'] } })
 
 t.test(
-  'two servers that know nothing of each other become a cluster, a client joins, and each answers for all',
+  'muster join forms a cluster of two servers and a client agent, and each resolves all services',
   async t => {
     const cluster = newCluster(t)
     const one = await (
@@ -60,7 +60,7 @@ t.test(
   },
 )
 
-t.test('the leader leaves, the other keeps quorum; started again, the one that left joins as before', async t => {
+t.test('the second server maintains quorum after the leader leaves, and the old leader can rejoin', async t => {
   const cluster = newCluster(t)
   const one = await (
     await cluster.add({ name: 'agent-one', role: 'server', expect: 2, conf: { 'web3.json': web3(8001) } })

@@ -21,13 +21,13 @@ const currentPlan = {
   Diagnostics: [],
 }
 
-t.test('a report of any release ends up with both spellings, the deprecated one first', async t => {
+t.test('a plan report from any release gets both field spellings, the deprecated one first', async t => {
   const both = { ...legacyPlan, ...currentPlan }
   for (const report of [legacyPlan, currentPlan, both])
     t.equal(JSON.stringify(fromAnyRelease(report)), JSON.stringify(both))
 })
 
-t.test('validate prints the fields of 4b75d01, whose diagnostics have a nested position', async t => {
+t.test('validate prints the JSON fields of release 0.1.0, whose diagnostics have a nested position', async t => {
   const { out } = await commandLine(['validate', '-format=json', '-'], { input: '{service: {name: "a", prot: 1}}' })
   t.hasStrict(JSON.parse(out), {
     valid: false,
@@ -37,7 +37,7 @@ t.test('validate prints the fields of 4b75d01, whose diagnostics have a nested p
   })
 })
 
-t.test('a value that 4b75d01 ignored is an error only where the agent needs it', async t => {
+t.test('a value that release 0.1.0 ignored is an error only where the agent needs it', async t => {
   const cases: readonly (readonly [settings: object, severity: string | undefined])[] = [
     [{ cache: { entry_fetch_rate: -1 } }, undefined],
     [{ cache: { entry_fetch_rate: 0 } }, 'warning'],

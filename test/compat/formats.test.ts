@@ -23,7 +23,7 @@ async function unpacked(t: Test, release: Release, name: 'server' | 'client'): P
 const expectedOf = (release: Release) =>
   JSON.parse(fs.readFileSync(path.join(fixtureOf(release), 'expected.json'), 'utf8')) as Record<string, unknown>
 
-t.test('every format up to the current one has a release', async t => {
+t.test('every data format up to the current one has a release in the compatibility list', async t => {
   const formats = Array.from({ length: dataFormat }, (_, at) => at + 1)
   t.strictSame([...new Set(releases.map(({ format }) => format))], formats)
 })
@@ -31,7 +31,7 @@ t.test('every format up to the current one has a release', async t => {
 for (const release of releases) {
   const expected = expectedOf(release)
 
-  t.test(`${nameOf(release)}: a server opens its data directory whole, twice`, async t => {
+  t.test(`${nameOf(release)}: a server loads all data from this release's data directory, twice`, async t => {
     const server = await unpacked(t, release, 'server')
     for (const start of ['first', 'second']) {
       await server.start(program)
@@ -42,13 +42,13 @@ for (const release of releases) {
     }
   })
 
-  t.test(`${nameOf(release)}: a client agent made by join is still one`, async t => {
+  t.test(`${nameOf(release)}: an agent that became a client by joining is still one after an upgrade`, async t => {
     const client = await unpacked(t, release, 'client')
     await client.start(program, '/v1/agent/services')
     t.ok(await untilWhole('its entries are whole', expected.client, () => readAgent(client)))
   })
 
-  t.test(`${nameOf(release)}: a snapshot restores whole`, async t => {
+  t.test(`${nameOf(release)}: a snapshot of this release restores all data`, async t => {
     const server = await unpacked(t, release, 'server')
     for (const name of ['data', 'conf/web.json']) fs.rmSync(path.join(server.directory, name), { recursive: true })
     await server.start(program)
@@ -62,7 +62,7 @@ for (const release of releases) {
   })
 }
 
-t.test('a data directory gets a format marker, and one of a newer format is rejected untouched', async t => {
+t.test('a data directory gets a format marker, and one with a newer format is rejected and not modified', async t => {
   const server = await unpacked(t, releases[0], 'server')
   const data = path.join(server.directory, 'data')
   const marker = path.join(data, 'format.json')

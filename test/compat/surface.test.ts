@@ -17,7 +17,7 @@ function mostSpecific(lines: ReadonlySet<string>): readonly string[] {
   return [...lines].filter(line => !/^(json|config) /.test(line) || !implied.has(line))
 }
 
-t.test('the public surface only grows', async t => {
+t.test('no public command, flag, config key, route, JSON field, metric or export is ever removed', async t => {
   const directory = temporaryDirectory(t)
   const agent = new ReleaseAgent({ name: 'server', host: await loopbackAddress(), directory, token: managementToken })
   t.teardown(() => agent.stop('SIGKILL'))

@@ -3,7 +3,7 @@ import { buildRelease, releases } from '../compat/releases.js'
 import { checkRounds } from './check-rounds.js'
 import { rollingUpgrade } from './faults.js'
 
-void t.test('an upgrade from the last release breaks no rule', async t => {
+void t.test('a rolling upgrade from the last release violates no availability rule', async t => {
   const command = [process.execPath, await buildRelease(releases.at(-1) ?? releases[0])] as const
   await checkRounds(t, [[rollingUpgrade]], { product: { command } })
 })

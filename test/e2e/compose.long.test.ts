@@ -19,7 +19,7 @@ interface Compose {
   readonly services: { readonly web: { readonly labels: Record<string, string>; readonly ports: readonly string[] } }
 }
 
-t.test("HAProxy follows the containers of the manual's Compose file", async t => {
+t.test("HAProxy's backends track the containers of the manual's Compose file", async t => {
   const { labels, ports } = (defaultLoadersSync['.yaml']('compose.yaml', example('yaml')) as Compose).services.web
   const [engine, programs, address] = [await startEngine(t), temporaryDirectory(t), `${await loopbackAddress()}:8080`]
   // Stands in for `docker compose kill -s SIGNAL haproxy`.

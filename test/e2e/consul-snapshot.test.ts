@@ -22,7 +22,7 @@ async function ask(agent: AgentProcess, url: string): Promise<readonly Shown[]> 
 const byId = (a: Shown, b: Shown): number => String(a.ID ?? a.AccessorID).localeCompare(String(b.ID ?? b.AccessorID))
 
 for (const engine of ['lmdb', 'etcd'] as const) {
-  void t.test(`archives that Consul has saved, on ${engine}`, async t => {
+  void t.test(`snapshots saved by Consul are restored with their data and ACLs on ${engine}`, async t => {
     const store = engine === 'lmdb' ? {} : { store: { etcd: { endpoints: [(await startEtcd(t)).endpoint] } } }
     const agent = await startAgent(t, {
       // The node that the recorded session is on: nodes of agents stay where there is an agent.

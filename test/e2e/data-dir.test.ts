@@ -12,7 +12,7 @@ const put = (agent: AgentProcess, url: string, body: unknown): Promise<Response>
   agent.api(url, { method: 'PUT', body: typeof body === 'string' ? body : JSON.stringify(body) })
 
 t.test(
-  'a start on a data directory whose files are not what they were is refused with what was found and what to do',
+  'an agent with a damaged data directory fails to start and reports the damage and a remedy',
   async t => {
     const agent = await startAgent(t)
     t.equal((await put(agent, '/v1/kv/a', 'x')).status, 200)
@@ -110,7 +110,7 @@ t.test(
   },
 )
 
-t.test('a data directory that is removed while the agent runs: nothing is acknowledged that is not kept', async t => {
+t.test('writes are rejected while the data directory is missing, and succeed again once it is back', async t => {
   const agent = await startAgent(t)
   t.equal((await put(agent, '/v1/kv/before', 'x')).status, 200)
   fs.renameSync(agent.dataDir, `${agent.dataDir}.away`)
@@ -129,7 +129,7 @@ t.test('a data directory that is removed while the agent runs: nothing is acknow
 })
 
 t.test(
-  'a registration on a full disk is refused, kept trying, and there after a restart',
+  'a registration on a full disk returns 500, is persisted once there is space, and survives a restart',
   { skip: process.getuid?.() === 0 ? false : 'mounting a small disk needs root' },
   async t => {
     const agent = await startAgent(t)
@@ -159,7 +159,7 @@ t.test(
 )
 
 t.test(
-  'large writes on a full disk are refused, however many, and the agent lives on',
+  'repeated large writes on a full disk return 503 and do not crash the agent',
   { skip: process.getuid?.() === 0 ? false : 'mounting a small disk needs root' },
   async t => {
     const agent = await startAgent(t)

@@ -27,7 +27,7 @@ async function resolves(t: Test, agent: AgentProcess, name: string, expected: st
 const put = (agent: AgentProcess, url: string, body?: unknown): Promise<Response> =>
   agent.api(url, { method: 'PUT', body: JSON.stringify(body) })
 
-t.test('the examples of the manual for ports, priority and expect', async t => {
+t.test("the manual's examples for ports, priority and expect work as documented", async t => {
   let status = 'UP'
   const server = createServer((_request, response) => {
     response.writeHead(401, { 'content-type': 'application/json' })
@@ -58,7 +58,7 @@ t.test('the examples of the manual for ports, priority and expect', async t => {
   })
 })
 
-t.test('primary.db.service.consul follows a failover', async t => {
+t.test('tags_from_checks moves primary.db.service.consul to the new primary after a failover', async t => {
   const [first, second] = [await startWebServer(t), await startWebServer(t)]
   second.status = 503
   const file = (n: number, port: number): string =>

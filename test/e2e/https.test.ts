@@ -19,7 +19,7 @@ interface Client {
 }
 const Consul = createRequire(import.meta.url)('consul') as new (options: object) => Client
 
-void t.test("from an authority of one's own to an API that asks for certificates", async t => {
+void t.test('the HTTPS API works with certificates from muster tls, and can require client certificates', async t => {
   const folder = temporaryDirectory(t)
   const read = (name: string): string => fs.readFileSync(path.join(folder, name), 'utf8')
   for (const line of ['tls ca create', 'tls cert create -server', 'tls cert create -cli'])

@@ -54,7 +54,7 @@ async function withMesh(t: Test, agent: AgentProcess): Promise<string> {
 }
 
 for (const engine of ['lmdb', 'etcd'] as const)
-  void t.test(`what another cluster has is copied to one on ${engine}, and back`, async t => {
+  void t.test(`muster import copies another cluster's data to a cluster on ${engine}, and back`, async t => {
     const store = engine === 'lmdb' ? {} : { store: { etcd: { endpoints: [(await startEtcd(t)).endpoint] } } }
     const [source, target] = await Promise.all([
       ready(t, startAgent(t, { conf: withAccess(consulToken), flags: ['-node=old-1'] })),
@@ -108,7 +108,7 @@ for (const engine of ['lmdb', 'etcd'] as const)
     t.equal((await muster(['kv', 'get', 'app/config/db'], asConsul)).out, 'host=db2\n')
   })
 
-void t.test('both clusters have the same management secret, and a policy repeats an attribute', async t => {
+void t.test('muster import accepts a shared management secret and a policy with a repeated attribute', async t => {
   const [target, Rules] = [await startAgent(t, { conf: withAccess(ownToken) }), 'operator = "write"\noperator = "read"']
   const management = { AccessorID: consulToken, SecretID: ownToken, Policies: [{ Name: 'global-management' }] }
   const empty = [
@@ -136,7 +136,7 @@ void t.test('both clusters have the same management secret, and a policy repeats
   t.match((await muster(['acl', 'policy', 'read', '-name=twice'], own)).out, /Rules:\noperator = "read"\n/)
 })
 
-void t.test('wrong arguments', async t => {
+void t.test('muster import fails if -from is missing or unreachable', async t => {
   t.match(await muster(['import']), { code: 1, err: /Missing -from\n/ })
   t.match(await muster(['import', '-from=http://127.0.0.1:1']), { code: 1, err: /no agent answers at 127\.0\.0\.1:1/ })
 })

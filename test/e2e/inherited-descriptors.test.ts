@@ -25,7 +25,7 @@ const targets = (folder: string): readonly string[] =>
     }
   })
 
-t.test('what a running agent starts gets nothing that the agent holds open', async t => {
+t.test("child processes inherit none of the agent's file descriptors", async t => {
   const directory = temporaryDirectory(t)
   const file = (name: string): string => path.join(directory, name)
   const agent = await startAgent(t, {
@@ -73,7 +73,7 @@ t.test('what a running agent starts gets nothing that the agent holds open', asy
   )
 })
 
-t.test('a hidden descriptor is nothing in children, for as long as it is hidden', async t => {
+t.test('hideFromChildren replaces a descriptor with /dev/null in child processes until it is undone', async t => {
   const descriptor = fs.openSync('/proc/self/stat', 'r')
   t.teardown(() => {
     fs.closeSync(descriptor)

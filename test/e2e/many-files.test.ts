@@ -8,7 +8,7 @@ import { until } from '../support/until.js'
 
 const count = 5000
 
-t.test('5,000 files: all of them answered, one more is live, one gone is gone, one edit is one change', async t => {
+t.test('an agent with 5,000 config files serves them all and applies an added, edited or removed file', async t => {
   const conf = Object.fromEntries(
     Array.from({ length: count }, (_, i) => [
       `service-${i}.json`,

@@ -63,7 +63,7 @@ async function ownAgent(t: Test, more: object = {}): Promise<readonly [agent: Ag
 const names = (rows: unknown, field: string): readonly unknown[] =>
   (rows as readonly Readonly<Record<string, unknown>>[]).map(row => row[field]).sort()
 
-void t.test('what a Consul has is imported, once, and goes back', { skip }, async t => {
+void t.test("muster import copies a real Consul's data idempotently, and can copy changes back", { skip }, async t => {
   const consul = await filledConsul(t)
   const [agent, run] = await ownAgent(t)
   const args = ['import', `-from=${consul.address}`, `-from-token=${consulToken}`]
@@ -91,7 +91,7 @@ void t.test('what a Consul has is imported, once, and goes back', { skip }, asyn
   t.match(await consul.command(['acl', 'role', 'read', '-name=ours']), { out: / - app\n/ })
 })
 
-void t.test('an archive of a Consul is shown and restored', { skip }, async t => {
+void t.test('a snapshot of a real Consul can be inspected and restored', { skip }, async t => {
   const consul = await filledConsul(t)
   const [agent, run] = await ownAgent(t)
   const file = `${temporaryDirectory(t)}/consul.snap`
@@ -114,7 +114,7 @@ void t.test('an archive of a Consul is shown and restored', { skip }, async t =>
     t.strictSame(names(await shown(path), field), names(await consul.api('GET', path), field), path)
 })
 
-void t.test('a Consul is mirrored while it changes, dies, comes back, and hides what it has', { skip }, async t => {
+void t.test('the mirror of a real Consul tracks changes, a restart and revoked permissions', { skip }, async t => {
   const consul = await filledConsul(t)
   const { api } = consul
   const policy = (Rules: string, ID?: string): Promise<{ readonly ID: string }> =>
@@ -162,7 +162,7 @@ void t.test('a Consul is mirrored while it changes, dies, comes back, and hides 
   await until('it is followed again', async () => (await keys()) === 'app/big\napp/flag\nlast\nnewer\nodd /ä%\n')
 })
 
-void t.test('what Consul protects is not copied into an agent without ACLs', { skip }, async t => {
+void t.test("Consul's ACL-protected data is not imported or mirrored into an agent without ACLs", { skip }, async t => {
   const consul = await filledConsul(t)
   await consul.api('PUT', '/v1/acl/policy', { Name: 'dns', Rules: 'node_prefix "" { policy = "read" }' })
   await consul.api('PUT', `/v1/acl/token/${anonymousAccessor}`, { Policies: [{ Name: 'dns' }] })
@@ -174,7 +174,7 @@ void t.test('what Consul protects is not copied into an agent without ACLs', { s
   t.match(await run([...args, '-allow-unprotected']), { code: 0, out: /keys: 3 added/ })
 })
 
-void t.test('the client package speaks with a Consul', { skip }, async t => {
+void t.test("the client package's service watches, KV and locks work against a real Consul", { skip }, async t => {
   const consul = await filledConsul(t)
   const client = new Client({ address: consul.address, token: consulToken })
   const web = client.service('web')
@@ -215,7 +215,7 @@ void t.test('the client package speaks with a Consul', { skip }, async t => {
   await until('the loss is known', () => second.signal.aborted)
 })
 
-void t.test('every step of docs/coming-from-consul.md, and the way back', { skip }, async t => {
+void t.test('the documented migration and its rollback work against a real Consul', { skip }, async t => {
   const page = fs.readFileSync('docs/coming-from-consul.md', 'utf8')
   // What an archive has that is left out differs from one version of Consul to the next.
   const own = page.replace(/( \| tail) -4\n[^]*?(?=```)/, '$1 -1\n   ... records ...: internal Consul bookkeeping\n')

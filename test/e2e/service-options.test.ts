@@ -18,7 +18,7 @@ const hcl = `service {
   ports = [{ name = "http", port = 80, default = true }, { name = "metrics", port = 90 }]
 }`
 
-t.test('ports, locality and priority from files, the API and the catalog', async t => {
+t.test('ports, locality and priority survive a snapshot and a restart, however a service is registered', async t => {
   const flags = ['-auto-reload-config=false']
   let agent = await startAgent(t, { conf: { 'agent.json': { node_name: 'n1', locality }, 'web.hcl': hcl }, flags })
   const get = async (url: string): Promise<unknown> => (await agent.api(url)).json()
@@ -55,7 +55,7 @@ t.test('ports, locality and priority from files, the API and the catalog', async
   }
   t.hasStrict(await get('/v1/agent/services'), { web: options, api: options })
 
-  await t.test('filters', async t => {
+  await t.test('filter expressions match on ports, priority and peer name', async t => {
     const cases = [
       ['health/service/web', 'Service.Ports.Name == metrics and Service.Priority == 2', 1],
       ['health/service/web', 'Service.Ports.Port == 91', 0],
@@ -68,7 +68,7 @@ t.test('ports, locality and priority from files, the API and the catalog', async
       t.equal(((await get(`/v1/${route}?filter=${encodeURIComponent(filter)}`)) as unknown[]).length, length, filter)
   })
 
-  await t.test('the catalog rejects what is invalid', async t => {
+  await t.test('the catalog rejects an invalid locality, a peer name and conflicting ports', async t => {
     t.equal(
       await put('/v1/catalog/register', { ...external, Locality: { Zone: 'a' } }),
       '400 zone cannot be set without region',
@@ -80,7 +80,7 @@ t.test('ports, locality and priority from files, the API and the catalog', async
     )
   })
 
-  await t.test('a change of one port is planned and reaches the catalog', async t => {
+  await t.test('a changed named port appears in muster plan and reaches DNS after a reload', async t => {
     writeConf(path.join(agent.conf, 'web.hcl'), hcl.replace('90', '91').replace('eu-1', 'eu-2'))
     t.match(
       (await muster(['plan'], { agent })).out,

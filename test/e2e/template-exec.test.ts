@@ -27,7 +27,7 @@ function setUp(t: Test, key: string) {
   return { file, logs, args: ['template', '-template', `${file('in')}:${file('out')}`] }
 }
 
-t.test('the child starts after the first render, and gets reload, other and kill signals', async t => {
+t.test('the -exec child starts after the first render, and receives reload, forwarded and kill signals', async t => {
   const { file, logs, args } = setUp(t, 'signals')
   const exec = ['-exec', `${file('app')} argument`, '-exec-reload-signal=SIGHUP', '-exec-kill-signal=SIGQUIT']
   const { child, ended, out } = startCommand(t, agent, ...args, ...exec, '-exec-splay=50ms')
@@ -43,7 +43,7 @@ t.test('the child starts after the first render, and gets reload, other and kill
   await logs('start 1', 'reload 2', 'usr1 2', 'stop 2')
 })
 
-t.test('without a reload signal the child is restarted; one that ignores its kill signal is killed', async t => {
+t.test('the -exec child is restarted if it has no reload signal, and killed if it ignores its kill signal', async t => {
   const { file, logs, args } = setUp(t, 'restart')
   await put('restart', '1')
   const exec = ['-exec', file('app'), '-exec-kill-signal=SIGWINCH', '-exec-kill-timeout=100ms']
@@ -56,7 +56,7 @@ t.test('without a reload signal the child is restarted; one that ignores its kil
   t.match(out(), 'did not exit within kill_timeout')
 })
 
-t.test("muster exits with the child's code", async t => {
+t.test('muster template exits with the exit code of its -exec child', async t => {
   const { file, args } = setUp(t, 'code')
   await put('code', '3')
   for (const [more, code] of [
@@ -78,7 +78,7 @@ t.test('systemd is notified once every template is rendered', async t => {
   t.equal(fs.readFileSync(file('notified'), 'utf8'), 'READY=1 1\n')
 })
 
-t.test('a reload applies a new address, log, PID file, reload signal and child', async t => {
+t.test('a reload of muster template applies a new address, log, PID file, reload signal and child', async t => {
   const { file, logs, args } = setUp(t, 'moved')
   const other = await startAgent(t, { dev: true })
   await put('moved', '1')

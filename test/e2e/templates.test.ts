@@ -101,7 +101,7 @@ t.test('an agent plans, renders and reports templates without leaking their data
   await holds('db', 'hunter2\nmore\n')
 })
 
-t.test('a token that loses a permission does not shorten a file, also after a restart', async t => {
+t.test('a rendered file does not lose entries when its token loses a permission, also after a restart', async t => {
   const own = await startAgent(t, {
     conf: { 'acl.json': { acl: { enabled: true, default_policy: 'deny', tokens: { initial_management: root } } } },
   })
@@ -174,7 +174,7 @@ t.test('validate reports errors in declarations and in the templates themselves'
     t.match(await validate(value), message)
 })
 
-t.test('muster template -once', async t => {
+t.test('muster template -once renders, runs the command and reports failures in its exit code', async t => {
   const source = file('once.ctmpl')
   fs.writeFileSync(source, '{{key "db"}} {{(node).Node.Node}}')
   const spec = `${source}:${file('once')}`
@@ -208,7 +208,7 @@ t.test('muster template -once', async t => {
   })
 })
 
-t.test("muster template takes consul-template's signals and retry settings", async t => {
+t.test("muster template accepts consul-template's signal and retry settings", async t => {
   const config = file('signals.hcl')
   const declare = (contents: string): void => {
     const settings = 'reload_signal = "SIGUSR2" exec { command = "" } consul { retry { max_backoff = "0s" } }'
@@ -226,7 +226,7 @@ t.test("muster template takes consul-template's signals and retry settings", asy
   t.match(await as('', ...args, '-reload-signal=SIGTERM'), { code: 1, err: /"SIGTERM" is not a signal that is free/ })
 })
 
-t.test('an agent that restarts without a source uses its last version', async t => {
+t.test("an agent that restarts without a template's source file uses its last version", async t => {
   const own = await startAgent(t)
   const [source, destination] = [file('lost.ctmpl'), file('lost')]
   fs.writeFileSync(source, '{{keyOrDefault "a" "none"}}')
@@ -240,7 +240,7 @@ t.test('an agent that restarts without a source uses its last version', async t 
   t.match((await muster(['template', 'status'], { agent: restarted })).out, /failed[^]*cannot read the source/)
 })
 
-t.test('muster template follows more services than it may open connections', async t => {
+t.test("muster template watches more services than the agent's connection limit", async t => {
   const names = Array.from({ length: 250 }, (_, i) => `web${i}`)
   for (let at = 0; at < names.length; at += 25)
     await Promise.all(names.slice(at, at + 25).map(name => register(name, name)))

@@ -7,7 +7,7 @@ import { muster } from '../support/muster.js'
 import { until } from '../support/until.js'
 import { startWebServer } from '../support/web-server.js'
 
-t.test('from a dropped file to an answer, and on through edits, a broken file and recovery', async t => {
+t.test('DNS reflects a service file as it is added, edited, broken, fixed and removed', async t => {
   const web = await startWebServer(t)
   const agent = await startAgent(t)
   const file = path.join(agent.conf, 'web3.json')

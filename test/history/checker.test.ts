@@ -164,7 +164,7 @@ const known: readonly { readonly what: string; readonly history: readonly Operat
   },
 ]
 
-t.test('known histories', async t => {
+t.test('the linearizability checker gives the expected verdict for each sample history', async t => {
   for (const { what, history, valid } of known) {
     const found = check(history)
     t.equal(found.verdict, valid ? 'linearizable' : 'not-linearizable', `${what}: ${JSON.stringify(found)}`)
@@ -177,7 +177,7 @@ t.test('known histories', async t => {
   )
 })
 
-t.test('agrees with trying every order, on small histories, true and bent ones', async t => {
+t.test('the linearizability checker agrees with a brute-force search on small random histories', async t => {
   let valid = 0
   let invalid = 0
   fc.assert(
@@ -208,7 +208,7 @@ t.test('agrees with trying every order, on small histories, true and bent ones',
   t.ok(valid > propertyRuns(100) && invalid > propertyRuns(100), `${valid} had an order, ${invalid} had none`)
 })
 
-t.test('long true histories pass, and each with one lie in it is found out', async t => {
+t.test('the linearizability checker accepts long valid histories and rejects each with one corruption', async t => {
   for (const seed of someOf(Array.from({ length: 15 }, (_, at) => at + 1))) {
     const random = seeded(seed)
     const history = record({ random, length: 600, clients: 8 })
@@ -220,7 +220,7 @@ t.test('long true histories pass, and each with one lie in it is found out', asy
   }
 })
 
-t.test('reads that may be old', async t => {
+t.test('the stale read checker reports an index that goes backwards and a value that was never written', async t => {
   const read = (called: number, index: number, value: string | undefined, server = 's1') => ({
     client: 'c',
     server,

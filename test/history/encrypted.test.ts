@@ -7,6 +7,6 @@ const seconds = Math.ceil(usualSeconds / 2)
 
 t.setTimeout((seconds + 150) * 1000)
 
-t.test(`servers with a key tell one story as well, under ${seconds} s of faults (HISTORY_SEED=${seed})`, t =>
+t.test(`an encrypted cluster stays linearizable under ${seconds} s of failures (HISTORY_SEED=${seed})`, t =>
   tellOneStory(t, { seconds, conf: { 'encrypt.json': { encrypt: testKeys.one } } }),
 )

@@ -3,6 +3,6 @@ import { seed, tellOneStory, usualSeconds as seconds } from './story.js'
 
 t.setTimeout((seconds + 150) * 1000)
 
-t.test(`three servers under ${seconds} s of faults tell one story (HISTORY_SEED=${seed})`, t =>
+t.test(`three servers stay linearizable under ${seconds} s of failures (HISTORY_SEED=${seed})`, t =>
   tellOneStory(t, { seconds }),
 )

@@ -8,7 +8,7 @@ import { packageFile } from './packages.js'
 
 const debianPackage = packageFile(`_${process.arch === 'x64' ? 'amd64' : 'arm64'}.deb`)
 
-t.test('a cluster from the role and the package of 0.2.0', async t => {
+t.test('the Ansible role upgrades a cluster installed by the role and package of 0.2.0', async t => {
   const { machines, s1, s2, client, mustPlay, restartOrder } = await bootFleet(t, debianPackage)
   const previous = temporaryDirectory(t)
   await run('sh', ['-c', 'git archive b2e9330c:packaging/ansible | tar -x -C "$0"', previous])
@@ -19,7 +19,7 @@ t.test('a cluster from the role and the package of 0.2.0', async t => {
   await client.get('muster ready -wait=2m && muster kv put color red')
   await s1.get('rm -r /root/roles && mv /root/current-roles /root/roles')
 
-  await t.test('is upgraded one server at a time, and keeps its data where that role left it', async t => {
+  await t.test('the Ansible role upgrades one server at a time, and retains the old data directory', async t => {
     // Ansible skips a package whose version is installed, and the version changes only at a release.
     for (const one of machines)
       await one.get(`sed -i '/^Package: muster$/,/^$/s/^Version: .*/&~/' /var/lib/dpkg/status`)
@@ -31,7 +31,7 @@ t.test('a cluster from the role and the package of 0.2.0', async t => {
     t.match(await s2.get('cat /etc/muster/00-agent.json5'), '"data_dir": "/var/lib/muster/muster-data"')
   })
 
-  await t.test('gets ACLs in two runs', async t => {
+  await t.test('the Ansible role enables ACLs on an existing cluster in two runs', async t => {
     const [vars, allow] = [{ ...withAcls, muster_files: { web } }, { acl: { default_policy: 'allow' } }]
     await mustPlay({ vars, servers: allow, clients: allow })
     t.equal(await client.get('muster kv get color'), 'red')

@@ -5,7 +5,7 @@ import { packageFile } from './packages.js'
 
 const debianPackage = packageFile(`_${process.arch === 'x64' ? 'amd64' : 'arm64'}.deb`)
 
-t.test('a cluster with ACLs', async t => {
+t.test('the Ansible role installs and maintains a cluster with ACLs', async t => {
   const { machines, s1, s2, s3, client, play, mustPlay, processIds, restartOrder } = await bootFleet(t, debianPackage)
   const assertNoSecret = async (t: Test, output: string): Promise<void> => {
     const files = await Promise.all(machines.map(one => one.get('cat /etc/muster/00-acl-tokens-ansible.json')))
@@ -18,7 +18,7 @@ t.test('a cluster with ACLs', async t => {
   }
   let vars: object = { ...withAcls, muster_files: { web, db } }
 
-  await t.test('is installed one machine at a time, without printing a secret', async t => {
+  await t.test('the Ansible role installs one machine at a time, without printing a secret', async t => {
     await assertNoSecret(t, await mustPlay({ vars, serial: 1, flags: '-vvv --diff' }))
     for (const machine of machines)
       await until(`${machine.name} resolves all instances`, async () => (await lookUp(machine, 'web')) === allAddresses)
@@ -27,16 +27,16 @@ t.test('a cluster with ACLs', async t => {
     t.equal(await s2.get('ls /var/lib/muster/node-id'), '/var/lib/muster/node-id')
   })
 
-  await t.test('is not changed by a second run, or by a check', async t => {
+  await t.test('a second run of the Ansible role changes nothing, nor does check mode', async t => {
     for (const flags of ['', '--check --limit s2']) t.notMatch(await mustPlay({ vars, flags }), /changed=[1-9]/)
   })
 
-  await t.test('gives a client its tokens again, although no server is in the play', async t => {
+  await t.test("the Ansible role restores a client agent's tokens even if no server is in the play", async t => {
     await client.get('rm /etc/muster/00-acl-tokens-ansible.json')
     await assertNoSecret(t, await mustPlay({ vars, flags: '--limit Client.example' }))
   })
 
-  await t.test('reports errors without secrets', async t => {
+  await t.test('the Ansible role reports errors without printing secrets', async t => {
     for (const [options, message] of [
       [{ clients: { node_name: '{{ missing }}' } }, /'missing' is undefined/],
       [{ clients: { retry_intervall: '1s' } }, /muster_settings: .*retry_intervall/],
@@ -52,7 +52,7 @@ t.test('a cluster with ACLs', async t => {
 
   const servers = { restart_grace: '1m' }
 
-  await t.test('does not restart a server while another is down', async t => {
+  await t.test('the Ansible role does not restart a server while another is down', async t => {
     await s3.get('systemctl stop muster')
     const before = await processIds()
     const { code, out } = await play({ vars: { ...vars, muster_health_timeout: 10 }, servers, flags: '--limit s1' })
@@ -61,7 +61,7 @@ t.test('a cluster with ACLs', async t => {
     t.strictSame(await processIds(), before)
   })
 
-  await t.test('starts that server first, restarts the others in turn, and removes only its own files', async t => {
+  await t.test('the Ansible role starts a stopped server first, and removes only its own files', async t => {
     client.write('/etc/muster/own.json', '{}')
     vars = { ...withAcls, muster_files: { web } }
     const since = Date.now()
@@ -71,7 +71,7 @@ t.test('a cluster with ACLs', async t => {
     await until('the service is gone', async () => (await lookUp(client, 'db')) === '')
   })
 
-  await t.test('stops at the first server that does not come back', async t => {
+  await t.test('the Ansible role aborts at the first server that does not come back', async t => {
     const before = await processIds()
     const { code } = await play({
       vars: { ...vars, muster_health_timeout: 20 },

@@ -107,7 +107,7 @@ async function act(
   return { ...outcome, report: filled(action.outputs.report?.value ?? '') }
 }
 
-t.test('the action marks what is wrong, and writes a report when asked', async t => {
+t.test('the GitHub action annotates config errors, and writes a report if a format is given', async t => {
   const here = place(t)
   t.matchStrict(await act(here, { paths: 'conf' }), { code: 0, out: /^muster v.*\n/, err: '', report: '' })
 
@@ -125,7 +125,7 @@ t.test('the action marks what is wrong, and writes a report when asked', async t
   t.match(await act(here, { paths: 'conf', version: 'v9.9.9' }), { code: 1, err: /is there a release 9\.9\.9\?/ })
 })
 
-t.test('a program that is not what the checksums say is not run', async t => {
+t.test('the GitHub action does not run a download whose checksum is wrong or missing', async t => {
   const here = place(t)
   const sums = path.join(here.release, 'SHA256SUMS')
   const text = fs.readFileSync(sums, 'utf8')
@@ -138,7 +138,7 @@ t.test('a program that is not what the checksums say is not run', async t => {
   }
 })
 
-t.test('the hook for pre-commit judges the files that it is given', async t => {
+t.test('the pre-commit hook validates the files passed to it', async t => {
   const { folder, copy, server } = place(t)
   const [hook, ...more] = yaml('.pre-commit-hooks.yaml') as readonly Hook[]
   if (hook === undefined || more.length > 0) throw new Error('there is one hook')
@@ -156,7 +156,7 @@ t.test('the hook for pre-commit judges the files that it is given', async t => {
   t.match(await commit('conf/good.json', 'bad one.json'), { code: 1, err: /bad one\.json:1:29 error unknown-key/ })
 })
 
-t.test('the examples in docs/services-and-checks.md use what there is', async t => {
+t.test('the CI examples in docs/services-and-checks.md use existing action inputs and hook IDs', async t => {
   const page = fs.readFileSync('docs/services-and-checks.md', 'utf8')
   const section = page.slice(page.indexOf('## Validate in CI'))
   const examples = fencedBlocks(section, 'yaml').map(({ text }) => JSON.stringify(yaml('example', text)))

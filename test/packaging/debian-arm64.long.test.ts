@@ -26,7 +26,7 @@ async function emulate(t: Test): Promise<void> {
   })
 }
 
-t.test('the Debian package for arm64 is installed, runs and goes', { skip: withoutArm64('_arm64.deb') }, async t => {
+t.test('the arm64 Debian package installs, runs and can be purged', { skip: withoutArm64('_arm64.deb') }, async t => {
   await emulate(t)
   const root = await layOver(t, await debianRoot('debian-arm64', ['--arch=arm64']))
   const inside = (...command: string[]): string[] => ['--mount', '--net', '--pid', '--fork', 'chroot', root, ...command]

@@ -97,7 +97,7 @@ async function failingStart(t: Test, machine: Machine): Promise<void> {
   await machine.get('rm /etc/muster/pid.json5 && systemctl reset-failed muster && systemctl start muster')
 }
 
-t.test('the Debian package', async t => {
+t.test('the Debian package installs a working systemd service', async t => {
   const machine = await bootMachine(t)
   const deb = '/root/muster.deb'
   machine.copy(packageFile(`_${architecture}.deb`), deb)
@@ -112,7 +112,7 @@ t.test('the Debian package', async t => {
   const nodes = (): Promise<string> => machine.get('muster catalog nodes -detailed')
   t.match(await nodes(), /consul-version=1\.21/, 'a first installation selects Consul 1.21')
 
-  await t.test('an upgrade keeps data and settings', async t => {
+  await t.test('an upgrade of the Debian package preserves data and settings', async t => {
     machine.write('/etc/muster/00-agent.json5', '{ data_dir: "/var/lib/muster", node_name: "mine" }')
     await machine.get('rm -f /etc/muster/0-consul-version.json5')
     await machine.get(`dpkg --install ${deb}`)
@@ -126,15 +126,21 @@ t.test('the Debian package', async t => {
     )
   })
 
-  await t.test('files that the agent cannot read', t => unreadableFiles(t, machine))
+  await t.test('the packaged agent reports unreadable config files and does not open its API to the network', t =>
+    unreadableFiles(t, machine),
+  )
 
-  await t.test('commands and muster template under systemd', t => commands(t, machine))
+  await t.test('script checks and muster template work under systemd', t => commands(t, machine))
 
-  await t.test('the environment file and the example paths of the reference', t => examplePaths(t, machine))
+  await t.test('the unit reads /etc/default/muster, and can write to the example paths of the reference', t =>
+    examplePaths(t, machine),
+  )
 
-  await t.test('a start that cannot succeed', t => failingStart(t, machine))
+  await t.test('systemd gives up on an agent that cannot start, and the journal explains why', t =>
+    failingStart(t, machine),
+  )
 
-  await t.test('an address that appears later', async t => {
+  await t.test('the packaged agent listens on an address that appears after its start', async t => {
     machine.write('/etc/muster/docker.json5', '{ client_addr: "127.0.0.1 172.17.0.1" }')
     await machine.get('systemctl restart muster && muster ready -wait=60s')
     await until('systemd shows it', async () => (await property(machine, 'StatusText')).includes('not-listening'))
@@ -143,7 +149,7 @@ t.test('the Debian package', async t => {
     await machine.get('ip link delete docker0 && rm /etc/muster/docker.json5')
   })
 
-  await t.test('the unit', async t => {
+  await t.test('the systemd unit allows port 53, restarts a hung agent and treats a stop as success', async t => {
     machine.write('/etc/muster/dns.json5', '{ ports: { dns: 53 } }')
     await machine.get('systemctl restart muster && muster ready -wait=60s')
     t.not(await machine.get('dig +short @127.0.0.1 web3.service.consul'), '', 'it may listen on port 53')
@@ -164,7 +170,7 @@ t.test('the Debian package', async t => {
     await until('it has left', async () => (await property(machine, 'ActiveState')) === 'inactive')
   })
 
-  await t.test('removed, nothing is left but data and settings; purged, but data', async t => {
+  await t.test('removing the package stops the agent, and purging it leaves only the data directory', async t => {
     await machine.get('systemctl start muster && apt-get remove --yes muster')
     t.equal(await machine.get('ls /usr/bin/muster /usr/lib/muster 2>/dev/null || true'), '')
     t.equal((await machine.sh('pidof node etcd')).out, '')
@@ -179,7 +185,7 @@ t.test('the Debian package', async t => {
 })
 
 for (const commit of ['690de368', 'b2e9330c'])
-  t.test(`an unattended upgrade from ${commit} keeps edited settings without a prompt`, async t => {
+  t.test(`an unattended upgrade from ${commit} preserves edited settings without a prompt`, async t => {
     const machine = await bootMachine(t)
     machine.copy(await debianPackageOf(commit), '/root/older.deb')
     machine.copy(packageFile(`_${architecture}.deb`), '/root/muster.deb')
@@ -191,7 +197,7 @@ for (const commit of ['690de368', 'b2e9330c'])
     t.equal(await machine.get('muster kv get greeting'), 'hello')
   })
 
-t.test('the archive runs as a service after the documented steps', async t => {
+t.test('the release archive runs as a service after the documented steps', async t => {
   const machine = await bootMachine(t)
   machine.copy(packageFile(`-linux-${process.arch}.tar.gz`), '/root/muster-0-linux-x64.tar.gz')
   const blocks = fencedBlocks(fs.readFileSync('docs/install-and-upgrade.md', 'utf8'), 'sh')
@@ -203,7 +209,7 @@ t.test('the archive runs as a service after the documented steps', async t => {
   )
 })
 
-t.test('the archive runs wherever it is unpacked, without being installed', async t => {
+t.test('the release archive runs wherever it is unpacked, without being installed', async t => {
   const machine = await bootMachine(t)
   machine.copy(packageFile(`-linux-${process.arch}.tar.gz`), '/root/muster.tar.gz')
   await machine.get('mkdir -p /opt/muster /etc/muster')

@@ -99,7 +99,7 @@ const declareService = JSON.stringify({ data: { 'web.json': '{"service":{"name":
 const filesOf = async ({ volumes }: Pod): Promise<string> =>
   (await run('grep', ['-rah', '', ...Object.values(volumes)])).out
 
-t.test('a new installation', async t => {
+t.test('the Kubernetes manifest installs a working cluster with ACLs', async t => {
   const { api, attempt, kubectl, createSecrets } = await startApi(t)
   const secret = (name: string, file: string) =>
     kubectl(`get secret ${name} --output=jsonpath={.data.${file.replace('.', '\\.')}}`).then(atob)
@@ -108,14 +108,14 @@ t.test('a new installation', async t => {
   const key = (await secret('muster-key', 'key.json5')).split("'")[1] ?? ''
   const management = (await secret('muster-server-tokens', 'management.token')).trim()
 
-  await t.test('creates the secrets once, and prints none', async t => {
+  await t.test('the Kubernetes setup creates the secrets once, and prints none', async t => {
     const before = await kubectl('get secrets --output=jsonpath={..data}')
     await createSecrets()
     t.equal(await kubectl('get secrets --output=jsonpath={..data}'), before)
     t.match(output, /^(secret\/[\w-]+ [\w-]+\n){3}$/)
   })
 
-  await t.test('has pods that the API server admits', async t => {
+  await t.test("the Kubernetes API server admits the manifest's pods", async t => {
     await kubectl('label namespace muster pod-security.kubernetes.io/warn=restricted')
     for (const controller of [controllerOf('StatefulSet'), controllerOf('DaemonSet')]) {
       const pod = JSON.stringify(podOf(controller))
@@ -129,7 +129,7 @@ t.test('a new installation', async t => {
   await kubectl(`patch configmap muster --patch=${declareService}`)
   const { pod, muster, lookUp, replace } = await startPods(t, api, image)
 
-  await t.test('serves DNS on every agent, and denies requests without a token', async t => {
+  await t.test('every agent pod serves DNS, and requests without a token are denied', async t => {
     for (const name of [...servers, client])
       await until(`${name} resolves it`, async () => (await lookUp(name, 'web.service.consul')).includes('10.0.0.4'))
     t.match(await muster(client, 'kv put color red'), /Permission denied/)
@@ -137,7 +137,7 @@ t.test('a new installation', async t => {
     t.equal((await muster(servers[0], 'members')).match(/ alive /g)?.length, 4)
   })
 
-  await t.test('gives a client agent neither the encryption key nor a management token', async t => {
+  await t.test('a client agent pod gets neither the encryption key nor a management token', async t => {
     const [ofClient, ofServer] = [await filesOf(pod(client)), await filesOf(pod(servers[0]))]
     for (const value of [key, management])
       t.strictSame([ofClient.includes(value), ofServer.includes(value)], [false, true])
@@ -146,7 +146,7 @@ t.test('a new installation', async t => {
     t.match(await muster(client, `acl explain -token=${token} node:${servers[0]} write`), /^denied/)
   })
 
-  await t.test('takes back a server that has lost its volume', async t => {
+  await t.test('a server pod that has lost its volume rejoins and gets the data', async t => {
     await replace(servers[2], { keepsData: false })
     await until('it has the data', async () => (await muster(servers[2], 'kv get -stale color')) === 'red\n')
     t.pass()

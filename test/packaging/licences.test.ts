@@ -29,7 +29,7 @@ function bundleOf(
   return { inputs: Object.fromEntries([['src/main.ts', {}], ...inputs]) }
 }
 
-t.test('what the build writes down holds every bundled package with the texts that it ships', async t => {
+t.test('the third-party license file lists every bundled package with its license texts', async t => {
   const text = licencesOf(
     bundleOf(t, {
       'plain': { license: 'MIT', files: { 'license': 'Copyright (c) One', 'readme.md': 'Read me' } },
@@ -48,7 +48,7 @@ t.test('what the build writes down holds every bundled package with the texts th
   t.notMatch(text, 'Read me')
 })
 
-t.test('a package whose terms cannot be passed on is not bundled', async t => {
+t.test('a package without a license or a usable license text cannot be bundled', async t => {
   const refused = [
     [{ silent: { files: { LICENSE: 'Terms' } } }, /silent\/package\.json names no licence/],
     [{ textless: { license: 'Apache-2.0' } }, /textless ships no text of its licence \(Apache-2\.0\)/],

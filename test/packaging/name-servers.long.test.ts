@@ -16,7 +16,7 @@ const servers = [
   },
 ]
 
-t.test('name servers ask the agent with the lines that we give for them', async t => {
+t.test('name servers forward to the agent with the configuration in packaging/dns', async t => {
   const machine = await bootMachine(t)
   machine.copy('dist', '/opt/muster')
   machine.copy(process.execPath, '/opt/node')
@@ -28,7 +28,7 @@ t.test('name servers ask the agent with the lines that we give for them', async 
     (await machine.sh(`dig +short +time=1 +tries=1 @${at} consul.service.consul`)).out.trim()
   await until('the agent answers', async () => (await asked('127.0.0.1 -p 8600')) === '127.0.0.1')
   for (const { unit, ours, file, at } of servers)
-    await t.test(unit, async () => {
+    await t.test(`${unit} forwards .consul queries to the agent`, async () => {
       machine.write(file, fs.readFileSync(`packaging/dns/${ours}`, 'utf8'))
       if (unit === 'named')
         await machine.get(`sed -i 's/dnssec-validation auto/dnssec-validation no/' /etc/bind/named.conf.options`)
@@ -36,7 +36,7 @@ t.test('name servers ask the agent with the lines that we give for them', async 
       await until(`${unit} answers`, async () => (await asked(at)) === '127.0.0.1', 30_000)
       await machine.get(`systemctl stop ${unit}`)
     })
-  await t.test('logrotate', async t => {
+  await t.test("the packaged logrotate configuration rotates the agent's log", async t => {
     machine.write('/etc/logrotate.d/muster', fs.readFileSync('packaging/logrotate/muster', 'utf8'))
     await machine.get('mkdir /var/log/muster && echo line > /var/log/muster/agent.log')
     await machine.get('logrotate --force /etc/logrotate.d/muster')

@@ -51,7 +51,7 @@ async function copyOfTree(t: Test): Promise<string> {
   return clone
 }
 
-t.test('a package made of a clone holds the program, and an installed one runs with the tested versions', async t => {
+t.test('npm pack builds a working package that installs the tested dependency versions', async t => {
   const [clone, elsewhere] = [await copyOfTree(t), temporaryDirectory(t)]
   // What building needs is here already; a clone without it is given it by npm ci.
   fs.symlinkSync(path.resolve('node_modules'), path.join(clone, 'node_modules'))
@@ -96,14 +96,14 @@ t.test('npm installs muster from a git URL', async t => {
     t.matchStrict(await run(...plainly(process.execPath, args)), { code: 0, err: '' })
   }
 
-  await t.test('in a project', async t => {
+  await t.test('npm installs muster from a git URL into a project', async t => {
     const project = temporaryDirectory(t)
     fs.writeFileSync(path.join(project, 'package.json'), '{"private":true}')
     await npm(project, 'install', url)
     await works(t, path.join(project, 'node_modules/.bin/muster'))
   })
 
-  await t.test('globally, where npm needs --install-links', async t => {
+  await t.test('a global npm install from a git URL requires --install-links', async t => {
     const prefix = temporaryDirectory(t)
     await t.rejects(npm(prefix, 'install', '-g', `--prefix=${prefix}`, url), /without --install-links: add that flag/)
     await npm(prefix, 'install', '-g', '--install-links', `--prefix=${prefix}`, url)

@@ -8,7 +8,7 @@ const { linkedFiles } = (await importTool('tools/package/documentation.mjs')) as
 }
 
 t.test(
-  'the package holds the program and what is told of it, and nothing that only those need who work on it',
+  'the npm package contains the program and its docs, but no sources, tests or tools',
   async t => {
     // As it is built now: with its scripts npm would build it once more.
     const { code, out, err } = await run(...plainly('npm', ['pack', '--dry-run', '--json', '--ignore-scripts']))

@@ -107,7 +107,7 @@ t.test('the chapter "Deploy to production" works as documented', async t => {
   t.equal(await admin('muster kv get greeting'), 'hello')
   await isHealthy('the restore')
 
-  await t.test('a client with the tokens of another node says so', async t => {
+  await t.test("a client agent with another node's tokens reports the problem in muster ready and doctor", async t => {
     const tokens = await client.get('cat /etc/muster/tokens.json')
     client.write('/etc/muster/tokens.json', await admin('muster acl agent-tokens -node=clinet1'))
     await until('it is not ready', async () => (await client.sh('muster ready')).err.includes('agent-tokens -node='))

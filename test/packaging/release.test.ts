@@ -68,7 +68,7 @@ async function repository(t: Test): Promise<Repository> {
   return { directory, git, release, text: file => fs.readFileSync(path.join(directory, file), 'utf8') }
 }
 
-t.test('a release is a version, a changelog, a commit, a tag and packages', async t => {
+t.test('the release script sets the version, updates the changelog, commits, tags and builds packages', async t => {
   const { directory, git, release, text } = await repository(t)
   const { code, out, err } = await release('0.2.0', '--tested')
   t.equal(code, 0, err)
@@ -102,7 +102,7 @@ t.test('a release is a version, a changelog, a commit, a tag and packages', asyn
     t.ok(out.includes(command), command)
 })
 
-t.test('a dry run says what would be done and does nothing', async t => {
+t.test("the release script's --dry-run prints the steps and changes nothing", async t => {
   const { directory, git, release, text } = await repository(t)
   const { code, out } = await release('0.2.0', '--dry-run')
   t.equal(code, 0)
@@ -114,7 +114,7 @@ t.test('a dry run says what would be done and does nothing', async t => {
   t.notOk(fs.existsSync(path.join(directory, 'release')))
 })
 
-t.test('what must not be released is refused, and nothing is changed', async t => {
+t.test('the release script rejects a bad version or repository state and changes nothing', async t => {
   const { directory, git, release } = await repository(t)
   const refused = async (why: RegExp, ...args: string[]): Promise<void> => {
     const { code, err } = await release(...args)

@@ -98,13 +98,13 @@ async function assertNoGap(t: Test, machine: Machine, session: string, script: s
   return log
 }
 
-t.test('a client agent', async t => {
+t.test('a packaged client agent handles restarts, stops, upgrades and downgrades', async t => {
   const machine = await bootWithPreviousRelease(t, clientSettings)
   await startServer(machine)
   const session = await startApplication(machine)
   const status = (): Promise<string> => machine.get(`muster members -http-addr=${server}:8500 | grep ^client`)
 
-  await t.test('has no gap in an upgrade from a release without SIGUSR2', async t => {
+  await t.test("a client agent's services stay in DNS during an upgrade from a release without SIGUSR2", async t => {
     await assertNoGap(t, machine, session, install('current'))
   })
 
@@ -113,17 +113,17 @@ t.test('a client agent', async t => {
     'systemctl restart muster && systemctl restart muster',
     install('current'),
   ])
-    await t.test(`has no gap in ${script}`, async t => {
+    await t.test(`a client agent's services stay in DNS during ${script}`, async t => {
       t.match(await assertNoGap(t, machine, session, script), /stopping for a restart/)
     })
 
-  await t.test('leaves on systemctl stop', async t => {
+  await t.test('a client agent leaves the cluster on systemctl stop', async t => {
     await machine.get('systemctl stop muster')
     t.match(await status(), / left /)
     t.equal(await ports(machine), '')
   })
 
-  await t.test('has its registrations after a downgrade', async t => {
+  await t.test('a client agent still has its registrations after a downgrade', async t => {
     await machine.get('systemctl start muster')
     await restartWith(machine, install('previous'))
     await until('both instances are in DNS', async () => (await ports(machine)) === '80 81')
@@ -131,7 +131,7 @@ t.test('a client agent', async t => {
   })
 })
 
-t.test('the Ansible role upgrades a client agent and changes a setting without a gap', async t => {
+t.test('the Ansible role upgrades and reconfigures a client agent while its services stay in DNS', async t => {
   const machine = await bootWithPreviousRelease(t, clientSettings)
   await startServer(machine)
   const session = await startApplication(machine)
@@ -145,18 +145,18 @@ t.test('the Ansible role upgrades a client agent and changes a setting without a
   t.match(log, /stopping for a restart/)
 })
 
-t.test('an upgrade of a server without SIGUSR2', async t => {
+t.test('the package upgrades a server from a release without SIGUSR2', async t => {
   const settings = { data_dir: '/var/lib/muster', bind_addr: '127.0.0.1', server: true, bootstrap_expect: 1 }
   const machine = await bootWithPreviousRelease(t, settings)
   await machine.get('muster ready -wait=60s && muster kv put greeting hello')
 
-  await t.test('stops it gracefully', async t => {
+  await t.test('an upgrade stops a server without SIGUSR2 support gracefully', async t => {
     const log = await restartWith(machine, install('current'))
     t.match(log, /signal=SIGTERM[^]*agent: stopped/)
     t.match(await restartWith(machine, install('current')), /stopping for a restart/, 'the next upgrade uses SIGUSR2')
   })
 
-  await t.test('does not make it leave', async t => {
+  await t.test('an upgrade does not make a server with leave_on_terminate leave', async t => {
     machine.write('/etc/muster/leave.hcl', 'leave_on_terminate = true')
     await restartWith(machine, install('previous'))
     t.notMatch(await restartWith(machine, install('current')), /leaving/)

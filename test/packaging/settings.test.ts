@@ -5,14 +5,14 @@ import { isReadinessLevel } from '../../src/agent/index.js'
 import { agentFlags, validatePaths, validateText } from '../../src/config/index.js'
 import { controllerOf } from './manifest.js'
 
-t.test('what the package brings to /etc/muster is valid, and so is what it suggests', async t => {
+t.test('the packaged /etc/muster files are valid, including their commented-out settings', async t => {
   t.strictSame(validatePaths(['packaging/etc']).diagnostics, [])
   const text = fs.readFileSync('packaging/etc/00-agent.json5', 'utf8').replaceAll(/^ {2}\/\/ (?=[a-z_]+:)/gm, '  ')
   t.match(text, /^ {2}retry_join/m)
   t.strictSame(validateText('00-agent.json5', text, 'json').diagnostics, [])
 })
 
-t.test('the manifest for Kubernetes has settings and options that there are', async t => {
+t.test('the Kubernetes manifest uses only valid settings, flags and readiness levels', async t => {
   const manifest = fs.readFileSync('packaging/kubernetes/muster.yaml', 'utf8')
   const [, settings = ''] = /^ {2}agent\.json5: \|\n((?: {4}.*\n)+)/m.exec(manifest) ?? []
   t.match(settings, /retry_join/)
@@ -33,7 +33,7 @@ t.test('the manifest for Kubernetes has settings and options that there are', as
   for (const level of levels) t.ok(isReadinessLevel(level), level)
 })
 
-t.test('the manifest for Kubernetes gives client agents no secret of the servers', async t => {
+t.test('the Kubernetes manifest mounts no server secret in client agents', async t => {
   const secretsOf = (kind: 'StatefulSet' | 'DaemonSet'): readonly string[] =>
     controllerOf(kind)
       .spec.template.spec.volumes.flatMap(({ projected }) => projected?.sources ?? [])

@@ -39,7 +39,7 @@ function ownNode(): NodeBuild | string {
 const build = ownNode()
 const skip = typeof build === 'string' && build
 
-t.test('the program runs from its tree on the Node.js in there, through a link too', { skip }, async t => {
+t.test('the installation tree runs muster on its bundled Node.js, also through a symlink', { skip }, async t => {
   if (typeof build === 'string') return
   const folder = temporaryDirectory(t)
   const tree = path.join(folder, 'tree')
@@ -65,7 +65,7 @@ t.test('the program runs from its tree on the Node.js in there, through a link t
     'the installed documentation has no dead link',
   )
 
-  await t.test('the Debian package of a tree is the same whenever and by whomever it is made', async t => {
+  await t.test("the Debian package is reproducible, regardless of the builder's file permissions", async t => {
     // The contents do not matter here, and compressing them takes long.
     fs.truncateSync(path.join(tree, 'lib/muster/node'))
     const packages = ['one', 'other'].map(name => {
@@ -90,7 +90,7 @@ t.test('the program runs from its tree on the Node.js in there, through a link t
   })
 })
 
-t.test('systemd accepts the units', async t => {
+t.test('systemd-analyze accepts the packaged units', async t => {
   const folder = temporaryDirectory(t)
   for (const name of ['muster.service', 'muster-template@.service']) {
     // The program is not installed here.

@@ -27,7 +27,7 @@ async function compare(agent: AgentProcess, token: string): Promise<void> {
   await until('the node was compared', () => compared() > before)
 }
 
-t.test('where everything is denied the agent says what it lacks, and one command gives it that', async t => {
+t.test('with default-deny ACLs the agent logs the missing rules, and acl bootstrap grants them', async t => {
   const agent = await startAgent(t, { conf: { 'acl.json': denying, 'web.json': web }, flags: ['-log-level=debug'] })
   const asked = await agent.api('/v1/agent/services')
   t.equal(asked.status, 200)
@@ -57,7 +57,7 @@ t.test('where everything is denied the agent says what it lacks, and one command
   t.strictSame(refusals(again.output()), [], 'its tokens are there after a restart')
 })
 
-t.test('watches and jobs of other agents are under access rules with the tokens that they have', async t => {
+t.test('watches, exec jobs and services from files are authorized with their configured tokens', async t => {
   const management = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
   const acl = { ...denying.acl, tokens: { initial_management: management } }
   const agent = await startAgent(t, { conf: { 'acl.json': { acl, disable_remote_exec: false } } })

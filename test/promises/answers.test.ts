@@ -5,7 +5,7 @@ import { muster } from '../support/muster.js'
 
 const put = (body: unknown): RequestInit => ({ method: 'PUT', body: JSON.stringify(body) })
 
-t.test('a blocking query waits for what it asked for, and for nothing else', async t => {
+t.test('a blocking query wakes for changes to its own result, and not for unrelated writes', async t => {
   const agent = await startAgent(t)
   await agent.api('/v1/catalog/register', put({ Node: 'n2', Address: '192.0.2.2' }))
   for (const path of ['/v1/catalog/node/n2', '/v1/catalog/service/unborn', '/v1/health/service/unborn']) {
@@ -36,7 +36,7 @@ t.test('a blocking query waits for what it asked for, and for nothing else', asy
   }
 })
 
-t.test('an answer that leaves anything out says so; over TCP it is whole', async t => {
+t.test('a truncated DNS answer sets the TC flag, and TCP returns all records', async t => {
   const agent = await startAgent(t)
   for (let i = 0; i < 60; i++) {
     await agent.api(
@@ -51,7 +51,7 @@ t.test('an answer that leaves anything out says so; over TCP it is whole', async
   t.equal((await dig(agent, '+bufsize=4096', 'web.service.consul', 'A')).answer.length, 60)
 })
 
-t.test('negative answers that resolvers can live with', async t => {
+t.test('negative DNS answers have the right rcode and an SOA record with a positive TTL', async t => {
   const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
   const nodata = await dig(agent, 'web.service.consul', 'AAAA')
   t.equal(nodata.status, 'NOERROR')
@@ -63,7 +63,7 @@ t.test('negative answers that resolvers can live with', async t => {
   t.equal((await dig(agent, 'consul', 'SOA')).answer.length, 1)
 })
 
-t.test('a deregistered service stays away', async t => {
+t.test('a deregistered service does not come back after a reload', async t => {
   const agent = await startAgent(t)
   await agent.api('/v1/agent/service/register', put({ ID: 'web1', Name: 'web', Port: 80 }))
   t.equal((await dig(agent, 'web.service.consul')).answer.length, 1)

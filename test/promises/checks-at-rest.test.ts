@@ -5,7 +5,7 @@ import t from 'tap'
 import { startAgent } from '../support/agent-process.js'
 import { until } from '../support/until.js'
 
-t.test('a check that alternates below its threshold never moves an index', async t => {
+t.test('a check that flaps below failures_before_critical does not change its ModifyIndex', async t => {
   const agent = await startAgent(t, { flags: ['-enable-local-script-checks'] })
   const runs = path.join(agent.directory, 'runs')
   const script = `echo x >> ${runs}; test $(( $(wc -l < ${runs}) % 2 )) -eq 1 || exit 2`
@@ -31,7 +31,7 @@ t.test('a check that alternates below its threshold never moves an index', async
   t.equal((await check())?.ModifyIndex, settled.ModifyIndex)
 })
 
-t.test('output that changes with every run wakes no blocking query, and the agent shows the newest', async t => {
+t.test('check output that changes on every run does not raise the index, but the agent shows the latest', async t => {
   const agent = await startAgent(t, {
     flags: ['-enable-local-script-checks'],
     conf: { 'web.json': { service: { name: 'web', port: 80, check: { args: ['date', '+%s.%N'], interval: '1s' } } } },

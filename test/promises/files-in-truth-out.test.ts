@@ -6,7 +6,7 @@ import { dig } from '../support/dig.js'
 import { muster } from '../support/muster.js'
 import { until } from '../support/until.js'
 
-t.test('five reloads of unchanged files leave answers byte for byte as they were, indexes included', async t => {
+t.test('reloading unchanged files changes neither the health response nor its index', async t => {
   const agent = await startAgent(t, {
     conf: { 'web.json': { service: { name: 'web', port: 80, check: { ttl: '1h', status: 'passing' } } } },
   })
@@ -20,7 +20,7 @@ t.test('five reloads of unchanged files leave answers byte for byte as they were
   t.equal(await reply(), before)
 })
 
-t.test('one bad file neither takes the good ones down nor vanishes in silence', async t => {
+t.test('an invalid config file is reported in the CLI, log and metrics, and the other files still apply', async t => {
   const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
   fs.writeFileSync(path.join(agent.conf, 'zz.json'), '{\n')
   const reload = await muster(['reload'], { agent })
@@ -35,7 +35,7 @@ t.test('one bad file neither takes the good ones down nor vanishes in silence', 
   t.equal((await muster(['reload'], { agent })).code, 0)
 })
 
-t.test('the place of a lone brace', async t => {
+t.test('a syntax error at the end of a config file is reported with its line and column', async t => {
   const agent = await startAgent(t)
   fs.writeFileSync(path.join(agent.conf, 'zz.json'), '{')
   const reload = await muster(['reload'], { agent })
@@ -43,7 +43,7 @@ t.test('the place of a lone brace', async t => {
   t.match(reload.err, /zz\.json:1:2/)
 })
 
-t.test('one id in two files is an error that names both, and everyone can see who declared what', async t => {
+t.test('a service ID in two files is an error that names both, and muster services shows each source', async t => {
   const agent = await startAgent(t, { conf: { 'a.json': { service: { name: 'web', port: 80 } } } })
   await agent.api('/v1/agent/service/register', { method: 'PUT', body: JSON.stringify({ Name: 'by-hand', Port: 1 }) })
   const list = await muster(['services'], { agent })
@@ -58,14 +58,14 @@ t.test('one id in two files is an error that names both, and everyone can see wh
   t.match((await dig(agent, 'web.service.consul', 'SRV')).answer[0], / 80 /, 'what ran goes on')
 })
 
-t.test('comments, unquoted keys and trailing commas', async t => {
+t.test('a .json config file may have comments, unquoted keys and trailing commas', async t => {
   const agent = await startAgent(t)
   fs.writeFileSync(path.join(agent.conf, 'web.json'), '// web\n{service: {name: "web", port: 80,},}\n')
   t.equal((await muster(['validate', agent.conf])).code, 0)
   await until('it is live', async () => (await dig(agent, 'web.service.consul')).answer.length === 1)
 })
 
-t.test('a setting that waits for a restart says so, with both values and its place', async t => {
+t.test('a reload reports a setting that needs a restart, with both values and its location', async t => {
   const agent = await startAgent(t, { flags: ['-auto-reload-config=false'] })
   fs.writeFileSync(path.join(agent.conf, 'agent.json'), '{\n  "ports": {\n    "server": 8601\n  }\n}\n')
   const plan = await muster(['plan'], { agent })
@@ -75,7 +75,7 @@ t.test('a setting that waits for a restart says so, with both values and its pla
   t.match(reload.out, /agent\.json:3:15 ports\.server needs a restart: running 8300, file 8601/)
 })
 
-t.test('plan shows what a reload would do and does nothing', async t => {
+t.test('muster plan shows what a reload would change without applying it', async t => {
   const agent = await startAgent(t, {
     flags: ['-auto-reload-config=false'],
     conf: { 'old.json': { service: { name: 'old' } }, 'web.json': { service: { name: 'web', port: 80 } } },
@@ -100,7 +100,7 @@ t.test('plan shows what a reload would do and does nothing', async t => {
   t.equal((await dig(agent, 'new.service.consul')).answer.length, 1)
 })
 
-t.test('SIGHUP reloads', async t => {
+t.test('SIGHUP reloads the configuration', async t => {
   const agent = await startAgent(t, { flags: ['-auto-reload-config=false'] })
   writeConf(path.join(agent.conf, 'web.json'), { service: { name: 'web', port: 80 } })
   agent.child.kill('SIGHUP')

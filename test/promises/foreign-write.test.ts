@@ -5,7 +5,7 @@ import { until } from '../support/until.js'
 const put = (body: unknown): RequestInit => ({ method: 'PUT', body: JSON.stringify(body) })
 
 t.test(
-  "a foreign write on a live agent's node names the owner, and is put back with a log line that says why",
+  "a catalog write to a live agent's node warns with the owner's name, and is reverted and logged",
   async t => {
     const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
     const response = await agent.api(

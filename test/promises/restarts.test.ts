@@ -7,7 +7,7 @@ import { startWebServer } from '../support/web-server.js'
 
 const put = (body: unknown): RequestInit => ({ method: 'PUT', body: JSON.stringify(body) })
 
-t.test('no start, stop or kill ever shows a service fewer than there are', async t => {
+t.test('a health query never returns an empty list while the agent is stopped, killed or restarted', async t => {
   const web = await startWebServer(t)
   let agent = await startAgent(t, {
     conf: {
@@ -46,7 +46,7 @@ t.test('no start, stop or kill ever shows a service fewer than there are', async
   }
 })
 
-t.test('ready means that a registration would be answered, each time', async t => {
+t.test('an agent accepts and serves a registration as soon as muster ready succeeds', async t => {
   for (let round = 0; round < propertyRuns(10); round++) {
     const agent = await startAgent(t, { dev: true })
     const ready = await muster(['ready', '-wait=10s'], { agent })
@@ -57,7 +57,7 @@ t.test('ready means that a registration would be answered, each time', async t =
   }
 })
 
-t.test('every acknowledged registration is there after kill -9', async t => {
+t.test('every acknowledged registration survives kill -9', async t => {
   let agent = await startAgent(t)
   for (let round = 0; round < propertyRuns(3); round++) {
     const acknowledged: string[] = []

@@ -53,7 +53,7 @@ const broken = {
   'cut.json': `{"service": {"name": "cut", "token": "${secret(36)}`,
 }
 
-t.test('no output of an agent, of its API or of a command tells a token', async t => {
+t.test('no log, API response, CLI output or debug bundle contains a token', async t => {
   const agent = await startAgent(t, { conf, flags: ['-log-level=trace'] })
   const told: [string, string][] = []
   const tell = (where: string, text: string): void => {

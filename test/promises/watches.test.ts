@@ -5,7 +5,7 @@ import { startAgent, writeConf } from '../support/agent-process.js'
 import { muster } from '../support/muster.js'
 import { until } from '../support/until.js'
 
-t.test('a watch handler runs once at start and then when its result changed, whatever is reloaded', async t => {
+t.test('a watch handler runs at startup and when its result changes, but not on unrelated reloads', async t => {
   const agent = await startAgent(t)
   const fired = path.join(agent.directory, 'fired')
   const lines = (): number => (fs.existsSync(fired) ? fs.readFileSync(fired, 'utf8').split('\n').length - 1 : 0)
