@@ -8,7 +8,6 @@ import { hasWrk, perSecond, puts, rate } from './support/wrk.js'
 
 /** Rounds per case. Plaintext and encrypted rounds alternate, so that a slowdown affects both. */
 const turns = 8
-/** Seconds per round. */
 const slice = 1
 
 /** Result of one round: the requests, and the CPU time per request of all agents and their etcd processes. */

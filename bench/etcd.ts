@@ -9,7 +9,7 @@ import { EtcdChannel } from '../src/store/etcd/client/channel.js'
 import { methods } from '../src/store/etcd/client/protocol/methods.js'
 import { row } from './support/row.js'
 
-/** Milliseconds per round. The store and the baseline alternate, so that a slow disk affects both. */
+/** The store and the baseline alternate, so that a slow disk affects both. */
 const slice = 1000
 const turns = 2
 

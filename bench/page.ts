@@ -5,7 +5,7 @@ import { quantiles, row } from './support/row.js'
 import { ms } from './support/wrk.js'
 
 const count = 5000
-/** Number of timed changes, and of changes before memory is measured again. */
+/** `extraChanges` more are made before memory is measured again. */
 const timed = 50
 const further = 500
 

@@ -5,7 +5,7 @@ import { open } from 'lmdb'
 import { openLmdbStore } from '../src/store/index.js'
 import { row } from './support/row.js'
 
-/** Milliseconds per round. The store and the baseline alternate, so that a slow disk affects both. */
+/** The store and the baseline alternate, so that a slow disk affects both. */
 const slice = 600
 const turns = 3
 

@@ -13,7 +13,6 @@ export interface Rejection {
 
 export type AclObjectKind = 'token' | 'policy' | 'role' | 'binding rule' | 'auth method'
 
-/** A permission that a token lacks. */
 export interface LackedPermission {
   /** The token's accessor ID; undefined for the anonymous token. */
   readonly accessor: string | undefined
@@ -81,7 +80,7 @@ function denialText({ accessor, permission, name }: LackedPermission): string {
     : `Permission denied: token with AccessorID '${accessor}' ${lacks}`
 }
 
-/** The only place that tells the versions apart. */
+/** The only code that distinguishes the versions. */
 const table: { readonly [Row in keyof ConsulVersion]: readonly [v110: ConsulVersion[Row], v121: ConsulVersion[Row]] } =
   {
     reported: ['1.10.0', '1.21.0'],

@@ -9,13 +9,13 @@ import { documents } from './support/documents.js'
 import { run } from './support/run.js'
 import { allFencedBlocks, type Block } from './support/shell-document.js'
 
-/** Says what is wrong with a block; nothing where it is right. */
+/** Returns the errors in a block. */
 type Judge = (block: Block, where: string) => readonly string[] | Promise<readonly string[]>
 
-/** Whether a block of HCL has rules of a policy and no configuration. */
+/** Whether an HCL block has policy rules instead of configuration. */
 const isRules = (text: string): boolean => /^\w+ .*policy = /m.test(text)
 
-/** As an agent would take it that has the files and the setting for scripts of which the text speaks. */
+/** Validates a configuration, assuming that its files and variables exist and that scripts are enabled. */
 const configuration =
   (format: 'json' | 'hcl'): Judge =>
   ({ text }, where) =>
@@ -37,10 +37,10 @@ function wordsOf(line: string): readonly string[] {
   return (end === -1 ? words : words.slice(0, end)).map(word => word.replace(/["'\\]/g, ''))
 }
 
-/** What the command line itself says of the words behind `muster`: that there is no such command, or no such flag. */
+/** Returns the CLI's error for the words after `muster`: an unknown command or flag. */
 async function complaint(words: readonly string[]): Promise<string | undefined> {
   const [first = ''] = words
-  // Help takes any words, and is what a group of commands alone gives.
+  // `help` accepts any arguments, and a command group without a subcommand prints help.
   if (first === 'help' || (words.length === 1 && commands.some(({ name }) => name.startsWith(`${first} `))))
     return undefined
   const entry =
@@ -63,7 +63,7 @@ const complaints = async (lines: readonly string[]): Promise<readonly string[]> 
 
 const { scripts } = JSON.parse(fs.readFileSync('package.json', 'utf8')) as { scripts: Readonly<Record<string, string>> }
 
-/** Bash understands it, muster's own command line does, and npm has the scripts. */
+/** Checks the Bash syntax, the muster commands and the npm script names. */
 const script: Judge = async ({ text }) => {
   const { err } = await run('bash', ['-n', '-c', text])
   const commandLines = text.replace(/\\\n/g, ' ').match(/(?<=(?:^|[;&|(]|\bdo|\buntil|\bif) *muster ).*/gm) ?? []
@@ -73,7 +73,7 @@ const script: Judge = async ({ text }) => {
   return [...(err === '' ? [] : [err]), ...(await complaints(commandLines)), ...missing]
 }
 
-/** Where blocks are tried that take more than a look: the test names the page. */
+/** For blocks that need their own test: one of these tests must mention the page. */
 const triedBy =
   (...tests: readonly string[]): Judge =>
   (_, where) => {
@@ -85,15 +85,15 @@ const triedBy =
 
 const forNameServers = fs.readdirSync('packaging/dns').map(name => fs.readFileSync(`packaging/dns/${name}`, 'utf8'))
 
-/** Lines for name servers are those of packaging/dns; test/packaging/name-servers.long.test.ts boots some with them. */
+/** Name server snippets must be from packaging/dns, which test/packaging/name-servers.long.test.ts runs. */
 const lines: Judge = ({ text }) =>
   forNameServers.some(file => file.includes(text)) ? [] : ['no file of packaging/dns has these lines']
 
-/** What agents answered: test/reference.test.ts holds those pages to the recordings, which other tests replay. */
+/** Recorded responses. test/reference.test.ts compares these pages with the recordings, which other tests replay. */
 const recorded: Judge = (_, where) =>
   where.startsWith('docs/reference/http/') ? [] : ['only the reference of the HTTP API is made of recordings']
 
-/** How blocks of each language are held. Whoever brings another language says here what becomes of a wrong one. */
+/** A language must have a validator here before the docs can use it. */
 const judges: Readonly<Record<string, Judge>> = {
   'json5': configuration('json'),
   'hcl': (block, where) => (isRules(block.text) ? rules : configuration('hcl'))(block, where),
@@ -116,7 +116,7 @@ const judges: Readonly<Record<string, Judge>> = {
   'text': recorded,
   'nginx': triedBy('test/ui/nginx.long.test.ts'),
   'ts': triedBy('test/client/readme.test.ts'),
-  // A drawing has no language, and nothing that could be typed.
+  // Only diagrams may omit the language.
   '': ({ text }) => (/[─▶]/.test(text) ? [] : ['it needs a language']),
 }
 
@@ -131,10 +131,10 @@ t.test('every code block in the docs is valid and has a language with a validato
 })
 
 t.test('every muster command that the docs mention exists and accepts the flags shown', async t => {
-  // That page has names of certificates, which begin with the same word.
+  // That page has certificate names that also start with "muster".
   for (const { name, text } of documents.filter(({ name }) => name !== 'docs/reference/key-derivation.md')) {
     const named = text.match(/(?<=`muster )[a-z][^`]*/g) ?? []
-    // A text may name a flag without its value.
+    // The docs may mention a flag without its value.
     t.strictSame(await complaints(named.map(line => line.replace(/ -[a-z-]+$/, '$&=1'))), [], name)
   }
 })

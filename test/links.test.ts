@@ -9,11 +9,11 @@ const { groupsOf, slugify } = (await import(pathToFileURL(path.resolve('site/pag
   slugify: (heading: string) => string
 }
 
-/** What is code in a text links to nothing, and has no headings. */
+/** Removes code, which has no links or headings. */
 const withoutCode = (text: string): string =>
   text.replace(/^```[^]*?^```/gm, '').replace(/`[^`\n]*`/g, code => code.replace(/[[\]]/g, ' '))
 
-/** The anchors of a page's headings, as GitHub and the site make them: a heading that comes again gets a number. */
+/** Returns a page's heading anchors, as GitHub and the site generate them. Repeated headings get a number. */
 function anchorsOf(text: string): ReadonlySet<string> {
   const anchors = new Set<string>()
   for (const [, heading = ''] of withoutCode(text).matchAll(/^#{1,6} (.+)$/gm)) {
@@ -27,7 +27,7 @@ function anchorsOf(text: string): ReadonlySet<string> {
 
 const anchors = new Map(documents.map(({ name, text }) => [name, anchorsOf(text)]))
 
-/** What is wrong with a link of a document; undefined where it leads to something. */
+/** Returns why a link is broken, or undefined. */
 function problem(document: string, link: string): string | undefined {
   const [target = '', anchor] = link.split('#')
   const file = target === '' ? document : path.join(path.dirname(document), target)
@@ -52,7 +52,7 @@ t.test('every file that a document names in backticks exists', async t => {
   const named = documents.flatMap(({ name, text }) =>
     [...text.matchAll(/`((?:src|test|bench|tools|schemas|docs|packaging|site|\.github|\.ci)\/[^`\s]*)`/g)]
       .map(([, file = '']) => ({ name, file }))
-      // KIND and NAME stand for what is to be added.
+      // KIND and NAME are placeholders for new files.
       .filter(({ file }) => !/[A-Z]{4}\.ts$|^src\/generated\b/.test(file)),
   )
   t.ok(named.some(({ file }) => file === 'src/store/store.ts'))

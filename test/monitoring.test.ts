@@ -20,7 +20,7 @@ interface Panel {
   readonly targets: readonly { readonly expr: string }[]
 }
 
-/** What the dashboard and the alerts ask Prometheus for, as Grafana sends it. */
+/** The PromQL queries of the dashboard and the alerts, as Grafana sends them. */
 function questions(): readonly string[] {
   const { panels } = JSON.parse(fs.readFileSync('monitoring/dashboard.json', 'utf8')) as { panels: readonly Panel[] }
   return [
@@ -29,7 +29,7 @@ function questions(): readonly string[] {
   ]
 }
 
-/** A Prometheus as the page configures it, on an agent; resolves with where it answers. */
+/** Starts Prometheus with the documented configuration for an agent, and resolves with its URL. */
 async function startPrometheus(t: Test, agent: AgentProcess): Promise<string> {
   const directory = temporaryDirectory(t)
   const [block] = fencedBlocks(page, 'yaml')
@@ -78,7 +78,7 @@ t.test('Prometheus scrapes an agent that exports the metrics used by the dashboa
   for (const query of questions()) t.equal((await ask(query)).status, 'success', query)
 
   const shown = await (await agent.api('/metrics')).text()
-  // What only several servers, or those with a certificate or containers, have to tell.
+  // Metrics that require several servers, a certificate or containers.
   const elsewhere = [
     'consul_etcd_size_bytes',
     'consul_etcd_quota_bytes',

@@ -84,11 +84,11 @@ t.test('the HTTP reference lists exactly the query parameters that the code read
       [...rows.matchAll(/^\| `([^`]+)`/gm)].map(([, name]) => name),
     ),
   )
-  // Those of every endpoint that can be handed on are explained in the text.
+  // `dc` and `node`, which forward a request, are described in prose instead of a table.
   t.strictSame([...new Set([...listed, 'dc', 'node'])].sort(), [...new Set(read)].sort())
 })
 
-/** What has no example: it ends the agent, goes on, takes seconds, needs other servers, or says too much. */
+/** Endpoints without an example: they stop the agent, stream, take seconds, need other servers or return too much. */
 const withoutExample = [
   'DELETE /v1/operator/raft/peer',
   'GET /',
@@ -117,7 +117,7 @@ t.test('every endpoint in the HTTP reference has an example, except for a known 
   t.strictSame(bare.sort(), withoutExample, 'test/conformance/cases/examples.json has the examples')
 })
 
-/** Findings but those that are about the machine, and about the settings beside an example. */
+/** Returns the diagnostics, except those that depend on the machine or on settings outside the example. */
 const faults = (name: string, text: string): readonly string[] =>
   validateText(name, text, 'json')
     .diagnostics.filter(({ code }) => !['scripts-disabled', 'missing-file'].includes(code))
@@ -129,7 +129,7 @@ t.test('every json5 example in the reference is a valid configuration', async t 
       t.strictSame(faults(name, text), [], `${name}:${line}`)
 })
 
-/** The first example of a key, or those of all keys below it: some of them need each other. */
+/** Returns a key's first example, or else the examples of all its nested keys, because some require each other. */
 function exampleOf({ examples, properties = {} }: KeySchema): unknown {
   if (examples !== undefined) return examples[0]
   const below = Object.entries(properties).flatMap(([key, schema]) => {
@@ -154,7 +154,7 @@ t.test('every example value in the agent and service schemas is valid', async t 
   for (const one of written) t.strictSame(faults('example.json', JSON.stringify(one)), [], JSON.stringify(one))
 })
 
-/** The commands of a line of a shell, each as its words; quotes stay where they are. */
+/** Splits a shell line into its muster commands, each as words with their quotes. */
 const commandsOf = (line: string): readonly (readonly string[])[] =>
   line
     .split(/ [|&] |[()]/)

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { builtProgram } from '../../test/support/built-program.js'
 import { startChild, type PrintingChild } from './printing-child.js'
 
-/** Starts the programs of `support/` that do muster's work without muster. */
+/** Starts the baseline programs in `support/`, which do the same work as muster in plain Node.js. */
 export interface Baselines {
   readonly directory: string
   /** Starts a server and returns its port. */

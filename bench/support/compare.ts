@@ -4,7 +4,9 @@ import { options } from './options.js'
 import { comparisonRow, quantiles, row } from './row.js'
 import { hasWrk, perSecond, type Load } from './wrk.js'
 
-/** Short rounds in turn: a shared machine's speed changes within seconds, so only adjacent rounds are comparable. */
+/**
+ * Short, alternating rounds: a shared machine's speed changes within seconds, so only adjacent rounds are comparable.
+ */
 const rounds = 7
 /** Seconds of load before the first round, during which V8 optimizes hot code. */
 const warmUp = 2

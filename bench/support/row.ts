@@ -26,7 +26,7 @@ function print({ area, what, ours, beside }: Row): void {
   console.log(`${area.padEnd(10)} ${what.padEnd(56)} ${ours.padStart(12)}   ${beside}`)
 }
 
-/** Prints one result row: the measurement, muster's value, and the baseline or target. */
+/** Prints one result row. `ours` is muster's value, and `notes` has the baseline or target. */
 export function row(area: string, what: string, ours: string, beside: string): void {
   results.rows.push({ area, what, ours, beside })
   print({ area, what, ours, beside })

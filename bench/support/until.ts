@@ -1,4 +1,4 @@
-/** Polls `probe` at intervals of `every` ms until it returns true, ignoring errors. Resolves with the elapsed ms. */
+/** Polls `probe` until it returns true, ignoring errors. Resolves with the elapsed ms. */
 export async function timeUntil(probe: () => Promise<boolean>, every = 2): Promise<number> {
   const begun = performance.now()
   for (;;) {

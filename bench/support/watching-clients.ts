@@ -1,6 +1,5 @@
 import net from 'node:net'
 
-/** A response that a watcher received. */
 export interface Told {
   readonly index: string
   readonly body: string
@@ -16,7 +15,7 @@ export class WatchingClients {
   errors = 0
   #closed = false
 
-  /** Connects to the hosts round-robin. `target` builds each request path; `told` is called with each response. */
+  /** Connects to the hosts round-robin. `target` builds each request path. */
   static async open(
     hosts: readonly string[],
     count: number,

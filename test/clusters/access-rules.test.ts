@@ -6,12 +6,12 @@ import { until } from '../support/until.js'
 
 const master: string = randomUUID()
 
-/** A server on its own, where nothing is allowed that no rule allows. */
+/** The configuration of a server with default-deny ACLs. */
 const rules = (more: object, tokens: object) => ({
   'acl.json': { acl: { enabled: true, default_policy: 'deny', tokens: { agent: master, ...tokens } }, ...more },
 })
 
-/** Asks with a token; resolves with status and body. */
+/** Sends a request with a token, and resolves with the status and body. */
 async function ask(agent: ClusterAgent, request: string, body?: unknown, token = master): Promise<string> {
   const [method = '', target = ''] = request.split(' ')
   const answer = await agent.api(`/v1/${target}`, {
@@ -22,7 +22,7 @@ async function ask(agent: ClusterAgent, request: string, body?: unknown, token =
   return `${answer.status} ${await answer.text()}`
 }
 
-/** The same for what has to succeed: its answer. */
+/** Sends a request that must succeed, and resolves with its JSON body. */
 async function made(agent: ClusterAgent, request: string, body: unknown): Promise<Readonly<Record<string, string>>> {
   const answer = await ask(agent, request, body)
   if (!answer.startsWith('200 ')) throw new Error(`${request}: ${answer}`)

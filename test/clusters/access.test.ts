@@ -6,7 +6,7 @@ import { newCluster } from '../support/cluster.js'
 import { startNetwork } from '../support/net.js'
 import { until } from '../support/until.js'
 
-/** How long client agents go by what servers said of a token. */
+/** How long client agents cache a resolved token. */
 const tokenTtl = 2000
 
 interface Made {
@@ -16,13 +16,13 @@ interface Made {
 
 const as = (secret: string, init: RequestInit = {}): RequestInit => ({ ...init, headers: { 'X-Consul-Token': secret } })
 
-/** Status and text of an answer. */
+/** Resolves with the status and body of the response. */
 async function ask(agent: ClusterAgent, target: string, secret = '', init: RequestInit = {}) {
   const response = await agent.api(target, as(secret, init))
   return { status: response.status, body: await response.text() }
 }
 
-/** Creates or changes something; rejects when that is refused. */
+/** Sends a PUT, and rejects unless the status is 200. */
 async function put<Answer>(agent: ClusterAgent, target: string, secret: string, body: unknown): Promise<Answer> {
   const { status, body: text } = await ask(agent, target, secret, { method: 'PUT', body: JSON.stringify(body) })
   if (status !== 200) throw new Error(`PUT ${target}: ${status} ${text}`)
@@ -105,7 +105,7 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
   await put(c1, '/v1/agent/token/dns', root, { Token: dns.SecretID })
   await until('DNS shows it with one', async () => (await dig()).join() === c1.address)
 
-  // What each agent has refused, every server can tell.
+  // Every agent reports the denials of all agents.
   const app = await token({ Description: 'app' })
   t.equal((await ask(c1, register, app.SecretID, { method: 'PUT', body: '{"Name":"api"}' })).status, 403)
   for (const [i, server] of servers.entries())
@@ -141,7 +141,7 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
   await templateIs('failed')
   t.equal(fs.readFileSync(destination, 'utf8'), 'ab')
 
-  // A stranger on the cluster port.
+  // An unauthenticated caller on the cluster port.
   for (const [method, body] of [
     ['member/list', {}],
     ['sync/write', { node: { node: 'evil' } }],
@@ -156,7 +156,7 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
     t.ok([400, 403].includes(answer.status), `${method} is refused: ${answer.status} ${await answer.text()}`)
   }
 
-  // A client agent sends tokens to its servers, so a stranger must not name it any.
+  // A client agent sends tokens to its servers, so it must ignore servers that an unknown caller names.
   const greet = async (greeting: object) => {
     const answer = await fetch(`http://${c1.address}:8301/rpc/join/hello`, {
       method: 'POST',
@@ -171,7 +171,7 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
   await until('what it names is ignored', () => c1.output.includes('ignoring servers named by another agent'))
   t.strictSame((await greet({})).servers.map(({ name }) => name).sort(), ['s1', 's2', 's3'])
 
-  // The leader fails, and its place is taken again.
+  // The leader crashes, and another server is elected.
   const leader = await cluster.leader()
   await leader.crash()
   const others = servers.filter(one => one !== leader)

@@ -9,20 +9,23 @@ import { namesOfCalls } from '../support/names-of-calls.js'
 const manager = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
 
 /**
- * What somebody without a token gets. `open`: an answer, since it changes nothing and says what everybody may know.
- * `refused`: nothing. `blind`: an answer in which there is nothing that takes a right, if the token exists that is
- * sent. `hidden`: the same for any token. `absent`: nobody gets anything, since plaintext servers lack the call.
+ * The expected result for a caller without a token:
+ * - `open`: a response, because the method changes nothing and returns only public data.
+ * - `refused`: a denial.
+ * - `blind`: a response without protected data; an unknown token is rejected.
+ * - `hidden`: a response without protected data, also for an unknown token.
+ * - `absent`: 404 for every caller, because servers without encryption do not have the method.
  */
 interface Expected {
   readonly gets: 'open' | 'refused' | 'blind' | 'hidden' | 'absent'
-  /** The right with which it is not refused. */
+  /** The permission that allows the call. */
   readonly takes?: string
-  /** What is sent, as a server `evil` that nobody knows. */
+  /** The request body, sent as an unknown server named `evil`. */
   readonly body?: (evil: object) => unknown
 }
 
 const open: Expected = { gets: 'open' }
-/** Of what servers ask of each other. */
+/** For methods that servers call on each other. */
 const refused: Expected = { gets: 'refused', takes: 'operator:write' }
 const coordinate = { vec: [0, 0, 0, 0, 0, 0, 0, 0], error: 1, adjustment: 0, height: 0.1 }
 const none = { services: [], checks: [] }
@@ -46,7 +49,7 @@ const expected: Readonly<Record<string, Expected>> = {
   },
   'member/investigate': refused,
   'member/probe': { gets: 'open', body: () => ({ nonce: 'n' }) },
-  // It is a member since the heartbeat before.
+  // The heartbeat above has made it a member.
   'member/restart': { gets: 'refused', takes: 'node:write evil', body: evil => ({ ...evil, grace: 1, leaves: false }) },
   'member/leave': { gets: 'refused', takes: 'node:write evil', body: evil => evil },
   'member/list': { gets: 'refused', takes: 'node:write s1', body: () => ({ node: 's1' }) },
@@ -104,7 +107,7 @@ void t.test(
     const cluster = await startCluster(t, { servers: 2, conf: { 'acl.json': { acl } } })
     const [server] = cluster.servers
     if (server === undefined) throw new Error('no server')
-    // Nobody without a token may do anything.
+    // Deny everything to the anonymous token.
     const Rules = ['agent', 'event', 'key', 'node', 'query', 'service', 'session']
       .map(word => `${word}_prefix "" { policy = "deny" }`)
       .join(' ')
@@ -119,7 +122,7 @@ void t.test(
       })
       if (answer.headers.get('content-type') !== 'application/x-ndjson')
         return { status: answer.status, text: await answer.text() }
-      // A stream goes on for ever, and what it shows comes at once.
+      // A stream never ends, but sends its initial data at once.
       const reader = answer.body?.getReader()
       const first = await Promise.race([reader?.read(), pause(500, undefined)])
       await reader?.cancel()
@@ -169,7 +172,7 @@ void t.test(
         { status: 403, text: /ACL_DENIED/ },
         `${name} takes ${takes}`,
       )
-      // Who may enter gets everything, and this one would stay away.
+      // Skipped: a successful call would add a server that never starts.
       if (name !== 'servers/enter')
         t.notMatch((await ask(`/rpc/${name}`, sent, holder.has)).text, /ACL_/, `${name} takes no more`)
     }

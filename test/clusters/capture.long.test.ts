@@ -8,7 +8,7 @@ import { startNetwork, type Host } from '../support/net.js'
 import { until } from '../support/until.js'
 import { Ledger, followers } from './ledger.js'
 
-/** What agents tell each other and nobody else is to read. */
+/** Values that agents exchange and that an eavesdropper must not see. */
 const secrets = {
   service: 'capture-payroll',
   key: 'capture/door-code',
@@ -17,21 +17,17 @@ const secrets = {
   node: 'capture-s1',
 } as const
 
-/** What passed between the agents of a cluster. */
 interface Overheard {
   readonly cluster: Cluster
   /** Hosts on which no agent runs yet. */
   readonly free: readonly Host[]
-  /** Those that stand in it. */
+  /** The secrets that appear in the capture. */
   readonly secrets: readonly string[]
-  /** How many connections began with anything but TLS. */
+  /** The number of streams that do not start with TLS. */
   readonly inTheClear: number
 }
 
-/**
- * Agents join, write, lose their leader (where there are several servers) and answer DNS from what they follow, while
- * all that they send each other is written down.
- */
+/** Captures the traffic while agents join, write, lose their leader (with several servers) and answer DNS queries. */
 async function overhear(t: Test, servers: number, conf: Readonly<Record<string, unknown>>): Promise<Overheard> {
   const network = await startNetwork(t, servers + 3)
   const capture = await startCapture(t, network)
@@ -69,10 +65,10 @@ async function overhear(t: Test, servers: number, conf: Readonly<Record<string, 
   }
 }
 
-/** Whether the first record is one of TLS: a handshake, or an alert from who refuses one. */
+/** Whether the first bytes are a TLS handshake or alert record. */
 const beginsAsTls = (bytes: Buffer): boolean => (bytes[0] === 0x16 || bytes[0] === 0x15) && bytes[1] === 0x03
 
-/** Calls a port with a certificate of an authority of one's own; resolves when the connection has ended. */
+/** Connects with a certificate from an unknown CA, and resolves when the connection closes. */
 const callAsStranger = (host: string, port: number): Promise<void> =>
   new Promise(resolve => {
     const socket = connect({ host, port, ...testAuthority('Strange CA').sign('server'), rejectUnauthorized: false })

@@ -10,7 +10,7 @@ import { shownCertificate } from '../support/shown-certificate.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
-/** The suite that the cluster port of an agent takes of those that are offered for TLS 1.2, or why it takes none. */
+/** Resolves with the TLS 1.2 cipher suite that the cluster port selects from `ciphers`, or with the error code. */
 const suiteTaken = (host: string, ciphers: string): Promise<string | undefined> =>
   new Promise(resolve => {
     const socket = connect({ host, port: 8301, ciphers, maxVersion: 'TLSv1.2', rejectUnauthorized: false })
@@ -102,6 +102,6 @@ t.test('a cluster works with a Consul-style setup: an encryption key, certificat
   await until('the client agent that was handed a certificate has one of the new key', async () =>
     (await shownCertificate(handed.address, 8301))?.issuer.endsWith(readEncryptionKey(testKeys.other).id),
   )
-  // The etcds of the servers start again for the key, one after the other.
+  // The servers restart their etcd for the new key, one at a time.
   await until('it is answered', async () => (await (await handed.api('/v1/kv/a?raw')).text()) === 'b')
 })

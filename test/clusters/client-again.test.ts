@@ -33,7 +33,7 @@ t.test(
       t.equal((await server.cli('join', agent.address)).code, 0, 'joined from the other side')
       await until('it is there again', async () => (await statusOf(agent.name)) === 1)
     }
-    // It knows nobody: only who joins it can tell it of a server.
+    // Without known servers, it can only be joined from the other side.
     await told.stop('SIGTERM')
     await until('it has left', async () => (await statusOf(told.name)) === 3)
     fs.rmSync(path.join(told.dataDir, 'known-servers.json'))

@@ -18,7 +18,7 @@ const conf = (more: object, tokens: object) => ({
   },
 })
 
-/** Status and text of an answer. */
+/** Resolves with the status and body of the response. */
 async function ask(agent: ClusterAgent, method: string, target: string, secret: string, body?: object) {
   const answer = await agent.api(target, {
     method,
@@ -51,7 +51,7 @@ void t.test('ACL replication continues after the replicating server crashes', as
   await Promise.all([first, ...others].map(agent => agent.start()))
 
   let made = 0
-  /** Makes a token in the first datacenter, with which each of these servers then lets a key be written. */
+  /** Creates a token in the primary datacenter, and waits until each server accepts a write with it. */
   const reaches = async (servers: readonly ClusterAgent[]): Promise<string> => {
     const name = `p${++made}`
     const rules = { Name: name, Rules: `key "${name}" { policy = "write" }` }

@@ -3,7 +3,7 @@ import { newCluster, populate, type Cluster } from '../support/cluster.js'
 import { EmptyArray } from '../support/empty.js'
 import { until } from '../support/until.js'
 
-/** Two datacenters, joined over the WAN. */
+/** Starts two datacenters that are not joined yet. */
 async function two(t: Parameters<typeof newCluster>[0]): Promise<{ readonly near: Cluster; readonly far: Cluster }> {
   const near = newCluster(t)
   const far = newCluster(t)
@@ -87,7 +87,7 @@ t.test('a WAN-joined datacenter serves forwarded requests and query failover, an
   t.match(await client.cli('lock', '-datacenter=dc2', 'held', 'echo mine'), { code: 0, out: 'mine\n' })
   t.strictSame(await remote.get('/v1/session/list'), [])
 
-  // One of its two servers is gone in the midst of requests: any living one will do.
+  // One of the two remote servers crashes between requests, and the other one takes over.
   const statuses = new Set<number>()
   for (let number = 0; number < 60; number++) {
     if (number === 20) await remote.crash()

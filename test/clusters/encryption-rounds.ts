@@ -6,7 +6,7 @@ import { testKeys } from '../support/identity.js'
 import { until } from '../support/until.js'
 import { Writers } from './writers.js'
 
-/** Settings of agents, by the rounds of docs/security.md: all have one before any gets the next. */
+/** Agent settings for each round in docs/security.md. All agents finish one round before any starts the next. */
 export const rounds = {
   clear: {},
   understandsBoth: { encrypt: testKeys.one, encrypt_verify_incoming: false, encrypt_verify_outgoing: false },
@@ -15,8 +15,8 @@ export const rounds = {
 } as const
 
 /**
- * Takes three servers and a client agent through rounds, one agent after the other, while programs write and read
- * through each of them. No request may fail, and nothing that was acknowledged may be lost.
+ * Applies each round to three servers and a client agent by rolling restart, while clients write and read through every
+ * agent. Asserts that no request fails and no acknowledged write is lost.
  */
 export async function goThrough(t: Test, [first, ...others]: readonly [object, ...object[]]): Promise<void> {
   const cluster = await startCluster(t, { servers: 3, clients: 1, conf: { 'encrypt.json': first } })
@@ -44,7 +44,7 @@ async function change(cluster: Cluster, writers: Writers, settings: object): Pro
     })
 }
 
-/** Until every server says that Raft is encrypted, or is not, as the settings have it. */
+/** Waits until every server reports the Raft encryption state that the settings require. */
 const raftIsAs = (cluster: Cluster, settings: object): Promise<unknown> =>
   until('Raft has followed', async () => {
     const seen = await Promise.all(

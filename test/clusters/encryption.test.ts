@@ -49,7 +49,6 @@ t.test('agents with the encryption key or its join key form a cluster, and other
     for (const secret of [testKeys.one, testKeys.other, joinKey]) t.notOk(agent.output.includes(secret))
 })
 
-/** Calls that only servers make. */
 const ofServers = [
   ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate'],
   ...['reads/current', 'reads/follow', 'refusals/list'],
@@ -60,12 +59,12 @@ const ofServers = [
   ...['session/renew', 'wan/hello', 'wan/leave', 'wan/ping', 'wan/query'],
 ]
 
-/** Calls that a server does not take from the holder of a join key. */
+/** Returns the RPC methods that a server denies to a caller with a join key. */
 async function refusedToClients(address: string): Promise<readonly string[]> {
   const identity = testIdentity({ keys: [readEncryptionKey(testKeys.one).joinKey], kind: 'client' })
   const client = createRpcClient({ clock: systemClock, secured: { identity, trusted: 'servers' } })
   const refused: string[] = []
-  // The answer to view/entries goes on for ever.
+  // view/entries is a stream that never ends.
   for (const name of namesOfCalls().filter(name => name !== 'view/entries')) {
     const code = await client.call(address, name, {}).then(
       () => '',

@@ -57,7 +57,7 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
     for (const agent of [...rest, client])
       await until(`${agent.name} is ready without it`, async () => (await agent.api('/v1/agent/ready')).status === 200)
     const file = path.join(t.testdir(), 'stale.snap')
-    // All of them look for a leader for some seconds.
+    // Run concurrently, because each waits several seconds for a leader.
     const [consistent, peers, saved] = await Promise.all([
       leader.api('/v1/kv/ledger/0?consistent', { signal: AbortSignal.timeout(15_000) }).catch(() => undefined),
       leader.cli('operator', 'raft', 'list-peers'),
@@ -88,7 +88,7 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
         [],
       )
       for (const how of someOf(['pause', 'crash'])) {
-        // The leader is the one that stays: it has to notice that nobody follows it.
+        // The leader remains, so it has to notice that it has lost its followers.
         const rest = await cluster.leader()
         const others = cluster.servers.filter(server => server !== rest)
         for (const other of others) await other[how]()

@@ -7,13 +7,13 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { rawValue } from './raw-value.js'
 
-/** A small disk that is mounted for the test, or why it cannot be. */
+/** Mounts a small disk for the test; undefined if that fails. */
 function smallDisk(t: Test, megabytes: number): string | undefined {
   const directory = temporaryDirectory(t)
   return mountSmallDisk(t, directory, `${megabytes}m`) ? directory : undefined
 }
 
-/** Writes to a file until there is no room left, whoever else writes at the same time. */
+/** Writes to a file until the disk is full, even with concurrent writers. */
 function fill(file: string): void {
   const descriptor = fs.openSync(file, 'w')
   try {
@@ -37,7 +37,7 @@ t.test("writes continue while one server's disk is full, and that server recover
   await full.put('/v1/kv/before', '1')
   const ballast = path.join(disk, 'ballast')
   fill(ballast)
-  // What etcd has set aside for its log is used up first.
+  // Write enough to use up the space that etcd has preallocated for its log.
   const value = 'x'.repeat(400_000)
   for (let i = 0; i < 200; i++)
     await until('the others take it', async () => (await healthy.put(`/v1/kv/big/${i % 20}`, value)) === 'true')

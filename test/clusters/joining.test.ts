@@ -5,8 +5,7 @@ import { lone } from './lone-server.js'
 
 t.test('retry_join with a host name that has several addresses joins through the reachable one', async t => {
   const { cluster, server } = await lone(t)
-  // `localhost` is ::1 as well, where nobody listens; the server is not on 127.0.0.1 either, but what listens there
-  // leads to it.
+  // `localhost` also resolves to ::1, where nothing listens. On 127.0.0.1, a proxy forwards to the server.
   const port = 8301
   const bridge = net.createServer(socket => {
     socket

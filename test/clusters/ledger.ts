@@ -3,7 +3,7 @@ import type { Cluster } from '../support/cluster.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { until } from '../support/until.js'
 
-/** Counts up a key that is written through some agent, and says whether all of them have it. */
+/** Writes numbered keys through any agent, and verifies that other agents have all of them. */
 export class Ledger {
   readonly #written = new Map<string, string>()
 
@@ -30,10 +30,9 @@ export class Ledger {
   }
 }
 
-/** Until all agents list all of them as alive. */
+/** Waits until every agent lists every member as alive. */
 export const allAlive = (cluster: Cluster): Promise<void> =>
   cluster.membersAre(Object.fromEntries(cluster.agents.map(agent => [agent.name, 'alive' as const])))
 
-/** The servers that do not lead. */
 export const followers = (cluster: Cluster, leader: ClusterAgent): ClusterAgent[] =>
   cluster.servers.filter(server => server !== leader)

@@ -1,6 +1,6 @@
 import type { ClusterAgent } from '../support/cluster-agent.js'
 
-/** Status of each level, and the reason for which it is not writable. */
+/** Returns the HTTP status of each readiness level, and the reason why the agent is not writable. */
 export async function levels(agent: ClusterAgent): Promise<{ readonly statuses: string; readonly reason: string }> {
   const answers = await Promise.all(
     ['started', 'serving', 'writable'].map(level => agent.api(`/v1/agent/ready?level=${level}`)),

@@ -9,7 +9,7 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { rawValue } from './raw-value.js'
 
-/** Ways in which a server loses its etcd while the agent runs on. The file `broken` keeps etcd from starting. */
+/** Ways for etcd to fail while its agent continues to run. The file `broken` prevents etcd from starting. */
 const faults: Readonly<Record<string, (server: ClusterAgent, broken: string) => void>> = {
   'is frozen': server => {
     killAll(server.etcd, 'SIGSTOP')

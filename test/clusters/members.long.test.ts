@@ -84,7 +84,7 @@ t.test('member statuses track agents that stop, crash, pause, leave and rejoin',
     await cluster.membersAre({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive', c2: 'alive' }, [first])
     t.equal(await third.stop('SIGTERM'), 0)
     await cluster.membersAre({ s1: 'alive', s2: 'alive', s3: 'left', c1: 'alive', c2: 'alive' }, [first])
-    // It knows those it was with, and nobody tells it anew.
+    // It rejoins through the persisted member list, without a join address.
     third.flags = ['-rejoin']
     await third.start()
     await cluster.membersAre({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive', c2: 'alive' }, [first])

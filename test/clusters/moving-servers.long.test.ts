@@ -21,7 +21,8 @@ t.test('a cluster survives server address changes and the loss of two of three s
         (await client?.get<string[]>('/v1/status/peers'))?.includes(`${server.address}:8300`),
       )
       t.equal(await (await server.api('/v1/kv/x?raw&consistent')).text(), 'kept')
-      // A client that heard of none of the moves would know nobody in the end: it hears of them with its heartbeats.
+      // The client agent learns each new address from its heartbeats. If it missed all of them, it would know no
+      // server.
       if (client !== undefined)
         await until('the client knows where it is', () =>
           fs.readFileSync(path.join(client.dataDir, 'known-servers.json'), 'utf8').includes(`"${server.address}"`),

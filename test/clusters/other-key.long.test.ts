@@ -8,7 +8,9 @@ import { startCluster } from '../support/cluster.js'
 import { testKeys } from '../support/identity.js'
 import { until } from '../support/until.js'
 
-/** What clients do all the time; resolves when it is ended with what failed, and how often it was done. */
+/**
+ * Starts continuous requests. Returns a function that stops them and resolves with the failures and the success count.
+ */
 function load(agent: ClusterAgent): () => Promise<{ readonly failures: readonly string[]; readonly done: number }> {
   const resolver = new Resolver({ timeout: 5000, tries: 1 })
   resolver.setServers([`${agent.address}:8600`])
@@ -43,7 +45,7 @@ function load(agent: ClusterAgent): () => Promise<{ readonly failures: readonly 
 t.setTimeout(600_000)
 
 t.test('a three-server cluster rotates its encryption key without a failed lookup, read or write', async t => {
-  // Servers of a busy machine are not to hold elections for want of a processor.
+  // Long Raft timeouts, so that CPU starvation does not cause elections.
   const conf = { 'encrypt.json': { encrypt: testKeys.one }, 'raft.json': { performance: { raft_multiplier: 10 } } }
   const cluster = await startCluster(t, { servers: 3, clients: 1, conf })
   const [client] = cluster.clients

@@ -2,7 +2,7 @@ import t from 'tap'
 import { startCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
 
-// What muster promises of a cluster beyond what Consul does.
+// Cluster guarantees that muster gives and Consul does not.
 
 t.test('an agent remains the owner of its services when other agents change them', async t => {
   const cluster = await startCluster(t, { servers: 1, clients: 2 })
@@ -17,7 +17,7 @@ t.test('an agent remains the owner of its services when other agents change them
     t.equal(removed.code, 0, removed.err)
     t.strictSame(await server.get('/v1/catalog/service/web'), [], 'at once')
     t.notOk('web1' in (await owner.get<object>('/v1/agent/services')))
-    // A full comparison with the catalog comes with the start.
+    // An agent runs a full sync when it starts.
     await owner.crash()
     await owner.start()
     await cluster.membersAre({ s1: 'alive', c1: 'alive', c2: 'alive' })

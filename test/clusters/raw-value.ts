@@ -1,6 +1,6 @@
 import type { ClusterAgent } from '../support/cluster-agent.js'
 
-/** The value of a key as the leader has it, or '' if there is none. Rejects on an error, so that `until` retries. */
+/** Reads a key consistently; '' if it does not exist. Rejects on a server error, so that `until` retries. */
 export async function rawValue(agent: ClusterAgent, key: string): Promise<string> {
   const response = await agent.api(`/v1/kv/${key}?raw&consistent`)
   const text = await response.text()

@@ -10,7 +10,7 @@ import { shownCertificate } from '../support/shown-certificate.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
-/** An authority and its certificates, made by the command line. */
+/** A CA and its certificates, created by `muster tls`. */
 interface Made {
   readonly ca: string
   readonly pairs: Readonly<Record<'server' | 'client' | 'cli', { readonly cert: string; readonly key: string }>>
@@ -28,7 +28,7 @@ async function make(t: Test): Promise<Made> {
   }
 }
 
-/** The files of an agent, which change beneath it. */
+/** The paths of an agent's PEM files, which the test replaces while it runs. */
 const filesOf = ({ conf }: ClusterAgent) => {
   const place = (name: string): string => path.join(path.dirname(conf), `${name}.pem`)
   return { ca: place('ca'), cert: place('cert'), key: place('key') }
@@ -51,7 +51,7 @@ async function add(cluster: Cluster, name: string, role: 'server' | 'client', ma
   return agent
 }
 
-/** Asks the HTTPS API over a connection of its own, as a person with a certificate. */
+/** Sends an HTTPS request on a new connection with the CLI certificate, and resolves with the status. */
 const askSecurely = (agent: ClusterAgent, target: string, { ca, pairs }: Made): Promise<number | undefined> =>
   new Promise((resolve, reject) => {
     const certificates = { ca, ...pairs.cli, servername: 'localhost' }

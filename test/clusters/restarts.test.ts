@@ -34,7 +34,7 @@ t.test('a cluster recovers from restarts of its agents and their etcd processes'
     const { Config } = await server.get<{ Config: { NodeID: string } }>('/v1/agent/self')
     await server.stop('SIGKILL')
     t.strictSame(server.etcd, before, 'etcd goes on without its agent')
-    // It leads on, and nobody is beside it to say how the servers are: whoever is asked finds out.
+    // Its etcd is still the leader, but has no agent to report server health, so the queried server determines it.
     t.match(await other.get('/v1/operator/autopilot/state'), {
       Healthy: false,
       Leader: Config.NodeID,
@@ -55,7 +55,7 @@ t.test('a cluster recovers from restarts of its agents and their etcd processes'
     for (const server of cluster.servers) await ledger.write(server)
     for (const signal of someOf(['SIGTERM', 'SIGKILL'])) {
       await Promise.all(cluster.servers.map(server => (signal === 'SIGKILL' ? server.crash() : server.stop(signal))))
-      // No flag tells them of each other any more: they know.
+      // Without join flags, the servers must find each other from their persisted state.
       for (const server of cluster.servers) server.flags = []
       await Promise.all(cluster.servers.map(server => server.start()))
       await cluster.leader()

@@ -5,7 +5,7 @@ import { startCluster, type Cluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
 import { Ledger } from './ledger.js'
 
-/** Repeats something until it is told to end, and then resolves with what went wrong and how often it was done. */
+/** Repeats `run`. Returns a function that stops it and resolves with the failures and the number of runs. */
 function repeat(pause: number, run: () => Promise<string | undefined>) {
   const wrong: string[] = []
   let [done, ended] = [0, false]
@@ -24,7 +24,7 @@ function repeat(pause: number, run: () => Promise<string | undefined>) {
   }
 }
 
-/** Asks a client agent for web over DNS; any answer but one address is wrong, and so is none. */
+/** Polls a client agent's DNS for `web`. Anything but exactly one record is a failure. */
 function askDns(client: ClusterAgent) {
   const resolver = new Resolver({ timeout: 2000, tries: 1 })
   resolver.setServers([`${client.address}:8600`])
@@ -36,7 +36,9 @@ function askDns(client: ClusterAgent) {
   )
 }
 
-/** Asks agents for web over HTTP, in memory and by consensus. They may be down, but not forget it. */
+/**
+ * Polls agents for `web` over HTTP, with default and stale reads. Errors are allowed, but a missing instance is not.
+ */
 function askHttp(agents: readonly ClusterAgent[]) {
   const asked = agents.flatMap(agent => ['', '&stale'].map(mode => ({ agent, mode })))
   return asked.map(({ agent, mode }) =>
@@ -52,7 +54,7 @@ function askHttp(agents: readonly ClusterAgent[]) {
   )
 }
 
-/** Three servers, a client agent that has web, and another that will be away; each has a service of its own as well. */
+/** Starts three servers, a client agent with `web`, and another one to be paused. Each also has the service `own`. */
 async function start(t: Test): Promise<{ cluster: Cluster; client: ClusterAgent; away: ClusterAgent }> {
   const conf = { 'own.json': { service: { name: 'own', port: 80 } } }
   const cluster = await startCluster(t, { servers: 3, clients: 2, conf })

@@ -3,8 +3,8 @@ import type { Cluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
 
 /**
- * All have been killed and are elsewhere now: started, with no file touched, they must be one cluster that knows what
- * it knew.
+ * Starts servers that were killed and given new addresses, without editing their files. Asserts that they form one
+ * cluster with its previous data.
  */
 export async function startElsewhere(t: Test, cluster: Cluster, before: readonly string[]): Promise<void> {
   const join = cluster.servers.map(server => `-retry-join=${server.address}`)
@@ -28,7 +28,7 @@ export async function startElsewhere(t: Test, cluster: Cluster, before: readonly
   }
   await cluster.membersAre(Object.fromEntries(cluster.servers.map(server => [server.name, 'alive' as const])))
   for (const server of cluster.servers) {
-    // A member moves with its next heartbeat, which may still be under way when all are listed as alive.
+    // A member's address changes with its next heartbeat, which may still be in flight when all are listed as alive.
     await until('no old address is left', async () => {
       const members = await server.get<{ Name: string; Addr: string }[]>('/v1/agent/members')
       return !members.some(member => before.includes(member.Addr))

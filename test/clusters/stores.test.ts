@@ -9,7 +9,7 @@ import { rawValue } from './raw-value.js'
 const etcdctl = (endpoint: string, ...args: readonly string[]) =>
   run('etcdctl', [`--endpoints=${endpoint}`, ...args], { env: { ETCDCTL_API: '3' } })
 
-/** Servers on an etcd of someone else. */
+/** Starts servers that use an external etcd. */
 async function onEtcd(
   cluster: Cluster,
   endpoint: string,

@@ -1,16 +1,13 @@
 import type { Test } from 'tap'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 
-/** A program that uses one agent: `turn` is what it is at, `away` whether it leaves its agent alone. */
+/** The state of the write loop on one agent. */
 interface Program {
   away: boolean
   turn: Promise<void>
 }
 
-/**
- * Programs that write one key after the other and read it back, each through an agent of its own, for as long as a test
- * lasts. None of their requests may fail.
- */
+/** Runs one loop per agent that writes keys and reads them back until the test ends. No request may fail. */
 export class Writers {
   readonly #programs = new Map<ClusterAgent, Program>()
   readonly #acknowledged: string[] = []
@@ -25,7 +22,7 @@ export class Writers {
     }
   }
 
-  /** Has nobody use an agent while something is done with it, as a load balancer would. */
+  /** Sends no requests to an agent while `run` runs, as if a load balancer had drained it. */
   async without(agent: ClusterAgent, run: () => Promise<void>): Promise<void> {
     const program = this.#programs.get(agent)
     if (program === undefined) throw new Error(`nobody uses ${agent.name}`)
@@ -35,7 +32,7 @@ export class Writers {
     program.away = false
   }
 
-  /** Ends them, and looks through one agent for everything that was acknowledged. */
+  /** Stops the writers, and asserts that `agent` has every acknowledged write. */
   async verify(t: Test, agent: ClusterAgent): Promise<void> {
     this.#stopped = true
     await Promise.all([...this.#programs.values()].map(({ turn }) => turn))

@@ -33,7 +33,7 @@ await seedAgent(server)
 if (release.version !== '0.1.0') await seedNamedPorts(server)
 await server.command(program, ['snapshot', 'save', path.join(fixture, 'catalog.snap')])
 
-// The client agent has no cluster settings: only its data directory says that `join` made it one.
+// The client agent has no cluster settings: only its data directory records that `join` made it a client.
 const [joined, client] = [await start('joined', false), await start('client', false)]
 await client.json('PUT', `/v1/agent/join/${joined.host}`)
 await until('it has restarted as a client agent', async () =>

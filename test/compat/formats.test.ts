@@ -10,7 +10,7 @@ import { ReleaseAgent } from './agent.js'
 import { fixtureOf, nameOf, releases, type Release } from './releases.js'
 import { losses, managementToken, readAgent, readCatalog, untilWhole } from './sample-data.js'
 
-/** An agent on the directories that a release has left. */
+/** Creates an agent on the directories that a release wrote. */
 async function unpacked(t: Test, release: Release, name: 'server' | 'client'): Promise<ReleaseAgent> {
   const root = temporaryDirectory(t)
   execFileSync('tar', ['-xzf', path.join(fixtureOf(release), 'agents.tar.gz'), '--no-same-owner', '-C', root, name])

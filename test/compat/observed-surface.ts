@@ -12,7 +12,7 @@ import { seedAgent, seedCatalog } from './sample-data.js'
 const unobserved =
   /^\/(?!v1\/)|agent\/(monitor|stream|metrics)|snapshot|\/connect\/|keyring|coordinate\/node|acl\/(rules|info|list)/
 
-/** What stands for the `*` of a route, or its required parameters; the first match counts. */
+/** The value for a route's `*`, or its required parameters. The first match applies. */
 const samples = (ids: Readonly<Record<string, string>>): readonly (readonly [route: RegExp, rest: string])[] => [
   [/agent\/config\/file/, '?path=conf/web.json'],
   [/agent\/(health\/)?service\/(id\/)?\*/, 'api%2F1'],
@@ -121,7 +121,7 @@ async function metricLines(agent: ReleaseAgent): Promise<readonly string[]> {
   ]
 }
 
-/** Seeds a single server, and returns the JSON fields, headers, metrics and exit codes that it shows. */
+/** Seeds a single server, and returns the JSON fields, headers, metrics and exit codes that it produces. */
 export async function observedSurface(
   agent: ReleaseAgent,
   command: (args: readonly string[]) => Promise<Outcome>,

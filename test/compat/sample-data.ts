@@ -61,7 +61,7 @@ export async function seedNamedPorts(agent: ReleaseAgent): Promise<void> {
   await agent.json('PUT', '/v1/agent/service/register', { Name: 'cache', ...fields })
 }
 
-/** What {@link seedCatalog} wrote, as clients see it. */
+/** Reads the data that {@link seedCatalog} wrote, as clients see it. */
 export async function readCatalog(agent: ReleaseAgent): Promise<unknown> {
   const routes = ['kv/app/?recurse', 'session/list', 'query', 'health/service/db']
   if (agent.token !== '') routes.push('acl/policy/name/reader', 'acl/roles', 'acl/tokens')
@@ -92,7 +92,7 @@ export async function seedAgent(agent: ReleaseAgent): Promise<void> {
   await agent.request('PUT', '/v1/agent/reload')
 }
 
-/** What {@link seedAgent} wrote, and who the agent is. */
+/** Reads the data that {@link seedAgent} wrote, and the agent's ID and role. */
 export async function readAgent(agent: ReleaseAgent): Promise<unknown> {
   const { Config } = await agent.json<{ Config: { NodeID: string; Server: boolean } }>('GET', '/v1/agent/self')
   return { id: Config.NodeID, server: Config.Server, ...(await readAll(agent, ['agent/services', 'agent/checks'])) }

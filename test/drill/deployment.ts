@@ -15,7 +15,7 @@ export const tokens = {
   replication: '11111111-0000-4000-8000-000000000003',
 }
 
-/** What runs on the hosts. Without a command it is the built muster. */
+/** The program under test. The default is the built muster. */
 export interface Product {
   readonly command?: AgentPlan['command']
   /** Consul has no templates, no restart signal and no `acl agent-tokens`. */

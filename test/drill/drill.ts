@@ -9,7 +9,7 @@ import { isRight, type Round } from './rules.js'
 
 /** Long enough for a node to fail, and for autopilot to remove a server. */
 const defaultSeconds = 22
-/** All samples of this many ms must be right for the deployment to count as recovered. */
+/** The deployment counts as recovered once all samples have been healthy for this long. */
 const calmMs = 2000
 const maxRecoveryMs = 120_000
 
@@ -42,7 +42,6 @@ export class Drill {
     })
   }
 
-  /** @param coinciding faults that happen at once */
   async run(coinciding: readonly Fault[], seconds?: number): Promise<Round> {
     const { deployment } = this
     const { network } = deployment
@@ -85,7 +84,7 @@ export class Drill {
     return { leader, follower, client: clients[turn % clients.length] ?? '' }
   }
 
-  /** Returns when the last wrong sample was taken or the last member was absent; undefined if that does not end. */
+  /** Returns the time of the last unhealthy sample or absent member; undefined if the deployment does not recover. */
   async #recovery(from: number): Promise<number | undefined> {
     let wrongAt = from
     // A lookup that hangs is recorded only when it times out, which then shows in the number of samples.

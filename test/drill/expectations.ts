@@ -19,14 +19,14 @@ export interface Damage {
   readonly isRolling?: boolean
 }
 
-/** What the rules demand while some faults last. */
+/** What the rules require while the faults are active. */
 export interface Expectations {
   /** The nodes whose instances and sessions must stay. */
   readonly staying: readonly string[]
   /** The nodes that must leave, and whether they may take longer because a server is affected too. */
   readonly leaving: readonly string[]
   readonly hasServerFault: boolean
-  /** The client agents that must follow changes, and those that must follow changes in the other datacenter. */
+  /** The client agents that must see changes, and those that must see changes in the other datacenter. */
   readonly following: readonly string[]
   readonly followingRemote: readonly string[]
   /** The client agents that certainly have no current data. */

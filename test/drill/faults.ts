@@ -8,7 +8,7 @@ import { until } from '../support/until.js'
 import type { Deployment } from './deployment.js'
 import { clients, remote, servers, type Damage } from './expectations.js'
 
-/** The agents that a fault picks from. */
+/** The agents that a fault can target in this round. */
 export interface Cast {
   readonly leader: string
   readonly follower: string
@@ -23,7 +23,7 @@ export interface Fault {
   readonly damage: (cast: Cast) => Damage
   /** Runs before the fault's time starts. */
   readonly prepare?: (deployment: Deployment, cast: Cast) => Promise<void>
-  /** Starts what the damage does not describe in full. The drill applies its cuts and losses. */
+  /** Injects the part of the fault that the drill does not apply itself. The drill applies cuts and packet loss. */
   readonly begin?: (deployment: Deployment, cast: Cast) => Promise<Repair>
   /** How long it lasts, unless the default applies. */
   readonly seconds?: number
@@ -208,7 +208,7 @@ export function faultNamed(name: string): Fault {
   return fault
 }
 
-/** Whether two faults can happen at once: they do not handle the same process or disk. */
+/** Whether two faults can be active at once, which requires that they affect different processes and disks. */
 export function canCoincide(a: Fault, b: Fault, cast: Cast): boolean {
   const handled = (fault: Fault): readonly string[] => {
     const { down = [], restarting = [], withoutStore = [], withoutToken = [], isRolling } = fault.damage(cast)

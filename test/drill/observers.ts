@@ -37,7 +37,7 @@ const countOf = (address = '0.0.0.0'): number =>
     .slice(2)
     .reduce((sum, part) => sum * 256 + Number(part), 0)
 
-/** The applications of a deployment: they write the counters, and read in every way from every agent. */
+/** Simulates applications: writes the counters, and reads from every agent through each interface. */
 export class Observers {
   readonly samples: Sample[] = []
   readonly #deployment: Deployment
@@ -141,7 +141,7 @@ export class Observers {
     })
   }
 
-  /** Records each result of a blocking query, and regularly the last one, which is what its application goes by. */
+  /** Records each result of a blocking query, and periodically the latest one, which its application is still using. */
   #watch(agent: string, source: string, target: string, read: (body: unknown) => Reading): void {
     const record = this.#recorder(agent, source, false)
     let [index, last]: [string, Reading | Error] = ['0', new Error('no result yet')]
@@ -182,7 +182,7 @@ export class Observers {
   async #dns(agent: string, name: string): Promise<readonly string[]> {
     const question = encodeQuestion({ name: `${name}.consul`, edns: 4096 })
     const response = await exchangeUdp(8600, question, this.#deployment.agent(agent).address, timeoutMs)
-    // An agent that was frozen also answers the earlier user of this port.
+    // An agent that was frozen may answer an earlier query from the same source port.
     if (response.readUInt16BE(0) !== question.readUInt16BE(0)) return this.#dns(agent, name)
     const { rcode, answers } = readReply(response)
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') throw new Error(rcode)

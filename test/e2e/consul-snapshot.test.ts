@@ -9,7 +9,7 @@ const fixture = 'test/fixtures/snapshots/consul-1.10'
 
 type Shown = Readonly<Record<string, unknown>>
 
-/** What differs between two clusters that hold the same: indexes, hashes of access rules, and empty mesh settings. */
+/** Fields that differ between clusters with the same data: indexes, times, ACL hashes and empty mesh settings. */
 const changing: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'CreateTime', 'Proxy'])
 const lasting = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value, (key, item: unknown) => (changing.has(key) ? undefined : item)))
@@ -25,7 +25,7 @@ for (const engine of ['lmdb', 'etcd'] as const) {
   void t.test(`snapshots saved by Consul are restored with their data and ACLs on ${engine}`, async t => {
     const store = engine === 'lmdb' ? {} : { store: { etcd: { endpoints: [(await startEtcd(t)).endpoint] } } }
     const agent = await startAgent(t, {
-      // The node that the recorded session is on: nodes of agents stay where there is an agent.
+      // The node of the recorded session. A restore retains an agent's node only if that agent exists.
       flags: ['-node=old-1'],
       conf: {
         'agent.json': {
@@ -65,7 +65,7 @@ for (const engine of ['lmdb', 'etcd'] as const) {
         Rules: 'key_prefix "app/" { policy = "read" }',
       })
       t.match(await muster(['acl', 'bootstrap'], { agent }), { code: 1, err: /bootstrap no longer allowed/ })
-      // What a token of Consul may do it may still do.
+      // A token from Consul retains its permissions.
       const robot = { CONSUL_HTTP_TOKEN: 'e4920668-cfb6-6136-ee63-4307b6bfb840' }
       t.match(await muster(['kv', 'get', 'app/flag'], { agent, env: robot }), { code: 0, out: 'on\n' })
       t.equal((await muster(['kv', 'put', 'app/flag', 'x'], { agent, env: robot })).code, 1)

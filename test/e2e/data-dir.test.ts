@@ -75,7 +75,7 @@ t.test(
     }
     fs.rmSync(dataDir, { recursive: true })
     fs.cpSync(whole, dataDir, { recursive: true })
-    // An entry that cannot be read is one that is left out, and remains of a kill are no entries.
+    // An unreadable entry is skipped, and temporary files left by a kill are removed.
     fs.mkdirSync(at('services'))
     pipe('services/entry')()
     const remains = [

@@ -9,7 +9,7 @@ import { scrape } from '../support/prometheus.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
-/** The client of applications in Node.js, as far as it is used here. */
+/** The part of the `consul` npm package that this test uses. */
 interface Client {
   readonly kv: {
     set(key: string, value: string): Promise<unknown>

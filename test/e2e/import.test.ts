@@ -23,7 +23,7 @@ async function ready(t: Test, starting: Promise<AgentProcess>): Promise<AgentPro
   return agent
 }
 
-/** The agent as a Consul with a service mesh: what there is of that, the stand-in answers. */
+/** Starts a proxy that makes the agent resemble a Consul with a service mesh, by serving the mesh endpoints itself. */
 async function withMesh(t: Test, agent: AgentProcess): Promise<string> {
   const mesh: Readonly<Record<string, unknown>> = {
     '/v1/connect/intentions': [{ SourceName: 'web', DestinationName: 'postgres', Action: 'allow' }],
@@ -101,7 +101,7 @@ for (const engine of ['lmdb', 'etcd'] as const)
     const found = await target.api('/v1/query/near-db/execute', { headers: { 'X-Consul-Token': ownToken } })
     t.match(await found.json(), { Nodes: [{ Node: { Node: 'legacy-db' }, Service: { Port: 5432 } }] })
 
-    // The way back: what has changed here since goes there.
+    // Import in the opposite direction.
     t.equal((await muster(['kv', 'put', 'app/config/db', 'host=db2'], own)).code, 0)
     const back = ['import', `-from=http://127.0.0.1:${target.http}`, `-from-token=${ownToken}`]
     t.match(await muster(back, asConsul), { code: 0, out: /keys: 1 added, 1 replaced/ })

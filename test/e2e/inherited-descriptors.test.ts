@@ -9,13 +9,10 @@ import { musterProcess as muster } from '../support/muster.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
-/** A shell line that writes what the descriptors of `ls` point to, a line each, into a file that appears whole. */
+/** A shell command that atomically writes the open descriptors of `ls` to a file, one per line. */
 const list = (file: string): string => `ls -l /proc/self/fd > ${file}.tmp; mv ${file}.tmp ${file}`
 
-/**
- * What the descriptors of a process point to. The one through which the list is read is gone by the time it is looked
- * at.
- */
+/** Returns the targets of a process's descriptors. The one used for the listing is closed before it is read. */
 const targets = (folder: string): readonly string[] =>
   fs.readdirSync(folder).flatMap(name => {
     try {
@@ -38,7 +35,7 @@ t.test("child processes inherit none of the agent's file descriptors", async t =
       },
     },
   })
-  // What whoever started this test has left open for all is not the agent's.
+  // Descriptors that this test itself inherited are not the agent's.
   const given = targets('/proc/self/fd')
   await agent.api('/v1/kv/watched', { method: 'PUT', body: 'now' })
   t.match(await muster(['exec', '-wait=2s', '-node=n1', list(file('exec'))], { agent }), { code: 0 })
@@ -52,8 +49,7 @@ t.test("child processes inherit none of the agent's file descriptors", async t =
       found.some(({ number, target }) => number === 1 && target === file(`${name}.tmp`)),
       'the listing is one',
     )
-    // Beside its three streams `ls` has the directory open that it reads. Some builds of OpenSSL leak their
-    // source of random numbers.
+    // Besides stdio, `ls` has the listed directory open. Some OpenSSL builds leak /dev/urandom.
     const more = found.filter(
       ({ number, target }) => number > 2 && !/^\/(?:dev\/(?:null|urandom)|proc\/\d+\/fd)$/.test(target),
     )

@@ -40,7 +40,7 @@ for (const engine of ['lmdb', 'etcd'] as const)
     t.match(locked, { code: 1, err: /is mirrored from http:\/\/127\.0\.0\.1:\d+ and is read-only here/ })
     t.notMatch(agent.output(), new RegExp(there))
 
-    // The last client has moved: without the mirror all is here that has no agent there.
+    // Without the mirror, everything remains except the nodes that have an agent in the source cluster.
     await agent.stop()
     writeConf(`${agent.conf}/agent.json`, settings(here, store))
     const after = await agent.restart()

@@ -16,7 +16,7 @@ const appToken = '33333333-3333-4333-8333-333333333333'
 const binary = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))
 const longest = '18446744073709551615'
 
-/** A Consul with something of each kind that people have there. */
+/** Starts a Consul with one object of each common kind. */
 async function filledConsul(t: Test): Promise<Consul> {
   const consul = await startConsul(t)
   const { api } = consul
@@ -37,13 +37,13 @@ async function filledConsul(t: Test): Promise<Consul> {
   await api('PUT', '/v1/acl/token', { SecretID: appToken, Roles: [{ Name: 'app' }], ExpirationTTL: '20h' })
   await api('PUT', '/v1/acl/create', { Name: 'old', Type: 'client', Rules: 'key "old" { policy = "write" }' })
   await api('PUT', '/v1/connect/intentions/exact?source=a&destination=b', { Action: 'allow' }).catch(() =>
-    // Consul before 1.9 has another way.
+    // Consul before 1.9 has a different endpoint.
     api('POST', '/v1/connect/intentions', { SourceName: 'a', DestinationName: 'b', Action: 'allow' }),
   )
   return consul
 }
 
-/** An agent of muster with access control; what runs its command line, by default with the token that may do all. */
+/** Starts a muster agent with ACLs. Also returns a CLI runner that uses the management token by default. */
 async function ownAgent(t: Test, more: object = {}): Promise<readonly [agent: AgentProcess, run: typeof muster]> {
   const tokens = { initial_management: ownToken, agent: ownToken }
   const agent = await startAgent(t, {
@@ -217,7 +217,7 @@ void t.test("the client package's service watches, KV and locks work against a r
 
 void t.test('the documented migration and its rollback work against a real Consul', { skip }, async t => {
   const page = fs.readFileSync('docs/coming-from-consul.md', 'utf8')
-  // What an archive has that is left out differs from one version of Consul to the next.
+  // The records that a restore skips vary by Consul version.
   const own = page.replace(/( \| tail) -4\n[^]*?(?=```)/, '$1 -1\n   ... records ...: internal Consul bookkeeping\n')
   const file = `${temporaryDirectory(t)}/page.md`
   fs.writeFileSync(file, own)

@@ -6,7 +6,7 @@ import { startEtcd } from '../support/etcd.js'
 import { muster } from '../support/muster.js'
 import { until } from '../support/until.js'
 
-// More entries than an etcd of someone else takes in one transaction.
+// More entries than an external etcd accepts in one transaction.
 const keys = 700
 const large = Buffer.alloc(400_000, 'x')
 
@@ -28,7 +28,7 @@ interface Key {
   readonly Flags: number
 }
 
-/** Everything that a snapshot keeps, without indexes; what the agent itself puts there is left out. */
+/** Returns the data that a snapshot preserves, without indexes and the agent's own entries. */
 async function contents(agent: AgentProcess): Promise<unknown> {
   const kv = await json<Key[]>(agent, '/v1/kv/?recurse')
   const sessions = await json<
@@ -51,7 +51,7 @@ async function contents(agent: AgentProcess): Promise<unknown> {
   }
 }
 
-/** Fills an agent's catalog; gives the session that holds a lock. */
+/** Fills an agent's catalog, and returns the ID of a session that holds a lock. */
 async function fill(t: Test, agent: AgentProcess): Promise<string> {
   await put(agent, '/v1/catalog/register', {
     Node: 'ext',
@@ -78,7 +78,7 @@ async function fill(t: Test, agent: AgentProcess): Promise<string> {
   return ID
 }
 
-/** An agent that runs a service of its own, on its own LMDB or on an etcd of someone else. */
+/** Starts an agent with one service, on LMDB or an external etcd. */
 async function agentOn(t: Test, engine: 'lmdb' | 'etcd'): Promise<AgentProcess> {
   const store = engine === 'lmdb' ? {} : { store: { etcd: { endpoints: [(await startEtcd(t)).endpoint] } } }
   const agent = await startAgent(t, {
@@ -150,7 +150,7 @@ for (const [from, to] of [
     )
     t.equal(await (await put(target, `/v1/kv/lock?acquire=${session}&flags=7`, 'held')).text(), 'true')
 
-    // And back: the lock was taken once more since.
+    // Restore in the opposite direction. The lock has been acquired once more since.
     await put(target, '/v1/kv/only-there', 'x')
     const later = await contents(target)
     t.match(await muster(['snapshot', 'save', `${file}.later`], { agent: target }), { code: 0 })
@@ -158,7 +158,7 @@ for (const [from, to] of [
     t.strictSame(await contents(source), later)
     await until('what the first agent runs is back', async () => (await instances(source, `own-${from}`)) === 1)
 
-    // A session that hangs on a check ends with it after a restore as before.
+    // After a restore, a failing check still invalidates its session.
     await put(source, '/v1/catalog/register', {
       Node: 'ext',
       Address: '192.0.2.1',

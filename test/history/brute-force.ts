@@ -1,13 +1,13 @@
 import type { Operation } from './checker.js'
 import type { Output } from './register.js'
 
-/** A key as a plain register: the other way to say what `register.ts` says, for one operation after the other. */
+/** A sequential model of one key: an independent implementation of the rules in `register.ts`. */
 export class PlainKey {
   value: string | undefined
   index = 0
   session: string | undefined
 
-  /** Does it, gives a written version this index, and tells the client. */
+  /** Applies an operation and returns its output. A written version gets `index`. */
   apply(input: Operation['input'], index: number): Output {
     const put = (value: string, session = this.session): Output => {
       Object.assign(this, { value, index, session })
@@ -41,8 +41,8 @@ export class PlainKey {
 }
 
 /**
- * Whether some order explains a history of one key, by trying every order of every subset that holds all known
- * operations. For a handful of them.
+ * Whether a history of one key is linearizable. Tries every order of every subset that includes all completed
+ * operations, so it suits only very short histories.
  */
 export function explainable(history: readonly Operation[], indexes: ReadonlyMap<string, number>): boolean {
   const order: Operation[] = []
@@ -68,7 +68,7 @@ function holds(order: readonly Operation[], indexes: ReadonlyMap<string, number>
   if (late) return false
   const key = new PlainKey()
   let newest = 0
-  // Versions that nobody read have indexes between the others; nobody can have asked for them.
+  // Versions that were never read get negative indexes, which no cas request can have used.
   let unread = 0
   for (const { input, output } of order) {
     const known = 'value' in input ? indexes.get(input.value) : undefined

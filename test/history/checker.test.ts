@@ -193,7 +193,7 @@ t.test('the linearizability checker agrees with a brute-force search on small ra
         ),
       )
       const found = check(history)
-      // A version that is shown with two indexes is refused before any order is tried.
+      // A version with two indexes is rejected before the search starts.
       if (found.verdict === 'not-linearizable' && !found.why.startsWith('after')) return
       const explained = explainable(history, indexes)
       if (explained) valid++
@@ -238,10 +238,7 @@ t.test('the stale read checker reports an index that goes backwards and a value 
   t.equal(staleFaults([read(0, 5, 'x')], written).length, 1, 'from nowhere')
 })
 
-/**
- * What clients of a key that tells the truth would have recorded: each operation happens at one moment between its call
- * and its answer.
- */
+/** Generates a linearizable history: each operation takes effect at one moment between its call and its return. */
 function record({
   random,
   length,
@@ -289,7 +286,7 @@ function choose(random: () => number, value: string, shown: readonly number[]): 
   return dice < 0.93 ? acquire(session, value) : release(session, value)
 }
 
-/** The history with one answer, or one moment, changed at random: it may still be true. */
+/** Changes one output or time at random. The result may still be linearizable. */
 function bend(history: readonly Operation[], random: () => number): Operation[] {
   const at = Math.floor(random() * history.length)
   const reads = history.flatMap(({ output }) => (output !== undefined && 'read' in output ? [output] : []))
@@ -303,7 +300,7 @@ function bend(history: readonly Operation[], random: () => number): Operation[] 
   })
 }
 
-/** Changes after which no history is true any more. */
+/** Returns variants of a history that cannot be linearizable. */
 function lies(history: readonly Operation[], random: () => number): Record<string, readonly Operation[]> {
   const seen = new Set(
     history.flatMap(({ output }) =>

@@ -1,8 +1,8 @@
 import { emptyRegister, step, type Input, type Output, type Register } from './register.js'
 
 /**
- * One operation of a history: when its client called and when it had the answer, in ms of one clock. Without `returned`
- * and `output` its outcome is unknown: it may have happened at any time after the call, or never.
+ * One operation of a history, with its call and return times in ms on one clock. Without `returned` and `output` its
+ * outcome is unknown: it may have taken effect at any time after the call, or never.
  */
 export interface Operation {
   readonly client: string
@@ -18,16 +18,13 @@ export type Verdict =
   | { readonly verdict: 'linearizable' }
   | { readonly verdict: 'not-linearizable' | 'undecided'; readonly key: string; readonly why: string }
 
-/**
- * How many steps the search for one key may take. A history with a handful of clients needs about one for each
- * operation.
- */
+/** The search limit for one key. A history with a few clients needs about one step per operation. */
 const timeoutMs = 2_000_000
 
 /**
- * Whether there is one order of all operations that keeps real time (what had returned before another was called comes
- * before it) and in which every client was told the truth. Keys are independent of each other, so each is searched
- * alone: Wing and Gong's search with Lowe's memory of what was tried, operations of unknown outcome last.
+ * Checks linearizability: whether some total order respects real time and explains every output. Keys are independent,
+ * so each is searched separately. Uses Wing and Gong's search with Lowe's memoization, and tries operations with an
+ * unknown outcome last.
  */
 export function check(history: readonly Operation[]): Verdict {
   const byKey = new Map<string, Operation[]>()
@@ -45,7 +42,7 @@ export function check(history: readonly Operation[]): Verdict {
   return { verdict: 'linearizable' }
 }
 
-/** ModifyIndex by version, as reads showed them; or what is wrong with them. */
+/** Returns the ModifyIndex that reads observed for each version, or a message if they contradict each other. */
 function shownIndexes(operations: readonly Operation[]): ReadonlyMap<string, number> | string {
   const indexes = new Map<string, number>()
   const owners = new Map<number, string>()
@@ -64,19 +61,19 @@ function shownIndexes(operations: readonly Operation[]): ReadonlyMap<string, num
   return indexes
 }
 
-/** The index that a read was shown; Infinity for what showed none. */
+/** The index that a read returned; Infinity for other operations and for a missing key. */
 function shownIndex({ output }: Operation): number {
   return output !== undefined && 'read' in output ? (output.read?.index ?? Infinity) : Infinity
 }
 
-/** A point of the search: which operations have happened, and what the key holds after them. */
+/** The operations that have been applied so far, and the resulting state of the key. */
 interface Point {
   readonly state: Register
-  /** All known operations before this one (in order of their calls) have happened, it has not. */
+  /** The first completed operation, in call order, that has not been applied. */
   readonly first: number
-  /** Known operations after `first` that have happened, ascending. */
+  /** Completed operations after `first` that have been applied, ascending. */
   readonly ahead: readonly number[]
-  /** Operations of unknown outcome that have happened, ascending. */
+  /** Operations with an unknown outcome that have been applied, ascending. */
   readonly guessed: readonly number[]
   readonly candidates: readonly number[]
   next: number
@@ -86,9 +83,9 @@ class Search {
   readonly #indexes: ReadonlyMap<string, number>
   readonly #known: readonly Operation[]
   readonly #unknown: readonly Operation[]
-  /** What was tried: by what had happened and what the key held, the guesses it took. */
+  /** For each combination of applied operations and state, the sets of guesses that have reached it. */
   readonly #tried = new Map<string, (readonly number[])[]>()
-  /** The lowest index that the known operations from each one on were shown. */
+  /** For each completed operation, the lowest index that it or any later one observed. */
   readonly #lowest: readonly number[]
   #deepest: Point | undefined
 
@@ -97,7 +94,7 @@ class Search {
 
     const byCall = [...operations].sort((a, b) => a.called - b.called)
     this.#known = byCall.filter(operation => operation.output !== undefined)
-    // What only asked has no part in what others saw.
+    // A read without a result cannot affect other operations.
     this.#unknown = byCall.filter(operation => operation.output === undefined && operation.input.kind !== 'get')
     const lowest = this.#known.map(shownIndex)
     for (let i = lowest.length - 2; i >= 0; i--) lowest[i] = Math.min(lowest[i] ?? Infinity, lowest[i + 1] ?? Infinity)
@@ -119,7 +116,7 @@ class Search {
     }
   }
 
-  /** The next untried point after this one. */
+  /** Returns the next unvisited successor of a node. */
   #after(point: Point): Point | undefined {
     for (
       let candidate = point.candidates[point.next];
@@ -131,7 +128,7 @@ class Search {
       const operation = guess < 0 ? this.#known[candidate] : this.#unknown[guess]
       if (operation === undefined) continue
       const state = step(point.state, operation.input, operation.output, this.#indexes)
-      // To guess that something happened and changed nothing is no guess at all.
+      // A guessed operation that changes nothing is equivalent to one that never happened.
       if (state === undefined || (guess >= 0 && state === point.state)) continue
       const reached =
         guess < 0
@@ -149,7 +146,7 @@ class Search {
     return undefined
   }
 
-  /** Whether a version is still to be read that can never be there again. */
+  /** Whether a remaining read needs a version that has already been overwritten. */
   #passed({ state, first, ahead }: Point): boolean {
     const now = state.value === undefined ? undefined : this.#indexes.get(state.value)
     const gone = (index: number): boolean => index < state.floor || (index === state.floor && index !== now)
@@ -163,8 +160,8 @@ class Search {
   }
 
   /**
-   * Versions that nobody reads are all alike, and who reached a point with fewer guesses can do all that one with more
-   * can.
+   * Records a node as visited, unless an equivalent one was. Unread versions are interchangeable, and a node reached
+   * with a subset of the guesses has all the same successors.
    */
   #isNew({ state, first, ahead, guessed }: Point): boolean {
     const value = state.value === undefined ? '-' : (this.#indexes.get(state.value) ?? '?')
@@ -187,7 +184,7 @@ class Search {
     return [next, ahead.slice(passed)]
   }
 
-  /** Whatever was called before the earliest answer that is still open may come next. */
+  /** The candidates for the next step are the operations called before the earliest unapplied one returned. */
   #point(state: Register, first: number, ahead: readonly number[], guessed: readonly number[]): Point {
     const candidates: number[] = []
     const done = new Set(ahead)

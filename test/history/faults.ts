@@ -3,7 +3,7 @@ import type { ClusterAgent } from '../support/cluster-agent.js'
 import type { Host, Network } from '../support/net.js'
 import { killAll } from '../support/processes.js'
 
-/** Something that goes wrong, and how it ends. Between the two `rest` passes. */
+/** A failure that can be injected into a server and later repaired. */
 interface Fault {
   readonly name: string
   begin(victim: ClusterAgent): Promise<void>
@@ -12,10 +12,7 @@ interface Fault {
 
 const nothing = (): Promise<void> => Promise.resolve()
 
-/**
- * All that may happen to three servers on a network of their own; whatever was begun ends with the last of them
- * healthy.
- */
+/** The faults for three servers on a test network. Each repair leaves all servers healthy. */
 function faultsOf(cluster: Cluster, network: Network): readonly Fault[] {
   const hostOf = (agent: ClusterAgent): Host => {
     const host = network.hosts.find(one => one.address === agent.address)
@@ -120,8 +117,8 @@ function faultsOf(cluster: Cluster, network: Network): readonly Fault[] {
 }
 
 /**
- * Does harm, one fault after the other, until `running` is false; then all is well again. Half of them strike the
- * leader. Resolves with what was done, by moment.
+ * Injects and repairs one fault at a time until `running` returns false. At least half of them target the leader.
+ * Resolves with a timestamped log.
  */
 export async function harm(
   cluster: Cluster,
@@ -136,7 +133,7 @@ export async function harm(
     while (running() && performance.now() < end) await new Promise(resolve => setTimeout(resolve, 50))
   }
   const faults = faultsOf(cluster, network)
-  // Each kind once, in an order of chance, before any comes again.
+  // Runs every fault once, in random order, before any repeats.
   let left: Fault[] = []
   await wait(1000, 1000)
   while (running()) {

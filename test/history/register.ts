@@ -1,11 +1,8 @@
-/**
- * What a client asked of one key. Every write carries a text that no other write of the history carries: so a text
- * names a version.
- */
+/** An operation on one key. Every write in a history has a unique value, so a value identifies a version. */
 export type Input =
   | { readonly kind: 'get' }
   | { readonly kind: 'put'; readonly value: string }
-  /** Only when the key's ModifyIndex is `index`; 0: only when there is no such key. */
+  /** Succeeds only if the key's ModifyIndex is `index`, or for 0, if the key does not exist. */
   | { readonly kind: 'cas'; readonly index: number; readonly value: string }
   | { readonly kind: 'delete' }
   | { readonly kind: 'delete-cas'; readonly index: number }
@@ -19,28 +16,24 @@ export interface Version {
   readonly session?: string
 }
 
-/** What the client was told: of a read what it found (undefined: no such key), of a write whether it was done. */
+/** The result of a read (undefined if the key does not exist), or whether a write succeeded. */
 export type Output = { readonly read: Version | undefined } | { readonly done: boolean }
 
-/**
- * One key between two operations: the version that it holds, who holds its lock, and the highest ModifyIndex it is
- * known to have had.
- */
+/** The state of one key: its value, its lock holder, and the highest ModifyIndex that it is known to have had. */
 export interface Register {
   readonly value: string | undefined
   readonly session: string | undefined
   readonly floor: number
 }
 
-/** A key that nobody has written yet. */
 export const emptyRegister: Register = { value: undefined, session: undefined, floor: 0 }
 
-/** ModifyIndex of each version that any read has shown, by its text. */
+/** The ModifyIndex of each version that a read observed, by value. */
 export type Indexes = ReadonlyMap<string, number>
 
 /**
- * What one operation does to a key, if it happens now and its client is told `output` (undefined: nobody knows what it
- * was told). Undefined when it cannot happen now: the answer would be another.
+ * Returns the state after an operation, or undefined if the operation cannot produce `output` in this state. An
+ * undefined `output` is unknown and matches any result.
  */
 export function step(
   state: Register,
@@ -66,7 +59,7 @@ function shows(state: Register, output: Output, indexes: Indexes): boolean {
   )
 }
 
-/** Whether a write would be done. A version whose index no read has shown has one that no client can have asked for. */
+/** A version that was never read has an index that no client can have used in a cas request. */
 function allowed(
   input: Exclude<Input, { kind: 'get' }>,
   now: { readonly present: boolean; readonly index: number; readonly session: string | undefined },

@@ -1,9 +1,6 @@
 import type { Output } from './register.js'
 
-/**
- * A read that may be old: which server answered whom, and the X-Consul-Index that came with it. In the order of the
- * answers.
- */
+/** A `?stale` read, with its client, its server and the X-Consul-Index of the response. */
 export interface StaleRead {
   readonly client: string
   readonly server: string
@@ -15,8 +12,8 @@ export interface StaleRead {
 }
 
 /**
- * What is wrong with reads that may be old: for one client at one server time must not go back, a version keeps its
- * index, and what was never written cannot be seen. `written`: the texts of all writes, whatever came of them.
+ * Returns the violations among stale reads: the index must not decrease for one client on one server, and every value
+ * must have been written. `written` has the values of all attempted writes, whatever their outcome.
  */
 export function staleFaults(reads: readonly StaleRead[], written: ReadonlySet<string>): readonly string[] {
   const faults: string[] = []
@@ -27,7 +24,7 @@ export function staleFaults(reads: readonly StaleRead[], written: ReadonlySet<st
       faults.push(`${read.client} saw ${seen.value} in ${read.key}, which nobody wrote`)
     const reader = `${read.client} ${read.server} ${read.key}`
     const before = newest.get(reader)
-    // Only what was asked after the former answer must be as new.
+    // Only a read that started after the previous one returned must be at least as new.
     if (before !== undefined && before.returned <= read.called && read.index < before.index) {
       faults.push(
         `${read.client} was told index ${before.index} and later ${read.index} for ${read.key} by ${read.server}`,

@@ -11,15 +11,15 @@ import { harm } from './faults.js'
 import { staleFaults } from './stale-reads.js'
 import { readOnce, work, workStale, type Plan, type Recording } from './workers.js'
 
-/** Which faults there are: `HISTORY_SEED`, or chance. */
+/** Selects the faults: `HISTORY_SEED`, or a seed from the clock. */
 export const seed = Number(process.env.HISTORY_SEED ?? Date.now() % 1_000_000)
 
-/** For how long history is recorded: `HISTORY_SECONDS`. */
+/** The length of the recording: `HISTORY_SECONDS`. */
 export const usualSeconds = Number(process.env.HISTORY_SECONDS ?? 20)
 
 /**
- * Programs read and write through three servers and a client agent while the servers fail in various ways. What they
- * saw must be linearizable. `conf` has the config files of all agents.
+ * Asserts that reads and writes through three servers and a client agent are linearizable while faults are injected
+ * into the servers. `conf` has the config files of all agents.
  */
 export async function tellOneStory(
   t: Test,
@@ -39,7 +39,7 @@ export async function tellOneStory(
     (await first.get<readonly { Node: string }[]>('/v1/catalog/nodes')).some(({ Node }) => Node === first.name),
   )
   const sessions: string[] = []
-  // They hang on no check, so that only their holders can end them.
+  // The sessions have no checks, so that no fault invalidates them.
   while (sessions.length < 2)
     sessions.push(
       (
@@ -56,7 +56,7 @@ export async function tellOneStory(
     sessions,
     random,
     running: () => performance.now() - begun < seconds * 1000,
-    // New keys every few seconds keep each one's story short enough to be checked; two live through all that happens.
+    // New keys every few seconds limit the length of each key's history. Two keys last for the whole run.
     keys: () => {
       const epoch = Math.floor((performance.now() - begun) / 4000)
       return [0, 1, 2, 3]
@@ -69,7 +69,7 @@ export async function tellOneStory(
     ...Array.from({ length: 9 }, (_, number) =>
       work(`c${number}`, cluster.servers[number % 3]?.address ?? '', plan, recording),
     ),
-    // Enough of them for the client agent to forward their reads and writes in batches.
+    // Enough clients for the client agent to forward their reads and writes in batches.
     ...Array.from({ length: 6 }, (_, number) =>
       work(`app${number}`, cluster.clients[0]?.address ?? '', plan, recording),
     ),
@@ -102,7 +102,7 @@ export async function tellOneStory(
   const verdict = check(recording.operations)
   t.equal(verdict.verdict, 'linearizable', 'why' in verdict ? `${verdict.key}: ${verdict.why}` : '')
   t.strictSame(staleFaults(recording.stale, recording.written), [])
-  // Where all servers are killed early on a busy machine, little is answered.
+  // A low bound, because few operations complete if all servers are killed early on a busy machine.
   t.ok(known > 50, 'there was something to tell')
   t.ok(recording.stale.length > 10)
   if (!t.passing()) {

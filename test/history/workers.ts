@@ -3,17 +3,17 @@ import type { Operation } from './checker.js'
 import type { Input, Output, Version } from './register.js'
 import type { StaleRead } from './stale-reads.js'
 
-/** What a history is recorded with. */
+/** The history that all clients append to. */
 export interface Recording {
   readonly operations: Operation[]
   readonly stale: StaleRead[]
-  /** Texts of all writes that were tried. */
+  /** The values of all attempted writes. */
   readonly written: Set<string>
-  /** Errors by text, to see what the faults did. */
+  /** Error counts by message, to show the effect of the faults. */
   readonly errors: Map<string, number>
 }
 
-/** What workers are told about the run: keys to use now, sessions to lock with, chance, and whether to go on. */
+/** The current keys, the sessions to lock with, the random source, and whether to continue. */
 export interface Plan {
   keys(): readonly string[]
   readonly sessions: readonly string[]
@@ -21,15 +21,15 @@ export interface Plan {
   readonly running: () => boolean
 }
 
-/** After this a client gives up on an answer, and nobody will know what came of it. */
+/** After this time an operation's outcome counts as unknown. */
 const timeoutMs = 9_000
 
-/** Answers that promise that nothing was done. */
+/** Errors that guarantee that the operation was not applied. */
 const refused = /^(No cluster leader|No known Consul servers)/
 
 let counted = 0
 
-/** A client of one server: one operation after the other on keys of the plan, each recorded with what it was told. */
+/** Sends random operations to one agent sequentially, and records each with its result. */
 export async function work(client: string, address: string, plan: Plan, recording: Recording): Promise<void> {
   const agent = new http.Agent({ keepAlive: true })
   const seen = new Map<string, number>()
@@ -50,7 +50,7 @@ export async function work(client: string, address: string, plan: Plan, recordin
       }
     }
     count(recording, answer.text)
-    // What was refused, or never reached anybody, did not happen. Anything else may have.
+    // An operation that was rejected or never sent had no effect. Any other may have been applied.
     if (answer.kind !== 'nobody' && !refused.test(answer.text))
       recording.operations.push({ client: name, key, called, input })
     await new Promise(resolve => setTimeout(resolve, 20))
@@ -58,7 +58,7 @@ export async function work(client: string, address: string, plan: Plan, recordin
   agent.destroy()
 }
 
-/** A client that takes old answers of one server. */
+/** Sends stale reads to one server and records them. */
 export async function workStale(client: string, address: string, plan: Plan, recording: Recording): Promise<void> {
   const agent = new http.Agent({ keepAlive: true })
   while (plan.running()) {
@@ -82,7 +82,7 @@ export async function workStale(client: string, address: string, plan: Plan, rec
   agent.destroy()
 }
 
-/** One consistent read, as a part of the history. Undefined: no answer. */
+/** Returns one consistent read as an operation, or undefined if it failed. */
 export async function readOnce(client: string, address: string, key: string): Promise<Operation | undefined> {
   const called = performance.now()
   const answer = await ask(undefined, address, requestOf(key, { kind: 'get' }, 'consistent'))
@@ -142,7 +142,7 @@ function requestOf(key: string, input: Input, mode: string): Request {
 
 type Answer =
   | { readonly kind: 'answer'; readonly status: number; readonly index: number; readonly text: string }
-  /** `nobody`: no connection was made, so nothing can have been done. */
+  /** The first kind means that no connection was made, so the operation had no effect. */
   | { readonly kind: 'nobody' | 'lost'; readonly text: string }
 
 function ask(agent: http.Agent | undefined, host: string, { method, target, body }: Request): Promise<Answer> {
@@ -177,7 +177,7 @@ function ask(agent: http.Agent | undefined, host: string, { method, target, body
   })
 }
 
-/** What an answer says; undefined when it is an error. */
+/** Parses a response; undefined if it is an error. */
 function outputOf(
   input: Input,
   { status, text }: { readonly status: number; readonly text: string },

@@ -16,7 +16,9 @@ async function machinesOf({ text, where }: PlacedBlock, fleet: readonly FleetMac
   return named
 }
 
-/** Runs commands as if the machine had one shell that stays open. The first command that fails ends them. */
+/**
+ * Runs commands with the shell state (directory, variables, umask) of the previous call. Stops at the first failure.
+ */
 async function inShell(machine: FleetMachine, commands: string): Promise<{ failed: boolean; printed: string }> {
   const save = '{ export -p; umask -p; echo "cd $PWD"; } > /run/shell-state'
   machine.write(
@@ -28,8 +30,8 @@ async function inShell(machine: FleetMachine, commands: string): Promise<{ faile
 }
 
 /**
- * Runs `sh` and `console` blocks on the machines that they name. Rejects if a script fails, or if a command of a
- * `console` block does not come to print what the block shows.
+ * Runs `sh` and `console` blocks on the machines that they name. Rejects if a script fails, or if a command in a
+ * `console` block does not eventually print the documented output.
  */
 export async function runOnMachines(
   t: Test,

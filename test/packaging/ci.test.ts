@@ -37,16 +37,16 @@ const { writeTarball } = (await import(pathToFileURL(path.resolve('tools/package
   writeTarball: (folder: string, options: { name: string; epoch: number; target: string }) => string
 }
 
-/** A folder in which somebody has files, and a copy of the repository that its origin's releases are fetched into. */
+/** A user's config folder, and a copy of the repository into which releases are downloaded. */
 interface Place {
   readonly folder: string
   readonly copy: string
-  /** Where GitHub would be. */
+  /** A local URL in place of GitHub's. */
   readonly server: string
   readonly release: string
 }
 
-/** A release has what `npm run package` writes, with a program that is this build. */
+/** Creates a workspace whose release has the layout of `npm run package`, and runs this build. */
 function place(t: Test): Place {
   const [folder, copy, server] = [temporaryDirectory(t), temporaryDirectory(t), temporaryDirectory(t)]
   for (const file of ['package.json', 'packaging/ci/muster.sh']) fs.cpSync(file, path.join(copy, file))
@@ -69,7 +69,7 @@ function place(t: Test): Place {
   return { folder, copy, server: `file://${server}`, release }
 }
 
-/** Runs the steps of the action as GitHub's runner does; resolves with how they ended and with the action's report. */
+/** Runs the action as GitHub's runner does, and resolves with its result and report path. */
 async function act(
   { folder, copy, server }: Place,
   inputs: Readonly<Record<string, string>>,

@@ -20,12 +20,12 @@ export interface Image {
 export interface ContainerOptions {
   /** The file of a network namespace to join. By default it has only a loopback interface. */
   readonly network?: string
-  /** Our directories, by their path in the container. */
+  /** Host directories, by their path in the container. */
   readonly mounts?: Readonly<Record<string, string>>
 }
 
 export interface Container {
-  /** Our ID of the container's process 1. */
+  /** The host PID of the container's process 1. */
   readonly firstProcess: () => Promise<string>
   /** Like `docker exec`. */
   readonly exec: (...command: readonly string[]) => Promise<Outcome>

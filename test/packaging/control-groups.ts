@@ -12,9 +12,9 @@ const hierarchies = [
 ] as const
 
 /**
- * Makes control groups below those of this process, and gives what a command line begins with to run in them. Two
- * systemds in one group take each other's services for their own, and end them. The test's end removes the groups, and
- * fails where a process is left in them.
+ * Creates cgroups below those of this process, and returns a command prefix that runs a program in them. Two systemd
+ * instances in one cgroup would kill each other's services. The teardown removes the cgroups, and fails if a process
+ * remains in them.
  */
 export function inOwnControlGroups(t: Test): readonly [string, ...string[]] {
   // One name in all hierarchies: systemd-nspawn copies the path from one to the other.
@@ -32,7 +32,7 @@ export function inOwnControlGroups(t: Test): readonly [string, ...string[]] {
   return ['sh', '-c', [...enter, 'exec "$@"'].join(' && '), 'sh']
 }
 
-/** The folders of the groups that this process is in. */
+/** The directories of this process's cgroups. */
 function presentGroups(): readonly string[] {
   const lines = fs.readFileSync('/proc/self/cgroup', 'utf8').trim().split('\n')
   return hierarchies.flatMap(({ name, mounts }) => {

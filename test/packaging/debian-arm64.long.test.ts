@@ -9,7 +9,7 @@ import { debianRoot, must } from './debian-root.js'
 import { layOver } from './machine.js'
 import { packageFile, withoutArm64 } from './packages.js'
 
-/** Has the kernel start programs for arm64 in an emulator, in whatever root they are; many machines do so already. */
+/** Registers QEMU for arm64 programs in any root directory, unless the machine already has such a handler. */
 async function emulate(t: Test): Promise<void> {
   const kinds = '/proc/sys/fs/binfmt_misc'
   if (!fs.existsSync(`${kinds}/register`)) {
@@ -17,7 +17,7 @@ async function emulate(t: Test): Promise<void> {
     t.teardown(() => run('umount', [kinds]))
   }
   if (fs.readdirSync(kinds).some(name => name.endsWith('aarch64'))) return
-  // How an ELF file of 64 bits for that processor begins, and which bits of that count.
+  // The magic bytes of a 64-bit arm64 ELF file, and their mask.
   const begins = String.raw`\x7fELF\x02\x01\x01\x00\x00\x00\x00\x00\x00\x00\x00\x00\x02\x00\xb7\x00`
   const count = String.raw`\xff\xff\xff\xff\xff\xff\xff\x00\xff\xff\xff\xff\xff\xff\xff\xff\xfe\xff\xff\xff`
   fs.writeFileSync(`${kinds}/register`, `:muster-aarch64:M::${begins}:${count}:/usr/bin/qemu-aarch64-static:F`)
@@ -57,7 +57,7 @@ t.test('the arm64 Debian package installs, runs and can be purged', { skip: with
   } catch (error) {
     throw new Error(output, { cause: error })
   } finally {
-    // Who has become another user no longer ends with its parent, which ends with it.
+    // A process that has changed its user does not exit with its parent, but the parent exits with it.
     await run('pkill', ['-KILL', '--parent', String(child.pid)])
     await ended
   }

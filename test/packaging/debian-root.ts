@@ -7,8 +7,8 @@ import { run } from '../support/run.js'
 const suite = process.env.MUSTER_DEBIAN_SUITE ?? 'bookworm'
 
 /**
- * A Debian system that nobody has installed muster on, made by debootstrap with these options. Making it takes minutes,
- * so it is cached under its name and options.
+ * Returns the root of a clean Debian system, built by debootstrap with these options. The build takes minutes, so it is
+ * cached by name and options.
  */
 export async function debianRoot(
   name: string,
@@ -25,13 +25,13 @@ export async function debianRoot(
   fs.mkdirSync(unfinished, { recursive: true })
   await must('debootstrap', ['--variant=minbase', ...options, suite, unfinished])
   await complete(unfinished)
-  // A test beside this one may have made the same system meanwhile.
+  // A concurrent test may have built the same system meanwhile.
   if (fs.existsSync(root)) fs.rmSync(unfinished, { recursive: true })
   else fs.renameSync(unfinished, root)
   return root
 }
 
-/** Runs a program, for 15 minutes at most. Rejects with what it said when it fails. */
+/** Runs a program for at most 15 minutes. Rejects with its output if it fails. */
 export async function must(program: string, args: readonly string[]): Promise<void> {
   const { code, out, err } = await run(program, args, { timeout: 900_000 })
   if (code !== 0) throw new Error(`${program} ${args.join(' ')}: exit code ${code}\n${out.slice(-2000)}${err}`)

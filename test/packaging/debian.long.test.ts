@@ -8,7 +8,7 @@ import { packageFile } from './packages.js'
 
 const architecture = process.arch === 'x64' ? 'amd64' : process.arch
 
-/** What the tour of the README shows, in short. */
+/** A short version of the README's tour. */
 async function tour(t: Test, machine: Machine): Promise<void> {
   await machine.get('muster ready -wait=60s')
   machine.write('/etc/muster/web3.json5', '{ service: { name: "web3", port: 8080, tags: ["rails"] } }')
@@ -18,7 +18,7 @@ async function tour(t: Test, machine: Machine): Promise<void> {
   t.match(await machine.get('muster services'), /web3 .*web3\.json5:1/)
 }
 
-/** All files of a machine but those that Debian's own programs keep about their work. */
+/** Lists all files of a machine except Debian's caches, logs and apt state. */
 async function files(machine: Machine): Promise<readonly string[]> {
   const passedOver = ['/var/cache', '/var/log', '/var/lib/apt'].map(folder => `-path ${folder} -prune -o`).join(' ')
   return (await machine.get(`find / -xdev ${passedOver} -type f -print`)).split('\n')

@@ -12,7 +12,7 @@ import type { ContainerSpec, Controller, VolumeSpec } from './manifest.js'
 
 export interface Pod extends Container {
   readonly host: Host
-  /** Our directory of each volume, by name. */
+  /** The host directory of each volume, by name. */
   readonly volumes: Readonly<Record<string, string>>
   /** Waits for the readiness probe. */
   untilReady(): Promise<unknown>
@@ -33,7 +33,7 @@ export interface PodOptions {
   readonly image: Image
 }
 
-/** Does a kubelet's work for the pod template that a controller has in the API server now. */
+/** Acts as a kubelet: starts a pod from the controller's current template in the API server. */
 export async function startPod(t: Test, api: KubeApiServer, options: PodOptions): Promise<Pod> {
   const { controller, host, data } = options
   const stored = (await api.call('GET', `/apis/apps/v1/namespaces/muster/${controller}`)) as Controller

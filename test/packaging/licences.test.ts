@@ -12,7 +12,9 @@ const { licencesOf } = (await import(pathToFileURL(path.resolve('tools/licences.
   licencesOf: (metafile: Metafile) => string
 }
 
-/** A bundle of one file of each package; a package is its licence's name and the files beside its package.json. */
+/**
+ * Returns a metafile with one input per package. Each package has a license name and files next to its package.json.
+ */
 function bundleOf(
   t: Test,
   packages: Readonly<Record<string, { license?: string; files?: Readonly<Record<string, string>> }>>,
@@ -52,7 +54,7 @@ t.test('a package without a license or a usable license text cannot be bundled',
   const refused = [
     [{ silent: { files: { LICENSE: 'Terms' } } }, /silent\/package\.json names no licence/],
     [{ textless: { license: 'Apache-2.0' } }, /textless ships no text of its licence \(Apache-2\.0\)/],
-    // Whose copyright it is stands in the text of this one.
+    // An MIT text names its copyright holder, so another package cannot borrow it.
     [{ a: { license: 'MIT', files: { LICENSE: 'Copyright (c) A' } }, b: { license: 'MIT' } }, /b ships no text/],
   ] as const
   for (const [packages, message] of refused) t.throws(() => licencesOf(bundleOf(t, packages)), { message })

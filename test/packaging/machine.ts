@@ -10,21 +10,20 @@ import { until } from '../support/until.js'
 import { inOwnControlGroups } from './control-groups.js'
 import { debianRoot, must } from './debian-root.js'
 
-/** A Debian machine of its own, which systemd runs, with a network that nobody else is on. */
+/** A Debian container that runs systemd, with an isolated network. */
 export interface Machine {
-  /** Runs a script as root on it. */
+  /** Runs a script as root. */
   sh(script: string): Promise<Outcome>
-  /** The same; what it prints, without space around. Rejects with what it said when it fails. */
+  /** Like `sh`, but resolves with the trimmed output, and rejects if the script fails. */
   get(script: string): Promise<string>
-  /** Writes a file on it. */
   write(file: string, text: string): void
-  /** Copies a file or folder of ours to a place there. */
+  /** Copies a file or directory from the host to the machine. */
   copy(ours: string, place: string): void
   /** Kills all its processes, as a power failure would. */
   powerOff(): Promise<void>
 }
 
-/** What is on the machine: programs of the tutorial, and those that muster recommends or stands beside. */
+/** The programs of the tutorial, and those that muster recommends or integrates with. */
 const packages = [
   ...['systemd', 'dbus', 'etcd-server', 'curl', 'bind9-dnsutils', 'iproute2'],
   ...['dnsmasq', 'unbound', 'bind9', 'systemd-resolved', 'logrotate'],
@@ -32,12 +31,12 @@ const packages = [
   ...['ansible-core', 'python3-apt', 'python3-cffi-backend'],
 ]
 
-/** Services that Debian starts with those packages; each test starts the one that it is about. */
+/** Services that Debian enables with those packages. They are disabled, and each test starts the one that it needs. */
 const services = ['etcd', 'dnsmasq', 'unbound', 'named', 'systemd-resolved']
 
 const environment = ['HOME=/root', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin']
 
-/** Boots a machine; it is gone when the test ends. */
+/** Boots a machine, which is removed when the test ends. */
 export async function bootMachine(t: Test): Promise<Machine> {
   const base = await debianRoot('debian', [`--include=${packages.join(',')}`], unfinished =>
     must('chroot', [unfinished, 'systemctl', 'disable', ...services]),
@@ -104,13 +103,13 @@ async function boot(t: Test, root: string, network: string): Promise<Machine> {
   const ended = new Promise(resolve => nspawn.once('exit', resolve))
   const powerOff = async (): Promise<void> => {
     if (nspawn.exitCode !== null || nspawn.signalCode !== null) return
-    // The machine would outlive systemd-nspawn; all of it ends with its first process.
+    // The machine would outlive systemd-nspawn. Killing its process 1 kills all its processes.
     await run('pkill', ['-KILL', '--parent', String(nspawn.pid)])
     nspawn.kill('SIGKILL')
     await ended
   }
   t.teardown(powerOff)
-  // The first child of systemd-nspawn is a helper that ends at once.
+  // The first child of systemd-nspawn is a helper that exits at once.
   const pid = await until('the machine has a first process', async () =>
     (await run('pgrep', ['--parent', String(nspawn.pid), '--exact', 'systemd'])).out.trim(),
   )
@@ -139,7 +138,7 @@ async function boot(t: Test, root: string, network: string): Promise<Machine> {
   }
 }
 
-/** A system in another folder, where it can be changed until the test ends: what is below stays as it is. */
+/** Mounts a writable overlay on `base` until the test ends, and returns its path. `base` is not modified. */
 export async function layOver(t: Test, base: string): Promise<string> {
   const folder = temporaryDirectory(t)
   const root = path.join(folder, 'root')

@@ -26,7 +26,7 @@ export interface VolumeSpec {
   }
 }
 
-/** What Kubernetes makes pods of. */
+/** A workload with a pod template: a StatefulSet or a DaemonSet. */
 export interface Controller {
   readonly kind: string
   readonly metadata: { readonly name: string; readonly namespace: string }

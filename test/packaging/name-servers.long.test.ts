@@ -3,7 +3,7 @@ import t from 'tap'
 import { until } from '../support/until.js'
 import { bootMachine } from './machine.js'
 
-/** Where each name server reads our lines, and which address it answers at. */
+/** Each name server's config file in packaging/dns, its install path, and the address that it listens on. */
 const servers = [
   { unit: 'dnsmasq', ours: 'dnsmasq.conf', file: '/etc/dnsmasq.d/muster.conf', at: '127.0.0.1' },
   { unit: 'unbound', ours: 'unbound.conf', file: '/etc/unbound/unbound.conf.d/muster.conf', at: '127.0.0.1' },

@@ -14,7 +14,7 @@ interface Locked {
   readonly libc?: readonly string[]
 }
 
-/** Runs npm as from a shell of its own. */
+/** Runs npm without the test runner's hooks. Rejects if it fails. */
 async function npm(cwd: string, ...args: string[]): Promise<Outcome> {
   const [command, plain] = plainly('npm', args)
   const outcome = await run(command, plain, { cwd, timeout: 600_000 })
@@ -24,7 +24,7 @@ async function npm(cwd: string, ...args: string[]): Promise<Outcome> {
 
 const nameOf = (place: string): string => place.slice(place.lastIndexOf('node_modules/') + 'node_modules/'.length)
 
-/** The versions of each package that a lock names for this platform, without those that only developers need. */
+/** Returns each package's versions in a lockfile for this platform, without development dependencies. */
 function locked(lock: string): Map<string, Set<string>> {
   const { packages } = JSON.parse(fs.readFileSync(lock, 'utf8')) as { packages: Record<string, Locked> }
   const versions = new Map<string, Set<string>>()
@@ -53,7 +53,7 @@ async function copyOfTree(t: Test): Promise<string> {
 
 t.test('npm pack builds a working package that installs the tested dependency versions', async t => {
   const [clone, elsewhere] = [await copyOfTree(t), temporaryDirectory(t)]
-  // What building needs is here already; a clone without it is given it by npm ci.
+  // Reuse our build tools. Without them, the build would run npm ci.
   fs.symlinkSync(path.resolve('node_modules'), path.join(clone, 'node_modules'))
 
   const [packed] = JSON.parse((await npm(clone, 'pack', '--json')).out) as [
@@ -70,7 +70,7 @@ t.test('npm pack builds a working package that installs the tested dependency ve
   t.ok(tested.size > 50)
   t.strictSame([...installed.keys()].sort(), [...tested.keys()].sort())
   for (const [name, versions] of tested) {
-    // Of several versions a manifest can name one.
+    // A manifest can pin only one of several versions.
     if (versions.size === 1) t.strictSame([...(installed.get(name) ?? [])], [...versions], name)
     else
       t.ok(

@@ -10,7 +10,7 @@ const { linkedFiles } = (await importTool('tools/package/documentation.mjs')) as
 t.test(
   'the npm package contains the program and its docs, but no sources, tests or tools',
   async t => {
-    // As it is built now: with its scripts npm would build it once more.
+    // Ignore scripts, which would rebuild dist/.
     const { code, out, err } = await run(...plainly('npm', ['pack', '--dry-run', '--json', '--ignore-scripts']))
     t.equal(code, 0, err)
     const [packed] = JSON.parse(out) as [

@@ -10,7 +10,7 @@ import { fakeNodeBuild } from './node-builds.js'
 const changelog =
   '# Changelog\n\n## Unreleased\n\n### Added\n\n- dns: quicker.\n\n### Fixed\n\n- #7 is gone.\n\n## 0.1.0 (2026-01-02)\n\n- First.\n'
 
-/** What the sample is packed with; it records the date and the flags that it was given. */
+/** The sample's package script, which records the date and flags that it receives. */
 const scripts = {
   package:
     'mkdir release && npm pack --pack-destination release && echo $SOURCE_DATE_EPOCH > release/date && echo > release/flags',
@@ -28,7 +28,7 @@ interface Repository {
   readonly text: (file: string) => string
 }
 
-/** A repository of a package that has what the release program touches, with one commit on main. */
+/** Creates a repository with the files that the release script changes, and one commit on main. */
 async function repository(t: Test): Promise<Repository> {
   const directory = temporaryDirectory(t)
   const files: Readonly<Record<string, string>> = {

@@ -71,7 +71,7 @@ t.test('the installation tree runs muster on its bundled Node.js, also through a
     const packages = ['one', 'other'].map(name => {
       const [copy, target] = [path.join(folder, name, 'tree'), path.join(folder, name)]
       fs.cpSync(tree, copy, { recursive: true })
-      // As somebody's files are whose umask is 077.
+      // Simulates a umask of 077.
       if (name === 'other') fs.chmodSync(path.join(copy, 'bin/muster'), 0o700)
       return writeDebianPackage(copy, { version: '1.2.0-rc.1', platform, epoch: 1_700_000_000, target })
     })

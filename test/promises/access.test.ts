@@ -13,11 +13,11 @@ const web = { service: { name: 'web', port: 80, check: { name: 'up', ttl: '1h', 
 const refusals = (output: string): readonly string[] =>
   output.split('\n').filter(line => /refuses|refused|denied|ACL not found|lacks/i.test(line))
 
-/** Has the agent compare itself with the catalog, which it does each minute, and waits for that. */
+/** Triggers a full sync, which otherwise runs once a minute, and waits for it. */
 async function compare(agent: AgentProcess, token: string): Promise<void> {
   const compared = (): number => agent.output().split('compared this node with the catalog').length
   const before = compared()
-  // Another token of the agent is a reason to.
+  // Changing an agent token triggers one.
   for (const secret of ['11111111-2222-3333-4444-555555555555', ''])
     await agent.api('/v1/agent/token/replication', {
       method: 'PUT',

@@ -10,7 +10,7 @@ import { until } from '../support/until.js'
 
 t.setTimeout(120_000)
 
-/** Every secret of this test begins so, and nothing else does. */
+/** The prefix of every secret in this test, and of nothing else. */
 const mark = '5ec2e700'
 const secret = (place: number): string => `${mark}-0000-4000-8000-${String(place).padStart(12, '0')}`
 const management = secret(1)
@@ -32,7 +32,7 @@ const conf = {
     watches: [{ type: 'nodes', token: secret(11), args: ['true'] }],
   },
 }
-/** The same files with other tokens, and with mistakes beside and in them. */
+/** The same files with other tokens. `broken` has errors in and next to its tokens. */
 const changed = {
   'acl.json': {
     acl: { ...conf['acl.json'].acl, tokens: { ...tokens, initial_management: secret(21), agent: secret(22) } },
@@ -76,7 +76,7 @@ t.test('no log, API response, CLI output or debug bundle contains a token', asyn
     body: typeof body === 'string' ? body : JSON.stringify(body),
   })
 
-  // Tokens come in every way that there is, right and wrong.
+  // Send tokens in every supported way, both valid and malformed.
   await ask('/v1/agent/service/register', put({ Name: 'api', Port: 1, Token: secret(41), Check: { TTL: '1h' } }))
   await ask('/v1/agent/check/register', put({ Name: 'beat', TTL: '1h', Token: secret(42) }))
   await ask(`/v1/agent/services?token=${secret(43)}`, {})

@@ -4,18 +4,19 @@ import os from 'node:os'
 import path from 'node:path'
 import type { Test } from 'tap'
 
-/** The built program; tests of whole agents run what users run. MUSTER_PROGRAM: another build of it. */
+/** The built program, so that system tests run what users run. MUSTER_PROGRAM selects another build. */
 export const program = path.resolve(process.env.MUSTER_PROGRAM ?? 'dist/muster.js')
 
 /**
- * Runs a program as users do, without what a test runner loads into every Node.js process: `env` becomes that program.
+ * Wraps a command so that it does not load the test runner's hooks. `env` execs the program, so the PID is the
+ * program's.
  */
 export const plainly = (command: string, args: readonly string[]): [string, string[]] => [
   '/usr/bin/env',
   ['-u', 'NODE_OPTIONS', command, ...args],
 ]
 
-/** A muster agent as a process of its own, on free ports of 127.0.0.1. */
+/** A muster agent in a child process, on free ports of 127.0.0.1. */
 export interface AgentProcess {
   readonly child: ChildProcess
   readonly http: number
@@ -23,9 +24,9 @@ export interface AgentProcess {
   readonly directory: string
   readonly conf: string
   readonly dataDir: string
-  /** All that it has printed. */
+  /** Its stdout and stderr so far. */
   output(): string
-  /** Sends a signal and waits for the end; resolves with the exit code (null: ended by the signal). */
+  /** Sends a signal and resolves with the exit code, which is null if the signal killed the process. */
   stop(signal?: NodeJS.Signals): Promise<number | null>
   /** Starts it again after `stop`, on the same directories, and on the same ports if they are still free. */
   restart(): Promise<AgentProcess>
@@ -33,16 +34,16 @@ export interface AgentProcess {
 }
 
 export interface AgentOptions {
-  /** Files of the conf directory: texts as they are, anything else as JSON. */
+  /** Files of the conf directory. Strings are written unchanged, and other values as JSON. */
   readonly conf?: Readonly<Record<string, unknown>>
   readonly flags?: readonly string[]
   readonly dev?: boolean
   readonly env?: Readonly<Record<string, string>>
-  /** The agent names its files as seen from where it runs: `conf/web.json`. */
+  /** Passes a relative config directory, so that the agent reports paths such as `conf/web.json`. */
   readonly shortPaths?: boolean
 }
 
-/** Starts an agent on temporary directories; the test's end stops it and removes them. */
+/** Starts an agent in temporary directories. The teardown stops it and removes them. */
 export async function startAgent(t: Test, options: AgentOptions = {}): Promise<AgentProcess> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-agent-'))
   const conf = path.join(directory, 'conf')
@@ -56,7 +57,7 @@ export async function startAgent(t: Test, options: AgentOptions = {}): Promise<A
   return launch({ directory, conf, options, running, http: 0, dns: 0 })
 }
 
-/** Writes a file as editors do: a temporary one beside it, then a rename. */
+/** Writes a file atomically, as editors do: to a temporary file, followed by a rename. */
 export function writeConf(file: string, content: unknown): void {
   const temporary = path.join(path.dirname(file), `.${path.basename(file)}.tmp`)
   fs.writeFileSync(temporary, typeof content === 'string' ? content : JSON.stringify(content, null, 2))

@@ -2,14 +2,14 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
 
-/** An answer of the stub: JSON unless it is a text. */
+/** A `body` that is not a string is sent as JSON. */
 export interface StubAnswer {
   readonly status?: number
   readonly body?: unknown
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** What was asked, `PUT /v1/agent/join/a?wan=1 BODY`, and with which headers. */
+/** Records each request, as `PUT /v1/agent/join/a?wan=1 BODY`, and its headers. */
 export interface ApiStub {
   readonly port: number
   readonly asked: string[]
@@ -17,8 +17,8 @@ export interface ApiStub {
 }
 
 /**
- * An API that answers by `METHOD path`, without the query; anything else is 404. For answers that a lone agent cannot
- * give.
+ * Starts an HTTP stub for responses that a single agent cannot produce. `responses` is keyed by `METHOD path`, without
+ * the query; other requests get 404.
  */
 export async function startApiStub(
   t: Test,

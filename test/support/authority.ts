@@ -3,13 +3,13 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { createCertificate, newKey, readIssuer } from '../../src/lib/tls/index.js'
 
-/** An authority for tests, and the certificates that it signs. */
+/** A certificate authority for tests. */
 export interface TestAuthority {
-  /** Its own certificate, PEM. */
+  /** The CA certificate, as PEM. */
   readonly ca: string
   /**
-   * A certificate for `name`, localhost, 127.0.0.1 and `addresses`, with its key. `days`: how long it is valid from
-   * yesterday on.
+   * Issues a certificate and key for `name`, localhost, 127.0.0.1 and `addresses`. It is valid for `days`, starting
+   * yesterday.
    */
   sign(name: string, days?: number, addresses?: readonly string[]): { readonly cert: string; readonly key: string }
 }
@@ -17,7 +17,7 @@ export interface TestAuthority {
 const day = 86_400_000
 const pem = (key: KeyObject): string => key.export({ type: 'pkcs8', format: 'pem' }).toString()
 
-/** Makes an authority of its own. */
+/** Creates a new CA. */
 export function testAuthority(name = 'Test CA'): TestAuthority {
   const notBefore = Date.now() - day
   const key = newKey('P-256')
@@ -51,7 +51,7 @@ export function testAuthority(name = 'Test CA'): TestAuthority {
   }
 }
 
-/** Writes PEM texts to a folder, and gives their paths. */
+/** Writes PEM strings to `NAME.pem` files in a folder, and returns their paths. */
 export function writePem<Name extends string>(
   folder: string,
   texts: Readonly<Record<Name, string>>,

@@ -1,7 +1,7 @@
 import path from 'node:path'
 
 /**
- * Where the build has put a file of the tests or benchmarks that is a program, such as `test/store/crash-writer`. Its
- * place beside the file that starts it is no help: what several files import is built into chunks elsewhere.
+ * Returns the built path of a test or benchmark program, such as `test/store/crash-writer`. A path relative to the
+ * importing module would not work, because the build moves shared modules into chunks.
  */
 export const builtProgram = (name: string): string => path.resolve('build', `${name}.js`)

@@ -6,20 +6,20 @@ import type { Network } from './net.js'
 import { temporaryDirectory } from './temporary-directory.js'
 import { until } from './until.js'
 
-/** What passes between the hosts of a network; the test's own packets are left out. */
+/** A capture of the traffic between the hosts of a network, without the test's own packets. */
 export interface Capture {
-  /** Ends it, and gives the bytes of each connection and of each exchange over UDP, one way each. */
+  /** Stops the capture, and returns the payload of each direction of each TCP connection and UDP flow. */
   stop(): Promise<readonly Buffer[]>
 }
 
-/** Begins to write down what the hosts send each other. Resolves when nothing is missed any more. */
+/** Starts capturing with tcpdump, and resolves once it is listening. */
 export async function startCapture(t: Test, network: Network): Promise<Capture> {
   const file = path.join(temporaryDirectory(t), 'packets')
   const tcpdump = spawn(
     ...network.onLan('tcpdump', [
-      // Otherwise the kernel keeps what passed last, and it is missed when this ends.
+      // Otherwise the kernel buffers the last packets, and they are lost when the capture stops.
       '--immediate-mode',
-      // KiB. In this mode each packet takes the room of the largest, and the usual buffer holds a few dozen.
+      // In KiB. In this mode each packet takes the maximum size, so the default buffer holds only a few dozen.
       ...['-B', '262144'],
       ...['-i', 'br0', '-U', '-Z', 'root', '-w', file],
       `ip and (tcp or udp) and not host ${network.ownAddress}`,
@@ -53,13 +53,13 @@ export async function startCapture(t: Test, network: Network): Promise<Capture> 
   }
 }
 
-/** Bytes of headers in a file of tcpdump: its own, and those of a packet in it and of Ethernet. */
+/** Header sizes in a pcap file, in bytes. */
 const headers = { file: 24, packet: 16, ethernet: 14 } as const
 
-/** The number of TCP in a packet's header; anything else here is UDP, whose own header has 8 bytes. */
+/** The IP protocol number of TCP. All other captured packets are UDP, whose header has 8 bytes. */
 const tcp = 6
 
-/** What was sent by each end of each connection, in the order in which it passed. */
+/** Returns the payload that each side of each connection sent, in capture order. */
 function connectionsIn(capture: Buffer): readonly Buffer[] {
   const connections = new Map<string, Buffer[]>()
   for (let at: number = headers.file; at + headers.packet <= capture.length;) {

@@ -1,15 +1,12 @@
 import { run } from './run.js'
 
-/** A certificate that signs itself, and its key, both PEM. */
+/** A self-signed certificate and its key, as PEM. */
 export interface TestCertificate {
   readonly cert: string
   readonly key: string
 }
 
-/**
- * Makes a certificate for the given DNS names with the openssl program. It holds no address, so 127.0.0.1 does not
- * match it.
- */
+/** Creates a certificate for these DNS names with openssl. It has no IP address, so 127.0.0.1 does not match it. */
 export async function testCertificate(...names: readonly string[]): Promise<TestCertificate> {
   const made = await run('openssl', [
     'req',

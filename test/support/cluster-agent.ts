@@ -10,20 +10,19 @@ import { killAll, processesOf } from './processes.js'
 import { run, type Outcome } from './run.js'
 import { until } from './until.js'
 
-/** How an agent of a cluster is started. */
 export interface AgentPlan {
   readonly name: string
   readonly place: Place
-  /** Its own directory: `conf`, `data` and `log` are made in it. */
+  /** Contains the agent's `conf`, `data` and `log`. */
   readonly directory: string
-  /** Where its data is, when that is not there. */
+  /** Overrides the data directory. */
   readonly dataDir?: string | undefined
-  /** `lone`: nothing is said about servers or joining. */
+  /** The third role passes no `-server` flag, so the agent's role is unconfigured. */
   readonly role: 'server' | 'client' | 'lone'
   /** `bootstrap_expect` of a server. */
   readonly expect?: number
   readonly flags?: readonly string[]
-  /** Files of its conf directory: texts as they are, anything else as JSON. */
+  /** Files of the conf directory. Strings are written unchanged, and other values as JSON. */
   readonly conf?: Readonly<Record<string, unknown>>
   /** Runs another program instead of the built one: Consul, or an earlier release. */
   readonly command?: readonly [string, ...string[]] | undefined
@@ -32,19 +31,17 @@ export interface AgentPlan {
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** An agent at an address of its own, on the default ports. It may be stopped in every way and started again. */
+/** An agent on the default ports of its own address. It can be stopped, killed, paused and restarted. */
 export class ClusterAgent {
   readonly #plan: AgentPlan
   readonly name: string
   readonly conf: string
   readonly dataDir: string
-  /** May change while it is stopped: it then starts elsewhere. */
+  /** Can be changed while the agent is stopped, to restart it at another address. */
   place: Place
-  /** Flags beyond those that the harness gives; may change while it is stopped. */
+  /** Extra flags. Like `expect` and `command`, they can be changed while the agent is stopped. */
   flags: readonly string[]
-  /** As `flags`. */
   expect: number | undefined
-  /** As `flags`. */
   command: AgentPlan['command']
   #child: ChildProcess | undefined
   readonly #log: string
@@ -67,7 +64,7 @@ export class ClusterAgent {
   get address(): string {
     return this.place.address
   }
-  /** Where its HTTP API is. */
+  /** The base URL of the HTTP API. */
   get url(): string {
     return `http://${this.address}:8500`
   }
@@ -77,23 +74,21 @@ export class ClusterAgent {
   get running(): boolean {
     return this.#child?.exitCode === null && this.#child.signalCode === null
   }
-  /** All that it has printed, over all its starts. */
+  /** Its stdout and stderr, across all restarts. */
   get output(): string {
     return fs.existsSync(this.#log) ? fs.readFileSync(this.#log, 'utf8') : ''
   }
-  /** Its etcd processes: one on a server of several, none elsewhere. */
+  /** The PIDs of its etcd: one on a server of a multi-server cluster, otherwise none. */
   get etcd(): readonly number[] {
     return this.#plan.role === 'client' ? [] : processesOf([this.dataDir], 'etcd')
   }
 
-  /** Writes a declaration into its conf directory, as editors do. */
+  /** Writes a file into the conf directory atomically. */
   write(name: string, content: unknown): void {
     writeConf(path.join(this.conf, name), content)
   }
 
-  /**
-   * Starts it, and resolves when its HTTP port takes connections. Rejects with what it printed when it ends instead.
-   */
+  /** Starts the agent and resolves once its HTTP API responds. Rejects with its output if it exits first. */
   async start(): Promise<this> {
     const role =
       this.#plan.role === 'lone'
@@ -136,20 +131,20 @@ export class ClusterAgent {
   }
 
   /**
-   * Sends it a signal and waits for its end; resolves with the exit code (null: ended by the signal). Its etcd may live
-   * on.
+   * Sends a signal and resolves with the exit code, which is null if the signal killed the agent. Its etcd may continue
+   * to run.
    */
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
     const child = this.#child
     if (child === undefined || !this.running) return child?.exitCode ?? null
     const ended = new Promise<number | null>(resolve => child.once('exit', resolve))
-    // A paused process hears nothing.
+    // A paused process handles the signal only after SIGCONT.
     child.kill(signal)
     child.kill('SIGCONT')
     return ended
   }
 
-  /** As a machine that loses its power: agent and etcd are gone in the same moment. */
+  /** Kills the agent and its etcd at once, as a power failure would. */
   async crash(): Promise<void> {
     const ended = this.stop('SIGKILL')
     killAll(this.etcd)
@@ -157,11 +152,11 @@ export class ClusterAgent {
     killAll(this.etcd)
   }
 
-  /** Agent and etcd stand still, and `resume`. */
+  /** Suspends the agent and its etcd until `resume`. */
   pause(): void {
     this.#signal('SIGSTOP')
   }
-  /** The agent stands still, and its etcd goes on. */
+  /** Suspends the agent, but not its etcd. */
   pauseAgent(): void {
     this.#child?.kill('SIGSTOP')
   }
@@ -169,14 +164,14 @@ export class ClusterAgent {
     this.#signal('SIGCONT')
   }
 
-  /** Answers come uncompressed, which costs both sides less. */
+  /** Requests an uncompressed response, which saves CPU on both sides. */
   api(target: string, init: RequestInit = {}): Promise<Response> {
     const headers = new Headers(init.headers)
     headers.set('accept-encoding', 'identity')
     return fetch(`${this.url}${target}`, { signal: AbortSignal.timeout(60_000), ...init, headers })
   }
 
-  /** The JSON of a GET; rejects with status and text when it is not 200. */
+  /** Returns the JSON response to a GET. Rejects with the status and body unless the status is 200. */
   async get<T>(target: string): Promise<T> {
     const response = await this.api(target)
     if (response.status !== 200)
@@ -184,7 +179,10 @@ export class ClusterAgent {
     return (await response.json()) as T
   }
 
-  /** A PUT with a JSON body (a text as it stands); rejects when the answer is not 200, resolves with its text. */
+  /**
+   * Sends a PUT and returns the response body. A string is sent unchanged, other values as JSON. Rejects unless the
+   * status is 200.
+   */
   async put(target: string, body?: unknown): Promise<string> {
     const response = await this.api(target, {
       method: 'PUT',
@@ -195,7 +193,7 @@ export class ClusterAgent {
     return text
   }
 
-  /** Runs a command of the program against it. */
+  /** Runs a muster command against this agent. */
   cli(...args: readonly string[]): Promise<Outcome> {
     return run(...plainly(process.execPath, [program, ...args]), {
       env: { MUSTER_HTTP_ADDR: '', CONSUL_HTTP_ADDR: `${this.address}:8500` },

@@ -8,7 +8,7 @@ import { loopbackPlace, type Place } from './place.js'
 import { isRunning, killAll, processesOf } from './processes.js'
 import { until } from './until.js'
 
-/** One line of `members`. */
+/** An entry of `/v1/agent/members`. */
 export interface MemberLine {
   readonly Name: string
   readonly Addr: string
@@ -16,27 +16,26 @@ export interface MemberLine {
   readonly Tags: Readonly<Record<string, string>>
 }
 
-/** Statuses of members by the numbers that the API gives. */
+/** The API's numeric member statuses. */
 export const memberStatus = { alive: 1, leaving: 2, left: 3, failed: 4 } as const
 
-/** What a cluster begins with. */
 export interface ClusterPlan {
   readonly servers: number
   readonly clients?: number
-  /** Places to use, servers first; loopback addresses where there are none. */
+  /** Hosts for the agents, servers first. Default: loopback addresses. */
   readonly places?: readonly Place[]
-  /** `bootstrap_expect` of the servers; their number, unless given. */
+  /** `bootstrap_expect` of the servers. Default: the number of servers. */
   readonly expect?: number
   readonly flags?: readonly string[]
   /** Files of every agent's conf directory. */
   readonly conf?: Readonly<Record<string, unknown>>
-  /** Data directories of the servers; their own ones where there are none. */
+  /** Overrides the data directories of the servers. */
   readonly dataDirs?: readonly (string | undefined)[]
-  /** Begins the names of agents: `s1`, `s2`, `c1`, unless given. */
+  /** A prefix for the agent names `s1`, `s2`, `c1` and so on. */
   readonly prefix?: string
 }
 
-/** Agents of a test that know of each other. */
+/** The agents of one test cluster. */
 export class Cluster {
   readonly servers: ClusterAgent[] = []
   readonly clients: ClusterAgent[] = []
@@ -51,7 +50,7 @@ export class Cluster {
     return [...this.servers, ...this.clients]
   }
 
-  /** Makes an agent without starting it. */
+  /** Creates an agent without starting it. */
   async add(
     plan: Omit<AgentPlan, 'place' | 'directory'> & { readonly place?: Place | undefined },
   ): Promise<ClusterAgent> {
@@ -62,7 +61,7 @@ export class Cluster {
     return agent
   }
 
-  /** Server that leads, once some running one says which and is not cut off from it. */
+  /** Waits until a running server reports a leader that is running and in `among`, and returns that leader. */
   async leader(among: readonly ClusterAgent[] = this.servers, ms?: number): Promise<ClusterAgent> {
     return until(
       'there is a leader',
@@ -82,7 +81,7 @@ export class Cluster {
     )
   }
 
-  /** Until every named agent (all, unless given) lists these members, each with its status. */
+  /** Waits until each of `agents` lists exactly these members with these statuses. */
   async membersAre(
     expected: Readonly<Record<string, keyof typeof memberStatus>>,
     agents: readonly ClusterAgent[] = this.agents,
@@ -104,7 +103,7 @@ export class Cluster {
     }
   }
 
-  /** What the agents printed last, for a test that failed. */
+  /** The last log lines of each agent, for a failed test. */
   tails(lines = 40): string {
     return this.agents
       .map(
@@ -122,7 +121,7 @@ export class Cluster {
   }
 }
 
-/** An empty cluster for a test; its agents end with the test, and tell what they logged when it failed. */
+/** Creates an empty cluster. The teardown kills its agents, and prints their logs if the test failed. */
 export function newCluster(t: Test): Cluster {
   const cluster = new Cluster()
   t.teardown(async () => {
@@ -132,7 +131,7 @@ export function newCluster(t: Test): Cluster {
   return cluster
 }
 
-/** Starts servers that find each other and clients that find them (`retry-join`), and waits until all are members. */
+/** Starts servers and client agents with `retry-join`, and waits until all are members. */
 export async function startCluster(t: Test, plan: ClusterPlan): Promise<Cluster> {
   const cluster = newCluster(t)
   await populate(cluster, plan)
@@ -160,7 +159,7 @@ export async function populate(cluster: Cluster, plan: ClusterPlan): Promise<voi
   await Promise.all(agents.map(agent => agent.start()))
   await cluster.leader()
   await cluster.membersAre(Object.fromEntries(agents.map(agent => [agent.name, 'alive' as const])), agents)
-  // Who has just come only listens at first; it counts once it votes.
+  // A new server starts as a learner, and is listed as a peer only once it is a voter.
   for (const server of cluster.servers)
     await until(
       `${server.name} knows all voters`,
@@ -175,7 +174,7 @@ function unmountBelow(directory: string): void {
   }
 }
 
-/** Ends what tests that were killed left running, and removes their directories. */
+/** Kills the processes and removes the directories that killed test runs left behind. */
 function removeStale(): void {
   for (const name of fs.readdirSync(os.tmpdir())) {
     const pid = Number(/^muster-cluster-(\d+)-/.exec(name)?.[1] ?? process.pid)

@@ -4,8 +4,8 @@ import { renderText } from '../../src/cli/output/style.js'
 import type { Outcome } from './run.js'
 
 /**
- * Runs a command line within this process: for what a command prints and how it ends. That takes a tenth of the time of
- * a process of its own, which `musterProcess` starts for those that need one. `port`: where the agent's API is.
+ * Runs a muster command in this process, and returns its output and exit code. This is ten times faster than
+ * `musterProcess`. `port` is the agent's HTTP port.
  */
 export async function commandLine(
   args: readonly string[],

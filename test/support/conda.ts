@@ -3,11 +3,11 @@ import path from 'node:path'
 import { run } from './run.js'
 
 /**
- * A folder with programs that Debian has no package of: one of the PATH that has them all, else they are fetched from
- * conda-forge by `micromamba`, once.
+ * Returns a folder with programs that Debian does not package: a PATH entry that has all of them, or else a cached
+ * `micromamba` install from conda-forge.
  *
- * @param name of the place where they are kept
- * @returns undefined where they are not to be had
+ * @param name the name of the cache directory
+ * @returns undefined if the programs are not available
  */
 export async function folderWith(
   name: string,

@@ -8,34 +8,33 @@ import { run, type Outcome } from './run.js'
 import { temporaryDirectory } from './temporary-directory.js'
 import { until } from './until.js'
 
-/** The program of a real Consul: CONSUL_BINARY, or the first `consul` of the PATH; undefined where there is none. */
+/** The path of a real Consul: CONSUL_BINARY, or the first `consul` on the PATH; undefined if there is none. */
 export const consulProgram: string | undefined = [
   process.env.CONSUL_BINARY ?? '',
   ...(process.env.PATH ?? '').split(path.delimiter).map(directory => path.join(directory, 'consul')),
 ].find(file => file !== '' && fs.existsSync(file))
 
-/** For tests that need one. */
+/** The `skip` option for tests that need a real Consul. */
 export const withoutConsul =
   consulProgram === undefined && 'there is no Consul: put one on the PATH, or name it with CONSUL_BINARY'
 
-/** The token that may do everything at a {@link Consul}. */
+/** The management token of a {@link Consul}. */
 export const consulToken = '11111111-1111-4111-8111-111111111111'
 
-/** A server of a real Consul with access control, on a loopback address of its own. */
+/** A real Consul server with ACLs, on its own loopback address. */
 export interface Consul {
   /** `http://127.x.y.z:8500` */
   readonly address: string
-  /** Runs a command of Consul's own against it. */
+  /** Runs a `consul` command against this server. */
   command(args: readonly string[], input?: string): Promise<Outcome>
-  /** Calls its API with the token that may do everything; gives what a 200 says, and throws for anything else. */
+  /** Calls the API with the management token and returns the JSON body. Rejects unless the status is 200. */
   readonly api: <Body = unknown>(method: string, path: string, body?: unknown) => Promise<Body>
-  /** Ends it at once. */
   kill(): Promise<void>
-  /** Starts it again on its data, and waits until it has a leader. */
+  /** Restarts it with its data, and waits until it has a leader. */
   start(): Promise<void>
 }
 
-/** Starts one on a temporary directory; the test's end stops it and removes all. */
+/** Starts Consul in a temporary directory. The teardown kills it and removes the directory. */
 export async function startConsul(t: Test): Promise<Consul> {
   const directory = temporaryDirectory(t)
   const host = await loopbackAddress()

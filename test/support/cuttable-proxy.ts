@@ -3,8 +3,8 @@ import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
 
 /**
- * A TCP proxy whose connections a test can break, and that then refuses new ones until it is mended. While it is
- * stalled, what the other side sends does not arrive.
+ * A TCP proxy for connection failures. `cut` closes all connections and drops new ones until `restore`. `stall` holds
+ * back the upstream's data until `resume`.
  */
 export interface CuttableProxy {
   readonly port: number

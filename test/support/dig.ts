@@ -1,7 +1,7 @@
 import type { AgentProcess } from './agent-process.js'
 import { run } from './run.js'
 
-/** What `dig` printed, read back: status, flags, and the records of each section as text with single spaces. */
+/** The parsed output of `dig`. Each record is a string with single spaces between its fields. */
 export interface Dug {
   readonly status: string
   readonly flags: readonly string[]
@@ -10,12 +10,12 @@ export interface Dug {
   readonly additional: readonly string[]
 }
 
-/** Asks an agent with the real `dig`; arguments are dig's own: `dig(agent, 'web.service.consul', 'SRV', '+tcp')`. */
+/** Queries an agent with the real `dig` and its arguments: `dig(agent, 'web.service.consul', 'SRV', '+tcp')`. */
 export async function dig(agent: Pick<AgentProcess, 'dns'>, ...args: readonly string[]): Promise<Dug> {
   return digAt('127.0.0.1', agent.dns, ...args)
 }
 
-/** Asks whoever answers at an address; status `none`: nobody did. */
+/** Queries the DNS server at an address. The status is `none` if there is no response. */
 export async function digAt(address: string, port: number, ...args: readonly string[]): Promise<Dug> {
   const { out } = await run('dig', [`@${address}`, '-p', String(port), '+tries=1', '+time=2', ...args])
   return parse(out)

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 
-/** What people read of the repository: every page, from its top, with its text. */
+/** Every documentation page, with its path from the repository root and its text. */
 export const documents: readonly { readonly name: string; readonly text: string }[] = [
   ...['README.md', 'CONTRIBUTING.md', 'SECURITY.md', 'CHANGELOG.md', 'client/README.md'],
   ...fs

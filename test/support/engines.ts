@@ -6,23 +6,23 @@ import { startEtcd, type TestEtcd } from './etcd.js'
 import { temporaryDirectory } from './temporary-directory.js'
 import { propertyRuns } from './property-runs.js'
 
-/** A kind of store that a property is to hold on. */
+/** A store engine for property tests. */
 export interface Engine {
   readonly name: 'memory' | 'lmdb' | 'etcd'
-  /** Its leases lapse with the clock that it is given. Those of etcd lapse with real time. */
+  /** Whether leases expire by the clock passed to `open`. etcd's leases use real time. */
   readonly clocked: boolean
-  /** How often a property is tried here, of `most` times in memory: a write to a disk takes its time. */
+  /** The number of runs on this engine, given the `max` for the memory store. Engines that write to disk get fewer. */
   runs(most: number): number
-  /** An empty store; who opens it closes it. */
+  /** Opens an empty store. The caller closes it. */
   open(clock: Clock): Promise<Store>
 }
 
-/** A store, and what was written to it: etcd counts revisions for work of its own, too. */
+/** A store with a count of its commits. Revisions cannot serve as one, because etcd also uses them for its own work. */
 export interface Counted {
   readonly store: Store
-  /** How many transactions were accepted that write anything. */
+  /** The number of successful transactions that contain a write. */
   commits: number
-  /** That of the last one. */
+  /** The revision of the last of them. */
   revision: number
 }
 
@@ -39,7 +39,7 @@ export function counted(store: Store): Counted {
   return count
 }
 
-/** Every kind of store. The end of the test removes what they kept. */
+/** Returns all store engines. The teardown removes their data. */
 export function engines(t: Test): readonly Engine[] {
   let [directory, opened] = ['', 0]
   let etcd: Promise<TestEtcd> | undefined

@@ -11,19 +11,19 @@ import { until } from './until.js'
 export interface EtcdOptions {
   readonly name?: string
   /**
-   * `name=peerUrl` of all members, itself included, that found a cluster together or (`existing`) that it enters;
-   * itself alone when left out.
+   * `name=peerUrl` of all members, including this one. They bootstrap a cluster together, or with `existing`, this one
+   * joins them. Default: only this member.
    */
   readonly members?: readonly string[]
   readonly existing?: boolean
-  /** An own loopback address, where ports 2379 and 2380 are free. */
+  /** A loopback address on which ports 2379 and 2380 are free. */
   readonly address?: string
-  /** Where it runs, instead of `address`. */
+  /** The host to run on, instead of `address`. */
   readonly place?: Place
   /** More flags, such as `--max-txn-ops=10000`. */
   readonly args?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
-  /** False: resolves as soon as the process runs, since it waits for other members. */
+  /** If false, resolves as soon as the process has started, for an etcd that waits for other members. */
   readonly ready?: boolean
 }
 
@@ -37,18 +37,18 @@ export interface TestEtcd {
   readonly socket: string
   readonly peerUrl: string
   readonly child: ChildProcess
-  /** All that it has printed since its start. */
+  /** Its log since it started. */
   output(): string
-  /** Resolves when its clients get answers: with several members only after most of them run. */
+  /** Resolves when it serves clients. With several members, that requires a quorum. */
   ready(): Promise<void>
-  /** Ends it and waits until it is gone; its data stays. */
+  /** Stops it and waits for the exit. Its data is retained. */
   stop(signal?: NodeJS.Signals): Promise<void>
   /** Starts it again on its data and addresses, after `stop`. */
   restart(): Promise<TestEtcd>
 }
 
 /**
- * Starts an etcd on a temporary directory and an own loopback address; the end of the test stops it and removes all.
+ * Starts etcd in a temporary directory on its own loopback address. The teardown kills it and removes the directory.
  */
 export async function startEtcd(t: Test, options: EtcdOptions = {}): Promise<TestEtcd> {
   const directory = temporaryDirectory(t)
@@ -58,7 +58,7 @@ export async function startEtcd(t: Test, options: EtcdOptions = {}): Promise<Tes
   return launch(directory, { ...options, address }, running)
 }
 
-/** Members that found one cluster together, all of them answering. */
+/** Bootstraps a cluster, and resolves when all members serve clients. */
 export async function startEtcdCluster(
   t: Test,
   size: number,
@@ -87,7 +87,7 @@ async function launch(
     '--logger=zap',
     '--log-outputs=stderr',
     '--pre-vote',
-    // The socket lies in the working directory: etcd takes no path here.
+    // The socket is in the working directory, because etcd accepts no path here.
     `--listen-client-urls=${endpoint},unix://client:0`,
     `--advertise-client-urls=${endpoint}`,
     `--listen-peer-urls=${peerUrl}`,
@@ -134,7 +134,7 @@ async function launch(
   return etcd
 }
 
-/** Whether it serves clients; with authentication on this still answers. */
+/** Whether etcd serves clients. `/version` also works with authentication enabled. */
 function healthy(socketPath: string): Promise<boolean> {
   return new Promise(resolve => {
     const request = http.get({ socketPath, path: '/version', timeout: 1000 }, response => {

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../../src/lib/async/clock.js'
 
-/** A clock that stands still until the test moves it. Begins at 1,000,000 s after 1970, its monotonic side at 0. */
+/** A clock that only the test advances. Wall time starts at 1,000,000 s after the epoch, and monotonic time at 0. */
 export class FakeClock implements Clock {
   #elapsed = 0
   #number = 0
@@ -29,8 +29,8 @@ export class FakeClock implements Clock {
   }
 
   /**
-   * Lets `ms` pass: timers run in order, each at its own time, and what they set going gets its turn before time goes
-   * on.
+   * Advances the clock. Timers run in order, each at its due time, with an event loop turn after each so that the work
+   * it started can proceed.
    */
   async advance(ms: number): Promise<void> {
     const end = this.#elapsed + ms

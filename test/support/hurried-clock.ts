@@ -1,8 +1,7 @@
 import { systemClock, type Clock } from '../../src/lib/async/clock.js'
 
 /**
- * The machine's clock, on which time passes so many times as fast: for tests of things that take their time, over real
- * sockets.
+ * The system clock, with timers and monotonic time sped up by `factor`. For tests of slow processes over real sockets.
  */
 export const hurriedClock = (times: number): Clock => ({
   now: () => systemClock.now(),
@@ -10,8 +9,5 @@ export const hurriedClock = (times: number): Clock => ({
   after: (delay, run) => systemClock.after(delay / times, run),
 })
 
-/**
- * The machine's clock, on which time passes a tenth as fast: for tests over real sockets of what gives up after a
- * while, and is not to do so on a busy machine.
- */
+/** Runs at a tenth of real speed, so that timeouts do not fire on a busy machine in tests over real sockets. */
 export const patientClock: Clock = hurriedClock(0.1)

@@ -1,12 +1,12 @@
 import { ClusterIdentity, Keyring, readEncryptionKey, type EncryptionKey } from '../../src/lib/tls/index.js'
 
-/** Keys for tests, as `encrypt` has them. */
+/** Values for the `encrypt` setting. */
 export const testKeys = {
   one: 'AAECAwQFBgcICQoLDA0ODw==',
   other: 'pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s=',
 } as const
 
-/** What an agent of a test proves itself with. `hours`: how much its clock is ahead. */
+/** Creates an agent's cluster TLS identity. `hours` is how far its clock is ahead. */
 export function testIdentity({
   keys = [testKeys.one],
   kind = 'server',

@@ -2,7 +2,7 @@ import type { Http2Server } from 'node:http2'
 import { connect, type AddressInfo, type Server } from 'node:net'
 import type { Test } from 'tap'
 
-/** Listens on a free port until the test ends, which cuts what is connected; resolves with the port. */
+/** Listens on a free port and resolves with it. The teardown destroys all connections and closes the server. */
 export async function listening(t: Test, server: Server | Http2Server, host = '127.0.0.1'): Promise<number> {
   const sockets = new Set<{ destroy(): unknown }>()
   server.on('connection', (socket: { destroy(): unknown }) => {
@@ -21,7 +21,7 @@ export async function listening(t: Test, server: Server | Http2Server, host = '1
   return (server.address() as AddressInfo).port
 }
 
-/** Whether somebody takes connections there. Asking over HTTP costs ten times as much as long as nobody does. */
+/** Whether the port accepts connections. While it does not, an HTTP request would cost ten times as much. */
 export const isListening = (host: string, port: number): Promise<boolean> =>
   new Promise(resolve => {
     const socket = connect({ host, port, timeout: 2000 })

@@ -1,9 +1,8 @@
 import net from 'node:net'
 
 /**
- * An address of the loopback network that nobody uses, so that fixed ports on it are free: tests run side by side, and
- * a port that was free a moment ago may be taken by another of them, while two of four million addresses hardly ever
- * meet.
+ * Returns an unused loopback address, so that fixed ports on it are free. Concurrent tests can race for a free port,
+ * but rarely pick the same one of four million addresses.
  */
 export async function loopbackAddress(): Promise<string> {
   for (;;) {

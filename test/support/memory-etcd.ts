@@ -11,14 +11,14 @@ import {
   type Store,
 } from '../../src/store/index.js'
 
-/** What a member's data directory holds, over the ends of its process. */
+/** A member's data directory, which survives restarts. */
 export interface MemoryDisk {
   data: { readonly cluster: MemoryCluster; readonly member: string; term: number; index: number } | undefined
-  /** The next start finds its data damaged. */
+  /** Makes the next start fail with damaged data. */
   damaged: boolean
 }
 
-/** One cluster: what Raft has decided, and what is stored in it. */
+/** The committed Raft state and the store of one cluster. */
 export interface MemoryCluster {
   readonly id: string
   members: readonly EtcdMember[]
@@ -28,12 +28,12 @@ export interface MemoryCluster {
   readonly store: Store
 }
 
-/** ms that a process takes to come up. */
+/** The simulated startup time, in ms. */
 const startTime = 20
 
 /**
- * Etcd's membership without processes: clusters whose members elect a leader when a majority of the voters can reach
- * each other, and decide on changes through it. Stands where the real process stands.
+ * Simulates etcd's membership in memory, in place of real processes. A cluster elects a leader when a majority of its
+ * voters can reach each other, and commits membership changes through it.
  */
 export class MemoryRaft {
   readonly clusters: MemoryCluster[] = []
@@ -67,7 +67,7 @@ export class MemoryRaft {
     return { cluster, member }
   }
 
-  /** The place that was made for the etcd at a peer URL, which now has a name. */
+  /** Names the member that was added for this peer URL, and returns it. */
   enter(name: string, peerUrl: string): { readonly cluster: MemoryCluster; readonly member: string } | undefined {
     for (const cluster of this.clusters) {
       const place = cluster.members.find(one => one.name === '' && one.peerUrls.includes(peerUrl))
@@ -88,7 +88,7 @@ export class MemoryRaft {
     this.#running.delete(member)
   }
 
-  /** The leader as one member sees it, '' without one. */
+  /** Returns the leader as one member sees it, or '' if there is none. */
   leader(cluster: MemoryCluster, member: string): string {
     const voters = cluster.members.filter(({ learner }) => !learner)
     const majority = Math.floor(voters.length / 2) + 1
@@ -101,7 +101,7 @@ export class MemoryRaft {
     return cluster.leader !== '' && this.#reach(cluster, member, cluster.leader) ? cluster.leader : ''
   }
 
-  /** Whether another member runs that can tell this one what was decided. */
+  /** Whether this member can reach another running one, from which it would learn of membership changes. */
   isTold(cluster: MemoryCluster, member: string): boolean {
     const own = this.#running.get(member)
     return cluster.members.some(({ id }) => {
@@ -117,7 +117,7 @@ export class MemoryRaft {
     for (const { id } of gone) this.#running.get(id)?.expel()
   }
 
-  /** Each runs, packets pass between them, and each knows where the other is. */
+  /** Whether both members run, are connected, and have each other's current address. */
   #reach(cluster: MemoryCluster, one: string, other: string): boolean {
     const [a, b] = [this.#running.get(one), this.#running.get(other)]
     if (a === undefined || b === undefined) return false
@@ -125,15 +125,15 @@ export class MemoryRaft {
   }
 }
 
-/** The etcd of one server, as long as its agent runs. */
+/** The simulated etcd of one server, for the lifetime of its agent. */
 export class MemoryEtcd implements EtcdProcess {
   readonly endpoint: string
   readonly peerUrl: string
   readonly lastMembers = []
   readonly admin: EtcdAdmin
-  /** How it was started, in order. */
+  /** The mode of each start, in order. */
   readonly starts: EtcdStart['how'][] = []
-  /** The revision that it was last told to bootstrap at. */
+  /** The revision of the last bootstrap. */
   firstRevision: number | undefined
   state: EtcdState = 'stopped'
   isDamaged = false
@@ -192,7 +192,7 @@ export class MemoryEtcd implements EtcdProcess {
     this.kill()
   }
 
-  /** Ends at once, as by kill -9. */
+  /** Stops immediately, like kill -9. */
   kill(): void {
     if (this.disk.data !== undefined) {
       this.#note()
@@ -211,7 +211,7 @@ export class MemoryEtcd implements EtcdProcess {
   }
 
   setWritePauser(): void {
-    // It never starts again on purpose.
+    // The simulation never restarts itself, so it never pauses writes.
   }
 
   answersAt(): Promise<boolean> {
@@ -229,13 +229,12 @@ export class MemoryEtcd implements EtcdProcess {
     this.isDamaged = false
   }
 
-  /** Its cluster has removed it. */
   expel(): void {
     if (this.disk.data !== undefined) this.raft.end(this.disk.data.member)
     this.#become('removed')
   }
 
-  /** Whether it has the right address of another member. */
+  /** Whether it has the current address of another member. */
   knows({ members }: MemoryCluster, { name, peerUrl }: MemoryEtcd): boolean {
     const listed = members.find(one => one.name === name)
     return listed?.peerUrls.includes(peerUrl) === true || this.#relocated.get(name) === peerUrl
@@ -261,7 +260,7 @@ export class MemoryEtcd implements EtcdProcess {
     return data
   }
 
-  /** What was decided while it did not run. */
+  /** Detects a removal that was committed while this member was down. */
   #findOut(): void {
     const { data } = this.disk
     if (data === undefined || data.cluster.members.some(({ id }) => id === data.member)) return
@@ -270,7 +269,7 @@ export class MemoryEtcd implements EtcdProcess {
     throw new MusterError('ETCD_REMOVED', 'the cluster has removed this member')
   }
 
-  /** Its log is as long as that of the cluster while it is in touch with the leader. */
+  /** Brings the member's log up to date if it can reach the leader. */
   #note(): void {
     const { data } = this.disk
     if (data === undefined || this.state !== 'running') return
@@ -285,7 +284,7 @@ export class MemoryEtcd implements EtcdProcess {
     for (const run of this.#listeners) run(state)
   }
 
-  /** Who answers a call; with a quorum where the call needs one. */
+  /** Returns the member's state for a call. Throws if it is not running, or if `quorum` is set and it has no leader. */
   #answering(quorum: boolean): NonNullable<MemoryDisk['data']> & { readonly leader: string } {
     const { data } = this.disk
     if (data === undefined || this.state !== 'running')
@@ -363,7 +362,7 @@ export class MemoryEtcd implements EtcdProcess {
     this.#note()
     const { term, index } = this.disk.data ?? cluster
     const own = cluster.members.find(({ id }) => id === member)
-    // As the real one's keeper does: a member that is in touch tells the others where it is.
+    // Like the real supervisor, a member that can reach the leader updates its own peer URL.
     if (leader !== '' && own !== undefined && !own.peerUrls.includes(this.peerUrl))
       this.raft.decide(
         cluster,

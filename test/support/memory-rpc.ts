@@ -5,40 +5,40 @@ import type { Clock } from '../../src/lib/async/clock.js'
 import { MusterError } from '../../src/lib/errors.js'
 import { anybody } from './open-calls.js'
 
-/** What an agent answers calls with, and what it calls others with. */
+/** An agent's RPC server and client on a {@link MemoryNetwork}. */
 export interface MemoryEnd {
   readonly server: Pick<RpcServer, 'handle' | 'handleStream'>
   readonly client: Pick<RpcClient, 'call' | 'stream'>
-  /** From now on nobody reaches it, as after the end of its process. */
+  /** Makes the endpoint unreachable, as if its process had exited. */
   close(): void
 }
 
 interface Registered {
   readonly methods: Map<string, RpcHandler>
   readonly streams: Map<string, RpcStreamHandler>
-  /** Aborted when the end is closed. */
+  /** Aborted when the endpoint is closed. */
   readonly closed: AbortController
 }
 
 const defaultTimeout = 5000
 
 /**
- * A network without sockets: calls of agents reach each other's handlers through memory, after `delay` ms of the clock
- * each way. What crosses it is JSON text as on the wire, errors included. Links can be cut, which is noticed when the
- * call times out; nobody at an address is noticed at once.
+ * An in-memory RPC network. Calls reach their handlers after `delay` ms on the clock in each direction. Bodies and
+ * errors pass through JSON, as on the wire. A call over a cut link times out; a call to an unused address is rejected
+ * without waiting for the timeout.
  */
 export class MemoryNetwork {
   readonly #clock: Clock
   readonly #ends = new Map<string, Registered>()
   readonly #cut = new Set<string>()
-  /** ms that a request, and an answer, is under way. */
+  /** The one-way latency, in ms. */
   delay = 1
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  /** An agent's end at `ip:port`. @throws when somebody is there already */
+  /** Opens an endpoint at `ip:port`. @throws Error if the address is in use */
   open(address: string): MemoryEnd {
     if (this.#ends.has(address)) throw new Error(`${address} is taken`)
     const own: Registered = { methods: new Map(), streams: new Map(), closed: new AbortController() }
@@ -63,7 +63,7 @@ export class MemoryNetwork {
     }
   }
 
-  /** Nothing passes between two hosts any more, in either direction. */
+  /** Drops all messages between two hosts, in both directions. */
   cut(one: string, other: string): void {
     this.#cut.add(link(one, other))
   }
@@ -204,7 +204,7 @@ export class MemoryNetwork {
     })
   }
 
-  /** Lets a message travel; one on a link that is cut is lost. */
+  /** Delivers a message after the delay, or drops it if the link is cut. */
   #carry(from: string, to: string, arrive: () => void): void {
     if (!this.connects(host(from), host(to))) return
     this.#clock.after(this.delay, () => {
@@ -222,7 +222,7 @@ const givenUp = (): MusterError => new MusterError('CLUSTER_ABORTED', 'the RPC w
 const unknownMethod = (method: string): MusterError =>
   new MusterError('CLUSTER_UNKNOWN_METHOD', `there is no method "${method}"`, { status: 404 })
 
-/** An error as the caller gets it: what is no MusterError loses all but its text. */
+/** Returns an error as the caller receives it. Any error but a MusterError retains only its message. */
 function overTheWire(error: unknown): MusterError {
   const { status, json } = encodeError(error)
   return decodeError(status, json)

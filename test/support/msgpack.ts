@@ -1,4 +1,4 @@
-/** Plain data in MessagePack, in the old form that Consul writes: texts and bytes are the same. */
+/** Encodes plain data in the old MessagePack format that Consul writes, which has one type for strings and bytes. */
 export function packMessage(value: unknown): Buffer {
   if (value === null || value === undefined) return Buffer.from([0xc0])
   if (typeof value === 'boolean') return Buffer.from([value ? 0xc3 : 0xc2])
@@ -32,7 +32,7 @@ function number(code: number, size: number, write: (bytes: Buffer) => unknown): 
 
 const packRaw = (bytes: Uint8Array): Buffer => Buffer.concat([head(bytes.length, 0xa0, 32, 0xda), bytes])
 
-/** A length: within the code where it is below `small`, else after one of two codes. */
+/** Encodes a length: in the type byte if it is below `small`, otherwise as 16 or 32 bits after it. */
 function head(length: number, code: number, small: number, wide: number): Buffer {
   if (length < small) return Buffer.from([code + length])
   const bytes = Buffer.alloc(length < 0x10000 ? 3 : 5)

@@ -2,7 +2,6 @@ import { plainly, program, type AgentProcess } from './agent-process.js'
 import { commandLine } from './command-line.js'
 import { run, type Outcome } from './run.js'
 
-/** What a command is given: the agent it talks to, its standard input, folder and environment. */
 interface Surroundings {
   readonly agent?: AgentProcess
   readonly input?: string
@@ -10,7 +9,7 @@ interface Surroundings {
   readonly env?: Readonly<Record<string, string>>
 }
 
-/** Runs a command within this process, against an agent when one is given. */
+/** Runs a muster command in this process, against `agent` if one is given. */
 export function muster(
   args: readonly string[],
   { agent, input = '', cwd = process.cwd(), env }: Surroundings = {},
@@ -19,8 +18,8 @@ export function muster(
 }
 
 /**
- * The same as a process of the built program: for agents, for commands that start programs or are ended by signals, and
- * for what the program itself does to their output.
+ * Runs a muster command in a child process. Use it for agents, for commands that start programs or handle signals, and
+ * to test the real output streams.
  */
 export function musterProcess(args: readonly string[], { agent, env, ...rest }: Surroundings = {}): Promise<Outcome> {
   return run(...plainly(process.execPath, [program, ...args]), { ...rest, env: { ...addressOf(agent), ...env } })

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 
-/** Names of calls between agents, as they stand in the source where each is registered or made. */
+/** Returns the names of all RPC methods between agents, from the string literals in the source. */
 export function namesOfCalls(): readonly string[] {
   const files = ['src/cluster', 'src/store'].flatMap(area =>
     fs.readdirSync(area, { recursive: true }).map(name => path.join(area, String(name))),

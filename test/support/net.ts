@@ -4,15 +4,14 @@ import type { Place } from './place.js'
 import { isRunning, killAll } from './processes.js'
 import { run } from './run.js'
 
-/** A machine of its own as far as the network goes: a network namespace with one interface on the bridge. */
+/** A network namespace with one interface on the bridge. */
 export interface Host extends Place {
   readonly name: string
 }
 
 /**
- * Several hosts on one bridge, which the test itself reaches too. Faults between hosts are silent, as real ones are:
- * packets go to an Ethernet address that nobody has. Names carry our process id; what a killed test left behind goes
- * with the next start.
+ * Several hosts on one bridge, which the test can reach too. Cuts are silent, like real ones: packets go to an unused
+ * Ethernet address. Names include our PID, and `open` removes what killed test runs left behind.
  */
 export class Network {
   readonly #lan = `muster-${process.pid}-lan`
@@ -47,17 +46,20 @@ export class Network {
     return this.#hosts
   }
 
-  /** The test's own address among the hosts. */
+  /** The test process's address on the bridge. */
   get ownAddress(): string {
     return `${this.#subnet}.254`
   }
 
-  /** The command line of a program where everything passes that hosts send each other, over the bridge `br0`. */
+  /**
+   * Returns the command line to run a program in the namespace of the bridge `br0`, which carries all traffic between
+   * hosts.
+   */
   onLan(program: string, args: readonly string[]): [string, string[]] {
     return ['ip', ['netns', 'exec', this.#lan, program, ...args]]
   }
 
-  /** Lets nothing from one host reach the other; the way back stays open. */
+  /** Drops packets from one host to another, but not in the opposite direction. */
   async cut(from: Host, to: Host): Promise<void> {
     await ip([
       '-n',
@@ -74,7 +76,7 @@ export class Network {
     ])
   }
 
-  /** Parts some hosts from all others, both ways. The test still reaches every one. */
+  /** Cuts these hosts off from all others, in both directions. The test still reaches every host. */
   async partition(...some: readonly Host[]): Promise<void> {
     const others = this.#hosts.filter(host => !some.includes(host))
     await Promise.all(some.flatMap(one => others.flatMap(other => [this.cut(one, other), this.cut(other, one)])))
@@ -87,7 +89,7 @@ export class Network {
     )
   }
 
-  /** Loses so many percent of the packets that reach a host; 0: none. `sparesTest`: only those from other hosts. */
+  /** Drops a percentage of the packets to a host; 0 disables this. `sparesTest` exempts the test's packets. */
   async loss(host: Host, percent: number, { sparesTest = false } = {}): Promise<void> {
     await inside(host, 'iptables', '-F', 'INPUT')
     if (percent > 0)
@@ -108,7 +110,7 @@ export class Network {
       )
   }
 
-  /** Gives a host another address; the old one is gone. */
+  /** Replaces a host's address with a new one. */
   async readdress(host: Host): Promise<Host> {
     const moved = this.#host(host.name)
     await ip(['-n', host.name, 'addr', 'flush', 'dev', 'eth0'])
@@ -117,7 +119,7 @@ export class Network {
     return moved
   }
 
-  /** Ends whatever runs on the hosts and removes them. */
+  /** Kills all processes on the hosts and removes the hosts. */
   async close(): Promise<void> {
     for (const name of [...this.#hosts.map(host => host.name), this.#lan]) await removeNamespace(name)
     await run('ip', ['link', 'del', this.#link])
@@ -167,7 +169,7 @@ export class Network {
   }
 }
 
-/** A network for a test; it goes when the test ends. */
+/** Creates a network that is removed when the test ends. */
 export async function startNetwork(t: Test, count: number): Promise<Network> {
   const network = await Network.open(count)
   t.teardown(() => network.close())
@@ -197,7 +199,7 @@ async function removeNamespace(name: string): Promise<void> {
       .filter(line => line !== '')
       .map(Number),
   )
-  // The links in it go with it.
+  // This also deletes the namespace's links.
   await run('ip', ['netns', 'del', name])
 }
 

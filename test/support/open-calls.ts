@@ -1,11 +1,11 @@
 import { unrestrictedCaller } from '../../src/acl/policy/index.js'
 import type { RpcAuthorizer, RpcRequirements } from '../../src/cluster/rpc/index.js'
 
-/** Calls where access control is off. */
+/** The RPC authorizer with ACLs disabled. */
 export const openCalls: RpcAuthorizer = { admit: () => unrestrictedCaller, isServer: () => true }
 
-/** A caller there, as handlers see it. */
+/** The peer that handlers see with ACLs disabled. */
 export const anybody = { who: () => unrestrictedCaller, isServer: () => true, isClient: false } as const
 
-/** Of a call that anybody may make. */
+/** The requirements of an RPC method that any agent may call. */
 export const openTerms: RpcRequirements = { from: 'agents', needs: 'nothing', shows: 'nothing secret' }

@@ -1,16 +1,13 @@
 import { loopbackAddress } from './loopback-address.js'
 
-/**
- * Where an agent runs: an address that is its own, so that it can use the default ports, and how a program is started
- * there.
- */
+/** Where an agent runs. It has its own address, so that the agent can use the default ports. */
 export interface Place {
   readonly address: string
-  /** The command line that runs a program at this place. */
+  /** Returns the command line that runs a program on this host. */
   command(program: string, args: readonly string[]): [string, string[]]
 }
 
-/** An address of 127.0.0.0/8 that is nobody else's. */
+/** Returns a host on an unused address of 127.0.0.0/8. */
 export async function loopbackPlace(): Promise<Place> {
   return { address: await loopbackAddress(), command: (program, args) => [program, [...args]] }
 }

@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 
-/** Running programs whose command line names one of the directories (or anything below it): process ids. */
+/** Returns the PIDs of the processes whose arguments mention one of the directories or a path below it. */
 export function processesOf(directories: readonly string[], program?: string): number[] {
   return fs
     .readdirSync('/proc')
@@ -14,18 +14,17 @@ export function processesOf(directories: readonly string[], program?: string): n
     })
 }
 
-/** Ends processes at once, those that are gone already included. */
+/** Sends a signal to each process, ignoring those that have exited. */
 export function killAll(pids: readonly number[], signal: NodeJS.Signals = 'SIGKILL'): void {
   for (const pid of pids) {
     try {
       process.kill(pid, signal)
     } catch {
-      // It went by itself.
+      // It has already exited.
     }
   }
 }
 
-/** Whether there is a process of that id. */
 export const isRunning = (pid: number): boolean => fs.existsSync(`/proc/${pid}`)
 
 function words(pid: number): string[] {

@@ -5,7 +5,7 @@ import type { Test } from 'tap'
 import { temporaryDirectory } from './temporary-directory.js'
 import { until } from './until.js'
 
-/** What a scraper trusts, and what it shows of itself; paths. */
+/** The paths of a scraper's CA, client certificate and key. */
 export interface ScrapeTls {
   readonly ca_file: string
   readonly cert_file?: string
@@ -22,7 +22,10 @@ interface Targets {
   }
 }
 
-/** Has a Prometheus scrape the HTTPS API on a port in several ways. Resolves with `up`, or the error, of each. */
+/**
+ * Runs Prometheus with one job per TLS configuration against an HTTPS port. Resolves with `up` or the error of each
+ * job.
+ */
 export async function scrape<Job extends string>(
   t: Test,
   port: number,
@@ -41,7 +44,7 @@ export async function scrape<Job extends string>(
       static_configs: [{ targets: [`127.0.0.1:${port}`] }],
     })),
   }
-  // YAML takes JSON.
+  // JSON is valid YAML.
   fs.writeFileSync(path.join(folder, 'prometheus.yml'), JSON.stringify(settings))
   const args = ['--config.file=prometheus.yml', '--web.listen-address=127.0.0.1:0', '--storage.tsdb.path=data']
   const prometheus = spawn('prometheus', args, { cwd: folder, stdio: ['ignore', 'ignore', 'pipe'] })
@@ -58,7 +61,7 @@ export async function scrape<Job extends string>(
         labels.job,
         health === 'up' ? health : lastError,
       ])
-      // A scrape that took too long says nothing; the next one may.
+      // A scrape that timed out is inconclusive, so wait for the next one.
       return (
         outcomes.length === Object.keys(jobs).length
         && outcomes.every(([, outcome]) => outcome !== '' && !outcome.includes('deadline exceeded'))

@@ -1,6 +1,5 @@
 import type { Logger, LogLevel } from '../../src/lib/telemetry/index.js'
 
-/** One line that was logged. */
 export interface RecordedLine {
   readonly level: LogLevel
   readonly part: string
@@ -8,9 +7,11 @@ export interface RecordedLine {
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-/** A log that prints nothing and remembers its lines; children write into the same list. */
+/** A logger that records its lines instead of printing them. Child loggers share the list. */
 export class RecordingLog implements Logger {
-  /** @param takesDebug false as of a log at info: what is answered from memory is tested that way */
+  /**
+   * Debug logging is off by default, as at level info, because it disables the server's fast path for cached responses.
+   */
   constructor(
     readonly lines: RecordedLine[] = [],
     readonly part = '',
@@ -35,7 +36,7 @@ export class RecordingLog implements Logger {
     return new RecordingLog(this.lines, part, this.takesDebug)
   }
 
-  /** Messages of a level. */
+  /** The messages logged at a level. */
   messages(level: LogLevel): readonly string[] {
     return this.lines.filter(line => line.level === level).map(line => line.message)
   }

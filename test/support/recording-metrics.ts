@@ -1,6 +1,6 @@
 import type { Metrics } from '../../src/lib/telemetry/index.js'
 
-/** Metrics that only add up, by name. */
+/** Records metric values by name. */
 export class RecordingMetrics implements Metrics {
   readonly values = new Map<string, number>()
   readonly #readers = new Map<string, () => number>()
@@ -30,7 +30,7 @@ export class RecordingMetrics implements Metrics {
     return
   }
 
-  /** A figure that is read when it is asked for, as of now. */
+  /** Returns the current value of a metric that was registered with a `read` callback. */
   now(name: string): number | undefined {
     return this.#readers.get(name)?.()
   }

@@ -4,10 +4,7 @@ import { openCalls } from './open-calls.js'
 import { RecordingLog } from './recording-log.js'
 import { RecordingMetrics } from './recording-metrics.js'
 
-/**
- * A server for calls between agents where anybody may make any: on a free port of 127.0.0.1 once it is started, without
- * a port for other datacenters.
- */
+/** Creates an RPC server without ACLs or a WAN port. Once started, it listens on a free port of 127.0.0.1. */
 export function testRpcServer(parts: Partial<RpcServerOptions> & { readonly port?: number } = {}): RpcServer {
   const { port = 0, ...options } = parts
   return createRpcServer({

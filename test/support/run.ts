@@ -1,13 +1,13 @@
 import { spawn } from 'node:child_process'
 
-/** What a program printed and how it ended. */
+/** A program's exit code and output. */
 export interface Outcome {
   readonly code: number | null
   readonly out: string
   readonly err: string
 }
 
-/** Runs a program to its end, `timeout` ms (60 s) at most. */
+/** Runs a program until it exits, for at most `timeout` ms (default: 60 s). */
 export function run(
   command: string,
   args: readonly string[],
@@ -36,7 +36,7 @@ export function run(
     child.once('close', code => {
       resolve({ code, out, err })
     })
-    // A program need not read what it is given.
+    // The program may exit without reading its input.
     child.stdin.on('error', () => undefined)
     child.stdin.end(options.input ?? '')
   })

@@ -2,16 +2,16 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import type { Test } from 'tap'
 import { plainly, program, type AgentProcess } from './agent-process.js'
 
-/** A command of the program that goes on until it is ended. */
+/** A long-running muster command. */
 export interface RunningCommand {
   readonly child: ChildProcess
-  /** Its exit code, null when a signal ended it. */
+  /** Resolves with the exit code, or null if a signal killed it. */
   readonly ended: Promise<number | null>
-  /** All that it has printed, to standard output and error. */
+  /** Its stdout and stderr so far. */
   readonly out: () => string
 }
 
-/** Starts one against an agent; its standard input stays open. The test's end kills it. */
+/** Starts a command against an agent, with its stdin left open. The teardown kills it. */
 export function startCommand(
   t: Test,
   agent: Pick<AgentProcess, 'http'> & { readonly address?: string },

@@ -24,7 +24,6 @@ export interface ContainerSpec {
   readonly startedAt?: number
 }
 
-/** The response to an inspect request. */
 export function inspected(name: string, spec: ContainerSpec, dialect: Dialect = '1.52', isRunning = true) {
   const { mode = 'bridge', networks = mode === 'bridge' ? { bridge: ['172.17.0.2'] } : {}, ports = {}, health } = spec
   const isPodman = dialect === 'podman'
@@ -79,7 +78,7 @@ export class ScriptedEngine {
   /** By ID, which is the first name. */
   readonly containers = new Map<string, ScriptedContainer>()
   readonly requests: string[] = []
-  /** How inspections of a container go wrong. */
+  /** Makes inspect requests for a container hang or fail, by ID. */
   readonly faults = new Map<string, 'hang' | 'fail'>()
   dropsEvents = false
   readonly #socket: string

@@ -13,7 +13,7 @@ export interface Block {
   readonly line: number
 }
 
-/** The fenced blocks of a text, in order; those of lists, which are indented, too. */
+/** Returns the fenced blocks of a document in order, including indented ones in lists. */
 export const allFencedBlocks = (text: string): readonly Block[] =>
   [...text.matchAll(/^( *)```(.*)\n([^]*?)^\1```$/gm)].map(([, indent = '', language = '', inside = ''], i, all) => ({
     language,
@@ -21,11 +21,11 @@ export const allFencedBlocks = (text: string): readonly Block[] =>
     line: text.slice(0, all[i]?.index).split('\n').length,
   }))
 
-/** The fenced blocks of a text in some languages, in order. */
+/** Returns the fenced blocks with these languages, in order. */
 export const fencedBlocks = (text: string, ...languages: readonly string[]): readonly Block[] =>
   allFencedBlocks(text).filter(({ language }) => languages.includes(language))
 
-/** One thing to run, with what it has to print; a script just has to succeed. */
+/** A command and its expected output. A script has none, and only has to succeed. */
 interface Step {
   readonly command: string
   readonly prints: string | undefined
@@ -82,7 +82,7 @@ export function tutorialBlocks([file, heading]: Tutorial): readonly PlacedBlock[
 export const runTutorial = (t: Test, tutorial: Tutorial, before = ''): Promise<void> =>
   runBlocks(t, { blocks: tutorialBlocks(tutorial), before })
 
-/** The blocks of a document in some languages, with where they stand. */
+/** Returns a document's blocks with these languages, each with its file and line. */
 export const blocksOf = (file: string, ...languages: readonly string[]): readonly PlacedBlock[] =>
   fencedBlocks(fs.readFileSync(file, 'utf8'), ...languages).map(block => ({ ...block, where: `${file}:${block.line}` }))
 
@@ -92,18 +92,17 @@ export interface PlacedBlock extends Block {
 
 interface Story {
   readonly blocks: readonly PlacedBlock[]
-  /** Commands that make the machine what the blocks find. */
+  /** Setup commands that run before the blocks. */
   readonly before: string
 }
 
 /**
- * Runs `sh` and `console` blocks in order: in one shell, on a machine whose network is its own, so that the usual ports
- * are free. Every command of a script has to succeed; one of a `console` block has to
- * print what stands below it, within 30 s.
+ * Runs `sh` and `console` blocks in order in one shell, in a network namespace so that the default ports are free.
+ * Every command of a script must succeed. A command in a `console` block must print its documented output within 30 s.
  */
 export async function runBlocks(t: Test, { blocks, before }: Story): Promise<void> {
   const home = temporaryDirectory(t)
-  // A program and no function of the shell, so that whoever stops `$!` stops the agent.
+  // A script instead of a shell function, so that `$!` is the agent's PID.
   const programs = path.join(home, '.programs')
   fs.mkdirSync(programs)
   const start = `#!/bin/sh\nexec ${process.execPath} ${program} "$@"\n`
@@ -140,7 +139,7 @@ export async function runBlocks(t: Test, { blocks, before }: Story): Promise<voi
     await Promise.race([done, ended])
     return { failed: said.trim().slice('ended'.length).trim(), printed: fs.readFileSync(output, 'utf8') }
   }
-  // A failing command is noted and not the end, since the agents that run in the background belong to this shell.
+  // Record a failed command instead of exiting, because the background agents are children of this shell.
   await perform(`ip link set lo up
 set -E; trap 'failed="$failed $BASH_COMMAND"' ERR`)
   if (before !== '') {
@@ -155,7 +154,7 @@ set -E; trap 'failed="$failed $BASH_COMMAND"' ERR`)
         continue
       }
       let { printed } = first
-      // A reader is slower than a file takes to be live; a busy machine may be slower than a test.
+      // Retry: a file change applies before a person could type the next command, but not always before this test does.
       const matches = async (): Promise<boolean> => {
         if (shown(prints).test(printed.trimEnd())) return true
         printed = (await perform(command)).printed

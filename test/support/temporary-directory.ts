@@ -3,7 +3,7 @@ import os from 'node:os'
 import path from 'node:path'
 import type { Test } from 'tap'
 
-/** A directory of its own for a test, by its real path; it goes when the test ends. */
+/** Creates a directory that is removed when the test ends, and returns its real path. */
 export function temporaryDirectory(t: Test): string {
   const directory = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), 'muster-test-')))
   t.teardown(() => {

@@ -1,7 +1,7 @@
 /**
- * Waits until `probe` gives something truthy and resolves with it. It asks every few milliseconds at first, and less
- * and less often the longer it takes, so that those who wait leave the cores to what they wait for. Rejects after `ms`
- * with what was asked for and the last answer or error: by default that only ends what hangs, on the busiest machine.
+ * Polls `probe` until it returns a truthy value, and resolves with it. The interval grows from a few milliseconds, so
+ * that polling leaves the CPU to the processes under test. Rejects after `ms` with the description and the last result
+ * or error. The default is long enough that only a hang reaches it, even on a busy machine.
  */
 export async function until<T>(
   what: string,

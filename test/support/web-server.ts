@@ -2,7 +2,7 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
 
-/** A real HTTP server to be checked; `status` and `body` may be changed while it runs. */
+/** An HTTP server for health checks to target. `status` and `body` can be changed while it runs. */
 export interface WebServer {
   readonly port: number
   status: number
@@ -13,7 +13,7 @@ export interface WebServer {
   open(): Promise<void>
 }
 
-/** Starts a web server on a free port of 127.0.0.1; the test's end closes it. */
+/** Starts a web server on a free port of 127.0.0.1. The teardown closes it. */
 export async function startWebServer(t: Test): Promise<WebServer> {
   let server: http.Server | undefined
   const web: WebServer = {

@@ -112,7 +112,7 @@ function unpackDebian(context, root, architecture) {
   fs.rmSync(apt, { recursive: true })
 }
 
-/** What only people and service managers use, and programs that muster never runs. */
+/** Files for people and service managers, and programs that muster never runs. */
 const needless = [
   ...['usr/share/man', 'usr/share/lintian', 'usr/share/bug', 'usr/lib/systemd', 'etc/init.d', 'etc/default'],
   ...['usr/bin/etcdutl', 'usr/bin/tini-static'],

@@ -10,7 +10,7 @@ import { run, unpackPackage } from './registry.mjs'
 const needless =
   /\.(map|md|markdown|ts|cts|mts|c|cpp|h|gyp)$|\/(dependencies|src|test)$|\.(abi\d+\.glibc|napi\.musl)\.node$/
 
-/** Files that a machine uses, by their place in share/muster. Minimal systems do not install share/doc. */
+/** Files used at run time, by their path in share/muster. Minimal systems do not install share/doc. */
 const resources = {
   'dns': 'packaging/dns',
   'etc': 'packaging/etc',

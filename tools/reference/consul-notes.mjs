@@ -1,5 +1,4 @@
-// Hand-written notes on how muster's endpoints, commands and keys differ from Consul. Used to generate
-// docs/reference/consul.md.
+// Notes on how muster's endpoints, commands and keys differ from Consul. Used to generate docs/reference/consul.md.
 
 const aliasRights =
   'an alias check requires read permission on its target, because it exposes the output of that target'

@@ -31,7 +31,7 @@ const withOwnEtcd = 'Only on servers that run etcd.'
 const asExporter = "Name and labels are those of Prometheus' Consul exporter."
 const withSource = 'Only with `sources.docker`.'
 
-/** What a metric's help does not say. */
+/** Notes that supplement a metric's help text. */
 const notes = {
   'problems': 'A [code](../troubleshooting.md#problems) without problems has no series.',
   'agent.tls.cert.expiry': 'Only with a certificate for HTTPS or for the cluster ports.',
