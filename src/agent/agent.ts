@@ -267,7 +267,7 @@ export class Agent implements AgentApi {
   async close(): Promise<void> {
     this.#phase = 'closed'
     await this.#sources?.close()
-    // Close this while the checks still run, since it asks TTL checks for their deadline.
+    // Close this while the checks still run, since it reads the deadlines of TTL checks.
     this.#components.states.close()
     await Promise.all([
       this.#components.sync.stop(),

@@ -80,7 +80,7 @@ export interface ReloadReport {
   readonly at: number
   readonly took: number
   /**
-   * `applied`: everything was applied. `partly`: some files kept their last valid content. `refused`: the agent
+   * `applied`: everything was applied. `partly`: some files fell back to their last valid content. `refused`: the agent
    * settings were invalid and none of them were applied.
    */
   readonly outcome: 'applied' | 'partly' | 'refused'
@@ -195,7 +195,7 @@ export interface AgentApi extends LocalReads {
   onSettings(run: (settings: Settings) => void): void
   /** Registers a listener that runs after every reload, regardless of outcome, once `declared` is up to date. */
   onReload(run: (report: ReloadReport) => void): void
-  /** Calls `run` when the agent begins to leave, before its entries are removed from the catalog. */
+  /** Calls `listener` when the agent starts to leave, before its entries are removed from the catalog. */
   onLeave(run: () => void): void
   /** Deregisters this node, then stops the daemon. Resolves when the node has been removed from the catalog. */
   leave(): Promise<void>

@@ -43,8 +43,8 @@ export interface Touched {
 export type RestoreStatus = (definition: CheckDefinition) => RestoredStatus | undefined
 
 /**
- * This node's services and checks, in memory. Persistence and the catalog sync subscribe to its changes. Writes
- * announce only actual changes, so registering the same definition twice announces nothing.
+ * This node's services and checks, in memory. Persistence and the catalog sync subscribe to its changes. Subscribers
+ * are notified only of actual changes, so not when the same definition is registered twice.
  */
 export class LocalState implements LocalReads {
   readonly #services = new CountedMap<string, ServiceEntry>()
@@ -82,7 +82,7 @@ export class LocalState implements LocalReads {
     return true
   }
 
-  /** Calls `on` after each change, in order, before the write returns. */
+  /** Calls `listener` after each change, in order, before the write returns. */
   subscribe(on: (change: LocalChange) => void): { close(): void } {
     this.#listeners = [...this.#listeners, on]
     return {
@@ -227,7 +227,10 @@ export class LocalState implements LocalReads {
     return true
   }
 
-  /** Adopts the catalog's tags for a service with tag override. Not announced, since there is nothing to sync. */
+  /**
+   * Adopts the catalog's tags for a service with tag override. Subscribers are not notified, since there is nothing to
+   * sync.
+   */
   adoptTags(serviceId: string, tags: readonly string[]): void {
     const entry = this.#services.get(serviceId)
     if (entry === undefined) return

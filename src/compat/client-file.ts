@@ -2,8 +2,8 @@
 export const legacyClientFile = 'client.json'
 
 /**
- * The role that the content of {@link legacyClientFile} stands for. The file's presence decides, so damaged content
- * only loses the addresses. The file stays in place, which lets 4b75d01 start on the directory again.
+ * Converts the content of {@link legacyClientFile} to a role. The file's presence decides, so damaged content only
+ * loses the addresses. The file stays in place, which lets 4b75d01 start on the directory again.
  */
 export function legacyClientRole(content: string): { readonly role: 'client'; readonly joined: unknown } {
   try {

@@ -80,7 +80,7 @@ function isSelected({ Service: { Tags, Ports = [] } }: HealthRow, { tag, port }:
   return has({ tag, port }) || has(splitPortPrefix(tag) ?? { tag, port })
 }
 
-/** Finds an instance in the records by its address, or by the SRV target that stands for it. */
+/** Finds an instance in the records by its address, or by the SRV target that refers to it. */
 function withTypes(
   { Node, Service: { ID, Service, Port, Address: own } }: HealthRow,
   results: readonly Lookup[],

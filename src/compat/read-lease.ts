@@ -1,6 +1,6 @@
 import type { MemberRecord } from '../catalog/members/types.js'
 
-/** The version that both 4b75d01 and 690de368 report, so the two cannot be told apart. */
+/** The version that both 4b75d01 and 690de368 report, so the two cannot be distinguished. */
 const ambiguousVersion = '0.1.0'
 
 /**

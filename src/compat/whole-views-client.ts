@@ -17,7 +17,7 @@ const isServed = ({ kind, rights }: ViewRequest): boolean => !isExact(kind) && r
 
 /**
  * Wraps the calls of one set of views so that they also work with servers of release 4b75d01, such as those of a
- * datacenter that is upgraded later. Views that those servers lack are reported as refused, which makes the agent
+ * datacenter that is upgraded later. Views that those servers lack are reported as rejected, which makes the agent
  * forward the request instead.
  */
 export function withWholeViews(rpc: ViewCalls): ViewCalls {
@@ -45,7 +45,7 @@ export function withWholeViews(rpc: ViewCalls): ViewCalls {
         if (!(error instanceof MusterError) || error.code !== 'CLUSTER_UNKNOWN_METHOD') throw error
       }
       const { stream } = fieldsOf(body)
-      // The first message marks the stream as open, so refusals wait for the server's greeting.
+      // The first message marks the stream as open, so rejections wait for the server's greeting.
       const refusals: unknown[] = []
       const request = legacyRequest(body, rejection => refusals.push(rejection))
       const translate: Receive = message => {

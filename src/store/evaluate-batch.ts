@@ -29,7 +29,9 @@ export interface StateBeforeBatch {
   readonly keysOfLease: (lease: LeaseId) => Iterable<string>
 }
 
-/** A transaction, or the end of a lease, which deletes the keys attached to it at that point. */
+/**
+ * A transaction, or the deletion of a revoked or expired lease, which deletes the keys attached to it at that point.
+ */
 export type Request =
   | { readonly kind: 'transaction'; readonly transaction: Transaction }
   | { readonly kind: 'end-lease'; readonly lease: LeaseId }

@@ -15,8 +15,8 @@ interface Held {
 
 /**
  * Tracks the deadlines and attached keys of an embedded store's leases, in memory only. The store reports which keys
- * are attached. `end` must delete a lease's keys in one commit and then call {@link ended}. A frequently renewed lease
- * costs one timer per TTL, not one per keep-alive.
+ * are attached. `deleteLease` must delete a lease's keys in one commit and then call {@link forget}. A frequently
+ * renewed lease costs one timer per TTL, not one per keep-alive.
  */
 export class Leases {
   readonly #held = new Map<LeaseId, Held>()
@@ -121,7 +121,7 @@ export class Leases {
     try {
       await this.#end(id)
     } catch {
-      // The lease has ended, but its keys could not be deleted. Try again until the disk accepts writes.
+      // The lease has expired, but its keys could not be deleted. Try again until the disk accepts writes.
       held.timer = this.#arm(id, retryDelay)
     }
   }

@@ -5,7 +5,7 @@ import type { Committed, Lease, Store } from './store.js'
 export class ReadOnlyStore implements Pick<Store, 'commit' | 'lease' | 'resumeLease'> {
   readonly #reason: string
 
-  /** @param why the error message for writes */
+  /** @param reason the error message for writes */
   constructor(why: string) {
     this.#reason = why
   }

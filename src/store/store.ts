@@ -74,7 +74,7 @@ export type LeaseId = string & { readonly __unit: 'lease' }
 export interface Lease {
   readonly id: LeaseId
   readonly ttl: Duration
-  /** Resets the TTL. Rejects with STORE_LEASE_LOST if the lease has already ended. */
+  /** Resets the TTL. Rejects with STORE_LEASE_LOST if the lease has expired or was revoked. */
   keepAlive(): Promise<void>
   revoke(): Promise<void>
 }
@@ -119,7 +119,7 @@ export interface Store {
    * the values; the caller must not modify them.
    *
    * Rejects with STORE_FULL, STORE_CLOSED, STORE_DISPLACED (its files were moved), STORE_FAILED, STORE_LEASE_LOST (a
-   * lease has ended) or STORE_INVALID (a contract violation). In those cases nothing was applied.
+   * lease has expired or was revoked) or STORE_INVALID (a contract violation). In those cases nothing was applied.
    */
   commit(transaction: Transaction): Promise<Committed>
   /**

@@ -1,6 +1,6 @@
 import type { CheckDefinition, ServiceDefinition } from '../../src/config/index.js'
 
-/** A complete check definition: a TTL check of one hour unless told otherwise. */
+/** A complete check definition: by default a TTL check of one hour. */
 export const check = (id: string, over: Partial<CheckDefinition> = {}): CheckDefinition => ({
   id,
   name: id,

@@ -15,7 +15,7 @@ import { RecordingLog } from '../support/recording-log.js'
 import { RecordingMetrics } from '../support/recording-metrics.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
-/** A directory with a `conf` folder and a data-dir, in which agents are started one after the other. */
+/** A config directory and a data directory, which successive agents share. */
 export interface Place {
   readonly conf: string
   readonly dataDir: string
@@ -23,7 +23,7 @@ export interface Place {
   write(name: string, content: unknown): void
 }
 
-/** A place with these files in `conf`. */
+/** Creates the directories of an agent, with these files in `conf`. */
 export function place(t: Test, files: Readonly<Record<string, unknown>> = {}): Place {
   const directory = temporaryDirectory(t)
   const conf = path.join(directory, 'conf')
@@ -41,7 +41,7 @@ export function place(t: Test, files: Readonly<Record<string, unknown>> = {}): P
   return { conf, dataDir: path.join(directory, 'data'), write }
 }
 
-/** An agent on a server of its own, made of the real parts but for the disk of its catalog. */
+/** Starts the agent of a single server from real components, with an in-memory catalog. */
 export async function startNode(
   t: Test,
   { conf, dataDir }: Place,
@@ -141,7 +141,7 @@ export async function startNode(
     await store.close()
   })
   await agent.start()
-  /** Stops the agent; the catalog stays, as that of other servers would. */
+  /** Stops the agent; the catalog stays open, as it would on other servers. */
   const stop = async (): Promise<void> => {
     running.is = false
     await close()

@@ -1,5 +1,5 @@
-// Registers, marks and removes services, many at the same time, and says so when each is acknowledged, until it is
-// killed. Started by persistence.test.ts.
+// Registers services, enables their maintenance mode and removes them concurrently until it is killed. Prints a line
+// for each acknowledged write. Started by persistence.test.ts.
 import { openPersistence } from '../../src/agent/persistence/persistence.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { RecordingLog } from '../support/recording-log.js'

@@ -18,7 +18,7 @@ import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { RecordingMetrics } from '../support/recording-metrics.js'
 
-/** What the cluster keeps for the server. */
+/** The server's `consul` service, which the cluster manages. */
 export const servers = consulService({ server: true, ports: { raft: 8300 } })
 
 export const own: NodeData = {
@@ -31,9 +31,7 @@ export const own: NodeData = {
 
 const noTokens = { agent: '', configFileServiceRegistration: '', default: '' }
 
-/**
- * The catalog as a client agent reaches it, through the calls that a server answers. Errors and answers travel as text.
- */
+/** A sync target that uses the RPC handlers, as a client agent does. Responses and errors pass through JSON. */
 function throughCalls(catalog: Catalog, rights: TokenPermissions | undefined): SyncTarget {
   const handlers = new Map<string, RpcHandler>()
   registerSyncHandlers({ handle: (method, _terms, handler) => void handlers.set(method, handler) }, catalog)
@@ -52,8 +50,8 @@ function throughCalls(catalog: Catalog, rights: TokenPermissions | undefined): S
 }
 
 /**
- * A sync against a real catalog whose every write is counted and can be made to fail. With `tokens` access control is
- * on, and denies what no rule allows. `onWrite` is called when a write is on its way.
+ * A sync against a real catalog whose every write is counted and can be made to fail. `tokens` enables ACLs with the
+ * default policy deny. `onWrite` is called when a write starts.
  */
 export async function syncing(
   t: Test,
@@ -105,7 +103,7 @@ export async function syncing(
     catalog.close()
     await store.close()
   })
-  /** What was written since the last call, a text for each write; and with which tokens. */
+  /** Returns the token and the entry IDs of each write since the last call. */
   const sent = () =>
     writes.splice(0).map(({ token, changes: { put, remove } }) => ({
       token,

@@ -3,13 +3,13 @@ import { errorCode } from '../../src/lib/errors.js'
 import { openLmdbStore } from '../../src/store/index.js'
 
 /*
- * Run as a process of its own by crash.test.ts: writes pairs of keys from many callers until it is killed, and says
- * which were acknowledged, a line each: round, caller, number, revision.
+ * Run as a process of its own by crash.test.ts: writes pairs of keys from many callers until it is killed, and prints
+ * a line for each acknowledged write: round, caller, number, revision.
  */
 const [directory = '', round = ''] = process.argv.slice(2)
 const store = await openLmdbStore({ directory })
 
-/** Says it before anything else happens; a pipe that is full for the moment is tried again. */
+/** Prints a line synchronously, and retries while the pipe is full. */
 function report(line: string): void {
   for (let rest = Buffer.from(line); rest.length > 0;) {
     try {

@@ -42,7 +42,7 @@ const { entries, revision } = await store.load()
 const removed = [...acknowledged].slice(0, 200)
 const deletion = await store.commit({ when: [], then: removed.map(key => ({ kind: 'delete', key })) })
 const later = await store.commit({ when: [], then: [{ kind: 'put', key: 'later', value: Buffer.alloc(1000) }] })
-// A small write fits where a large one does not: all of that is one fault, told once.
+// A small write fits where a large one does not. The store reports that as one error.
 const write = (size: number) =>
   store.commit({ when: [], then: [{ kind: 'put', key: 'again', value: Buffer.alloc(size) }] }).then(
     () => true,

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { revision } from '../../src/store/index.js'
 import type { Batch, Committed, Condition, Entry, Transaction, Write } from '../../src/store/index.js'
 
-/** What a store must do, said in the plainest way: a map and a counter. */
+/** The reference model of a store: a map and a revision counter. */
 export class StoreModel {
   readonly entries = new Map<string, Entry>()
   present: number
@@ -58,7 +58,7 @@ const within = (key: string, from: string, to: string): boolean =>
   Buffer.compare(Buffer.from(key), Buffer.from(from)) >= 0
   && (to === '' || Buffer.compare(Buffer.from(key), Buffer.from(to)) < 0)
 
-/** Follows a store as its users do: a load, then batches. Throws when a batch is out of order. */
+/** Replicates a store as its users do: a load, then batches. Throws when a batch is out of order. */
 export class Follower {
   readonly entries = new Map<string, Entry>()
   revision: number

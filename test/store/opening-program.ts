@@ -1,4 +1,4 @@
-// Opens the store of a directory, and prints how that went: opening one may end the whole process.
+// Opens the store of a directory, and prints the result. It is a separate process, since opening can crash.
 import { MusterError } from '../../src/lib/errors.js'
 import { openLmdbStore } from '../../src/store/index.js'
 

@@ -14,11 +14,11 @@ export const put = (key: string, value = ''): Write => ({ kind: 'put', key, valu
 export const remove = (key: string): Write => ({ kind: 'delete', key })
 export const always = (...then: Write[]): Transaction => ({ when: [], then })
 
-/** What an engine may do differently. */
+/** The ways in which engines may differ. */
 export interface Liberties {
   /** Transactions of one tick that touch different keys may get the same revision. */
   readonly sharesRevisions?: boolean
-  /** How many stories the comparison with the model tells; default 40. */
+  /** Number of random runs against the model; default 40. */
   readonly stories?: number
 }
 

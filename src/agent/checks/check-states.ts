@@ -28,7 +28,7 @@ export class CheckStates {
   #persisted: ReadonlyMap<string, PersistedStatus>
   #timer: Timer | undefined
 
-  /** `found` holds the states that the previous process persisted. */
+  /** `persisted` holds the states of the previous process. */
   constructor(deps: CheckStatesDependencies, found: ReadonlyMap<string, PersistedStatus>) {
     this.#deps = deps
     this.#persisted = found
@@ -64,7 +64,7 @@ export class CheckStates {
     return found.reported ? found : undefined
   }
 
-  /** Returns the persisted deadline of a TTL check. Available until {@link forgetFound} is called. */
+  /** Returns the persisted deadline of a TTL check. Available until {@link discardPersisted} is called. */
   expires(checkId: string): number | undefined {
     return this.#persisted.get(checkId)?.expires
   }
@@ -77,8 +77,8 @@ export class CheckStates {
   }
 
   /**
-   * Saves a check's current state. Needed for a TTL update that only moves the deadline, which the local state does not
-   * announce.
+   * Saves a check's current state. Needed for a TTL update that only moves the deadline, of which the local state does
+   * not notify.
    */
   save(checkId: string): void {
     const { local, save, ttlDeadline } = this.#deps

@@ -60,7 +60,7 @@ export class ContainerMaintenance {
     if (waiting !== undefined && waiting.container !== container) this.#drop(serviceId)
     else if (waiting !== undefined) local.mark(serviceId, waiting.reason, waiting.since)
     this.#waiting.delete(serviceId)
-    // A service that changes hands without a gap keeps its marker.
+    // A service that moves directly to another container or source retains its marker.
     const mark = previous === container ? undefined : local.checks().get(maintenanceCheckId(serviceId))
     if (mark !== undefined && waiting === undefined)
       this.#logFailure(persistence.putMark(mark.id, serviceId, mark.notes, mark.since, container))

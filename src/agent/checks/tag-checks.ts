@@ -17,7 +17,7 @@ const checkIdOf = (serviceId: string, tag: string): string => JSON.stringify([se
 /**
  * Runs the `tags_from_checks` of all local services. These checks have a runner of their own and are not synced, so no
  * client can count them towards health. Their tags survive only an announced restart: after any other stop, another
- * instance may have taken over the role that a tag stands for.
+ * instance may have taken over the role that a tag denotes.
  */
 export class TagChecks {
   readonly #deps: TagChecksDependencies

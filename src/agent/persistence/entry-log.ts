@@ -43,7 +43,7 @@ export class EntryLog {
   #changedSaved: Promise<void> | undefined
   /** IDs whose write failed. */
   readonly #unsaved = new Set<string>()
-  /** Runs once all adopted entries are written. */
+  /** Runs once all imported entries are written. */
   #onceWritten: (() => Promise<void>) | undefined
   /** Consecutive retries. */
   #retries = 0
@@ -75,7 +75,7 @@ export class EntryLog {
   }
 
   /**
-   * Imports entries. They are persisted by the next write, or at the latest by {@link close}, and then `written` is
+   * Imports entries. They are persisted by the next write, or at the latest by {@link close}, and then `onWritten` is
    * called.
    */
   adopt(entries: Iterable<readonly [string, unknown]>, written: () => Promise<void>): void {

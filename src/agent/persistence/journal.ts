@@ -10,7 +10,7 @@ const flushAfter = 500
 
 /**
  * A persistent map of small JSON values that handles thousands of changes per second by batching writes. A crash or
- * power failure may lose the last {@link flushAfter} milliseconds, so use {@link EntryLog} for anything that is
+ * power failure may lose the last {@link flushDelayMs} milliseconds, so use {@link EntryLog} for anything that is
  * acknowledged to a client.
  */
 export class Journal {

@@ -1,11 +1,11 @@
 import type { Declared, DeclaredChange, Diagnostic, Origin, Settings } from '../../config/index.js'
 
-/** The properties of a source. Other code reads these instead of asking which source an entry came from. */
+/** The properties of a source. Other code reads these instead of checking which source an entry came from. */
 export interface SourceKind {
   /** What declares an entry, for messages: `file`. */
   readonly name: string
   /**
-   * A declarative source holds the truth about its entries: they are never persisted, and one that is removed through
+   * A declarative source is authoritative for its entries: they are never persisted, and one that is removed through
    * the API returns with the source's next update.
    */
   readonly isDeclarative: boolean
@@ -15,7 +15,7 @@ export interface SourceKind {
   readonly tokenKey?: string
   /** Whether its checks may run programs on this machine. */
   allowsScripts(settings: Settings): boolean
-  /** Where an entry came from, for people: `conf/web.json:4`. */
+  /** Formats an entry's origin for messages: `conf/web.json:4`. */
   describe(at: Origin | undefined): string
 }
 

@@ -29,10 +29,9 @@ class Wave {
 }
 
 /**
- * Changes by the tokens that they go with, in waves that have to go one after the other: the node and its checks, then
- * services with their checks, then checks whose token is not that of their service, and removals last, with the
- * agent's token. Where all go
- * with the agent's own token, as without access control, they stay as they are.
+ * Groups changes by token, in waves that must be sent in order: the node and its checks, then services with their
+ * checks, then checks whose token differs from their service's, and finally removals, with the agent's token. If all
+ * changes use the agent's token, as without ACLs, they form a single batch.
  * @param withNode whether the node's own entry has to be written
  */
 export function batchByToken(

@@ -45,7 +45,7 @@ export interface Comparison {
   readonly tags: ReadonlyMap<string, readonly string[]>
 }
 
-/** `own` is the server's `consul` service, which the cluster manages. */
+/** The cluster manages `consulService`. */
 export interface CompareOptions {
   readonly ignoreOutput: boolean
   readonly own: ServersService

@@ -272,7 +272,7 @@ export class Sync {
     }
   }
 
-  /** The comparison would miss them where the agent's token cannot read the entry. */
+  /** Retries denied removals, which the comparison would miss if the agent's token cannot read the entry. */
   #queueDeniedRemovals(): void {
     const { local } = this.#deps
     for (const { kind, id } of this.#denials.all) {

@@ -20,7 +20,7 @@ interface SyncAcl {
 
 /**
  * Returns a sync target for the in-process catalog.
- * @param rights omitted if ACLs are disabled
+ * @param acl omitted if ACLs are disabled
  */
 export function catalogTarget(catalog: CatalogReads & CatalogWrites, rights?: SyncAcl): SyncTarget {
   return {

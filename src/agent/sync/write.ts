@@ -4,7 +4,7 @@ import type { EntryTokens, TokenBatch } from './entry-tokens.js'
 import { fallbackPortions, batchByToken } from './batches.js'
 import { entryName, entryNames, type SyncDenials } from './denial-log.js'
 
-/** Portions that are sent concurrently. An agent whose services each have a token may have thousands. */
+/** An agent whose services each have a token may have thousands of batches. */
 const portionsAtOnce = 64
 
 /** Whether a token was deleted, or has expired. */

@@ -149,7 +149,7 @@ export const roleOf = (fields: Fields): Role => ({
 /** Returns a templated policy's name variable. Consul writes its key in lowercase, and muster capitalized. */
 export const nameVariable = (variables: unknown): string => text(fieldsOf(variables).Name ?? fieldsOf(variables).name)
 
-/** Returns why a prepared query cannot be carried over, or undefined if it can. */
+/** Returns why a prepared query cannot be imported, or undefined if it can. */
 export function queryProblem(fields: Fields): string | undefined {
   const { Peer, SamenessGroup, Failover } = fieldsOf(fields.Service)
   const scopes = [Peer, SamenessGroup, ...objectsOf(fieldsOf(Failover).Targets).map(target => target.Peer)]

@@ -5,7 +5,7 @@ import { objectsOf } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
 import { shortList } from './skipped-records.js'
 
-/** An object that is copied. `acl` stands for token secrets, which only acl:write reveals. */
+/** An object that is copied. `acl` means token secrets, which only acl:write reveals. */
 export interface CopiedObject {
   readonly resource: 'key' | 'node' | 'service' | 'query' | 'acl'
   readonly name: string

@@ -90,7 +90,7 @@ class LmdbEngine implements Engine {
     revision: Revision,
     ttlOf: (lease: LeaseId) => Duration | undefined,
   ): Promise<void> {
-    // Writes to a displaced file would be lost, so reject them until it is back.
+    // Writes to a moved or replaced file would be lost, so reject them until it is back.
     const fault = this.fault()
     if (fault !== undefined) throw this.#reportFailure(fault)
     const { database } = this.#deps
@@ -191,8 +191,8 @@ class LmdbEngine implements Engine {
 }
 
 /**
- * lmdb hands a batch to its writer thread on the next event loop turn, unless another batch follows. Queue an empty one
- * so that the disk is not idle while the previous batch's callers are resolved.
+ * lmdb passes a batch to its writer thread on the next event loop turn, unless another batch follows. Queue an empty
+ * one so that the disk is not idle while the previous batch's callers are resolved.
  */
 function startBatchNow(database: Database): void {
   // The batch is empty. If it fails with the previous one, that batch's writer reports the error.

@@ -28,7 +28,7 @@ export const lockFile = (directory: string): string => join(directory, 'lock.mdb
 
 /**
  * Checks a store's files before opening them. Returns undefined if they are regular files and the data file is not
- * empty, or if neither exists. A new data file appears atomically (see {@link placeDataFile}), so an empty one was
+ * empty, or if neither exists. A new data file appears atomically (see {@link installDataFile}), so an empty one was
  * truncated.
  */
 export function storeFilesError(directory: string): string | undefined {
@@ -122,7 +122,7 @@ export function coverPages(directory: string, lastPage: number): void {
 
 /**
  * Returns the error that prevents the data file from growing by `bytes`, or undefined. LMDB reports a partial write,
- * the first symptom of a full disk, as a generic I/O error; a trial append tells them apart. The appended bytes lie
+ * the first symptom of a full disk, as a generic I/O error; a trial append distinguishes them. The appended bytes lie
  * beyond the pages in use and are truncated again. No transaction may be in progress.
  */
 export function probeFileGrowth(directory: string, bytes: number): unknown {

@@ -64,7 +64,7 @@ export function revisionOf(database: Database, directory: string): Revision {
   return present
 }
 
-/** The marker file that tells the store to drop damaged records on start. */
+/** The marker file that makes the store drop damaged records on start. */
 export const dropFile = (directory: string): string => join(directory, 'drop-damaged')
 
 /** The error for a record with a bad checksum. Names the key as far as possible. */

@@ -12,10 +12,13 @@ import { dataFile } from './file.js'
 
 const scanTimeoutMs = 600_000
 const damagedExitCode = 65
-/** Other signals, such as that of the OOM killer, say nothing about the file. */
+/** Other signals, such as that of the OOM killer, do not indicate damage. */
 const crashSignals = new Set(['SIGSEGV', 'SIGBUS', 'SIGABRT', 'SIGILL', 'SIGFPE', 'SIGTRAP'])
 
-/** Takes the paths of the lmdb package and of the store. LMDB's own error codes are negative; the system's are not. */
+/**
+ * Its arguments are the paths of the lmdb package and of the store. LMDB's own error codes are negative; the system's
+ * are not.
+ */
 const scanScript = `
 process.on('SIGUSR1', () => {}) // It would open the debugger, or has while Node.js was starting.
 if (process.features.inspector) require('node:inspector').close()

@@ -13,9 +13,9 @@ export interface Settled extends Declarations {
 }
 
 /**
- * Leaves out each service whose ID, or that of a check, belongs to someone else: to the cluster, a file, an API client
- * that came first, or an earlier one of `wanted`.
- * @param held the IDs that containers keep even if an API client has registered them since
+ * Omits each service whose ID, or that of one of its checks, is in use: by the cluster, a file, an API client that
+ * registered it first, or an earlier one of `candidates`.
+ * @param retainedIds the IDs that containers retain even if an API client has registered them since
  */
 export function settle(wanted: readonly ContainerService[], local: LocalReads, held: ReadonlySet<string>): Settled {
   const services = new Map<string, DeclaredService>()

@@ -2,7 +2,8 @@ import type { Container } from './container.js'
 
 /**
  * Corrects the health of a container that has outlived its engine. With live-restore, Docker resets it to `starting`
- * until the next probe. The log of probes survives only as far as it was on disk, so what the agent knew comes first.
+ * until the next probe. The log of probes survives only as far as it was on disk, so the agent's previous inspection
+ * takes precedence.
  * @param known the previous inspection
  */
 export function restoreHealth(found: Container, known: Container | undefined): Container {

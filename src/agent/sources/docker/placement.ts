@@ -3,7 +3,7 @@ import { MusterError } from '../../../lib/errors.js'
 import type { Attachment, Container, ContainerPort } from './container.js'
 import { portIndex } from './port-index.js'
 
-/** What a container asks for, and whose network it uses: its own, or that of `container:ID`. */
+/** A container's network options. `owner` provides the network: the container itself, or that of `container:ID`. */
 export interface Network {
   readonly container: Container
   readonly owner: Container
@@ -18,9 +18,9 @@ export interface Network {
   readonly declared?: string
 }
 
-/** Where others reach a service. */
+/** The address and ports at which clients reach a service. */
 export interface Placement {
-  /** '' for the node's address, and {@link unknownIpv6} if it takes an IPv6 address that the node lacks. */
+  /** '' for the node's address, and {@link unknownIpv6} if it requires an IPv6 address that the node lacks. */
   readonly address: string
   /** The container's IPv6 address, if `address` is its IPv4 address. */
   readonly ipv6?: string
@@ -35,14 +35,14 @@ export const unknownIpv6 = '::'
 const wildcards = new Set(['', '0.0.0.0', '::'])
 const loopback = '127.0.0.1'
 
-/** The ports that the host has. With host networking these are all exposed ones. */
+/** The ports that are published on the host. With host networking these are all exposed ones. */
 export const publishedPorts = ({ ports, networkMode }: Container): readonly ContainerPort[] =>
   ports.filter(({ bindings }) => networkMode === 'host' || bindings.length > 0)
 
 /**
- * Places a service with these inner ports: on the host if all of them are published at one address, and otherwise at
- * the container's address. The container's address never comes with a port of the host.
- * @throws MusterError if others cannot reach the ports
+ * Returns the endpoint of a service with these inner ports: on the host if all of them are published at one address,
+ * and otherwise at the container's address. The container's address is never combined with a host port.
+ * @throws MusterError if clients cannot reach the ports
  */
 export function place(network: Network, ports: readonly number[], protocol: string | undefined): Placement {
   const { owner, internal } = network
@@ -70,7 +70,10 @@ export function place(network: Network, ports: readonly number[], protocol: stri
   })
 }
 
-/** The address that goes with the first of a port's bindings. The node's own would be wrong for the other family. */
+/**
+ * The address that goes with the first of a port's bindings. The node's address would be wrong if the binding has the
+ * other IP family.
+ */
 function hostAddress({ nodeAddress, nodeAddresses }: Network, bindings: ContainerPort['bindings']): string | undefined {
   const address = bindings[0]?.address
   if (address === undefined || !wildcards.has(address)) return address
@@ -112,7 +115,7 @@ function attachmentOf({ owner: { attachments, networkMode }, name }: Network): A
   })
 }
 
-/** Whether an address and port lead to this container, so that a request to them gains it nothing. */
+/** Whether an address and port lead to this container, so that a check of them gives it no extra access. */
 export function isOwnTarget({ owner, nodeAddress }: Network, host: string, port: number): boolean {
   const isThisNode = [loopback, '::1', 'localhost', nodeAddress].includes(host)
   // With host networking, the container can send such a request itself.

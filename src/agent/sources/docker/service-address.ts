@@ -14,7 +14,7 @@ export function candidatePorts({ container, owner, internal }: Network): readonl
   return internal || owner.networkMode === 'host' || published.length === 0 ? container.ports : published
 }
 
-/** Returns the address and ports of a service as others reach it, and where its checks reach the container. */
+/** Returns the address and ports of a service as clients reach it, and where its checks reach the container. */
 export function placeService(
   written: WrittenService,
   protocol: string | undefined,
@@ -57,7 +57,7 @@ export function placeService(
   }
 }
 
-/** A declared port of the host stands for the inner port that is published there, if that is the container's own. */
+/** Maps a declared host port to the inner port that is published there, if that port belongs to this container. */
 function innerPort(port: number, { container, owner }: Network): number {
   const [own, { byInner, byHost }] = [portIndex(container).byInner, portIndex(owner)]
   if (own.has(port) || byInner.has(port)) return port

@@ -146,7 +146,7 @@ export class DockerSource implements ServiceSource {
       || (this.#watcher === undefined && this.#settled.services.size + this.#diagnostics.length === 0)
     )
       return
-    // Of two containers with one service ID the older keeps it, until it is told to stop.
+    // If two containers declare the same service ID, the older one wins until it receives its stop signal.
     const all = [...this.#containers.values()]
       .sort((a, b) => a.startedAt - b.startedAt || (a.id < b.id ? -1 : 1))
       .map(container => this.#translate(container))

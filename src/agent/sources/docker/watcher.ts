@@ -54,7 +54,7 @@ export class ContainerWatcher {
   #listed: ReadonlyMap<string, string> = new Map()
   #engine: Engine | undefined
   #inspectsAll = true
-  /** Ends the wait for the next list. */
+  /** Interrupts the wait for the next list. */
   #wake = new AbortController()
 
   /** @param previous the watcher that this one replaces, which knows the containers that are stopping */
@@ -71,7 +71,7 @@ export class ContainerWatcher {
     return this.#loaded.promise
   }
 
-  /** Whether the container has been told to stop, or has exited. Other signals, such as SIGHUP, do not count. */
+  /** Whether the container has received its stop signal, or has exited. Other signals, such as SIGHUP, do not count. */
   isStopping({ id, stopSignal, startedAt }: Container): boolean {
     if (this.#exited.has(id)) return true
     const signals = this.#signals.get(id)
@@ -105,7 +105,7 @@ export class ContainerWatcher {
     }
   }
 
-  /** Follows the engine until the connection fails. Subscribes before it lists, so that no change falls between. */
+  /** Watches the engine until the connection fails. Subscribes before it lists, so that no change is missed. */
   async #watch(): Promise<never> {
     const session = new AbortController()
     const end = (): void => {
@@ -147,7 +147,7 @@ export class ContainerWatcher {
     // Older versions of Podman send `died`.
     const hasExited = action === 'die' || action === 'died'
     if (hasExited) this.#exited.add(id)
-    // The engine may not answer an inspection until it has stopped the container and cleaned up.
+    // The engine may not respond to an inspection until it has stopped the container and cleaned up.
     if (signal !== undefined || hasExited) this.#deps.onChange(id)
     this.#queued.add(id)
     this.#inspectQueued()
@@ -213,7 +213,7 @@ export class ContainerWatcher {
     onChange(id)
   }
 
-  /** Takes an inspection, because time alone does not show that the container still runs. */
+  /** Requires an inspection, because time alone does not show that the container still runs. */
   #forgetIgnoredSignals({ id, stopTimeout }: Container): void {
     const signals = this.#signals.get(id)
     const oldest = this.#deps.clock.monotonic() - stopTimeout - stopGraceMs

@@ -31,7 +31,7 @@ export async function findExposure(deps: ExposureDeps, closed: AbortSignal): Pro
   if (source.token === '' || !anyone.some(readsSomething)) return undefined
   const hasRun = hasMirrored(deps)
   const listed = await listSource(deps, hasRun, closed)
-  // These stand for the keys that will be written later.
+  // Placeholders for keys that will be written later.
   const future = prefixes.map((prefix): CopiedObject => ({ resource: 'key', name: `${prefix}*` }))
   const objects = await findExposed(
     [...listed, ...future],
@@ -62,7 +62,7 @@ function isCopied({ kv, nodes, health }: CatalogReads, { resource, name }: Copie
   return health.instances(name).some(({ node }) => isMirroredNode(node))
 }
 
-/** Lists what the mirror would copy. A mirror that has run goes on with the parts that its token can list. */
+/** Lists what the mirror would copy. A mirror that has run continues with the parts that its token can list. */
 async function listSource(
   { source, prefixes }: ExposureDeps,
   hasRun: boolean,

@@ -52,7 +52,7 @@ function mirrorRequest(shown: Fields, origin: string, state: CatalogReads): Sync
   }
 }
 
-/** Returns the request without the removal of the `kept` services and their checks. */
+/** Returns the request without the removal of the `retained` services and their checks. */
 const keepServices = (
   request: SyncRequest,
   kept: ReadonlySet<string>,

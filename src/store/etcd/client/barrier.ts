@@ -23,8 +23,8 @@ interface BarrierDeps {
 }
 
 /**
- * Linearizable read barriers. Passes locally while this server holds the read lease; otherwise queries the lease
- * holder, or a quorum if there is none.
+ * Linearizable read barriers. A barrier resolves locally while this server holds the read lease; otherwise queries the
+ * lease holder, or a quorum if there is none.
  */
 export class Barrier {
   readonly #feed: Feed

@@ -30,19 +30,20 @@ export interface EtcdStoreEvent {
 export interface RetryOptions {
   readonly hold?: number
   readonly refuse?: (fault: unknown) => MusterError
-  /** Timeout per attempt, for a large response. An attempt that starts within `hold` gets all of it. */
+  /** Timeout per attempt, for a large response. An attempt that starts within `holdTimeoutMs` gets all of it. */
   readonly timeoutMs?: number
   /** If false, a member without a leader may respond too. */
   readonly needsLeader?: boolean
 }
 
-/** State shared by the store's components: the etcd channel, timeouts and the closed flag. */
+/** Makes etcd calls with retries, and holds the state that the store's components share. */
 export class Caller {
+  /** The highest Raft term seen in a response; 0 before the first. */
   term = 0
   closed = false
   readonly channel: EtcdChannel
   readonly clock: Clock
-  /** Milliseconds that a call waits for a leader. */
+  /** How long a call waits for a Raft leader, like Consul's `rpc_hold_timeout`. */
   readonly hold: number
   readonly report: (event: EtcdStoreEvent) => void
 
@@ -54,8 +55,8 @@ export class Caller {
   }
 
   /**
-   * Retries an idempotent call until etcd responds or `hold` elapses.
-   * @throws MusterError STORE_NO_LEADER, STORE_CLOSED, STORE_FULL, or the result of `refuse` for other etcd errors
+   * Retries an idempotent call until etcd responds or `holdTimeoutMs` elapses.
+   * @throws MusterError STORE_NO_LEADER, STORE_CLOSED, STORE_FULL, or the result of `mapError` for other etcd errors
    */
   async ask<Request, Response>(
     method: Method<Request, Response>,
@@ -93,6 +94,7 @@ export class Caller {
   }
 }
 
+/** Exponential retry delays in milliseconds. */
 export class AttemptBackoff {
   #next = firstPause
 

@@ -27,9 +27,9 @@ export interface Stream<Request> {
 }
 
 /**
- * Calls to one of the endpoints, the next one after {@link EtcdChannel.leave}. Streams on other endpoints are ended
- * once the current one proves to have a leader. With a user, each call carries that user's token, fetched again when
- * etcd no longer accepts it.
+ * Sends gRPC calls to one etcd endpoint at a time; {@link EtcdChannel.failOver} selects the next. Streams on other
+ * endpoints are aborted once the current one proves to have a leader. With a user, each call carries that user's token,
+ * fetched again when etcd no longer accepts it.
  */
 export class EtcdChannel {
   readonly #connection: EtcdConnection
@@ -38,7 +38,7 @@ export class EtcdChannel {
   #closed = false
   /** Resolves with undefined while etcd has authentication disabled. */
   #token: Promise<string | undefined> | undefined
-  /** The open streams: how each is ended, and its endpoint. */
+  /** The endpoint of each open stream, by the function that aborts it. */
   readonly #streams = new Map<(fault: Error) => void, string>()
 
   constructor(connection: EtcdConnection) {
@@ -54,7 +54,7 @@ export class EtcdChannel {
     return this.#links.length > 1
   }
 
-  /** Makes a unary call. Rejects with a {@link GrpcFault}; see {@link failures} to classify it. */
+  /** Makes a unary call. Rejects with a {@link GrpcError}, which `protocol/errors.ts` classifies. */
   async call<Request, Response>(
     method: Method<Request, Response>,
     request: Request,
@@ -73,7 +73,7 @@ export class EtcdChannel {
   }
 
   /**
-   * Opens a stream within `timeout`, or rejects with a {@link GrpcFault}. After that, `end` receives the error that
+   * Opens a stream within `timeout`, or rejects with a {@link GrpcError}. After that, `end` receives the error that
    * ended it, or undefined on a clean close.
    */
   async stream<Request, Response>(
@@ -208,7 +208,7 @@ export class EtcdChannel {
   }
 }
 
-/** @throws GrpcFault if the bytes are not a valid response for this method */
+/** @throws GrpcError if the bytes are not a valid response for this method */
 function decode<Response>(method: Method<never, Response>, bytes: Buffer): Response {
   try {
     return method.decode(bytes)

@@ -2,6 +2,7 @@ import { compareText } from '../../../lib/text/text-order.js'
 import { revision, type Entry } from '../../store.js'
 import type { KeyValue } from './protocol/etcd-messages.js'
 
+/** The etcd key range [key, rangeEnd). */
 export interface Keys {
   readonly key: Buffer
   readonly rangeEnd: Buffer
@@ -35,7 +36,7 @@ export class Keyspace {
     return Buffer.from(this.#prefix + key)
   }
 
-  /** Returns an internal key. */
+  /** Returns the etcd key for one of the store's own records, such as the fence or the read lease. */
   note(name: string): Buffer {
     return Buffer.from(`${this.#prefix}\0${name}`)
   }

@@ -1,16 +1,16 @@
 import type { Caller } from './caller.js'
 import { methods } from './protocol/methods.js'
 
-/** Milliseconds that a group is under way before its endpoint is polled. */
+/** How long a batch is in flight before its endpoint is polled. */
 const suspectAfterMs = 400
 const interval = 100
-/** A member that commits nothing for so many more milliseconds counts as cut off. Its election may take 2 s. */
+/** A polled member that commits nothing for this long counts as partitioned. Its own election may take 2 s. */
 const stalledAfterMs = 800
 
 /**
  * Detects a write that will get no response: a proposal for a dead or unreachable leader is lost, and etcd reports that
- * only after 7 seconds. Calls `on` once, when there is a leader in a later term, or when the endpoint has been left for
- * another one because it has no leader or has stalled. Returns a function that stops the polling.
+ * only after 7 seconds. Calls `onChange` once, when there is a leader in a later term, or when the channel has failed
+ * over because the endpoint has no leader or has stalled. Returns a function that stops the polling.
  */
 export function detectLeaderChange(caller: Caller, sentIn: number, on: () => void): () => void {
   const { channel, clock } = caller

@@ -16,7 +16,10 @@ const progressRetryMs = 250
 /** etcd serves a watch that starts in the past from a loop that runs every 100 ms. */
 const catchUpMs = 200
 
-/** How a stream ended: what was compacted, or what went wrong. `canceled`: etcd rejected the watch. */
+/**
+ * Why a watch stream ended: etcd compacted its history up to a revision, or an error occurred. `canceled`: etcd
+ * rejected the watch.
+ */
 type StreamEnd = { readonly compacted: number } | { readonly fault: unknown; readonly canceled?: true }
 
 /** Changes received together, complete up to `revision`. */
@@ -33,7 +36,7 @@ export class Feed {
   readonly hub: WatchHub
   /** The revision that watchers have seen. */
   readonly reached: RevisionTracker
-  /** The revision received from etcd. Changes between `reached` and this are withheld. */
+  /** The revision received from etcd. The read lease withholds the changes between `published` and this. */
   readonly received: RevisionTracker
   readonly #caller: Caller
   readonly #keys: Keyspace

@@ -35,7 +35,7 @@ export const maxRequestBytes = 10 * 1024 * 1024 - 4096
 
 /**
  * Returns the flags for every etcd start. All other flags have etcd's defaults; there is no TCP port for clients or
- * metrics. `formerUrls` are this member's previous peer URLs, which others may still dial.
+ * metrics. `previousUrls` are this member's previous peer URLs, which others may still dial.
  */
 export function baseArguments(
   options: EtcdProcessOptions,
@@ -115,7 +115,7 @@ export function initialArguments(
 }
 
 /**
- * Whether a running etcd matches the `wanted` flags. Ignores extra listen addresses, initial cluster flags and TLS
+ * Whether a running etcd matches the `desired` flags. Ignores extra listen addresses, initial cluster flags and TLS
  * flags; servers change their TLS settings one at a time.
  */
 export const isSameEtcd = (running: readonly string[], wanted: readonly string[]): boolean =>
@@ -148,7 +148,7 @@ export function etcdEnvironment(
   { architecture, cores }: EtcdMachine,
 ): NodeJS.ProcessEnv {
   const kept = Object.entries(env).filter(([name]) => !/^ETCD_|^(https?|all|no)_proxy$|^REQUEST_METHOD$/i.test(name))
-  // etcd 3.4 refuses to run on some architectures unless this is set.
+  // etcd 3.4 does not start on some architectures unless this is set.
   const go = ({ arm64: 'arm64', arm: 'arm', ia32: '386', riscv64: 'riscv64' } as Readonly<Record<string, string>>)[
     architecture
   ]

@@ -32,7 +32,7 @@ export interface ChildEffectsDeps {
   readonly stateChanged: (state: EtcdState) => void
 }
 
-/** Performs the actions of the etcd child state machine. */
+/** Performs the actions of the state machine that supervises the etcd child process. */
 export class EtcdChildEffects implements ChildEffects {
   readonly #deps: ChildEffectsDeps
   readonly #reports: ChildReports

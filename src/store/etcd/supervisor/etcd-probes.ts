@@ -47,8 +47,8 @@ export class EtcdProbes {
   }
 
   /**
-   * Ensures that the cluster knows this member's address, and stores the members if `counts` still holds. Returns true
-   * if nothing is left to do. Never rejects.
+   * Ensures that the cluster knows this member's address, and stores the members if `isCurrent` returns true. Returns
+   * true if nothing is left to do. Never rejects.
    */
   async readMembers(counts: () => boolean): Promise<boolean> {
     const { admin, compactor, members, renumbering, options } = this.#deps
@@ -70,7 +70,7 @@ export class EtcdProbes {
   }
 
   /**
-   * Reads the members from the peer port, which needs no quorum, and stores them if `counts` still holds. Returns
+   * Reads the members from the peer port, which needs no quorum, and stores them if `isCurrent` returns true. Returns
    * whether this etcd was started without the proxy needed to reach some of them.
    */
   async readPeers(counts: () => boolean): Promise<boolean> {

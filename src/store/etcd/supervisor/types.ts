@@ -2,9 +2,7 @@ import type { PauseWrites, EtcdAdmin } from '../../index.js'
 import type { PeerSecurity } from './peers/peer-security.js'
 import type { EntryPosition } from './data/wal-records.js'
 
-/**
- * How to start an etcd member: `found` bootstraps a cluster, `enter` joins one, and `again` restarts from its own data.
- */
+/** How to start an etcd member: as a new cluster, as a new member of an existing one, or from its own data. */
 export type EtcdStart =
   /** The cluster's first write gets a higher revision than `revision`. */
   | { readonly how: 'found'; readonly revision?: number }
@@ -16,7 +14,7 @@ export type EtcdStart =
    */
   | { readonly how: 'alone' }
 
-/** The state of the etcd child. `removed` means that its cluster removed it permanently. */
+/** The state of the etcd child process. `removed` means that its cluster removed it permanently. */
 export type EtcdState = 'stopped' | 'starting' | 'running' | 'restarting' | 'removed' | 'failed'
 
 /**
@@ -55,8 +53,8 @@ export interface EtcdProcess {
   readonly security: { readonly now: PeerSecurity; readonly wanted: PeerSecurity }
   /**
    * Changes the peer TLS settings. A new certificate applies to new connections. Any other change updates the cluster
-   * first and then restarts etcd, with writes paused. Resolves once the change has begun. Rejects, leaving the settings
-   * unchanged, if the cluster cannot be updated.
+   * first and then restarts etcd, with writes paused. Resolves once the change has started. Rejects, leaving the
+   * settings unchanged, if the cluster cannot be updated.
    */
   secure(next: PeerSecurity): Promise<void>
   /** Registers the function that pauses the store's writes during a restart. */

@@ -15,7 +15,7 @@ import { until } from '../../../support/until.js'
 /** The name of the image and the network, and the prefix of the containers. */
 const own = 'muster-test'
 
-/** Serves HTTP, and survives SIGHUP and SIGTERM, so that the test decides when it ends. */
+/** Serves HTTP, and survives SIGHUP and SIGTERM, so that the test decides when it exits. */
 const program = ['/bin/busybox', 'sh', '-c', 'trap "" HUP TERM; exec /bin/busybox httpd -f -p 80']
 
 /** Drives a real engine. It removes only what it has created. */
@@ -79,7 +79,7 @@ async function address({ engine }: Scene, container: string, network: string): P
   return String(fieldsOf(fieldsOf(Networks)[network]).IPAddress)
 }
 
-/** Runs containers on the engine at `host` and follows them in DNS. */
+/** Runs containers on the engine at `host` and checks their DNS records. */
 export async function followRealEngine(t: Test, host: string, restartEngine?: () => void): Promise<void> {
   const engine = new RealEngine(host)
   const { Version, ApiVersion } = await engine.call('GET', '/version')

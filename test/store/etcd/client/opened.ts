@@ -12,7 +12,7 @@ export interface Opened {
   readonly events: EtcdStoreEvent[]
 }
 
-/** A store of prefix `m/` that the end of the test closes. */
+/** Opens a store with the prefix `m/`, and closes it on teardown. */
 export function opened(t: Test, endpoints: readonly string[], options: Partial<EtcdStoreOptions> = {}): Opened {
   const events: EtcdStoreEvent[] = []
   const store = openEtcdStore({
@@ -27,17 +27,17 @@ export function opened(t: Test, endpoints: readonly string[], options: Partial<E
   return { store, events }
 }
 
-/** Loads a store and follows it from there. */
+/** Loads a store and watches it from that revision. */
 export async function following(store: Store): Promise<Follower> {
   const follower = new Follower(await store.load())
   store.watch(revision(follower.revision), follower.on)
   return follower
 }
 
-/** What a store reads anew. */
+/** Loads the current entries in a comparable form. */
 export const standing = async (store: Store): Promise<unknown[]> => plain((await store.load()).entries)
 
-/** Kills an etcd and starts it again. Its socket stays behind, and would be in its way. */
+/** Also removes the leftover socket, which would make the restart fail. */
 export async function revived(etcd: TestEtcd): Promise<TestEtcd> {
   await etcd.stop('SIGKILL')
   rmSync(etcd.socket.replace('unix://', ''), { force: true })

@@ -1,6 +1,6 @@
 import type { ReadPeers, ReadSource } from '../../../../src/store/index.js'
 
-/** Servers of one store that reach each other in this process, each after a moment, and not at all while cut off. */
+/** An in-process network for the read lease calls between servers, with random delays and partitions. */
 export class MemoryPeers {
   readonly #sources = new Map<string, ReadSource>()
   readonly #cut = new Set<string>()
@@ -10,12 +10,12 @@ export class MemoryPeers {
     this.#random = random
   }
 
-  /** Nobody reaches a server any more. */
+  /** Makes a server unreachable. */
   cut(address: string): void {
     this.#cut.add(address)
   }
 
-  /** @param own what the server knows of its own address; without one it does not take the lease */
+  /** @param own the address that the server advertises; with '' it never acquires the lease */
   of(address: string, own = address): ReadPeers {
     return {
       address: () => own,
@@ -33,7 +33,7 @@ export class MemoryPeers {
         new Promise((_resolve, reject) => {
           let last = Promise.resolve()
           const following = this.#reach(at).follow(revision => {
-            // What is told arrives in its order.
+            // Deliver the revisions in order.
             last = last.then(async () => {
               await this.#travel()
               if (!this.#cut.has(at)) on(revision)

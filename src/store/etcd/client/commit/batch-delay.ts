@@ -81,7 +81,7 @@ export class BatchDelay {
   #alarm: { readonly at: number; readonly timer: Timer } | undefined
   #closed = false
 
-  /** @param over called when delayed transactions may be sent */
+  /** @param onReady called when delayed transactions may be sent */
   constructor(clock: Clock, over: () => void) {
     this.#clock = clock
     this.#onReady = over
@@ -103,7 +103,9 @@ export class BatchDelay {
     }
   }
 
-  /** Records that `count` transactions completed while `waiting` were queued. The next batch expects their sum. */
+  /**
+   * Records that `count` transactions completed while `queued` others were waiting. The next batch expects their sum.
+   */
   answered(count: number, waiting: number): void {
     this.#expected = count + waiting
     this.#answeredAt = this.#clock.monotonic()
@@ -111,8 +113,8 @@ export class BatchDelay {
   }
 
   /**
-   * Whether to delay the queued transactions. Check again when `over` is called, a transaction arrives or a batch
-   * completes.
+   * Whether to delay the `queued` transactions while `inFlight` others await a response. Check again when `onReady` is
+   * called, a transaction arrives or a batch completes.
    */
   holds(waiting: number, underWay = 0): boolean {
     if (this.#closed) return false

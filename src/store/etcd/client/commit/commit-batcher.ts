@@ -41,8 +41,8 @@ const minAttemptMs = 20
 const maxWatchWaitMs = 5
 
 /**
- * Milliseconds to wait for the response to a batch applied just before the fence was raised, which may arrive after the
- * fence's.
+ * How long to wait for a batch's response after raising the {@link Fence}. If the batch was applied just before, its
+ * response may arrive after that of the fence.
  */
 const fenceGraceMs = 50
 
@@ -53,9 +53,10 @@ type Outcome = { readonly response: TxnResponse } | { readonly fault: unknown }
 /**
  * Group commit: concurrent transactions share one etcd transaction, each nested with its own conditions. The next batch
  * accumulates while others are in flight. Transactions that were definitely not applied are retried within the hold
- * timeout.
+ * timeout, the time that a call may wait for a Raft leader.
  */
 export class CommitBatcher {
+  /** Whether etcd is rejecting puts because its database has reached its quota. */
   full = false
   readonly #caller: Caller
   readonly #keys: Keyspace
@@ -119,7 +120,7 @@ export class CommitBatcher {
     })
   }
 
-  /** See {@link Brake}. */
+  /** Resolves once no write is in flight. New writes wait until the returned function is called. */
   async holdBack(): Promise<() => void> {
     this.#brakes++
     if (this.#inFlight.size + this.#unseen > 0)
@@ -309,7 +310,7 @@ export class CommitBatcher {
     rejectAll(this.#queue.expire(this.#caller.clock.monotonic() - this.#caller.hold), noLeader(fault))
   }
 
-  /** A lease in the batch has ended, but etcd does not report which one, so bisect. */
+  /** A lease in the batch no longer exists, but etcd does not report which one, so bisect. */
   #isolateLostLease({ members }: CommitBatch): void {
     const leased = members.filter(member => leaseOf(member) !== undefined)
     const only = leased.length === 1 ? leased[0] : undefined

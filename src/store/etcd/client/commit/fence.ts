@@ -4,8 +4,9 @@ import { compareResult, compareTarget, type Compare } from '../protocol/etcd-mes
 import { methods } from '../protocol/methods.js'
 
 /**
- * Every batch is conditional on the version that the fence key had when the batch was sent. Raising the fence therefore
- * settles all batches in flight: each was either already applied or never will be.
+ * A fencing token for this writer's batches. Every batch is conditional on the version that the fence key had when the
+ * batch was sent. Raising the fence, which increments that version, therefore settles all batches in flight: each was
+ * either already applied or never will be.
  */
 export class Fence {
   /** The version that new batches use; 0 if the fence was never raised. */
@@ -32,7 +33,7 @@ export class Fence {
     }))
   }
 
-  /** Rereads the version after a batch failed on a raise whose response was lost. */
+  /** Rereads the version, which is outdated if the response to a raise was lost. */
   async learn(): Promise<void> {
     const { kvs } = await this.#caller.ask(methods.range, { key: this.#key })
     this.version = kvs[0]?.version ?? 0

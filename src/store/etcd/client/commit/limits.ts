@@ -12,7 +12,7 @@ import { methods } from '../protocol/methods.js'
 const maxOperations = 2048
 const maxBytes = 64 * 1024
 
-/** The number of operations that any etcd accepts, and a description of its default size limit. */
+/** The number of operations that any etcd accepts. */
 const minOperations = 8
 const usualBytes = '--max-request-bytes: just under 10 MiB for a managed etcd, otherwise 1.5 MiB by default'
 

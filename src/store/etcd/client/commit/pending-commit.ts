@@ -3,6 +3,7 @@ import type { Committed, LeaseId, Transaction } from '../../../store.js'
 import type { Claims, Footprint } from './claims.js'
 import type { Encoded } from './encode.js'
 
+/** A submitted transaction whose promise has not settled yet. */
 export interface PendingCommit {
   readonly transaction: Transaction
   readonly footprint: Footprint
@@ -13,6 +14,7 @@ export interface PendingCommit {
   readonly reject: (reason: MusterError | Error) => void
 }
 
+/** Commits that are sent together as one etcd transaction. */
 export interface CommitBatch {
   readonly members: readonly PendingCommit[]
   readonly claims: Claims

@@ -5,7 +5,7 @@ import type { CommitBatch, PendingCommit } from './pending-commit.js'
 /** Maximum queued writes scanned per batch. Bounds the cost that many writes to one key impose on others. */
 const maxScanned = 8192
 
-/** The waiting transactions, in order. */
+/** The transactions that wait to be sent, in submission order. */
 export class Queue {
   #waiting: PendingCommit[] = []
   /** Halves of a rejected batch, which are sent unchanged and before anything else. */
@@ -32,8 +32,8 @@ export class Queue {
   }
 
   /**
-   * Takes the next batch that may run alongside those in flight, or undefined if there is none. Preserves order, except
-   * that a transaction that conflicts with an earlier one waits, as do all that depend on it.
+   * Removes and returns the next batch that may run alongside those in flight, or undefined if there is none. Preserves
+   * order, except that a transaction that conflicts with an earlier one waits, as do all that depend on it.
    */
   take(limits: Limits, underWay: readonly Claims[]): CommitBatch | undefined {
     const piece = this.#splitBatches.findIndex(

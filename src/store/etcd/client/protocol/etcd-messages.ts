@@ -145,7 +145,7 @@ export interface LeaseRevokeResponse {
 export interface KeepAliveRequest {
   readonly ID: string
 }
-/** A `TTL` of '0' means that the lease has ended. */
+/** A `TTL` of '0' means that the lease has expired or was revoked. */
 export interface KeepAliveResponse {
   readonly ID: string
   readonly TTL: string

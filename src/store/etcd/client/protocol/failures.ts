@@ -9,9 +9,9 @@ export function detailsOf(fault: unknown): string {
   return details.replace(/^etcdserver: /, '')
 }
 
-// The texts below are those of `rpctypes` in etcd 3.4 to 3.7. Some have another gRPC code from 3.6 on.
+// The messages below are those of `rpctypes` in etcd 3.4 to 3.7. Some have another gRPC code from 3.6 on.
 
-/** A user or role changed after the JWT was issued. Early 3.4 releases send the second text. */
+/** A user or role changed after the JWT was issued. Early 3.4 releases send the second message. */
 const outdatedToken = /revision of auth store is old|revision in header is old/
 
 /** The token is missing, expired or outdated. */
@@ -24,7 +24,7 @@ export const isAuthDisabled = (fault: unknown): boolean => detailsOf(fault) === 
 
 const wasNotSent = (fault: unknown): boolean => fault instanceof GrpcFault && !fault.sent
 
-/** The endpoint cannot be connected to, or rejects the user. A call's own deadline says nothing about that. */
+/** The endpoint cannot be connected to, or rejects the user. An exceeded call deadline does not count. */
 export const isAccessFault = (fault: unknown): boolean =>
   (wasNotSent(fault) && codeOf(fault) !== grpcCode.deadline)
   || isAuthError(fault)
@@ -118,7 +118,7 @@ export const noSpaceHint =
   'delete unneeded data or raise the quota (store.etcd.quota); a managed etcd then reclaims space automatically, but an external one must be '
   + 'compacted, defragmented and have its alarm cleared (etcdctl compact, defrag, alarm disarm)'
 
-/** Any other etcd error. */
+/** Wraps any other etcd error in STORE_FAILED. Returns a MusterError unchanged. */
 export const refused = (fault: unknown): MusterError =>
   fault instanceof MusterError
     ? fault

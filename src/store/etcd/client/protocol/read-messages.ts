@@ -29,7 +29,10 @@ export type Read<Response> = (reader: Reader) => Response
  */
 export const decoded = <Response>(read: Read<Response>, bytes: Buffer): Response => read(new Reader(bytes))
 
-/** A protobuf tag combines the field number with the wire type. */
+/**
+ * A protobuf tag combines the field number with the wire type. `varint3` below is the tag of field 3 as a varint, and
+ * `bytes1` that of field 1 as length-delimited bytes.
+ */
 const number = (field: number): number => field * 8
 const part = (field: number): number => field * 8 + 2
 

@@ -21,7 +21,7 @@ import type {
 } from './etcd-messages.js'
 import { Writer } from '../../../../lib/data/protobuf.js'
 
-// Field numbers are from etcd's API. Fields are written in reverse order.
+// Field numbers are from etcd's API. The writer fills its buffer backward, so fields are written in reverse order.
 
 /** Writes the fields of a request. */
 export type Write<Request> = (writer: Writer, request: Request) => void

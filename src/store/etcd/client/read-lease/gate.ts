@@ -24,7 +24,7 @@ interface GateDeps {
  *
  * This is sufficient because the holder serves reads from a state that includes its latest lease record, for at most
  * `leaseMs` after it requested that record. It therefore has every change that precedes the record. A later change
- * arrives here after the record, and waits until `heedMs` after the record or until the holder confirms it.
+ * arrives here after the record, and waits until `honorMs` after the record or until the holder confirms it.
  */
 export class Gate {
   readonly #deps: GateDeps

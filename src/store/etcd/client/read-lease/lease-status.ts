@@ -6,7 +6,9 @@ export const leaseMs = 1000
 /** How long other servers honor a lease after seeing its record, in milliseconds. The margin covers clock drift. */
 export const heedMs = leaseMs * 1.1
 
-/** Another server may serve reads from memory until `until`, in monotonic milliseconds. `life` identifies its run. */
+/**
+ * Another server may serve reads from memory until `until`, in monotonic milliseconds. `runId` identifies its process.
+ */
 export interface HeldElsewhere {
   readonly kind: 'other'
   readonly life: string
@@ -14,6 +16,7 @@ export interface HeldElsewhere {
   readonly until: number
 }
 
+/** Who holds the read lease: no server, this one, or another one. */
 export type ReadLeaseStatus = { readonly kind: 'free' } | { readonly kind: 'own' } | HeldElsewhere
 
 /**

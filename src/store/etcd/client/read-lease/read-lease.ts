@@ -41,7 +41,7 @@ export class ReadLease implements ReadSource {
   #recordAt = 0
   #isKnown = false
   #feed: GatedFeed | undefined
-  /** Resolvers of pending {@link admit} calls. */
+  /** Resolvers of pending {@link waitUntilVisible} calls. */
   #admitting: (() => void)[] = []
 
   constructor(deps: ReadLeaseDeps) {
@@ -135,7 +135,7 @@ export class ReadLease implements ReadSource {
     for (const on of this.#subscribers) on(revision)
   }
 
-  /** Also counts as a read toward acquiring the lease. */
+  /** Returns the published revision if this server holds the lease. Also counts as a read toward acquiring it. */
   current(): number | undefined {
     this.#own.read()
     return this.#own.isValid ? this.#feed?.reached.revision : undefined

@@ -1,14 +1,15 @@
 import { isObject } from '../../../../lib/data/plain-data.js'
 
-/** Identifies a server process: `instance` is the server, and `life` is unique to this run. */
+/** Identifies a server process: `instance` is the server, and `life` is a random ID that changes with each restart. */
 export interface ServerRun {
   readonly instance: string
   readonly life: string
 }
 
 /**
- * Specifies who may serve reads from memory. `held`: the named server, until the lease expires. `released`: no server.
- * `broken`: another server stopped waiting for the holder, whose lease is running out.
+ * The read lease as stored in etcd. Specifies which server may serve reads from memory. `held`: the named server, until
+ * the lease expires. `released`: no server. `broken`: another server stopped waiting for the holder, whose lease is
+ * running out.
  */
 export interface LeaseRecord extends ServerRun {
   readonly state: 'held' | 'released' | 'broken'

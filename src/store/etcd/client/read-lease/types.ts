@@ -1,6 +1,6 @@
 import type { Subscription } from '../../../store.js'
 
-/** The state that a server exposes to its peers. Numbers are etcd-wide revisions. */
+/** The state that a server exposes to its peers for the read lease. Numbers are etcd-wide revisions. */
 export interface ReadSource {
   /**
    * Returns this server's revision if it holds the read lease, or undefined. Nothing acknowledged or exposed before the
@@ -14,13 +14,14 @@ export interface ReadSource {
   follow(on: (revision: number) => void): Subscription
 }
 
+/** The calls between servers that the read lease needs. */
 export interface ReadPeers {
   /** This server's advertised address; '' if it has none yet. */
   address(): string
   /** Starts serving peers from `source`. */
   serve(source: ReadSource): void
-  /** Calls {@link ReadSource.current} on a peer. Rejects if it does not respond. */
+  /** Calls {@link ReadSource.readRevision} on a peer. Rejects if it does not respond. */
   current(address: string): Promise<number | undefined>
-  /** Calls {@link ReadSource.follow} on a peer. Settles when the stream ends or `signal` is aborted. */
+  /** Calls {@link ReadSource.watch} on a peer. Settles when the stream ends or `signal` is aborted. */
   follow(address: string, on: (revision: number) => void, signal: AbortSignal): Promise<void>
 }

@@ -1,10 +1,13 @@
 import type { EtcdStatus, Revision } from '../../../index.js'
 
-/** A database maintenance step. `compact` discards values that were superseded before the revision. */
+/**
+ * A database maintenance step. `compact` discards values that were superseded before the revision; `disarm` clears the
+ * NOSPACE alarm.
+ */
 export type CompactionStep =
   { readonly do: 'compact'; readonly revision: Revision } | { readonly do: 'defragment' } | { readonly do: 'disarm' }
 
-/** One sample of etcd's status. `at` is monotonic milliseconds; `leads` is whether this etcd is the Raft leader. */
+/** One sample of etcd's status. `at` is monotonic milliseconds. */
 export interface StatusSample extends Pick<EtcdStatus, 'revision' | 'size' | 'inUse' | 'alarms'> {
   readonly at: number
   readonly leads: boolean
@@ -24,7 +27,7 @@ export interface CompactionState {
   readonly seen: readonly GrowthSample[]
   /** The sample whose revision was last compacted to, and when that happened. */
   readonly compacted: (GrowthSample & { readonly done: number }) | undefined
-  /** Time of the last defragmentation. */
+  /** In monotonic milliseconds. */
   readonly defragmented: number | undefined
 }
 
@@ -39,7 +42,11 @@ const followerThresholds = { grown: 1 / 8, urgent: 5 / 8 }
  * resume.
  */
 const share = { worthDefragmenting: 2 / 3, safe: 3 / 4 }
-/** In milliseconds. A watch normally lags by seconds at most; one that lags further reloads. */
+/**
+ * `margin` is the recent history that a routine compaction retains: a watch normally lags by seconds at most, and one
+ * that lags further reloads. The others are the minimum intervals between urgent compactions and between
+ * defragmentations.
+ */
 const time = { margin: 10_000, urgentAgain: 10_000, defragmentAgain: 20_000 }
 
 export const initialCompactionState = (quota: number): CompactionState => ({

@@ -35,7 +35,8 @@ export async function restartFromSnapshot(
   clock: Clock,
 ): Promise<void> {
   const isUp = (): boolean => etcd.state === 'starting' || etcd.state === 'running'
-  // Only the WAL shows the snapshot in every version: etcd 3.8 writes no file for it. A read may meet a write.
+  // Only the WAL shows the snapshot in every version: etcd 3.8 writes no file for it. Reading can fail while etcd
+  // writes.
   while (isUp() && !(await startsAtSnapshot(directory).catch(() => false))) await pause(clock, pollIntervalMs.starting)
   const wasUp = isUp()
   await etcd.stop()

@@ -4,7 +4,7 @@ import { readMembers, withPreviousUrls, writeMembers } from './member-file.js'
 import type { Renumbering } from '../peers/renumbering.js'
 import type { KnownPeer } from '../types.js'
 
-/** `own` is this member's name and advertised peer URL. */
+/** `self` is this member's name and advertised peer URL. */
 export interface KnownMembersOptions {
   readonly directory: string
   readonly own: { readonly name: string; readonly peerUrl: () => string }

@@ -21,7 +21,7 @@ export class LockedDirectory {
     this.#log = log
   }
 
-  /** etcd's log; undefined while the directory is not locked. */
+  /** Undefined while the directory is not locked. */
   get heard(): EtcdLogParser | undefined {
     return this.#parser
   }

@@ -32,7 +32,7 @@ export function writeMembers(directory: string, members: readonly KnownPeer[]): 
 const maxFormerUrls = 4
 
 /**
- * Returns the current members, each with its previous peer URLs. `own` is this member's current URL, which the others
+ * Returns the current members, each with its previous peer URLs. `self` has this member's current URL, which the others
  * may learn before it appears in the list.
  */
 export function withPreviousUrls(

@@ -21,7 +21,7 @@ export interface RaftState {
   readonly commit: bigint
 }
 
-/** The last record of each type in one WAL file. */
+/** The last record of each type in one WAL segment file. */
 export interface WalPart {
   readonly entry: EntryPosition | undefined
   /**

@@ -54,11 +54,11 @@ export async function recoverWal(directory: string, version: string, log: Logger
 }
 
 /**
- * Notes all entries of a member's log as committed, before it is made a cluster of its own: etcd keeps only those that
- * it knows to be, and it learns that of the last ones with whatever is written next. An entry that a majority has
- * acknowledged, and with it a client, would be lost. Consul's servers recover in the same way. Resolves with how many
- * entries that was. Only while no etcd runs; a log that does not end with a whole record is left as it is. The
- * segment is first copied to `<segment>.before-recovery` in `directory`.
+ * Marks all entries in a member's WAL as committed, before `--force-new-cluster`. That flag drops entries above the
+ * stored commit index, and a member stores the new index only with its next write, so entries that a quorum and a
+ * client have seen acknowledged would be lost. Consul's servers recover in the same way. Returns the number of entries
+ * marked. Call only while no etcd runs. A WAL that does not end with a complete record is left unchanged. The segment
+ * is first copied to `<segment>.before-recovery` in `directory`.
  */
 export async function commitWholeLog(directory: string): Promise<number> {
   const log = await readLog(directory)

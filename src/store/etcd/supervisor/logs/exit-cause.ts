@@ -1,8 +1,8 @@
 import { lineText, type EtcdLine } from './log-line.js'
 
 /**
- * Why etcd exited. `removed`: its cluster removed it. `hopeless`: it would fail the same way until an operator
- * intervenes. `crash`: a restart may help. `damaged`: like `hopeless`, but caused by its data. `reason` and `hint` are
+ * Why etcd exited. `removed`: its cluster removed it. `permanent`: it would fail the same way until an operator
+ * intervenes. `crash`: a restart may help. `damaged`: like `permanent`, but caused by its data. `reason` and `hint` are
  * for the operator.
  */
 export interface ExitCause {
@@ -104,7 +104,7 @@ const patterns: readonly Pattern[] = [
 const maxErrorLines = 5
 
 /**
- * Determines why etcd exited from its last log lines and exit status. `lacksRoom` is whether the disk is, or just was,
+ * Determines why etcd exited from its last log lines and exit status. `isDiskFull` is whether the disk is, or just was,
  * too full for etcd to repair a truncated write.
  */
 export function explainExit(

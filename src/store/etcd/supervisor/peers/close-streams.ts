@@ -39,7 +39,7 @@ async function closeStreamsTo(id: string, admin: EtcdAdmin, tls: PeerCallTls | u
 }
 
 /**
- * Opens a stream in place of its receiver and closes it again. etcd has one stream per receiver, and replaces it once
+ * Opens a stream on behalf of its receiver and closes it again. etcd has one stream per receiver, and replaces it once
  * no write is blocked. It does not report that, so the stream is opened twice: when one ends, it has been replaced too.
  */
 async function replaceStream(url: URL, headers: http.OutgoingHttpHeaders, tls: PeerCallTls | undefined): Promise<void> {

@@ -32,7 +32,7 @@ export interface PeerCredentialDeps {
   readonly ownUrls: () => readonly string[]
 }
 
-/** This member's certificate: the ID of the key that signed it, and its validity in epoch milliseconds. */
+/** This member's certificate. `from` and `until` are its validity in epoch milliseconds. */
 interface OwnCertificate {
   readonly proves: string
   readonly from: number
@@ -40,8 +40,8 @@ interface OwnCertificate {
 }
 
 /**
- * Fractions of a certificate's lifetime. It is renewed after half, and also if it appears to have barely begun, which
- * means that the clock was set back.
+ * Fractions of a certificate's lifetime. It is renewed above `max`, and also below `min`, which means that the clock
+ * was set back.
  */
 const life = { begun: 1 / 8, half: 1 / 2 } as const
 

@@ -3,7 +3,7 @@ import { listenable } from './can-listen.js'
 import { PeerProxy } from './peer-proxy.js'
 import type { KnownPeer } from '../types.js'
 
-/** This member's name, and its listen and advertised addresses as `host:port`. */
+/** This member's name, and its addresses as `host:port`. */
 export interface OwnAddress {
   readonly name: string
   readonly listens: string
@@ -49,7 +49,7 @@ export class Renumbering {
     return this.#proxy === undefined && this.isNeeded
   }
 
-  /** Sets the members as the cluster has stored them. */
+  /** Sets the members with the addresses that the cluster has stored. */
   know(members: readonly KnownPeer[]): void {
     this.#stored = members
     this.#route()

@@ -4,13 +4,15 @@ import type { EtcdLine } from '../logs/log-line.js'
 import type { EtcdStart } from '../types.js'
 import type { ChildProcess } from './phases.js'
 
-/** Actions of the etcd child state machine. Each asynchronous action results in one event. */
+/**
+ * Actions of the state machine that supervises the etcd child process. Each asynchronous action results in one event.
+ */
 export type ChildAction =
-  /** Results in `opened` or `failed`. */
+  /** Checks the executable, locks the directory and finds running etcd processes. Results in `opened` or `failed`. */
   | { readonly do: 'open' }
-  /** Results in `adopted`, `not-adopted` or `failed`. */
+  /** Takes over an etcd that a previous agent started. Results in `adopted`, `not-adopted` or `failed`. */
   | { readonly do: 'adopt'; readonly found: FoundEtcd }
-  /** Results in `announced`. */
+  /** Stores this member's new address through an etcd that is about to be stopped. Results in `announced`. */
   | { readonly do: 'announce'; readonly found: FoundEtcd }
   /** Results in `launched` and later `exited`, or in `failed`. */
   | { readonly do: 'launch'; readonly start: EtcdStart }
@@ -32,15 +34,16 @@ export type ChildAction =
 
 /** A probe of etcd. Only the result of the latest probe counts. */
 export type Probe =
-  /** Does it respond to peers or clients? Results in `checked` or `check-failed`. */
+  /** Does it respond to peers or clients? Results in `boot-probed` or `boot-probe-failed`. */
   | { readonly about: 'rising'; readonly child: ChildProcess }
-  /** Is its directory in place, and does it serve clients? Results in `displaced` or `answered`. */
+  /** Is its directory intact, and does it serve clients? Results in `displaced` or `clients-probed`. */
   | { readonly about: 'serving' }
-  /** What are the cluster's members, and does it know this member's address? Results in `looked`. */
+  /** What are the cluster's members, and does it know this member's address? Results in `members-read`. */
   | { readonly about: 'members' }
   /** Which members does its peer port list? Results in `peers-read`. */
   | { readonly about: 'peers' }
 
+/** A lifecycle event to log. */
 export type Report =
   | { readonly what: 'replaced'; readonly pid: number }
   | { readonly what: 'removed' }
@@ -53,6 +56,7 @@ export type Report =
     }
   | { readonly what: 'not-launched'; readonly error: unknown }
 
+/** Why a pending `start` call fails. */
 export type StartFailure =
   | { readonly why: 'exited'; readonly cause: ExitCause }
   | { readonly why: 'error'; readonly error: unknown }

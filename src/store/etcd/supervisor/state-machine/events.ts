@@ -4,8 +4,8 @@ import type { EtcdStart } from '../types.js'
 import type { ChildProcess } from './phases.js'
 
 /**
- * Inputs of the etcd child state machine: requests and action results. `at` is monotonic milliseconds; `question` is
- * the sequence number of the probe.
+ * Inputs of the state machine that supervises the etcd child process: requests and action results. `at` is monotonic
+ * milliseconds; `probeId` is the sequence number of the probe.
  */
 export type ChildEvent =
   | { readonly on: 'start'; readonly start: EtcdStart }
@@ -13,7 +13,7 @@ export type ChildEvent =
   /** The executable, lock and log are ready. `found` lists the etcd processes that use the directory. */
   | { readonly on: 'opened'; readonly found: readonly FoundEtcd[] }
   | { readonly on: 'adopted' }
-  /** The running etcd does not match the wanted configuration. */
+  /** The running etcd does not match the current configuration. */
   | { readonly on: 'not-adopted' }
   /** The etcd about to be stopped was given the new address, or could not be. */
   | { readonly on: 'announced' }
@@ -28,7 +28,7 @@ export type ChildEvent =
   | { readonly on: 'displaced'; readonly question: number }
   /** `isSettled` is whether the cluster knows this member's address and no other member has moved. */
   | { readonly on: 'looked'; readonly question: number; readonly isSettled: boolean }
-  /** `needsBridge` is whether some of the listed members are reachable only through the proxy. */
+  /** `needsProxy` is whether some of the listed members are reachable only through the proxy. */
   | { readonly on: 'peers-read'; readonly question: number; readonly needsBridge: boolean }
   /** A member has moved, and etcd was started without the proxy needed to reach it. */
   | { readonly on: 'bridge-needed' }
@@ -42,7 +42,7 @@ export interface ExitDetails {
   readonly signal?: string
   /** The last lines of its log. */
   readonly lines: readonly EtcdLine[]
-  /** Whether its disk is low on space. */
+  /** Whether its disk has too little free space for etcd. */
   readonly lacksRoom: boolean
   /** Whether its directory is still the one that was locked. */
   readonly isInPlace: boolean

@@ -10,11 +10,11 @@ export interface ChildProcess {
 }
 
 /**
- * The phases of the etcd child. A supervised process runs only in `rising`, `up`, `parting` and `ending`, and may start
- * in `launching`, `relaunching` and `cancelling`. `shown` is the state reported to callers.
+ * The phases of the etcd supervisor. A supervised process runs only in `booting`, `up`, `pre-stop` and `terminating`,
+ * and may start in `launching`, `relaunching` and `cancelling`. `reportedState` is what callers see meanwhile.
  */
 export type Phase =
-  /** No process runs and no directory is locked. `isDamaged` is kept from the previous run until the next start. */
+  /** No process runs and no directory is locked. `isDamaged` is retained from the previous run until the next start. */
   | { readonly kind: 'stopped'; readonly isDamaged: boolean }
   /** First start: checking the etcd version, locking the directory and opening the log. */
   | { readonly kind: 'opening'; readonly start: EtcdStart }
@@ -67,7 +67,7 @@ export type AfterExit =
 
 export interface ChildState {
   readonly phase: Phase
-  /** Number of probes sent; only the result of the last one counts. */
+  /** The results of earlier probes are ignored. */
   readonly questions: number
   /** Whether the disk was full when etcd last exited. */
   readonly diskLackedRoom: boolean
@@ -79,6 +79,7 @@ export const initialState: ChildState = {
   diskLackedRoom: false,
 }
 
+/** Returns the state that callers see in a phase. */
 export function publicState(phase: Phase): EtcdState {
   switch (phase.kind) {
     case 'stopped':

@@ -16,13 +16,16 @@ export interface LaunchedProcess extends ChildProcess {
   readonly ended: Promise<ProcessExit>
 }
 
-/** Performs the actions of the etcd child. Methods neither reject nor throw unless documented. */
+/**
+ * Performs the side effects of the etcd supervisor's state machine. Methods neither reject nor throw unless documented.
+ */
 export interface ChildEffects {
   readonly hasData: boolean
   /** Checks the executable, locks the directory and finds the etcd processes that use it. Rejects with a hint. */
   open(): Promise<readonly FoundEtcd[]>
-  /** Adopts a running etcd if it matches the wanted configuration, and returns whether it did. May reject. */
+  /** Adopts a running etcd if it matches the current configuration, and returns whether it did. May reject. */
   adopt(found: FoundEtcd): Promise<boolean>
+  /** Stores this member's new address through an etcd that is about to be stopped. */
   announce(found: FoundEtcd): Promise<void>
   /** Rejects if nothing was started. */
   launch(start: EtcdStart): Promise<LaunchedProcess>
@@ -36,7 +39,8 @@ export interface ChildEffects {
   isInPlace(): boolean
   servesClients(): Promise<boolean>
   /**
-   * Reads the members and stores them if `counts` still holds. Returns whether the cluster needs no further updates.
+   * Reads the members and stores them if `isCurrent` returns true. Returns whether the cluster needs no further
+   * updates.
    */
   readMembers(counts: () => boolean): Promise<boolean>
   /**

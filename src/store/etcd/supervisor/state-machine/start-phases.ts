@@ -103,6 +103,7 @@ export function clear(now: ChildState, start: EtcdStart, found: readonly FoundEt
     : go(now, { kind: 'announcing', start, found }, { do: 'cancel-timer' }, { do: 'announce', found: first })
 }
 
+/** Cancels the first start once the step in progress has finished. */
 const cancel = (now: ChildState, found: readonly FoundEtcd[]): Transition =>
   go(now, { kind: 'cancelling', shown: 'starting', isStarting: true, found })
 

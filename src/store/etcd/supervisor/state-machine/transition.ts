@@ -25,6 +25,7 @@ export const go = (now: ChildState, phase: Phase, ...actions: readonly ChildActi
   actions,
 })
 
+/** Stays in the current phase. */
 export const stay = (now: ChildState, ...actions: readonly ChildAction[]): Transition => ({ state: now, actions })
 
 /** Moves to a phase and probes etcd, invalidating the results of earlier probes. */

@@ -70,7 +70,7 @@ export const ended: Row<'ended'> = {
   stop: now => toStopped(now),
 }
 
-/** A run of etcd that has ended. */
+/** A run of etcd that has exited. */
 interface Run {
   /** Monotonic time in milliseconds at which it came up. */
   readonly since: number

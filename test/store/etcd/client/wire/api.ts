@@ -1,8 +1,8 @@
 import protobuf from 'protobufjs'
 
 /**
- * What muster uses of etcd's API, with the numbers that etcd gives to its fields, and beside it fields of every kind
- * that muster does not know: a newer etcd may send them.
+ * The part of etcd's API that muster uses, with etcd's field numbers, plus unknown fields of every wire type, which a
+ * newer etcd may send.
  */
 const api = protobuf.parse(
   `
@@ -101,19 +101,19 @@ const api = protobuf.parse(
 `,
 ).root
 
-/** A message of fields as protobufjs takes them. */
+/** Encodes a message with protobufjs. */
 export const encodeWith = (type: string, fields: object): Buffer => {
   const message = api.lookupType(`etcd.${type}`)
   return Buffer.from(message.encode(message.fromObject(fields)).finish())
 }
 
-/** A message's fields as protobufjs reads them, defaults included: 64-bit numbers as texts, bytes as hexadecimal. */
+/** A message's fields as protobufjs reads them, defaults included: 64-bit numbers as strings, bytes as hexadecimal. */
 export function decodeWith(type: string, bytes: Uint8Array): unknown {
   const message = api.lookupType(`etcd.${type}`)
   return plain(message.toObject(message.decode(bytes), { longs: String, defaults: true }))
 }
 
-/** The same with bytes as hexadecimal, and objects that are nothing but their fields. */
+/** Returns a deep copy with plain objects, and with bytes as hexadecimal. */
 export function plain(value: unknown): unknown {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('hex')
   if (Array.isArray(value)) return value.map(plain)

@@ -9,7 +9,7 @@ import { temporaryDirectory } from '../../../../support/temporary-directory.js'
 /** A call whose messages are bytes. */
 export const echo: Method<Buffer, Buffer> = { path: '/test/Echo', encode: bytes => bytes, decode: bytes => bytes }
 
-/** A channel that the end of the test closes. */
+/** Opens a channel, and closes it on teardown. */
 export function channelTo(t: Test, ...endpoints: readonly string[]): EtcdChannel {
   const channel = new EtcdChannel({ endpoints })
   t.teardown(() => {
@@ -26,7 +26,7 @@ async function listening(t: Test, server: net.Server): Promise<string> {
   return `unix://${path}`
 }
 
-/** A server of another maker, Node's own, that answers calls; the endpoint to reach it. */
+/** Starts Node's HTTP/2 server as an independent implementation, and returns its endpoint. */
 export async function node(
   t: Test,
   settings: http2.Settings,
@@ -49,7 +49,7 @@ export async function node(
   return listening(t, server)
 }
 
-/** Answers a call with a message and a good end. */
+/** Responds to a call with a message and the status OK. */
 export function respond(stream: http2.ServerHttp2Stream, message: Buffer): void {
   stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true })
   stream.on('wantTrailers', () => {
@@ -72,8 +72,8 @@ export function frame(type: number, flags: number, stream: number, payload: Buff
 export const introduction = frame(frameType.settings, 0, 0, Buffer.alloc(0))
 
 /**
- * A server that says these bytes as soon as somebody connects, and the next ones after the first request, one piece in
- * each turn of the event loop; 'close' and 'reset' end the connection. It counts who came.
+ * Starts a raw TCP server that sends `first` on each connection, and `then` after the first request, one piece per
+ * event loop turn; 'close' and 'reset' drop the connection instead. Counts its connections.
  */
 export async function hostile(
   t: Test,
@@ -125,7 +125,7 @@ async function say(socket: net.Socket, pieces: readonly Buffer[]): Promise<void>
   }
 }
 
-/** Headers of a good answer (`:status: 200`), and their end (`grpc-status: 0`), in stream 1. */
+/** The headers (`:status: 200`) and trailers (`grpc-status: 0`) of a successful response on stream 1. */
 export const goodHeaders = frame(frameType.headers, 4, 1, Buffer.from([0x88]))
 export const goodEnd = frame(
   frameType.headers,

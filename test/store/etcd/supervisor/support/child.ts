@@ -49,8 +49,7 @@ export const childOptions = (
 })
 
 /**
- * Opens a child on a directory of its own, or on one that another worked on; the test's end stops it and whatever runs
- * there.
+ * Opens an etcd supervisor on a new or existing directory. Teardown stops it and any process that uses the directory.
  */
 export async function openChild(
   t: Test,
@@ -76,14 +75,14 @@ export async function openChild(
   return { process, directory, address, log, states }
 }
 
-/** What servers prove themselves with, by keys as they stand in a configuration; the first is the one in use. */
+/** Builds a member identity from encryption keys as written in a config file. The first is the primary key. */
 export const identityBy = (node: string, keys: readonly string[], verifyOutgoing = true): MemberIdentity => ({
   keyring: { keys: keys.map(readEncryptionKey), verifyOutgoing },
   node,
   datacenter: 'dc1',
 })
 
-/** A second server, `n2`, entered as a learner through the first; resolves when it answers. */
+/** Adds a member as a learner through `first`, and resolves when it has a leader. */
 export async function newcomer(
   t: Test,
   first: Child,
@@ -93,7 +92,7 @@ export async function newcomer(
 ): Promise<{ readonly second: Child; readonly id: string }> {
   const second = former ?? (await openChild(t, { name, ...(identity && { identity }) }))
   await until('the first leads', async () => (await first.process.admin.status()).leader !== '')
-  // Right after another change of its members etcd refuses now and then; whoever enters asks again.
+  // etcd may reject a membership change right after another one, so retry.
   const { member, members } = await until('etcd takes it', () =>
     first.process.admin.addLearner([second.process.peerUrl]).catch(() => undefined),
   )
@@ -108,10 +107,10 @@ export async function newcomer(
   return { second, id: member.id }
 }
 
-/** The etcd that works on a directory. */
+/** Returns the PID of the etcd that uses a directory. */
 export const livingPid = (directory: string): number | undefined => processesOf([directory], 'etcd')[0]
 
-/** What a promise rejected with; fails by rejecting where it did not. */
+/** Returns a promise's rejection. Rejects if the promise resolves. */
 export async function caught(promise: Promise<unknown>): Promise<unknown> {
   try {
     await promise

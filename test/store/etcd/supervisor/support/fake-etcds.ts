@@ -9,10 +9,10 @@ import type {
 import type { FoundEtcd } from '../../../../../src/store/etcd/supervisor/etcd-processes.js'
 import type { EtcdStart, EtcdState } from '../../../../../src/store/etcd/supervisor/types.js'
 
-/** Something that an etcd child waits for, until the test lets it come out one way or another. */
+/** An effect that stays pending until the test completes or fails it. */
 export interface Pending {
   readonly what: 'open' | 'adopt' | 'announce' | 'launch' | 'isUp' | 'servesClients' | 'readMembers' | 'readPeers'
-  /** `yes` is the answer of those that answer with one. */
+  /** `yes` is the result of effects that return a boolean. */
   readonly succeed: (yes: boolean) => void
   /** Undefined where it cannot fail. */
   readonly fail: (() => void) | undefined
@@ -24,14 +24,14 @@ interface Process {
   readonly ended: Promise<ProcessExit>
 }
 
-/** Etcd processes in memory: what an etcd child does to them, and what comes of it as the test says. */
+/** Fake etcd processes that record the supervisor's effects and let the test decide their results. */
 export class FakeEtcds implements ChildEffects {
   readonly pending: Pending[] = []
   readonly signals: NodeJS.Signals[] = []
   readonly reports: Report[] = []
   readonly states: EtcdState[] = []
   readonly launches: EtcdStart['how'][] = []
-  /** What was wrong, as far as it can be seen at once. */
+  /** Invariants that the supervisor has violated. */
   readonly faults: string[] = []
   hasData = true
   isHeld = false
@@ -40,29 +40,29 @@ export class FakeEtcds implements ChildEffects {
   readonly #processes = new Map<number, Process>()
   #lastPid = 0
 
-  /** @param left how many an agent before has left running */
+  /** @param left the number of processes that a previous agent left running */
   constructor(left = 0) {
     for (let i = 0; i < left; i++) this.#add(false)
   }
 
-  /** Process ids of those that run. */
+  /** The PIDs of the running processes. */
   get alive(): readonly number[] {
     return [...this.#processes.keys()]
   }
 
-  /** Those of them that this child has started or taken over. */
+  /** The PIDs of the running processes that the supervisor has started or adopted. */
   get ours(): readonly number[] {
     return this.alive.filter(pid => this.#processes.get(pid)?.isOurs)
   }
 
-  /** A process ends by itself. */
+  /** Makes a process exit on its own. */
   crash(pid: number, exit: ProcessExit = { code: 1 }): void {
     const process = this.#processes.get(pid)
     this.#processes.delete(pid)
     process?.end(exit)
   }
 
-  /** Lets the oldest of what is waited for come out. */
+  /** Completes the oldest pending effect of this kind. */
   answer(what: Pending['what'], yes = true): void {
     const at = this.pending.findIndex(one => one.what === what)
     const [found] = at === -1 ? [] : this.pending.splice(at, 1)
@@ -70,7 +70,7 @@ export class FakeEtcds implements ChildEffects {
     found.succeed(yes)
   }
 
-  /** What is waited for, in words. */
+  /** The names of the pending effects. */
   get waits(): string {
     return this.pending.map(({ what }) => what).join(' ')
   }

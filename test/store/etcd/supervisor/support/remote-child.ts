@@ -8,7 +8,7 @@ import { killAll, processesOf } from '../../../../support/processes.js'
 import type { RecordedLine } from '../../../../support/recording-log.js'
 import { raftPort } from './child.js'
 
-/** An etcd child of a program of its own, as an agent is one. */
+/** An etcd supervisor in a separate process, which can be killed like an agent. */
 export interface RemoteChild {
   readonly peerUrl: string
   readonly raft: string
@@ -21,14 +21,11 @@ export interface RemoteChild {
   addLearner(url: string): Promise<{ readonly member: EtcdMember; readonly members: readonly EtcdMember[] }>
   promote(id: string): Promise<void>
   lines(): Promise<readonly RecordedLine[]>
-  /** Ends the program at once; etcd is not told. */
+  /** Kills the supervisor's process and leaves etcd running. */
   kill(): Promise<void>
 }
 
-/**
- * Starts a program with an etcd child at a place; the test's end kills it and the etcd. With an encryption key its
- * connections are encrypted.
- */
+/** Starts a supervisor process on a host. Teardown kills it and its etcd. `key` enables TLS between peers. */
 export function openRemoteChild(t: Test, place: Place, directory: string, name: string, key = ''): RemoteChild {
   const [program, args] = place.command(process.execPath, [
     builtProgram('test/store/etcd/supervisor/support/remote-program'),
@@ -43,7 +40,7 @@ export function openRemoteChild(t: Test, place: Place, directory: string, name: 
       resolve()
     })
   })
-  // A program that is gone is told by its end.
+  // The exit event already reports a dead process.
   child.stdin.on('error', () => undefined)
   const waiting: ((line: string) => void)[] = []
   createInterface({ input: child.stdout }).on('line', line => {
@@ -57,7 +54,7 @@ export function openRemoteChild(t: Test, place: Place, directory: string, name: 
     await kill()
     killAll(processesOf([directory]))
   })
-  // One call at a time, as answers carry no numbers.
+  // One call at a time, since responses have no IDs.
   let last: Promise<unknown> = Promise.resolve()
   const call = <Answer>(name: string, ...args: readonly string[]): Promise<Answer> => {
     const answer = last

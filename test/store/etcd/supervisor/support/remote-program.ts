@@ -4,7 +4,7 @@ import { errorMessage } from '../../../../../src/lib/errors.js'
 import { RecordingLog } from '../../../../support/recording-log.js'
 import { childOptions, identityBy } from './child.js'
 
-/** A program with an etcd child: takes calls as lines of JSON on stdin and answers each with a line. */
+/** Runs an etcd supervisor. Reads calls as JSON lines from stdin, and responds to each with a line. */
 const [directory = '', address = '', name = '', key = ''] = process.argv.slice(2)
 const log = new RecordingLog()
 const etcd = openEtcdProcess({
