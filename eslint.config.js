@@ -1,5 +1,6 @@
 import js from '@eslint/js'
 import tseslint from 'typescript-eslint'
+import { wordList } from './tools/word-list.mjs'
 
 const tapCall = names => `CallExpression[callee.object.name='t'][callee.property.name=/^(${names})$/]`
 const withPattern =
@@ -32,6 +33,8 @@ const looseAssertions = [
   },
 ]
 
+const dnsTerms = ['answer', 'answers', 'answered', 'question', 'questions', 'authority', 'authorities']
+
 // The rules that need types are in .oxlintrc.json.
 export default tseslint.config(
   {
@@ -50,6 +53,13 @@ export default tseslint.config(
     ],
   },
   js.configs.recommended,
+  { plugins: { muster: { rules: { 'word-list': wordList } } }, rules: { 'muster/word-list': 'error' } },
+  // Tests and benchmarks of any part may query DNS.
+  { files: ['src/dns/**', 'test/**', 'bench/**'], rules: { 'muster/word-list': ['error', { allow: dnsTerms }] } },
+  {
+    files: ['test/{drill,history}/**'],
+    rules: { 'muster/word-list': ['error', { allow: [...dnsTerms, 'fault', 'faults'] }] },
+  },
   {
     files: ['**/*.{ts,tsx}'],
     extends: [...tseslint.configs.recommended, ...tseslint.configs.stylistic],

@@ -3,23 +3,23 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import type { ClusterAgent } from '../test/support/cluster-agent.js'
-import { askDnsperf } from './support/dnsperf.js'
-import { withLoneAgent } from './support/lone-agent.js'
+import { runDnsperf } from './support/dnsperf.js'
+import { withSingleServer } from './support/single-server.js'
 import { cpuSeconds } from './support/memory.js'
 import { row } from './support/row.js'
 import { hasWrk, perSecond, puts, rate } from './support/wrk.js'
 
 /** Rounds per agent. The best round counts, because noise can only lower the rate. */
-const turns = 4
+const rounds = 4
 const seconds = 2
 
-const manager = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
-const reader = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0002'
+const managementToken = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
+const readerToken = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0002'
 
 const acl = {
   enabled: true,
   default_policy: 'deny',
-  tokens: { initial_management: manager, dns: reader },
+  tokens: { initial_management: managementToken, dns: readerToken },
 }
 
 /** Twenty rules, arranged so that the matching ones are neither first nor alone. */
@@ -42,21 +42,21 @@ export async function run(): Promise<void> {
     row('acl', 'skipped', '', 'wrk or dnsperf is not installed (Debian: apt install wrk dnsperf)')
     return
   }
-  await withLoneAgent({}, open =>
-    withLoneAgent({ 'acl.json': { acl } }, async guarded => {
-      for (const agent of [open, guarded]) await fill(agent)
-      for (const one of cases(guarded)) {
-        let [ours, bare] = [idle, idle]
-        for (let turn = 0; turn < turns; turn++) {
-          ours = better(ours, measured(guarded, one))
-          bare = better(bare, measured(open, one))
+  await withSingleServer({}, withoutAcls =>
+    withSingleServer({ 'acl.json': { acl } }, async withAcls => {
+      for (const agent of [withoutAcls, withAcls]) await seed(agent)
+      for (const one of cases(withAcls)) {
+        let [ours, bare] = [worst, worst]
+        for (let round = 0; round < rounds; round++) {
+          ours = better(ours, measure(withAcls, one))
+          bare = better(bare, measure(withoutAcls, one))
         }
         const share = Math.round((100 * bare.cost) / ours.cost)
         row(
           'acl',
-          one.what,
+          one.label,
           rate(ours.rate),
-          `without access control ${rate(bare.rate)}; ${us(ours.cost)} of processor time each to ${us(bare.cost)} (${share}%); goal >= 90%`,
+          `without access control ${rate(bare.rate)}; ${formatMicros(ours.cost)} of processor time each to ${formatMicros(bare.cost)} (${share}%); goal >= 90%`,
         )
       }
     }),
@@ -64,29 +64,32 @@ export async function run(): Promise<void> {
 }
 
 /** Responses per second, and agent CPU time per response in microseconds, which other processes do not affect. */
-interface Figure {
+interface Measurement {
   readonly rate: number
   readonly cost: number
 }
 
-const idle: Figure = { rate: 0, cost: Number.POSITIVE_INFINITY }
-const better = (a: Figure, b: Figure): Figure => ({ rate: Math.max(a.rate, b.rate), cost: Math.min(a.cost, b.cost) })
-const us = (cost: number): string => `${cost.toFixed(1)} us`
+const worst: Measurement = { rate: 0, cost: Number.POSITIVE_INFINITY }
+const better = (a: Measurement, b: Measurement): Measurement => ({
+  rate: Math.max(a.rate, b.rate),
+  cost: Math.min(a.cost, b.cost),
+})
+const formatMicros = (cost: number): string => `${cost.toFixed(1)} us`
 
-function measured(agent: ClusterAgent, { ask }: Case): Figure {
+function measure(agent: ClusterAgent, { generateLoad }: Case): Measurement {
   const before = cpuSeconds(agent.pid ?? 0)
-  const answered = ask(agent)
-  return { rate: answered, cost: (1e6 * (cpuSeconds(agent.pid ?? 0) - before)) / (answered * seconds) }
+  const responseRate = generateLoad(agent)
+  return { rate: responseRate, cost: (1e6 * (cpuSeconds(agent.pid ?? 0) - before)) / (responseRate * seconds) }
 }
 
-const asManager = { headers: { 'X-Consul-Token': manager } }
+const managementAuth = { headers: { 'X-Consul-Token': managementToken } }
 
 async function put(agent: ClusterAgent, target: string, body: unknown): Promise<void> {
-  const response = await agent.api(target, { ...asManager, method: 'PUT', body: JSON.stringify(body) })
+  const response = await agent.api(target, { ...managementAuth, method: 'PUT', body: JSON.stringify(body) })
   if (!response.ok) throw new Error(`PUT ${target}: ${response.status} ${await response.text()}`)
 }
 
-async function fill(agent: ClusterAgent): Promise<void> {
+async function seed(agent: ClusterAgent): Promise<void> {
   for (const [name, count] of Object.entries({ few: 3, many: 100 }))
     for (let at = 1; at <= count; at++)
       await put(agent, '/v1/catalog/register', {
@@ -95,30 +98,30 @@ async function fill(agent: ClusterAgent): Promise<void> {
         Service: { Service: name, Port: 8000 },
         Check: { Name: `up-${name}`, ServiceID: name, Status: 'passing' },
       })
-  if ((await agent.api('/v1/acl/policies', asManager)).status === 401) return
+  if ((await agent.api('/v1/acl/policies', managementAuth)).status === 401) return
   await put(agent, '/v1/acl/policy', { Name: 'twenty', Rules: rules })
-  await put(agent, '/v1/acl/token', { SecretID: reader, Policies: [{ Name: 'twenty' }] })
+  await put(agent, '/v1/acl/token', { SecretID: readerToken, Policies: [{ Name: 'twenty' }] })
 }
 
 interface Case {
-  readonly what: string
-  readonly ask: (agent: ClusterAgent) => number
+  readonly label: string
+  readonly generateLoad: (agent: ClusterAgent) => number
 }
 
-function cases(guarded: ClusterAgent): readonly Case[] {
-  const http = (what: string, target: string, lua?: string): Case => ({
-    what,
-    ask: agent =>
+function cases(withAcls: ClusterAgent): readonly Case[] {
+  const http = (label: string, target: string, lua?: string): Case => ({
+    label,
+    generateLoad: agent =>
       perSecond({
         url: agent.url + target,
         seconds,
         warmUp: 0,
         ...(lua !== undefined && { lua }),
-        ...(agent === guarded && { token: reader }),
+        ...(agent === withAcls && { token: readerToken }),
       }),
   })
   return [
-    { what: 'DNS, 3 instances, A+SRV', ask: dns },
+    { label: 'DNS, 3 instances, A+SRV', generateLoad: dns },
     http('health/service?passing, 3 instances', '/v1/health/service/few?passing'),
     http('health/service?passing, 100 instances', '/v1/health/service/many?passing'),
     http('KV PUT, 64 connections', '', puts),
@@ -130,7 +133,7 @@ function dns(agent: ClusterAgent): number {
   const file = path.join(os.tmpdir(), `muster-bench-${process.pid}-names`)
   fs.writeFileSync(file, 'few.service.consul A\nfew.service.consul SRV\n')
   try {
-    return askDnsperf({ address: agent.address, port: 8600 }, file, { seconds }).rate
+    return runDnsperf({ address: agent.address, port: 8600 }, file, { seconds }).rate
   } finally {
     fs.rmSync(file, { force: true })
   }

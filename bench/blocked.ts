@@ -1,6 +1,6 @@
 import { startChild } from './support/printing-child.js'
 import { row, quantiles } from './support/row.js'
-import { withLoneAgent } from './support/lone-agent.js'
+import { withSingleServer } from './support/single-server.js'
 import { WaitingClients } from './support/waiting-clients.js'
 import { ms } from './support/wrk.js'
 
@@ -10,14 +10,14 @@ const rounds = 5
 /** Measures how fast one write wakes many blocking queries on one key, against a bare node:http server. */
 export async function run(): Promise<void> {
   let ours: readonly number[] = []
-  await withLoneAgent({ 'limits.json': { limits: { http_max_conns_per_client: 2 * count } } }, async agent => {
+  await withSingleServer({ 'limits.json': { limits: { http_max_conns_per_client: 2 * count } } }, async agent => {
     await agent.put('/v1/kv/key', 'v')
     const clients = await WaitingClients.open(agent.address, 8500, count)
-    ours = await median(
+    ours = await medianRound(
       clients,
       async () => {
         const index = (await agent.api('/v1/kv/key')).headers.get('x-consul-index')
-        clients.ask(`/v1/kv/key?index=${index}&wait=300s`)
+        clients.send(`/v1/kv/key?index=${index}&wait=300s`)
       },
       round => agent.put('/v1/kv/key', `v${round}`),
     )
@@ -30,10 +30,10 @@ export async function run(): Promise<void> {
     const body = JSON.stringify([
       { LockIndex: 0, Key: 'key', Flags: 0, Value: 'djE=', CreateIndex: 10, ModifyIndex: 20 },
     ])
-    const bare = await median(
+    const bare = await medianRound(
       clients,
       async () => {
-        clients.ask('/v1/kv/key')
+        clients.send('/v1/kv/key')
       },
       () => fetch(`http://127.0.0.1:${port}/`, { method: 'PUT', body }),
     )
@@ -51,22 +51,22 @@ export async function run(): Promise<void> {
       `bare node:http ${ms(Math.max(...bare))}`,
     )
   } finally {
-    await child.end()
+    await child.stop()
   }
 }
 
 /** Returns the round with the median time for its last client. */
-async function median(
+async function medianRound(
   clients: WaitingClients,
-  ask: () => Promise<void>,
+  sendQueries: () => Promise<void>,
   wake: (round: number) => Promise<unknown>,
 ): Promise<readonly number[]> {
   const all: (readonly number[])[] = []
   for (let round = 0; round < rounds; round++) {
-    await ask()
+    await sendQueries()
     // There is no signal that the server has read all requests. Too short a wait would show in the first round.
     await new Promise(resolve => setTimeout(resolve, 1500))
-    all.push(await clients.woken(() => wake(round)))
+    all.push(await clients.timeResponses(() => wake(round)))
   }
   return all.sort((a, b) => Math.max(...a) - Math.max(...b))[Math.floor(rounds / 2)] ?? []
 }

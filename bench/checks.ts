@@ -4,7 +4,7 @@ import fs from 'node:fs'
 import net, { type AddressInfo, type Server } from 'node:net'
 import os from 'node:os'
 import path from 'node:path'
-import { bound, startAgent } from './support/agent.js'
+import { waitForPorts, startAgent } from './support/agent.js'
 import { cpuSeconds, residentMegabytes } from './support/memory.js'
 import { row } from './support/row.js'
 import { timeUntil } from './support/until.js'
@@ -75,11 +75,11 @@ async function agentCpu(
 ): Promise<{ readonly cpu: number; readonly megabytes: number }> {
   const agent = startAgent(directory, conf)
   try {
-    const { http } = await bound(agent)
-    const ask = async (path: string): Promise<object> =>
+    const { http } = await waitForPorts(agent)
+    const getJson = async (path: string): Promise<object> =>
       (await (await fetch(`http://127.0.0.1:${http}${path}`)).json()) as object
-    await timeUntil(async () => Object.keys(await ask('/v1/catalog/services')).length > services, 500)
-    await timeUntil(async () => Object.keys(await ask('/v1/health/state/critical')).length === 0, 500)
+    await timeUntil(async () => Object.keys(await getJson('/v1/catalog/services')).length > services, 500)
+    await timeUntil(async () => Object.keys(await getJson('/v1/health/state/critical')).length === 0, 500)
     const cpu = await cpuOver(agent.pid ?? 0, seconds)
     return { cpu, megabytes: residentMegabytes(agent.pid ?? 0) }
   } finally {
@@ -104,7 +104,7 @@ async function bareCpu(ports: readonly number[]): Promise<number> {
 /** Returns the CPU usage of a process as a fraction of one core. */
 async function cpuOver(pid: number, duration: number): Promise<number> {
   const before = cpuSeconds(pid)
-  const begun = performance.now()
+  const startedAt = performance.now()
   await new Promise(resolve => setTimeout(resolve, duration * 1000))
-  return (cpuSeconds(pid) - before) / ((performance.now() - begun) / 1000)
+  return (cpuSeconds(pid) - before) / ((performance.now() - startedAt) / 1000)
 }

@@ -1,5 +1,5 @@
 import path from 'node:path'
-import { printed, withBaselines } from './support/baselines.js'
+import { runForNumber, withBaselines } from './support/baselines.js'
 import { compare, withSides, wrk, type Probe } from './support/compare.js'
 import { puts } from './support/wrk.js'
 import { results } from './support/row.js'
@@ -9,14 +9,14 @@ const health = '/v1/health/service/few?passing'
 
 /** `hops` is the number of processes that a request passes before the one that responds. */
 const cases = [
-  { agent: 'local', what: 'PUT /v1/kv', target: key, connections: 1, hops: 1 },
-  { agent: 'local', what: 'PUT /v1/kv', target: key, connections: 32, hops: 1 },
-  { agent: 'local', what: 'GET /v1/kv', target: key, connections: 1, hops: 1 },
-  { agent: 'local', what: 'GET /v1/kv', target: key, connections: 32, hops: 1 },
-  { agent: 'local', what: 'health query', target: health, connections: 32, hops: 1 },
-  { agent: 'local', what: 'cached health query', target: `${health}&cached`, connections: 32, hops: 0 },
-  { agent: 'server', what: 'PUT /v1/kv', target: key, connections: 64, hops: 0 },
-  { agent: 'server', what: 'GET /v1/kv', target: key, connections: 64, hops: 0 },
+  { agent: 'local', label: 'PUT /v1/kv', target: key, connections: 1, hops: 1 },
+  { agent: 'local', label: 'PUT /v1/kv', target: key, connections: 32, hops: 1 },
+  { agent: 'local', label: 'GET /v1/kv', target: key, connections: 1, hops: 1 },
+  { agent: 'local', label: 'GET /v1/kv', target: key, connections: 32, hops: 1 },
+  { agent: 'local', label: 'health query', target: health, connections: 32, hops: 1 },
+  { agent: 'local', label: 'cached health query', target: `${health}&cached`, connections: 32, hops: 0 },
+  { agent: 'server', label: 'PUT /v1/kv', target: key, connections: 64, hops: 0 },
+  { agent: 'server', label: 'GET /v1/kv', target: key, connections: 64, hops: 0 },
 ] as const
 
 /**
@@ -27,14 +27,14 @@ export const run = (): Promise<void> =>
   withSides('cluster', sides =>
     withBaselines(async baselines => {
       const socket = path.join(sides.ours.server.dataDir, 'etcd', 'client:0')
-      for (const { agent, what, target, connections, hops } of cases) {
-        const isWrite = what.startsWith('PUT')
-        const last = await baselines.sameBytes(sides.ours.server.url + target)
+      for (const { agent, label, target, connections, hops } of cases) {
+        const isWrite = label.startsWith('PUT')
+        const last = await baselines.startWithSameResponse(sides.ours.server.url + target)
         const first = hops === 0 ? last : await baselines.start('bare-hop', last)
         const load = (url: string): Probe => wrk({ url: url + target, connections, ...(isWrite && { lua: puts }) })
-        const etcd: Probe = seconds => printed('bare-calls', socket, connections, seconds * 1000)
+        const etcd: Probe = seconds => runForNumber('bare-calls', socket, connections, seconds * 1000)
         const rate = compare(
-          `${agent === 'local' ? 'client agent' : 'follower'}: ${what}, ${connections} connection${connections === 1 ? '' : 's'}`,
+          `${agent === 'local' ? 'client agent' : 'follower'}: ${label}, ${connections} connection${connections === 1 ? '' : 's'}`,
           sides,
           deployment => load(deployment[agent].url),
           [load(`http://127.0.0.1:${first}`), ...(isWrite ? [etcd] : [])],

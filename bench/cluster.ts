@@ -6,23 +6,23 @@ import { timeUntil } from './support/until.js'
 import { ms } from './support/wrk.js'
 
 const services = 5000
-const drops = 50
-const deaths = 5
+const fileWrites = 50
+const leaderKills = 5
 
 /** Measures a new file, bulk registration and leader failover on three servers and two client agents. */
 export async function run(): Promise<void> {
   const cluster = new Cluster()
   try {
     await populate(cluster, { servers: 3, clients: 2, flags: ['-log-level=warn'] })
-    await files(cluster)
-    await failover(cluster)
+    await measureFiles(cluster)
+    await measureFailover(cluster)
   } finally {
     await cluster.close()
   }
 }
 
 /** Measures how fast a client agent's files become visible on other nodes. */
-async function files(cluster: Cluster): Promise<void> {
+async function measureFiles(cluster: Cluster): Promise<void> {
   const [client, other] = cluster.clients
   const [server] = cluster.servers
   if (client === undefined || other === undefined || server === undefined) throw new Error('no agents')
@@ -34,7 +34,7 @@ async function files(cluster: Cluster): Promise<void> {
     // Query the name once, so that the client agent creates a view for it.
     await dns.port('dropped.service.consul')
     const times: number[] = []
-    for (let port = 1; port <= drops; port++) {
+    for (let port = 1; port <= fileWrites; port++) {
       client.write('dropped.json', { service: { name: 'dropped', port } })
       times.push(await timeUntil(async () => (await dns.port('dropped.service.consul')) === port, 0))
     }
@@ -69,19 +69,19 @@ async function files(cluster: Cluster): Promise<void> {
   )
 }
 
-async function failover(cluster: Cluster): Promise<void> {
+async function measureFailover(cluster: Cluster): Promise<void> {
   const times: number[] = []
-  for (let death = 0; death < deaths; death++) {
+  for (let attempt = 0; attempt < leaderKills; attempt++) {
     const leader = await cluster.leader()
     const follower = cluster.servers.find(server => server !== leader)
     if (follower === undefined) throw new Error('no follower')
     await timeUntil(async () => (await follower.get<{ Healthy: boolean }>('/v1/operator/autopilot/health')).Healthy, 50)
-    times.push(await outage(follower, () => leader.crash()))
+    times.push(await measureOutage(follower, () => leader.crash()))
     await leader.start()
   }
   row(
     'cluster',
-    `leader and its etcd killed until a write is acknowledged (${deaths} times)`,
+    `leader and its etcd killed until a write is acknowledged (${leaderKills} times)`,
     ms(quantiles(times).median),
     `slowest ${ms(Math.max(...times))}; goal <= 2000 ms`,
   )
@@ -91,15 +91,15 @@ async function failover(cluster: Cluster): Promise<void> {
  * Returns the milliseconds from the kill until a write started after it is acknowledged. Uses several writers, so that
  * a hung request does not distort the result.
  */
-async function outage(agent: ClusterAgent, kill: () => Promise<void>): Promise<number> {
+async function measureOutage(agent: ClusterAgent, kill: () => Promise<void>): Promise<number> {
   const killed = kill()
-  const begun = performance.now()
-  let over = false
+  const startedAt = performance.now()
+  let isDone = false
   const write = async (number: number): Promise<void> => {
-    while (!over) {
+    while (!isDone) {
       await agent.put(`/v1/kv/outage/${number}`, String(performance.now())).then(
         () => {
-          over = true
+          isDone = true
         },
         () => undefined,
       )
@@ -107,11 +107,11 @@ async function outage(agent: ClusterAgent, kill: () => Promise<void>): Promise<n
   }
   // Start a writer every 50 ms until one is acknowledged.
   const writers: Promise<void>[] = []
-  while (!over) {
+  while (!isDone) {
     if (writers.length < 100) writers.push(write(writers.length))
     await new Promise(resolve => setTimeout(resolve, 10))
   }
-  const time = performance.now() - begun
+  const time = performance.now() - startedAt
   await Promise.all([killed, ...writers])
   return time
 }

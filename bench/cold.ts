@@ -7,7 +7,7 @@ const starts = 5
 
 /** Measures the first two seconds of load on a server that has just started, before V8 has optimized anything. */
 export async function run(): Promise<void> {
-  for (const [what, load] of [
+  for (const [label, load] of [
     ['PUT /v1/kv', { url: '', lua: puts }],
     ['health query', { url: '/v1/health/service/few?passing' }],
   ] as const) {
@@ -21,7 +21,7 @@ export async function run(): Promise<void> {
       })
     if (ours.length === 0) return
     comparisonRow({
-      what: `single server: ${what}, first 2 s after a start`,
+      label: `single server: ${label}, first 2 s after a start`,
       unit: '/s',
       ours: median(ours),
       ...(peer.length > 0 && { peer: { value: median(peer), ratios: peer.map((one, at) => (ours[at] ?? 0) / one) } }),

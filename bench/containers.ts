@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { ScriptedEngine } from '../test/support/scripted-engine.js'
-import { bound, connect, startAgent } from './support/agent.js'
+import { waitForPorts, connect, startAgent } from './support/agent.js'
 import { quantiles, row } from './support/row.js'
 
 const rounds = 200
@@ -19,29 +19,33 @@ export async function run(size?: number): Promise<void> {
     const conf = path.join(directory, 'conf')
     fs.mkdirSync(conf)
     fs.writeFileSync(path.join(conf, 'agent.json'), JSON.stringify({ sources: { docker: { host: engine.host } } }))
-    const begun = performance.now()
+    const launchedAt = performance.now()
     const agent = startAgent(directory, conf)
     const exited = once(agent, 'exit')
     try {
-      const dns = await connect((await bound(agent)).dns)
-      const answered = async (name: string, port: number | undefined, since = performance.now()): Promise<number> => {
+      const dns = await connect((await waitForPorts(agent)).dns)
+      const timeUntilResolved = async (
+        name: string,
+        port: number | undefined,
+        since = performance.now(),
+      ): Promise<number> => {
         while ((await dns.port(`${name}.service.consul`)) !== port)
           if (performance.now() - since > 60_000) throw new Error(`DNS does not follow ${name}`)
         return performance.now() - since
       }
-      const startup = await answered(`service-${count - 1}`, 20_000 + count - 1, begun)
+      const startup = await timeUntilResolved(`service-${count - 1}`, 20_000 + count - 1, launchedAt)
       const times: number[] = []
       for (let round = 1; round <= rounds; round++) {
         const started = performance.now()
         engine.start(`new-${round}`, container('new', round))
-        times.push(await answered('new', round, started))
+        times.push(await timeUntilResolved('new', round, started))
         engine.exit(`new-${round}`, { remove: true })
-        await answered('new', undefined)
+        await timeUntilResolved('new', undefined)
       }
       dns.close()
       const { median, p99 } = quantiles(times)
-      const beside = `99%: ${p99.toFixed(1)} ms; agent start until all are in DNS: ${startup.toFixed(0)} ms`
-      row('containers', `start event to DNS answer, ${count} containers`, `${median.toFixed(1)} ms`, beside)
+      const notes = `99%: ${p99.toFixed(1)} ms; agent start until all are in DNS: ${startup.toFixed(0)} ms`
+      row('containers', `start event to DNS answer, ${count} containers`, `${median.toFixed(1)} ms`, notes)
     } finally {
       agent.kill('SIGKILL')
       await Promise.all([exited, engine.close()])

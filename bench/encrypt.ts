@@ -7,11 +7,11 @@ import { timeUntil } from './support/until.js'
 import { hasWrk, perSecond, puts, rate } from './support/wrk.js'
 
 /** Rounds per case. Plaintext and encrypted rounds alternate, so that a slowdown affects both. */
-const turns = 8
-const slice = 1
+const rounds = 8
+const roundSeconds = 1
 
 /** Result of one round: the requests, and the CPU time per request of all agents and their etcd processes. */
-interface Turn {
+interface RoundResult {
   readonly rate: number
   readonly microseconds: number
 }
@@ -24,8 +24,8 @@ interface Side {
 
 /** A request and the agent that receives it. */
 interface Case {
-  readonly what: string
-  readonly asked: (side: Side) => ClusterAgent
+  readonly label: string
+  readonly agentOf: (side: Side) => ClusterAgent
   readonly target: string
   readonly lua?: string
 }
@@ -33,12 +33,12 @@ interface Case {
 const [health, key] = ['/v1/health/service/few?passing', '/v1/kv/bench/7'] as const
 
 const cases: readonly Case[] = [
-  { what: 'PUT kv through a follower', asked: ({ follower }) => follower, target: '', lua: puts },
-  { what: 'GET kv through a follower', asked: ({ follower }) => follower, target: key },
-  { what: 'PUT kv through a client agent', asked: ({ client }) => client, target: '', lua: puts },
-  { what: 'GET kv through a client agent', asked: ({ client }) => client, target: key },
-  { what: 'GET health through a client agent', asked: ({ client }) => client, target: health },
-  { what: 'the same with ?cached', asked: ({ client }) => client, target: `${health}&cached` },
+  { label: 'PUT kv through a follower', agentOf: ({ follower }) => follower, target: '', lua: puts },
+  { label: 'GET kv through a follower', agentOf: ({ follower }) => follower, target: key },
+  { label: 'PUT kv through a client agent', agentOf: ({ client }) => client, target: '', lua: puts },
+  { label: 'GET kv through a client agent', agentOf: ({ client }) => client, target: key },
+  { label: 'GET health through a client agent', agentOf: ({ client }) => client, target: health },
+  { label: 'the same with ?cached', agentOf: ({ client }) => client, target: `${health}&cached` },
 ]
 
 /**
@@ -52,15 +52,15 @@ export async function run(): Promise<void> {
   }
   const clusters = [new Cluster(), new Cluster()] as const
   try {
-    const clear = await begin(clusters[0], {})
-    const encrypted = await begin(clusters[1], { 'encrypt.json': { encrypt: testKeys.one } })
-    for (const one of cases) measure(one, clear, encrypted)
+    const plaintext = await startSide(clusters[0], {})
+    const encrypted = await startSide(clusters[1], { 'encrypt.json': { encrypt: testKeys.one } })
+    for (const one of cases) measure(one, plaintext, encrypted)
   } finally {
     for (const cluster of clusters) await cluster.close()
   }
 }
 
-async function begin(cluster: Cluster, conf: Readonly<Record<string, unknown>>): Promise<Side> {
+async function startSide(cluster: Cluster, conf: Readonly<Record<string, unknown>>): Promise<Side> {
   await populate(cluster, { servers: 3, clients: 1, flags: ['-log-level=warn'], conf })
   const leader = await cluster.leader()
   const follower = cluster.servers.find(server => server !== leader)
@@ -74,32 +74,38 @@ async function begin(cluster: Cluster, conf: Readonly<Record<string, unknown>>):
   return { cluster, follower, client }
 }
 
-function measure({ what, asked, target, lua }: Case, clear: Side, encrypted: Side): void {
-  const turn = (side: Side): Turn => {
-    const load = { url: asked(side).url + target, seconds: slice, warmUp: 0, ...(lua !== undefined && { lua }) }
+function measure({ label, agentOf, target, lua }: Case, plaintext: Side, encrypted: Side): void {
+  const runRound = (side: Side): RoundResult => {
+    const load = {
+      url: agentOf(side).url + target,
+      seconds: roundSeconds,
+      warmUp: 0,
+      ...(lua !== undefined && { lua }),
+    }
     // Warm up: the servers released the read lease while the other cluster was under load.
     perSecond(load)
-    const before = used(side)
+    const before = totalCpuSeconds(side)
     const reached = perSecond(load)
-    return { rate: reached, microseconds: ((used(side) - before) * 1e6) / (reached * slice) }
+    return { rate: reached, microseconds: ((totalCpuSeconds(side) - before) * 1e6) / (reached * roundSeconds) }
   }
-  const seen = Array.from({ length: turns }, (_, at): readonly [Turn, Turn] => {
+  const pairs = Array.from({ length: rounds }, (_, at): readonly [RoundResult, RoundResult] => {
     // Alternate the order, because the machine may be slower for the second run.
-    if (at % 2 === 0) return [turn(clear), turn(encrypted)]
-    const second = turn(encrypted)
-    return [turn(clear), second]
+    if (at % 2 === 0) return [runRound(plaintext), runRound(encrypted)]
+    const second = runRound(encrypted)
+    return [runRound(plaintext), second]
   })
-  const middle = (at: 0 | 1, figure: keyof Turn): number => quantiles(seen.map(pair => pair[at][figure])).median
-  const [before, after] = [middle(0, 'rate'), middle(1, 'rate')]
-  const cpu = ([0, 1] as const).map(at => middle(at, 'microseconds').toFixed(0))
+  const medianOf = (at: 0 | 1, figure: keyof RoundResult): number =>
+    quantiles(pairs.map(pair => pair[at][figure])).median
+  const [before, after] = [medianOf(0, 'rate'), medianOf(1, 'rate')]
+  const cpu = ([0, 1] as const).map(at => medianOf(at, 'microseconds').toFixed(0))
   row(
     'encrypt',
-    what,
+    label,
     rate(after),
     `in the clear ${rate(before)} (${Math.round((100 * after) / before)}%); CPU a request ${cpu[1]} µs, in the clear ${cpu[0]} µs`,
   )
 }
 
 /** Total CPU time of all agents and their etcd processes, in seconds. */
-const used = ({ cluster }: Side): number =>
+const totalCpuSeconds = ({ cluster }: Side): number =>
   cluster.agents.flatMap(({ pid, etcd }) => [pid ?? 0, ...etcd]).reduce((sum, pid) => sum + cpuSeconds(pid), 0)

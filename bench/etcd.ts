@@ -10,8 +10,8 @@ import { methods } from '../src/store/etcd/client/protocol/methods.js'
 import { row } from './support/row.js'
 
 /** The store and the baseline alternate, so that a slow disk affects both. */
-const slice = 1000
-const turns = 2
+const roundMs = 1000
+const rounds = 2
 
 /** About the size of a service record. */
 const value = Buffer.alloc(200, 'v')
@@ -40,7 +40,7 @@ export async function run(): Promise<void> {
   const channel = new EtcdChannel(connection)
   const store = openEtcdStore({ connection, prefix: 'bench/' })
   try {
-    await leads(connection)
+    await waitForLeader(connection)
     await store.load()
     const ours: Write = (caller, number) =>
       store.commit({
@@ -50,14 +50,14 @@ export async function run(): Promise<void> {
     for (const callers of [64, 500]) {
       const single: Write = (caller, number) =>
         channel.call(methods.txn, bareRequest(caller, number), { timeout: 10_000 })
-      const nested = gathering(channel)
+      const nested = batchingWriter(channel)
       const counts = { ours: 0, single: 0, nested: 0 }
-      for (let turn = 0; turn < turns; turn++) {
-        counts.ours += await perSlice(callers, ours)
-        counts.nested += await perSlice(callers, nested)
-        counts.single += await perSlice(callers, single)
+      for (let round = 0; round < rounds; round++) {
+        counts.ours += await countWrites(callers, ours)
+        counts.nested += await countWrites(callers, nested)
+        counts.single += await countWrites(callers, single)
       }
-      const rate = (count: number): string => `${Math.round((count * 1000) / slice / turns).toLocaleString('en')}/s`
+      const rate = (count: number): string => `${Math.round((count * 1000) / roundMs / rounds).toLocaleString('en')}/s`
       row(
         'etcd',
         `conditional put, ${callers} in flight`,
@@ -88,10 +88,10 @@ const bareRequest = (caller: number, number: number) => ({
 })
 
 /** Minimal group commit: writes that arrive while a transaction is in flight go into the next one. */
-function gathering(channel: EtcdChannel): Write {
+function batchingWriter(channel: EtcdChannel): Write {
   const waiting: { request: ReturnType<typeof bareRequest>; done: () => void }[] = []
   let busy = false
-  const go = async (): Promise<void> => {
+  const flush = async (): Promise<void> => {
     busy = true
     for (let group = waiting.splice(0); group.length > 0; group = waiting.splice(0)) {
       await channel.call(
@@ -111,12 +111,12 @@ function gathering(channel: EtcdChannel): Write {
       waiting.push({ request: bareRequest(caller, number), done: resolve })
       if (!busy)
         setImmediate(() => {
-          if (!busy) void go()
+          if (!busy) void flush()
         })
     })
 }
 
-async function leads(connection: { readonly endpoints: readonly string[] }): Promise<void> {
+async function waitForLeader(connection: { readonly endpoints: readonly string[] }): Promise<void> {
   const admin = openEtcdAdmin(connection)
   for (;;) {
     const leader = await admin.status().then(
@@ -142,8 +142,8 @@ const freePort = (): Promise<number> =>
   })
 
 /** Counts the writes that `callers` concurrent loops complete in one round. */
-async function perSlice(callers: number, write: Write): Promise<number> {
-  const end = performance.now() + slice
+async function countWrites(callers: number, write: Write): Promise<number> {
+  const end = performance.now() + roundMs
   let count = 0
   await Promise.all(
     Array.from({ length: callers }, async (_, caller) => {

@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { program } from '../test/support/agent-process.js'
-import { bound, connect, type Resolver, startAgent } from './support/agent.js'
+import { waitForPorts, connect, type Resolver, startAgent } from './support/agent.js'
 import { quantiles, row } from './support/row.js'
 
 const count = 5000
@@ -53,9 +53,9 @@ function measureCommands(conf: string): void {
 function timed(work: () => unknown): number {
   return Math.min(
     ...[1, 2, 3].map(() => {
-      const begun = performance.now()
+      const startedAt = performance.now()
       work()
-      return performance.now() - begun
+      return performance.now() - startedAt
     }),
   )
 }
@@ -63,17 +63,17 @@ function timed(work: () => unknown): number {
 const ms = (value: number): string => `${value < 10 ? value.toFixed(1) : value.toFixed(0)} ms`
 
 async function measureAgent(directory: string, conf: string): Promise<void> {
-  const begun = performance.now()
+  const startedAt = performance.now()
   const agent = startAgent(directory, conf)
   try {
-    const ports = await bound(agent)
+    const ports = await waitForPorts(agent)
     for (;;) {
       const names = Object.keys(
         (await (await fetch(`http://127.0.0.1:${ports.http}/v1/catalog/services`)).json()) as object,
       )
       if (names.length === count + 1) break
     }
-    row('files', `start until all ${count} are in the catalog`, ms(performance.now() - begun), 'goal <= 2000 ms')
+    row('files', `start until all ${count} are in the catalog`, ms(performance.now() - startedAt), 'goal <= 2000 ms')
     row(
       'files',
       `resident memory, ${count} services with checks`,
@@ -81,12 +81,12 @@ async function measureAgent(directory: string, conf: string): Promise<void> {
       'goal < 200 MB',
     )
     const dns = await connect(ports.dns)
-    const dropped = await measureEdits(dns, conf, i => ({ file: `new-${i}.json`, name: `new-${i}`, port: 1 }))
+    const added = await measureEdits(dns, conf, i => ({ file: `new-${i}.json`, name: `new-${i}`, port: 1 }))
     row(
       'files',
       `file added until DNS answers (${edits} times)`,
-      ms(dropped.median),
-      `99%: ${ms(dropped.p99)}; goal <= 50 ms`,
+      ms(added.median),
+      `99%: ${ms(added.p99)}; goal <= 50 ms`,
     )
     const edited = await measureEdits(dns, conf, i => ({ file: 'service-7.json', name: 'service-7', port: 20_000 + i }))
     row(
@@ -125,10 +125,10 @@ async function measureEdits(
     const { file, name, port } = edit(i)
     const temporary = path.join(conf, `.${file}.tmp`)
     fs.writeFileSync(temporary, declaration(name, port))
-    const begun = performance.now()
+    const startedAt = performance.now()
     fs.renameSync(temporary, path.join(conf, file))
     while ((await dns.port(`${name}.service.consul`)) !== port) await new Promise(resolve => setImmediate(resolve))
-    times.push(performance.now() - begun)
+    times.push(performance.now() - startedAt)
   }
   return quantiles(times)
 }

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ask, type Question } from '../test/dns/support/dns-client.js'
+import { queryDns, type Question } from '../test/dns/support/dns-client.js'
 import type { ClusterAgent } from '../test/support/cluster-agent.js'
 import { changeOneOfEach, generatedIds, ids, loads } from './growth/data.js'
 import { withProbedCluster, type ProbedAgent, type Usage } from './growth/probed-cluster.js'
@@ -11,7 +11,7 @@ const maxGrowth = 15
 /** Smaller costs are noise: ratios are computed as if they were this large. */
 const floor: Cost = { cpu: 2, memory: 0.5 }
 /** Measurements per read; the lowest counts. */
-const turns = 4
+const rounds = 4
 
 /** CPU in ms; memory in MB: retained by a load, allocated by a read. */
 interface Cost {
@@ -30,23 +30,23 @@ export async function run(size = 1000): Promise<void> {
   const large = await withProbedCluster((server, client) => measure(server, client, size * 10))
   const columns = (...cells: readonly string[]): string => cells.map(cell => cell.padStart(9)).join('')
   console.log(`${'growth'.padEnd(64)}${columns('status', 'CPU ms', 'at 10x', 'ratio', 'MB', 'at 10x', 'ratio')}`)
-  for (const [what, before] of small) {
-    const after = large.get(what) ?? before
+  for (const [label, before] of small) {
+    const after = large.get(label) ?? before
     const ratioOf = (key: keyof Cost): number => Math.max(after[key], floor[key]) / Math.max(before[key], floor[key])
     const figures = (['cpu', 'memory'] as const).flatMap(key => [before[key], after[key], ratioOf(key)])
     const tooSteep = Math.max(ratioOf('cpu'), ratioOf('memory')) > maxGrowth
     if (tooSteep) process.exitCode = 1
     const cells = columns(after.status, ...figures.map(figure => figure.toFixed(1)))
-    console.log(`${what.padEnd(64)}${cells}${tooSteep ? '  TOO STEEP' : ''}`)
+    console.log(`${label.padEnd(64)}${cells}${tooSteep ? '  TOO STEEP' : ''}`)
   }
   for (const [route, reason] of Object.entries(skipped)) console.log(`not measured: GET ${route} (${reason})`)
 }
 
 async function measure(server: ProbedAgent, client: ProbedAgent, size: number): Promise<Costs> {
   const costs: Costs = new Map()
-  for (const [what, load] of Object.entries(loads)) {
+  for (const [label, load] of Object.entries(loads)) {
     const used = await usageOf([server, client], () => load(server.agent, size, client.agent), true)
-    costs.set(`load: ${what}`, { cpu: used.cpu, memory: used.heap, status: '' })
+    costs.set(`load: ${label}`, { cpu: used.cpu, memory: used.heap, status: '' })
   }
   for (const { agent } of [server, client]) await agent.put('/v1/agent/token/dns', { Token: ids.secret })
   let changes = 0
@@ -56,18 +56,18 @@ async function measure(server: ProbedAgent, client: ProbedAgent, size: number): 
     await sleep(10)
   }
   const record = async (
-    what: string,
+    label: string,
     read: () => Promise<string>,
     agents = [server],
     prepare = change,
   ): Promise<void> => {
     let cost = { cpu: Infinity, memory: Infinity, status: '' }
-    for (let turn = 0; turn < turns; turn++) {
+    for (let round = 0; round < rounds; round++) {
       await prepare()
       const { cpu, allocated, result } = await usageOf(agents, read)
       cost = { cpu: Math.min(cost.cpu, cpu), memory: Math.min(cost.memory, allocated), status: result }
     }
-    costs.set(what.replace(/[\da-f-]{36}|(?<=path=).*/, '...'), cost)
+    costs.set(label.replace(/[\da-f-]{36}|(?<=path=).*/, '...'), cost)
   }
   await record('one change of each kind', () => change().then(() => ''))
   for (const question of questions) await record(titleOf(question), () => resolve(server.agent, question))
@@ -109,7 +109,7 @@ async function usageOf<Result>(
 const titleOf = ({ name, type = 'A', transport }: Question): string => `DNS ${type} ${name} ${transport ?? ''}`.trim()
 
 const resolve = async (agent: ClusterAgent, question: Question): Promise<string> =>
-  (await ask(8600, { ...question, host: agent.address })).rcode
+  (await queryDns(8600, { ...question, host: agent.address })).rcode
 
 async function get(agent: ClusterAgent, target: string): Promise<string> {
   const response = await agent.api(target, {

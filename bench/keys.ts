@@ -1,5 +1,5 @@
 import type { ClusterAgent } from '../test/support/cluster-agent.js'
-import { withLoneAgent } from './support/lone-agent.js'
+import { withSingleServer } from './support/single-server.js'
 import { residentMegabytes } from './support/memory.js'
 import { row } from './support/row.js'
 import { timeUntil } from './support/until.js'
@@ -9,22 +9,22 @@ const count = 100_000
 
 /** Measures write time, startup time, memory and prefix listings with many keys. */
 export async function run(): Promise<void> {
-  await withLoneAgent({}, async agent => {
+  await withSingleServer({}, async agent => {
     const before = residentMegabytes(agent.pid ?? 0)
     const written = await timed(() => write(agent))
     row('keys', `writing ${count.toLocaleString('en')} keys in transactions of 64`, ms(written), '')
     await agent.stop()
-    const begun = performance.now()
+    const startedAt = performance.now()
     await agent.start()
     await timeUntil(async () => (await agent.api(`/v1/kv/${key(count - 1)}`)).status === 200)
-    row('keys', 'restart until the last key is served', ms(performance.now() - begun), 'goal <= 2000 ms')
+    row('keys', 'restart until the last key is served', ms(performance.now() - startedAt), 'goal <= 2000 ms')
     row(
       'keys',
       'resident memory after the restart',
       `${residentMegabytes(agent.pid ?? 0).toFixed(0)} MB`,
       `without them ${before.toFixed(0)} MB`,
     )
-    for (const [what, target] of [
+    for (const [label, target] of [
       ['reading all entries (?recurse)', '/v1/kv/?recurse'],
       ['listing all keys (?keys)', '/v1/kv/?keys'],
       ['listing keys up to a separator', '/v1/kv/bench/?keys&separator=/'],
@@ -32,7 +32,7 @@ export async function run(): Promise<void> {
     ] as const) {
       const times: number[] = []
       for (let i = 0; i < 5; i++) times.push(await timed(async () => (await agent.api(target)).arrayBuffer()))
-      row('keys', what, ms(times.sort((a, b) => a - b)[2] ?? Number.NaN), '')
+      row('keys', label, ms(times.sort((a, b) => a - b)[2] ?? Number.NaN), '')
     }
     const put = await timed(async () => {
       for (let i = 0; i < 200; i++) await agent.put(`/v1/kv/${key(i)}`, 'new')
@@ -61,7 +61,7 @@ async function write(agent: ClusterAgent): Promise<void> {
 }
 
 async function timed(work: () => Promise<unknown>): Promise<number> {
-  const begun = performance.now()
+  const startedAt = performance.now()
   await work()
-  return performance.now() - begun
+  return performance.now() - startedAt
 }

@@ -9,17 +9,17 @@ export const run = (): Promise<void> =>
   withSides('single', sides =>
     withBaselines(async baselines => {
       const bare = `http://127.0.0.1:${await baselines.start('bare-kv', baselines.directory)}`
-      for (const [what, target, script] of [
+      for (const [label, target, script] of [
         ['PUT /v1/kv', '', { lua: puts }],
         ['GET /v1/kv', '/v1/kv/bench/7', {}],
       ] as const) {
         const load = (url: string) => wrk({ url: url + target, ...script })
-        compare(`single server: ${what}`, sides, ({ server }) => load(server.url), [load(bare)])
+        compare(`single server: ${label}`, sides, ({ server }) => load(server.url), [load(bare)])
       }
       const ours = residentMegabytes(sides.ours.server.pid)
       const peer = sides.peer && residentMegabytes(sides.peer.server.pid)
       comparisonRow({
-        what: 'single server: resident memory after the KV load',
+        label: 'single server: resident memory after the KV load',
         unit: ' MB',
         ours,
         ...(peer !== undefined && { peer: { value: peer, ratios: [ours / peer] } }),

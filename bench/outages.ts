@@ -18,11 +18,11 @@ async function measure(product: Product): Promise<readonly (readonly string[])[]
   const rows: (readonly string[])[] = []
   while (rows.length < faults.length) {
     await Drill.with(product, async drill => {
-      for (const fault of faults.slice(rows.length)) {
-        const round = await drill.run([fault])
+      for (const scenario of faults.slice(rows.length)) {
+        const round = await drill.run([scenario])
         const mark = round.recoveredAt === undefined ? '*' : ''
         rows.push(cells(costsOf(round)).map(cell => cell + mark))
-        console.error(`${fault.name}: ${rows.at(-1)?.join(', ') ?? ''}`)
+        console.error(`${scenario.name}: ${rows.at(-1)?.join(', ') ?? ''}`)
         if (mark !== '') return
       }
     })

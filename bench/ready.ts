@@ -1,6 +1,6 @@
 import { spawn, spawnSync } from 'node:child_process'
 import path from 'node:path'
-import { bound, connect } from './support/agent.js'
+import { waitForPorts, connect } from './support/agent.js'
 import { quantiles, row } from './support/row.js'
 
 const program = path.resolve('dist/muster.js')
@@ -10,16 +10,16 @@ const rounds = 100
 export async function run(): Promise<void> {
   const times: number[] = []
   for (let round = 0; round < rounds; round++) {
-    const begun = performance.now()
+    const startedAt = performance.now()
     const agent = spawn(
       process.execPath,
       [program, 'agent', '-dev', '-node=bench', '-http-port=0', '-dns-port=0', '-log-level=error'],
       { stdio: ['ignore', 'pipe', 'inherit'] },
     )
     try {
-      const ports = await bound(agent)
+      const ports = await waitForPorts(agent)
       const ready = await fetch(`http://127.0.0.1:${ports.http}/v1/agent/ready`)
-      times.push(performance.now() - begun)
+      times.push(performance.now() - startedAt)
       if (ready.status !== 200) throw new Error(`round ${round}: not ready: ${await ready.text()}`)
       await fetch(`http://127.0.0.1:${ports.http}/v1/agent/service/register`, {
         method: 'PUT',

@@ -20,7 +20,7 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   etcd: () => import('./etcd.js'),
   dns: () => import('./dns.js'),
   http: () => import('./http.js'),
-  hostile: () => import('./hostile.js'),
+  hostile: () => import('./expensive-filters.js'),
   blocked: () => import('./blocked.js'),
   kv: () => import('./kv.js'),
   cold: () => import('./cold.js'),
@@ -32,19 +32,19 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   cluster: () => import('./cluster.js'),
   client: () => import('./client.js'),
   encrypt: () => import('./encrypt.js'),
-  page: () => import('./page.js'),
+  page: () => import('./web-ui.js'),
   scale: () => import('./scale.js'),
   growth: () => import('./growth.js'),
   outages: () => import('./outages.js'),
 }
 
-const asked = new Map(
+const selected = new Map(
   (options.write ? published : options.names).map(word => {
     const [name = '', size] = word.split('=')
     return [name, size === undefined ? undefined : Number(size)]
   }),
 )
-const unknown = [...asked.keys()].filter(name => !(name in benches))
+const unknown = [...selected.keys()].filter(name => !(name in benches))
 if (unknown.length > 0) {
   console.error(`no such benchmark: ${unknown.join(', ')}; there are ${Object.keys(benches).join(', ')}`)
   process.exit(1)
@@ -55,6 +55,6 @@ if (options.write && (options.peer === undefined || options.names.length > 0)) {
 }
 const writeReport = options.write && options.peer !== undefined ? prepareReport(options.peer) : undefined
 console.log(`${machine()}\n`)
-for (const name of asked.size === 0 ? Object.keys(benches) : asked.keys())
-  await (await benches[name]?.())?.run(asked.get(name))
+for (const name of selected.size === 0 ? Object.keys(benches) : selected.keys())
+  await (await benches[name]?.())?.run(selected.get(name))
 writeReport?.()

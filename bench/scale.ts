@@ -8,11 +8,11 @@ import { ms } from './support/wrk.js'
 
 const processes = 4
 /** Fraction of the agents that run in a separate process, which is killed. */
-const dyingShare = 1 / 20
+const killedShare = 1 / 20
 const services = 10
 
 /** Three servers and the processes of simulated agents. */
-interface Crowd {
+interface Fleet {
   readonly cluster: Cluster
   readonly children: ChildProcess[]
   /** `shared`: only heartbeats and sync, over a few connections. `own`: like real client agents, with events. */
@@ -25,12 +25,12 @@ interface Crowd {
  * convergence is also measured with shared connections.
  */
 export async function run(agents = 2000): Promise<void> {
-  const dying = Math.ceil(agents * dyingShare)
-  await withCrowd('shared', crowd => converge(crowd, agents, dying))
-  await withCrowd('own', async crowd => {
-    const { cluster, children } = crowd
+  const killed = Math.ceil(agents * killedShare)
+  await withFleet('shared', fleet => converge(fleet, agents, killed))
+  await withFleet('own', async fleet => {
+    const { cluster, children } = fleet
     const baseMegabytes = megabytesOf(cluster)
-    await converge(crowd, agents, dying)
+    await converge(fleet, agents, killed)
     await new Promise(resolve => setTimeout(resolve, 20_000))
     const cpu = await idleCpu(cluster)
     const members = await (await cluster.leader()).api('/v1/agent/members')
@@ -41,44 +41,44 @@ export async function run(agents = 2000): Promise<void> {
       agentCpu: cpu / agents,
       memberBytes: (await members.text()).length / agents,
     })
-    const died = performance.now()
+    const killedAt = performance.now()
     children[0]?.kill('SIGKILL')
-    await timeUntil(async () => (await passing(cluster)) === agents - dying, 100)
+    await timeUntil(async () => (await passing(cluster)) === agents - killed, 100)
     row(
       'scale',
-      `${dying} agents killed at once, until queries omit them all`,
-      ms(performance.now() - died),
+      `${killed} agents killed at once, until queries omit them all`,
+      ms(performance.now() - killedAt),
       'detected by their closed connections, before their leases expire',
     )
   })
 }
 
-async function withCrowd(connections: Crowd['connections'], work: (crowd: Crowd) => Promise<void>): Promise<void> {
-  const crowd: Crowd = { cluster: new Cluster(), children: [], connections }
+async function withFleet(connections: Fleet['connections'], work: (fleet: Fleet) => Promise<void>): Promise<void> {
+  const fleet: Fleet = { cluster: new Cluster(), children: [], connections }
   try {
-    await populate(crowd.cluster, { servers: 3, flags: ['-log-level=warn'] })
-    await work(crowd)
+    await populate(fleet.cluster, { servers: 3, flags: ['-log-level=warn'] })
+    await work(fleet)
   } finally {
-    for (const child of crowd.children) child.kill('SIGKILL')
-    await crowd.cluster.close()
+    for (const child of fleet.children) child.kill('SIGKILL')
+    await fleet.cluster.close()
   }
 }
 
 /** Starts all agents, with those to be killed in the first process, and prints the cost until all are visible. */
-async function converge(crowd: Crowd, agents: number, dying: number): Promise<void> {
-  const { cluster, children, connections } = crowd
-  const begun = performance.now()
-  await lightAgents(crowd, 0, dying)
-  for (let number = 0, first = dying; number < processes; number++) {
+async function converge(fleet: Fleet, agents: number, killed: number): Promise<void> {
+  const { cluster, children, connections } = fleet
+  const startedAt = performance.now()
+  await startSimulatedAgents(fleet, 0, killed)
+  for (let number = 0, first = killed; number < processes; number++) {
     const count = Math.ceil((agents - first) / (processes - number))
-    await lightAgents(crowd, first, count)
+    await startSimulatedAgents(fleet, first, count)
     first += count
   }
   await timeUntil(async () => (await passing(cluster)) === agents, 200)
   row(
     'scale',
     `${agents.toLocaleString('en')} agents with ${services} services each, until all are in the catalog`,
-    ms(performance.now() - begun),
+    ms(performance.now() - startedAt),
     connections === 'own' ? 'each with its own connections' : 'sharing a few connections, without events',
   )
   const seconds = (pids: readonly (number | undefined)[]): string =>
@@ -116,7 +116,11 @@ async function idleCpu({ servers }: Cluster): Promise<number> {
 }
 
 /** Resolves when all agents of the process are in the catalog. */
-async function lightAgents({ cluster, children, connections }: Crowd, first: number, count: number): Promise<void> {
+async function startSimulatedAgents(
+  { cluster, children, connections }: Fleet,
+  first: number,
+  count: number,
+): Promise<void> {
   const program = builtProgram('bench/support/light-agents')
   const child = spawn(
     process.execPath,

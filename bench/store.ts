@@ -6,8 +6,8 @@ import { openLmdbStore } from '../src/store/index.js'
 import { row } from './support/row.js'
 
 /** The store and the baseline alternate, so that a slow disk affects both. */
-const slice = 600
-const turns = 3
+const roundMs = 600
+const rounds = 3
 
 const inFlight = [1, 64, 1000]
 /** About the size of a service record, in bytes. */
@@ -33,11 +33,11 @@ export async function run(): Promise<void> {
   try {
     for (const callers of inFlight) {
       const counts = { ours: 0, limit: 0 }
-      for (let turn = 0; turn < turns; turn++) {
-        counts.ours += await perSlice(callers, ours)
-        counts.limit += await perSlice(callers, limit)
+      for (let round = 0; round < rounds; round++) {
+        counts.ours += await countPuts(callers, ours)
+        counts.limit += await countPuts(callers, limit)
       }
-      const rate = (count: number): string => `${Math.round((count * 1000) / slice / turns).toLocaleString('en')}/s`
+      const rate = (count: number): string => `${Math.round((count * 1000) / roundMs / rounds).toLocaleString('en')}/s`
       const share = `${Math.round((100 * counts.ours) / counts.limit)}%`
       row(
         'store',
@@ -54,8 +54,8 @@ export async function run(): Promise<void> {
 }
 
 /** Counts the puts that `callers` concurrent loops complete in one round. */
-async function perSlice(callers: number, put: Put): Promise<number> {
-  const end = performance.now() + slice
+async function countPuts(callers: number, put: Put): Promise<number> {
+  const end = performance.now() + roundMs
   let count = 0
   await Promise.all(
     Array.from({ length: callers }, async (_, caller) => {

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { bound, startAgent } from './support/agent.js'
+import { waitForPorts, startAgent } from './support/agent.js'
 import { cpuSeconds, residentMegabytes } from './support/memory.js'
 import { quantiles, row } from './support/row.js'
 import { timeUntil } from './support/until.js'
@@ -16,18 +16,18 @@ export async function run(size?: number): Promise<void> {
     const [bare, full] = [await measure(count, false), await measure(count, true)]
     const { median, p99 } = quantiles(full.times)
     const without = (text: string): string => `without templates: ${text}`
-    const tell = (what: string, ours: string, beside: string): void => {
-      row('templates', `${count} templates: ${what}`, ours, beside)
+    const report = (label: string, ours: string, notes: string): void => {
+      row('templates', `${count} templates: ${label}`, ours, notes)
     }
-    tell(
+    report(
       'catalog write until file',
       `${median.toFixed(1)} ms`,
       `99%: ${p99.toFixed(1)} ms; the write alone: ${quantiles(bare.times).median.toFixed(1)} ms`,
     )
-    tell('CPU per change', `${full.cpuPerChange.toFixed(1)} ms`, without(`${bare.cpuPerChange.toFixed(1)} ms`))
-    tell('CPU when idle', `${full.idlePercent.toFixed(1)}%`, without(`${bare.idlePercent.toFixed(1)}%`))
-    tell('resident memory', `${full.megabytes.toFixed(0)} MB`, without(`${bare.megabytes.toFixed(0)} MB`))
-    tell('start until all files exist', `${full.startMs.toFixed(0)} ms`, without(`${bare.startMs.toFixed(0)} ms`))
+    report('CPU per change', `${full.cpuPerChange.toFixed(1)} ms`, without(`${bare.cpuPerChange.toFixed(1)} ms`))
+    report('CPU when idle', `${full.idlePercent.toFixed(1)}%`, without(`${bare.idlePercent.toFixed(1)}%`))
+    report('resident memory', `${full.megabytes.toFixed(0)} MB`, without(`${bare.megabytes.toFixed(0)} MB`))
+    report('start until all files exist', `${full.startMs.toFixed(0)} ms`, without(`${bare.startMs.toFixed(0)} ms`))
   }
 }
 
@@ -52,7 +52,7 @@ async function measure(count: number, hasTemplates: boolean) {
   const agent = startAgent(directory, conf)
   const pid = agent.pid ?? 0
   try {
-    const { http } = await bound(agent)
+    const { http } = await waitForPorts(agent)
     const written = (): number => fs.readdirSync(out).filter(name => !name.startsWith('.')).length
     if (hasTemplates) await timeUntil(() => Promise.resolve(written() === count), 20)
     const startMs = performance.now() - started
@@ -66,14 +66,14 @@ async function measure(count: number, hasTemplates: boolean) {
     for (let change = 0; change < changes; change++) {
       const [i, port] = [change % count, 10_000 + change]
       const body = JSON.stringify({ Node: 'far', Address: '192.0.2.1', Service: { Service: `s${i}`, Port: port } })
-      const begun = performance.now()
+      const startedAt = performance.now()
       await fetch(`http://127.0.0.1:${http}/v1/catalog/register`, { method: 'PUT', body })
       if (hasTemplates)
         await timeUntil(
           async () => (await fs.promises.readFile(path.join(out, String(i)), 'utf8')).includes(`:${port}`),
           1,
         )
-      times.push(performance.now() - begun)
+      times.push(performance.now() - startedAt)
     }
     const cpuPerChange = ((cpuSeconds(pid) - beforeChanges) * 1000) / changes
     return { startMs, megabytes, times, cpuPerChange, idlePercent: (100 * (beforeChanges - beforeIdle)) / idleSeconds }

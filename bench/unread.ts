@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import net from 'node:net'
-import { withLoneAgent } from './support/lone-agent.js'
+import { withSingleServer } from './support/single-server.js'
 import { residentMegabytes } from './support/memory.js'
 import { row } from './support/row.js'
 import { timeUntil } from './support/until.js'
@@ -11,7 +11,7 @@ const requests = 60
 
 /** Measures memory growth when a client pipelines 60 large listings on one connection and reads no response. */
 export async function run(): Promise<void> {
-  await withLoneAgent({}, async agent => {
+  await withSingleServer({}, async agent => {
     for (let i = 0; i < values; i++)
       await agent.api(`/v1/kv/big/${i}`, { method: 'PUT', body: 'v'.repeat(512 * 1024 - 1) })
     const size = (await (await agent.api('/v1/kv/big?recurse')).arrayBuffer()).byteLength

@@ -23,13 +23,13 @@ export async function run(): Promise<void> {
     const total = (measure: (pid: number) => number): number =>
       cluster.servers.reduce((sum, { pid = 0 }) => sum + measure(pid), 0)
     const megabytes = total(residentMegabytes)
-    let told = (_port: number): void => undefined
+    let onPort = (_port: number): void => undefined
     clients = await WatchingClients.open(
       cluster.servers.map(({ address }) => address),
       count,
       index => `/v1/health/service/watched?stale&index=${index}&wait=60s`,
       ({ body }) => {
-        told(Number(/"Port":\s*(\d+)/.exec(body)?.[1] ?? 0))
+        onPort(Number(/"Port":\s*(\d+)/.exec(body)?.[1] ?? 0))
       },
     )
     const cpu = total(cpuSeconds)
@@ -40,14 +40,14 @@ export async function run(): Promise<void> {
       await new Promise(resolve => setTimeout(resolve, 500))
       let missing = count
       const all = new Promise<void>(resolve => {
-        told = seen => {
+        onPort = seen => {
           if (seen === port && --missing === 0) resolve()
         }
       })
-      const begun = performance.now()
+      const startedAt = performance.now()
       await first.put('/v1/agent/service/register', { Name: 'watched', Port: port })
       await all
-      last.push(performance.now() - begun)
+      last.push(performance.now() - startedAt)
     }
     results.costs.watchMegabytes = (total(residentMegabytes) - megabytes) / count
     results.costs.deliverySeconds = (total(cpuSeconds) - cpu) / (count * changes)

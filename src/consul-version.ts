@@ -13,7 +13,7 @@ export interface Rejection {
 
 export type AclObjectKind = 'token' | 'policy' | 'role' | 'binding rule' | 'auth method'
 
-export interface LackedPermission {
+export interface DeniedPermission {
   /** The token's accessor ID; undefined for the anonymous token. */
   readonly accessor: string | undefined
   /** Such as `key:write`. */
@@ -52,11 +52,11 @@ export interface ConsulVersion {
   readonly unknownPath: (path: string) => string
   /** Rejects a request about a service or check that the agent does not have; undefined leaves it to the endpoint. */
   readonly unknownEntry: (kind: 'service' | 'check' | 'service of a check', id: string) => Rejection | undefined
-  readonly readOfAbsent: (kind: AclObjectKind) => Rejection
+  readonly readNotFound: (kind: AclObjectKind) => Rejection
   /** Undefined if the delete succeeds. */
-  readonly deleteOfAbsent: (kind: AclObjectKind) => Rejection | undefined
+  readonly deleteNotFound: (kind: AclObjectKind) => Rejection | undefined
   /** Undefined if each endpoint has its own response. */
-  readonly denial: (lacked: LackedPermission) => Rejection | undefined
+  readonly denial: (missing: DeniedPermission) => Rejection | undefined
   /** The error for an unknown token before the ACL system is bootstrapped. */
   readonly tokenBeforeBootstrap: string
   /** The answer to a reverse lookup of an unknown address, if there are no recursors. */
@@ -73,7 +73,7 @@ const notFound = (message: string): Rejection => ({ status: 404, message })
 const unknownId = (kind: 'service' | 'check', id: string): string =>
   `Unknown ${kind} ID ${JSON.stringify(id)}. Ensure that the ${kind} ID is passed, not the ${kind} name.`
 
-function denialText({ accessor, permission, name }: LackedPermission): string {
+function denialText({ accessor, permission, name }: DeniedPermission): string {
   const lacks = `lacks permission '${permission}'${name === undefined ? '' : ` on ${JSON.stringify(name)}`}`
   return accessor === undefined
     ? `Permission denied: anonymous token ${lacks}. The anonymous token is used implicitly when a request does not specify a token.`
@@ -110,15 +110,15 @@ const table: { readonly [Row in keyof ConsulVersion]: readonly [v110: ConsulVers
           kind === 'service of a check' ? `ServiceID ${JSON.stringify(id)} does not exist` : unknownId(kind, id),
         ),
     ],
-    readOfAbsent: [
+    readNotFound: [
       kind => (kind === 'token' || kind === 'policy' ? { status: 403, message: 'ACL not found' } : notFound('')),
       kind =>
         kind === 'token'
           ? { status: 403, message: 'token does not exist: ACL not found' }
           : notFound(`Requested ${kind} does not exist: ACL not found`),
     ],
-    deleteOfAbsent: [() => undefined, kind => notFound(`Cannot find ${kind} to delete`)],
-    denial: [() => undefined, lacked => ({ status: 403, message: denialText(lacked) })],
+    deleteNotFound: [() => undefined, kind => notFound(`Cannot find ${kind} to delete`)],
+    denial: [() => undefined, missing => ({ status: 403, message: denialText(missing) })],
     tokenBeforeBootstrap: [
       'ACL not found',
       'ACL system must be bootstrapped before making any requests that require authorization: ACL not found',

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import { defaultLoadersSync } from 'cosmiconfig'
 import t from 'tap'
-import { readRules, unknownRuleWords } from '../src/acl/policy/index.js'
+import { readRules, unknownKeywordWarnings } from '../src/acl/policy/index.js'
 import { commands } from '../src/cli/commands.js'
 import { parseFlags } from '../src/lib/process/flags.js'
 import { validateText } from '../src/config/index.js'
@@ -10,14 +10,14 @@ import { run } from './support/run.js'
 import { allFencedBlocks, type Block } from './support/shell-document.js'
 
 /** Returns the errors in a block. */
-type Judge = (block: Block, where: string) => readonly string[] | Promise<readonly string[]>
+type BlockValidator = (block: Block, where: string) => readonly string[] | Promise<readonly string[]>
 
 /** Whether an HCL block has policy rules instead of configuration. */
 const isRules = (text: string): boolean => /^\w+ .*policy = /m.test(text)
 
 /** Validates a configuration, assuming that its files and variables exist and that scripts are enabled. */
 const configuration =
-  (format: 'json' | 'hcl'): Judge =>
+  (format: 'json' | 'hcl'): BlockValidator =>
   ({ text }, where) =>
     validateText(where, text, format, text.includes('-config-expand-env') ? { expandFrom: {} } : {})
       .diagnostics.filter(
@@ -25,9 +25,9 @@ const configuration =
       )
       .map(({ message }) => message)
 
-const rules: Judge = ({ text }) => {
+const rules: BlockValidator = ({ text }) => {
   readRules(text)
-  return unknownRuleWords(text).map(word => JSON.stringify(word))
+  return unknownKeywordWarnings(text).map(word => JSON.stringify(word))
 }
 
 /** The words of a simple command, up to a redirection, a pipe or the next command. */
@@ -38,44 +38,44 @@ function wordsOf(line: string): readonly string[] {
 }
 
 /** Returns the CLI's error for the words after `muster`: an unknown command or flag. */
-async function complaint(words: readonly string[]): Promise<string | undefined> {
+async function usageError(words: readonly string[]): Promise<string | undefined> {
   const [first = ''] = words
   // `help` accepts any arguments, and a command group without a subcommand prints help.
   if (first === 'help' || (words.length === 1 && commands.some(({ name }) => name.startsWith(`${first} `))))
     return undefined
   const entry =
     [3, 2, 1].flatMap(n => commands.find(({ name }) => name === words.slice(0, n).join(' ')) ?? [])[0]
-    ?? commands.find(({ name, isOfGroup }) => isOfGroup === true && name.startsWith(`${first} `))
+    ?? commands.find(({ name, isGroupDefault }) => isGroupDefault === true && name.startsWith(`${first} `))
   if (entry === undefined) return `muster ${words.join(' ')}: no such command`
   const { command } = await entry.load()
   // `services -h` is `services list -h`.
-  const given = words.slice(words[1]?.startsWith('-') === false ? entry.name.split(' ').length : 1)
+  const args = words.slice(words[1]?.startsWith('-') === false ? entry.name.split(' ').length : 1)
   try {
-    parseFlags([{ name: 'h', type: 'bool', help: '' }, ...command.flags], given, command.interspersed)
+    parseFlags([{ name: 'h', type: 'bool', help: '' }, ...command.flags], args, command.interspersed)
     return undefined
   } catch (error) {
     return `muster ${words.join(' ')}: ${String(error)}`
   }
 }
 
-const complaints = async (lines: readonly string[]): Promise<readonly string[]> =>
-  (await Promise.all(lines.map(line => complaint(wordsOf(line))))).filter(text => text !== undefined)
+const usageErrors = async (lines: readonly string[]): Promise<readonly string[]> =>
+  (await Promise.all(lines.map(line => usageError(wordsOf(line))))).filter(text => text !== undefined)
 
 const { scripts } = JSON.parse(fs.readFileSync('package.json', 'utf8')) as { scripts: Readonly<Record<string, string>> }
 
 /** Checks the Bash syntax, the muster commands and the npm script names. */
-const script: Judge = async ({ text }) => {
+const script: BlockValidator = async ({ text }) => {
   const { err } = await run('bash', ['-n', '-c', text])
   const commandLines = text.replace(/\\\n/g, ' ').match(/(?<=(?:^|[;&|(]|\bdo|\buntil|\bif) *muster ).*/gm) ?? []
   const missing = [...text.matchAll(/\bnpm (?:run )?([a-z:]+)/g)].flatMap(([, name = '']) =>
     name in scripts || ['ci', 'install'].includes(name) ? [] : [`npm has no script ${name}`],
   )
-  return [...(err === '' ? [] : [err]), ...(await complaints(commandLines)), ...missing]
+  return [...(err === '' ? [] : [err]), ...(await usageErrors(commandLines)), ...missing]
 }
 
 /** For blocks that need their own test: one of these tests must mention the page. */
-const triedBy =
-  (...tests: readonly string[]): Judge =>
+const testedBy =
+  (...tests: readonly string[]): BlockValidator =>
   (_, where) => {
     const [page = ''] = where.split(':')
     return tests.some(name => fs.readFileSync(name, 'utf8').includes(page))
@@ -86,15 +86,15 @@ const triedBy =
 const forNameServers = fs.readdirSync('packaging/dns').map(name => fs.readFileSync(`packaging/dns/${name}`, 'utf8'))
 
 /** Name server snippets must be from packaging/dns, which test/packaging/name-servers.long.test.ts runs. */
-const lines: Judge = ({ text }) =>
+const lines: BlockValidator = ({ text }) =>
   forNameServers.some(file => file.includes(text)) ? [] : ['no file of packaging/dns has these lines']
 
 /** Recorded responses. test/reference.test.ts compares these pages with the recordings, which other tests replay. */
-const recorded: Judge = (_, where) =>
+const recorded: BlockValidator = (_, where) =>
   where.startsWith('docs/reference/http/') ? [] : ['only the reference of the HTTP API is made of recordings']
 
 /** A language must have a validator here before the docs can use it. */
-const judges: Readonly<Record<string, Judge>> = {
+const validators: Readonly<Record<string, BlockValidator>> = {
   'json5': configuration('json'),
   'hcl': (block, where) => (isRules(block.text) ? rules : configuration('hcl'))(block, where),
   'sh': script,
@@ -103,7 +103,7 @@ const judges: Readonly<Record<string, Judge>> = {
     script({ ...block, text: text.match(/(?<=^\$ ).*/gm)?.join('\n') ?? '' }, where),
   'yaml': (block, where) => {
     defaultLoadersSync['.yaml'](where, block.text)
-    return triedBy(
+    return testedBy(
       'test/monitoring.test.ts',
       'test/packaging/ci.test.ts',
       'test/e2e/compose.long.test.ts',
@@ -114,8 +114,8 @@ const judges: Readonly<Record<string, Judge>> = {
   'http': recorded,
   'json': recorded,
   'text': recorded,
-  'nginx': triedBy('test/ui/nginx.long.test.ts'),
-  'ts': triedBy('test/client/readme.test.ts'),
+  'nginx': testedBy('test/ui/nginx.long.test.ts'),
+  'ts': testedBy('test/client/readme.test.ts'),
   // Only diagrams may omit the language.
   '': ({ text }) => (/[─▶]/.test(text) ? [] : ['it needs a language']),
 }
@@ -124,9 +124,9 @@ t.test('every code block in the docs is valid and has a language with a validato
   for (const { name, text } of documents)
     for (const block of allFencedBlocks(text)) {
       const where = `${name}:${block.line}`
-      const judge = judges[block.language]
-      if (judge === undefined) t.fail(`${where}: nobody looks at blocks of ${block.language}: give it a judge here`)
-      else t.strictSame(await judge(block, where), [], where)
+      const validate = validators[block.language]
+      if (validate === undefined) t.fail(`${where}: nobody looks at blocks of ${block.language}: give it a judge here`)
+      else t.strictSame(await validate(block, where), [], where)
     }
 })
 
@@ -135,18 +135,18 @@ t.test('every muster command that the docs mention exists and accepts the flags 
   for (const { name, text } of documents.filter(({ name }) => name !== 'docs/reference/key-derivation.md')) {
     const named = text.match(/(?<=`muster )[a-z][^`]*/g) ?? []
     // The docs may mention a flag without its value.
-    t.strictSame(await complaints(named.map(line => line.replace(/ -[a-z-]+$/, '$&=1'))), [], name)
+    t.strictSame(await usageErrors(named.map(line => line.replace(/ -[a-z-]+$/, '$&=1'))), [], name)
   }
 })
 
 t.test('the code block validators report invalid examples', async t => {
-  const wrong = async (language: string, text: string): Promise<readonly string[]> =>
-    (await judges[language]?.({ language, text, line: 1 }, 'docs/getting-started.md:1')) ?? []
-  t.match(await wrong('json5', '{ service: { nmae: "web" } }'), [/nmae/])
-  t.match(await wrong('hcl', 'servcie "web" { policy = "write" }'), [/servcie/])
-  t.match(await wrong('sh', 'if muster members'), [/syntax error/])
-  t.match(await wrong('sh', 'cd x && muster kv git a | cat'), [/no such command/])
-  t.match(await wrong('sh', 'muster members -wam # all'), [/-wam/])
-  t.match(await wrong('console', '$ npm run nothing\nno'), [/no script nothing/])
-  t.match(await wrong('yaml', 'a: 1'), [/tries it/])
+  const errorsOf = async (language: string, text: string): Promise<readonly string[]> =>
+    (await validators[language]?.({ language, text, line: 1 }, 'docs/getting-started.md:1')) ?? []
+  t.match(await errorsOf('json5', '{ service: { nmae: "web" } }'), [/nmae/])
+  t.match(await errorsOf('hcl', 'servcie "web" { policy = "write" }'), [/servcie/])
+  t.match(await errorsOf('sh', 'if muster members'), [/syntax error/])
+  t.match(await errorsOf('sh', 'cd x && muster kv git a | cat'), [/no such command/])
+  t.match(await errorsOf('sh', 'muster members -wam # all'), [/-wam/])
+  t.match(await errorsOf('console', '$ npm run nothing\nno'), [/no script nothing/])
+  t.match(await errorsOf('yaml', 'a: 1'), [/tries it/])
 })

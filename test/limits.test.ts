@@ -79,7 +79,7 @@ const sources: Readonly<Record<string, string>> = {
   'Operations of a transaction with `consul_version` 1.21': 'consul-version maxTxnOperations[1]',
   "One write to a server's own etcd": 'store/etcd/supervisor/arguments maxRequestBytes',
   'Session TTL': 'catalog/commands/session maxTtl',
-  'Lock delay': 'catalog/commands/end-session maxLockDelay',
+  'Lock delay': 'catalog/commands/invalidate-session maxLockDelay',
   "Characters of a template's regular expression": 'catalog/queries/template maxRegexpLength',
   'Interpolations in a template': 'catalog/queries/template maxPlaceholders',
   'Characters of a query name that is looked up': 'catalog/queries/lookup maxLookup',

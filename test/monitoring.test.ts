@@ -21,7 +21,7 @@ interface Panel {
 }
 
 /** The PromQL queries of the dashboard and the alerts, as Grafana sends them. */
-function questions(): readonly string[] {
+function promQueries(): readonly string[] {
   const { panels } = JSON.parse(fs.readFileSync('monitoring/dashboard.json', 'utf8')) as { panels: readonly Panel[] }
   return [
     ...panels.flatMap(({ targets }) => targets.map(({ expr }) => expr.replaceAll('$__rate_interval', '1m'))),
@@ -67,15 +67,15 @@ t.test('every alert fires when it should, and has a runbook', async t => {
 t.test('Prometheus scrapes an agent that exports the metrics used by the dashboard, alerts and docs', async t => {
   const agent = await startAgent(t, { dev: true, conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
   const prometheus = await startPrometheus(t, agent)
-  const ask = async (
+  const runQuery = async (
     query: string,
   ): Promise<{ readonly status: string; readonly data: { readonly result: unknown[] } }> =>
     (await (await fetch(`${prometheus}/api/v1/query?query=${encodeURIComponent(query)}`)).json()) as never
   await until(
     'it has scraped',
-    async () => (await ask('up{job="muster"} == 1').catch(() => undefined))?.data.result.length === 1,
+    async () => (await runQuery('up{job="muster"} == 1').catch(() => undefined))?.data.result.length === 1,
   )
-  for (const query of questions()) t.equal((await ask(query)).status, 'success', query)
+  for (const query of promQueries()) t.equal((await runQuery(query)).status, 'success', query)
 
   const shown = await (await agent.api('/metrics')).text()
   // Metrics that require several servers, a certificate or containers.
@@ -86,10 +86,10 @@ t.test('Prometheus scrapes an agent that exports the metrics used by the dashboa
     'consul_agent_tls_cert_expiry',
     'consul_sources_docker_up',
   ]
-  const named = new Set(found([...questions(), page, runbooks].join('\n'), /\b(consul_\w+)/g))
+  const named = new Set(found([...promQueries(), page, runbooks].join('\n'), /\b(consul_\w+)/g))
   for (const name of named) {
     const metric = name.replace(/_bucket$/, '')
     t.ok(elsewhere.includes(name) || shown.includes(`# TYPE ${metric} `), name)
   }
-  t.equal((await ask('consul_catalog_checks{status="passing"}')).data.result.length, 1)
+  t.equal((await runQuery('consul_catalog_checks{status="passing"}')).data.result.length, 1)
 })

@@ -118,7 +118,7 @@ t.test('every endpoint in the HTTP reference has an example, except for a known 
 })
 
 /** Returns the diagnostics, except those that depend on the machine or on settings outside the example. */
-const faults = (name: string, text: string): readonly string[] =>
+const diagnosticsOf = (name: string, text: string): readonly string[] =>
   validateText(name, text, 'json')
     .diagnostics.filter(({ code }) => !['scripts-disabled', 'missing-file'].includes(code))
     .map(({ code, message }) => `${code}: ${message}`)
@@ -126,7 +126,7 @@ const faults = (name: string, text: string): readonly string[] =>
 t.test('every json5 example in the reference is a valid configuration', async t => {
   for (const name of files)
     for (const { text, line } of fencedBlocks(fs.readFileSync(path.join(folder, name), 'utf8'), 'json5'))
-      t.strictSame(faults(name, text), [], `${name}:${line}`)
+      t.strictSame(diagnosticsOf(name, text), [], `${name}:${line}`)
 })
 
 /** Returns a key's first example, or else the examples of all its nested keys, because some require each other. */
@@ -151,7 +151,7 @@ t.test('every example value in the agent and service schemas is valid', async t 
     ...examplesOf('service').map(keys => ({ service: { name: 'web', ...keys } })),
   ]
   t.ok(written.length > 40)
-  for (const one of written) t.strictSame(faults('example.json', JSON.stringify(one)), [], JSON.stringify(one))
+  for (const one of written) t.strictSame(diagnosticsOf('example.json', JSON.stringify(one)), [], JSON.stringify(one))
 })
 
 /** Splits a shell line into its muster commands, each as words with their quotes. */
@@ -168,8 +168,8 @@ t.test('every example in the CLI help has a valid command and valid flags', asyn
       t.ok(found.length > 0, line)
       for (const [, ...words] of found) {
         const entry = commands
-          .filter(({ name, isOfGroup }) =>
-            [name, ...(isOfGroup === true ? [name.split(' ')[0]] : [])].some(known =>
+          .filter(({ name, isGroupDefault }) =>
+            [name, ...(isGroupDefault === true ? [name.split(' ')[0]] : [])].some(known =>
               `${words.join(' ')} `.startsWith(`${known} `),
             ),
           )

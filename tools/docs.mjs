@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '../site'))
 
 const [option] = process.argv.slice(2)
-if (option !== undefined && option !== '--serve') end(`unknown option ${option}: there is --serve only`)
+if (option !== undefined && option !== '--serve') fail(`unknown option ${option}: there is --serve only`)
 
 // npm records the installed packages here.
 const [lock, installed] = ['package-lock.json', 'node_modules/.package-lock.json'].map(
@@ -22,16 +22,16 @@ if (option === '--serve') run('node_modules/.bin/vitepress', 'dev', '.', '--host
 else {
   run('node_modules/.bin/vitepress', 'build', '.')
   const dead = deadLinks('dist', process.env.DOCS_BASE ?? '/')
-  if (dead.length > 0) end(dead.join('\n'))
+  if (dead.length > 0) fail(dead.join('\n'))
   console.log(`The site is in ${path.resolve('dist')}`)
 }
 
 function run(program, ...args) {
   const { status, error } = spawnSync(program, args, { stdio: 'inherit' })
-  if (status !== 0) end(error?.message ?? `${program} ${args.join(' ')}: exit code ${status}`)
+  if (status !== 0) fail(error?.message ?? `${program} ${args.join(' ')}: exit code ${status}`)
 }
 
-function end(message) {
+function fail(message) {
   console.error(message)
   process.exit(1)
 }

@@ -17,7 +17,7 @@ const schemasFolder = path.join(root, 'schemas')
 const checkSchema = 'check.schema.json'
 const outFolder = path.join(root, 'src/generated')
 /** Maps each schema file to the name of its validator. The first schema references the others. */
-const parts = {
+const validatorNames = {
   'agent.schema.json': 'validateConfig',
   'service.schema.json': 'validateService',
   'check.schema.json': 'validateCheck',
@@ -31,7 +31,7 @@ const parts = {
  */
 export async function generate() {
   const checks = await checkSchemaText()
-  const texts = Object.keys(parts).map(name =>
+  const texts = Object.keys(validatorNames).map(name =>
     name === checkSchema ? checks : fs.readFileSync(path.join(schemasFolder, name), 'utf8'),
   )
   const stamp = createHash('sha256')
@@ -41,7 +41,10 @@ export async function generate() {
   if (fs.existsSync(stampFile) && fs.readFileSync(stampFile, 'utf8') === stamp) return
   fs.mkdirSync(outFolder, { recursive: true })
   const schemas = Object.fromEntries(
-    Object.keys(parts).map((name, i) => [name, withoutLocalReferences(withoutReference(JSON.parse(texts[i] ?? '')))]),
+    Object.keys(validatorNames).map((name, i) => [
+      name,
+      withoutLocalReferences(withoutReference(JSON.parse(texts[i] ?? ''))),
+    ]),
   )
   const canonical = Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, withoutAliases(schema)]))
   write('validators.js', await validators(canonical))
@@ -135,7 +138,10 @@ async function validators(schemas) {
     code: { esm: true, source: true, optimize: 2 },
   })
   for (const [name, schema] of Object.entries(schemas)) ajv.addSchema(withoutNotes(schema), name)
-  const code = standalone(ajv, Object.fromEntries(Object.entries(parts).map(([name, validator]) => [validator, name])))
+  const code = standalone(
+    ajv,
+    Object.fromEntries(Object.entries(validatorNames).map(([name, validator]) => [validator, name])),
+  )
   const bundled = await build({
     stdin: { contents: code, resolveDir: root, loader: 'js' },
     bundle: true,
@@ -185,22 +191,22 @@ export interface Validator {
   (value: unknown): boolean
   errors?: readonly SchemaError[] | null
 }
-${Object.values(parts)
+${Object.values(validatorNames)
   .map(name => `export declare const ${name}: Validator`)
   .join('\n')}
 `
 }
 
 async function types(schemas) {
-  const [main, ...others] = Object.keys(parts)
+  const [main, ...others] = Object.keys(validatorNames)
   // Drop the siblings of each $ref. With a description next to it, each use would become a separate type.
-  const inOne = name => {
+  const inlined = name => {
     const schema = { ...schemas[name] }
     delete schema.$id
     delete schema.$schema
     return mapNodes(schema, node => (typeof node.$ref === 'string' ? { $ref: `#/$defs/${node.$ref}` } : node))
   }
-  const combined = { ...inOne(main), $defs: Object.fromEntries(others.map(name => [name, inOne(name)])) }
+  const combined = { ...inlined(main), $defs: Object.fromEntries(others.map(name => [name, inlined(name)])) }
   return compile(combined, 'WrittenConfig', {
     bannerComment: '// Generated from schemas/ by tools/generate.mjs.',
     additionalProperties: false,

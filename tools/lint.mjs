@@ -21,13 +21,13 @@ const generated = spawnSync(process.execPath, ['tools/build.mjs', '--generate'],
 if (generated.status !== 0) process.exit(1)
 
 const results = await Promise.all([
-  inTurn([
+  runSequentially([
     ['eslint', 'src', 'client', 'test', 'bench', 'tools', 'site', '*.js'],
     ['oxlint', '--type-aware', 'src', 'client', 'test', 'bench'],
     [process.execPath, nativeCompiler, '--noEmit'],
     [process.execPath, nativeCompiler, '--noEmit', '-p', 'src/ui'],
   ]),
-  inTurn([
+  runSequentially([
     ['prettier', '--check', '--log-level', 'warn', '.'],
     ['depcruise', '--config', '.dependency-cruiser.cjs', 'src'],
     ['knip'],
@@ -36,21 +36,21 @@ const results = await Promise.all([
 process.exitCode = results.flat().every(Boolean) ? 0 : 1
 
 /** Runs commands sequentially, continuing after failures. Resolves with whether they succeeded. */
-async function inTurn(commands) {
-  const contents = []
-  for (const command of commands) contents.push(await isContent(command))
-  return contents
+async function runSequentially(commands) {
+  const outcomes = []
+  for (const command of commands) outcomes.push(await succeeds(command))
+  return outcomes
 }
 
 /** Prints a command's output after it exits, so that the output of parallel commands does not interleave. */
-function isContent([program, ...args]) {
+function succeeds([program, ...args]) {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env })
-    const said = []
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => said.push(chunk))
+    const output = []
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', chunk => output.push(chunk))
     child.once('error', reject)
     child.once('close', code => {
-      process.stdout.write(Buffer.concat(said))
+      process.stdout.write(Buffer.concat(output))
       if (code !== 0) console.log(`${path.basename(program)} ${args.join(' ')}: exit code ${code}`)
       resolve(code === 0)
     })

@@ -36,17 +36,17 @@ function text(value) {
  * package. Platform-specific packages are pinned by the package that depends on them.
  */
 function pinned(manifest, lock) {
-  const places = Object.entries(lock.packages).filter(
-    ([place, { os, cpu }]) => place !== '' && os === undefined && cpu === undefined,
+  const entries = Object.entries(lock.packages).filter(
+    ([lockPath, { os, cpu }]) => lockPath !== '' && os === undefined && cpu === undefined,
   )
-  const versions = wanted =>
+  const versions = isOptional =>
     Object.fromEntries(
-      places
-        .filter(([, { optional = false }]) => optional === wanted)
+      entries
+        .filter(([, { optional = false }]) => optional === isOptional)
         // The outermost version wins, so it comes last.
         .sort(([a], [b]) => depth(b) - depth(a) || (a < b ? -1 : 1))
-        .map(([place, { version }]) => [
-          place.slice(place.lastIndexOf('node_modules/') + 'node_modules/'.length),
+        .map(([lockPath, { version }]) => [
+          lockPath.slice(lockPath.lastIndexOf('node_modules/') + 'node_modules/'.length),
           version,
         ]),
     )
@@ -57,15 +57,15 @@ function pinned(manifest, lock) {
   }
 }
 
-function depth(place) {
-  return place.split('node_modules/').length
+function depth(lockPath) {
+  return lockPath.split('node_modules/').length
 }
 
 /** Returns the lockfile without development dependencies. */
 function withoutDevelopment(lock) {
   const packages = Object.entries(lock.packages)
     .filter(([, { dev, devOptional }]) => dev !== true && devOptional !== true)
-    .map(([place, entry]) => [place, without(entry, ['devDependencies'])])
+    .map(([lockPath, entry]) => [lockPath, without(entry, ['devDependencies'])])
   return { ...lock, packages: Object.fromEntries(packages) }
 }
 

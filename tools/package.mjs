@@ -18,7 +18,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { debianArchitectures, openToAll, writeDebianPackage, writeTarball } from './package/archives.mjs'
+import { debianArchitectures, makeWorldReadable, writeDebianPackage, writeTarball } from './package/archives.mjs'
 import { writeImage } from './package/image.mjs'
 import { endOfLifeWarning, selectNodes } from './package/node.mjs'
 import { run } from './package/registry.mjs'
@@ -43,7 +43,7 @@ const epoch = Number(process.env.SOURCE_DATE_EPOCH ?? timeOfCommit())
 
 // The artifacts must be world-readable, and npm packs files with their existing permissions.
 process.umask(0o022)
-openToAll(...trackedFiles())
+makeWorldReadable(...trackedFiles())
 fs.rmSync(target, { recursive: true, force: true })
 fs.mkdirSync(target)
 // This also builds muster.

@@ -37,7 +37,7 @@ const options = process.argv.slice(2).filter(word => word.startsWith('--'))
 const [version = '', ...more] = process.argv.slice(2).filter(word => !word.startsWith('--'))
 const unknown = options.filter(word => !/^--(dry-run|tested|node=.+)$/.test(word))
 if (version === '' || more.length > 0 || unknown.length > 0)
-  stop('usage: npm run release -- X.Y.Z [--tested] [--dry-run] [--node=PATH]')
+  fail('usage: npm run release -- X.Y.Z [--tested] [--dry-run] [--node=PATH]')
 const nodes = options.flatMap(word =>
   word.startsWith('--node=') ? path.resolve(startedIn, word.slice('--node='.length)) : [],
 )
@@ -78,7 +78,7 @@ if (dryRun) {
   } catch (error) {
     spawnSync('git', ['checkout', '--quiet', 'HEAD', '--', ...versionedFiles])
     fs.rmSync(folder, { recursive: true, force: true })
-    stop(error.message)
+    fail(error.message)
   }
   // Keep lines that start with #, which git would otherwise strip as comments.
   run('git', ['tag', '--annotate', '--cleanup=whitespace', '--file=-', tag], {
@@ -95,26 +95,26 @@ The tag has .github/workflows/release.yml build the packages for all platforms a
 
 /** Exits unless all preconditions for a release are met. */
 function check() {
-  if (!/^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$/.test(version)) stop(`"${version}" is not a version: X.Y.Z`)
-  if (isLower(version, present)) stop(`${version} is lower than ${present}, which package.json has`)
+  if (!/^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$/.test(version)) fail(`"${version}" is not a version: X.Y.Z`)
+  if (isLower(version, present)) fail(`${version} is lower than ${present}, which package.json has`)
   const branch = git('rev-parse', '--abbrev-ref', 'HEAD')
-  if (branch !== 'main') stop(`a release is made on main, and this is ${branch}`)
+  if (branch !== 'main') fail(`a release is made on main, and this is ${branch}`)
   const changed = git('status', '--porcelain')
-  if (changed !== '') stop(`there are changes that are not committed:\n${changed}`)
-  if (git('tag', '--list', tag) !== '') stop(`there is a ${tag} already`)
-  if (!/^- /m.test(notes)) stop('CHANGELOG.md has no entry under "## Unreleased"')
+  if (changed !== '') fail(`there are changes that are not committed:\n${changed}`)
+  if (git('tag', '--list', tag) !== '') fail(`there is a ${tag} already`)
+  if (!/^- /m.test(notes)) fail('CHANGELOG.md has no entry under "## Unreleased"')
   try {
     const [warning] = selectNodes(nodes).flatMap(node => endOfLifeWarning(node, now) ?? [])
-    if (warning !== undefined) stop(warning)
+    if (warning !== undefined) fail(warning)
   } catch (error) {
-    stop(error.message)
+    fail(error.message)
   }
 }
 
 /** Returns the body of the "Unreleased" section. */
 function unreleased(text) {
   const [, section] = /^## Unreleased\n([^]*?)(?=^## |$(?![^]))/m.exec(text) ?? []
-  if (section === undefined) stop('CHANGELOG.md has no "## Unreleased"')
+  if (section === undefined) fail('CHANGELOG.md has no "## Unreleased"')
   return section.trim()
 }
 
@@ -154,7 +154,7 @@ function writeJson(file, value) {
 
 function git(...args) {
   const { status, stdout, stderr } = spawnSync('git', args, { encoding: 'utf8' })
-  if (status !== 0) stop(`git ${args.join(' ')}: ${stderr.trim()}`)
+  if (status !== 0) fail(`git ${args.join(' ')}: ${stderr.trim()}`)
   return stdout.trim()
 }
 
@@ -166,7 +166,7 @@ function run(program, args, { input = '', env = {} } = {}) {
     throw new Error(`${program} ${args.join(' ')} failed${error ? `: ${error.message}` : ` with exit code ${status}`}`)
 }
 
-function stop(message) {
+function fail(message) {
   console.error(message)
   process.exit(1)
 }

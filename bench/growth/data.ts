@@ -106,18 +106,18 @@ export async function generatedIds(server: ClusterAgent): Promise<Generated> {
 }
 
 /** Changes one entry of each large kind, so that no response can be served from a cache. */
-export async function changeOneOfEach(server: ClusterAgent, turn: number): Promise<void> {
-  const [Status, verb] = turn % 2 ? ['passing', 'pass'] : ['warning', 'warn']
+export async function changeOneOfEach(server: ClusterAgent, round: number): Promise<void> {
+  const [Status, verb] = round % 2 ? ['passing', 'pass'] : ['warning', 'warn']
   await Promise.all([
-    server.put('/v1/catalog/register', { ...instance(1, Status), NodeMeta: { turn: String(turn) } }),
+    server.put('/v1/catalog/register', { ...instance(1, Status), NodeMeta: { round: String(round) } }),
     server.put('/v1/catalog/register', {
       Node: 'crowded',
       Address: '10.2.0.1',
-      Service: { Service: 'service-0', Tags: [`t${turn}`] },
+      Service: { Service: 'service-0', Tags: [`t${round}`] },
     }),
     server.put(`/v1/agent/check/${verb}/service:local-0`),
-    server.put('/v1/agent/service/register', { ID: 'local-1', Name: 'local', Port: 100 + turn }),
-    server.put('/v1/kv/k/0/0', turn),
-    server.put(`/v1/acl/token/${uuid(1, 1)}`, { Description: String(turn) }),
+    server.put('/v1/agent/service/register', { ID: 'local-1', Name: 'local', Port: 100 + round }),
+    server.put('/v1/kv/k/0/0', round),
+    server.put(`/v1/acl/token/${uuid(1, 1)}`, { Description: String(round) }),
   ])
 }

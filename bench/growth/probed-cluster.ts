@@ -4,7 +4,7 @@ import net from 'node:net'
 import os from 'node:os'
 import path from 'node:path'
 import { Cluster } from '../../test/support/cluster.js'
-import type { AgentPlan, ClusterAgent } from '../../test/support/cluster-agent.js'
+import type { ClusterAgentOptions, ClusterAgent } from '../../test/support/cluster-agent.js'
 import { timeUntil } from '../support/until.js'
 
 /** CPU time in ms, and bytes allocated so far and now in use on the JavaScript heap, in MB. */
@@ -45,7 +45,7 @@ export async function withProbedCluster<Result>(
   }
 }
 
-async function start(cluster: Cluster, plan: Omit<AgentPlan, 'place' | 'directory'>): Promise<ProbedAgent> {
+async function start(cluster: Cluster, plan: Omit<ClusterAgentOptions, 'host' | 'directory'>): Promise<ProbedAgent> {
   const socketPath = path.join(os.tmpdir(), `muster-probe-${process.pid}-${Date.now()}`)
   const agent = await cluster.add({
     ...plan,

@@ -1,4 +1,4 @@
-import type { Deps } from '../../src/http/deps.js'
+import type { RouteDeps } from '../../src/http/deps.js'
 import { allRoutes } from '../../src/http/routes/index.js'
 import { recordType } from '../../src/dns/wire/protocol.js'
 import type { Question } from '../../test/dns/support/dns-client.js'
@@ -65,10 +65,10 @@ const variantsOf = (id: Generated, configFile: string): Readonly<Record<string, 
  */
 export function httpTargets(id: Generated, configFile: string): readonly string[] {
   const variants = variantsOf(id, configFile)
-  return allRoutes({} as Deps)
+  return allRoutes({} as RouteDeps)
     .flatMap(route => [
       ...(route.GET ? [route.path] : []),
-      ...Object.entries(route.endings ?? {}).flatMap(([ending, { GET }]) => (GET ? [route.path + ending] : [])),
+      ...Object.entries(route.suffixes ?? {}).flatMap(([ending, { GET }]) => (GET ? [route.path + ending] : [])),
     ])
     .filter(path => !(path in skipped))
     .flatMap(path => {

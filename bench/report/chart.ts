@@ -12,7 +12,7 @@ const xOf = (ratio: number): number =>
 const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;')
 
 /** Draws one bar per ratio, from 1 to its value. */
-export function ratioChart(title: string, bars: readonly { readonly what: string; readonly ratio: string }[]): string {
+export function ratioChart(title: string, bars: readonly { readonly label: string; readonly ratio: string }[]): string {
   const height = size.top + (bars.length + 1) * size.row
   const text = (x: number, y: number, anchor: string, content: string): string =>
     `<text x="${x}" y="${y}" text-anchor="${anchor}">${escaped(content)}</text>`
@@ -20,11 +20,11 @@ export function ratioChart(title: string, bars: readonly { readonly what: string
     `<path d="M${xOf(tick)} ${size.top}V${height - size.row}" stroke="${tick === 1 ? '#333' : '#ddd'}"/>`,
     text(xOf(tick), height - 6, 'middle', `${tick}×`),
   ])
-  const rows = bars.flatMap(({ what, ratio }, at) => {
+  const rows = bars.flatMap(({ label, ratio }, at) => {
     const [y, x, one] = [size.top + at * size.row, xOf(Number(ratio)), xOf(1)]
     const fill = x < one ? '#c2410c' : '#1d4ed8'
     return [
-      text(size.labels - 10, y + 15, 'end', what),
+      text(size.labels - 10, y + 15, 'end', label),
       `<rect x="${Math.min(x, one)}" y="${y + 4}" width="${Math.abs(x - one)}" height="14" fill="${fill}"/>`,
       text(Math.max(x, one) + 6, y + 15, 'start', `${ratio}×`),
     ]

@@ -25,7 +25,7 @@ export const startAgent = (directory: string, conf: string): ChildProcess =>
   )
 
 /** Resolves with the ports in the agent's banner once it is ready. Rejects if the agent exits first. */
-export function bound(agent: ChildProcess): Promise<{ http: number; dns: number }> {
+export function waitForPorts(agent: ChildProcess): Promise<{ http: number; dns: number }> {
   return new Promise((resolve, reject) => {
     let output = ''
     agent.once('exit', code => {

@@ -9,12 +9,12 @@ const server = http.createServer((request, response) => {
     waiting.push(response)
     return
   }
-  const parts: Buffer[] = []
-  request.on('data', (part: Buffer) => {
-    parts.push(part)
+  const chunks: Buffer[] = []
+  request.on('data', (chunk: Buffer) => {
+    chunks.push(chunk)
   })
   request.once('end', () => {
-    const body = Buffer.concat(parts)
+    const body = Buffer.concat(chunks)
     const woken = waiting
     waiting = []
     for (const one of woken) {

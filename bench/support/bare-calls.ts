@@ -43,9 +43,9 @@ const call = (path: string, message: Buffer): Promise<void> =>
     stream.end(message)
   })
 
-const begun = performance.now()
-const end = begun + Number(milliseconds)
+const startedAt = performance.now()
+const end = startedAt + Number(milliseconds)
 let count = 0
 for (; performance.now() < end; count++) await call(methods.txn.path, write(count))
-console.log((count * Number(callers) * 1000) / (performance.now() - begun))
+console.log((count * Number(callers) * 1000) / (performance.now() - startedAt))
 session.close()

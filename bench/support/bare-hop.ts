@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net'
 const port = Number(process.argv[2])
 const agent = new http.Agent({ keepAlive: true, maxSockets: Infinity })
 const server = http.createServer((request, response) => {
-  const onward = http.request({
+  const upstreamRequest = http.request({
     agent,
     port,
     host: '127.0.0.1',
@@ -15,14 +15,14 @@ const server = http.createServer((request, response) => {
     path: request.url,
     headers: request.headers,
   })
-  onward.on('response', answer => {
-    response.writeHead(answer.statusCode ?? 502, answer.rawHeaders)
-    answer.pipe(response)
+  upstreamRequest.on('response', upstreamResponse => {
+    response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.rawHeaders)
+    upstreamResponse.pipe(response)
   })
-  onward.on('error', () => {
+  upstreamRequest.on('error', () => {
     response.destroy()
   })
-  request.pipe(onward)
+  request.pipe(upstreamRequest)
 })
 server.listen(0, '127.0.0.1', () => {
   console.log((server.address() as AddressInfo).port)

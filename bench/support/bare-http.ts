@@ -8,13 +8,15 @@ import path from 'node:path'
 
 const [file = '', folder] = process.argv.slice(2)
 const bytes = fs.readFileSync(file)
-const answer: RequestListener = (_request, response) => {
+const handler: RequestListener = (_request, response) => {
   response.writeHead(200, ['Content-Type', 'application/json', 'Content-Length', String(bytes.length)])
   response.end(bytes)
 }
 const pem = (name: string): Buffer => fs.readFileSync(path.join(folder ?? '', `${name}.pem`))
 const server =
-  folder === undefined ? http.createServer(answer) : https.createServer({ cert: pem('cert'), key: pem('key') }, answer)
+  folder === undefined
+    ? http.createServer(handler)
+    : https.createServer({ cert: pem('cert'), key: pem('key') }, handler)
 server.listen(0, '127.0.0.1', () => {
   console.log((server.address() as AddressInfo).port)
 })

@@ -12,21 +12,21 @@ const database = open<Buffer, string>({
 })
 const server = http.createServer((request, response) => {
   const [key = ''] = (request.url ?? '').split('?')
-  const answer = (body: Buffer): void => {
+  const respond = (body: Buffer): void => {
     response.writeHead(200, ['Content-Type', 'application/json', 'Content-Length', String(body.length)])
     response.end(body.toString('latin1'), 'latin1')
   }
   if (request.method !== 'PUT') {
-    answer(database.get(key) ?? Buffer.alloc(0))
+    respond(database.get(key) ?? Buffer.alloc(0))
     return
   }
-  const parts: Buffer[] = []
-  request.on('data', (part: Buffer) => {
-    parts.push(part)
+  const chunks: Buffer[] = []
+  request.on('data', (chunk: Buffer) => {
+    chunks.push(chunk)
   })
   request.once('end', () => {
-    void database.put(key, Buffer.concat(parts)).then(() => {
-      answer(written)
+    void database.put(key, Buffer.concat(chunks)).then(() => {
+      respond(written)
     })
   })
 })

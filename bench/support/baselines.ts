@@ -11,7 +11,7 @@ export interface Baselines {
   /** Starts a server and returns its port. */
   start(name: string, ...args: readonly string[]): Promise<string>
   /** Starts node:http with the bytes that `url` returns, and returns its port. */
-  sameBytes(url: string, ...args: readonly string[]): Promise<string>
+  startWithSameResponse(url: string, ...args: readonly string[]): Promise<string>
 }
 
 export async function withBaselines(work: (baselines: Baselines) => Promise<void>): Promise<void> {
@@ -22,21 +22,21 @@ export async function withBaselines(work: (baselines: Baselines) => Promise<void
     children.push(child)
     return child.line
   }
-  const sameBytes: Baselines['sameBytes'] = async (url, ...args) => {
+  const sameBytes: Baselines['startWithSameResponse'] = async (url, ...args) => {
     const file = path.join(directory, `response-${children.length}`)
     fs.writeFileSync(file, await (await fetch(url)).text())
     return start('bare-http', file, ...args)
   }
   try {
-    await work({ directory, start, sameBytes })
+    await work({ directory, start, startWithSameResponse: sameBytes })
   } finally {
-    await Promise.all(children.map(child => child.end()))
+    await Promise.all(children.map(child => child.stop()))
     fs.rmSync(directory, { recursive: true, force: true })
   }
 }
 
 /** Runs a script in `support/` and returns the number that it prints. */
-export function printed(program: string, ...args: readonly (string | number)[]): number {
+export function runForNumber(program: string, ...args: readonly (string | number)[]): number {
   const words = [builtProgram(`bench/support/${program}`), ...args.map(String)]
   const { stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8', timeout: 30_000 })
   const found = Number(stdout.trim() === '' ? Number.NaN : stdout)

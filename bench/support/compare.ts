@@ -1,5 +1,5 @@
 import { program } from '../../test/support/agent-process.js'
-import { deploy, type Deployment, type Shape } from './deployment.js'
+import { deploy, type Deployment, type Topology } from './deployment.js'
 import { options } from './options.js'
 import { comparisonRow, quantiles, row } from './row.js'
 import { hasWrk, perSecond, type Load } from './wrk.js'
@@ -26,7 +26,11 @@ export interface Sides {
 }
 
 /** Runs `work` with a deployment of each program. Skips it without `wrk`. */
-export async function withSides(shape: Shape, work: (sides: Sides) => Promise<void>, settings?: object): Promise<void> {
+export async function withSides(
+  shape: Topology,
+  work: (sides: Sides) => Promise<void>,
+  settings?: object,
+): Promise<void> {
   if (!hasWrk()) {
     row(shape, 'skipped', '', 'wrk is not installed (Debian: apt install wrk)')
     return
@@ -48,27 +52,27 @@ export const median = (values: readonly number[]): number => quantiles(values).m
  * @param bare the steps of the same work without muster; in series, their times add up
  */
 export function compare(
-  what: string,
+  label: string,
   { ours, peer }: Sides,
   probeOf: (deployment: Deployment) => Probe,
   bare: readonly Probe[] = [],
 ): number {
-  const [own, other] = [probeOf(ours), peer && probeOf(peer)]
-  for (const probe of [own, other, ...bare]) probe?.(warmUp)
+  const [ourProbe, peerProbe] = [probeOf(ours), peer && probeOf(peer)]
+  for (const probe of [ourProbe, peerProbe, ...bare]) probe?.(warmUp)
   const measured = Array.from({ length: rounds }, () => {
     const cpu = ours.cpuSeconds()
-    const rate = own(1)
+    const rate = ourProbe(1)
     const micros = ((ours.cpuSeconds() - cpu) * 1e6) / rate
-    return { rate, micros, peer: other?.(1) ?? 0, bare: 1 / bare.reduce((sum, step) => sum + 1 / step(1), 0) }
+    return { rate, micros, peer: peerProbe?.(1) ?? 0, bare: 1 / bare.reduce((sum, step) => sum + 1 / step(1), 0) }
   })
-  const middle = (key: keyof (typeof measured)[number]): number => median(measured.map(one => one[key]))
+  const medianOf = (key: keyof (typeof measured)[number]): number => median(measured.map(one => one[key]))
   comparisonRow({
-    what,
+    label,
     unit: '/s',
-    ours: middle('rate'),
-    cpuMicros: middle('micros'),
-    ...(peer !== undefined && { peer: { value: middle('peer'), ratios: measured.map(one => one.rate / one.peer) } }),
-    ...(bare.length > 0 && { bare: middle('bare') }),
+    ours: medianOf('rate'),
+    cpuMicros: medianOf('micros'),
+    ...(peer !== undefined && { peer: { value: medianOf('peer'), ratios: measured.map(one => one.rate / one.peer) } }),
+    ...(bare.length > 0 && { bare: medianOf('bare') }),
   })
-  return middle('rate')
+  return medianOf('rate')
 }

@@ -15,7 +15,7 @@ export interface BenchAgent {
 }
 
 /** `single` is one durable server; `cluster` is three servers and a client agent. */
-export type Shape = 'single' | 'cluster'
+export type Topology = 'single' | 'cluster'
 
 /** Running agents of muster or Consul. Both get the same configuration and the same data. */
 export interface Deployment {
@@ -33,7 +33,7 @@ export const commandOf = (program: string): readonly [string, ...string[]] =>
   program.endsWith('.js') ? [process.execPath, program] : [program]
 
 /** Starts agents on loopback addresses of their own. The service `few` has 3 instances, and `many` has 100. */
-export async function deploy(program: string, shape: Shape, settings: object = {}): Promise<Deployment> {
+export async function deploy(program: string, topology: Topology, settings: object = {}): Promise<Deployment> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-bench-'))
   const close = async (): Promise<void> => {
     const pids = processesOf([directory])
@@ -42,12 +42,12 @@ export async function deploy(program: string, shape: Shape, settings: object = {
     fs.rmSync(directory, { recursive: true, force: true })
   }
   try {
-    const count = shape === 'single' ? 1 : 3
-    const addresses = await Promise.all(Array.from({ length: shape === 'single' ? 1 : 4 }, loopbackAddress))
+    const count = topology === 'single' ? 1 : 3
+    const addresses = await Promise.all(Array.from({ length: topology === 'single' ? 1 : 4 }, loopbackAddress))
     const agents = addresses.map((address, at) =>
       start(program, path.join(directory, String(at)), address, {
         ...(at < count ? { server: true, bootstrap_expect: count } : { server: false }),
-        ...(shape === 'cluster' && { retry_join: addresses.slice(0, count), retry_interval: '1s' }),
+        ...(topology === 'cluster' && { retry_join: addresses.slice(0, count), retry_interval: '1s' }),
         ...settings,
       }),
     )
@@ -58,7 +58,7 @@ export async function deploy(program: string, shape: Shape, settings: object = {
       )
     const [first, local] = [agents[0], agents.at(-1)]
     if (first === undefined || local === undefined) throw new Error('no agents')
-    await fill(first.url)
+    await seed(first.url)
     const leader = await get<string>(`${first.url}/v1/status/leader`)
     const server = agents.slice(0, count).find(({ address }) => !leader.startsWith(`${address}:`)) ?? first
     const pids = processesOf([directory])
@@ -89,7 +89,7 @@ async function get<Body>(url: string): Promise<Body> {
   return (await response.json()) as Body
 }
 
-async function fill(url: string): Promise<void> {
+async function seed(url: string): Promise<void> {
   const put = async (route: string, body: string): Promise<void> => {
     const response = await fetch(url + route, { method: 'PUT', body })
     if (!response.ok) throw new Error(`${route}: ${await response.text()}`)

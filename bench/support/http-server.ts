@@ -5,9 +5,9 @@ import { Catalog, register } from '../../src/catalog/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { createHttpServer } from '../../src/http/index.js'
 import { openMemoryStore } from '../../src/store/index.js'
-import { AgentTwin } from '../../test/http/support/agent-twin.js'
+import { FakeAgentApi } from '../../test/http/support/fake-agent.js'
 import { TestLogHub } from '../../test/http/support/log-hub.js'
-import { MembershipTwin } from '../../test/http/support/membership-twin.js'
+import { FakeMembership } from '../../test/http/support/fake-membership.js'
 import { settingsWith } from '../../test/http/support/settings.js'
 import { RecordingMetrics } from '../../test/support/recording-metrics.js'
 
@@ -40,8 +40,8 @@ const settings = settingsWith()
 const server = createHttpServer({
   settings,
   catalog,
-  agent: new AgentTwin(settings),
-  membership: new MembershipTwin(),
+  agent: new FakeAgentApi(settings),
+  membership: new FakeMembership(),
   logs: new TestLogHub(),
   metrics: new RecordingMetrics(),
   clock: systemClock,

@@ -12,18 +12,18 @@ const shared = process.argv[2] === 'shared' ? createRpcClient({ clock: systemClo
 let failures = 0
 
 /** Watches events, as every client agent does. */
-async function followEvents(rpc: RpcClient, server: string, node: string): Promise<void> {
+async function watchEvents(rpc: RpcClient, server: string, node: string): Promise<void> {
   for (let since: number | undefined; ;) {
     try {
-      const answer = await rpc.call(server, 'event/since', { since, node }, { timeout: 65_000, isStanding: true })
-      since = (answer as { revision: number }).revision
+      const response = await rpc.call(server, 'event/since', { since, node }, { timeout: 65_000, isContinuous: true })
+      since = (response as { revision: number }).revision
     } catch {
       await new Promise(resolve => setTimeout(resolve, 1000))
     }
   }
 }
 
-async function live(number: number): Promise<void> {
+async function runAgent(number: number): Promise<void> {
   const rpc = shared ?? createRpcClient({ clock: systemClock })
   const name = `light-${number}`
   // Nothing listens on this address, as with an agent that has exited.
@@ -40,7 +40,7 @@ async function live(number: number): Promise<void> {
     build: '1.10.0',
     server: false,
   }
-  const beat = async (): Promise<number> => {
+  const sendHeartbeat = async (): Promise<number> => {
     const { dueIn } = (await rpc.call(
       server,
       'member/heartbeat',
@@ -49,24 +49,24 @@ async function live(number: number): Promise<void> {
     )) as { dueIn: number }
     return dueIn
   }
-  const again = (dueIn: number): void => {
+  const scheduleHeartbeat = (dueIn: number): void => {
     setTimeout(() => {
-      beat().then(again, () => {
+      sendHeartbeat().then(scheduleHeartbeat, () => {
         failures++
-        again(1000)
+        scheduleHeartbeat(1000)
       })
     }, dueIn)
   }
   for (;;) {
     try {
-      again(await beat())
+      scheduleHeartbeat(await sendHeartbeat())
       break
     } catch (error) {
       if (failures++ > 1000) throw error
       await new Promise(resolve => setTimeout(resolve, 500 * Math.random()))
     }
   }
-  const own = Array.from({ length: services }, (_, i) => ({
+  const localServices = Array.from({ length: services }, (_, i) => ({
     node: name,
     id: `s${i}`,
     name: `light-${i}`,
@@ -80,7 +80,7 @@ async function live(number: number): Promise<void> {
     weights: { passing: 1, warning: 1 },
     enableTagOverride: false,
   }))
-  const checks = own.map(({ id: serviceId }) => ({
+  const checks = localServices.map(({ id: serviceId }) => ({
     node: name,
     id: `service:${serviceId}`,
     name: 'up',
@@ -96,18 +96,18 @@ async function live(number: number): Promise<void> {
     'sync/write',
     {
       node: { node: name, id, address, taggedAddresses: {}, meta: {} },
-      put: { services: own, checks },
+      put: { services: localServices, checks },
       remove: { services: [], checks: [] },
     },
     { timeout: 30_000 },
   )
-  if (shared === undefined) void followEvents(rpc, server, name)
+  if (shared === undefined) void watchEvents(rpc, server, name)
 }
 
 const waiting = Array.from({ length: count }, (_, i) => first + i)
 await Promise.all(
   Array.from({ length: 16 }, async () => {
-    for (let number = waiting.shift(); number !== undefined; number = waiting.shift()) await live(number)
+    for (let number = waiting.shift(); number !== undefined; number = waiting.shift()) await runAgent(number)
   }),
 )
 console.log('registered')

@@ -4,7 +4,7 @@ import { builtProgram } from '../../test/support/built-program.js'
 /** A child process from `support/`, and the line (its port) that it printed when ready. */
 export interface PrintingChild {
   readonly line: string
-  end(): Promise<void>
+  stop(): Promise<void>
 }
 
 /** Starts `support/NAME` and waits for its first line of output. Rejects if it exits first. */
@@ -15,7 +15,7 @@ export async function startChild(name: string, args: readonly string[]): Promise
   const line = await firstLine(name, child)
   return {
     line,
-    end: async () => {
+    stop: async () => {
       const gone = new Promise(resolve => child.once('close', resolve))
       child.kill('SIGKILL')
       await gone

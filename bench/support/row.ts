@@ -2,14 +2,14 @@ import type { Costs } from '../report/sizing.js'
 
 export interface Row {
   readonly area: string
-  readonly what: string
+  readonly label: string
   readonly ours: string
-  readonly beside: string
+  readonly notes: string
 }
 
 /** The same work done by muster, the peer and plain Node.js. */
 export interface Comparison {
-  readonly what: string
+  readonly label: string
   readonly unit: '/s' | ' MB'
   readonly ours: number
   /** CPU time per request of all muster and etcd processes. */
@@ -22,29 +22,29 @@ export interface Comparison {
 /** Everything that this run has printed. */
 export const results = { rows: [] as Row[], comparisons: [] as Comparison[], costs: {} as Partial<Costs> }
 
-function print({ area, what, ours, beside }: Row): void {
-  console.log(`${area.padEnd(10)} ${what.padEnd(56)} ${ours.padStart(12)}   ${beside}`)
+function print({ area, label, ours, notes }: Row): void {
+  console.log(`${area.padEnd(10)} ${label.padEnd(56)} ${ours.padStart(12)}   ${notes}`)
 }
 
 /** Prints one result row. `ours` is muster's value, and `notes` has the baseline or target. */
-export function row(area: string, what: string, ours: string, beside: string): void {
-  results.rows.push({ area, what, ours, beside })
-  print({ area, what, ours, beside })
+export function row(area: string, label: string, ours: string, notes: string): void {
+  results.rows.push({ area, label, ours, notes })
+  print({ area, label, ours, notes })
 }
 
 export function comparisonRow(comparison: Comparison): void {
   results.comparisons.push(comparison)
-  const { what, ours, peer, ratio, range, bare, share, cpu } = cellsOf(comparison)
-  const beside = [peer && `peer ${peer}, ${ratio}x (${range})`, bare && `bare ${bare} (${share})`, cpu && `CPU ${cpu}`]
-  print({ area: '', what, ours, beside: beside.filter(Boolean).join('; ') })
+  const { label, ours, peer, ratio, range, bare, share, cpu } = cellsOf(comparison)
+  const notes = [peer && `peer ${peer}, ${ratio}x (${range})`, bare && `bare ${bare} (${share})`, cpu && `CPU ${cpu}`]
+  print({ area: '', label, ours, notes: notes.filter(Boolean).join('; ') })
 }
 
 /** Formats a comparison. What was not measured is ''. */
-export function cellsOf({ what, unit, ours, cpuMicros, peer, bare }: Comparison) {
+export function cellsOf({ label, unit, ours, cpuMicros, peer, bare }: Comparison) {
   const amount = (value: number): string => `${Number(value.toPrecision(3)).toLocaleString('en')}${unit}`
   const times = (ratio: number): string => ratio.toFixed(ratio < 2 ? 2 : 1)
   return {
-    what,
+    label,
     ours: amount(ours),
     peer: peer === undefined ? '' : amount(peer.value),
     ratio: peer === undefined ? '' : times(quantiles(peer.ratios).median),

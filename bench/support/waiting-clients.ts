@@ -3,7 +3,7 @@ import net from 'node:net'
 /** Clients that each hold one request open on their own connection. */
 export class WaitingClients {
   readonly #sockets: net.Socket[] = []
-  #answered: (() => void) | undefined
+  #onResponse: (() => void) | undefined
 
   /** Opens `count` connections, 100 at a time. */
   static async open(host: string, port: number, count: number): Promise<WaitingClients> {
@@ -19,7 +19,7 @@ export class WaitingClients {
               })
               socket.once('error', reject)
               socket.on('data', () => {
-                clients.#answered?.()
+                clients.#onResponse?.()
               })
               clients.#sockets.push(socket)
             }),
@@ -30,22 +30,22 @@ export class WaitingClients {
   }
 
   /** Sends a request for `target` from every client. */
-  ask(target: string): void {
+  send(target: string): void {
     for (const socket of this.#sockets) socket.write(`GET ${target} HTTP/1.1\r\nHost: bench\r\n\r\n`)
   }
 
   /** Calls `wake` and resolves with each client's response time in milliseconds, in order of arrival. */
-  async woken(wake: () => Promise<unknown>): Promise<readonly number[]> {
+  async timeResponses(wake: () => Promise<unknown>): Promise<readonly number[]> {
     const times: number[] = []
-    const begun = performance.now()
+    const startedAt = performance.now()
     const all = new Promise<void>(resolve => {
-      this.#answered = () => {
-        times.push(performance.now() - begun)
+      this.#onResponse = () => {
+        times.push(performance.now() - startedAt)
         if (times.length === this.#sockets.length) resolve()
       }
     })
     await Promise.all([wake(), all])
-    this.#answered = undefined
+    this.#onResponse = undefined
     return times
   }
 

@@ -1,6 +1,6 @@
 import net from 'node:net'
 
-export interface Told {
+export interface WatchResponse {
   readonly index: string
   readonly body: string
 }
@@ -20,14 +20,14 @@ export class WatchingClients {
     hosts: readonly string[],
     count: number,
     target: (index: string) => string,
-    told: (answer: Told) => void,
+    onResponse: (response: WatchResponse) => void,
   ): Promise<WatchingClients> {
     const clients = new WatchingClients()
     while (clients.#sockets.length < count) {
       const batch = Math.min(100, count - clients.#sockets.length)
       await Promise.all(
         Array.from({ length: batch }, (_, at) =>
-          clients.#connect(hosts[(clients.#sockets.length + at) % hosts.length] ?? '', target, told),
+          clients.#connect(hosts[(clients.#sockets.length + at) % hosts.length] ?? '', target, onResponse),
         ),
       )
     }
@@ -39,10 +39,14 @@ export class WatchingClients {
     for (const socket of this.#sockets) socket.destroy()
   }
 
-  #connect(host: string, target: (index: string) => string, told: (answer: Told) => void): Promise<void> {
+  #connect(
+    host: string,
+    target: (index: string) => string,
+    onResponse: (response: WatchResponse) => void,
+  ): Promise<void> {
     return new Promise((resolve, reject) => {
       const socket = net.connect({ host, port: 8500, noDelay: true }, resolve)
-      const ask = (index: string): void => {
+      const sendQuery = (index: string): void => {
         socket.write(`GET ${target(index)} HTTP/1.1\r\nHost: bench\r\n\r\n`)
       }
       let text = ''
@@ -52,21 +56,21 @@ export class WatchingClients {
       })
       socket.on('data', (chunk: Buffer) => {
         text += chunk.toString('latin1')
-        const answer = wholeAnswer(text)
-        if (answer === undefined) return
+        const response = parseCompleteResponse(text)
+        if (response === undefined) return
         text = ''
-        if (!answer.ok) this.errors++
-        told(answer)
-        ask(answer.index)
+        if (!response.ok) this.errors++
+        onResponse(response)
+        sendQuery(response.index)
       })
       this.#sockets.push(socket)
-      ask('0')
+      sendQuery('0')
     })
   }
 }
 
 /** Parses a response once it is complete. Clients do not pipeline, so the buffer never holds more than one. */
-function wholeAnswer(text: string): (Told & { readonly ok: boolean }) | undefined {
+function parseCompleteResponse(text: string): (WatchResponse & { readonly ok: boolean }) | undefined {
   const end = text.indexOf('\r\n\r\n')
   if (end < 0) return undefined
   const head = text.slice(0, end)

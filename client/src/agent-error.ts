@@ -13,6 +13,7 @@ export class AgentError extends Error {
   }
 
   /** Whether a retry would be rejected too, for example because the token lacks a permission. */
+  // eslint-disable-next-line muster/word-list -- exported by earlier releases
   get refused(): boolean {
     return this.status !== undefined && this.status >= 400 && this.status < 500 && this.status !== 429
   }

@@ -2,10 +2,10 @@ import { AgentError } from './agent-error.js'
 import { checkedBundle, fetchWithCa } from './fetch-with-ca.js'
 
 /** Timeout for non-blocking requests, in seconds. */
-const answerSeconds = 10
+const timeoutSeconds = 10
 
 /** Options for one HTTP request. */
-export interface Question {
+export interface AgentRequestOptions {
   readonly method?: 'GET' | 'PUT' | 'DELETE'
   /** Query parameters. Undefined values are omitted. */
   readonly query?: Readonly<Record<string, string | number | undefined>>
@@ -15,7 +15,7 @@ export interface Question {
   readonly signal?: AbortSignal | undefined
 }
 
-export interface Answer<Body> {
+export interface AgentReply<Body> {
   /** The parsed body, as described in the HTTP API reference. Undefined if the resource does not exist. */
   readonly body: Body | undefined
   /** The `X-Consul-Index` header, or 0 if it is missing. */
@@ -42,15 +42,15 @@ export class Agent {
    * @throws AgentError if the agent rejects the request, times out, or returns an empty list because of ACLs; the
    * signal's reason if it is aborted
    */
-  async ask<Body>(path: string, question: Question = {}): Promise<Answer<Body>> {
-    const { method = 'GET', query = {}, body, wait, signal } = question
+  async request<Body>(path: string, options: AgentRequestOptions = {}): Promise<AgentReply<Body>> {
+    const { method = 'GET', query = {}, body, wait, signal } = options
     const url = new URL(`/v1/${path}`, this.#address)
     for (const [name, value] of Object.entries(query))
       if (value !== undefined) url.searchParams.set(name, String(value))
     if (wait !== undefined) url.searchParams.set('wait', `${Math.round(wait * 1000)}ms`)
-    const what = `${method} ${this.#address.origin}/v1/${path}`
+    const label = `${method} ${this.#address.origin}/v1/${path}`
     // Agents add up to 1/16 of the wait time as jitter.
-    const limit = new TimeLimit(wait === undefined ? answerSeconds : wait * (17 / 16) + 1, signal)
+    const limit = new TimeLimit(wait === undefined ? timeoutSeconds : wait * (17 / 16) + 1, signal)
     try {
       // Following a redirect would leak the token.
       const init = { method, headers: this.#headers, signal: limit.signal, redirect: 'error' } as const
@@ -62,14 +62,14 @@ export class Agent {
       // Any web server can return 404. Only one with an index means that the resource does not exist.
       if (response.status === 404 && index > 0) return { body: undefined, index }
       if (!response.ok)
-        throw new AgentError(`${what}: ${response.status} ${text.slice(0, 200).trim()}`, { status: response.status })
+        throw new AgentError(`${label}: ${response.status} ${text.slice(0, 200).trim()}`, { status: response.status })
       const parsed = JSON.parse(text) as Body
       const hidden = Array.isArray(parsed) && parsed.length === 0 ? whyHidden(response.headers) : undefined
-      if (hidden !== undefined) throw new AgentError(`${what}: ${hidden}`, { status: 403 })
+      if (hidden !== undefined) throw new AgentError(`${label}: ${hidden}`, { status: 403 })
       return { body: parsed, index }
     } catch (error) {
       signal?.throwIfAborted()
-      throw error instanceof AgentError ? error : new AgentError(`${what}: ${reasonOf(error)}`, { cause: error })
+      throw error instanceof AgentError ? error : new AgentError(`${label}: ${reasonOf(error)}`, { cause: error })
     } finally {
       limit.clear()
     }

@@ -2,7 +2,7 @@ import type { Agent } from './agent.js'
 import { pause } from './pause.js'
 
 /** Minimum interval between requests, in milliseconds. Some agents respond even though nothing has changed. */
-const shortest = 50
+const minIntervalMs = 50
 
 export interface BlockingOptions {
   /** Maximum wait time, in seconds. */
@@ -30,14 +30,18 @@ export class BlockingQuery<Body> {
    */
   async next(signal?: AbortSignal): Promise<Body | undefined> {
     await pause(this.#notBefore - performance.now(), signal)
-    this.#notBefore = performance.now() + shortest
-    const asked = this.#index
+    this.#notBefore = performance.now() + minIntervalMs
+    const waitIndex = this.#index
     this.#index = 0
     const { query, wait } = this.#options
-    const { body, index } = await this.#agent.ask<Body>(this.#path, { query: { ...query, index: asked }, wait, signal })
+    const { body, index } = await this.#agent.request<Body>(this.#path, {
+      query: { ...query, index: waitIndex },
+      wait,
+      signal,
+    })
     // The index can go backward after a restore or if a different agent responds. Reset it, since the old one may never
     // be reached.
-    this.#index = index < asked ? 0 : index
+    this.#index = index < waitIndex ? 0 : index
     return body
   }
 }

@@ -32,7 +32,7 @@ export class KeyValues {
 
   /** Returns the entry, or undefined if the key does not exist. */
   async get(key: string): Promise<KeyValueEntry | undefined> {
-    const { body } = await this.#agent.ask<[StoredEntry]>(keyPath(key))
+    const { body } = await this.#agent.request<[StoredEntry]>(keyPath(key))
     if (body === undefined) return undefined
     const [{ Key, Value, ModifyIndex }] = body
     return { key: Key, value: Buffer.from(Value ?? '', 'base64'), index: ModifyIndex }
@@ -40,12 +40,12 @@ export class KeyValues {
 
   /** Writes a value. Returns false if the `cas` check failed. */
   async put(key: string, value: string | Uint8Array<ArrayBuffer>, { cas }: WriteOptions = {}): Promise<boolean> {
-    return (await this.#agent.ask(keyPath(key), { method: 'PUT', query: { cas }, body: value })).body === true
+    return (await this.#agent.request(keyPath(key), { method: 'PUT', query: { cas }, body: value })).body === true
   }
 
   /** Deletes a key. Returns false if the `cas` check failed. */
   async delete(key: string, { cas }: WriteOptions = {}): Promise<boolean> {
-    return (await this.#agent.ask(keyPath(key), { method: 'DELETE', query: { cas } })).body === true
+    return (await this.#agent.request(keyPath(key), { method: 'DELETE', query: { cas } })).body === true
   }
 }
 

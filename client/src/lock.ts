@@ -14,7 +14,7 @@ export interface LockOptions {
 }
 
 /** The session behind a lock. The agent expires it unless it is renewed. */
-interface Holding {
+interface LockSession {
   readonly agent: Agent
   readonly key: string
   readonly value: string
@@ -27,15 +27,15 @@ interface Holding {
 
 /** A lock that is held until it is released or lost. */
 export class Lock implements AsyncDisposable {
-  readonly #holding: Holding
+  readonly #lockSession: LockSession
   readonly #lost = new AbortController()
-  readonly #over = new AbortController()
+  readonly #stopped = new AbortController()
   #expiry: NodeJS.Timeout | undefined
 
-  constructor(holding: Holding) {
-    this.#holding = holding
-    this.#expireFrom(holding.since)
-    void this.#hold()
+  constructor(lockSession: LockSession) {
+    this.#lockSession = lockSession
+    this.#expireFrom(lockSession.since)
+    void this.#renewLoop()
   }
 
   /** Aborts when the lock is lost and another client may hold it. Pass it to the work that the lock guards. */
@@ -45,9 +45,9 @@ export class Lock implements AsyncDisposable {
 
   /** Releases the lock. Never throws: if the agent is unreachable, the lock expires with its TTL. */
   async release(): Promise<void> {
-    if (this.#over.signal.aborted) return
-    this.#end()
-    await leave(this.#holding)
+    if (this.#stopped.signal.aborted) return
+    this.#stop()
+    await releaseAndDestroy(this.#lockSession)
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -55,15 +55,15 @@ export class Lock implements AsyncDisposable {
   }
 
   /** Renews the session and watches the key, since the lock can be revoked at any time. */
-  async #hold(): Promise<void> {
-    const { agent, key, session, ttl } = this.#holding
-    const { signal } = this.#over
+  async #renewLoop(): Promise<void> {
+    const { agent, key, session, ttl } = this.#lockSession
+    const { signal } = this.#stopped
     const entry = new BlockingQuery<[StoredEntry]>(agent, keyPath(key), { wait: ttl / 3 })
     for (let failures = 0; !signal.aborted;) {
       try {
-        const asked = performance.now()
-        await agent.ask(`session/renew/${session}`, { method: 'PUT', signal })
-        this.#expireFrom(asked)
+        const sentAt = performance.now()
+        await agent.request(`session/renew/${session}`, { method: 'PUT', signal })
+        this.#expireFrom(sentAt)
         failures = 0
         const holder = (await entry.next(signal))?.[0].Session
         if (holder !== session) this.#lose('the session no longer holds the key')
@@ -76,8 +76,8 @@ export class Lock implements AsyncDisposable {
 
   /** The agent may expire the session one TTL after the last renewal, even while it is unreachable. */
   #expireFrom(renewed: number): void {
-    if (this.#over.signal.aborted) return
-    const { ttl } = this.#holding
+    if (this.#stopped.signal.aborted) return
+    const { ttl } = this.#lockSession
     clearTimeout(this.#expiry)
     this.#expiry = setTimeout(
       () => {
@@ -87,15 +87,15 @@ export class Lock implements AsyncDisposable {
     )
   }
 
-  #lose(why: string): void {
-    if (this.#over.signal.aborted) return
-    this.#end()
-    this.#lost.abort(new Error(`the lock on ${this.#holding.key} is lost: ${why}`))
+  #lose(reason: string): void {
+    if (this.#stopped.signal.aborted) return
+    this.#stop()
+    this.#lost.abort(new Error(`the lock on ${this.#lockSession.key} is lost: ${reason}`))
   }
 
-  #end(): void {
+  #stop(): void {
     clearTimeout(this.#expiry)
-    this.#over.abort()
+    this.#stopped.abort()
   }
 }
 
@@ -105,7 +105,7 @@ export async function acquireLock(agent: Agent, key: string, options: LockOption
   for (let failures = 0; ; failures++) {
     try {
       if (await untilFree(agent, key, signal)) failures = 0
-      const lock = await take(agent, key, options)
+      const lock = await tryAcquire(agent, key, options)
       if (lock !== undefined) return lock
     } catch (error) {
       if (!(error instanceof AgentError) || error.refused) throw error
@@ -123,31 +123,31 @@ async function untilFree(agent: Agent, key: string, signal: AbortSignal | undefi
 }
 
 /** Makes one attempt with a new session. */
-async function take(agent: Agent, key: string, options: LockOptions): Promise<Lock | undefined> {
+async function tryAcquire(agent: Agent, key: string, options: LockOptions): Promise<Lock | undefined> {
   const { ttl = 15, value = '', signal } = options
   const since = performance.now()
   const body = JSON.stringify({ Name: `lock on ${key}`, TTL: `${ttl}s` })
-  const made = await agent.ask<{ ID: string }>('session/create', { method: 'PUT', body, signal })
-  if (made.body === undefined) return undefined
-  const holding = { agent, key, value, session: made.body.ID, ttl, since }
+  const created = await agent.request<{ ID: string }>('session/create', { method: 'PUT', body, signal })
+  if (created.body === undefined) return undefined
+  const lockSession = { agent, key, value, session: created.body.ID, ttl, since }
   try {
-    const query = { acquire: holding.session }
-    const taken = await agent.ask(keyPath(key), { method: 'PUT', query, body: value, signal })
-    if (taken.body === true) return new Lock(holding)
+    const query = { acquire: lockSession.session }
+    const acquired = await agent.request(keyPath(key), { method: 'PUT', query, body: value, signal })
+    if (acquired.body === true) return new Lock(lockSession)
   } catch (error) {
     // The lock may have been acquired even though the response was lost.
-    await leave(holding)
+    await releaseAndDestroy(lockSession)
     throw error
   }
-  await leave(holding)
+  await releaseAndDestroy(lockSession)
   return undefined
 }
 
 /** Releases the key before destroying the session. The reverse order would trigger the lock delay. */
-async function leave({ agent, key, value, session }: Holding): Promise<void> {
+async function releaseAndDestroy({ agent, key, value, session }: LockSession): Promise<void> {
   try {
-    await agent.ask(keyPath(key), { method: 'PUT', query: { release: session }, body: value })
-    await agent.ask(`session/destroy/${session}`, { method: 'PUT' })
+    await agent.request(keyPath(key), { method: 'PUT', query: { release: session }, body: value })
+    await agent.request(`session/destroy/${session}`, { method: 'PUT' })
   } catch {
     // The session will expire.
   }

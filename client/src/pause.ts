@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Maximum retry delay, in milliseconds. */
-const longest = 5000
+const maxDelayMs = 5000
 
 /** Waits for `ms` milliseconds or until the signal aborts. */
 export async function pause(ms: number, signal?: AbortSignal): Promise<void> {
@@ -13,5 +13,5 @@ export async function pause(ms: number, signal?: AbortSignal): Promise<void> {
  * at once.
  */
 export function backOff(failures: number, random: () => number = Math.random): number {
-  return Math.min(longest, 100 * 2 ** failures) * (1 - random() / 2)
+  return Math.min(maxDelayMs, 100 * 2 ** failures) * (1 - random() / 2)
 }

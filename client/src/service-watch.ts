@@ -54,32 +54,32 @@ export class ServiceWatch extends EventEmitter<{ stale: [error: AgentError]; fre
     const { tag, datacenter, signal } = this.#options
     const path = `health/service/${pathPart(this.#name)}`
     const query = new BlockingQuery<HealthEntry[]>(this.#agent, path, { wait, query: { tag, dc: datacenter } })
-    let given: string | undefined
+    let lastYielded: string | undefined
     for (let failures = 0; ;) {
       try {
-        this.#know(usable((await query.next(signal)) ?? []))
+        this.#update(usable((await query.next(signal)) ?? []))
         failures = 0
       } catch (error) {
         if (signal?.aborted === true) return
         if (!(error instanceof AgentError) || (error.refused && this.#instances === undefined)) throw error
-        this.#doubt(error)
+        this.#markStale(error)
         await pause(backOff(failures++), signal)
         continue
       }
       const text = JSON.stringify(this.#instances)
-      if (text !== given) yield this.instances
-      given = text
+      if (text !== lastYielded) yield this.instances
+      lastYielded = text
     }
   }
 
-  #know(instances: readonly Instance[]): void {
+  #update(instances: readonly Instance[]): void {
     this.#instances = instances
     if (!this.#stale) return
     this.#stale = false
     this.emit('fresh')
   }
 
-  #doubt(error: AgentError): void {
+  #markStale(error: AgentError): void {
     if (this.#stale) return
     this.#stale = true
     this.emit('stale', error)

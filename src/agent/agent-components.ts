@@ -14,12 +14,12 @@ import type { AgentEntryTokens } from './sync/entry-tokens.js'
 import { LocalState } from './local-state.js'
 import type { Persistence, Restored } from './persistence/persistence.js'
 import { Registrations } from './registrations.js'
-import { Reloader, type ConfigReader, type InitialLoad, type NamedFiles } from './sources/files/reload.js'
+import { Reloader, type ReloadSource, type InitialLoad, type NamedFiles } from './sources/files/reload.js'
 import { ApiSource } from './sources/api/source.js'
 import { DockerSource } from './sources/docker/source.js'
 import { FileSource } from './sources/files/source.js'
 import { originText } from './sources/source.js'
-import { Sources } from './sources/sources.js'
+import { ServiceSources } from './sources/sources.js'
 import { logStatusChanges } from './checks/status-log.js'
 import { Sync } from './sync/sync.js'
 import { TagChecks } from './checks/tag-checks.js'
@@ -29,7 +29,7 @@ export interface AgentDependencies {
   readonly nodeId: string
   /** The configuration that `settings` came from. */
   readonly initial: InitialLoad
-  readonly source: ConfigReader & { readonly watchTargets: WatchTargets }
+  readonly source: ReloadSource & { readonly watchTargets: WatchTargets }
   /** Config files and directories from the command line. */
   readonly configPaths: readonly string[]
   /** Treat every file in a directory as configuration, regardless of its name (`-config-format`). */
@@ -123,7 +123,7 @@ export function createSources(
   deps: AgentDependencies,
   { local, registrations, reloader, restored }: AgentComponents,
   firstSync: Promise<void>,
-): Sources {
+): ServiceSources {
   const log = deps.log.child('agent')
   const settings = () => reloader.settings
   const sources = [
@@ -138,7 +138,7 @@ export function createSources(
     }),
     new ApiSource(registrations, restored),
   ]
-  return new Sources(sources, { local, registrations, settings, log })
+  return new ServiceSources(sources, { local, registrations, settings, log })
 }
 
 /** `current` returns the active settings, which reloads replace. */
@@ -149,7 +149,7 @@ function createSync(deps: AgentDependencies, local: LocalState, current: () => S
     target,
     tokens,
     node: () => nodeData(current(), nodeId),
-    own: consulService({ server: settings.server, ports: { raft: settings.ports.server } }),
+    consulService: consulService({ server: settings.server, ports: { raft: settings.ports.server } }),
     checkUpdateInterval: () => current().checkUpdateInterval,
     members: () => membership.members().length,
     clock,

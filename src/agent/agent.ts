@@ -1,7 +1,7 @@
 import { startsProgram } from '../checks/schema/index.js'
 import type { CountedReads } from '../lib/data/counted-map.js'
 import { deferred } from '../lib/async/deferred.js'
-import type { EndSignal } from '../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { waitAtMost } from '../lib/async/wait-at-most.js'
 import { MusterError } from '../lib/errors.js'
 import type { CheckStatus } from '../catalog/model/health.js'
@@ -25,7 +25,7 @@ import type {
 } from './api.js'
 import { apiKind } from './sources/api/kind.js'
 import type { SourceStatus } from './sources/source.js'
-import type { Sources } from './sources/sources.js'
+import type { ServiceSources } from './sources/sources.js'
 import { allChecks, isSingleServer } from '../config/index.js'
 
 /** Once a change has waited this long for a server, in ms, writes to the agent respond without waiting. */
@@ -44,7 +44,7 @@ export class Agent implements AgentApi {
   readonly #closed = deferred()
   readonly closed = this.#closed.promise
   readonly #leaveListeners: (() => void)[] = []
-  #sources: Sources | undefined
+  #sources: ServiceSources | undefined
   #isSettled = false
   #phase: 'starting' | 'syncing' | 'ready' | 'leaving' | 'closed' = 'starting'
 
@@ -58,7 +58,7 @@ export class Agent implements AgentApi {
       },
       onReload: report => {
         this.#sources?.reloaded()
-        for (const run of this.#reloadListeners) run(report)
+        for (const listener of this.#reloadListeners) listener(report)
       },
     })
   }
@@ -110,7 +110,7 @@ export class Agent implements AgentApi {
   checksOfService(serviceId: string): readonly LocalCheck[] {
     return this.#components.local.checksOfService(serviceId)
   }
-  waitForService(id: string, hash: string, ms: number, signal?: EndSignal): Promise<boolean> {
+  waitForService(id: string, hash: string, ms: number, signal?: AbortSignalLike): Promise<boolean> {
     return this.#components.local.waitForService(id, hash, ms, signal)
   }
 
@@ -129,7 +129,7 @@ export class Agent implements AgentApi {
     const { tagChecks, restored, states, sync } = this.#components
     const { clock } = this.#deps
     const tagsKnown = tagChecks.start(restored.statuses, clock.now())
-    states.forgetFound()
+    states.discardPersisted()
     this.#phase = 'syncing'
     const synced = sync.start().then(() => {
       if (this.#phase === 'syncing') this.#phase = 'ready'
@@ -212,16 +212,16 @@ export class Agent implements AgentApi {
     return this.#components.reloader.plan()
   }
 
-  onSettings(run: (settings: Settings) => void): void {
-    this.#settingsListeners.push(run)
+  onSettings(listener: (settings: Settings) => void): void {
+    this.#settingsListeners.push(listener)
   }
 
-  onReload(run: (report: ReloadReport) => void): void {
-    this.#reloadListeners.push(run)
+  onReload(listener: (report: ReloadReport) => void): void {
+    this.#reloadListeners.push(listener)
   }
 
-  onLeave(run: () => void): void {
-    this.#leaveListeners.push(run)
+  onLeave(listener: () => void): void {
+    this.#leaveListeners.push(listener)
   }
 
   /** Persists the tags from checks, which the catalog serves during the grace of an announced restart anyway. */
@@ -238,19 +238,19 @@ export class Agent implements AgentApi {
 
   /** Schedules a full sync within seconds, since a new server may not know this node. */
   serversChanged(): void {
-    this.#components.sync.soon()
+    this.#components.sync.scheduleFullSync()
   }
 
   /** Runs a full sync now, since the new token may allow writes that were denied. */
   tokensChanged(): void {
-    this.#components.sync.compareNow()
+    this.#components.sync.syncFullNow()
   }
 
   /** Leaves the cluster. If that fails, the agent keeps running and the promise rejects. */
   async leave(): Promise<void> {
     const before = this.#phase
     this.#phase = 'leaving'
-    for (const run of this.#leaveListeners) run()
+    for (const listener of this.#leaveListeners) listener()
     // A later sync would register the node again.
     await this.#components.sync.stop()
     try {
@@ -312,9 +312,9 @@ export class Agent implements AgentApi {
 
   #settingsChanged(settings: Settings): void {
     this.#components.local.discardOutput(settings.discardCheckOutput)
-    for (const run of this.#settingsListeners) run(settings)
+    for (const listener of this.#settingsListeners) listener(settings)
     // Runs last, since the agent's tokens may have changed. The sync compares before it writes, so this costs nothing
     // when the node's data is unchanged.
-    this.#components.sync.compareNow()
+    this.#components.sync.syncFullNow()
   }
 }

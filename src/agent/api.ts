@@ -1,5 +1,5 @@
 import type { CountedReads } from '../lib/data/counted-map.js'
-import type { EndSignal } from '../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { CheckStatus } from '../catalog/model/health.js'
 import type {
   CheckDefinition,
@@ -69,7 +69,7 @@ export interface LocalReads {
    * Resolves to true when the service is removed or its content hash differs from `hash`, and to false after `ms` or on
    * abort.
    */
-  waitForService(id: string, hash: string, ms: number, signal?: EndSignal): Promise<boolean>
+  waitForService(id: string, hash: string, ms: number, signal?: AbortSignalLike): Promise<boolean>
 }
 
 export interface ReloadReport {
@@ -192,11 +192,11 @@ export interface AgentApi extends LocalReads {
   /** Schedules a full sync within three seconds. Call it when a server appears or the catalog is replaced. */
   serversChanged(): void
   /** Registers a listener for reloads that change reloadable settings. */
-  onSettings(run: (settings: Settings) => void): void
+  onSettings(listener: (settings: Settings) => void): void
   /** Registers a listener that runs after every reload, regardless of outcome, once `declared` is up to date. */
-  onReload(run: (report: ReloadReport) => void): void
+  onReload(listener: (report: ReloadReport) => void): void
   /** Calls `listener` when the agent starts to leave, before its entries are removed from the catalog. */
-  onLeave(run: () => void): void
+  onLeave(listener: () => void): void
   /** Deregisters this node, then stops the daemon. Resolves when the node has been removed from the catalog. */
   leave(): Promise<void>
   /** Resolves when the agent has stopped. The daemon closes its ports next. */

@@ -7,7 +7,7 @@ import { optionFields } from '../catalog/model/service-fields.js'
  * independent of map key order. Clients compare hashes across upgrades, so the order of the values is fixed.
  */
 export function contentHash(service: ServiceDefinition): string {
-  const shown = [
+  const fields = [
     service.kind,
     service.id,
     service.name,
@@ -25,7 +25,7 @@ export function contentHash(service: ServiceDefinition): string {
     ...(service.mesh === undefined ? [] : [service.mesh]),
     ...Object.entries(optionFields.read(service)),
   ]
-  return createHash('sha256').update(JSON.stringify(shown)).digest('hex').slice(0, 16)
+  return createHash('sha256').update(JSON.stringify(fields)).digest('hex').slice(0, 16)
 }
 
 const sorted = <Value>(map: Readonly<Record<string, Value>>): readonly (readonly [string, Value])[] =>

@@ -1,6 +1,6 @@
 export * from './api.js'
 export { Agent } from './agent.js'
-export { ownInstances, ownNode } from './own-instances.js'
+export { localInstances, localNode } from './local-instances.js'
 export { checkTimes } from './sync/catalog-data.js'
 export { isReadinessLevel, readinessLevels, readyAt } from './readiness-level.js'
 export { resolveNodeId } from './persistence/node-id.js'

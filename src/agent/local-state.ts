@@ -1,4 +1,4 @@
-import type { EndSignal } from '../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { CountedMap, type CountedReads } from '../lib/data/counted-map.js'
 import type { CheckStatus } from '../catalog/model/health.js'
 import { sameData } from '../lib/data/plain-data.js'
@@ -13,7 +13,7 @@ import { changedEntry, entryOf, type ServiceEntry } from './service-entry.js'
 export interface LocalChange {
   readonly kind: 'service' | 'check'
   readonly id: string
-  readonly what: 'put' | 'status' | 'output' | 'gone'
+  readonly op: 'put' | 'status' | 'output' | 'gone'
   /** The previous status, if it changed. */
   readonly old?: CheckStatus
   /** For a removed entry: the token that it or its service was registered with, if any. */
@@ -34,7 +34,7 @@ export interface RestoredStatus {
 }
 
 /** The checks that a write affected, so that the caller can start and stop them. */
-export interface Touched {
+export interface AffectedChecks {
   readonly put: readonly LocalCheck[]
   readonly gone: readonly string[]
 }
@@ -74,7 +74,7 @@ export class LocalState implements LocalReads {
     return [...(this.#checkIds.get(serviceId) ?? [])].flatMap(id => this.#checks.get(id) ?? [])
   }
 
-  async waitForService(id: string, hash: string, ms: number, signal?: EndSignal): Promise<boolean> {
+  async waitForService(id: string, hash: string, ms: number, signal?: AbortSignalLike): Promise<boolean> {
     const deadline = performance.now() + ms
     while (this.#services.get(id)?.contentHash === hash) {
       if (!(await this.#waits.wait(id, deadline - performance.now(), signal))) return false
@@ -83,11 +83,11 @@ export class LocalState implements LocalReads {
   }
 
   /** Calls `listener` after each change, in order, before the write returns. */
-  subscribe(on: (change: LocalChange) => void): { close(): void } {
-    this.#listeners = [...this.#listeners, on]
+  subscribe(listener: (change: LocalChange) => void): { close(): void } {
+    this.#listeners = [...this.#listeners, listener]
     return {
       close: () => {
-        this.#listeners = this.#listeners.filter(other => other !== on)
+        this.#listeners = this.#listeners.filter(other => other !== listener)
       },
     }
   }
@@ -115,12 +115,12 @@ export class LocalState implements LocalReads {
       readonly restore?: RestoreStatus
       readonly withoutChecks?: boolean
     },
-  ): Touched {
+  ): AffectedChecks {
     const before = this.#services.get(definition.id)
     const same = before !== undefined && sameData(before.registered, definition)
     const entry = same ? changedEntry(before, { origin }) : entryOf(definition, origin, before?.tagStatuses)
     this.#services.set(definition.id, entry)
-    if (!same) this.#announce({ kind: 'service', id: definition.id, what: 'put' })
+    if (!same) this.#notify({ kind: 'service', id: definition.id, op: 'put' })
     const gone = this.#outdatedChecks(definition, before?.registered, options.replaceChecks)
     for (const id of gone) this.removeCheck(id)
     const put =
@@ -131,13 +131,13 @@ export class LocalState implements LocalReads {
   }
 
   /** Removes a service and its checks. Returns undefined if it does not exist. */
-  removeService(id: string): Touched | undefined {
+  removeService(id: string): AffectedChecks | undefined {
     const service = this.#services.get(id)
     if (service === undefined) return undefined
     const gone = [...(this.#checkIds.get(id) ?? [])]
     for (const checkId of gone) this.removeCheck(checkId)
     this.#services.delete(id)
-    this.#announce({ kind: 'service', id, what: 'gone', ...tokenOf(service.definition) })
+    this.#notify({ kind: 'service', id, op: 'gone', ...tokenOf(service.definition) })
     return { put: [], gone }
   }
 
@@ -167,10 +167,10 @@ export class LocalState implements LocalReads {
     const same = before !== undefined && sameData(before.definition, definition)
     if (same && before.serviceName === check.serviceName && sameData(before.serviceTags, check.serviceTags))
       return undefined
-    this.#announce({
+    this.#notify({
       kind: 'check',
       id: check.id,
-      what: 'put',
+      op: 'put',
       ...(restored?.old !== undefined && { old: restored.old }),
     })
     return same ? undefined : check
@@ -183,10 +183,10 @@ export class LocalState implements LocalReads {
     this.#checks.delete(id)
     this.#reported.delete(id)
     this.#unlink(check)
-    this.#announce({
+    this.#notify({
       kind: 'check',
       id,
-      what: 'gone',
+      op: 'gone',
       ...tokenOf(check.definition, this.#services.get(check.serviceId)?.definition),
     })
     return true
@@ -199,17 +199,17 @@ export class LocalState implements LocalReads {
   setStatus(id: string, status: CheckStatus, output: string): void {
     const before = this.#checks.get(id)
     if (before === undefined) return
-    const kept = this.#discardOutput ? '' : output
+    const storedOutput = this.#discardOutput ? '' : output
     const first = !this.#reported.has(id)
     this.#reported.add(id)
-    if (before.status === status && before.output === kept) return
-    const moved = before.status !== status
-    this.#checks.set(id, { ...before, status, output: kept, ...(moved && { since: this.#now() }) })
-    this.#announce({
+    if (before.status === status && before.output === storedOutput) return
+    const statusChanged = before.status !== status
+    this.#checks.set(id, { ...before, status, output: storedOutput, ...(statusChanged && { since: this.#now() }) })
+    this.#notify({
       kind: 'check',
       id,
-      what: first || moved ? 'status' : 'output',
-      ...(moved && { old: before.status }),
+      op: first || statusChanged ? 'status' : 'output',
+      ...(statusChanged && { old: before.status }),
     })
   }
 
@@ -223,7 +223,7 @@ export class LocalState implements LocalReads {
     if (this.#checks.has(maintenanceCheckId(serviceId))) return true
     const mark = maintenanceMarker(service, reason, since)
     this.#store(mark, undefined)
-    this.#announce({ kind: 'check', id: mark.id, what: 'put' })
+    this.#notify({ kind: 'check', id: mark.id, op: 'put' })
     return true
   }
 
@@ -248,7 +248,7 @@ export class LocalState implements LocalReads {
     const statuses = new Map(entry.tagStatuses).set(tag, { status, output, since })
     this.#services.set(serviceId, entryOf(entry.registered, entry.origin, statuses))
     if ((before?.status === 'passing') === (status === 'passing')) return false
-    this.#announce({ kind: 'service', id: serviceId, what: 'put' })
+    this.#notify({ kind: 'service', id: serviceId, op: 'put' })
     // Checks carry a copy of their service's tags.
     for (const { definition, origin } of this.checksOfService(serviceId))
       if (definition !== undefined) this.putCheck(definition, origin)
@@ -281,13 +281,13 @@ export class LocalState implements LocalReads {
     replace: 'none' | 'own' | 'all',
   ): readonly string[] {
     if (replace === 'none') return []
-    const wanted = new Set(definition.checks.map(check => check.id))
+    const declaredIds = new Set(definition.checks.map(check => check.id))
     const candidates = replace === 'own' ? (before?.checks ?? []) : this.checksOfService(definition.id)
     return candidates
       .map(check => check.id)
       .filter(
         id =>
-          !wanted.has(id)
+          !declaredIds.has(id)
           && this.#checks.get(id)?.serviceId === definition.id
           && this.#checks.get(id)?.type !== maintenanceType,
       )
@@ -307,9 +307,9 @@ export class LocalState implements LocalReads {
     if (ids?.size === 0) this.#checkIds.delete(check.serviceId)
   }
 
-  #announce(change: LocalChange): void {
+  #notify(change: LocalChange): void {
     if (change.kind === 'service') this.#waits.wake(change.id)
-    for (const on of this.#listeners) on(change)
+    for (const listener of this.#listeners) listener(change)
   }
 }
 

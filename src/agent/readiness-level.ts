@@ -13,12 +13,12 @@ export const isReadinessLevel = (text: string): text is ReadinessLevel => readin
 export interface ReadinessFacts {
   readonly agent: Readiness
   /** Whether the catalog exists only in this process and serves nothing before the first sync. */
-  readonly alone: boolean
+  readonly singleServer: boolean
   readonly loaded: boolean
   /**
    * Whether writes can succeed: depends on the agent's own store, the majority of the servers, or the server it uses.
    */
-  readonly standing:
+  readonly cluster:
     | { readonly writable: true }
     | { readonly writable: false; readonly serving: boolean; readonly reason: string; readonly hint: string }
 }
@@ -27,14 +27,14 @@ export interface ReadinessFacts {
 export type LevelResult =
   { readonly ready: true } | { readonly ready: false; readonly reason: string; readonly hint: string }
 
-export function readyAt(level: ReadinessLevel, { agent, alone, loaded, standing }: ReadinessFacts): LevelResult {
+export function readyAt(level: ReadinessLevel, { agent, singleServer, loaded, cluster }: ReadinessFacts): LevelResult {
   const restored = agent.ready || agent.restored === true
   if (!restored) return notReady(agent.reason, 'wait for it, for example with "muster ready -wait=30s"')
   if (level === 'started') return { ready: true }
   // The leader check gives the most precise reason for a missing catalog.
-  if (!standing.writable && (level === 'writable' || !standing.serving)) return notReady(standing.reason, standing.hint)
+  if (!cluster.writable && (level === 'writable' || !cluster.serving)) return notReady(cluster.reason, cluster.hint)
   if (!loaded) return notReady('the catalog is being loaded', 'wait for it')
-  if (!agent.ready && (alone || level === 'writable'))
+  if (!agent.ready && (singleServer || level === 'writable'))
     return notReady(agent.reason, 'wait for it, or check the log for the cause')
   return { ready: true }
 }

@@ -5,7 +5,7 @@ import type { Logger } from '../lib/telemetry/index.js'
 import type { LocalCheck, ServiceRegistration } from './api.js'
 import type { CheckStates } from './checks/check-states.js'
 import { ContainerMaintenance } from './checks/container-maintenance.js'
-import type { LocalState, RestoreStatus, Touched } from './local-state.js'
+import type { LocalState, RestoreStatus, AffectedChecks } from './local-state.js'
 import { maintenanceCheckId, maintenanceType } from './checks/maintenance.js'
 import type { PersistedCheck } from './persistence/persisted-format.js'
 import type { Persistence } from './persistence/persistence.js'
@@ -59,14 +59,14 @@ export class Registrations {
         this.containerMaintenance.restore(serviceId, { container, reason, since })
       } else if (serviceId !== '' && !local.services().has(serviceId)) {
         log.warn('dropped a persisted check whose service no longer exists', { check: id, service: serviceId })
-        this.#forget(this.#deps.persistence.deleteCheck(id))
+        this.#logDeleteFailure(this.#deps.persistence.deleteCheck(id))
       } else if (entry.Source === 'maintenance') {
         local.mark(serviceId === '' ? undefined : serviceId, entry.Reason, entry.Since)
       } else if (local.checks().get(id)?.origin.source.isDeclarative === true) {
         log.warn('a file declares a check that was registered over the API: the file wins', { check: id })
-        this.#forget(this.#deps.persistence.deleteCheck(id))
+        this.#logDeleteFailure(this.#deps.persistence.deleteCheck(id))
       } else {
-        this.#run({ put: present(local.putCheck(entry.Check, apiOrigin, this.#restore)), gone: [] })
+        this.#updateRunner({ put: toList(local.putCheck(entry.Check, apiOrigin, this.#restore)), gone: [] })
       }
     }
   }
@@ -80,14 +80,16 @@ export class Registrations {
         service: definition.id,
         at: source.describe(origin),
       })
-      this.#forget(persistence.deleteService(definition.id))
+      this.#logDeleteFailure(persistence.deleteService(definition.id))
       for (const check of owned) {
         this.#overridden.add(check.id)
-        this.#forget(persistence.deleteCheck(check.id))
+        this.#logDeleteFailure(persistence.deleteCheck(check.id))
       }
     }
     const previous = local.registered(definition.id)?.container
-    this.#run(local.putService(definition, { source, at: origin }, { replaceChecks: 'own', restore: this.#restore }))
+    this.#updateRunner(
+      local.putService(definition, { source, at: origin }, { replaceChecks: 'own', restore: this.#restore }),
+    )
     this.containerMaintenance.declared(definition.id, previous)
   }
 
@@ -107,9 +109,9 @@ export class Registrations {
         check: definition.id,
         at: source.describe(origin),
       })
-      this.#forget(persistence.deleteCheck(definition.id))
+      this.#logDeleteFailure(persistence.deleteCheck(definition.id))
     }
-    this.#run({ put: present(local.putCheck(definition, { source, at: origin }, this.#restore)), gone: [] })
+    this.#updateRunner({ put: toList(local.putCheck(definition, { source, at: origin }, this.#restore)), gone: [] })
     return true
   }
 
@@ -139,24 +141,24 @@ export class Registrations {
         at: originText(before),
       })
     }
-    const touched = local.putService(definition, apiOrigin, { replaceChecks: replaceExistingChecks ? 'all' : 'none' })
-    this.#run(touched)
-    const service = saved(`service ${definition.id}`, persistence.putService(definition))
-    if (definition.checks.length === 0 && touched.gone.length === 0 && !replaceExistingChecks) return service
+    const affected = local.putService(definition, apiOrigin, { replaceChecks: replaceExistingChecks ? 'all' : 'none' })
+    this.#updateRunner(affected)
+    const service = awaitSave(`service ${definition.id}`, persistence.putService(definition))
+    if (definition.checks.length === 0 && affected.gone.length === 0 && !replaceExistingChecks) return service
     return all([
       service,
-      ...definition.checks.map(check => saved(`check ${check.id}`, persistence.putCheck(check))),
-      ...touched.gone.map(id => erased(`check ${id}`, persistence.deleteCheck(id))),
+      ...definition.checks.map(check => awaitSave(`check ${check.id}`, persistence.putCheck(check))),
+      ...affected.gone.map(id => awaitDelete(`check ${id}`, persistence.deleteCheck(id))),
       // An earlier attempt may have removed checks that are still on disk.
-      ...(replaceExistingChecks ? [saved(`service ${definition.id}`, persistence.flush())] : []),
+      ...(replaceExistingChecks ? [awaitSave(`service ${definition.id}`, persistence.flush())] : []),
     ])
   }
 
   /** Registers a check from the API. Resolves when it is on disk. */
   async registerCheck(definition: CheckDefinition): Promise<void> {
     const { local, persistence } = this.#deps
-    this.#run({ put: present(local.putCheck(definition, apiOrigin)), gone: [] })
-    await saved(`check ${definition.id}`, persistence.putCheck(definition))
+    this.#updateRunner({ put: toList(local.putCheck(definition, apiOrigin)), gone: [] })
+    await awaitSave(`check ${definition.id}`, persistence.putCheck(definition))
   }
 
   /**
@@ -165,15 +167,15 @@ export class Registrations {
    */
   async removeService(id: string): Promise<boolean> {
     const { local, persistence } = this.#deps
-    const wasThere = local.services().has(id)
-    const kept = wasThere ? local.checksOfService(id).filter(check => check.origin.source === apiKind) : []
+    const existed = local.services().has(id)
+    const persistedChecks = existed ? local.checksOfService(id).filter(check => check.origin.source === apiKind) : []
     this.#removeService(id)
     await Promise.all([
       // Delete even if it did not exist: an earlier removal may not be on disk yet.
-      erased(`service ${id}`, persistence.deleteService(id)),
-      ...kept.map(check => erased(`check ${check.id}`, persistence.deleteCheck(check.id))),
+      awaitDelete(`service ${id}`, persistence.deleteService(id)),
+      ...persistedChecks.map(check => awaitDelete(`check ${check.id}`, persistence.deleteCheck(check.id))),
     ])
-    return wasThere
+    return existed
   }
 
   /**
@@ -181,10 +183,10 @@ export class Registrations {
    */
   async removeCheck(id: string): Promise<boolean> {
     const { local, persistence, runner } = this.#deps
-    const wasThere = local.removeCheck(id)
-    if (wasThere) runner.stop(id)
-    await erased(`check ${id}`, persistence.deleteCheck(id))
-    return wasThere
+    const existed = local.removeCheck(id)
+    if (existed) runner.stop(id)
+    await awaitDelete(`check ${id}`, persistence.deleteCheck(id))
+    return existed
   }
 
   /**
@@ -208,19 +210,19 @@ export class Registrations {
     const mark = local.checks().get(id)
     const container = serviceId === undefined ? undefined : local.registered(serviceId)?.container
     if (mark?.type === maintenanceType)
-      await saved(
+      await awaitSave(
         `maintenance marker ${id}`,
-        persistence.putMark(id, serviceId ?? '', mark.notes, mark.since, container),
+        persistence.putMarker(id, serviceId ?? '', mark.notes, mark.since, container),
       )
     return true
   }
 
   #removeService(id: string): void {
     const gone = this.#deps.local.removeService(id)
-    if (gone !== undefined) this.#run(gone)
+    if (gone !== undefined) this.#updateRunner(gone)
   }
 
-  #run({ put, gone }: Touched): void {
+  #updateRunner({ put, gone }: AffectedChecks): void {
     const { local, runner, states } = this.#deps
     for (const id of gone) runner.stop(id)
     for (const check of put) {
@@ -239,7 +241,7 @@ export class Registrations {
   }
 
   /** For deletions that are not awaited: they are retried, and leftovers are deleted at the next start. */
-  #forget(deletion: Promise<void>): void {
+  #logDeleteFailure(deletion: Promise<void>): void {
     deletion.catch((error: unknown) => {
       this.#deps.log.warn('could not delete a persisted entry', { error: errorMessage(error) })
     })
@@ -247,25 +249,28 @@ export class Registrations {
 }
 
 /** Returns a function that wraps a failed write in an error explaining the consequence to the client. */
-const explained =
-  (but: string, hint: string) =>
+const explainFailure =
+  (consequence: string, hint: string) =>
   (entry: string, write: Promise<void>): Promise<void> =>
     write.catch((error: unknown) => {
-      throw new MusterError('AGENT_NOT_SAVED', `${entry} ${but}: ${errorMessage(error)}`, { cause: error, hint })
+      throw new MusterError('AGENT_NOT_SAVED', `${entry} ${consequence}: ${errorMessage(error)}`, {
+        cause: error,
+        hint,
+      })
     })
 
-const saved = explained(
+const awaitSave = explainFailure(
   'is registered, but would not survive a restart',
   'the agent keeps retrying; free up disk space or make data_dir writable',
 )
 
-const erased = explained(
+const awaitDelete = explainFailure(
   'is removed, but would come back at a restart',
   'the agent keeps retrying; make data_dir writable',
 )
 
-async function all(works: readonly Promise<void>[]): Promise<void> {
-  await Promise.all(works)
+async function all(writes: readonly Promise<void>[]): Promise<void> {
+  await Promise.all(writes)
 }
 
-const present = (check: LocalCheck | undefined): readonly LocalCheck[] => (check === undefined ? [] : [check])
+const toList = (check: LocalCheck | undefined): readonly LocalCheck[] => (check === undefined ? [] : [check])

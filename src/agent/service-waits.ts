@@ -1,11 +1,11 @@
-import type { EndSignal } from '../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../lib/async/light-signal.js'
 
 /** Blocking queries that wait for a service to change or be removed, by service ID. */
 export class ServiceWaits {
   readonly #waiting = new Map<string, Set<(changed: boolean) => void>>()
 
   /** Resolves to true on the next {@link wake} for this ID, and to false after `ms` or on abort. */
-  wait(id: string, ms: number, signal: EndSignal | undefined): Promise<boolean> {
+  wait(id: string, ms: number, signal: AbortSignalLike | undefined): Promise<boolean> {
     if (signal?.aborted === true) return Promise.resolve(false)
     return new Promise(resolve => {
       const waiters = this.#waiting.get(id) ?? new Set()

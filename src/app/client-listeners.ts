@@ -44,17 +44,17 @@ export class ClientListeners {
    * @param allowAbsent whether to start without addresses that the machine lacks, if it has one of the others
    * @throws MusterError DNS_LISTEN, HTTP_LISTEN
    */
-  async start(waits: boolean): Promise<void> {
+  async start(allowAbsent: boolean): Promise<void> {
     const { settings, dns, http, log } = this.#deps
     const kinds = (['dns', 'http', 'https'] as const).filter(kind => settings.ports[kind] >= 0)
     const all = new Set(kinds.flatMap(kind => settings.addresses[kind]))
     const absent = new Set<string>()
-    if (waits) for (const address of all) if (await isAbsent(address)) absent.add(address)
+    if (allowAbsent) for (const address of all) if (await isAbsent(address)) absent.add(address)
     if (absent.size === all.size) absent.clear()
     await dns.start(absent)
     await http.start(absent)
     warnIfApiExposed(settings, http, log.child('http'))
-    this.#polling = Promise.all(kinds.map(kind => this.#addLate(kind, absent)))
+    this.#polling = Promise.all(kinds.map(kind => this.#listenWhenAvailable(kind, absent)))
   }
 
   async close(): Promise<void> {
@@ -64,7 +64,7 @@ export class ClientListeners {
     await this.#deps.dns.close()
   }
 
-  async #addLate(kind: ListenerKind, absent: ReadonlySet<string>): Promise<void> {
+  async #listenWhenAvailable(kind: ListenerKind, absent: ReadonlySet<string>): Promise<void> {
     const { settings, clock, onResolved } = this.#deps
     const known = new Set(settings.addresses[kind])
     const missing = new Set(settings.addresses[kind].filter(address => absent.has(address)))

@@ -5,7 +5,7 @@ import { etcdVersion } from '../store/etcd/supervisor/index.js'
 import { logChanges, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { errorMessage, type MusterError } from '../lib/errors.js'
-import { createDnsServer, lookUp, type DnsServer } from '../dns/index.js'
+import { createDnsServer, lookup, type DnsServer } from '../dns/index.js'
 import { createHttpServer, type HttpServer } from '../http/index.js'
 import type { Logger, LogHub, Metrics } from '../lib/telemetry/index.js'
 import { watchPlan, Watches } from '../consumers/watch/index.js'
@@ -17,11 +17,11 @@ import { Closers } from './lifecycle/closers.js'
 import { registerClusterMetrics } from './cluster/cluster-metrics.js'
 import { DeclaredAccessFiles } from './acl/declared-access.js'
 import { unassignedRoleMembership } from './roles/unassigned-role-membership.js'
-import { acceptSecondServer, noteMissingEtcd } from './roles/move-to-etcd.js'
+import { acceptSecondServer, logIfEtcdMissing } from './roles/move-to-etcd.js'
 import { RateLimitedViews } from './cluster/rate-limited-views.js'
 import { markFormat, removeStaleTempFiles } from './lifecycle/data-dir.js'
 import { openIdentities } from './cluster/identity.js'
-import { rememberRole } from './lifecycle/role-file.js'
+import { persistRole } from './lifecycle/role-file.js'
 import { isSingleServer, type Settings } from '../config/index.js'
 import { openMetrics } from './open-metrics.js'
 import { openWebUi } from './web-ui-files.js'
@@ -29,16 +29,16 @@ import { openDenials } from './acl/acl-denials.js'
 import { ClientListeners } from './client-listeners.js'
 import { openHttpAcl } from './acl/http-acl.js'
 import type { StartConfig } from './lifecycle/read-config.js'
-import type { Role, RoleDeps } from './roles/role.js'
-import { externalKind } from './roles/external-etcd-server.js'
+import type { AgentRole, RoleDeps } from './roles/role.js'
+import { externalEtcdBackend } from './roles/external-etcd-server.js'
 import { DeclaredTemplates } from './declared-templates.js'
 import { withAgentToken } from './local-api.js'
-import { openSingleServerStore, singleServerKind } from './roles/single-server.js'
+import { openSingleServerStore, singleServerBackend } from './roles/single-server.js'
 import type { MoveFailures } from './roles/move-failures.js'
 import { PreviousStore } from './roles/previous-store.js'
 import { agentProblems } from './problems/index.js'
 import { ProblemList } from './problems/problem-list.js'
-import { raftKind } from './roles/raft-server.js'
+import { raftBackend } from './roles/raft-server.js'
 import { serverRole } from './roles/server-role.js'
 
 export interface DaemonOptions {
@@ -53,9 +53,9 @@ export interface DaemonOptions {
   /** Requests that the process stop, after a leave request. */
   readonly stop: () => void
   /** Restarts the agent within the process, after a join has changed its role. */
-  readonly startAnew: () => void
+  readonly restart: () => void
   /** Exits the process with a fatal error. */
-  readonly giveUp: (error: MusterError) => void
+  readonly onFatal: (error: MusterError) => void
 }
 
 /** The wired components of an agent process. */
@@ -78,54 +78,57 @@ export interface Daemon {
  * started are stopped and the promise rejects with its error.
  */
 export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
-  const opened = new Closers(options.logs.root.child('daemon'))
+  const closers = new Closers(options.logs.root.child('daemon'))
   try {
-    return await start(options, opened)
+    return await start(options, closers)
   } catch (error) {
-    await opened.close()
+    await closers.close()
     throw error
   }
 }
 
-async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
-  const { config, logs, clock, random, giveUp } = options
+async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> {
+  const { config, logs, clock, random, onFatal } = options
   const { settings } = config
   const log = logs.root
-  const metrics = openMetrics(settings, { clock, log: log.child('metrics'), opened })
-  const own = isSingleServer(settings) ? await openSingleServerStore(settings, log.child('store')) : undefined
-  if (own !== undefined) opened.add('store', () => own.close())
+  const metrics = openMetrics(settings, { clock, log: log.child('metrics'), closers })
+  const singleServerStore = isSingleServer(settings)
+    ? await openSingleServerStore(settings, log.child('store'))
+    : undefined
+  if (singleServerStore !== undefined) closers.add('store', () => singleServerStore.close())
   // Read after opening the store, which fails if another agent owns the directory.
   const nodeId = resolveNodeId(settings)
-  const refusals = openDenials(clock, log.child('acl'))
+  const denials = openDenials(clock, log.child('acl'))
   let running: Agent | undefined
-  const changed = (): void => running?.namedFilesChanged()
-  const certificates = openCertificates(settings, opened, { clock, metrics, changed })
+  const onChange = (): void => running?.namedFilesChanged()
+  const certificates = openCertificates(settings, closers, { clock, metrics, onChange })
   const tokens = new AgentTokens(settings, log.child('acl'))
   const identities = openIdentities(settings, { nodeId, clock, log, files: certificates.internalRpc, tokens })
-  const calls = await openAgentRpc(settings, { clock, log, metrics, opened, refusals, identity: identities.agent })
+  const rpc = await openAgentRpc(settings, { clock, log, metrics, closers, denials, identity: identities.agent })
   const serversChanged = (): void => running?.serversChanged()
   const views = new RateLimitedViews(settings, tokens, metrics)
   const problems = new ProblemList(metrics)
   const deps: RoleDeps = {
-    ...{ settings, tokens, views, refusals, nodeId, calls, identities, clock, random, log, metrics, problems },
-    ...{ opened, giveUp, serversChanged, secrets: config.initial.load.secrets },
+    ...{ settings, tokens, views, denials, nodeId, rpc, identities, clock, random, log, metrics, problems },
+    ...{ closers, onFatal, serversChanged, secrets: config.initial.load.secrets },
     declaredAccess: new DeclaredAccessFiles(config.initial.load.declared.access),
-    previous: own === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
+    previousStore:
+      singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
   }
-  const role = await openRole(deps, options, own && (await singleServerKind(deps, own)))
+  const role = await openRole(deps, options, singleServerStore && (await singleServerBackend(deps, singleServerStore)))
   // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
   config.persistLastGood()
   const membership = openMembership(role, deps, options)
-  const context: Context = { options, nodeId, role, membership, metrics, problems, tokens, certificates }
+  const context: DaemonContext = { options, nodeId, role, membership, metrics, problems, tokens, certificates }
   const agent = (running = createAgent(context))
-  config.knownServices(() => agent.services().keys())
+  config.setKnownServices(() => agent.services().keys())
   const servers = createServers(context, agent, openHttpAcl(role, deps))
   problems.add(...agentProblems({ ...options, ...deps, agent, certificates, templates: servers.templates }))
-  calls.server.serveApi(servers.http.serve, servers.http.serveBatched)
+  rpc.server.serveApi(servers.http.serve, servers.http.serveBatched)
   propagateSettings(agent, servers, deps, options)
-  await startComponents(context, agent, servers, opened)
-  opened.add('requests forwarded by agents', () => calls.server.retire())
+  await startComponents(context, agent, servers, closers)
+  closers.add('requests forwarded by agents', () => rpc.server.retire())
   return {
     agent,
     membership,
@@ -133,25 +136,25 @@ async function start(options: DaemonOptions, opened: Closers): Promise<Daemon> {
     http: servers.http,
     dns: servers.dns,
     problems,
-    cluster: { ...calls.server.ports, encrypted: identities.agent.keyring !== undefined },
-    close: () => opened.close(),
+    cluster: { ...rpc.server.ports, encrypted: identities.agent.keyring !== undefined },
+    close: () => closers.close(),
   }
 }
 
 /** Returns the role's membership, extended with the joins that restart the agent in another role. */
-function openMembership({ membership, catalog }: Role, deps: RoleDeps, options: DaemonOptions): Membership {
-  const { startAnew } = options
-  const { server, engine, lone } = deps.settings
+function openMembership({ membership, catalog }: AgentRole, deps: RoleDeps, options: DaemonOptions): Membership {
+  const { restart } = options
+  const { server, engine, hasNoRole } = deps.settings
   if (server && engine !== 'etcd') acceptSecondServer({ ...options, ...deps, catalog })
-  noteMissingEtcd(deps)
-  return lone ? unassignedRoleMembership(membership, { ...deps, catalog, startAnew }) : membership
+  logIfEtcdMissing(deps)
+  return hasNoRole ? unassignedRoleMembership(membership, { ...deps, catalog, restart }) : membership
 }
 
 /** Propagates reloaded settings and agent token changes to every component. */
 function propagateSettings(
   agent: Agent,
   { dns, http }: Servers,
-  { tokens, declaredAccess, views, calls }: RoleDeps,
+  { tokens, declaredAccess, views, rpc }: RoleDeps,
   { logs }: DaemonOptions,
 ): void {
   tokens.onSet(() => {
@@ -163,17 +166,17 @@ function propagateSettings(
     views.update(next)
     dns.update(next)
     http.update(next)
-    calls.server.update(connectionsPerClient(next))
+    rpc.server.update(connectionsPerClient(next))
   })
   agent.onReload(({ cause }) => {
-    declaredAccess.update(agent.declared.access, { isAsked: cause !== 'file' })
+    declaredAccess.update(agent.declared.access, { isExplicit: cause !== 'file' })
   })
 }
 
-interface Context {
+interface DaemonContext {
   readonly options: DaemonOptions
   readonly nodeId: string
-  readonly role: Role
+  readonly role: AgentRole
   readonly membership: Membership
   readonly metrics: Metrics
   readonly problems: ProblemList
@@ -191,17 +194,17 @@ interface Servers {
 
 function openCertificates(
   settings: Settings,
-  opened: Closers,
-  parts: ConstructorParameters<typeof AgentCertificates>[1],
+  closers: Closers,
+  deps: ConstructorParameters<typeof AgentCertificates>[1],
 ): AgentCertificates {
-  const certificates = new AgentCertificates(settings, parts)
-  opened.add('certificates', () => {
+  const certificates = new AgentCertificates(settings, deps)
+  closers.add('certificates', () => {
     certificates.close()
   })
   return certificates
 }
 
-function createAgent({ options, nodeId, role, membership, metrics, tokens, certificates }: Context): Agent {
+function createAgent({ options, nodeId, role, membership, metrics, tokens, certificates }: DaemonContext): Agent {
   const { config, logs, clock, random, stop } = options
   return new Agent({
     settings: config.settings,
@@ -211,7 +214,7 @@ function createAgent({ options, nodeId, role, membership, metrics, tokens, certi
     configPaths: config.paths,
     readsAnyName: config.format !== undefined,
     catalog: role.catalog,
-    target: role.target,
+    target: role.syncTarget,
     tokens,
     membership,
     createRunner: deps => createCheckRunner({ ...deps, tls: certificates.checks }),
@@ -225,11 +228,11 @@ function createAgent({ options, nodeId, role, membership, metrics, tokens, certi
   })
 }
 
-const mayAnswer = ({ alone, catalog }: Role, agent: Agent): boolean =>
-  alone ? agent.readiness().ready : catalog.loaded
+const isDnsReady = ({ isSingleServer, catalog }: AgentRole, agent: Agent): boolean =>
+  isSingleServer ? agent.readiness().ready : catalog.loaded
 
 function createServers(
-  { options, role, membership, metrics, problems, certificates, tokens }: Context,
+  { options, role, membership, metrics, problems, certificates, tokens }: DaemonContext,
   agent: Agent,
   access: ReturnType<typeof openHttpAcl>,
 ): Servers {
@@ -240,13 +243,13 @@ function createServers(
   const dns = createDnsServer({
     settings,
     catalog,
-    ready: () => mayAnswer(role, agent),
+    ready: () => isDnsReady(role, agent),
     log: log.child('dns'),
     metrics,
     clock,
     random,
     ...role.dns,
-    ...(role.ownEntries && { own: role.ownEntries(agent) }),
+    ...(role.localEntries && { fallback: role.localEntries(agent) }),
   })
   const templates = new DeclaredTemplates({
     agent,
@@ -272,11 +275,11 @@ function createServers(
     random,
     templates,
     problems,
-    page: openWebUi(settings),
-    lookUp: settings.ports.dns < 0 ? undefined : (name, type) => lookUp(dns, name, type),
+    webUi: openWebUi(settings),
+    lookupDns: settings.ports.dns < 0 ? undefined : (name, type) => lookup(dns, name, type),
     traceDns: name => dns.trace(name),
     internalEvents: event => {
-      remoteExec?.take(event)
+      remoteExec?.handleEvent(event)
     },
   })
   const remoteExec = settings.cluster.disableRemoteExec
@@ -290,10 +293,10 @@ function createServers(
  * and templates start last because they use the HTTP API.
  */
 async function startComponents(
-  { options, nodeId, role, membership, metrics, problems }: Context,
+  { options, nodeId, role, membership, metrics, problems }: DaemonContext,
   agent: Agent,
   { dns, http, remoteExec, templates }: Servers,
-  opened: Closers,
+  closers: Closers,
 ): Promise<void> {
   const { config, logs, clock } = options
   const log = logs.root
@@ -303,38 +306,38 @@ async function startComponents(
   }
   const listeners = new ClientListeners({ settings: config.settings, dns, http, clock, log, onResolved })
   problems.add(listeners.problems)
-  opened.add('listeners', () => listeners.close())
+  closers.add('listeners', () => listeners.close())
   await listeners.start(options.isService)
-  await role.begin()
+  await role.start()
   const changes = logChanges({ self: nodeId, membership, catalog: role.catalog, clock, log: log.child('cluster') })
-  opened.add('log of members', () => {
+  closers.add('log of members', () => {
     changes.close()
   })
-  rememberRole(config.settings)
-  opened.add('agent', () => agent.close())
+  persistRole(config.settings)
+  closers.add('agent', () => agent.close())
   await startAgent(agent, role, log.child('agent'))
   const watches = new Watches({ source: http, log: log.child('watch'), clock, secrets: agent.expansion.secrets })
-  opened.add('watches', () => watches.close())
-  if (remoteExec !== undefined) opened.add('jobs of other agents', () => remoteExec.close())
+  closers.add('watches', () => watches.close())
+  if (remoteExec !== undefined) closers.add('jobs of other agents', () => remoteExec.close())
   runDeclaredWatches(agent, watches, log.child('watch'))
-  opened.add('templates', () => templates.close())
+  closers.add('templates', () => templates.close())
   await templates.start()
 }
 
 async function openRole(
   deps: RoleDeps,
   options: DaemonOptions,
-  own: Awaited<ReturnType<typeof singleServerKind>> | undefined,
-): Promise<Role> {
-  if (own !== undefined) return serverRole(deps, own)
-  if (deps.settings.engine !== 'etcd') deps.previous?.passOver()
+  singleServer: Awaited<ReturnType<typeof singleServerBackend>> | undefined,
+): Promise<AgentRole> {
+  if (singleServer !== undefined) return serverRole(deps, singleServer)
+  if (deps.settings.engine !== 'etcd') deps.previousStore?.markUnused()
   switch (deps.settings.engine) {
     case 'external':
-      return serverRole(deps, externalKind(deps))
+      return serverRole(deps, externalEtcdBackend(deps))
     case 'etcd':
       // Fail early if the etcd executable is missing, rather than after the servers have agreed to bootstrap.
       await etcdVersion(deps.settings.etcd.program)
-      return serverRole(deps, raftKind(deps, options))
+      return serverRole(deps, raftBackend(deps, options))
     default:
       return clientRole(deps)
   }
@@ -344,8 +347,8 @@ async function openRole(
  * Starts the agent. An agent with its own catalog waits for the first sync. Others do not, because their servers may be
  * down indefinitely.
  */
-async function startAgent(agent: Agent, role: Role, log: Logger): Promise<void> {
-  if (role.alone) {
+async function startAgent(agent: Agent, role: AgentRole, log: Logger): Promise<void> {
+  if (role.isSingleServer) {
     await agent.start()
     return
   }

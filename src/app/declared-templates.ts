@@ -14,7 +14,7 @@ import { withToken } from './local-api.js'
 /** How long, and how often, a query checks for the agent's first sync before it fails, in milliseconds. */
 const syncWaitMs = { limit: 5000, poll: 25 }
 
-interface Deps {
+interface DeclaredTemplatesDeps {
   readonly agent: Agent
   readonly api: () => Pick<HttpServer, 'get' | 'addresses'>
   readonly tokens: Pick<AgentTokens, 'default' | 'onSet'>
@@ -27,14 +27,14 @@ interface Deps {
 
 /** Runs the templates that the configuration declares. Their code is loaded with the first one. */
 export class DeclaredTemplates {
-  readonly #deps: Deps
+  readonly #deps: DeclaredTemplatesDeps
   readonly #counts = { write: 0, error: 0, status: 0 }
   #loading: Promise<Templates> | undefined
   #templates: Templates | undefined
   #syncWait: Promise<void> | undefined
   #isClosed = false
 
-  constructor(deps: Deps) {
+  constructor(deps: DeclaredTemplatesDeps) {
     this.#deps = deps
     this.#registerMetrics()
   }
@@ -59,8 +59,8 @@ export class DeclaredTemplates {
     return this.#templates?.statuses() ?? []
   }
 
-  async plan(wanted: ReadonlyMap<string, DeclaredTemplate>): ReturnType<Templates['plan']> {
-    return wanted.size === 0 ? { previews: [], diagnostics: [] } : (await this.#load()).plan(wanted)
+  async plan(declared: ReadonlyMap<string, DeclaredTemplate>): ReturnType<Templates['plan']> {
+    return declared.size === 0 ? { previews: [], diagnostics: [] } : (await this.#load()).plan(declared)
   }
 
   async close(): Promise<void> {
@@ -125,9 +125,9 @@ export class DeclaredTemplates {
 
   async #waitForSync(): Promise<void> {
     const { agent, clock } = this.#deps
-    const end = clock.monotonic() + syncWaitMs.limit
+    const deadline = clock.monotonic() + syncWaitMs.limit
     do await pause(clock, syncWaitMs.poll)
-    while (!agent.settled().ready && !this.#isClosed && clock.monotonic() < end)
+    while (!agent.settled().ready && !this.#isClosed && clock.monotonic() < deadline)
     this.#syncWait = undefined
   }
 
@@ -140,27 +140,27 @@ export class DeclaredTemplates {
       () => this.#counts.error,
     )
     metrics.gauge('template.queries', 'Distinct queries that templates follow', () => this.#templates?.queries ?? 0)
-    const each = (value: (status: ReturnType<Templates['statuses']>[number]) => number | boolean) => () =>
+    const perTemplate = (value: (status: ReturnType<Templates['statuses']>[number]) => number | boolean) => () =>
       Object.fromEntries(this.statuses().map(status => [status.destination, Number(value(status))]))
     metrics.gauges('template.failing', '1 while the template, one of its queries, its check or its command fails', {
       label: 'destination',
-      read: each(({ state }) => state === 'failed'),
+      read: perTemplate(({ state }) => state === 'failed'),
     })
     metrics.gauges('template.waiting', '1 while the template waits for a missing key', {
       label: 'destination',
-      read: each(({ waitingFor }) => waitingFor.length > 0),
+      read: perTemplate(({ waitingFor }) => waitingFor.length > 0),
     })
     metrics.gauges('template.command_pending', '1 until the command has succeeded for the current file', {
       label: 'destination',
-      read: each(status => status.isCommandPending),
+      read: perTemplate(status => status.isCommandPending),
     })
     metrics.gauges('template.last_render_timestamp_seconds', 'When the file was last current; 0 if never', {
       label: 'destination',
-      read: each(({ lastRender = 0 }) => lastRender / 1000),
+      read: perTemplate(({ lastRender = 0 }) => lastRender / 1000),
     })
     metrics.gauges('template.last_error_timestamp_seconds', 'When the template last failed; 0 if never', {
       label: 'destination',
-      read: each(({ lastError }) => (lastError?.at ?? 0) / 1000),
+      read: perTemplate(({ lastError }) => (lastError?.at ?? 0) / 1000),
     })
   }
 }

@@ -10,10 +10,10 @@ const loopbackNetworks = networks(['127.0.0.0/8', '::1'])
  * and write access.
  */
 export function warnIfApiExposed({ acl }: Settings, { addresses }: Pick<HttpServer, 'addresses'>, log: Logger): void {
-  const open = addresses.filter(({ kind, host }) => kind === 'tcp' && loopbackNetworks?.has(host) === false)
-  if (acl.enabled || open.length === 0) return
+  const exposed = addresses.filter(({ kind, host }) => kind === 'tcp' && loopbackNetworks?.has(host) === false)
+  if (acl.enabled || exposed.length === 0) return
   log.warn('ACLs are disabled: any machine that can reach the HTTP API can read and change everything', {
-    addresses: open.map(({ url }) => url),
+    addresses: exposed.map(({ url }) => url),
     remedy:
       'add "acl": {"enabled": true, "default_policy": "deny"} to a configuration file, restart, and run "muster acl bootstrap"; or listen on 127.0.0.1 only ("client_addr")',
   })

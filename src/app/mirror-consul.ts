@@ -4,7 +4,7 @@ import { MusterError, errorMessage } from '../lib/errors.js'
 import { pause } from '../lib/async/pause.js'
 import { untilClosed } from '../lib/async/until-closed.js'
 import type { Settings } from '../config/index.js'
-import { endMirroring, mirrorConsul, type ConsulApi } from '../backup/consul/index.js'
+import { stopMirroring, mirrorConsul, type ConsulApi } from '../backup/consul/index.js'
 import { DeduplicatingLog, type Logger } from '../lib/telemetry/index.js'
 import { readTlsFiles } from '../lib/tls/index.js'
 import { MirrorProtection, type MirrorProtectionDeps } from './mirror-protection.js'
@@ -20,11 +20,11 @@ interface MirroringDeps {
   readonly log: Logger
 }
 
-const retryAfter = 5000
+const retryDelayMs = 5000
 /** The pause between protection checks as a multiple of their duration, since each lists the whole source. */
 const checkPauseFactor = 50
 /** Maximum number of keys, nodes or services listed in a log line. */
-const maxNamed = 5
+const maxListed = 5
 
 /** Returns the leader task of the mirror, and adds its problems to the list. */
 export function mirrorTask(
@@ -49,19 +49,19 @@ const startMirroring = (deps: MirroringDeps): { close(): void } =>
       protection.clear()
       failures.clear()
     })
-    const repeats = new DeduplicatingLog(log, clock)
+    const dedupLog = new DeduplicatingLog(log, clock)
     while (!closed.aborted) {
       try {
         if (settings.mirror.address === '') {
-          await endMirroring(catalog)
+          await stopMirroring(catalog)
           return
         }
         await mirrorIfProtected(deps, closed)
       } catch (error) {
         if (closed.aborted) return
-        reportError(failures, repeats, 'catalog', error)
+        reportError(failures, dedupLog, 'catalog', error)
       }
-      await pause(clock, retryAfter, closed)
+      await pause(clock, retryDelayMs, closed)
     }
   })
 
@@ -88,19 +88,19 @@ const monitorProtection = (
   source: ConsulApi,
 ): { readonly close: () => void } =>
   untilClosed(async closed => {
-    const repeats = new DeduplicatingLog(log, clock)
-    await pause(clock, retryAfter, closed)
+    const dedupLog = new DeduplicatingLog(log, clock)
+    await pause(clock, retryDelayMs, closed)
     while (!closed.aborted) {
       const startedAt = clock.monotonic()
-      let rest = retryAfter
+      let delayMs = retryDelayMs
       try {
         await protection.check(source, true, closed)
         failures.succeeded('ACL check')
-        rest = Math.max(rest, checkPauseFactor * (clock.monotonic() - startedAt))
+        delayMs = Math.max(delayMs, checkPauseFactor * (clock.monotonic() - startedAt))
       } catch (error) {
-        if (!closed.aborted) reportError(failures, repeats, 'ACL check', error)
+        if (!closed.aborted) reportError(failures, dedupLog, 'ACL check', error)
       }
-      await pause(clock, rest, closed)
+      await pause(clock, delayMs, closed)
     }
   })
 
@@ -110,11 +110,11 @@ function mirror(
   closed: AbortSignal,
 ): Promise<void> {
   const { address, kvPrefixes } = settings.mirror
-  const repeats = new Map<string, DeduplicatingLog>()
-  const repeatsOf = (part: string): DeduplicatingLog => {
-    const told = repeats.get(part) ?? new DeduplicatingLog(log, clock)
-    repeats.set(part, told)
-    return told
+  const logs = new Map<string, DeduplicatingLog>()
+  const logFor = (part: string): DeduplicatingLog => {
+    const partLog = logs.get(part) ?? new DeduplicatingLog(log, clock)
+    logs.set(part, partLog)
+    return partLog
   }
   return mirrorConsul(
     {
@@ -123,33 +123,33 @@ function mirror(
       prefixes: kvPrefixes,
       clock,
       onCopied: (part, { objects, left }) => {
-        repeatsOf(part).over()
+        logFor(part).reset()
         failures.succeeded(part)
         log.info('mirrored data from Consul', { address, part, objects, ownHere: left })
       },
-      onFault: (part, error) => {
-        reportError(failures, repeatsOf(part), part, error)
+      onError: (part, error) => {
+        reportError(failures, logFor(part), part, error)
       },
       onHidden: (part, names) => {
         failures.hidden(part, names.length)
-        const told = repeatsOf(`hidden ${part}`)
-        if (names.length === 0) told.over()
+        const partLog = logFor(`hidden ${part}`)
+        if (names.length === 0) partLog.reset()
         else
-          told.tell(
+          partLog.log(
             'warn',
             'the mirror token cannot read all mirrored entries; leaving those entries unchanged',
             part,
             {
               part,
               count: names.length,
-              names: names.slice(0, maxNamed),
+              names: names.slice(0, maxListed),
               hint: 'grant mirror.token read access to them, or remove them from Consul',
             },
           )
       },
       onLocked: keys => {
         log.error('newly mirrored keys are locked here; the same locks may have another holder in Consul', {
-          keys: keys.slice(0, maxNamed),
+          keys: keys.slice(0, maxListed),
           count: keys.length,
         })
       },
@@ -158,10 +158,10 @@ function mirror(
   )
 }
 
-function reportError(failures: MirrorFailures, repeats: DeduplicatingLog, part: string, error: unknown): void {
+function reportError(failures: MirrorFailures, dedupLog: DeduplicatingLog, part: string, error: unknown): void {
   failures.failed(part, error)
   const reason = errorMessage(error)
-  repeats.tell('warn', 'failed to mirror Consul; retrying', reason, {
+  dedupLog.log('warn', 'failed to mirror Consul; retrying', reason, {
     part,
     error: reason,
     ...(error instanceof MusterError && error.hint !== undefined && { hint: error.hint }),

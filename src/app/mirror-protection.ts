@@ -42,12 +42,12 @@ const messages = {
 /** Decides whether the mirror may start, and reports while it exposes data. */
 export class MirrorProtection {
   readonly #deps: MirrorProtectionDeps
-  readonly #repeats: DeduplicatingLog
+  readonly #dedupLog: DeduplicatingLog
   #condition: MirrorCondition | undefined
 
   constructor(deps: MirrorProtectionDeps) {
     this.#deps = deps
-    this.#repeats = new DeduplicatingLog(deps.log, deps.clock)
+    this.#dedupLog = new DeduplicatingLog(deps.log, deps.clock)
   }
 
   /** The result of the last check. Only the leader has one. */
@@ -63,7 +63,10 @@ export class MirrorProtection {
     const { catalog, settings } = this.#deps
     const { allowUnprotected, kvPrefixes: prefixes } = settings.mirror
     if (allowUnprotected) return true
-    const exposure = await findExposure({ catalog, source, prefixes, anyone: await this.#anyone() }, closed)
+    const exposure = await findExposure(
+      { catalog, source, prefixes, anyone: await this.#anonymousPermissions() },
+      closed,
+    )
     if (closed.aborted) return false
     if (exposure === undefined) this.clear()
     else this.#report(isRunning || exposure.isEstablished ? 'unprotected' : 'refused', exposure)
@@ -72,31 +75,32 @@ export class MirrorProtection {
 
   clear(): void {
     this.#condition = undefined
-    this.#repeats.over()
+    this.#dedupLog.reset()
   }
 
   #report(state: MirrorCondition['state'], { objects }: Exposure): void {
     const { address } = this.#deps.settings.mirror
-    const reason = this.#openReason() ?? 'the default policy, the anonymous token or the default token allows it'
+    const reason =
+      this.#unrestrictedReason() ?? 'the default policy, the anonymous token or the default token allows it'
     const cause = `${address} requires a token to read ${exposedKinds(objects)}, but this cluster does not: ${reason}`
     const remedy = `${protectionAdvice}; or set mirror.allow_unprotected = true and restart`
     this.#condition = { state, address, cause, remedy }
-    this.#repeats.tell('error', messages[state], cause, { cause, data: exposedNames(objects), hint: remedy })
+    this.#dedupLog.log('error', messages[state], cause, { cause, data: exposedNames(objects), hint: remedy })
   }
 
   /** Returns why requests without a token have every permission here, or undefined if they do not. */
-  #openReason(): string | undefined {
+  #unrestrictedReason(): string | undefined {
     const { settings, catalog, callers } = this.#deps
     if (callers === undefined) return 'ACLs are disabled'
-    const isClosed =
+    const isBootstrapped =
       isSecondary(settings) || settings.acl.tokens.initialManagement !== '' || catalog.aclBootstrap.has('done')
-    return isClosed ? undefined : 'anyone can still bootstrap its ACLs'
+    return isBootstrapped ? undefined : 'anyone can still bootstrap its ACLs'
   }
 
   /** Returns the permissions of a request without a token, on agents with and without this server's default token. */
-  async #anyone(): Promise<readonly Decisions[]> {
+  async #anonymousPermissions(): Promise<readonly Decisions[]> {
     const { callers, tokens } = this.#deps
-    if (callers === undefined || this.#openReason() !== undefined) return [unrestrictedCaller.authorizer]
+    if (callers === undefined || this.#unrestrictedReason() !== undefined) return [unrestrictedCaller.authorizer]
     const permissions: Decisions[] = []
     for (const secret of new Set(['', tokens.default])) {
       try {

@@ -16,15 +16,15 @@ import type { Closers } from './lifecycle/closers.js'
 /** Creates the agent's metrics and sends them to the configured statsd and DogStatsD servers. */
 export function openMetrics(
   settings: Settings,
-  { clock, log, opened }: { readonly clock: Clock; readonly log: Logger; readonly opened: Closers },
+  { clock, log, closers }: { readonly clock: Clock; readonly log: Logger; readonly closers: Closers },
 ): Metrics {
   const { telemetry } = settings
   const hostname = telemetry.disableHostname ? '' : os.hostname()
-  const faults = new DeduplicatingLog(log, clock)
+  const dedupLog = new DeduplicatingLog(log, clock)
   const sinks = targets(telemetry, hostname).map(
     target =>
       new StatsdSink(target, ({ message }) => {
-        faults.tell('warn', 'failed to send metrics', message, {
+        dedupLog.log('warn', 'failed to send metrics', message, {
           to: target.host,
           port: target.port,
           error: message,
@@ -35,11 +35,11 @@ export function openMetrics(
     prefix: telemetry.metricsPrefix,
     clock,
     ...(hostname !== '' && { hostname }),
-    onInterval: figures => {
-      for (const sink of sinks) sink.send(figures)
+    onInterval: samples => {
+      for (const sink of sinks) sink.send(samples)
     },
   })
-  opened.add('metrics', () => {
+  closers.add('metrics', () => {
     metrics.close()
     for (const sink of sinks) sink.close()
   })

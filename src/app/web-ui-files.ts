@@ -4,7 +4,7 @@ import { MusterError } from '../lib/errors.js'
 import type { Settings } from '../config/index.js'
 import type { WebUi, WebUiFile } from '../http/index.js'
 
-const types: Readonly<Record<string, string>> = {
+const contentTypes: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
   '.js': 'text/javascript; charset=utf-8',
   '.mjs': 'text/javascript; charset=utf-8',
@@ -22,7 +22,8 @@ const types: Readonly<Record<string, string>> = {
   '.txt': 'text/plain; charset=utf-8',
 }
 
-const typeOf = (name: string): string => types[path.extname(name).toLowerCase()] ?? 'application/octet-stream'
+const contentTypeOf = (name: string): string =>
+  contentTypes[path.extname(name).toLowerCase()] ?? 'application/octet-stream'
 
 /** Tells the web UI how many path segments deep it is served, so that it can locate the API. */
 const depthPlaceholder = 'data-depth="1"'
@@ -45,7 +46,7 @@ function builtInUi(folder: string, contentPath: string): WebUi {
   try {
     names = fs.readdirSync(folder)
   } catch (cause) {
-    throw missing(folder, 'rebuild muster, or set ui_config.enabled to false', cause)
+    throw missingUiError(folder, 'rebuild muster, or set ui_config.enabled to false', cause)
   }
   const depth = `data-depth="${contentPath.split('/').length - 2}"`
   for (const name of names) {
@@ -53,13 +54,13 @@ function builtInUi(folder: string, contentPath: string): WebUi {
     const bytes = fs.readFileSync(path.join(folder, name))
     const isIndex = name === 'index.html'
     files.set(name, {
-      type: typeOf(name),
+      type: contentTypeOf(name),
       bytes: isIndex ? Buffer.from(bytes.toString().replace(depthPlaceholder, depth)) : bytes,
       isHashed: !isIndex,
       ...(names.includes(`${name}.gz`) && { gzip: fs.readFileSync(path.join(folder, `${name}.gz`)) }),
     })
   }
-  return { file: name => files.get(name), isForeign: false }
+  return { file: name => files.get(name), isCustom: false }
 }
 
 /** Serves a custom web UI. Files are read on every request, so edits show up immediately. */
@@ -68,21 +69,21 @@ function customUi(folder: string): WebUi {
   try {
     root = fs.realpathSync(folder)
   } catch (cause) {
-    throw missing(folder, 'set ui_config.dir (-ui-dir) to the directory that contains index.html', cause)
+    throw missingUiError(folder, 'set ui_config.dir (-ui-dir) to the directory that contains index.html', cause)
   }
-  return { file: name => readBelow(root, name), isForeign: true }
+  return { file: name => readInside(root, name), isCustom: true }
 }
 
-const missing = (folder: string, hint: string, cause: unknown): MusterError =>
+const missingUiError = (folder: string, hint: string, cause: unknown): MusterError =>
   new MusterError('PAGE_MISSING', `cannot find the web UI in ${JSON.stringify(folder)}`, { hint, cause })
 
 /** Does not follow symlinks that point outside the directory. */
-async function readBelow(root: string, name: string): Promise<WebUiFile | undefined> {
+async function readInside(root: string, name: string): Promise<WebUiFile | undefined> {
   if (name.includes('\0')) return undefined
   try {
     const file = await fs.promises.realpath(path.join(root, name))
     if (!file.startsWith(root + path.sep)) return undefined
-    return { type: typeOf(file), bytes: await fs.promises.readFile(file), isHashed: false }
+    return { type: contentTypeOf(file), bytes: await fs.promises.readFile(file), isHashed: false }
   } catch {
     return undefined
   }

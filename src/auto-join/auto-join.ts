@@ -8,7 +8,7 @@ import { DeduplicatingLog, type Logger } from '../lib/telemetry/index.js'
 import { SecretValues, type SecretMask } from '../lib/text/secret-values.js'
 import { withoutRequestSecrets } from '../lib/text/secret-words.js'
 import { parseLookup, splitSecrets } from './parse.js'
-import type { LookupContext } from './provider.js'
+import type { AddressLookupContext } from './provider.js'
 
 /** Addresses contacted for one lookup. They are chosen at random, so that a later attempt reaches the others. */
 const maxAddresses = 64
@@ -25,7 +25,7 @@ export interface AutoJoinOptions {
   readonly entries: readonly string[]
   /** The longest delay between lookups, in milliseconds. */
   readonly interval: number
-  readonly env: LookupContext['env']
+  readonly env: AddressLookupContext['env']
   /** Masked in errors, in addition to the secrets of the entries. */
   readonly secrets: SecretMask
   readonly clock: Clock
@@ -65,7 +65,7 @@ export class AutoJoin {
     const jitter = pause(clock, (random() * delay) / 2, this.#closing.signal)
     const outcomes = await Promise.allSettled([
       ...(addresses.length > 0 ? [join(addresses)] : []),
-      ...entries.map(entry => jitter.then(() => this.#lookUp(entry)).then(join)),
+      ...entries.map(entry => jitter.then(() => this.#runLookup(entry)).then(join)),
     ])
     this.#dueAt = clock.monotonic() + delay
     const joined = outcomes.reduce((sum, one) => sum + (one.status === 'fulfilled' ? one.value : 0), 0)
@@ -86,7 +86,7 @@ export class AutoJoin {
     this.join([], join).catch((error: unknown) => {
       if (this.#closing.signal.aborted || this.#failures.size > 0) return
       const reason = errorMessage(error)
-      this.#log.tell('warn', 'no address from auto-join responded', '', { error: reason })
+      this.#log.log('warn', 'no address from auto-join responded', '', { error: reason })
     })
   }
 
@@ -95,7 +95,7 @@ export class AutoJoin {
     this.#closing.abort()
   }
 
-  async #lookUp(entry: string): Promise<readonly string[]> {
+  async #runLookup(entry: string): Promise<readonly string[]> {
     const { env, random, log } = this.#options
     const { signal } = this.#closing
     const { name, run } = parseLookup(entry)
@@ -114,7 +114,7 @@ export class AutoJoin {
       const masked = this.#options.secrets.mask(secrets.mask(`${name}: ${errorMessage(cause)}`))
       const error = shortened(withoutRequestSecrets(masked).replace(/\s+/g, ' '))
       this.#failures.set(entry, error)
-      this.#log.tell('warn', 'auto-join lookup failed', error, { error })
+      this.#log.log('warn', 'auto-join lookup failed', error, { error })
       throw new MusterError('CLUSTER_JOIN_FAILED', error)
     }
   }

@@ -2,7 +2,7 @@ import { tryParseJson } from '../lib/data/plain-data.js'
 import { lookupSecretWords } from '../lib/text/secret-words.js'
 import { urlPasswords, withoutUrlPasswords } from '../lib/text/url-passwords.js'
 import { execLookup } from './exec.js'
-import { execHint, invalid, type Lookup } from './provider.js'
+import { execHint, invalid, type AddressLookup } from './provider.js'
 import { providers } from './providers/all.js'
 
 const execPrefix = /^\s*exec\s*=/
@@ -17,7 +17,7 @@ export const isLookup = (entry: string): boolean =>
  * Validates a lookup without running it. `name` identifies it in messages and holds no secret.
  * @throws MusterError AUTO_JOIN_INVALID
  */
-export function parseLookup(entry: string): { readonly name: string; readonly run: Lookup } {
+export function parseLookup(entry: string): { readonly name: string; readonly run: AddressLookup } {
   if (execPrefix.test(entry)) {
     const args = entry.replace(execPrefix, '').match(/\S+/g)
     if (args === null) throw invalid('exec= names no program', execHint)
@@ -37,8 +37,8 @@ export function parseLookup(entry: string): { readonly name: string; readonly ru
       `the key ${quoted(unknown)} is not supported with provider=${name}`,
       `its keys are ${provider.keys.join(', ')}; for anything else, ${execHint}`,
     )
-  const given = Object.fromEntries([...values].filter(([, value]) => value !== ''))
-  return { name: `provider=${name}`, run: provider.prepare(given) }
+  const nonEmpty = Object.fromEntries([...values].filter(([, value]) => value !== ''))
+  return { name: `provider=${name}`, run: provider.prepare(nonEmpty) }
 }
 
 function parsePairs(entry: string): ReadonlyMap<string, string> {

@@ -1,7 +1,7 @@
 import { MusterError } from '../lib/errors.js'
 import type { SecretValues } from '../lib/text/secret-values.js'
 
-export interface LookupContext {
+export interface AddressLookupContext {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly signal: AbortSignal
   /** Receives the credentials in use, which are then masked in the error of the lookup. */
@@ -9,9 +9,9 @@ export interface LookupContext {
 }
 
 /** Returns addresses as `host` or `host:port`. */
-export type Lookup = (context: LookupContext) => Promise<readonly string[]>
+export type AddressLookup = (context: AddressLookupContext) => Promise<readonly string[]>
 
-export interface Provider<Key extends string = string> {
+export interface AutoJoinProvider<Key extends string = string> {
   readonly name: string
   /** Any other key is an error. */
   readonly keys: readonly Key[]
@@ -19,7 +19,7 @@ export interface Provider<Key extends string = string> {
    * Validates the values without any I/O. Empty values are left out.
    * @throws MusterError from {@link invalid}
    */
-  prepare(values: Readonly<Partial<Record<Key, string>>>): Lookup
+  prepare(values: Readonly<Partial<Record<Key, string>>>): AddressLookup
 }
 
 export const execHint = 'use "exec=PROGRAM ARGS" with a program that prints the addresses'
@@ -33,7 +33,7 @@ export const valueOr = (value: string | undefined, fallback: string): string =>
   value === undefined || value === '' ? fallback : value
 
 /** Rejects the credential types that these variables select: falling back to the machine's would change identity. */
-export function rejectCredentials(env: LookupContext['env'], variables: readonly string[]): void {
+export function rejectCredentials(env: AddressLookupContext['env'], variables: readonly string[]): void {
   const set = variables.find(name => env[name])
   if (set !== undefined) throw new Error(`the credentials that ${set} selects are not supported; ${execHint}`)
 }

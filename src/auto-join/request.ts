@@ -10,7 +10,7 @@ const timeoutMs = 10_000
 const maxResponseBytes = 16 * 1024 * 1024
 const maxPages = 100
 
-interface Request {
+interface LookupRequest {
   readonly method?: string
   readonly headers: Readonly<Record<string, string>>
   readonly body?: string
@@ -20,7 +20,7 @@ interface Request {
 }
 
 /** Returns the body of a 200 response. Uses no proxy and follows no redirect, since requests carry credentials. */
-export async function requestText(url: URL, { body, ca, signal, ...options }: Request): Promise<string> {
+export async function requestText(url: URL, { body, ca, signal, ...options }: LookupRequest): Promise<string> {
   const limit = limitedSignal(signal, timeoutMs)
   try {
     const tls = url.protocol === 'https:' ? { ca: ca ?? [...systemCas()] } : undefined
@@ -48,7 +48,7 @@ export async function requestText(url: URL, { body, ca, signal, ...options }: Re
   }
 }
 
-export async function requestJson(url: URL, request: Request): Promise<Fields> {
+export async function requestJson(url: URL, request: LookupRequest): Promise<Fields> {
   const value = tryParseObject(await requestText(url, request))
   if (value === undefined) throw new Error(`${url.origin}${url.pathname}: the response is not a JSON object`)
   return value

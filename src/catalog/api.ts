@@ -1,7 +1,7 @@
 import type { Duration } from '../lib/time/duration.js'
-import type { EndSignal } from '../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { MusterError } from '../lib/errors.js'
-import type { Condition, LeaseId, Revision, Snapshot, Write } from '../store/index.js'
+import type { Condition, LeaseId, Revision, Snapshot, StoreWrite } from '../store/index.js'
 import type { SavedEntry } from './saved-state.js'
 import type { HealthReads } from './service-health.js'
 import type { Session } from './sessions/types.js'
@@ -30,14 +30,14 @@ export interface CatalogReads extends TableReads {
    * Resolves to true once `topic.index` exceeds `after`, immediately if it already does, and to false after `ms` or on
    * abort. Readers of the same topic share one wakeup.
    */
-  wait(topic: Topic, after: Revision, ms: number, signal?: EndSignal): Promise<boolean>
+  wait(topic: Topic, after: Revision, ms: number, signal?: AbortSignalLike): Promise<boolean>
 }
 
 /**
  * A write, as a pure function of the state. Returns either a plan to commit or a rejection. `result` is returned to the
  * caller of {@link Catalog.execute}. An empty `then` commits nothing and advances no index.
  */
-export type Command<Result> = (state: CatalogReads) => Plan<Result>
+export type CatalogCommand<Result> = (state: CatalogReads) => Plan<Result>
 
 /**
  * One write of a plan. Unless it is overwritten first, a key with `ttl` is deleted that long after the commit, and a
@@ -51,16 +51,16 @@ export type PlannedWrite =
       readonly ttl?: Duration
       readonly lease?: LeaseId
     }
-  | Extract<Write, { readonly kind: 'delete' }>
+  | Extract<StoreWrite, { readonly kind: 'delete' }>
   | RangeDelete
 
 /** A range deletion, with the known keys in the range. */
-export type RangeDelete = Extract<Write, { readonly kind: 'delete-range' }> & { readonly keys: readonly string[] }
+export type RangeDelete = Extract<StoreWrite, { readonly kind: 'delete-range' }> & { readonly keys: readonly string[] }
 
 /** Outcome of a command before it is committed. */
 export type Plan<Result> =
   | { readonly when: readonly Condition[]; readonly then: readonly PlannedWrite[]; readonly result: Result }
-  | { readonly refusal: MusterError }
+  | { readonly rejection: MusterError }
 
 /** The catalog's write interface. The catalog is the only writer to its store. */
 export interface CatalogWrites {
@@ -69,7 +69,7 @@ export interface CatalogWrites {
    * plans again, up to 10 times, then rejects with CATALOG_CONFLICT. Resolves once the write is durable and visible in
    * this catalog's reads.
    */
-  execute<Result>(command: Command<Result>): Promise<{ readonly result: Result; readonly revision: Revision }>
+  execute<Result>(command: CatalogCommand<Result>): Promise<{ readonly result: Result; readonly revision: Revision }>
   /** Restarts a session's TTL. Resolves to undefined if the session does not exist, as of all acknowledged writes. */
   renewSession(id: string): Promise<Session | undefined>
   /**

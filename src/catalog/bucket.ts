@@ -1,7 +1,7 @@
 import { compareText } from '../lib/text/text-order.js'
 
 /** A table value with its store key, which identifies it, and its sort key. */
-export interface Row<Value> {
+export interface TableRow<Value> {
   readonly key: string
   readonly order: string
   readonly value: Value
@@ -9,16 +9,16 @@ export interface Row<Value> {
 
 /** A row before and after a change. Either may be missing. */
 export interface Replaced<Value> {
-  readonly before: Row<Value> | undefined
-  readonly after: Row<Value> | undefined
+  readonly before: TableRow<Value> | undefined
+  readonly after: TableRow<Value> | undefined
 }
 
-const nothing: readonly never[] = Object.freeze([])
+const empty: readonly never[] = Object.freeze([])
 
 /** A sorted set of rows. The list is cached until a row changes. */
 export class Bucket<Value> {
   /** Sorted except for rows added since the last listing, so sorting again takes about one pass. */
-  #rows = new Map<string, Row<Value>>()
+  #rows = new Map<string, TableRow<Value>>()
   #isSorted = true
   #list: readonly Value[] | undefined
 
@@ -26,11 +26,11 @@ export class Bucket<Value> {
     return this.#rows.size
   }
 
-  get(key: string): Row<Value> | undefined {
+  get(key: string): TableRow<Value> | undefined {
     return this.#rows.get(key)
   }
 
-  set(row: Row<Value>): void {
+  set(row: TableRow<Value>): void {
     this.#isSorted &&= this.#rows.get(row.key)?.order === row.order
     this.#rows.set(row.key, row)
     this.#list = undefined
@@ -70,26 +70,26 @@ export class Bucket<Value> {
  * second. Names without rows are removed.
  */
 export class Index<Value> {
-  readonly #held = new Map<string, Row<Value> | Bucket<Value>>()
+  readonly #entries = new Map<string, TableRow<Value> | Bucket<Value>>()
 
-  put(name: string, row: Row<Value>): void {
-    const held = this.#held.get(name)
-    if (held instanceof Bucket) held.set(row)
-    else if (held === undefined || held.key === row.key) this.#held.set(name, row)
+  put(name: string, row: TableRow<Value>): void {
+    const entry = this.#entries.get(name)
+    if (entry instanceof Bucket) entry.set(row)
+    else if (entry === undefined || entry.key === row.key) this.#entries.set(name, row)
     else {
       const bucket = new Bucket<Value>()
-      bucket.set(held)
+      bucket.set(entry)
       bucket.set(row)
-      this.#held.set(name, bucket)
+      this.#entries.set(name, bucket)
     }
   }
 
   remove(name: string, key: string): void {
-    const held = this.#held.get(name)
-    if (held instanceof Bucket) {
-      held.delete(key)
-      if (held.size === 0) this.#held.delete(name)
-    } else if (held?.key === key) this.#held.delete(name)
+    const entry = this.#entries.get(name)
+    if (entry instanceof Bucket) {
+      entry.delete(key)
+      if (entry.size === 0) this.#entries.delete(name)
+    } else if (entry?.key === key) this.#entries.delete(name)
   }
 
   /**
@@ -104,25 +104,25 @@ export class Index<Value> {
   }
 
   has(name: string): boolean {
-    return this.#held.has(name)
+    return this.#entries.has(name)
   }
   /** Returns the values for a name, in order. */
   values(name: string): readonly Value[] {
-    const held = this.#held.get(name)
-    return held instanceof Bucket ? held.values() : held === undefined ? nothing : [held.value]
+    const entry = this.#entries.get(name)
+    return entry instanceof Bucket ? entry.values() : entry === undefined ? empty : [entry.value]
   }
 
   count(name: string): number {
-    const held = this.#held.get(name)
-    return held instanceof Bucket ? held.size : held === undefined ? 0 : 1
+    const entry = this.#entries.get(name)
+    return entry instanceof Bucket ? entry.size : entry === undefined ? 0 : 1
   }
 
   unordered(name: string): Iterable<Value> {
-    const held = this.#held.get(name)
-    return held instanceof Bucket ? held.unordered() : held === undefined ? nothing : [held.value]
+    const entry = this.#entries.get(name)
+    return entry instanceof Bucket ? entry.unordered() : entry === undefined ? empty : [entry.value]
   }
 
   names(): Iterable<string> {
-    return this.#held.keys()
+    return this.#entries.keys()
   }
 }

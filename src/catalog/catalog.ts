@@ -3,7 +3,7 @@ import { milliseconds, type Duration } from '../lib/time/duration.js'
 import { MusterError } from '../lib/errors.js'
 import {
   revision as revisionOf,
-  type Batch,
+  type ChangeBatch,
   type Committed,
   type Lease,
   type LeaseId,
@@ -11,9 +11,9 @@ import {
   type Snapshot,
   type Store,
   type Subscription,
-  type Write as StoreWrite,
+  type StoreWrite,
 } from '../store/index.js'
-import type { BarrierOptions, CatalogWrites, Command, Plan, PlannedWrite } from './api.js'
+import type { BarrierOptions, CatalogWrites, CatalogCommand, Plan, PlannedWrite } from './api.js'
 import { CommitOrder } from './commit-order.js'
 import { forMembers, restoreSteps, savedPart, type SavedEntry } from './saved-state.js'
 import { SharedLeases } from './shared-leases.js'
@@ -30,7 +30,7 @@ export interface CatalogDeps {
 }
 
 /** Dependencies of a catalog whose store is not available yet. */
-export interface FollowDeps extends Omit<CatalogDeps, 'store'> {
+export interface DeferredCatalogDeps extends Omit<CatalogDeps, 'store'> {
   readonly store: Promise<Store>
   /** How long writes and barriers wait for the store to load. Defaults to 7 s. */
   readonly holdTimeout?: Duration
@@ -60,7 +60,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
   readonly #clock: Clock
   readonly #holdTimeout: Duration
   readonly #order = new CommitOrder()
-  readonly #held = new Set<() => void>()
+  readonly #loadWaiters = new Set<() => void>()
   readonly #sharedLeases: SharedLeases
   #store: Store | undefined
   #subscription: Subscription | undefined
@@ -69,21 +69,26 @@ export class Catalog extends CatalogState implements CatalogWrites {
   #closed = false
 
   private constructor(
-    { clock, onUnreadable = () => undefined, tombstones, holdTimeout = defaultHold }: Omit<FollowDeps, 'store'>,
-    begin: (catalog: Catalog) => Promise<void>,
+    {
+      clock,
+      onUnreadable = () => undefined,
+      tombstones,
+      holdTimeout = defaultHold,
+    }: Omit<DeferredCatalogDeps, 'store'>,
+    start: (catalog: Catalog) => Promise<void>,
   ) {
     super(clock, onUnreadable, tombstones)
     this.#clock = clock
     this.#sharedLeases = new SharedLeases(clock)
     this.#holdTimeout = holdTimeout
-    this.whenLoaded = begin(this)
+    this.whenLoaded = start(this)
     // Avoid an unhandled rejection when no caller awaits this promise.
     this.whenLoaded.catch(() => undefined)
   }
 
   /** Loads the store and starts watching it. Rejects if the store's `load` does. */
   static async open({ store, ...deps }: CatalogDeps): Promise<Catalog> {
-    const catalog = new Catalog(deps, self => self.#begin(store))
+    const catalog = new Catalog(deps, self => self.#loadAndWatch(store))
     await catalog.whenLoaded
     return catalog
   }
@@ -93,12 +98,12 @@ export class Catalog extends CatalogState implements CatalogWrites {
    * loaded, reads see an empty state, and writes and barriers wait up to `holdTimeout`, then reject with
    * STORE_NO_LEADER.
    */
-  static follow({ store, onLoadFailure, ...deps }: FollowDeps): Catalog {
+  static openDeferred({ store, onLoadFailure, ...deps }: DeferredCatalogDeps): Catalog {
     return new Catalog(deps, async self => {
       const opened = await store
       for (;;) {
         try {
-          await self.#begin(opened)
+          await self.#loadAndWatch(opened)
           return
         } catch (error) {
           if (self.#closed || (error instanceof MusterError && error.code === 'STORE_CLOSED')) throw error
@@ -111,10 +116,10 @@ export class Catalog extends CatalogState implements CatalogWrites {
     })
   }
 
-  async #begin(store: Store): Promise<void> {
+  async #loadAndWatch(store: Store): Promise<void> {
     const snapshot = await store.load()
     this.#assertOpen()
-    let early: Batch[] | undefined = []
+    let early: ChangeBatch[] | undefined = []
     this.#subscription = store.watch(snapshot.revision, batch => {
       if (early === undefined) this.apply(batch)
       else early.push(batch)
@@ -124,7 +129,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
     const missed = early
     early = undefined
     for (const batch of missed) this.apply(batch)
-    for (const go of [...this.#held]) go()
+    for (const wake of [...this.#loadWaiters]) wake()
   }
 
   /**
@@ -132,29 +137,31 @@ export class Catalog extends CatalogState implements CatalogWrites {
    * acknowledged before the call.
    * @throws MusterError from the command or the store, CATALOG_CONFLICT, CATALOG_BEHIND or CATALOG_CLOSED
    */
-  async execute<Result>(command: Command<Result>): Promise<{ readonly result: Result; readonly revision: Revision }> {
+  async execute<Result>(
+    command: CatalogCommand<Result>,
+  ): Promise<{ readonly result: Result; readonly revision: Revision }> {
     const store = this.#store ?? (await this.#opened())
-    let current = false
+    let isCurrent = false
     for (let attempt = 0; attempt < maxAttempts;) {
       const planned = this.#plan(command)
       if (!isWrite(planned)) {
         const at = this.revision
-        if (!current) await this.barrier()
-        if (current || this.revision === at) return settled(planned, this.revision)
-        current = true
+        if (!isCurrent) await this.barrier()
+        if (isCurrent || this.revision === at) return resultOrThrow(planned, this.revision)
+        isCurrent = true
         continue
       }
       attempt++
-      const place = this.#order.enter(planned)
+      const position = this.#order.enter(planned)
       try {
-        if (place.turn !== undefined) await place.turn
-        const plan = place.turn === undefined ? planned : this.#plan(command)
+        if (position.ready !== undefined) await position.ready
+        const plan = position.ready === undefined ? planned : this.#plan(command)
         if (!isWrite(plan)) continue
         const { ok, revision } = await this.#commit(store, plan)
-        if (this.revision < revision) await this.#reach(revision)
+        if (this.revision < revision) await this.#waitForRevision(revision)
         if (ok) return { result: plan.result, revision }
       } finally {
-        place.leave()
+        position.leave()
       }
     }
     throw new MusterError('CATALOG_CONFLICT', `the write conflicted with other writes ${maxAttempts} times`, {
@@ -168,7 +175,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
     return (this.#nextBarrier[kind] ??= Promise.resolve().then(async () => {
       this.#nextBarrier[kind] = undefined
       this.#assertOpen()
-      await this.#reach(await (this.#store ?? (await this.#opened())).barrier({ ofMajority }))
+      await this.#waitForRevision(await (this.#store ?? (await this.#opened())).barrier({ ofMajority }))
     }))
   }
 
@@ -186,7 +193,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
     for (const step of restoreSteps(entries, forMembers(saved, memberId))) {
       this.#assertOpen()
       const { revision } = await store.commit(step)
-      await this.#reach(revision)
+      await this.#waitForRevision(revision)
     }
     return this.revision
   }
@@ -205,7 +212,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
 
   /** Notifies session listeners of a renewal, whether local or forwarded. */
   sessionRenewed(id: string): void {
-    for (const follower of this.sessionFollowers) follower.renewed(id)
+    for (const listener of this.sessionListeners) listener.onRenewed(id)
   }
 
   /** Grants a lease for the keys of commands. The caller, or any server that knows its ID, must keep it alive. */
@@ -230,12 +237,12 @@ export class Catalog extends CatalogState implements CatalogWrites {
   }
 
   /** Reports all existing sessions, then every creation, invalidation and renewal until closed. */
-  followSessions(follower: SessionListener): Subscription {
-    this.sessionFollowers.add(follower)
-    for (const session of this.sessions.all()) follower.appeared(session)
+  watchSessions(listener: SessionListener): Subscription {
+    this.sessionListeners.add(listener)
+    for (const session of this.sessions.all()) listener.onCreated(session)
     return {
       close: () => {
-        this.sessionFollowers.delete(follower)
+        this.sessionListeners.delete(listener)
       },
     }
   }
@@ -248,12 +255,12 @@ export class Catalog extends CatalogState implements CatalogWrites {
     this.#closed = true
     this.#subscription?.close()
     this.release()
-    for (const go of [...this.#held]) go()
+    for (const wake of [...this.#loadWaiters]) wake()
   }
 
   /** Returns the store once it is loaded. */
   async #opened(): Promise<Store> {
-    if (this.#store === undefined) await this.#hold()
+    if (this.#store === undefined) await this.#waitForLoad()
     this.#assertOpen()
     if (this.#store === undefined) throw noLeader()
     return this.#store
@@ -263,58 +270,58 @@ export class Catalog extends CatalogState implements CatalogWrites {
    * Waits until the state is loaded.
    * @throws MusterError STORE_NO_LEADER on timeout
    */
-  async #hold(): Promise<void> {
+  async #waitForLoad(): Promise<void> {
     this.#assertOpen()
     await new Promise<void>((resolve, reject) => {
-      const go = (): void => {
+      const wake = (): void => {
         timer.cancel()
-        this.#held.delete(go)
+        this.#loadWaiters.delete(wake)
         resolve()
       }
       const timer = this.#clock.after(this.#holdTimeout, () => {
-        this.#held.delete(go)
+        this.#loadWaiters.delete(wake)
         reject(noLeader())
       })
-      this.#held.add(go)
+      this.#loadWaiters.add(wake)
     })
   }
 
-  #plan<Result>(command: Command<Result>): Plan<Result> {
+  #plan<Result>(command: CatalogCommand<Result>): Plan<Result> {
     this.#assertOpen()
     return command(this)
   }
 
-  #commit(store: Store, plan: Write<unknown>): Promise<Committed> {
-    return plan.then.some(isTimed)
-      ? this.#commitTimed(store, plan)
-      : store.commit({ when: plan.when, then: plan.then.map(plain) })
+  #commit(store: Store, plan: WritePlan<unknown>): Promise<Committed> {
+    return plan.then.some(isExpiring)
+      ? this.#commitExpiring(store, plan)
+      : store.commit({ when: plan.when, then: plan.then.map(toStoreWrite) })
   }
 
   /** Commits with leases for expiring keys. If the transaction fails, revokes the leases that are not shared. */
-  async #commitTimed(store: Store, { when, then }: Write<unknown>): Promise<Committed> {
+  async #commitExpiring(store: Store, { when, then }: WritePlan<unknown>): Promise<Committed> {
     const leases = new Map<Duration, Lease>()
-    const giveBack = async (): Promise<void> => {
+    const revokeUnshared = async (): Promise<void> => {
       await Promise.allSettled(
         [...leases].filter(([ttl]) => !this.#sharedLeases.shares(ttl)).map(([, lease]) => lease.revoke()),
       )
     }
     try {
-      for (const { ttl } of then.filter(isTimed))
+      for (const { ttl } of then.filter(isExpiring))
         if (!leases.has(ttl)) leases.set(ttl, await this.#sharedLeases.get(store, ttl))
       const committed = await store.commit({
         when,
-        then: then.map(write => (isTimed(write) ? leased(write, leases) : plain(write))),
+        then: then.map(write => (isExpiring(write) ? leased(write, leases) : toStoreWrite(write))),
       })
-      if (!committed.ok) await giveBack()
+      if (!committed.ok) await revokeUnshared()
       return committed
     } catch (error) {
       for (const ttl of leases.keys()) this.#sharedLeases.forget(ttl)
-      await giveBack()
+      await revokeUnshared()
       throw error
     }
   }
 
-  async #reach(revision: Revision): Promise<void> {
+  async #waitForRevision(revision: Revision): Promise<void> {
     if (this.revision >= revision || (await this.wait(this.topics.all(), revisionOf(revision - 1), maxLag))) return
     this.#assertOpen()
     throw new MusterError(
@@ -332,18 +339,18 @@ export class Catalog extends CatalogState implements CatalogWrites {
   }
 }
 
-type Write<Result> = Extract<Plan<Result>, { readonly result: Result }>
+type WritePlan<Result> = Extract<Plan<Result>, { readonly result: Result }>
 
-type Timed = Extract<PlannedWrite, { kind: 'put' }> & { readonly ttl: Duration }
+type ExpiringPut = Extract<PlannedWrite, { kind: 'put' }> & { readonly ttl: Duration }
 
-const isTimed = (write: PlannedWrite): write is Timed => write.kind === 'put' && write.ttl !== undefined
+const isExpiring = (write: PlannedWrite): write is ExpiringPut => write.kind === 'put' && write.ttl !== undefined
 
-function leased({ key, value, ttl }: Timed, leases: ReadonlyMap<Duration, Lease>): StoreWrite {
+function leased({ key, value, ttl }: ExpiringPut, leases: ReadonlyMap<Duration, Lease>): StoreWrite {
   const lease = leases.get(ttl)
   return { kind: 'put', key, value, ...(lease !== undefined && { lease: lease.id }) }
 }
 
-const plain = (write: PlannedWrite): StoreWrite =>
+const toStoreWrite = (write: PlannedWrite): StoreWrite =>
   write.kind === 'delete-range' ? { kind: write.kind, from: write.from, to: write.to } : write
 
 const noLeader = (): MusterError =>
@@ -351,9 +358,10 @@ const noLeader = (): MusterError =>
     hint: 'the servers have not formed a cluster yet, or too few of them can reach each other',
   })
 
-const isWrite = <Result>(plan: Plan<Result>): plan is Write<Result> => !('refusal' in plan) && plan.then.length > 0
+const isWrite = <Result>(plan: Plan<Result>): plan is WritePlan<Result> =>
+  !('rejection' in plan) && plan.then.length > 0
 
-function settled<Result>(plan: Plan<Result>, revision: Revision): { result: Result; revision: Revision } {
-  if ('refusal' in plan) throw plan.refusal
+function resultOrThrow<Result>(plan: Plan<Result>, revision: Revision): { result: Result; revision: Revision } {
+  if ('rejection' in plan) throw plan.rejection
   return { result: plan.result, revision }
 }

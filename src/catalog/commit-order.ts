@@ -1,26 +1,26 @@
 import { deferred, type Deferred } from '../lib/async/deferred.js'
-import type { Condition, Write } from '../store/index.js'
+import type { Condition, StoreWrite } from '../store/index.js'
 import { inRange, type KeyRange } from './keys.js'
 
 /** An in-flight write that dependent writes can wait for. */
 class Ticket {
   /** The plan, until its keys are recorded or the write finishes. */
-  unrecorded: Plan | undefined
+  unrecorded: PlanKeys | undefined
   /** Created on demand, since most writes have no waiters. */
-  #end: Deferred<void> | undefined
+  #done: Deferred<void> | undefined
 
-  constructor(plan: Plan) {
+  constructor(plan: PlanKeys) {
     this.unrecorded = plan
   }
 
   /** Must be called before {@link finish}. */
   finished(): Promise<void> {
-    return (this.#end ??= deferred()).promise
+    return (this.#done ??= deferred()).promise
   }
 
   finish(): void {
     this.unrecorded = undefined
-    this.#end?.resolve()
+    this.#done?.resolve()
   }
 }
 
@@ -32,21 +32,21 @@ interface Slot {
   readers: Set<Ticket> | undefined
 }
 
-interface Span {
+interface TrackedRange {
   readonly range: KeyRange
   readonly tickets: Set<Ticket>
 }
 
-interface Plan {
+interface PlanKeys {
   readonly when: readonly Condition[]
   readonly then: readonly (
-    Pick<Extract<Write, { key: string }>, 'kind' | 'key'> | Extract<Write, { kind: 'delete-range' }>
+    Pick<Extract<StoreWrite, { key: string }>, 'kind' | 'key'> | Extract<StoreWrite, { kind: 'delete-range' }>
   )[]
 }
 
 export interface CommitPosition {
   /** Resolves when all writes that this one depends on have finished. Undefined if there are none. */
-  readonly turn: Promise<unknown> | undefined
+  readonly ready: Promise<unknown> | undefined
   /** Call once, when the write has finished or is abandoned. */
   leave(): void
 }
@@ -60,8 +60,8 @@ export interface CommitPosition {
 export class CommitOrder {
   readonly #slots = new Map<string, Slot>()
   /** Ranges with a `quiet` condition, and ranges being deleted, by in-flight writes. */
-  readonly #quiet = new Map<string, Span>()
-  readonly #deletedRanges = new Map<string, Span>()
+  readonly #quiet = new Map<string, TrackedRange>()
+  readonly #deletedRanges = new Map<string, TrackedRange>()
   /**
    * Recent writes in arrival order. Their keys are recorded only when a write arrives that may depend on them, which
    * never happens with a single writer or without conditions.
@@ -71,21 +71,21 @@ export class CommitOrder {
   #writes = 0
   #conditions = 0
 
-  enter(plan: Plan): CommitPosition {
+  enter(plan: PlanKeys): CommitPosition {
     this.#conditions += plan.when.length
-    const turn = this.#writes > 0 && this.#conditions > 0 ? this.#turnOf(plan) : undefined
+    const ready = this.#writes > 0 && this.#conditions > 0 ? this.#dependenciesOf(plan) : undefined
     const ticket = new Ticket(plan)
     this.#writes++
     this.#latest.push(ticket)
     return {
-      turn,
+      ready,
       leave: () => {
         this.#leave(plan, ticket)
       },
     }
   }
 
-  #turnOf(plan: Plan): CommitPosition['turn'] {
+  #dependenciesOf(plan: PlanKeys): CommitPosition['ready'] {
     for (const ticket of this.#latest.splice(0)) this.#record(ticket)
     const before = new Set<Ticket>()
     for (const condition of plan.when) this.#beforeReading(condition, before)
@@ -98,12 +98,12 @@ export class CommitOrder {
     if (plan === undefined) return
     ticket.unrecorded = undefined
     for (const condition of plan.when) {
-      if (condition.test === 'quiet') span(this.#quiet, condition).tickets.add(ticket)
+      if (condition.test === 'range-unmodified') trackRange(this.#quiet, condition).tickets.add(ticket)
       else (this.#slot(condition.key).readers ??= new Set()).add(ticket)
     }
     for (const write of plan.then) {
       if (write.kind === 'delete-range') {
-        span(this.#deletedRanges, write).tickets.add(ticket)
+        trackRange(this.#deletedRanges, write).tickets.add(ticket)
         continue
       }
       const slot = this.#slot(write.key)
@@ -113,7 +113,7 @@ export class CommitOrder {
   }
 
   #beforeReading(condition: Condition, before: Set<Ticket>): void {
-    if (condition.test === 'quiet') {
+    if (condition.test === 'range-unmodified') {
       for (const [key, { putter }] of this.#slots)
         if (putter !== undefined && inRange(condition, key)) before.add(putter)
       return
@@ -123,7 +123,7 @@ export class CommitOrder {
     collect(this.#deletedRanges, condition.key, before)
   }
 
-  #beforeWriting(write: Plan['then'][number], before: Set<Ticket>): void {
+  #beforeWriting(write: PlanKeys['then'][number], before: Set<Ticket>): void {
     if (write.kind === 'delete-range') {
       for (const [key, { readers }] of this.#slots)
         if (readers !== undefined && inRange(write, key)) for (const reader of readers) before.add(reader)
@@ -140,7 +140,7 @@ export class CommitOrder {
     return slot
   }
 
-  #leave(plan: Plan, ticket: Ticket): void {
+  #leave(plan: PlanKeys, ticket: Ticket): void {
     this.#writes--
     this.#conditions -= plan.when.length
     if (ticket.unrecorded === undefined) this.#erase(plan, ticket)
@@ -148,13 +148,13 @@ export class CommitOrder {
     if (this.#latest.length > 2 * this.#writes) this.#latest = this.#latest.filter(one => one.unrecorded !== undefined)
   }
 
-  #erase({ when, then }: Plan, ticket: Ticket): void {
+  #erase({ when, then }: PlanKeys, ticket: Ticket): void {
     for (const condition of when) {
-      if (condition.test === 'quiet') unspan(this.#quiet, condition, ticket)
+      if (condition.test === 'range-unmodified') untrackRange(this.#quiet, condition, ticket)
       else this.#leaveSlot(condition.key, ticket)
     }
     for (const write of then) {
-      if (write.kind === 'delete-range') unspan(this.#deletedRanges, write, ticket)
+      if (write.kind === 'delete-range') untrackRange(this.#deletedRanges, write, ticket)
       else this.#leaveSlot(write.key, ticket)
     }
   }
@@ -172,20 +172,20 @@ export class CommitOrder {
 
 const nameOf = ({ from, to }: KeyRange): string => `${from}\n${to}`
 
-function span(spans: Map<string, Span>, { from, to }: KeyRange): Span {
+function trackRange(spans: Map<string, TrackedRange>, { from, to }: KeyRange): TrackedRange {
   const name = nameOf({ from, to })
   let found = spans.get(name)
   if (found === undefined) spans.set(name, (found = { range: { from, to }, tickets: new Set() }))
   return found
 }
 
-function unspan(spans: Map<string, Span>, range: KeyRange, ticket: Ticket): void {
+function untrackRange(spans: Map<string, TrackedRange>, range: KeyRange, ticket: Ticket): void {
   const found = spans.get(nameOf(range))
   found?.tickets.delete(ticket)
   if (found?.tickets.size === 0) spans.delete(nameOf(range))
 }
 
-function collect(spans: ReadonlyMap<string, Span>, key: string, into: Set<Ticket>): void {
+function collect(spans: ReadonlyMap<string, TrackedRange>, key: string, into: Set<Ticket>): void {
   for (const { range, tickets } of spans.values())
     if (inRange(range, key)) for (const ticket of tickets) into.add(ticket)
 }

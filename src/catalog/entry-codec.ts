@@ -1,5 +1,5 @@
 import { fieldsOf, objectsOf, type Fields } from '../lib/data/plain-data.js'
-import { revision, type Entry } from '../store/index.js'
+import { revision, type StoreEntry } from '../store/index.js'
 import { bytes, number, parse } from './fields.js'
 import { storedCheckFields, type StoredCheck } from './model/check-fields.js'
 import type { FieldTable } from './model/field-table.js'
@@ -12,11 +12,11 @@ export const encodeService = (data: ServiceData): Uint8Array => bytes(serviceFie
 export const encodeCheck = (data: StoredCheck): Uint8Array => bytes(storedCheckFields.toStored(data))
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export const decodeNode = (entry: Entry): Node => withRevisions(nodeFields.read(parse(entry)), entry)
+export const decodeNode = (entry: StoreEntry): Node => withRevisions(nodeFields.read(parse(entry)), entry)
 /** @throws MusterError CATALOG_UNREADABLE */
-export const decodeService = (entry: Entry): Service => withRevisions(serviceFields.read(parse(entry)), entry)
+export const decodeService = (entry: StoreEntry): Service => withRevisions(serviceFields.read(parse(entry)), entry)
 /** @throws MusterError CATALOG_UNREADABLE */
-export const decodeCheck = (entry: Entry): Check => withRevisions(storedCheckFields.read(parse(entry)), entry)
+export const decodeCheck = (entry: StoreEntry): Check => withRevisions(storedCheckFields.read(parse(entry)), entry)
 
 /** Decodes instances from another datacenter, with its revisions. Ignores unknown fields. */
 export const readInstances = (value: unknown): readonly Instance[] =>

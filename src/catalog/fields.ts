@@ -1,6 +1,6 @@
 import { MusterError } from '../lib/errors.js'
 import { isObject, type Fields } from '../lib/data/plain-data.js'
-import type { Entry } from '../store/index.js'
+import type { StoreEntry } from '../store/index.js'
 
 export { list, number, text, stringMap } from '../lib/data/field-values.js'
 
@@ -24,7 +24,7 @@ export const asBuffer = (value: Uint8Array): Buffer =>
  * Parses an entry's value as a JSON object.
  * @throws MusterError CATALOG_UNREADABLE
  */
-export function parse(entry: Entry): Fields {
+export function parse(entry: StoreEntry): Fields {
   let value: unknown
   try {
     value = JSON.parse(asBuffer(entry.value).toString())
@@ -42,12 +42,12 @@ export const unreadable = (key: string, what: string, cause: unknown): MusterErr
     hint: "another program wrote to muster's store; register the entry again or delete the key",
   })
 
-export const revisionsOf = ({ created, modified }: Entry): Pick<Entry, 'created' | 'modified'> => ({
+export const revisionsOf = ({ created, modified }: StoreEntry): Pick<StoreEntry, 'created' | 'modified'> => ({
   created,
   modified,
 })
 
-export function withoutRevisions<Value extends Pick<Entry, 'created' | 'modified'>>({
+export function withoutRevisions<Value extends Pick<StoreEntry, 'created' | 'modified'>>({
   created: _created,
   modified: _modified,
   ...data

@@ -12,7 +12,7 @@ export type { RegisterCheck, RegisterRequest, RegisterService } from './commands
 export { deregister, type DeregisterRequest } from './commands/deregister.js'
 export { removeNode } from './commands/remove-node.js'
 export { pushNode, syncNode, type SyncRequest, type SyncTarget } from './commands/sync-node.js'
-export type { SyncRefusal } from './commands/sync-authorizer.js'
+export type { DeniedSyncEntry } from './commands/sync-authorizer.js'
 export { nodeContents } from './node-contents.js'
 export { drafted } from './commands/draft.js'
 export { fireEvent } from './commands/cluster/event.js'
@@ -24,7 +24,15 @@ export { nearestFirst } from './queries/near.js'
 export { upsertNode } from './commands/upsert-node.js'
 export type { KvData, KvEntry } from './kv/types.js'
 export { kvAcquire, kvCas, kvCopy, kvDelete, kvDeleteCas, kvDeleteTree, kvPut, kvRelease } from './commands/kv/kv.js'
-export { beginMirror, endMirror, isOwnNode, mirrorKeys, mirrorNode, ownKeys, releaseNode } from './commands/mirror.js'
+export {
+  startMirror,
+  stopMirror,
+  isLocalNode,
+  mirrorKeys,
+  mirrorNode,
+  adoptKeys,
+  releaseNode,
+} from './commands/mirror.js'
 export type { Session } from './sessions/types.js'
 export { assertSessionId, createSession, destroySession, type SessionRequest } from './commands/session.js'
 export { startSessionReaper } from './sessions/reaper.js'
@@ -34,9 +42,9 @@ export { isWriteOp, readTransaction, runTransaction } from './txn/transaction.js
 export type { TxnOp, TxnOutcome, TxnResult } from './txn/types.js'
 export { isTemplate, type PreparedQuery, type QueryData, type ServiceQuery } from './queries/types.js'
 export { createQuery, deleteQuery, updateQuery } from './commands/queries/query.js'
-export { assertQueryId, lookUp } from './queries/lookup.js'
+export { assertQueryId, resolveQuery } from './queries/lookup.js'
 export { limited, runQuery, selectForQuery, type QueryRun, type RemoteDatacenters } from './queries/execute.js'
-export { isSaved, keepAccess, type SavedEntry } from './saved-state.js'
+export { isSaved, withAclEntries, type SavedEntry } from './saved-state.js'
 export { readServiceQuery } from './queries/service-query.js'
 export { readInstances, encodeCheck, encodeNode, encodeService } from './entry-codec.js'
 export { preparedQueries, type QueryClient, type ResolvedQuery } from './queries/prepared-queries.js'
@@ -63,7 +71,7 @@ export type { MemberArrival } from './commands/cluster/member.js'
 export * from './acl/types.js'
 export { contentHash } from './acl/content-hash.js'
 export { linksOf } from './acl/links.js'
-export { declaredPosition } from './acl/origins.js'
+export { declaredLocation } from './acl/origins.js'
 export {
   replicatedKinds,
   initialReplicationState,

@@ -39,7 +39,7 @@ export const nodeSessionKey = (node: string, id: string): string =>
  * Guard key written with each lock and bound query of a session, so that a concurrent invalidation conflicts with them.
  * A session has several guards, selected by the lock or query name, so that its locks rarely conflict with each other.
  */
-export const sessionGuardKey = (id: string, taken: string): string => guardInBucket(id, bucketOf(taken))
+export const sessionGuardKey = (id: string, name: string): string => guardInBucket(id, bucketOf(name))
 
 /** Guard key written when a node claims an ID, so that two nodes cannot claim it concurrently. */
 export const nodeIdKey = (id: string): string => `guard/node-id/${escape(id.toLowerCase())}`
@@ -136,8 +136,8 @@ export function tableOf(key: string): string {
   return slash < 0 ? key : key.slice(0, slash)
 }
 
-const loneSurrogate = '[\\ud800-\\udbff](?![\\udc00-\\udfff])|(?<![\\ud800-\\udbff])[\\udc00-\\udfff]'
-const unsafe = new RegExp(`[%/\\u0000-\\u001f\\u007f-\\u009f]|${loneSurrogate}`, 'g')
+const unpairedSurrogate = '[\\ud800-\\udbff](?![\\udc00-\\udfff])|(?<![\\ud800-\\udbff])[\\udc00-\\udfff]'
+const unsafe = new RegExp(`[%/\\u0000-\\u001f\\u007f-\\u009f]|${unpairedSurrogate}`, 'g')
 
 /** Matches printable ASCII that needs no escaping, which is nearly every name. */
 const plain = /^[ -$&-.0-~]*$/
@@ -170,6 +170,6 @@ export const assertKvKey = (key: string): void => {
 export const isKvKey = (key: string): boolean => lengthError('key', key, maxKvKeyBytes) === undefined
 
 function assertLength(what: string, text: string, limit: number): void {
-  const fault = lengthError(what, text, limit)
-  if (fault !== undefined) throw new MusterError('CATALOG_NAME_TOO_LONG', fault, { status: 400 })
+  const problem = lengthError(what, text, limit)
+  if (problem !== undefined) throw new MusterError('CATALOG_NAME_TOO_LONG', problem, { status: 400 })
 }

@@ -8,7 +8,7 @@ import { nodeNamed } from './named-node.js'
  * @param below treat `key` as a prefix
  * @throws MusterError CATALOG_MIRRORED
  */
-export function assertKeyIsOwn({ mirror }: Pick<DraftReads, 'mirror'>, key: string, below = false): void {
+export function assertKeyNotMirrored({ mirror }: Pick<DraftReads, 'mirror'>, key: string, below = false): void {
   if (!mirror.covers(key, below)) return
   throw mirroredFrom(
     mirror.get()?.address ?? '',
@@ -21,15 +21,15 @@ export function assertKeyIsOwn({ mirror }: Pick<DraftReads, 'mirror'>, key: stri
  * Rejects writes to a mirrored node.
  * @throws MusterError CATALOG_MIRRORED
  */
-export function assertNodeIsOwn(state: DraftReads, node: string): void {
+export function assertNodeNotMirrored(state: DraftReads, node: string): void {
   const origin = nodeNamed(state, node)?.origin
   // A restored snapshot may contain mirrored nodes even though mirroring has stopped.
   if (origin !== undefined && state.mirror.get() !== undefined)
     throw mirroredFrom(origin, `node ${JSON.stringify(node)}`, 'or run a muster agent on that node to take it over')
 }
 
-const mirroredFrom = (address: string, what: string, otherwise: string): MusterError =>
+const mirroredFrom = (address: string, what: string, alternative: string): MusterError =>
   new MusterError('CATALOG_MIRRORED', `${what} is mirrored from ${address} and is read-only here`, {
     status: 409,
-    hint: `write it at the source, ${otherwise}`,
+    hint: `write it at the source, ${alternative}`,
   })

@@ -10,17 +10,17 @@ export function nodeContents(
   name: string,
   { authorizer, unrestricted }: Caller = unrestrictedCaller,
 ): NodeContents {
-  const whole = {
+  const all = {
     node: nodeNamed(catalog, name),
     services: catalog.services.ofNode(name),
     checks: catalog.checks.ofNode(name),
   }
-  if (unrestricted || whole.node === undefined) return whole
-  if (!authorizer.allows('node', 'read', whole.node.node))
+  if (unrestricted || all.node === undefined) return all
+  if (!authorizer.allows('node', 'read', all.node.node))
     return { node: undefined, services: [], checks: [], leftOut: true }
   const canReadService = (service: string): boolean => service === '' || authorizer.allows('service', 'read', service)
-  const services = whole.services.filter(one => canReadService(one.name))
-  const checks = whole.checks.filter(one => canReadService(one.serviceName))
-  const leftOut = services.length < whole.services.length || checks.length < whole.checks.length
-  return { node: whole.node, services, checks, ...(leftOut && { leftOut }) }
+  const services = all.services.filter(one => canReadService(one.name))
+  const checks = all.checks.filter(one => canReadService(one.serviceName))
+  const leftOut = services.length < all.services.length || checks.length < all.checks.length
+  return { node: all.node, services, checks, ...(leftOut && { leftOut }) }
 }

@@ -1,5 +1,5 @@
 import { sameName } from '../lib/text/same-name.js'
-import { revision, type Entry, type Snapshot, type Transaction, type Write } from '../store/index.js'
+import { revision, type StoreEntry, type Snapshot, type Transaction, type StoreWrite } from '../store/index.js'
 import { decodeNode, encodeNode } from './entry-codec.js'
 import { nodeKey, tableOf } from './keys.js'
 import type { Node } from './types.js'
@@ -29,7 +29,7 @@ const savedTables: ReadonlySet<string> = new Set([
   'acl-origin',
 ])
 
-export type SavedEntry = Pick<Entry, 'key' | 'value'>
+export type SavedEntry = Pick<StoreEntry, 'key' | 'value'>
 
 export const isSaved = (key: string): boolean => savedTables.has(tableOf(key))
 
@@ -40,7 +40,7 @@ export const savedPart = ({ revision, entries }: Snapshot): Snapshot => ({
 })
 
 /** Adds the ACL entries of `other` to a snapshot that has none. */
-export const keepAccess = (saved: readonly SavedEntry[], other: readonly SavedEntry[]): readonly SavedEntry[] => [
+export const withAclEntries = (saved: readonly SavedEntry[], other: readonly SavedEntry[]): readonly SavedEntry[] => [
   ...saved,
   ...other.filter(({ key }) => tableOf(key).startsWith('acl-')),
 ]
@@ -87,33 +87,33 @@ const maxBytes = 1024 * 1024
  * Returns the transactions that turn the snapshot tables of `present` into `saved`. Writes only the difference, so
  * unchanged entries cause no notifications. Deletions come first, then puts in dependency order.
  */
-export function restoreSteps(present: readonly Entry[], saved: readonly SavedEntry[]): readonly Transaction[] {
-  const wanted = new Map(saved.filter(({ key }) => isSaved(key)).map(({ key, value }) => [key, value]))
-  const kept = new Map(present.filter(({ key }) => isSaved(key)).map(({ key, value }) => [key, value]))
-  const deletes = [...kept.keys()]
-    .filter(key => !wanted.has(key))
-    .map((key): Write => ({ kind: 'delete', key }))
+export function restoreSteps(present: readonly StoreEntry[], saved: readonly SavedEntry[]): readonly Transaction[] {
+  const target = new Map(saved.filter(({ key }) => isSaved(key)).map(({ key, value }) => [key, value]))
+  const current = new Map(present.filter(({ key }) => isSaved(key)).map(({ key, value }) => [key, value]))
+  const deletes = [...current.keys()]
+    .filter(key => !target.has(key))
+    .map((key): StoreWrite => ({ kind: 'delete', key }))
     .sort(backwards)
-  const puts = [...wanted]
-    .filter(([key, value]) => !isEqual(kept.get(key), value))
+  const puts = [...target]
+    .filter(([key, value]) => !isEqual(current.get(key), value))
     .map(([key, value]): Put => ({ kind: 'put', key, value }))
     .sort(forwards)
   return inSteps([...deletes, ...puts])
 }
 
-type Put = Extract<Write, { kind: 'put' }>
+type Put = Extract<StoreWrite, { kind: 'put' }>
 
 /** Tables in dependency order. */
 const order = [...savedTables]
-const rank = (write: Write): number => (write.kind === 'delete-range' ? 0 : order.indexOf(tableOf(write.key)))
-const forwards = (a: Write, b: Write): number => rank(a) - rank(b)
-const backwards = (a: Write, b: Write): number => rank(b) - rank(a)
+const rank = (write: StoreWrite): number => (write.kind === 'delete-range' ? 0 : order.indexOf(tableOf(write.key)))
+const forwards = (a: StoreWrite, b: StoreWrite): number => rank(a) - rank(b)
+const backwards = (a: StoreWrite, b: StoreWrite): number => rank(b) - rank(a)
 
 const isEqual = (a: Uint8Array | undefined, b: Uint8Array): boolean => a !== undefined && Buffer.compare(a, b) === 0
 
-function inSteps(writes: readonly Write[]): readonly Transaction[] {
+function inSteps(writes: readonly StoreWrite[]): readonly Transaction[] {
   const steps: Transaction[] = []
-  let step: Write[] = []
+  let step: StoreWrite[] = []
   let bytes = 0
   for (const write of writes) {
     const size = sizeOf(write)
@@ -128,5 +128,5 @@ function inSteps(writes: readonly Write[]): readonly Transaction[] {
   return step.length === 0 ? steps : [...steps, { when: [], then: step }]
 }
 
-const sizeOf = (write: Write): number =>
+const sizeOf = (write: StoreWrite): number =>
   write.kind === 'put' ? write.key.length + write.value.length : write.kind === 'delete' ? write.key.length : 0

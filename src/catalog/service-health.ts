@@ -1,5 +1,5 @@
 import type { Tables } from './tables.js'
-import type { Topic, Topics, Touched } from './topics.js'
+import type { Topic, Topics, TouchedTopics } from './topics.js'
 import type { Instance, Service } from './types.js'
 
 export interface HealthReads {
@@ -26,8 +26,8 @@ export class ServiceHealth implements HealthReads {
 
   instances(service: string): readonly Instance[] {
     const name = service.toLowerCase()
-    const kept = this.#instances.get(name)
-    if (kept !== undefined) return kept
+    const cached = this.#instances.get(name)
+    if (cached !== undefined) return cached
     const joined = this.#tables.services
       .named(name)
       .map(row => this.#joined.get(row) ?? this.#join(row))
@@ -37,7 +37,7 @@ export class ServiceHealth implements HealthReads {
   }
 
   /** Invalidates the cached instances that a batch affected. */
-  forget(touched: Touched): void {
+  invalidate(touched: TouchedTopics): void {
     for (const name of touched.names(this.#tables.services.byNameTopics)) this.#instances.delete(name)
     for (const row of touched.instances) this.#joined.delete(row)
   }
@@ -46,9 +46,13 @@ export class ServiceHealth implements HealthReads {
   #join(service: Service): Instance | undefined {
     const node = this.#tables.nodes.named(service.node)
     if (node === undefined) return undefined
-    const shared = this.#tables.checks.ofInstance(service.node, '')
-    const own = this.#tables.checks.ofInstance(service.node, service.id)
-    const instance = { node, service, checks: own.length === 0 ? shared : [...shared, ...own] }
+    const nodeChecks = this.#tables.checks.ofInstance(service.node, '')
+    const serviceChecks = this.#tables.checks.ofInstance(service.node, service.id)
+    const instance = {
+      node,
+      service,
+      checks: serviceChecks.length === 0 ? nodeChecks : [...nodeChecks, ...serviceChecks],
+    }
     this.#joined.set(service, instance)
     return instance
   }

@@ -1,14 +1,14 @@
 import type { Clock } from '../lib/async/clock.js'
-import type { EndSignal } from '../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { MusterError } from '../lib/errors.js'
-import { revision, type Batch, type Change, type Revision, type Snapshot } from '../store/index.js'
+import { revision, type ChangeBatch, type StoreChange, type Revision, type Snapshot } from '../store/index.js'
 import type { CatalogReads } from './api.js'
 import { tableOf } from './keys.js'
 import { ServiceHealth, type HealthReads } from './service-health.js'
 import type { SessionListener } from './sessions/types.js'
 import { createTables, WithTables, type Tables } from './tables.js'
 import { changedKey, type Table } from './tables/table.js'
-import { Topics, Touched, type Topic } from './topics.js'
+import { Topics, TouchedTopics, type Topic } from './topics.js'
 
 /** Called for a store value that cannot be decoded. The entry is treated as absent. */
 export type UnreadableHandler = (key: string, error: MusterError) => void
@@ -48,28 +48,28 @@ export class CatalogState extends WithTables implements CatalogReads {
     return this.#topics.size
   }
 
-  wait(topic: Topic, after: Revision, ms: number, signal?: EndSignal): Promise<boolean> {
+  wait(topic: Topic, after: Revision, ms: number, signal?: AbortSignalLike): Promise<boolean> {
     return this.#topics.wait(topic, after, ms, signal)
   }
 
-  protected get sessionFollowers(): Set<SessionListener> {
-    return this.#tables.sessions.followers
+  protected get sessionListeners(): Set<SessionListener> {
+    return this.#tables.sessions.listeners
   }
 
   /** Loads the store's contents at one revision. Call only once, on an empty state. */
   protected load(snapshot: Snapshot): void {
-    this.#topics.begin(snapshot.revision)
-    const touched = new Touched()
+    this.#topics.setFloor(snapshot.revision)
+    const touched = new TouchedTopics()
     touched.at = snapshot.revision
     for (const entry of snapshot.entries) this.#change({ kind: 'put', entry }, touched)
     this.#loaded = true
     this.#finish(snapshot.revision, touched)
-    this.#topics.raise(snapshot.revision)
+    this.#topics.advanceAll(snapshot.revision)
   }
 
   /** Applies a batch of changes. The whole batch is visible before any waiter wakes. */
-  protected apply(batch: Batch): void {
-    const touched = new Touched()
+  protected apply(batch: ChangeBatch): void {
+    const touched = new TouchedTopics()
     for (const change of batch.changes) {
       touched.at = change.kind === 'put' ? change.entry.modified : change.revision
       this.#change(change, touched)
@@ -79,14 +79,14 @@ export class CatalogState extends WithTables implements CatalogReads {
   }
 
   /** Advances every topic to a revision, whether or not it changed, and wakes its waiters. */
-  protected moveAllTo(at: Revision): void {
-    this.#topics.begin(at)
-    this.#topics.raise(at)
+  protected advanceAllTo(at: Revision): void {
+    this.#topics.setFloor(at)
+    this.#topics.advanceAll(at)
   }
 
   /** Like {@link advanceAllTo}, for a revision unrelated to earlier ones: indexes may decrease, and every wait ends. */
-  protected moveBackTo(at: Revision): void {
-    this.#topics.begin(at)
+  protected resetAllTo(at: Revision): void {
+    this.#topics.setFloor(at)
     this.#topics.reset(at)
   }
 
@@ -95,7 +95,7 @@ export class CatalogState extends WithTables implements CatalogReads {
     this.#topics.close()
   }
 
-  #change(change: Change, touched: Touched): void {
+  #change(change: StoreChange, touched: TouchedTopics): void {
     const key = changedKey(change)
     try {
       this.#byPrefix.get(tableOf(key))?.apply(change, touched)
@@ -105,11 +105,11 @@ export class CatalogState extends WithTables implements CatalogReads {
     }
   }
 
-  #finish(at: Revision, touched: Touched): void {
+  #finish(at: Revision, touched: TouchedTopics): void {
     this.#revision = at
     touched.add(this.#topics.tables, 'all')
     for (const table of this.#byPrefix.values()) table.settle?.(touched)
-    this.#health.forget(touched)
-    this.#topics.move(touched)
+    this.#health.invalidate(touched)
+    this.#topics.advance(touched)
   }
 }

@@ -36,7 +36,7 @@ import { WanServerTable } from './tables/wan-servers.js'
 import type { Topics } from './topics.js'
 
 /** The ACL tables other than tokens. */
-const accessTables = (topics: Topics) => ({
+const aclTables = (topics: Topics) => ({
   policies: new NamedRows(topics, {
     prefix: 'acl-policy',
     topic: 'acl-policies',
@@ -81,7 +81,7 @@ const accessTables = (topics: Topics) => ({
     nameOf: declaredKey,
   }),
   /** ACL replication status, by source datacenter. */
-  aclCopies: new NamedRows(topics, {
+  aclReplication: new NamedRows(topics, {
     prefix: 'acl-copy',
     topic: 'acl-copies',
     keyOf: aclReplicationKey,
@@ -127,7 +127,7 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     /** The Consul cluster that is mirrored during a migration. */
     mirror: new MirrorTable(topics),
     tokens: new TokenTable(topics),
-    ...accessTables(topics),
+    ...aclTables(topics),
     /** The marker exists once the ACL system is bootstrapped. */
     aclBootstrap: new MarkTable('acl-bootstrap', () => aclBootstrapKey),
   } satisfies Record<string, Table<unknown>>

@@ -1,5 +1,5 @@
 import type { Clock } from '../lib/async/clock.js'
-import type { EndSignal } from '../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { revision, type Revision } from '../store/index.js'
 
 /**
@@ -15,7 +15,7 @@ export interface Topic {
 
 interface Waiter {
   readonly after: Revision
-  settle(moved: boolean): void
+  settle(changed: boolean): void
 }
 
 /** The mutable form of a topic. Only {@link Topics} changes its index. */
@@ -44,7 +44,7 @@ export class TopicCell implements Topic {
 }
 
 /** The topics that a batch changed, each with the last revision that touched it. */
-export class Touched {
+export class TouchedTopics {
   readonly #marks = new Map<TopicFamily, Map<string, Revision>>()
   /** The revision recorded by `add`. The caller sets it before each change and must never decrease it. */
   at: Revision = revision(1)
@@ -71,14 +71,14 @@ export class Touched {
  */
 export class TopicFamily {
   readonly title: (name: string) => string
-  readonly alive: (name: string) => boolean
-  readonly #forgotten: ((name: string) => void) | undefined
-  readonly #held = new Map<string, TopicCell>()
+  readonly exists: (name: string) => boolean
+  readonly #onCollected: ((name: string) => void) | undefined
+  readonly #stronglyHeld = new Map<string, TopicCell>()
   readonly #weaklyHeld = new Map<string, WeakRef<TopicCell>>()
   readonly #collected = new FinalizationRegistry<string>(name => {
     if (this.#weaklyHeld.get(name)?.deref() !== undefined) return
     this.#weaklyHeld.delete(name)
-    this.#forgotten?.(name)
+    this.#onCollected?.(name)
   })
 
   /**
@@ -86,23 +86,27 @@ export class TopicFamily {
    * @param exists whether the object exists
    * @param onCollected makes all topics weakly held; called with the name of each one that is garbage collected
    */
-  constructor(title: (name: string) => string, alive: (name: string) => boolean, forgotten?: (name: string) => void) {
+  constructor(
+    title: (name: string) => string,
+    exists: (name: string) => boolean,
+    onCollected?: (name: string) => void,
+  ) {
     this.title = title
-    this.alive = alive
-    this.#forgotten = forgotten
+    this.exists = exists
+    this.#onCollected = onCollected
   }
 
   /** Whether all topics are held weakly. */
   get weak(): boolean {
-    return this.#forgotten !== undefined
+    return this.#onCollected !== undefined
   }
 
   get size(): number {
-    return this.#held.size + this.#weaklyHeld.size
+    return this.#stronglyHeld.size + this.#weaklyHeld.size
   }
 
   find(name: string): TopicCell | undefined {
-    return this.#held.get(name) ?? this.#weaklyHeld.get(name)?.deref()
+    return this.#stronglyHeld.get(name) ?? this.#weaklyHeld.get(name)?.deref()
   }
 
   /** Returns the topic for `name`. A new one starts at `index` and is held strongly if the object exists. */
@@ -110,24 +114,24 @@ export class TopicFamily {
     const found = this.find(name)
     if (found !== undefined) return found
     const cell = new TopicCell(this, name, index)
-    if (this.alive(name)) this.#held.set(name, cell)
+    if (this.exists(name)) this.#stronglyHeld.set(name, cell)
     else this.#holdWeakly(name, cell)
     return cell
   }
 
   /** Returns the topic of an object that just changed, and holds it strongly. */
   hold(name: string, index: Revision): TopicCell {
-    const held = this.#held.get(name)
+    const held = this.#stronglyHeld.get(name)
     if (held !== undefined) return held
     const cell = this.#weaklyHeld.get(name)?.deref() ?? new TopicCell(this, name, index)
     this.#weaklyHeld.delete(name)
-    this.#held.set(name, cell)
+    this.#stronglyHeld.set(name, cell)
     return cell
   }
 
   /** Yields all tracked topics. */
   *cells(): Iterable<TopicCell> {
-    yield* this.#held.values()
+    yield* this.#stronglyHeld.values()
     for (const reference of this.#weaklyHeld.values()) {
       const cell = reference.deref()
       if (cell !== undefined) yield cell
@@ -136,9 +140,9 @@ export class TopicFamily {
 
   /** Switches the topic of a deleted object to a weak reference. */
   release(name: string): void {
-    const cell = this.#held.get(name)
+    const cell = this.#stronglyHeld.get(name)
     if (cell === undefined) return
-    this.#held.delete(name)
+    this.#stronglyHeld.delete(name)
     this.#holdWeakly(name, cell)
   }
 
@@ -180,8 +184,8 @@ export class Topics {
   }
 
   /** Creates a topic family. `kind` prefixes its topic names, as in `service:web`. */
-  family(kind: string, alive: (name: string) => boolean): TopicFamily {
-    const family = new TopicFamily(name => (kind === '' ? name : `${kind}:${name}`), alive)
+  family(kind: string, exists: (name: string) => boolean): TopicFamily {
+    const family = new TopicFamily(name => (kind === '' ? name : `${kind}:${name}`), exists)
     this.#families.push(family)
     return family
   }
@@ -190,11 +194,11 @@ export class Topics {
    * Creates a family with an unbounded set of names. Its topics are held weakly, and the table supplies the index of a
    * new one.
    */
-  weakFamily(kind: string, forgotten: (name: string) => void): TopicFamily {
+  weakFamily(kind: string, onCollected: (name: string) => void): TopicFamily {
     const family = new TopicFamily(
       name => `${kind}:${name}`,
       () => false,
-      forgotten,
+      onCollected,
     )
     this.#families.push(family)
     return family
@@ -209,12 +213,12 @@ export class Topics {
   }
 
   /** Sets the floor to the revision of a load, since earlier changes are unknown. */
-  begin(at: Revision): void {
+  setFloor(at: Revision): void {
     this.#floor = at
   }
 
   /** Advances every topic to at least `at` and wakes its waiters. Covers topics that were created before a load. */
-  raise(at: Revision): void {
+  advanceAll(at: Revision): void {
     for (const family of this.#families) {
       for (const cell of [...family.cells()]) {
         if (cell.index < at) cell.index = at
@@ -230,7 +234,7 @@ export class Topics {
   }
 
   /** Updates the touched topics, then wakes their waiters. All changes must already be readable. */
-  move(touched: Touched): void {
+  advance(touched: TouchedTopics): void {
     const woken: TopicCell[] = []
     for (const [family, names] of touched.marks()) {
       for (const [name, at] of names) {
@@ -240,7 +244,7 @@ export class Topics {
         if (cell.waiters !== undefined) woken.push(cell)
         if (family.weak) continue
         this.#tombstones.delete(cell)
-        if (!family.alive(name)) this.#tombstones.set(cell, at)
+        if (!family.exists(name)) this.#tombstones.set(cell, at)
       }
     }
     this.#dropOldTombstones()
@@ -252,18 +256,18 @@ export class Topics {
    * See {@link CatalogReads.wait}.
    * @throws TypeError if the topic does not come from a catalog
    */
-  wait(topic: Topic, after: Revision, ms: number, signal?: EndSignal): Promise<boolean> {
+  wait(topic: Topic, after: Revision, ms: number, signal?: AbortSignalLike): Promise<boolean> {
     if (!(topic instanceof TopicCell)) throw new TypeError(`topic ${topic.name} does not belong to this catalog`)
     if (topic.index > after) return Promise.resolve(true)
     if (ms <= 0 || signal?.aborted === true || this.#closed) return Promise.resolve(false)
     return new Promise(resolve => {
-      const settle = (moved: boolean): void => {
+      const settle = (changed: boolean): void => {
         topic.waiters?.delete(waiter)
         if (topic.waiters?.size === 0) topic.waiters = undefined
         this.#waiters.delete(waiter)
         timer.cancel()
         signal?.removeEventListener('abort', abort)
-        resolve(moved)
+        resolve(changed)
       }
       const waiter: Waiter = { after, settle }
       const abort = (): void => {
@@ -285,9 +289,9 @@ export class Topics {
 
   #dropOldTombstones(): void {
     if (this.#tombstones.size <= this.#tombstoneLimit) return
-    let surplus = this.#tombstones.size - Math.floor(this.#tombstoneLimit / 2)
+    let excess = this.#tombstones.size - Math.floor(this.#tombstoneLimit / 2)
     for (const [cell, index] of this.#tombstones) {
-      if (surplus-- <= 0) break
+      if (excess-- <= 0) break
       this.#tombstones.delete(cell)
       cell.release()
       if (index > this.#floor) this.#floor = index

@@ -7,7 +7,7 @@ export function uuidError(id: string): string | undefined {
   if (digits.length % 2 !== 0) return 'index error: Input (without hyphens) must be even length'
   // Hyphen positions are not checked: client test suites send 36 hex digits and expect "no such session", not "invalid
   // id".
-  const [wrong] = /[^0-9a-f]/iu.exec(digits) ?? []
-  if (wrong === undefined) return undefined
-  return `index error: Invalid UUID: encoding/hex: invalid byte: U+${(Buffer.from(wrong)[0] ?? 0).toString(16).toUpperCase().padStart(4, '0')} '${wrong}'`
+  const [invalid] = /[^0-9a-f]/iu.exec(digits) ?? []
+  if (invalid === undefined) return undefined
+  return `index error: Invalid UUID: encoding/hex: invalid byte: U+${(Buffer.from(invalid)[0] ?? 0).toString(16).toUpperCase().padStart(4, '0')} '${invalid}'`
 }

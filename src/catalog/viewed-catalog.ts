@@ -1,6 +1,6 @@
 import type { Clock } from '../lib/async/clock.js'
-import type { EndSignal } from '../lib/async/end-signal.js'
-import { revision, type Change, type Entry, type Revision } from '../store/index.js'
+import type { AbortSignalLike } from '../lib/async/light-signal.js'
+import { revision, type StoreChange, type StoreEntry, type Revision } from '../store/index.js'
 import { CatalogState } from './state.js'
 import type { Topic } from './topics.js'
 
@@ -36,9 +36,9 @@ export class ViewedCatalog extends CatalogState {
   }
 
   /** Replaces all rows. */
-  showAll(index: number, rows: readonly ExactRow[]): void {
+  replaceAll(index: number, rows: readonly ExactRow[]): void {
     const next = new Map(rows.map(row => [row[0], row]))
-    this.#show(
+    this.#update(
       index,
       rows.filter(row => !isSame(this.#rows.get(row[0]), row)),
       [...this.#rows.keys()].filter(key => !next.has(key)),
@@ -46,8 +46,8 @@ export class ViewedCatalog extends CatalogState {
   }
 
   /** Applies an incremental update. */
-  showChange(index: number, put: readonly ExactRow[], remove: readonly string[]): void {
-    this.#show(
+  applyChange(index: number, put: readonly ExactRow[], remove: readonly string[]): void {
+    this.#update(
       index,
       put,
       remove.filter(key => this.#rows.has(key)),
@@ -61,19 +61,19 @@ export class ViewedCatalog extends CatalogState {
   source(topic: Topic): { readonly index: number } {
     const epoch = this.#epoch
     // An arrow function, because a getter in an object literal has its own `this`.
-    const now = (): number => {
+    const currentIndex = (): number => {
       this.#wasUsed = true
       return this.#retired || this.#epoch !== epoch ? -1 : topic.index
     }
     return {
       get index() {
-        return now()
+        return currentIndex()
       },
     }
   }
 
   /** Returns whether the view has been read since the last call or has waiters. */
-  takeUse(): boolean {
+  checkAndClearUsed(): boolean {
     const used = this.#wasUsed || this.#waiting > 0
     this.#wasUsed = false
     return used
@@ -85,7 +85,7 @@ export class ViewedCatalog extends CatalogState {
     this.release()
   }
 
-  override async wait(topic: Topic, after: Revision, ms: number, signal?: EndSignal): Promise<boolean> {
+  override async wait(topic: Topic, after: Revision, ms: number, signal?: AbortSignalLike): Promise<boolean> {
     this.#waiting++
     try {
       return await super.wait(topic, after, ms, signal)
@@ -95,7 +95,7 @@ export class ViewedCatalog extends CatalogState {
     }
   }
 
-  #show(index: number, put: readonly ExactRow[], remove: readonly string[]): void {
+  #update(index: number, put: readonly ExactRow[], remove: readonly string[]): void {
     const at = revision(index)
     for (const row of put) this.#rows.set(row[0], row)
     for (const key of remove) this.#rows.delete(key)
@@ -105,7 +105,7 @@ export class ViewedCatalog extends CatalogState {
       return
     }
     if (put.length + remove.length === 0 && index <= this.#index) return
-    const changes: Change[] = [
+    const changes: StoreChange[] = [
       ...put.map(row => ({ kind: 'put', entry: entryOf(row) }) as const),
       ...remove.map(key => ({ kind: 'delete', key, revision: at }) as const),
     ]
@@ -114,12 +114,12 @@ export class ViewedCatalog extends CatalogState {
     if (isReplaced) this.#epoch++
     this.#index = index
     this.apply({ revision: at, changes })
-    if (isReplaced) this.moveBackTo(at)
-    else this.moveAllTo(at)
+    if (isReplaced) this.resetAllTo(at)
+    else this.advanceAllTo(at)
   }
 }
 
-const entryOf = ([key, value, created, modified]: ExactRow): Entry => ({
+const entryOf = ([key, value, created, modified]: ExactRow): StoreEntry => ({
   key,
   value: Buffer.from(value),
   created: revision(created),

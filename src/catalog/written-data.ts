@@ -1,8 +1,8 @@
 import { anonymousAccessor } from '../acl/model/access.js'
-import type { AccessKind } from '../acl/policy/index.js'
+import type { DeclaredAclKind } from '../acl/policy/index.js'
 import { sameName } from '../lib/text/same-name.js'
 import { builtinPolicy } from './acl/management.js'
-import { declaredPosition } from './acl/origins.js'
+import { declaredLocation } from './acl/origins.js'
 import type { Token } from './acl/types.js'
 import type { CatalogReads } from './api.js'
 
@@ -30,20 +30,20 @@ export function countWrittenData(catalog: CatalogReads, owner: CatalogOwner): Re
 }
 
 function countAclObjects(catalog: CatalogReads, { initialToken }: CatalogOwner): number {
-  const isSecondary = catalog.aclCopies.all().length > 0
+  const isSecondary = catalog.aclReplication.all().length > 0
   const isWritten = (token: Token): boolean =>
     token.accessor === anonymousAccessor
       ? !isSecondary && token.modified !== token.created
       : token.secret !== initialToken && (token.local || !isSecondary)
   const unlessReplicated = <Row>(rows: readonly Row[]): readonly Row[] => (isSecondary ? [] : rows)
-  const ids: Record<AccessKind, readonly string[]> = {
+  const ids: Record<DeclaredAclKind, readonly string[]> = {
     'token': catalog.tokens.all().flatMap(token => (isWritten(token) ? token.accessor : [])),
     'policy': unlessReplicated(catalog.policies.all()).flatMap(({ id }) => (builtinPolicy(id) ? [] : id)),
     'role': unlessReplicated(catalog.roles.all()).map(({ id }) => id),
     'auth-method': catalog.authMethods.all().map(({ name }) => name),
     'binding-rule': catalog.bindingRules.all().map(({ id }) => id),
   }
-  return (Object.keys(ids) as AccessKind[]).flatMap(kind =>
-    ids[kind].filter(id => declaredPosition(catalog, kind, id) === undefined),
+  return (Object.keys(ids) as DeclaredAclKind[]).flatMap(kind =>
+    ids[kind].filter(id => declaredLocation(catalog, kind, id) === undefined),
   ).length
 }

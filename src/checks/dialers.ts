@@ -7,7 +7,7 @@ const maxIdle = 64
  * Probes TCP connections with pooled sockets, since creating a socket costs more than the rest of the probe and leaves
  * long-lived garbage. Only for IP addresses, because names are tried on several sockets.
  */
-export class Dialers {
+export class DialerPool {
   readonly #idle: Dialer[] = []
 
   /**
@@ -31,10 +31,10 @@ class Dialer {
   /** `free` is called whenever the socket can be reused. */
   constructor(free: (dialer: Dialer) => void) {
     this.#socket.on('connect', () => {
-      this.#end()
+      this.#finish()
     })
     this.#socket.on('error', error => {
-      this.#end(error)
+      this.#finish(error)
     })
     // A socket can reconnect only after `close`.
     this.#socket.on('close', () => {
@@ -51,7 +51,7 @@ class Dialer {
     }
   }
 
-  #end(error?: unknown): void {
+  #finish(error?: unknown): void {
     const done = this.#done
     this.#done = undefined
     done?.(error)

@@ -1,6 +1,6 @@
 import type { PolledOptions } from './schema/index.js'
 import { deferred, type Deferred } from '../lib/async/deferred.js'
-import { End } from '../lib/async/end-signal.js'
+import { LightSignal } from '../lib/async/light-signal.js'
 import { errorMessage } from '../lib/errors.js'
 import type { CheckDefinition } from '../config/index.js'
 import { firstBytes } from '../lib/http/first-bytes.js'
@@ -10,11 +10,11 @@ import { RunQueue } from './run-queue.js'
 import { runPolledCheck } from './runners.js'
 import { redefine } from './redefine.js'
 import { Schedule, type Scheduled } from './schedule.js'
-import { count, fullCounts, type Counts } from './thresholds.js'
+import { applyThresholds, initialCounts, type ResultCounts } from './thresholds.js'
 import type { CheckResult, RunnerDependencies } from './types.js'
 
 /** A check without a known status first runs within this many milliseconds... */
-const freshWindow = 200
+const firstRunWindowMs = 200
 /** ...plus this for each check still waiting for its first run, which staggers a start with thousands... */
 const spreadPerCheck = 1
 /** ...but never later than this, which is also the window for a check with a restored status. */
@@ -33,20 +33,20 @@ function alignedTime(at: number, interval: number): number {
 }
 
 /** One scheduled check. Kept small, since there are thousands. */
-class Polled implements Scheduled {
+class PolledCheck implements Scheduled {
   due = 0
-  place = -1
+  heapIndex = -1
   definition: CheckDefinition
   readonly options: PolledOptions
-  counts: Counts = fullCounts
+  counts: ResultCounts = initialCounts
   hasRun = false
   stopped = false
   /** Aborts the run in progress. */
-  run: End | undefined
+  run: LightSignal | undefined
   /** The queue in which it last ran or waited. */
-  queue: RunQueue<Polled> | undefined
+  queue: RunQueue<PolledCheck> | undefined
   /** The check that replaced this one and became due before this one's last run had finished. */
-  successor: Polled | undefined
+  successor: PolledCheck | undefined
   constructor(definition: CheckDefinition, options: PolledOptions) {
     this.definition = definition
     this.options = options
@@ -58,37 +58,40 @@ export class PolledChecks {
   readonly #deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls' | 'secrets'>
   readonly #report: (definition: CheckDefinition, result: CheckResult) => void
   readonly #runCheck: typeof runPolledCheck
-  readonly #checks = new Map<string, Polled>()
-  readonly #schedule: Schedule<Polled>
-  readonly #shared: RunQueue<Polled>
+  readonly #checks = new Map<string, PolledCheck>()
+  readonly #schedule: Schedule<PolledCheck>
+  readonly #shared: RunQueue<PolledCheck>
   /** By container ID, while one of its checks runs. */
-  readonly #containerQueues = new Map<string, RunQueue<Polled>>()
+  readonly #containerQueues = new Map<string, RunQueue<PolledCheck>>()
   /** Stopped checks whose last run has not finished, by ID. */
-  readonly #ending = new Map<string, Polled>()
+  readonly #stopping = new Map<string, PolledCheck>()
   #running = 0
-  #allEnded: Deferred<void> | undefined
-  #waitingForFirst = 0
+  #drained: Deferred<void> | undefined
+  #awaitingFirstRun = 0
 
   constructor(
     deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls' | 'concurrency' | 'secrets'>,
     report: (definition: CheckDefinition, result: CheckResult) => void,
-    ask: typeof runPolledCheck = runPolledCheck,
+    runCheck: typeof runPolledCheck = runPolledCheck,
   ) {
     this.#deps = deps
-    this.#runCheck = ask
+    this.#runCheck = runCheck
     this.#report = report
-    this.#schedule = new Schedule<Polled>(deps.clock, check => {
-      this.#begin(check)
+    this.#schedule = new Schedule<PolledCheck>(deps.clock, check => {
+      this.#enqueue(check)
     })
     this.#shared = new RunQueue(deps.concurrency)
   }
 
   /** The first run of a check with a restored status is not urgent. */
-  start(definition: CheckDefinition, options: PolledOptions, known: boolean): void {
-    const check = new Polled(definition, options)
+  start(definition: CheckDefinition, options: PolledOptions, hasRestoredStatus: boolean): void {
+    const check = new PolledCheck(definition, options)
     this.#checks.set(definition.id, check)
-    this.#schedule.set(check, this.#deps.clock.monotonic() + this.#firstDelay(definition, options.interval, known))
-    this.#waitingForFirst++
+    this.#schedule.set(
+      check,
+      this.#deps.clock.monotonic() + this.#firstDelay(definition, options.interval, hasRestoredStatus),
+    )
+    this.#awaitingFirstRun++
   }
 
   redefine(definition: CheckDefinition): void {
@@ -100,11 +103,11 @@ export class PolledChecks {
     if (check === undefined) return
     this.#checks.delete(id)
     check.stopped = true
-    if (!check.hasRun) this.#waitingForFirst--
+    if (!check.hasRun) this.#awaitingFirstRun--
     this.#schedule.remove(check)
     check.queue?.cancel(check)
     if (check.run === undefined) return
-    this.#ending.set(id, check)
+    this.#stopping.set(id, check)
     check.run.abort()
   }
 
@@ -113,21 +116,21 @@ export class PolledChecks {
     for (const id of [...this.#checks.keys()]) this.stop(id)
     this.#schedule.close()
     if (this.#running === 0) return
-    this.#allEnded ??= deferred()
-    await this.#allEnded.promise
+    this.#drained ??= deferred()
+    await this.#drained.promise
   }
 
-  #firstDelay({ status }: CheckDefinition, interval: number, known: boolean): number {
+  #firstDelay({ status }: CheckDefinition, interval: number, hasRestoredStatus: boolean): number {
     // A declared initial status holds until the first regular run, as in Consul.
-    if (!known && status !== 'critical') return this.#deps.random() * interval
+    if (!hasRestoredStatus && status !== 'critical') return this.#deps.random() * interval
     const maxDelay = Math.min(interval, maxStagger)
-    if (known) return this.#deps.random() * maxDelay
-    return (this.#waitingForFirst * spreadPerCheck + this.#deps.random() * freshWindow) % maxDelay
+    if (hasRestoredStatus) return this.#deps.random() * maxDelay
+    return (this.#awaitingFirstRun * spreadPerCheck + this.#deps.random() * firstRunWindowMs) % maxDelay
   }
 
-  #begin(check: Polled): void {
+  #enqueue(check: PolledCheck): void {
     if (check.stopped) return
-    const before = this.#ending.get(check.definition.id)
+    const before = this.#stopping.get(check.definition.id)
     if (before !== undefined) {
       before.successor = check
       return
@@ -137,27 +140,27 @@ export class PolledChecks {
     if (check.queue.enter(check)) void this.#run(check, container)
   }
 
-  #queueOf(container: string): RunQueue<Polled> {
+  #queueOf(container: string): RunQueue<PolledCheck> {
     const queue = this.#containerQueues.get(container) ?? new RunQueue(containerConcurrency)
     this.#containerQueues.set(container, queue)
     return queue
   }
 
   /** Allocates only one promise per run, since there are hundreds per second. */
-  async #run(check: Polled, container: string | undefined): Promise<void> {
+  async #run(check: PolledCheck, container: string | undefined): Promise<void> {
     this.#running++
     if (!check.hasRun) {
       check.hasRun = true
-      this.#waitingForFirst--
+      this.#awaitingFirstRun--
     }
-    const run = (check.run = new End())
+    const run = (check.run = new LightSignal())
     let result: CheckResult
     try {
       const { outputMaxSize } = check.definition
       const { tls, secrets = noSecrets } = this.#deps
-      const ofContainer = container !== undefined
-      result = await this.#runCheck(check.options, { signal: run, outputMaxSize, tls, secrets, ofContainer })
-      if (ofContainer)
+      const isContainerCheck = container !== undefined
+      result = await this.#runCheck(check.options, { signal: run, outputMaxSize, tls, secrets, isContainerCheck })
+      if (isContainerCheck)
         result = {
           ...result,
           output: firstBytes(secrets.mask(result.output), outputMaxSize + containerExtraOutputBytes),
@@ -171,29 +174,29 @@ export class PolledChecks {
     }
     check.run = undefined
     this.#running--
-    if (check.stopped) this.#ended(check)
+    if (check.stopped) this.#onStopped(check)
     else this.#handleResult(check, result)
     this.#runNext(check.queue, container)
   }
 
-  #handleResult(check: Polled, result: CheckResult): void {
+  #handleResult(check: PolledCheck, result: CheckResult): void {
     // Reschedule before reporting, since the report may stop this check.
     const { interval } = check.options
     this.#schedule.set(check, alignedTime(this.#deps.clock.monotonic() + interval, interval))
-    const { counts, report } = count(check.definition, check.counts, result)
+    const { counts, report } = applyThresholds(check.definition, check.counts, result)
     check.counts = counts
     if (report !== undefined) this.#report(check.definition, { status: report, output: result.output })
   }
 
-  #ended(check: Polled): void {
-    this.#ending.delete(check.definition.id)
-    if (check.successor !== undefined) this.#begin(check.successor)
+  #onStopped(check: PolledCheck): void {
+    this.#stopping.delete(check.definition.id)
+    if (check.successor !== undefined) this.#enqueue(check.successor)
   }
 
-  #runNext(queue: RunQueue<Polled> | undefined, container: string | undefined): void {
+  #runNext(queue: RunQueue<PolledCheck> | undefined, container: string | undefined): void {
     const next = queue?.leave()
     if (next !== undefined) void this.#run(next, container)
     else if (container !== undefined && queue?.isIdle === true) this.#containerQueues.delete(container)
-    if (this.#running === 0) this.#allEnded?.resolve()
+    if (this.#running === 0) this.#drained?.resolve()
   }
 }

@@ -5,7 +5,7 @@ import type { CheckDefinition } from '../config/index.js'
 /** Scan interval in milliseconds, as in Consul. A service may be deregistered up to this much later than configured. */
 const scanIntervalMs = 30_000
 
-interface Watched {
+interface WatchedCheck {
   readonly serviceId: string
   readonly after: number
   since: number | undefined
@@ -19,7 +19,7 @@ interface Watched {
 export class Reaper {
   readonly #clock: Clock
   readonly #reap: (serviceId: string, checkId: string) => void
-  readonly #watched = new Map<string, Watched>()
+  readonly #watched = new Map<string, WatchedCheck>()
   #timer: Timer | undefined
 
   constructor(clock: Clock, reap: (serviceId: string, checkId: string) => void) {
@@ -40,7 +40,7 @@ export class Reaper {
     if (this.#watched.delete(id) && this.#watched.size === 0) this.close()
   }
 
-  observed(id: string, status: CheckStatus): void {
+  observe(id: string, status: CheckStatus): void {
     const watched = this.#watched.get(id)
     if (watched === undefined) return
     if (status !== 'critical') watched.since = undefined

@@ -1,5 +1,5 @@
 import type { CheckDefinition, Settings } from '../config/index.js'
-import { End, type EndSignal } from '../lib/async/end-signal.js'
+import { LightSignal, type AbortSignalLike } from '../lib/async/light-signal.js'
 import { errorMessage } from '../lib/errors.js'
 import { noTlsFiles } from '../lib/net/certificates/tls-settings.js'
 import type { SecretMask } from '../lib/text/secret-values.js'
@@ -15,12 +15,12 @@ import type { CheckResult, CheckTls } from './types.js'
 export function runOnce(
   { enableAgentTlsForChecks: usesAgentTls, internalRpc, serverName }: Settings['tls'],
   secrets: SecretMask,
-  interrupted: EndSignal,
+  interrupted: AbortSignalLike,
 ): (check: CheckDefinition) => Promise<CheckResult | undefined> {
   const certificates = new CertificateReloader(usesAgentTls ? internalRpc : noTlsFiles)
   const tls: CheckTls = { context: () => certificates.context, serverName: () => (usesAgentTls ? serverName : '') }
   // An AbortSignal warns of more than ten listeners.
-  const signal = new End()
+  const signal = new LightSignal()
   interrupted.addEventListener('abort', () => {
     signal.abort()
   })

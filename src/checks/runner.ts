@@ -47,7 +47,7 @@ class Runner implements CheckRunner {
       return
     }
     const before = this.#definitions.get(definition.id)
-    if (before !== undefined && runsTheSame(before, definition)) {
+    if (before !== undefined && hasSameRunOptions(before, definition)) {
       this.#redefine(definition)
       return
     }
@@ -74,7 +74,7 @@ class Runner implements CheckRunner {
     this.#definitions.delete(checkId)
     if (definition.kind.type !== 'container') this.#counts[definition.kind.type]--
     this.#reaper.forget(checkId)
-    this.#part(definition).stop(checkId)
+    this.#runnerFor(definition).stop(checkId)
   }
 
   heartbeat(checkId: string, status: CheckStatus, output: string): void {
@@ -100,10 +100,10 @@ class Runner implements CheckRunner {
 
   #redefine(definition: CheckDefinition): void {
     this.#definitions.set(definition.id, definition)
-    this.#part(definition).redefine(definition)
+    this.#runnerFor(definition).redefine(definition)
   }
 
-  #part(definition: CheckDefinition): PolledChecks | TtlChecks | AliasChecks {
+  #runnerFor(definition: CheckDefinition): PolledChecks | TtlChecks | AliasChecks {
     switch (definition.kind.type) {
       case 'ttl':
         return this.#ttl
@@ -115,13 +115,13 @@ class Runner implements CheckRunner {
   }
 
   #report(definition: CheckDefinition, { status, output }: CheckResult): void {
-    this.#reaper.observed(definition.id, status)
+    this.#reaper.observe(definition.id, status)
     this.#reports.report(definition.id, status, this.#secrets.mask(output))
   }
 }
 
 /** Whether two definitions run the same way. Name, notes, token and similar fields may differ. */
-function runsTheSame(a: CheckDefinition, b: CheckDefinition): boolean {
+function hasSameRunOptions(a: CheckDefinition, b: CheckDefinition): boolean {
   return (
     a === b
     || (a.serviceId === b.serviceId

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../lib/async/clock.js'
 /** An item in a {@link Schedule}, which manages both fields. `heapIndex` must start as -1. */
 export interface Scheduled {
   due: number
-  place: number
+  heapIndex: number
 }
 
 /**
@@ -30,28 +30,28 @@ export class Schedule<Item extends Scheduled> {
   /** Adds or reschedules an item. It is removed when it wakes. */
   set(item: Item, due: number): void {
     item.due = due
-    if (item.place < 0) {
-      item.place = this.#heap.length
+    if (item.heapIndex < 0) {
+      item.heapIndex = this.#heap.length
       this.#heap.push(item)
     }
-    this.#settle(item)
+    this.#sift(item)
     this.#arm()
   }
 
   remove(item: Item): void {
-    if (item.place < 0) return
+    if (item.heapIndex < 0) return
     const last = this.#heap.pop()
     if (last !== undefined && last !== item) {
-      last.place = item.place
-      this.#heap[last.place] = last
-      this.#settle(last)
+      last.heapIndex = item.heapIndex
+      this.#heap[last.heapIndex] = last
+      this.#sift(last)
     }
-    item.place = -1
+    item.heapIndex = -1
     this.#arm()
   }
 
   close(): void {
-    for (const item of this.#heap) item.place = -1
+    for (const item of this.#heap) item.heapIndex = -1
     this.#heap.length = 0
     this.#arm()
   }
@@ -67,7 +67,7 @@ export class Schedule<Item extends Scheduled> {
       this.remove(first)
       due.push(first)
     }
-    for (const item of due) if (item.place < 0) this.#wake(item)
+    for (const item of due) if (item.heapIndex < 0) this.#wake(item)
     this.#waking = false
     this.#arm()
   }
@@ -87,16 +87,16 @@ export class Schedule<Item extends Scheduled> {
   }
 
   /** Moves an item up or down until the heap is ordered. */
-  #settle(item: Item): void {
+  #sift(item: Item): void {
     const heap = this.#heap
-    while (item.place > 0) {
-      const parent = heap[(item.place - 1) >> 1]
+    while (item.heapIndex > 0) {
+      const parent = heap[(item.heapIndex - 1) >> 1]
       if (parent === undefined || parent.due <= item.due) break
       this.#swap(item, parent)
     }
     for (;;) {
-      const left = heap[2 * item.place + 1]
-      const right = heap[2 * item.place + 2]
+      const left = heap[2 * item.heapIndex + 1]
+      const right = heap[2 * item.heapIndex + 2]
       const earliest = right !== undefined && left !== undefined && right.due < left.due ? right : left
       if (earliest === undefined || earliest.due >= item.due) return
       this.#swap(item, earliest)
@@ -104,10 +104,10 @@ export class Schedule<Item extends Scheduled> {
   }
 
   #swap(a: Item, b: Item): void {
-    const { place } = a
-    a.place = b.place
-    b.place = place
-    this.#heap[a.place] = a
-    this.#heap[b.place] = b
+    const { heapIndex } = a
+    a.heapIndex = b.heapIndex
+    b.heapIndex = heapIndex
+    this.#heap[a.heapIndex] = a
+    this.#heap[b.heapIndex] = b
   }
 }

@@ -2,39 +2,39 @@ import type { CheckStatus } from '../catalog/model/health.js'
 import type { CheckDefinition } from '../config/index.js'
 import type { CheckResult } from './types.js'
 
-export interface Counts {
+export interface ResultCounts {
   readonly successes: number
   readonly failures: number
 }
 
-type Limits = Pick<CheckDefinition, 'successBeforePassing' | 'failuresBeforeWarning' | 'failuresBeforeCritical'>
+type Thresholds = Pick<CheckDefinition, 'successBeforePassing' | 'failuresBeforeWarning' | 'failuresBeforeCritical'>
 
 /** Above any threshold, but still a small integer that V8 does not box. */
-const full = 1e9
+const saturated = 1e9
 
 /** Initial counts. They exceed every threshold, so the first result applies immediately. */
-export const fullCounts: Counts = { successes: full, failures: full }
+export const initialCounts: ResultCounts = { successes: saturated, failures: saturated }
 
 /**
  * Applies one result to the counts. `report` is the new status, or undefined while a threshold is not reached, in which
  * case status and output stay unchanged. Passing and warning results count as successes. Without
  * `failuresBeforeWarning`, a failing check skips the warning stage.
  */
-export function count(
-  limits: Limits,
-  before: Counts,
+export function applyThresholds(
+  thresholds: Thresholds,
+  before: ResultCounts,
   result: CheckResult,
-): { readonly counts: Counts; readonly report: CheckStatus | undefined } {
+): { readonly counts: ResultCounts; readonly report: CheckStatus | undefined } {
   if (result.status !== 'critical') {
     // Fast path: most runs are just another success and need no counting.
-    const settled = before.failures === 0 && before.successes >= limits.successBeforePassing
+    const settled = before.failures === 0 && before.successes >= thresholds.successBeforePassing
     const counts = settled ? before : { successes: before.successes + 1, failures: 0 }
-    const enough = result.bypassThresholds === true || counts.successes >= limits.successBeforePassing
+    const enough = result.bypassThresholds === true || counts.successes >= thresholds.successBeforePassing
     return { counts, report: enough ? result.status : undefined }
   }
   const counts = { successes: 0, failures: before.failures + 1 }
-  if (result.bypassThresholds === true || counts.failures >= limits.failuresBeforeCritical)
+  if (result.bypassThresholds === true || counts.failures >= thresholds.failuresBeforeCritical)
     return { counts, report: 'critical' }
-  const warns = limits.failuresBeforeWarning > 0 && counts.failures >= limits.failuresBeforeWarning
+  const warns = thresholds.failuresBeforeWarning > 0 && counts.failures >= thresholds.failuresBeforeWarning
   return { counts, report: warns ? 'warning' : undefined }
 }

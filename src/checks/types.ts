@@ -1,7 +1,7 @@
 import type { SecureContext } from 'node:tls'
 import type { KindName, PolledName, PolledOptions } from './schema/index.js'
 import type { Clock } from '../lib/async/clock.js'
-import type { EndSignal } from '../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { SecretMask } from '../lib/text/secret-values.js'
 import type { CheckStatus } from '../catalog/model/health.js'
 import type { CheckDefinition } from '../config/index.js'
@@ -26,13 +26,13 @@ export interface CheckTls {
 
 /** Context for one run. `signal` is aborted if the check is removed during the run. */
 export interface RunContext {
-  readonly signal: EndSignal
+  readonly signal: AbortSignalLike
   readonly outputMaxSize: number
   readonly tls: CheckTls
   /** Must be masked before anything is shortened. */
   readonly secrets?: SecretMask | undefined
   /** Whether a container declares the check, so that lower limits apply. */
-  readonly ofContainer?: boolean
+  readonly isContainerCheck?: boolean
 }
 
 /** A check type that polls its target. Each has a `runner.ts` and an entry in `runners.ts`. */

@@ -10,9 +10,9 @@ export type ChildExit =
 
 export interface Child {
   /** Resolves when the child exits. After a termination signal, also waits for the rest of its process group. */
-  readonly ended: Promise<ChildExit>
+  readonly exited: Promise<ChildExit>
   /** Whether a termination signal was sent to the child. */
-  readonly wasTold: () => boolean
+  readonly wasTerminated: () => boolean
   /** Sends a termination signal (default SIGTERM; 0 for none), and SIGKILL after the grace period. */
   stop(signal?: NodeJS.Signals | 0): Promise<void>
   /** Sends a signal without starting the grace period. */
@@ -53,12 +53,12 @@ const terminationSignals: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIG
  * ignore a termination signal are killed after the grace period.
  */
 export function startChild(
-  words: readonly string[],
+  argv: readonly string[],
   { shell, env, input, inheritInput = false, grace = defaultGrace, supervision }: ChildOptions,
 ): Child {
   const [program = '', ...rest] = shell
-    ? [env.SHELL === undefined || env.SHELL === '' ? '/bin/sh' : env.SHELL, '-c', words.join(' ')]
-    : words
+    ? [env.SHELL === undefined || env.SHELL === '' ? '/bin/sh' : env.SHELL, '-c', argv.join(' ')]
+    : argv
   const grouped = !(inheritInput && process.stdin.isTTY)
   const child = spawn(program, rest, {
     detached: grouped,
@@ -69,7 +69,7 @@ export function startChild(
   let timer: NodeJS.Timeout | undefined
   let killed = false
   const reachesGroup = grouped && supervision !== 'process'
-  const tell = (signal: NodeJS.Signals | 0, terminates: boolean): void => {
+  const sendSignal = (signal: NodeJS.Signals | 0, terminates: boolean): void => {
     send(child, reachesGroup, signal)
     if (terminates)
       timer ??= setTimeout(() => {
@@ -77,10 +77,10 @@ export function startChild(
       }, grace)
   }
   const forward = (signal: NodeJS.Signals): void => {
-    tell(signal, terminationSignals.includes(signal))
+    sendSignal(signal, terminationSignals.includes(signal))
   }
   if (supervision === undefined) for (const signal of forwardedSignals) process.on(signal, forward)
-  const ended = new Promise<ChildExit>(resolve => {
+  const exited = new Promise<ChildExit>(resolve => {
     child.once('error', error => {
       if (child.pid === undefined) resolve({ type: 'no-start', error })
     })
@@ -88,32 +88,32 @@ export function startChild(
       resolve(code === null ? { type: 'signal', signal: signal ?? 'unknown' } : { type: 'exit', code })
     })
   })
-    .then(async end => {
+    .then(async exit => {
       // A shell exits at once on the signal, but its children may still run: wait for the whole group.
-      const awaitsGroup = reachesGroup && (supervision === undefined || end.type === 'signal')
+      const awaitsGroup = reachesGroup && (supervision === undefined || exit.type === 'signal')
       while (timer !== undefined && awaitsGroup && !killed && send(child, grouped, 0))
-        await pause(commandClock, groupPoll)
-      return end
+        await pause(commandClock, groupPollMs)
+      return exit
     })
     .finally(() => {
       clearTimeout(timer)
       for (const signal of forwardedSignals) process.off(signal, forward)
     })
   return {
-    ended,
-    wasTold: () => timer !== undefined,
+    exited,
+    wasTerminated: () => timer !== undefined,
     stop: async (signal = 'SIGTERM') => {
-      tell(signal, true)
-      await ended
+      sendSignal(signal, true)
+      await exited
     },
     signal: signal => {
-      tell(signal, false)
+      sendSignal(signal, false)
     },
   }
 }
 
 /** The OS has no notification for the exit of a process group, so it is polled. */
-const groupPoll = 20
+const groupPollMs = 20
 
 /**
  * Sends a signal to the child or its process group; 0 only tests for existence. Returns false if there is no such
@@ -129,8 +129,8 @@ function send(child: ChildProcess, grouped: boolean, signal: NodeJS.Signals | 0)
 }
 
 /** Describes a failed exit in Go's wording. Returns undefined on success. */
-export function failureOf(end: ChildExit): string | undefined {
-  if (end.type === 'no-start') return end.error.message
-  if (end.type === 'signal') return `signal: ${end.signal}`
-  return end.code === 0 ? undefined : `exit status ${end.code}`
+export function failureOf(exit: ChildExit): string | undefined {
+  if (exit.type === 'no-start') return exit.error.message
+  if (exit.type === 'signal') return `signal: ${exit.signal}`
+  return exit.code === 0 ? undefined : `exit status ${exit.code}`
 }

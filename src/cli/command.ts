@@ -2,7 +2,7 @@ import type { FlagSpec, ParsedFlags } from '../lib/process/flags.js'
 import type { Io } from './output/io.js'
 
 /** A CLI command. Its file exports it as `command`, and commands.ts lists it. */
-export interface Command {
+export interface CliCommand {
   /** What follows `muster` on the usage line: `validate [options] PATH...`. */
   readonly usage: string
   /** A paragraph for `-h`. */
@@ -34,12 +34,12 @@ export interface CommandEntry {
   readonly name: string
   readonly summary: string
   /** Runs when its group is invoked without a subcommand, as in `services`. */
-  readonly isOfGroup?: true
-  readonly load: () => Promise<{ readonly command: Command }>
+  readonly isGroupDefault?: true
+  readonly load: () => Promise<{ readonly command: CliCommand }>
 }
 
 /** A heading in the help that names a task, and the commands under it. */
-export interface Task {
+export interface HelpSection {
   readonly title: string
   readonly commands: readonly CommandEntry[]
 }

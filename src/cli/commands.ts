@@ -1,4 +1,4 @@
-import type { CommandEntry, Task } from './command.js'
+import type { CommandEntry, HelpSection } from './command.js'
 
 const agent: readonly CommandEntry[] = [
   { name: 'agent', summary: 'Run an agent', load: () => import('./agent/run.js') },
@@ -35,7 +35,7 @@ const services: readonly CommandEntry[] = [
   {
     name: 'services list',
     summary: 'List the services on the agent and where they are defined',
-    isOfGroup: true,
+    isGroupDefault: true,
     load: () => import('./services/list.js'),
   },
   {
@@ -345,17 +345,17 @@ const program: readonly CommandEntry[] = [
   {
     name: 'completion',
     summary: 'Print a shell completion script',
-    load: async () => ({ command: (await import('./completion/command.js')).completionOf(commands) }),
+    load: async () => ({ command: (await import('./completion/command.js')).completionCommand(commands) }),
   },
   {
     name: 'man',
     summary: 'Write a man page for each command',
-    load: async () => ({ command: (await import('./completion/man.js')).manOf(tasks) }),
+    load: async () => ({ command: (await import('./completion/man.js')).manCommand(tasks) }),
   },
 ]
 
 /** The commands by task, in the order that help lists them. */
-export const tasks: readonly Task[] = [
+export const tasks: readonly HelpSection[] = [
   { title: 'Run an agent', commands: agent },
   { title: 'Test and apply configuration files', commands: configuration },
   { title: 'Register and find services', commands: services },

@@ -2,7 +2,7 @@ import { MusterError, errorCode } from '../lib/errors.js'
 import { flagIsSet, parseFlags, type FlagSpec, type ParsedFlags } from '../lib/process/flags.js'
 import { nearest } from '../lib/text/nearest.js'
 import { checkArgumentEncoding } from './input/argument-encoding.js'
-import type { Command, CommandEntry } from './command.js'
+import type { CliCommand, CommandEntry } from './command.js'
 import { commands } from './commands.js'
 import { errorLines } from './output/error-lines.js'
 import { commandHelp, groupHelp, overview } from './output/help.js'
@@ -22,9 +22,9 @@ export async function dispatch(argv: readonly string[], io: Io): Promise<number>
   if (isHelp(first)) return help(argv.slice(1), io)
   const entry = find(argv)
   if (entry !== undefined) return runCommand(entry, argv.slice(entry.name.split(' ').length), io)
-  const ofGroup = findOfGroup(argv)
-  if (ofGroup !== undefined) return runCommand(ofGroup, argv.slice(1), io)
-  return unknown(argv, io)
+  const groupDefault = findGroupDefault(argv)
+  if (groupDefault !== undefined) return runCommand(groupDefault, argv.slice(1), io)
+  return reportUnknownCommand(argv, io)
 }
 
 const isHelp = (word: string): boolean => ['help', '-h', '-help', '--help'].includes(word)
@@ -36,30 +36,30 @@ const find = (argv: readonly string[]): CommandEntry | undefined =>
     .flatMap(line => commands.find(({ name }) => name === line) ?? [])[0]
 
 /** Returns a group's default command if the group is followed only by flags. */
-function findOfGroup([group, next]: readonly string[]): CommandEntry | undefined {
+function findGroupDefault([group, next]: readonly string[]): CommandEntry | undefined {
   if (next !== undefined && (!next.startsWith('-') || isHelp(next))) return undefined
-  return commands.find(({ name, isOfGroup }) => isOfGroup === true && name.split(' ')[0] === group)
+  return commands.find(({ name, isGroupDefault }) => isGroupDefault === true && name.split(' ')[0] === group)
 }
 
 async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io): Promise<number> {
   const { command } = await entry.load()
-  let late = ''
+  let flagHint = ''
   try {
-    if (asksForHelp(command, argv)) {
+    if (wantsHelp(command, argv)) {
       io.out(commandHelp(command))
       return 0
     }
     checkArgumentEncoding(argv)
     const flags = parseFlags(command.flags, argv, command.interspersed)
-    late = misplacedFlagHint(command, flags)
+    flagHint = misplacedFlagHint(command, flags)
     validateArguments(entry.name, command, flags.positional, io)
     const code = await command.run(flags, io)
-    if (code !== 0) io.err(late)
+    if (code !== 0) io.err(flagHint)
     return code
   } catch (error) {
     // System errors are not bugs, so print them without a stack trace.
     if (!(error instanceof MusterError) && !/^E[A-Z0-9]+$/.test(errorCode(error) ?? '')) throw error
-    io.err(errorLines('Error', error) + late)
+    io.err(errorLines('Error', error) + flagHint)
     if (error instanceof MusterError && error.code === 'USAGE')
       io.err(`  usage: muster ${command.usage}   (see muster ${entry.name} -h)\n`)
     return 1
@@ -70,35 +70,31 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
  * Warns about positional arguments that the command ignores.
  * @throws MusterError USAGE if the command rejects them
  */
-function validateArguments(name: string, command: Command, given: readonly string[], io: Io): void {
-  if (given.length === 0 || !command.usage.endsWith('[options]')) return
+function validateArguments(name: string, command: CliCommand, args: readonly string[], io: Io): void {
+  if (args.length === 0 || !command.usage.endsWith('[options]')) return
   const { rejectsArguments: hint } = command
   if (hint !== undefined)
-    throw new MusterError(
-      'USAGE',
-      `Too many arguments (expected 0, got ${given.length})`,
-      hint === true ? {} : { hint },
-    )
-  io.err(`note: muster ${name} takes no arguments and ignores ${given.join(' ')}\n`)
+    throw new MusterError('USAGE', `Too many arguments (expected 0, got ${args.length})`, hint === true ? {} : { hint })
+  io.err(`note: muster ${name} takes no arguments and ignores ${args.join(' ')}\n`)
 }
 
 /**
  * Returns a hint line if a flag follows a positional argument and was therefore parsed as an argument, or ''. Go parses
  * flags this way, which also allows values such as `-5`.
  */
-function misplacedFlagHint({ flags: known, runsProgram }: Command, { positional }: ParsedFlags): string {
+function misplacedFlagHint({ flags: known, runsProgram }: CliCommand, { positional }: ParsedFlags): string {
   if (runsProgram === true) return ''
-  const late = positional
+  const misplaced = positional
     .slice(1)
     .find(word => known.some(({ name }) => word.startsWith('-') && word.replace(/^--?|=.*$/g, '') === name))
-  return late === undefined
+  return misplaced === undefined
     ? ''
-    : `  options go before the arguments: ${late.replace(/=.*$/, '')} follows an argument\n`
+    : `  options go before the arguments: ${misplaced.replace(/=.*$/, '')} follows an argument\n`
 }
 
 const helpFlag: FlagSpec = { name: 'h', aliases: ['help'], type: 'bool', help: '' }
 
-function asksForHelp(command: Command, argv: readonly string[]): boolean {
+function wantsHelp(command: CliCommand, argv: readonly string[]): boolean {
   if (command.runsProgram === true) return flagIsSet(parseFlags([helpFlag, ...command.flags], argv), 'h')
   return argv.some(word => ['-h', '-help', '--help'].includes(word))
 }
@@ -118,7 +114,7 @@ const groupIn = (argv: readonly string[]): string | undefined =>
     .map(words => argv.slice(0, words).join(' '))
     .find(line => commands.some(({ name }) => name.startsWith(`${line} `)))
 
-function unknown(argv: readonly string[], io: Io): number {
+function reportUnknownCommand(argv: readonly string[], io: Io): number {
   const [first = ''] = argv
   const group = groupIn(argv)
   if (group !== undefined) {
@@ -130,16 +126,16 @@ function unknown(argv: readonly string[], io: Io): number {
     if (word === undefined) io.err(groupHelp(group))
     else
       io.err(
-        `muster ${group} has no command "${word}".${meant(word, `${group} `)}\n  muster ${group} -h lists its commands\n`,
+        `muster ${group} has no command "${word}".${suggestion(word, `${group} `)}\n  muster ${group} -h lists its commands\n`,
       )
     return 1
   }
-  io.err(`"${first}" is not a muster command.${meant(first, '')}\n  muster -h lists all commands\n`)
+  io.err(`"${first}" is not a muster command.${suggestion(first, '')}\n  muster -h lists all commands\n`)
   return 127
 }
 
 /** Returns a "Did you mean" suggestion for the word after `prefix`, or '' if no command is similar. */
-function meant(word: string, prefix: string): string {
+function suggestion(word: string, prefix: string): string {
   const words = commands
     .filter(({ name }) => name.startsWith(prefix))
     .map(({ name }) => name.slice(prefix.length).split(' ')[0] ?? '')

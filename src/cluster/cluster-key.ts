@@ -16,9 +16,9 @@ export class ClusterKey {
    * @param onChange called with a new secret so that it can be persisted: a server needs it before its catalog is
    * loaded
    */
-  constructor(secret: string, learnt: (secret: string) => void) {
+  constructor(secret: string, onChange: (secret: string) => void) {
     this.#secret = secret
-    this.#onChange = learnt
+    this.#onChange = onChange
   }
 
   get isKnown(): boolean {
@@ -26,7 +26,7 @@ export class ClusterKey {
   }
 
   /** @param inCatalog returns the secret in the catalog, or undefined while there is none */
-  follow(inCatalog: () => string | undefined): void {
+  setSource(inCatalog: () => string | undefined): void {
     this.#inCatalog = inCatalog
   }
 
@@ -39,16 +39,16 @@ export class ClusterKey {
       : ''
 
   #current(): string {
-    const now = this.#inCatalog()
-    if (now !== undefined && now !== this.#secret) {
-      this.#secret = now
-      this.#onChange(now)
+    const latest = this.#inCatalog()
+    if (latest !== undefined && latest !== this.#secret) {
+      this.#secret = latest
+      this.#onChange(latest)
     }
     return this.#secret
   }
 
   /** Verifies the proof for an RPC. */
-  proves(proof: string, method: string, body: unknown): boolean {
+  verify(proof: string, method: string, body: unknown): boolean {
     return proof !== '' && this.isKnown && sameSecret(proof, this.prove(method, body))
   }
 }

@@ -10,7 +10,7 @@ import { retryDelay } from '../lib/async/retry-delay.js'
 export interface JoinAddressOptions {
   readonly port: number
   /** Handshakes with the agent at `ip:port`. */
-  readonly greet: (address: string) => Promise<unknown>
+  readonly handshake: (address: string) => Promise<unknown>
   /** Resolves a host name to IP addresses. Defaults to the system resolver. */
   readonly resolve?: (host: string) => Promise<readonly string[]>
 }
@@ -24,21 +24,21 @@ const maxResolved = 64
  */
 export async function joinAddresses(
   addresses: readonly string[],
-  { port, greet, resolve = resolveHost }: JoinAddressOptions,
+  { port, handshake, resolve = resolveHost }: JoinAddressOptions,
 ): Promise<number> {
   const attempts = await Promise.all(
     addresses.map(async address => {
-      const place = parseHostPort(address, port)
+      const parsed = parseHostPort(address, port)
       if (address.includes('=')) return [{ address: `${address.split('=')[0] ?? ''}=...`, error: lookupRejected() }]
-      if (place === undefined)
+      if (parsed === undefined)
         return [{ address, error: new MusterError('CLUSTER_JOIN_FAILED', 'not a valid host[:port]') }]
       try {
-        const ips = isIP(place.host) === 0 ? (await resolve(place.host)).slice(0, maxResolved) : [place.host]
+        const ips = isIP(parsed.host) === 0 ? (await resolve(parsed.host)).slice(0, maxResolved) : [parsed.host]
         if (ips.length === 0) throw new MusterError('CLUSTER_JOIN_FAILED', 'the name has no addresses')
         return await Promise.all(
           ips.map(async ip => ({
             address: ips.length > 1 ? `${address} (${ip})` : address,
-            error: await failure(() => greet(hostPort(ip, place.port))),
+            error: await errorOf(() => handshake(hostPort(ip, parsed.port))),
           })),
         )
       } catch (error) {
@@ -71,7 +71,7 @@ const lookupRejected = (): MusterError =>
 const resolveHost = async (host: string): Promise<readonly string[]> =>
   (await lookup(host, { all: true })).map(({ address }) => address)
 
-async function failure(attempt: () => Promise<unknown>): Promise<unknown> {
+async function errorOf(attempt: () => Promise<unknown>): Promise<unknown> {
   try {
     await attempt()
     return undefined
@@ -111,11 +111,11 @@ export async function retryJoin(
   {
     clock,
     signal,
-    failed,
+    onFailure,
   }: {
     readonly clock: Clock
     readonly signal: AbortSignal
-    readonly failed: (error: unknown, attempt: number) => void
+    readonly onFailure: (error: unknown, attempt: number) => void
   },
 ): Promise<number> {
   const isAborted = (): boolean => signal.aborted
@@ -130,7 +130,7 @@ export async function retryJoin(
           cause: error,
         })
       }
-      failed(error, attempt)
+      onFailure(error, attempt)
       await pause(
         clock,
         maxAttempts > 0 ? interval : retryDelay({ min: firstInterval, max: interval }, attempt),

@@ -1,6 +1,6 @@
 import type { MemberRecord } from '../catalog/index.js'
 import { compareText } from '../lib/text/text-order.js'
-import type { AgentInfo, Member, MemberStatus } from './types.js'
+import type { AgentInfo, Member, MemberStatus, ServerInfo } from './types.js'
 
 /** Returns a member's entry in the LAN pool, with its cluster port. */
 export const lanMember = (info: AgentInfo, tags: Readonly<Record<string, string>>, status: MemberStatus): Member => ({
@@ -33,3 +33,7 @@ export function memberCounts(members: readonly Member[]): Readonly<Record<string
   const count = (status: MemberStatus): string => String(members.filter(one => one.status === status).length)
   return { members: String(members.length), failed: count('failed'), left: count('left') }
 }
+
+/** Returns a list containing the agent if it is a server, otherwise an empty list. */
+export const asServer = (agent: AgentInfo): readonly ServerInfo[] => (agent.server ? [{ ...agent, server: true }] : [])
+

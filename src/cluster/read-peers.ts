@@ -1,11 +1,11 @@
-import { untilEnded, type EndSignal } from '../lib/async/end-signal.js'
+import { untilAborted, type AbortSignalLike } from '../lib/async/light-signal.js'
 import { fieldsOf } from '../lib/data/plain-data.js'
 import { openToServers } from './rpc-requirements.js'
 import type { RpcClient, RpcServer, RpcSink } from './rpc/index.js'
 import type { ReadPeers, ReadSource } from '../store/index.js'
 
 /** RPCs that servers sharing a store use to exchange their current revision, for lease-based reads. */
-const readMethods = { current: 'reads/current', follow: 'reads/follow' } as const
+const readMethods = { current: 'reads/current', watch: 'reads/follow' } as const
 
 /** Timeout in ms for the lease holder. A quorum read is faster than waiting for a stuck holder. */
 const currentTimeoutMs = 250
@@ -20,8 +20,8 @@ export function readPeers(
   address: () => string,
 ): ReadPeers {
   let source: ReadSource | undefined
-  server.handle(readMethods.current, openToServers, () => Promise.resolve({ revision: source?.current() ?? 0 }))
-  server.handleStream(readMethods.follow, openToServers, async (_body, { aborted }, sink) => {
+  server.handle(readMethods.current, openToServers, () => Promise.resolve({ revision: source?.readRevision() ?? 0 }))
+  server.handleStream(readMethods.watch, openToServers, async (_body, { aborted }, sink) => {
     if (source !== undefined) await streamRevisions(source, sink, aborted)
   })
   return {
@@ -29,15 +29,15 @@ export function readPeers(
     serve: one => {
       source = one
     },
-    current: async at => {
+    readRevision: async at => {
       const response = await client.call(at, readMethods.current, {}, { timeout: currentTimeoutMs })
       const revision = revisionOf(response)
       return revision === 0 ? undefined : revision
     },
-    follow: (at, on, signal) =>
+    watch: (at, on, signal) =>
       client.stream(
         at,
-        readMethods.follow,
+        readMethods.watch,
         {},
         line => {
           on(revisionOf(line))
@@ -48,7 +48,7 @@ export function readPeers(
 }
 
 /** Streams each new revision. A slow reader gets only the latest. */
-async function streamRevisions(source: ReadSource, sink: RpcSink, aborted: EndSignal): Promise<void> {
+async function streamRevisions(source: ReadSource, sink: RpcSink, aborted: AbortSignalLike): Promise<void> {
   let isFull = false
   let missed = 0
   const send = (revision: number): void => {
@@ -60,12 +60,12 @@ async function streamRevisions(source: ReadSource, sink: RpcSink, aborted: EndSi
       if (missed > 0 && !aborted.aborted) send(missed)
     })
   }
-  const following = source.follow(revision => {
+  const subscription = source.watch(revision => {
     if (isFull) missed = revision
     else send(revision)
   })
-  await untilEnded(aborted)
-  following.close()
+  await untilAborted(aborted)
+  subscription.close()
 }
 
 /** Returns 0 if the message has no valid revision. */

@@ -13,8 +13,8 @@ export interface RpcTokenResolver {
 }
 
 export interface RpcAccessDeps {
-  readonly isOn: boolean
-  readonly key: Pick<ClusterKey, 'isKnown' | 'proves'>
+  readonly aclsEnabled: boolean
+  readonly key: Pick<ClusterKey, 'isKnown' | 'verify'>
   /** Called with the error and the method name when an RPC is denied. */
   readonly onDenied?: (error: unknown, call: string) => void
 }
@@ -31,32 +31,32 @@ export class RpcAccess implements RpcAuthorizer {
   }
 
   /** Sets the token resolver. The ports open before tokens can be resolved, so it is supplied later. */
-  decideBy(permissions: RpcTokenResolver): void {
+  setResolver(permissions: RpcTokenResolver): void {
     this.#resolver = permissions
   }
 
-  admit(call: IncomingCall, { needs, shows }: Parameters<RpcAuthorizer['admit']>[1]): Caller | Promise<Caller> {
-    const { isOn, key } = this.#deps
-    if (!isOn || (needs === 'nothing' && shows === 'nothing secret')) return unrestrictedCaller
-    if (needs === 'server' ? this.isServer(call) : key.proves(call.proof, call.method, call.body))
+  admit(call: IncomingCall, { requires, filtersBy }: Parameters<RpcAuthorizer['admit']>[1]): Caller | Promise<Caller> {
+    const { aclsEnabled, key } = this.#deps
+    if (!aclsEnabled || (requires === 'nothing' && filtersBy === 'nothing secret')) return unrestrictedCaller
+    if (requires === 'server' ? this.isServer(call) : key.verify(call.proof, call.method, call.body))
       return unrestrictedCaller
     const found = this.#resolver.of(call.token)
-    const checked = (caller: Caller): Caller => {
+    const checkCaller = (caller: Caller): Caller => {
       try {
-        if (needs === 'server') checkPermission(caller, 'operator', 'write')
-        else checkAccessRequirements(caller, needs, call.body)
+        if (requires === 'server') checkPermission(caller, 'operator', 'write')
+        else checkAccessRequirements(caller, requires, call.body)
         return caller
       } catch (error) {
         this.#deps.onDenied?.(error, call.method)
         throw error
       }
     }
-    return found instanceof Promise ? found.then(checked) : checked(found)
+    return found instanceof Promise ? found.then(checkCaller) : checkCaller(found)
   }
 
   isServer({ proof, method, body }: IncomingCall): boolean {
-    const { isOn, key } = this.#deps
-    return !isOn || !key.isKnown || key.proves(proof, method, body)
+    const { aclsEnabled, key } = this.#deps
+    return !aclsEnabled || !key.isKnown || key.verify(proof, method, body)
   }
 }
 

@@ -3,16 +3,20 @@ import type { RpcRequirements } from './rpc/index.js'
 import { text } from '../lib/data/field-values.js'
 
 /** For RPCs open to anyone who can reach the port. They change nothing and reveal no more than `/v1/status`. */
-export const openRpc = { from: 'agents', needs: 'nothing', shows: 'nothing secret' } as const satisfies RpcRequirements
+export const openRpc = {
+  from: 'agents',
+  requires: 'nothing',
+  filtersBy: 'nothing secret',
+} as const satisfies RpcRequirements
 
 /** For RPCs between servers, some of which cannot yet prove that they belong to the cluster. */
 export const openToServers = { ...openRpc, from: 'servers' } as const satisfies RpcRequirements
 
 /** For RPCs between servers that would harm the cluster if anyone else could make them. */
-export const amongServers = {
+export const serversOnly = {
   from: 'servers',
-  needs: 'server',
-  shows: 'nothing secret',
+  requires: 'server',
+  filtersBy: 'nothing secret',
 } as const satisfies RpcRequirements
 
 /**
@@ -21,6 +25,6 @@ export const amongServers = {
  */
 export const asAgent = {
   from: 'agents',
-  needs: { resource: 'node', access: 'write', name: body => text(fieldsOf(body).node) },
-  shows: 'nothing secret',
+  requires: { resource: 'node', access: 'write', name: body => text(fieldsOf(body).node) },
+  filtersBy: 'nothing secret',
 } as const satisfies RpcRequirements

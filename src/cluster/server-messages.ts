@@ -10,20 +10,20 @@ export const maxServers = 64
 /** The RPCs with which agents find each other and servers form and manage their Raft cluster. */
 export const methods = {
   hello: 'join/hello',
-  promise: 'servers/promise',
-  meant: 'servers/meant',
-  enter: 'servers/enter',
-  entering: 'servers/entering',
+  requestVote: 'servers/promise',
+  verifyVote: 'servers/meant',
+  joinRaft: 'servers/enter',
+  joinStatus: 'servers/entering',
   status: 'servers/status',
   members: 'servers/members',
-  readdress: 'servers/readdress',
+  updateAddress: 'servers/readdress',
   remove: 'servers/remove',
-  gone: 'servers/gone',
+  left: 'servers/gone',
   moveLeader: 'servers/move-leader',
   health: 'servers/health',
   recovery: 'servers/recovery',
   security: 'servers/security',
-  secure: 'servers/secure',
+  setSecurity: 'servers/secure',
 } as const
 
 /**
@@ -96,9 +96,9 @@ export function readAgent(value: unknown): AgentInfo {
     server: agent.flag('server'),
     ...(agent.has('acls') && agent.flag('acls') && { acls: true }),
   }
-  const fault = agentError(info)
-  if (fault !== undefined)
-    throw new MusterError('CLUSTER_MESSAGE', `an agent: ${fault}`, {
+  const problem = agentError(info)
+  if (problem !== undefined)
+    throw new MusterError('CLUSTER_MESSAGE', `an agent: ${problem}`, {
       status: 400,
       hint: 'the other agent may be running a different version',
     })
@@ -146,23 +146,23 @@ export function readRaftJoinResponse(body: unknown): RaftJoinResponse {
   const response = new MessageReader(body, 'a Raft join response')
   if (response.has('wait')) return { wait: response.text('wait') }
   const member = (item: unknown): { readonly name: string; readonly peerUrl: string } => {
-    const one = new MessageReader(item, 'a member')
-    return { name: one.text('name'), peerUrl: one.text('peerUrl') }
+    const reader = new MessageReader(item, 'a member')
+    return { name: reader.text('name'), peerUrl: reader.text('peerUrl') }
   }
   return { cluster: response.text('cluster'), members: response.list('members', maxServers, member) }
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readServerRaftStatus(body: unknown): ServerRaftStatus {
-  const one = new MessageReader(body, 'a server status')
+  const reader = new MessageReader(body, 'a server status')
   return {
-    id: one.text('id'),
-    cluster: one.text('cluster'),
-    member: one.text('member'),
-    leader: one.text('leader'),
-    learner: one.flag('learner'),
-    term: one.number('term'),
-    index: one.number('index'),
-    lastContact: one.number('lastContact'),
+    id: reader.text('id'),
+    cluster: reader.text('cluster'),
+    member: reader.text('member'),
+    leader: reader.text('leader'),
+    learner: reader.flag('learner'),
+    term: reader.number('term'),
+    index: reader.number('index'),
+    lastContact: reader.number('lastContact'),
   }
 }

@@ -23,7 +23,7 @@ export class ServerMonitor {
   readonly #deps: ServerMonitorDeps
   #running: { close(): void } | undefined
   /** The server to use while the usual first one is not current. */
-  #substitute: string | undefined
+  #fallback: string | undefined
   #isDown = false
 
   constructor(deps: ServerMonitorDeps) {
@@ -37,15 +37,15 @@ export class ServerMonitor {
 
   /** The servers in order of preference. */
   addresses(): readonly string[] {
-    const [ranked, substitute] = [this.#deps.ranked(), this.#substitute]
-    if (substitute === undefined || !ranked.includes(substitute)) return ranked
-    return [substitute, ...ranked.filter(address => address !== substitute)]
+    const [ranked, fallback] = [this.#deps.ranked(), this.#fallback]
+    if (fallback === undefined || !ranked.includes(fallback)) return ranked
+    return [fallback, ...ranked.filter(address => address !== fallback)]
   }
 
   /** Records the outcome of any other request. */
   observe(address: string, hasResponded: boolean): void {
     if (hasResponded) this.#isDown = false
-    else if (address === this.#substitute) this.#substitute = undefined
+    else if (address === this.#fallback) this.#fallback = undefined
   }
 
   start(): void {
@@ -66,10 +66,10 @@ export class ServerMonitor {
   async #check(): Promise<void> {
     const { ranked, rpc, log } = this.#deps
     const [all, waiting] = [ranked(), rpc.longPolls()]
-    const inUse = all.filter((address, at) => at === 0 || address === this.#substitute || waiting.includes(address))
+    const inUse = all.filter((address, at) => at === 0 || address === this.#fallback || waiting.includes(address))
     const states = await Promise.all(inUse.map(address => serverState(this.#deps, address)))
-    const behind = inUse.filter((_, at) => states[at] !== 'current')
-    let current = inUse.find(address => !behind.includes(address))
+    const notCurrent = inUse.filter((_, at) => states[at] !== 'current')
+    let current = inUse.find(address => !notCurrent.includes(address))
     let anyResponded = states.some(state => state !== 'unreachable')
     if (current === undefined) {
       const others = all.filter(address => !inUse.includes(address))
@@ -78,10 +78,10 @@ export class ServerMonitor {
       anyResponded ||= found.anyResponded
     }
     this.#isDown = !anyResponded
-    const substitute = current === all[0] ? undefined : current
-    if (substitute !== undefined && this.#substitute === undefined)
-      log.info('switching to another server', { from: all[0], to: substitute, reason: states[0] })
-    this.#substitute = substitute
-    if (current !== undefined) for (const address of behind) rpc.interrupt(address)
+    const fallback = current === all[0] ? undefined : current
+    if (fallback !== undefined && this.#fallback === undefined)
+      log.info('switching to another server', { from: all[0], to: fallback, reason: states[0] })
+    this.#fallback = fallback
+    if (current !== undefined) for (const address of notCurrent) rpc.interrupt(address)
   }
 }

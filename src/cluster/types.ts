@@ -43,15 +43,15 @@ export type ClusterReadiness =
  */
 export interface LostContact {
   readonly since?: number
-  readonly heard: readonly string[]
+  readonly reachable: readonly string[]
 }
 
 /** Whether writes through an agent can succeed. */
 export interface ReadinessSource {
   /** Never rejects. Takes up to about two seconds if it has to query another agent. */
-  standing(): Promise<ClusterReadiness>
+  readiness(): Promise<ClusterReadiness>
   /** Uses local state only. Returns undefined while the member statuses are reliable. */
-  unheard(): LostContact | undefined
+  lostContact(): LostContact | undefined
 }
 
 /** The members of the cluster and its leader. One implementation for a single machine, one for a cluster on etcd. */

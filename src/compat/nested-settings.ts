@@ -5,7 +5,7 @@ import type { Settings } from '../config/settings.js'
 // prettier-ignore
 const unchanged = [
   'datacenter', 'primaryDatacenter', 'nodeName', 'nodeId', 'disableHostNodeId', 'nodeMeta', 'taggedAddresses',
-  'dataDir', 'dev', 'server', 'engine', 'lone', 'bootstrap', 'bootstrapExpect', 'domain', 'altDomain', 'bindAddr',
+  'dataDir', 'dev', 'server', 'engine', 'bootstrap', 'bootstrapExpect', 'domain', 'altDomain', 'bindAddr',
   'advertiseAddr', 'advertiseAddrWan', 'clientAddrs', 'addresses', 'unixSockets', 'ports', 'recursors', 'http',
   'limits', 'defaultQueryTime', 'maxQueryTime', 'sessionTtlMin', 'checkUpdateInterval', 'checkOutputMaxSize',
   'discardCheckOutput', 'enableScriptChecks', 'enableLocalScriptChecks', 'enableDebug', 'leaveOnTerminate',
@@ -19,5 +19,6 @@ const unchanged = [
  */
 export const nestedSettings = (settings: Settings): Fields => ({
   ...picked(settings, unchanged),
+  lone: settings.hasNoRole,
   dns: { ...settings.dns, enableTruncate: settings.dns.enableTruncate ?? true },
 })

@@ -3,7 +3,7 @@ import {
   noFingerprint,
   readViewStreamRequest,
   viewMethods,
-  type ViewRequest,
+  type ViewSubscriptionRequest,
 } from '../cluster/client/views/view-messages.js'
 import { MusterError } from '../lib/errors.js'
 import { fieldsOf } from '../lib/data/plain-data.js'
@@ -13,7 +13,7 @@ import { fromWholeView, wholeViews, type WholeView } from './whole-views.js'
 type ViewCalls = Pick<RpcClient, 'call' | 'stream'>
 type Receive = (message: unknown) => void
 
-const isServed = ({ kind, rights }: ViewRequest): boolean => !isExact(kind) && rights === noFingerprint
+const isServed = ({ kind, rights }: ViewSubscriptionRequest): boolean => !isExact(kind) && rights === noFingerprint
 
 /**
  * Wraps the calls of one set of views so that they also work with servers of release 4b75d01, such as those of a
@@ -25,17 +25,17 @@ export function withWholeViews(rpc: ViewCalls): ViewCalls {
   const legacyStreams = new Map<unknown, Receive>()
   const legacyRequest = (body: unknown, receive: Receive): object => {
     const { stream, datacenter, add, remove } = readViewStreamRequest(body)
-    for (const { kind, name, rights } of add.filter(want => !isServed(want)))
+    for (const { kind, name, rights } of add.filter(request => !isServed(request)))
       receive({ kind, name, rights, index: 0, refused: true })
-    const served = (wants: readonly ViewRequest[]): object[] =>
-      wants.filter(isServed).map(({ kind, name, index }) => ({ kind, name, index }))
+    const served = (requests: readonly ViewSubscriptionRequest[]): object[] =>
+      requests.filter(isServed).map(({ kind, name, index }) => ({ kind, name, index }))
     return { stream, datacenter, add: served(add), remove: served(remove) }
   }
   return {
     call: (address, method, body, options) => {
-      const receive = method === viewMethods.want ? legacyStreams.get(fieldsOf(body).stream) : undefined
+      const receive = method === viewMethods.update ? legacyStreams.get(fieldsOf(body).stream) : undefined
       if (receive === undefined) return rpc.call(address, method, body, options)
-      return rpc.call(address, wholeViews.want, legacyRequest(body, receive), options)
+      return rpc.call(address, wholeViews.update, legacyRequest(body, receive), options)
     },
     stream: async (address, method, body, receive, signal) => {
       try {
@@ -46,11 +46,11 @@ export function withWholeViews(rpc: ViewCalls): ViewCalls {
       }
       const { stream } = fieldsOf(body)
       // The first message marks the stream as open, so rejections wait for the server's greeting.
-      const refusals: unknown[] = []
-      const request = legacyRequest(body, rejection => refusals.push(rejection))
+      const rejections: unknown[] = []
+      const request = legacyRequest(body, rejection => rejections.push(rejection))
       const translate: Receive = message => {
         receive('hello' in fieldsOf(message) ? message : fromWholeView(message as WholeView))
-        for (const rejection of refusals.splice(0)) receive(rejection)
+        for (const rejection of rejections.splice(0)) receive(rejection)
       }
       legacyStreams.set(stream, receive)
       try {

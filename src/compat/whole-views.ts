@@ -14,7 +14,7 @@ import type { StoredCheck } from '../catalog/model/check-fields.js'
 import { checkKey, nodeKey, serviceKey } from '../catalog/keys.js'
 import type { NodeData, ServiceData } from '../catalog/types.js'
 import { readUpdate, type ViewProtocol, type ViewRow } from '../cluster/client/views/view-messages.js'
-import { revision, type Entry } from '../store/store.js'
+import { revision, type StoreEntry } from '../store/store.js'
 
 /** One message of `view/stream`. */
 export interface WholeView {
@@ -32,7 +32,7 @@ const converted = new WeakMap<Buffer, Buffer>()
 /** How a server serves views to agents of 4b75d01. */
 export const wholeViews: ViewProtocol = {
   stream: 'view/stream',
-  want: 'view/want',
+  update: 'view/want',
   lines: view =>
     view.linesAfter(0).map(line => {
       const legacy = converted.get(line) ?? Buffer.from(`${JSON.stringify(toWholeView(line))}\n`)
@@ -43,7 +43,7 @@ export const wholeViews: ViewProtocol = {
 
 function toWholeView(line: Buffer): WholeView {
   const { kind, name, index, rows } = readUpdate(JSON.parse(line.toString()))
-  const entries = (table: string): readonly Entry[] =>
+  const entries = (table: string): readonly StoreEntry[] =>
     rows
       .filter(([key]) => key.startsWith(`${table}/`))
       .map(([key, value]) => ({ key, value: Buffer.from(value), created: revision(1), modified: revision(1) }))

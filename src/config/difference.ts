@@ -66,16 +66,16 @@ function templateDifference(before: Declared['templates'], after: Declared['temp
 /** Diffs ACL objects. Their order does not matter, since they refer to each other by name. */
 function aclDifference(before: Declared['access'], after: Declared['access']): readonly DeclaredChange[] {
   if (before === after) return []
-  const gone = [...before].flatMap(([key, old]): readonly DeclaredChange[] =>
+  const removed = [...before].flatMap(([key, old]): readonly DeclaredChange[] =>
     after.has(key) ? [] : [{ kind: old.definition.kind, op: 'remove', id: old.definition.name, before: old }],
   )
-  const come = [...after].flatMap(([key, declared]): readonly DeclaredChange[] => {
+  const addedOrChanged = [...after].flatMap(([key, declared]): readonly DeclaredChange[] => {
     const { kind, name: id } = declared.definition
     const old = before.get(key)
     if (old === undefined) return [{ kind, op: 'add', id, declared }]
     return same(old, declared) ? [] : [{ kind, op: 'change', id, declared, before: old }]
   })
-  return [...gone, ...come]
+  return [...removed, ...addedOrChanged]
 }
 
 const same = (a: { readonly definition: unknown }, b: { readonly definition: unknown }): boolean =>

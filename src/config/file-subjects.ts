@@ -1,6 +1,6 @@
 import { fieldsOf } from '../lib/data/plain-data.js'
-import { HeldContent } from './fallback/held-content.js'
-import type { Content } from './read/content.js'
+import { RetainedContent } from './fallback/retained-content.js'
+import type { ConfigContent } from './read/content.js'
 import { listedEntries } from './read/listed-entries.js'
 
 /** Something that a file describes and that requires a permission to read. */
@@ -16,8 +16,8 @@ export type FileSubject =
 const unknown: FileSubject = { kind: 'unknown' }
 
 /** Returns what a file's content describes, whether or not it is valid. */
-export function subjectsOf(content: Content): readonly FileSubject[] {
-  if (content instanceof HeldContent) return [...subjectsOf(content.now), ...subjectsOf(content.before)]
+export function subjectsOf(content: ConfigContent): readonly FileSubject[] {
+  if (content instanceof RetainedContent) return [...subjectsOf(content.current), ...subjectsOf(content.before)]
   const { ok, written, diagnostics } = content
   const entries = listedEntries(written).map(({ kind, item }): FileSubject | undefined => {
     const { name, service, service_id: serviceId = '' } = fieldsOf(item)

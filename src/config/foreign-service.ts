@@ -2,7 +2,7 @@
 import { tryParseJson, type Fields } from '../lib/data/plain-data.js'
 import { parseBool } from '../lib/text/parse-bool.js'
 import { completeService, type WrittenService } from './complete/index.js'
-import type { Limits } from './complete/problem.js'
+import type { DefinitionLimits } from './complete/problem.js'
 import { readContent } from './read/content.js'
 import { dotted, nodeAt } from './read/keys.js'
 import { maskDiagnostics } from './read/mask-diagnostics.js'
@@ -36,7 +36,7 @@ export function serviceValueFromText(path: readonly string[], text: string): unk
 export function defineService(
   value: Fields,
   adapt: (written: WrittenService) => WrittenService,
-  limits: Limits,
+  limits: DefinitionLimits,
   maxDiagnostics: number,
 ): { definition: ServiceDefinition | undefined; diagnostics: readonly Diagnostic[] } {
   const text = JSON.stringify({ service: value })

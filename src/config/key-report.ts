@@ -8,7 +8,7 @@ import { formatOf } from './read/listing.js'
 import { normalize } from './read/normalize.js'
 import { parseDocument } from './read/syntax/index.js'
 import type { Diagnostic, Origin } from './types.js'
-import { validatePaths, type LoadOptions } from './validate.js'
+import { validatePaths, type ConfigLoadOptions } from './validate.js'
 
 /**
  * The status of a key: `kept` works as written, `respelled` works but is deprecated, `idle` has no effect, and
@@ -19,7 +19,7 @@ export type KeyStatus = 'kept' | 'respelled' | 'idle' | 'refused'
 export interface ClassifiedKey {
   /** Dotted path without list indexes: `service.checks.http`. */
   readonly key: string
-  readonly fate: KeyStatus
+  readonly status: KeyStatus
   /** The reason and what to write instead; empty for a key that works as written. */
   readonly notes: readonly Diagnostic[]
   readonly at: Origin
@@ -36,42 +36,45 @@ export interface KeyReport {
  * Classifies each key of the config files and attaches its `validate` diagnostics. Keys whose diagnostics were cut off
  * by the display limit are still classified.
  */
-export function classifyKeys(paths: readonly string[], options: Pick<LoadOptions, 'expandFrom'> = {}): KeyReport {
+export function classifyKeys(paths: readonly string[], options: Pick<ConfigLoadOptions, 'expandFrom'> = {}): KeyReport {
   const { diagnostics, files } = validatePaths(paths, options)
-  const said = grouped(diagnostics, ({ at }) => at?.file)
-  const keys = files.flatMap(file => keysOf(file, said.get(file) ?? []))
-  const told = new Set(keys.flatMap(({ notes }) => notes))
-  return { keys, others: diagnostics.filter(diagnostic => !told.has(diagnostic)), files }
+  const byFile = grouped(diagnostics, ({ at }) => at?.file)
+  const keys = files.flatMap(file => keysOf(file, byFile.get(file) ?? []))
+  const attached = new Set(keys.flatMap(({ notes }) => notes))
+  return { keys, others: diagnostics.filter(diagnostic => !attached.has(diagnostic)), files }
 }
 
 /** Classifies the keys of one file, given its diagnostics. */
-function keysOf(file: string, said: readonly Diagnostic[]): readonly ClassifiedKey[] {
+function keysOf(file: string, diagnostics: readonly Diagnostic[]): readonly ClassifiedKey[] {
   const parsed = parseDocument(file, tryReadFile(file) ?? '', formatOf(file, undefined) ?? 'json', listKeys)
   // The parse error is already among the file's diagnostics.
   if (!parsed.ok) return []
   const { document } = parsed
-  const { value, findings, made, written } = normalize(document.value)
+  const { value, findings, created, originalPath } = normalize(document.value)
   const noted = new Map<string, KeyDiagnostic>()
-  for (const finding of [...findings, ...keyNotes(value, made).findings])
-    noted.set(dotted(written(finding.path)), finding)
+  for (const finding of [...findings, ...keyNotes(value, created).findings])
+    noted.set(dotted(originalPath(finding.path)), finding)
   const keys: ClassifiedKey[] = []
   const visit = ({ value: member, node, path }: Member): void => {
     const key = dotted(path)
     const parts = membersOf(member, node, path)
-    const own = said.filter(one => one.key === key || (parts.length === 0 && isWithin(one.key, key)))
+    const keyDiagnostics = diagnostics.filter(one => one.key === key || (parts.length === 0 && isWithin(one.key, key)))
     const finding = noted.get(key)
-    const unsaid = own.length > 0 || finding === undefined ? [] : [finding]
-    const notes = [...own, ...unsaid.map(one => ({ ...one, key, at: { file, ...document.locate(path, one.what) } }))]
-    const fate = statusOf(notes)
-    const isWhole = parts.length === 0 || fate === 'refused' || fate === 'idle'
-    if (isWhole || notes.length > 0)
+    const omitted = keyDiagnostics.length > 0 || finding === undefined ? [] : [finding]
+    const notes = [
+      ...keyDiagnostics,
+      ...omitted.map(one => ({ ...one, key, at: { file, ...document.locate(path, one.pointsAt) } })),
+    ]
+    const status = statusOf(notes)
+    const isLeaf = parts.length === 0 || status === 'refused' || status === 'idle'
+    if (isLeaf || notes.length > 0)
       keys.push({
         key: dotted(path.filter(step => typeof step === 'string')),
-        fate,
+        status,
         notes,
         at: { file, ...document.locate(path, 'key') },
       })
-    if (!isWhole) for (const part of parts) visit(part)
+    if (!isLeaf) for (const part of parts) visit(part)
   }
   for (const part of membersOf(document.value, configKeys, [])) visit(part)
   return keys

@@ -2,12 +2,12 @@ import { grouped } from '../lib/data/grouped.js'
 import type { SecretValues } from '../lib/text/secret-values.js'
 import { subjectsOf, type FileSubject } from './file-subjects.js'
 import { capped } from './read/diagnostic-limit.js'
-import { diagnosticIn, type Content } from './read/content.js'
+import { diagnosticIn, type ConfigContent } from './read/content.js'
 import type { EntryLimits } from './complete/entries.js'
 import { quote } from './read/key-diagnostic.js'
 import { maskDiagnostics } from './read/mask-diagnostics.js'
 import type { Environment } from './resolve/index.js'
-import type { Choice } from './fallback/settle.js'
+import type { VersionChoice } from './fallback/choose-versions.js'
 import type { TrackedFile } from './fallback/tracked-file.js'
 import type { Diagnostic } from './types.js'
 
@@ -28,51 +28,52 @@ export interface LoadedFile {
   readonly subjects: readonly FileSubject[]
 }
 
-interface Surroundings extends Pick<Environment, 'kindOf'> {
+interface ReportContext extends Pick<Environment, 'kindOf'> {
   readonly secrets: SecretValues
 }
 
 /** Reports the outcome for each file and collects all diagnostics, deduplicated and sorted by file and line. */
 export function reportFiles(
-  choices: readonly Choice[],
+  choices: readonly VersionChoice[],
   limits: EntryLimits,
   others: readonly Diagnostic[],
-  { kindOf, secrets }: Surroundings,
+  { kindOf, secrets }: ReportContext,
 ): { reports: readonly LoadedFile[]; diagnostics: readonly Diagnostic[] } {
   const byFile = grouped(others, diagnostic => diagnostic.at?.file)
-  const own = new Set<string | undefined>()
+  const reportedPaths = new Set<string | undefined>()
   const inFiles: Diagnostic[] = []
   const reports = choices.map(choice => {
     const { path } = choice.file
-    const about = byFile.get(path)
-    if (about !== undefined) own.add(path)
-    const report = fileReport(choice, limits, about ?? nothing, { kindOf, secrets })
+    const fileDiagnostics = byFile.get(path)
+    if (fileDiagnostics !== undefined) reportedPaths.add(path)
+    const report = fileReport(choice, limits, fileDiagnostics ?? nothing, { kindOf, secrets })
     for (const diagnostic of report.diagnostics) inFiles.push(diagnostic)
     return report
   })
-  const rest = others.filter(diagnostic => !own.has(diagnostic.at?.file))
+  const rest = others.filter(diagnostic => !reportedPaths.has(diagnostic.at?.file))
   return { reports, diagnostics: [...maskDiagnostics(deduplicate(rest), [], secrets), ...inFiles] }
 }
 
 const nothing: readonly Diagnostic[] = []
 
 function fileReport(
-  choice: Choice,
+  choice: VersionChoice,
   limits: EntryLimits,
   others: readonly Diagnostic[],
-  { kindOf, secrets }: Surroundings,
+  { kindOf, secrets }: ReportContext,
 ): LoadedFile {
   const { file, content } = choice
   const { candidate, newest, path, hash } = file
   const { entries } = file.contribution(newest, limits)
-  const quiet = newest.diagnostics.length + entries.diagnostics.length + newest.named.length + others.length === 0
-  if (quiet && content === candidate) return quietReport(file, candidate, limits)
-  const missing = newest.named
+  const isClean =
+    newest.diagnostics.length + entries.diagnostics.length + newest.namedFiles.length + others.length === 0
+  if (isClean && content === candidate) return cleanReport(file, candidate, limits)
+  const missing = newest.namedFiles
     .filter(named => kindOf(named.file) === 'nothing')
     .map(({ path: key, file: named }) =>
       diagnosticIn(newest, {
         path: key,
-        what: 'value',
+        pointsAt: 'value',
         severity: 'warning',
         code: 'missing-file',
         message: `there is no file ${quote(named)}`,
@@ -81,7 +82,7 @@ function fileReport(
     )
   const found = capped(path, deduplicate([...newest.diagnostics, ...entries.diagnostics, ...missing, ...others]))
   const diagnostics = maskDiagnostics(found, [newest.text, (content ?? candidate).text], secrets)
-  const wrong =
+  const isInvalid =
     content !== candidate
     || (newest.blank && content !== newest)
     || diagnostics.some(({ severity }) => severity === 'error')
@@ -90,16 +91,16 @@ function fileReport(
     hash,
     diagnostics,
     subjects: subjectsIn(newest, content),
-    state: content === undefined ? 'refused' : wrong ? 'last-good' : 'applied',
+    state: content === undefined ? 'refused' : isInvalid ? 'last-good' : 'applied',
     ...counts(choice, limits),
   }
 }
 
 /** Caches the reports of files without diagnostics, which is nearly all of them, per content. */
-const quietReports = new WeakMap<TrackedFile, { readonly content: Content; readonly report: LoadedFile }>()
+const cleanReports = new WeakMap<TrackedFile, { readonly content: ConfigContent; readonly report: LoadedFile }>()
 
-function quietReport(file: TrackedFile, content: Content, limits: EntryLimits): LoadedFile {
-  const known = quietReports.get(file)
+function cleanReport(file: TrackedFile, content: ConfigContent, limits: EntryLimits): LoadedFile {
+  const known = cleanReports.get(file)
   if (known?.content === content && known.report.hash === file.hash) return known.report
   const report: LoadedFile = {
     path: file.path,
@@ -109,14 +110,14 @@ function quietReport(file: TrackedFile, content: Content, limits: EntryLimits): 
     subjects: subjectsIn(file.newest, content),
     ...counts({ file, content }, limits),
   }
-  quietReports.set(file, { content, report })
+  cleanReports.set(file, { content, report })
   return report
 }
 
-const subjectsIn = (newest: Content, running: Content | undefined): readonly FileSubject[] =>
+const subjectsIn = (newest: ConfigContent, running: ConfigContent | undefined): readonly FileSubject[] =>
   running === undefined || running === newest ? subjectsOf(newest) : [...subjectsOf(newest), ...subjectsOf(running)]
 
-function counts({ file, content }: Choice, limits: EntryLimits): { services: number; checks: number } {
+function counts({ file, content }: VersionChoice, limits: EntryLimits): { services: number; checks: number } {
   if (content === undefined) return { services: 0, checks: 0 }
   const { services, checks } = file.contribution(content, limits)
   return {

@@ -11,7 +11,7 @@ const names: readonly (readonly [string, string])[] = [
   ['dns', 'dns_config'],
   ['http', 'http_config'],
   ['ui', 'ui_config'],
-  ['acl.tokensKept', 'acl.enable_token_persistence'],
+  ['acl.tokenPersistence', 'acl.enable_token_persistence'],
   ['acl.ttl', 'acl.token_ttl'],
   ['acl.tokens.initialManagement', 'acl.tokens.master'],
   ['acl.tokens.agentRecovery', 'acl.tokens.agent_master'],
@@ -41,17 +41,17 @@ const names: readonly (readonly [string, string])[] = [
 ]
 
 /** Maps whose members are not settings of their own, so they are compared as a whole. */
-const whole = new Set(['nodeMeta', 'locality', 'taggedAddresses', 'dns.serviceTtl', 'http.responseHeaders'])
+const opaqueMaps = new Set(['nodeMeta', 'locality', 'taggedAddresses', 'dns.serviceTtl', 'http.responseHeaders'])
 
 /** Settings without a config key: `dev` is only a flag, and the others are derived. */
-const keyless = new Set(['dev', 'engine', 'lone', 'writtenAddresses'])
+const keyless = new Set(['dev', 'engine', 'hasNoRole', 'writtenAddresses'])
 
 /** Lists every setting with its dotted config key. */
-export function settingParts(settings: Settings): readonly { readonly key: string; readonly value: unknown }[] {
+export function flattenSettings(settings: Settings): readonly { readonly key: string; readonly value: unknown }[] {
   const parts: { key: string; value: unknown }[] = []
   const visit = (value: unknown, path: string): void => {
     if (keyless.has(path)) return
-    if (isObject(value) && !whole.has(path)) {
+    if (isObject(value) && !opaqueMaps.has(path)) {
       for (const [name, member] of Object.entries(value)) visit(member, path === '' ? name : `${path}.${name}`)
     } else parts.push({ key: settingKey(path), value })
   }
@@ -74,7 +74,7 @@ const isSecret = (key: string): boolean =>
 /** Replaces secrets in output, as in Consul. */
 const hidden = 'hidden'
 
-function shown(key: string, value: unknown): unknown {
+function redactValue(key: string, value: unknown): unknown {
   if (key.startsWith('retry_join')) return (value as readonly string[]).map(withoutLookupSecrets)
   return isSecret(key) && value !== '' ? hidden : value
 }
@@ -83,7 +83,7 @@ function shown(key: string, value: unknown): unknown {
 export function withoutSecrets(settings: Settings): Settings {
   const { acl, cluster, encryption, etcd, mirror, sources } = settings
   const { tokens } = acl
-  const concealed = (secret: string): string => (secret === '' ? '' : hidden)
+  const redactSecret = (secret: string): string => (secret === '' ? '' : hidden)
   return {
     ...settings,
     cluster: {
@@ -91,53 +91,53 @@ export function withoutSecrets(settings: Settings): Settings {
       retryJoin: cluster.retryJoin.map(withoutLookupSecrets),
       retryJoinWan: cluster.retryJoinWan.map(withoutLookupSecrets),
     },
-    etcd: { ...etcd, password: concealed(etcd.password) },
-    mirror: { ...mirror, token: concealed(mirror.token) },
-    sources: { docker: { ...sources.docker, token: concealed(sources.docker.token) } },
-    encryption: { ...encryption, encrypt: concealed(encryption.encrypt) },
+    etcd: { ...etcd, password: redactSecret(etcd.password) },
+    mirror: { ...mirror, token: redactSecret(mirror.token) },
+    sources: { docker: { ...sources.docker, token: redactSecret(sources.docker.token) } },
+    encryption: { ...encryption, encrypt: redactSecret(encryption.encrypt) },
     acl: {
       ...acl,
       tokens: {
-        initialManagement: concealed(tokens.initialManagement),
-        default: concealed(tokens.default),
-        agent: concealed(tokens.agent),
-        agentRecovery: concealed(tokens.agentRecovery),
-        replication: concealed(tokens.replication),
-        configFileServiceRegistration: concealed(tokens.configFileServiceRegistration),
-        dns: concealed(tokens.dns),
+        initialManagement: redactSecret(tokens.initialManagement),
+        default: redactSecret(tokens.default),
+        agent: redactSecret(tokens.agent),
+        agentRecovery: redactSecret(tokens.agentRecovery),
+        replication: redactSecret(tokens.replication),
+        configFileServiceRegistration: redactSecret(tokens.configFileServiceRegistration),
+        dns: redactSecret(tokens.dns),
       },
     },
   }
 }
 
 /** Whether a key differs only because a template has found its address since, which the agent applies by itself. */
-const isLateAddress = (key: string, running: Settings, wanted: Settings): boolean =>
+const isLateAddress = (key: string, running: Settings, desired: Settings): boolean =>
   (['dns', 'http', 'https'] as const).some(kind => {
     const { text, isPending } = running.writtenAddresses[kind]
     return (
-      ['client_addr', `addresses.${kind}`].includes(key) && isPending && text === wanted.writtenAddresses[kind].text
+      ['client_addr', `addresses.${kind}`].includes(key) && isPending && text === desired.writtenAddresses[kind].text
     )
   })
 
 /** Lists the changed settings: those that apply immediately, and those that need a restart, with their positions. */
 export function settingsDifference(
   running: Settings,
-  wanted: Settings,
+  desired: Settings,
   origin: (key: string) => Origin | undefined,
 ): { live: string[]; needsRestart: NeedsRestart[] } {
   const live: string[] = []
   const needsRestart: NeedsRestart[] = []
-  if (running === wanted) return { live, needsRestart }
-  const before = new Map(settingParts(running).map(({ key, value }) => [key, value]))
-  for (const { key, value } of settingParts(wanted)) {
-    if (isDeepStrictEqual(before.get(key), value) || isLateAddress(key, running, wanted)) continue
+  if (running === desired) return { live, needsRestart }
+  const before = new Map(flattenSettings(running).map(({ key, value }) => [key, value]))
+  for (const { key, value } of flattenSettings(desired)) {
+    if (isDeepStrictEqual(before.get(key), value) || isLateAddress(key, running, desired)) continue
     if (nodeAt(key.split('.'))?.reload === 'live') live.push(key)
     else {
       const at = origin(key)
       needsRestart.push({
         key,
-        running: shown(key, before.get(key)),
-        written: shown(key, value),
+        running: redactValue(key, before.get(key)),
+        written: redactValue(key, value),
         ...(at === undefined ? {} : { at }),
       })
     }

@@ -1,26 +1,26 @@
 import { isDeepStrictEqual } from 'node:util'
 import { fieldsOf } from '../lib/data/plain-data.js'
 import type { ParsedFlags } from '../lib/process/flags.js'
-import { merge, type Merged, type Source } from './combine/merge.js'
+import { merge, type Merged, type SettingsSource } from './combine/merge.js'
 import type { EntryLimits } from './complete/entries.js'
-import { readContent, type Content } from './read/content.js'
+import { readContent, type ConfigContent } from './read/content.js'
 import type { Expansion } from './read/expand.js'
 import { devSettings, type FlagSettings } from './read/flag-settings.js'
-import { resolve, type Environment, type Resolved } from './resolve/index.js'
+import { resolve, type Environment, type ResolvedSettings } from './resolve/index.js'
 import type { Settings } from './settings.js'
 import type { Declared, Diagnostic } from './types.js'
-import { HeldContent } from './fallback/held-content.js'
+import { RetainedContent } from './fallback/retained-content.js'
 import {
   changedKeys,
   exposureOf,
   hasInvalidSettings,
   mayHideSettings,
   securityOf,
-  settingsHeldBy,
+  settingsBlockedBy,
   unsafeToStart,
-} from './fallback/held-settings.js'
+} from './fallback/settings-guards.js'
 import type { PreviousSettings } from './fallback/previous-settings.js'
-import { fallBack, type Choice } from './fallback/settle.js'
+import { fallBack, type VersionChoice } from './fallback/choose-versions.js'
 import type { TrackedFile } from './fallback/tracked-file.js'
 
 export interface RunningSettings {
@@ -33,9 +33,9 @@ export interface LoadedSettings {
   /** Undefined if the agent may not start. */
   readonly running: RunningSettings | undefined
   /** Whether the files hold settings that are not applied. */
-  readonly refused: boolean
+  readonly isRejected: boolean
   /** Whether the newest files enable scripts. */
-  readonly scriptsWritten: boolean
+  readonly scriptsEnabled: boolean
   readonly diagnostics: readonly Diagnostic[]
   /** Set if the files hold a complete, valid configuration that differs from the running one. */
   readonly record?: PreviousSettings | undefined
@@ -54,8 +54,8 @@ interface SettingsLoaderDeps {
 }
 
 interface Attempt {
-  readonly contents: readonly Content[]
-  readonly resolved: Resolved
+  readonly contents: readonly ConfigContent[]
+  readonly resolved: ResolvedSettings
   readonly merged: Merged
 }
 
@@ -72,11 +72,11 @@ export class SettingsLoader {
   }
 
   /** Moves the choices of files with rejected settings to their fallbacks. `before` is undefined at a start. */
-  load(choices: readonly Choice[], limits: EntryLimits, before: RunningSettings | undefined): LoadedSettings {
+  load(choices: readonly VersionChoice[], limits: EntryLimits, before: RunningSettings | undefined): LoadedSettings {
     const { flagSettings, fragments } = this.#deps
     const { resolved, merged } = this.#resolve(choices.map(({ file, content }) => content ?? file.candidate))
     const { settings, access, diagnostics } = resolved
-    const scriptsWritten =
+    const scriptsEnabled =
       merged.value.enable_script_checks === true || merged.value.enable_local_script_checks === true
     const hasBadFlags =
       flagSettings.diagnostics.some(({ severity }) => severity === 'error')
@@ -88,24 +88,25 @@ export class SettingsLoader {
       const same = before !== undefined && isDeepStrictEqual(before.settings, settings)
       const running = { settings: same ? before.settings : settings, merged, access }
       const record = before?.merged === merged ? undefined : this.#record(choices, merged)
-      return { running, refused: false, scriptsWritten, diagnostics, record }
+      return { running, isRejected: false, scriptsEnabled, diagnostics, record }
     }
     const { running, errors = [] } =
       before === undefined && !hasBadFlags ? this.#restore(choices, diagnostics) : { running: before }
     if (!isValid) for (const choice of choices) if (hasNewSettings(choice)) fallBack(choice, limits)
-    const held = isValid && running !== undefined ? changedKeys(running.merged.value, merged.value) : []
-    const notice = unknown !== undefined && held.length > 0 ? [settingsHeldBy(unknown.file.path, held)] : []
+    const blockedKeys = isValid && running !== undefined ? changedKeys(running.merged.value, merged.value) : []
+    const notice =
+      unknown !== undefined && blockedKeys.length > 0 ? [settingsBlockedBy(unknown.file.path, blockedKeys)] : []
     return {
       running,
-      refused: !isValid || held.length > 0,
-      scriptsWritten,
+      isRejected: !isValid || blockedKeys.length > 0,
+      scriptsEnabled,
       diagnostics: [...diagnostics, ...errors, ...notice],
     }
   }
 
   /** Returns the settings of the previous process, unless they would undo a change that protects the agent. */
   #restore(
-    choices: readonly Choice[],
+    choices: readonly VersionChoice[],
     diagnostics: readonly Diagnostic[],
   ): { readonly running?: RunningSettings | undefined; readonly errors?: readonly Diagnostic[] } {
     const { fragments, environment, expansion, previous } = this.#deps
@@ -116,7 +117,7 @@ export class SettingsLoader {
     if (contents.some(content => !content.parsed || hasInvalidSettings(content))) return {}
     const merged = this.#merge([...contents, ...fragments.map(({ candidate }) => candidate)])
     const invalid = new Set(diagnostics.map(({ severity, at }) => (severity === 'error' ? at?.file : undefined)))
-    const wanted = this.#merge(
+    const desired = this.#merge(
       choices.flatMap(({ file, content }) =>
         content === file.candidate && !invalid.has(file.path)
           ? content
@@ -125,7 +126,7 @@ export class SettingsLoader {
     )
     const exposure = exposureOf(merged.value)
     const changed = [
-      ...changedKeys(securityOf(merged.value), securityOf(wanted.value)),
+      ...changedKeys(securityOf(merged.value), securityOf(desired.value)),
       ...changedKeys(fieldsOf(record.exposure ?? exposure), exposure),
     ]
     if (changed.length > 0) return { errors: [unsafeToStart(changed)] }
@@ -133,12 +134,12 @@ export class SettingsLoader {
     return { running: settings && { settings, merged, access } }
   }
 
-  #record(choices: readonly Choice[], merged: Merged): PreviousSettings | undefined {
+  #record(choices: readonly VersionChoice[], merged: Merged): PreviousSettings | undefined {
     const files = choices.flatMap(({ file, content }) =>
       content?.settings === undefined || this.#deps.fragments.includes(file) ? [] : { file, content },
     )
     // Two versions of a file that may be half written were never on disk together.
-    if (files.some(({ content }) => content instanceof HeldContent)) return undefined
+    if (files.some(({ content }) => content instanceof RetainedContent)) return undefined
     return {
       files: files.map(({ file: { path, format }, content: { text } }) => ({ path, format, text })),
       exposure: exposureOf(merged.value),
@@ -146,7 +147,7 @@ export class SettingsLoader {
   }
 
   /** Merges and resolves the settings in the given contents. Reuses the previous result if they are unchanged. */
-  #resolve(contents: readonly Content[]): Attempt {
+  #resolve(contents: readonly ConfigContent[]): Attempt {
     const relevant = contents.filter(content => content.settings !== undefined)
     const last = this.#attempt
     const isSame = last?.contents.length === relevant.length && relevant.every((one, i) => one === last.contents[i])
@@ -158,11 +159,13 @@ export class SettingsLoader {
     return this.#attempt
   }
 
-  #merge(contents: readonly Content[]): Merged {
+  #merge(contents: readonly ConfigContent[]): Merged {
     const { flags, flagSettings, fragments } = this.#deps
-    const isFragment = ({ file }: Content): boolean => fragments.some(({ path }) => path === file)
-    const source = (content: Content): readonly Source[] =>
-      content.settings === undefined ? [] : [{ value: content.settings, place: (at, what) => content.place(at, what) }]
+    const isFragment = ({ file }: ConfigContent): boolean => fragments.some(({ path }) => path === file)
+    const source = (content: ConfigContent): readonly SettingsSource[] =>
+      content.settings === undefined
+        ? []
+        : [{ value: content.settings, locate: (at, pointsAt) => content.locate(at, pointsAt) }]
     return merge([
       { value: devSettings(flags) },
       { value: flagSettings.first },
@@ -173,9 +176,9 @@ export class SettingsLoader {
   }
 }
 
-const hasRejectedSettings = ({ file: { candidate }, content }: Choice): boolean =>
+const hasRejectedSettings = ({ file: { candidate }, content }: VersionChoice): boolean =>
   content !== candidate && (candidate.settings ?? content?.settings) !== undefined
 
 /** Whether a file's newest content is chosen, has not run yet, and adds, changes or removes settings. */
-const hasNewSettings = ({ file, content }: Choice): boolean =>
+const hasNewSettings = ({ file, content }: VersionChoice): boolean =>
   content === file.candidate && content !== file.fallback && (content.settings ?? file.fallback?.settings) !== undefined

@@ -37,7 +37,7 @@ export interface Settings {
    */
   readonly engine: 'memory' | 'lmdb' | 'etcd' | 'external' | 'none'
   /** No role is configured: the agent runs as a single server, and becomes a client agent when it joins others. */
-  readonly lone: boolean
+  readonly hasNoRole: boolean
   readonly bootstrap: boolean
   readonly bootstrapExpect: number
   readonly domain: string
@@ -158,7 +158,7 @@ export interface Settings {
      * Which agent tokens set over the API are persisted across restarts. By default, only those whose request specifies
      * it.
      */
-    readonly tokensKept: 'all' | 'asked' | 'none'
+    readonly tokenPersistence: 'all' | 'on-request' | 'none'
     /** Secrets; '' for none. */
     readonly tokens: Readonly<Record<AgentToken | 'initialManagement', string>>
   }

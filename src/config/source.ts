@@ -2,8 +2,8 @@ import fs from 'node:fs'
 import { flagIsSet, type ParsedFlags } from '../lib/process/flags.js'
 import { SecretValues } from '../lib/text/secret-values.js'
 import { aliasCycleWarnings } from './combine/alias-cycles.js'
-import type { ClaimKind, Rules } from './combine/combine.js'
-import type { Variables } from './read/expand.js'
+import type { ClaimKind, CombineRules } from './combine/combine.js'
+import type { EnvVariables } from './read/expand.js'
 import type { EntryLimits } from './complete/entries.js'
 import { FileSet, type WatchTargets } from './fallback/file-set.js'
 import { flagSettings, type FlagSettings } from './read/flag-settings.js'
@@ -15,7 +15,7 @@ import type { AgentHistory } from './resolve/mode.js'
 import type { Settings } from './settings.js'
 import { previousSettingsKey, readPreviousSettings } from './fallback/previous-settings.js'
 import { SettingsLoader, type LoadedSettings, type RunningSettings } from './settings-loader.js'
-import { conflictsBetween, firstChoices, settle, type Choice } from './fallback/settle.js'
+import { conflictsBetween, initialChoices, resolveConflicts, type VersionChoice } from './fallback/choose-versions.js'
 import type { ConfigFormat } from './read/syntax/index.js'
 import { TrackedFile, type LoadTiming } from './fallback/tracked-file.js'
 import type { Declared, Diagnostic, Origin } from './types.js'
@@ -41,7 +41,7 @@ export interface SourceInput {
   /** These are only some of the agent's files, so anything the others could supply is a warning instead of an error. */
   readonly partial?: boolean
   /** The variables for references such as `${NAME}`. If omitted, nothing is expanded. */
-  readonly expandFrom?: Variables
+  readonly expandFrom?: EnvVariables
   readonly flags: ParsedFlags
   readonly hostname: string
   /**
@@ -81,7 +81,7 @@ export interface ConfigLoad {
   /** The secrets that references have yielded; the same object for all loads. Diagnostics are already masked. */
   readonly secrets: SecretValues
   /** The configured settings are invalid or incomplete, and none of them were applied. */
-  readonly settingsRefused: boolean
+  readonly settingsRejected: boolean
   /**
    * Whether an agent may start: the settings are complete, every path exists, no file has a disallowed script check,
    * and no file is rejected. Rejected files are tolerated on a restart (when last good contents exist), so that what
@@ -92,9 +92,9 @@ export interface ConfigLoad {
 
 interface Evaluation {
   readonly load: ConfigLoad
-  readonly choices: readonly Choice[]
+  readonly choices: readonly VersionChoice[]
   readonly combined: Combination
-  readonly settled: LoadedSettings
+  readonly loadedSettings: LoadedSettings
 }
 
 const defaultOutputSize = 4096
@@ -114,10 +114,10 @@ export class ConfigSource {
   readonly #secrets = new SecretValues()
   #running: RunningSettings | undefined
   #combined: Combination | undefined
-  readonly #choices: Choice[] = []
+  readonly #choices: VersionChoice[] = []
   #paths = new Set<string>()
   /** The file list that {@link #paths} was built from. */
-  #remembered: readonly TrackedFile[] | undefined
+  #persistedFiles: readonly TrackedFile[] | undefined
 
   constructor(input: SourceInput) {
     this.#input = input
@@ -163,11 +163,12 @@ export class ConfigSource {
    * last change, because a partly written HCL file can be valid.
    */
   load(changed?: ReadonlySet<string>, now?: number): ConfigLoad {
-    const { load, choices, combined, settled } = this.#evaluate(changed, now ?? 'at once')
-    this.#running = settled.running
-    if (settled.record !== undefined) this.#input.lastGood.set(previousSettingsKey, JSON.stringify(settled.record))
+    const { load, choices, combined, loadedSettings } = this.#evaluate(changed, now ?? 'at once')
+    this.#running = loadedSettings.running
+    if (loadedSettings.record !== undefined)
+      this.#input.lastGood.set(previousSettingsKey, JSON.stringify(loadedSettings.record))
     this.#combined = combined
-    this.#remember(choices)
+    this.#persist(choices)
     return load
   }
 
@@ -180,20 +181,20 @@ export class ConfigSource {
     const skipped = this.#files.refresh(changed, timing)
     const files = [...this.#files.files, ...this.#fragments]
     if (changed === undefined) for (const file of files) file.refreshReferences()
-    for (const file of files) file.decide(timing, anyLimits)
+    for (const file of files) file.chooseCandidate(timing, anyLimits)
     const limits = { checkOutputMaxSize: this.#outputLimit(files) }
-    const choices = firstChoices(files, limits, this.#choices)
-    const settled = this.#settings.load(choices, limits, this.#running)
-    const { settings, merged } = settled.running ?? {}
-    const rules = this.#rules(settings?.enableLocalScriptChecks ?? settled.scriptsWritten, files)
-    const combined = settle(choices, limits, rules, this.#combined)
+    const choices = initialChoices(files, limits, this.#choices)
+    const loadedSettings = this.#settings.load(choices, limits, this.#running)
+    const { settings, merged } = loadedSettings.running ?? {}
+    const rules = this.#rules(settings?.enableLocalScriptChecks ?? loadedSettings.scriptsEnabled, files)
+    const combined = resolveConflicts(choices, limits, rules, this.#combined)
     const clean =
       !combined.demoted
-      && combined.faults.length === 0
+      && combined.problems.length === 0
       && choices.every(({ file, content }) => content === file.candidate)
-    const faults = clean
+    const conflicts = clean
       ? []
-      : [...combined.faults, ...conflictsBetween(files, limits, rules)].map(fault => fault.diagnostic)
+      : [...combined.problems, ...conflictsBetween(files, limits, rules)].map(conflict => conflict.diagnostic)
     const pathErrors = this.#files.pathErrors
     const { reports, diagnostics } = reportFiles(
       choices,
@@ -203,8 +204,8 @@ export class ConfigSource {
         ...pathErrors,
         ...this.#files.pathWarnings,
         ...skipped,
-        ...settled.diagnostics,
-        ...faults,
+        ...loadedSettings.diagnostics,
+        ...conflicts,
         ...aliasCycleWarnings(combined.declared),
       ],
       { kindOf, secrets: this.#secrets },
@@ -212,20 +213,20 @@ export class ConfigSource {
     const mayStart =
       settings !== undefined
       && pathErrors.length === 0
-      && !faults.some(fault => fault.code === 'scripts-disabled')
+      && !conflicts.some(conflict => conflict.code === 'scripts-disabled')
       && (this.#restart || reports.every(report => report.state !== 'refused'))
     return {
       choices,
       combined,
-      settled,
+      loadedSettings,
       load: {
         settings,
-        declared: { ...combined.declared, access: settled.running?.access ?? new Map() },
+        declared: { ...combined.declared, access: loadedSettings.running?.access ?? new Map() },
         files: reports,
         diagnostics,
         expandsEnv: this.#input.expandFrom !== undefined,
         secrets: this.#secrets,
-        settingsRefused: settled.refused,
+        settingsRejected: loadedSettings.isRejected,
         mayStart,
         waiting: files.flatMap(({ path, settledAt }) => (settledAt === undefined ? [] : { path, at: settledAt })),
         settingOrigin: originsOf(merged),
@@ -237,59 +238,59 @@ export class ConfigSource {
   #outputLimit(files: readonly TrackedFile[]): number {
     let limit: unknown = defaultOutputSize
     for (const { candidate } of files) limit = candidate.settings?.check_output_max_size ?? limit
-    const wanted = this.#flags.last.check_output_max_size ?? limit
-    return typeof wanted === 'number' && Number.isInteger(wanted) && wanted > 0 ? wanted : defaultOutputSize
+    const effective = this.#flags.last.check_output_max_size ?? limit
+    return typeof effective === 'number' && Number.isInteger(effective) && effective > 0 ? effective : defaultOutputSize
   }
 
-  #rules(scriptsAllowed: boolean, files: readonly TrackedFile[]): Rules {
+  #rules(scriptsAllowed: boolean, files: readonly TrackedFile[]): CombineRules {
     const before = this.#combined
-    const remembered = new Map<string, RememberedIds>()
-    const remembers = (path: string, kind: ClaimKind, id: string): boolean => {
-      const ids = remembered.get(path) ?? rememberedIds(files.find(file => file.path === path))
-      remembered.set(path, ids)
+    const storedIds = new Map<string, DeclaredIds>()
+    const wasDeclaredIn = (path: string, kind: ClaimKind, id: string): boolean => {
+      const ids = storedIds.get(path) ?? lastGoodIds(files.find(file => file.path === path))
+      storedIds.set(path, ids)
       return ids[kind].has(id)
     }
     let known: ReadonlySet<string> | undefined
     return {
       scriptsAllowed,
       partial: this.#input.partial === true,
-      known: () => (known ??= new Set(this.#input.knownServices?.() ?? [])),
+      externalServiceIds: () => (known ??= new Set(this.#input.knownServices?.() ?? [])),
       owner: (kind, id, candidates) => {
         if (before !== undefined)
           return kind === 'check' ? before.checkFile(id) : before.declared[`${kind}s`].get(id)?.origin.file
-        const having = candidates.filter(path => remembers(path, kind, id))
-        return having.length === 1 ? having[0] : undefined
+        const owners = candidates.filter(path => wasDeclaredIn(path, kind, id))
+        return owners.length === 1 ? owners[0] : undefined
       },
     }
   }
 
   /** Records the running contents and the fallbacks. */
-  #remember(choices: readonly Choice[]): void {
+  #persist(choices: readonly VersionChoice[]): void {
     for (const { file, content } of choices) {
       file.running = content
-      if (content === undefined || this.#fragments.includes(file) || file.remembers(content.text)) continue
-      file.remember(content.text)
+      if (content === undefined || this.#fragments.includes(file) || file.isStored(content.text)) continue
+      file.setStored(content.text)
       this.#input.lastGood.set(file.path, content.text)
     }
-    const keepOthers = this.#files.pathErrors.length > 0
+    const hasPathErrors = this.#files.pathErrors.length > 0
     // Nothing to do if the file list is unchanged since the last load.
-    if (this.#remembered === this.#files.files) return
-    this.#remembered = keepOthers ? undefined : this.#files.files
+    if (this.#persistedFiles === this.#files.files) return
+    this.#persistedFiles = hasPathErrors ? undefined : this.#files.files
     const paths = new Set(choices.map(({ file }) => file.path))
-    if (!keepOthers) for (const path of this.#paths) if (!paths.has(path)) this.#input.lastGood.set(path, undefined)
-    this.#paths = keepOthers ? new Set([...this.#paths, ...paths]) : paths
+    if (!hasPathErrors) for (const path of this.#paths) if (!paths.has(path)) this.#input.lastGood.set(path, undefined)
+    this.#paths = hasPathErrors ? new Set([...this.#paths, ...paths]) : paths
   }
 }
 
 const textsOf = (store: LastGoodStore): ReadonlyMap<string, string> =>
   new Map(store.all().map(({ path, text }) => [path, text]))
 
-type RememberedIds = Readonly<Record<ClaimKind, ReadonlySet<string>>>
+type DeclaredIds = Readonly<Record<ClaimKind, ReadonlySet<string>>>
 
-const noIds: RememberedIds = { service: new Set(), check: new Set(), template: new Set() }
+const noIds: DeclaredIds = { service: new Set(), check: new Set(), template: new Set() }
 
 /** Returns the IDs in a file's last valid content. */
-function rememberedIds(file: TrackedFile | undefined): RememberedIds {
+function lastGoodIds(file: TrackedFile | undefined): DeclaredIds {
   const fallback = file?.fallback
   if (file === undefined || fallback?.ok !== true) return noIds
   const { services, checks, templates } = file.contribution(fallback, anyLimits)
@@ -303,14 +304,14 @@ function rememberedIds(file: TrackedFile | undefined): RememberedIds {
   }
 }
 
-function memoize<Answer>(ask: (about: string) => Answer): (about: string) => Answer {
-  const answers = new Map<string, Answer>()
-  return about => {
-    const known = answers.get(about)
+function memoize<Result>(compute: (key: string) => Result): (key: string) => Result {
+  const cache = new Map<string, Result>()
+  return key => {
+    const known = cache.get(key)
     if (known !== undefined) return known
-    const response = ask(about)
-    answers.set(about, response)
-    return response
+    const result = compute(key)
+    cache.set(key, result)
+    return result
   }
 }
 

@@ -40,15 +40,15 @@ interface Options {
 export function readTemplateFiles(paths: readonly string[], options: Options): TemplateFiles {
   const diagnostics: Diagnostic[] = []
   const read = paths
-    .flatMap(given => listTemplateConfig(given, diagnostics))
+    .flatMap(rawPath => listTemplateConfig(rawPath, diagnostics))
     .map(file => ({ ...file, content: contentOf(file, options) }))
   if (options.inline !== '')
     read.push({ path: '', isRequired: true, content: parse('CT_LOCAL_CONFIG', options.inline, options) })
   const destinationsOf = (content: TemplateFiles | string): readonly string[] =>
     typeof content === 'string' ? [] : content.templates.map(({ definition }) => definition.destination)
-  const taken = new Set(read.flatMap(({ isRequired, content }) => (isRequired ? destinationsOf(content) : [])))
+  const claimed = new Set(read.flatMap(({ isRequired, content }) => (isRequired ? destinationsOf(content) : [])))
   const used = read.flatMap(({ path, isRequired, content }) => {
-    const clash = isRequired ? undefined : destinationsOf(content).find(one => taken.has(one))
+    const clash = isRequired ? undefined : destinationsOf(content).find(one => claimed.has(one))
     if (typeof content !== 'string' && clash === undefined) return [content]
     diagnostics.push(skipped(path, typeof content === 'string' ? content : `another file declares ${clash ?? ''}`))
     return []
@@ -109,19 +109,22 @@ function readInto(found: TemplateFiles, file: string, text: string): readonly Di
   const {
     value,
     findings: spelling,
-    written,
+    originalPath,
   } = normalize(Object.fromEntries(entries.filter(([key]) => isTemplate(key))))
-  const places = {
-    place: (path: Path, what?: 'key' | 'value'): Origin => ({ file, ...document.locate(written(path), what) }),
-    name: (path: Path) => dotted(written(path)),
+  const locator = {
+    locate: (path: Path, pointsAt?: 'key' | 'value'): Origin => ({
+      file,
+      ...document.locate(originalPath(path), pointsAt),
+    }),
+    name: (path: Path) => dotted(originalPath(path)),
   }
   const invalid = schemaDiagnostics(value).findings
   const findings = [...spelling, ...invalid]
   for (const [i, item] of (invalid.length > 0 ? [] : ((value as WrittenConfig).templates ?? [])).entries()) {
     const { definition, problems } = completeTemplate(item)
     for (const problem of problems)
-      findings.push({ ...problem, what: 'value', path: ['templates', i, ...problem.path] })
-    if (definition !== undefined) found.templates.push({ definition, origin: places.place(['templates', i]) })
+      findings.push({ ...problem, pointsAt: 'value', path: ['templates', i, ...problem.path] })
+    if (definition !== undefined) found.templates.push({ definition, origin: locator.locate(['templates', i]) })
   }
-  return [...parsed.diagnostics, ...findings.map(finding => diagnosticIn(places, finding))]
+  return [...parsed.diagnostics, ...findings.map(finding => diagnosticIn(locator, finding))]
 }

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { errorMessage } from '../lib/errors.js'
 import { kindOf } from '../lib/fs/small-files.js'
-import { formatOf, isNoLeftover, listPath } from './read/listing.js'
+import { formatOf, isNotTemporaryFile, listPath } from './read/listing.js'
 import type { Diagnostic } from './types.js'
 
 export interface TemplateConfigFile {
@@ -22,10 +22,10 @@ export const skipped = (file: string, reason: string, hint = 'move it out of the
 })
 
 /** Lists a `-config` path: a file, or every file below a directory in lexical order. Follows symbolic links. */
-export function listTemplateConfig(given: string, diagnostics: Diagnostic[]): readonly TemplateConfigFile[] {
-  const { folder, error } = listPath(given, 'hcl')
+export function listTemplateConfig(rawPath: string, diagnostics: Diagnostic[]): readonly TemplateConfigFile[] {
+  const { folder, error } = listPath(rawPath, 'hcl')
   if (error !== undefined) diagnostics.push(error)
-  if (!folder) return error === undefined ? [{ path: given, isRequired: true }] : []
+  if (!folder) return error === undefined ? [{ path: rawPath, isRequired: true }] : []
   const visited = new Set<string>()
   const walk = (directory: string): readonly TemplateConfigFile[] => {
     const real = fs.realpathSync(directory)
@@ -35,14 +35,14 @@ export function listTemplateConfig(given: string, diagnostics: Diagnostic[]): re
       .readdirSync(directory)
       .sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
       .flatMap(name =>
-        entry(path.join(directory, name), directory === given && formatOf(name, undefined) !== undefined),
+        entry(path.join(directory, name), directory === rawPath && formatOf(name, undefined) !== undefined),
       )
   }
   const entry = (file: string, isRequired: boolean): readonly TemplateConfigFile[] => {
     const name = path.basename(file)
     try {
       if (name.startsWith('.')) diagnostics.push(skipped(file, 'its name begins with a dot', 'rename it to use it'))
-      else if (!isNoLeftover(name) || backups.test(name))
+      else if (!isNotTemporaryFile(name) || backups.test(name))
         diagnostics.push(skipped(file, 'its name is that of a backup'))
       else {
         const stats = fs.statSync(file)
@@ -57,5 +57,5 @@ export function listTemplateConfig(given: string, diagnostics: Diagnostic[]): re
     }
     return []
   }
-  return walk(given)
+  return walk(rawPath)
 }

@@ -1,4 +1,4 @@
-import type { AccessKind, DeclaredAccess } from '../acl/policy/index.js'
+import type { DeclaredAclKind, DeclaredAclObject } from '../acl/policy/index.js'
 import type { CheckKindOptions } from '../checks/schema/index.js'
 import type { ServiceData } from '../catalog/model/service-fields.js'
 
@@ -138,7 +138,7 @@ export interface DeclaredTemplate {
 }
 
 export interface DeclaredAccessEntry {
-  readonly definition: DeclaredAccess
+  readonly definition: DeclaredAclObject
   readonly origin: Origin
 }
 
@@ -184,13 +184,13 @@ export type DeclaredChange =
     }
   | { readonly kind: 'template'; readonly op: 'remove'; readonly id: string; readonly before: DeclaredTemplate }
   | {
-      readonly kind: AccessKind
+      readonly kind: DeclaredAclKind
       readonly op: 'add' | 'change'
       readonly id: string
       readonly declared: DeclaredAccessEntry
       readonly before?: DeclaredAccessEntry
     }
-  | { readonly kind: AccessKind; readonly op: 'remove'; readonly id: string; readonly before: DeclaredAccessEntry }
+  | { readonly kind: DeclaredAclKind; readonly op: 'remove'; readonly id: string; readonly before: DeclaredAccessEntry }
 
 /** A changed setting that takes effect only after a restart. */
 export interface NeedsRestart {

@@ -31,7 +31,7 @@ export interface Validation {
 /** `validate` runs no checks, so it uses the default output limit. */
 const limits = { checkOutputMaxSize: 4096 }
 
-export interface LoadOptions extends Pick<SourceInput, 'format' | 'expandFrom'> {
+export interface ConfigLoadOptions extends Pick<SourceInput, 'format' | 'expandFrom'> {
   /** Accept script checks regardless of the settings. */
   readonly allowScripts?: boolean
 }
@@ -40,7 +40,10 @@ export interface LoadOptions extends Pick<SourceInput, 'format' | 'expandFrom'> 
  * Loads files and directories as an agent would at its start, without the network or a data directory. Files without a
  * directory may be only a part of what an agent reads, so anything that others could supply is only a warning.
  */
-export function loadOnce(paths: readonly string[], { allowScripts = false, ...options }: LoadOptions = {}): ConfigLoad {
+export function loadOnce(
+  paths: readonly string[],
+  { allowScripts = false, ...options }: ConfigLoadOptions = {},
+): ConfigLoad {
   return new ConfigSource({
     paths,
     partial: paths.every(path => fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true),
@@ -52,7 +55,7 @@ export function loadOnce(paths: readonly string[], { allowScripts = false, ...op
 }
 
 /** Reports all problems of {@link loadOnce} in one pass, and also loads the TLS files. */
-export function validatePaths(paths: readonly string[], options: LoadOptions = {}): Validation {
+export function validatePaths(paths: readonly string[], options: ConfigLoadOptions = {}): Validation {
   const { files, diagnostics, settings, settingOrigin, secrets, declared } = loadOnce(paths, options)
   return {
     diagnostics: [
@@ -74,12 +77,12 @@ export function validateText(
   name: string,
   text: string,
   format: ConfigFormat,
-  { expandFrom }: Pick<LoadOptions, 'expandFrom'> = {},
+  { expandFrom }: Pick<ConfigLoadOptions, 'expandFrom'> = {},
 ): Validation {
   const secrets = new SecretValues()
   const content = readContent(name, text, format, expandFrom && { env: expandFrom, secrets })
   const entries = entriesOf(content, limits)
-  const merged = merge([{ value: content.settings ?? {}, place: (path, what) => content.place(path, what) }])
+  const merged = merge([{ value: content.settings ?? {}, locate: (path, pointsAt) => content.locate(path, pointsAt) }])
   const { settings, diagnostics } = resolve(merged, {
     hostname: 'localhost',
     dev: false,
@@ -88,10 +91,10 @@ export function validateText(
     kindOf: () => 'nothing',
   })
   const scriptsAllowed = merged.value.enable_script_checks === true || merged.value.enable_local_script_checks === true
-  const { faults, declared } = combine([contributionOf(name, content, entries)], {
+  const { problems, declared } = combine([contributionOf(name, content, entries)], {
     scriptsAllowed: settings?.enableLocalScriptChecks ?? scriptsAllowed,
     partial: true,
-    known: () => new Set(),
+    externalServiceIds: () => new Set(),
     owner: () => undefined,
   })
   const all = [
@@ -99,7 +102,7 @@ export function validateText(
     ...entries.diagnostics,
     ...diagnostics,
     ...(settings === undefined ? [] : tlsFileFindings(settings, key => merged.origin(key), content.diagnostics)),
-    ...faults.map(fault => fault.diagnostic),
+    ...problems.map(problem => problem.diagnostic),
     ...aliasCycleWarnings(declared),
   ]
   const inServices = entries.services.map(({ declared }) => declared.definition.checks.length)

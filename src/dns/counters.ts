@@ -18,19 +18,20 @@ export class DnsCounters {
   readonly #clock: Clock
   queries = 0
   cacheHits = 0
+  // eslint-disable-next-line muster/word-list -- the DNS response code
   refused = 0
   malformed = 0
   truncated = 0
   failed = 0
   recursed = 0
   readonly #counters: Readonly<Record<Name, Counter>>
-  readonly #took: Distribution | undefined
+  readonly #duration: Distribution | undefined
   #cacheHitsBefore = 0
   #timer: { cancel(): void } | undefined
 
   constructor(metrics: DnsMetrics, clock: Clock) {
     this.#clock = clock
-    this.#took = metrics.distribution?.(
+    this.#duration = metrics.distribution?.(
       'dns.answer_seconds',
       'Seconds that this process took to answer a DNS query',
       () => this.#cacheHitsBefore + this.cacheHits,
@@ -55,15 +56,15 @@ export class DnsCounters {
 
   /** Times an answer that was not cached. */
   timed(answer: () => Buffer | Promise<Buffer>): Buffer | Promise<Buffer> {
-    const took = this.#took
-    if (took === undefined) return answer()
-    const began = this.#clock.monotonic()
-    const end = (packet: Buffer): Buffer => {
-      took.observe((this.#clock.monotonic() - began) / 1000)
+    const duration = this.#duration
+    if (duration === undefined) return answer()
+    const startedAt = this.#clock.monotonic()
+    const record = (packet: Buffer): Buffer => {
+      duration.observe((this.#clock.monotonic() - startedAt) / 1000)
       return packet
     }
-    const given = answer()
-    return given instanceof Promise ? given.then(end) : end(given)
+    const result = answer()
+    return result instanceof Promise ? result.then(record) : record(result)
   }
 
   flush(): void {

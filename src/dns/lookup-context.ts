@@ -45,14 +45,14 @@ export interface DnsViews {
 }
 
 /** A client agent's own entries, which it answers with when it has no usable view of a name. */
-export interface OwnEntries {
+export interface FallbackEntries {
   /** Whether no server is known to respond, so that waiting for a view is pointless. */
   readonly isCutOff: boolean
   instances(service: string): readonly Instance[]
   node(name: string): Node | undefined
 }
 
-export interface Sources {
+export interface DnsSources {
   readonly catalog: CatalogReads
   /** Returns the view of another datacenter by lowercase name; undefined if it is unknown. */
   readonly remote?: (datacenter: string) => CatalogReads | undefined
@@ -60,7 +60,7 @@ export interface Sources {
   readonly queries?: PreparedQueries
   /** Absent if the catalogs are complete. */
   readonly views?: DnsViews
-  readonly own?: OwnEntries
+  readonly fallback?: FallbackEntries
 }
 
 /** Data fetched for a question, keyed by {@link externalKey} or query name. Empty on the first attempt. */
@@ -73,7 +73,7 @@ export interface FetchedData {
 }
 
 /** The fetch of a view that is missing or too old. `done` is undefined if it has failed. */
-interface Fetching {
+interface ViewFetch {
   readonly key: string
   readonly done: Promise<boolean> | undefined
 }
@@ -100,8 +100,8 @@ const maxExternalQuestions = 32
  * that must first be fetched from other agents. Reads only from memory; the caller fetches the missing data and
  * retries.
  */
-export class LookupContext {
-  readonly #sources: Sources
+export class DnsLookupContext {
+  readonly #sources: DnsSources
   readonly profile: Profile
   readonly now: number
   readonly random: () => number
@@ -109,7 +109,12 @@ export class LookupContext {
   readonly maxAnswers: number
   readonly #client: QueryClient
   readonly #fetched: FetchedData
-  readonly inside: (gathering: LookupContext, name: string, type: number, depth: number) => AnswerSet | undefined
+  readonly resolveInZone: (
+    context: DnsLookupContext,
+    name: string,
+    type: number,
+    depth: number,
+  ) => AnswerSet | undefined
   readonly topics = new Set<Topic>()
   /** How long the answer may be cached, in milliseconds. */
   maxAge = Number.POSITIVE_INFINITY
@@ -117,21 +122,21 @@ export class LookupContext {
   perClient = false
   /** Set if a datacenter's state is unavailable. */
   unavailable = false
-  #usesOwnEntries = false
-  readonly wantedNames = new Map<string, ExternalName>()
-  readonly wantedQueries = new Map<string, Promise<ResolvedQuery | undefined>>()
-  readonly wantedViews = new Map<string, Promise<boolean>>()
+  #usesFallback = false
+  readonly pendingNames = new Map<string, ExternalName>()
+  readonly pendingQueries = new Map<string, Promise<ResolvedQuery | undefined>>()
+  readonly pendingViews = new Map<string, Promise<boolean>>()
   readonly #records = new Map<string, DnsRecord>()
 
   constructor(
-    sources: Sources,
+    sources: DnsSources,
     profile: Profile,
     now: number,
     random: () => number,
     { maxAnswers, ...client }: QueryClient & { readonly maxAnswers: number },
-    learned: FetchedData,
+    fetched: FetchedData,
     /** Resolves a host name inside the zone; returns undefined for a name outside it. */
-    inside: (gathering: LookupContext, name: string, type: number, depth: number) => AnswerSet | undefined,
+    resolveInZone: (context: DnsLookupContext, name: string, type: number, depth: number) => AnswerSet | undefined,
   ) {
     this.#sources = sources
     this.profile = profile
@@ -139,8 +144,8 @@ export class LookupContext {
     this.random = random
     this.maxAnswers = maxAnswers
     this.#client = client
-    this.#fetched = learned
-    this.inside = inside
+    this.#fetched = fetched
+    this.resolveInZone = resolveInZone
   }
 
   /** Whether ACLs may hide entries. */
@@ -150,7 +155,7 @@ export class LookupContext {
 
   /** Whether entries may be missing because of an outage, so that a name without any may still exist. */
   get isIncomplete(): boolean {
-    return this.#usesOwnEntries || this.#sources.access?.isTokenUnresolved === true
+    return this.#usesFallback || this.#sources.access?.isTokenUnresolved === true
   }
 
   /** Whether a datacenter is the local one, which '' also denotes. */
@@ -180,8 +185,8 @@ export class LookupContext {
     // The list of datacenters may have to be fetched first.
     const fetching = this.#fetching(datacenter, 'service', service)
     if (fetching !== undefined) {
-      const own = this.#own(datacenter, fetching)?.instances(service) ?? []
-      return this.#substitute(fetching, own.length > 0) ? this.#readable(own) : []
+      const fallback = this.#fallback(datacenter, fetching)?.instances(service) ?? []
+      return this.#substitute(fetching, fallback.length > 0) ? this.#readable(fallback) : []
     }
     const catalog = this.#catalog(datacenter)
     if (catalog === undefined) return undefined
@@ -205,9 +210,9 @@ export class LookupContext {
   node(datacenter: string, nameOrId: string): Node | undefined {
     const fetching = this.#fetching(datacenter, 'node', nameOrId)
     if (fetching !== undefined) {
-      const own = this.#own(datacenter, fetching)?.node(nameOrId)
-      const isUsable = own !== undefined && this.#sources.access?.node(own.node) !== false
-      return this.#substitute(fetching, isUsable) ? own : undefined
+      const fallback = this.#fallback(datacenter, fetching)?.node(nameOrId)
+      const isUsable = fallback !== undefined && this.#sources.access?.node(fallback.node) !== false
+      return this.#substitute(fetching, isUsable) ? fallback : undefined
     }
     const catalog = this.#catalog(datacenter)
     if (catalog === undefined) return undefined
@@ -242,17 +247,17 @@ export class LookupContext {
     if (this.#fetched.queries.has(name)) return this.#fetched.queries.get(name)
     const outcome = this.#sources.queries.resolve(name, this.#client, this.profile.maxStale)
     if (!(outcome instanceof Promise)) return outcome
-    this.wantedQueries.set(name, outcome)
+    this.pendingQueries.set(name, outcome)
     return undefined
   }
 
   /** Returns the records fetched so far for a name outside the zone; none if no recursors are configured. */
-  external(wanted: ExternalName): readonly DnsRecord[] {
+  external(externalName: ExternalName): readonly DnsRecord[] {
     if (!this.profile.recursionAvailable) return []
     this.maxAge = 0
-    const known = this.#fetched.names.get(externalKey(wanted))
-    if (known === undefined && this.wantedNames.size < maxExternalQuestions)
-      this.wantedNames.set(externalKey(wanted), wanted)
+    const known = this.#fetched.names.get(externalKey(externalName))
+    if (known === undefined && this.pendingNames.size < maxExternalQuestions)
+      this.pendingNames.set(externalKey(externalName), externalName)
     return known ?? []
   }
 
@@ -271,7 +276,7 @@ export class LookupContext {
     return serialOf(this.now)
   }
 
-  keepFor(milliseconds: number): void {
+  limitMaxAge(milliseconds: number): void {
     this.maxAge = Math.min(this.maxAge, milliseconds)
   }
 
@@ -283,7 +288,7 @@ export class LookupContext {
   }
 
   /** Returns undefined if the catalog has the entry, in a state that `allow_stale` and `max_stale` permit. */
-  #fetching(datacenter: string, kind: ViewKind, name: string): Fetching | undefined {
+  #fetching(datacenter: string, kind: ViewKind, name: string): ViewFetch | undefined {
     const { views } = this.#sources
     const local = this.isLocal(datacenter) ? '' : datacenter
     if (views?.partial(local) !== true) return undefined
@@ -291,7 +296,7 @@ export class LookupContext {
     const key = `${local} ${kind} ${name}`
     const fetched = this.#fetched.views.get(key)
     const ready = fetched === false ? undefined : views.ready(local, kind, name)
-    this.keepFor(Math.max(0, Math.min(viewAnswerMaxAgeMs, spareMs())))
+    this.limitMaxAge(Math.max(0, Math.min(viewAnswerMaxAgeMs, spareMs())))
     if (ready === true && (fetched === true || spareMs() >= 0)) return undefined
     const recentEnough = async (): Promise<boolean> =>
       (await ready) === true && (spareMs() >= 0 || views.barrier(local))
@@ -299,25 +304,25 @@ export class LookupContext {
   }
 
   /** Returns the agent's own entries if the view will not arrive. They cannot replace a leader's confirmation. */
-  #own(datacenter: string, { done }: Fetching): OwnEntries | undefined {
-    const { own } = this.#sources
+  #fallback(datacenter: string, { done }: ViewFetch): FallbackEntries | undefined {
+    const { fallback } = this.#sources
     const mayUse = this.isLocal(datacenter) && this.profile.maxStale >= 0
-    return mayUse && (done === undefined || own?.isCutOff === true) ? own : undefined
+    return mayUse && (done === undefined || fallback?.isCutOff === true) ? fallback : undefined
   }
 
   /** Records that the answer uses the agent's own entries if it has some, and otherwise that it needs the view. */
-  #substitute({ key, done }: Fetching, hasOwn: boolean): boolean {
-    if (hasOwn) {
-      this.#usesOwnEntries = true
+  #substitute({ key, done }: ViewFetch, hasFallback: boolean): boolean {
+    if (hasFallback) {
+      this.#usesFallback = true
       this.maxAge = 0
     } else if (done === undefined) this.unavailable = true
-    else this.wantedViews.set(key, done)
-    return hasOwn
+    else this.pendingViews.set(key, done)
+    return hasFallback
   }
 
   #catalog(datacenter: string): CatalogReads | undefined {
     const catalog = this.isLocal(datacenter) ? this.#sources.catalog : this.#sources.remote?.(datacenter)
-    if (!this.isLocal(datacenter)) this.keepFor(1000)
+    if (!this.isLocal(datacenter)) this.limitMaxAge(1000)
     if (catalog !== undefined && !catalog.loaded) this.unavailable = true
     return catalog?.loaded === true ? catalog : undefined
   }

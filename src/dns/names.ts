@@ -10,7 +10,7 @@ export interface Zones {
  * A parsed question name. Subjects and `datacenter` are lowercase; '' is the local datacenter. `zone` is the queried
  * domain, for SOA and NS records.
  */
-export type NamedQuestion =
+export type ParsedName =
   | {
       readonly kind: 'service'
       readonly zone: string
@@ -27,21 +27,21 @@ export type NamedQuestion =
   | { readonly kind: 'reverse'; readonly address: Uint8Array | undefined }
   | { readonly kind: 'outside' }
 
-export type ServiceName = NamedQuestion & { readonly kind: 'service' }
+export type ServiceName = ParsedName & { readonly kind: 'service' }
 
 /**
  * Parses a name as Consul does: strips the zone, then scans the labels from the right for a keyword such as
  * `service`. An optional datacenter follows the keyword and the subject precedes it. `labels` are in their original
  * case. SOA and NS questions refer to the zone whatever precedes it, and SRV questions may omit `service` (RFC 2782).
  */
-export function readName(labels: readonly string[], type: number, zones: Zones): NamedQuestion {
+export function parseName(labels: readonly string[], type: number, zones: Zones): ParsedName {
   const lower = labels.map(label => label.toLowerCase())
   if (lower.at(-1) === 'arpa') return { kind: 'reverse', address: reverseAddress(lower) }
   const zone = zoneOf(lower, zones)
   if (zone === undefined) return { kind: 'outside' }
   if (type === recordType.SOA || type === recordType.NS) return { kind: 'apex', zone }
   if (type === recordType.AXFR) return { kind: 'transfer', zone }
-  return readSubject(lower.slice(0, lower.length - zone.split('.').length), type, zone)
+  return parseSubject(lower.slice(0, lower.length - zone.split('.').length), type, zone)
 }
 
 function zoneOf(lower: readonly string[], zones: Zones): string | undefined {
@@ -59,17 +59,17 @@ function zoneOf(lower: readonly string[], zones: Zones): string | undefined {
 
 const kinds = new Set(['service', 'connect', 'ingress', 'node', 'query', 'addr'])
 
-function readSubject(labels: readonly string[], type: number, zone: string): NamedQuestion {
-  const unknown: NamedQuestion = { kind: 'unknown', zone }
-  const withPort = readPortName(labels, zone)
+function parseSubject(labels: readonly string[], type: number, zone: string): ParsedName {
+  const unknown: ParsedName = { kind: 'unknown', zone }
+  const withPort = parsePortName(labels, zone)
   if (withPort !== undefined) return withPort
   const at = labels.findLastIndex(label => kinds.has(label) || (type === recordType.SRV && label.startsWith('_')))
   if (at < 0) return unknown
-  const named = kinds.has(labels[at] ?? '')
-  const subject = labels.slice(0, named ? at : at + 1)
+  const hasKeyword = kinds.has(labels[at] ?? '')
+  const subject = labels.slice(0, hasKeyword ? at : at + 1)
   const datacenter = datacenterOf(labels.slice(at + 1))
   if (subject.length === 0 || datacenter === undefined) return unknown
-  switch (named ? labels[at] : 'service') {
+  switch (hasKeyword ? labels[at] : 'service') {
     case 'service':
       return { kind: 'service', zone, ...serviceAndTag(subject), datacenter }
     case 'node':
@@ -89,7 +89,7 @@ export const datacenterOf = (labels: readonly string[]): string | undefined =>
   labels.length < 2 || (labels.length === 2 && labels[1] === 'dc') ? (labels[0] ?? '') : undefined
 
 /** Parses `SUBJECT.service.PORT.port[.DATACENTER]`. The port may be named like a keyword. */
-function readPortName(labels: readonly string[], zone: string): NamedQuestion | undefined {
+function parsePortName(labels: readonly string[], zone: string): ParsedName | undefined {
   const at = labels.findLastIndex((label, i) => label === 'service' && labels[i + 2] === 'port')
   const [rest, port] = [labels.slice(at + 3), labels[at + 1]]
   const datacenter = datacenterOf(rest)

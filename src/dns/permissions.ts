@@ -3,14 +3,14 @@ import type { Caller } from '../acl/model/access.js'
 import { MusterError } from '../lib/errors.js'
 import type { DnsAccess } from './lookup-context.js'
 
-type Holder = Pick<Caller, 'authorizer' | 'token' | 'unresolved'>
+type DnsCaller = Pick<Caller, 'authorizer' | 'token' | 'unresolved'>
 
 /** Called for each entry hidden by ACLs. `accessor` identifies the token, or is '' if there is none. */
 export type DnsDenialListener = (accessor: string, resource: 'node' | 'service', name: string) => void
 
 interface DnsPermissionsDeps {
   /** @throws MusterError if the token does not exist */
-  readonly rights: { of(secret: string): Holder }
+  readonly permissions: { of(secret: string): DnsCaller }
   readonly onDenied?: DnsDenialListener
   /** Returns the token that filters DNS answers; '' for none. */
   readonly token: () => string
@@ -22,7 +22,7 @@ interface DnsPermissionsDeps {
  */
 export class DnsPermissions implements DnsAccess {
   readonly #deps: DnsPermissionsDeps
-  #last: Holder['authorizer'] | undefined
+  #last: DnsCaller['authorizer'] | undefined
   #epoch = 0
   #isInvalid = false
 
@@ -52,20 +52,20 @@ export class DnsPermissions implements DnsAccess {
     return this.#canRead(this.#required(), 'service', name)
   }
 
-  #canRead({ authorizer, token }: Holder, resource: Parameters<DnsDenialListener>[1], name: string): boolean {
-    const may = authorizer.allows(resource, 'read', name)
-    if (!may) this.#deps.onDenied?.(token?.accessor ?? '', resource, name)
-    return may
+  #canRead({ authorizer, token }: DnsCaller, resource: Parameters<DnsDenialListener>[1], name: string): boolean {
+    const isAllowed = authorizer.allows(resource, 'read', name)
+    if (!isAllowed) this.#deps.onDenied?.(token?.accessor ?? '', resource, name)
+    return isAllowed
   }
 
-  #required(): Holder {
+  #required(): DnsCaller {
     const found = this.#current()
     if (found === undefined) throw aclNotFound()
     return found
   }
 
-  #current(): Holder | undefined {
-    const result = this.#lookUp()
+  #current(): DnsCaller | undefined {
+    const result = this.#resolveToken()
     const found = result instanceof MusterError ? undefined : result
     const isInvalid = result instanceof MusterError && result.code.startsWith('ACL_')
     if (found?.authorizer !== this.#last || isInvalid !== this.#isInvalid) {
@@ -76,9 +76,9 @@ export class DnsPermissions implements DnsAccess {
     return found
   }
 
-  #lookUp(): Holder | MusterError {
+  #resolveToken(): DnsCaller | MusterError {
     try {
-      return this.#deps.rights.of(this.#deps.token())
+      return this.#deps.permissions.of(this.#deps.token())
     } catch (error) {
       if (error instanceof MusterError) return error
       throw error
@@ -91,8 +91,8 @@ export class DnsPermissions implements DnsAccess {
  * Throws ACL_NOT_FOUND if that token does not exist.
  */
 export const queryResultFilter =
-  (permissions: DnsPermissionsDeps['rights'], asker: () => string) =>
+  (permissions: DnsPermissionsDeps['permissions'], callerToken: () => string) =>
   ({ token }: Pick<PreparedQuery, 'token'>, { node, service }: Instance): boolean => {
-    const { authorizer } = permissions.of(token || asker())
+    const { authorizer } = permissions.of(token || callerToken())
     return authorizer.allows('node', 'read', node.node) && authorizer.allows('service', 'read', service.name)
   }

@@ -50,10 +50,10 @@ export const wholeSeconds = (milliseconds: number): number =>
   Math.min(0x7fffffff, Math.max(0, Math.floor(milliseconds / 1000)))
 
 /** Matches the exact name, then the longest `prefix*`, and defaults to 0. `*` alone matches every name. */
-function serviceTtls(written: Settings['dns']['serviceTtl']): (service: string) => number {
+function serviceTtls(configured: Settings['dns']['serviceTtl']): (service: string) => number {
   const exact = new Map<string, number>()
   const prefixes: { prefix: string; ttl: number }[] = []
-  for (const [key, ttl] of Object.entries(written)) {
+  for (const [key, ttl] of Object.entries(configured)) {
     if (key.endsWith('*')) prefixes.push({ prefix: key.slice(0, -1), ttl: wholeSeconds(ttl) })
     else exact.set(key, wholeSeconds(ttl))
   }

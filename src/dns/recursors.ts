@@ -8,12 +8,12 @@ import type { Settings } from '../config/index.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import { parseAddress } from '../lib/net/address-bytes.js'
 import { clientSubnetOption, headerFlag, headerSize, rcode } from './wire/protocol.js'
-import type { Query } from './wire/query.js'
+import type { DnsQuery } from './wire/query.js'
 import type { DnsRecord } from './records/records.js'
 import type { ExternalName } from './lookup-context.js'
 import { isTruncated, udpSizeOf } from './wire/truncate.js'
 import { exchange, type Upstream } from './upstream.js'
-import { lookUpOne } from '../lib/net/host-resolver.js'
+import { lookupFirst } from '../lib/net/host-resolver.js'
 
 /** Milliseconds until the host name of a recursor is resolved again. */
 const refreshMs = { resolved: 60_000, failed: 1000 }
@@ -52,7 +52,7 @@ class RecursorAddress {
   #resolve(): Promise<Upstream | string> {
     this.#due = Infinity
     return new Promise(resolve => {
-      lookUpOne(this.#host, {}, (error, address) => {
+      lookupFirst(this.#host, {}, (error, address) => {
         this.#due = this.#clock.monotonic() + (error === null ? refreshMs.resolved : refreshMs.failed)
         if (error === null) this.#known = this.#at(address)
         resolve(error === null ? this.#at(address) : `cannot resolve ${this.#host}: ${error.message}`)
@@ -70,7 +70,7 @@ const maxInFlight = 512
 /** Minimum interval in ms between warnings about the same recursor. */
 const reportIntervalMs = 10_000
 /** EDNS payload size of muster's own recursor queries. It avoids fragmentation on common network paths. */
-const ownUdpSize = 1232
+const upstreamUdpSize = 1232
 
 /** Upstream servers that resolve names outside the zone. */
 export class Recursors {
@@ -97,7 +97,7 @@ export class Recursors {
    * larger than the client or `udpAnswerSize` allows is returned without records and with TC set. Returns undefined if
    * no recursor gave such an answer.
    */
-  async forward(query: Query, transport: 'udp' | 'tcp', udpAnswerSize: number): Promise<Buffer | undefined> {
+  async forward(query: DnsQuery, transport: 'udp' | 'tcp', udpAnswerSize: number): Promise<Buffer | undefined> {
     const size = udpSizeOf(query, udpAnswerSize)
     const answer = await this.#query(upstreamQuery(query, size), query.question, transport)
     if (answer === undefined) return undefined
@@ -108,7 +108,7 @@ export class Recursors {
   }
 
   /** Resolves a name to its address records and the CNAMEs that lead to them. Empty if no recursor knows the name. */
-  async lookUp(name: ExternalName, transport: 'udp' | 'tcp'): Promise<readonly DnsRecord[]> {
+  async resolveAddresses(name: ExternalName, transport: 'udp' | 'tcp'): Promise<readonly DnsRecord[]> {
     const request = packet.encode({
       type: 'query',
       id: 0,
@@ -118,7 +118,7 @@ export class Recursors {
         {
           type: 'OPT',
           name: '.',
-          udpPayloadSize: ownUdpSize,
+          udpPayloadSize: upstreamUdpSize,
           extendedRcode: 0,
           ednsVersion: 0,
           flags: 0,
@@ -133,10 +133,10 @@ export class Recursors {
     if (answer === undefined) return []
     try {
       return (packet.decode(answer).answers ?? []).flatMap(recordOf)
-    } catch (thrown) {
+    } catch (error) {
       this.#deps.log.debug('a recursor sent a malformed response', {
         name: name.name,
-        reason: errorMessage(thrown),
+        reason: errorMessage(error),
       })
       return []
     }
@@ -177,8 +177,8 @@ export class Recursors {
   ): Promise<Buffer | string> {
     const outcome = await exchange(upstream, transport, request, this.#timeout, isReply)
     if (typeof outcome === 'string' || transport === 'tcp' || !isTruncated(outcome)) return outcome
-    const whole = await exchange(upstream, 'tcp', request, this.#timeout, isReply)
-    return typeof whole === 'string' ? outcome : whole
+    const overTcp = await exchange(upstream, 'tcp', request, this.#timeout, isReply)
+    return typeof overTcp === 'string' ? outcome : overTcp
   }
 
   #report(upstream: RecursorAddress, reason: string): void {
@@ -193,7 +193,7 @@ export class Recursors {
  * Builds the query to forward, advertising `size` as the payload size. The client subnet is passed on; other EDNS
  * options are hop-by-hop.
  */
-function upstreamQuery(query: Query, size: number): Buffer {
+function upstreamQuery(query: DnsQuery, size: number): Buffer {
   const header = Buffer.alloc(headerSize)
   header.writeUInt16BE(query.flags & (headerFlag.recursionDesired | headerFlag.checkingDisabled), 2)
   header.writeUInt16BE(1, 4)
@@ -222,7 +222,7 @@ function upstreamQuery(query: Query, size: number): Buffer {
 }
 
 /** Strips an oversized answer to its header and question, and sets TC. */
-function withoutRecords(answer: Buffer, query: Query): Buffer {
+function withoutRecords(answer: Buffer, query: DnsQuery): Buffer {
   const { edns } = query
   const opt =
     edns === undefined

@@ -1,10 +1,10 @@
 import { answerSet, failure, noSuchName, noData, type AnswerObserver, type ZoneQuestion } from './cache/answer-sets.js'
-import type { LookupContext } from './lookup-context.js'
+import type { DnsLookupContext } from './lookup-context.js'
 import { isEmptyNonTerminal } from './empty-names.js'
-import { readName, type NamedQuestion } from './names.js'
+import { parseName, type ParsedName } from './names.js'
 import { answerAddress, answerNode } from './records/node-records.js'
 import { rcode, recordType } from './wire/protocol.js'
-import type { Query } from './wire/query.js'
+import type { DnsQuery } from './wire/query.js'
 import type { AnswerSet } from './records/records.js'
 import { answerQuery, answerService } from './records/service-records.js'
 import { answerApex, answerReverse } from './records/zone-records.js'
@@ -14,10 +14,15 @@ import type { ResolvedQuery } from '../catalog/index.js'
  * Turns NXDOMAIN into NODATA where names exist below the name. A resolver takes NXDOMAIN to cover the whole subtree
  * (RFC 8020), and with QNAME minimisation it queries every ancestor first.
  */
-function withEmptyNames(gathering: LookupContext, ask: ZoneQuestion, named: NamedQuestion, set: AnswerSet): AnswerSet {
+function withEmptyNames(
+  context: DnsLookupContext,
+  question: ZoneQuestion,
+  parsed: ParsedName,
+  set: AnswerSet,
+): AnswerSet {
   if (set.rcode !== rcode.NXDOMAIN) return set
   // Built again in either case, since the lookup may add to what a cached answer depends on.
-  return isEmptyNonTerminal(gathering, ask, named) ? noData(gathering, ask) : noSuchName(gathering, ask)
+  return isEmptyNonTerminal(context, question, parsed) ? noData(context, question) : noSuchName(context, question)
 }
 
 /** Maximum length of a chain of names followed inside the zone. */
@@ -27,10 +32,10 @@ const maxDepth = 3
 export type Resolution = AnswerSet | 'outside' | 'nameless'
 
 /** Answers a question from the catalog. */
-export function resolve(gathering: LookupContext, query: Query, observer?: AnswerObserver): Resolution {
-  const named = readName(query.labels, query.type, gathering.profile)
-  const zone = 'zone' in named ? named.zone : gathering.profile.domain
-  const ask: ZoneQuestion = {
+export function resolve(context: DnsLookupContext, query: DnsQuery, observer?: AnswerObserver): Resolution {
+  const parsed = parseName(query.labels, query.type, context.profile)
+  const zone = 'zone' in parsed ? parsed.zone : context.profile.domain
+  const question: ZoneQuestion = {
     name: query.labels.join('.'),
     zone,
     type: query.type,
@@ -38,67 +43,68 @@ export function resolve(gathering: LookupContext, query: Query, observer?: Answe
     depth: maxDepth,
     observer,
   }
-  const found = answer(gathering, ask, named)
-  const resolution = typeof found === 'string' ? found : withEmptyNames(gathering, ask, named, found)
+  const found = answer(context, question, parsed)
+  const resolution = typeof found === 'string' ? found : withEmptyNames(context, question, parsed, found)
   if (typeof resolution === 'string') return resolution
-  const isUnknown = gathering.unavailable || (resolution.rcode === rcode.NXDOMAIN && gathering.isIncomplete)
-  return isUnknown ? failure(gathering, rcode.SERVFAIL) : resolution
+  const isUnknown = context.unavailable || (resolution.rcode === rcode.NXDOMAIN && context.isIncomplete)
+  return isUnknown ? failure(context, rcode.SERVFAIL) : resolution
 }
 
 /** Resolves a name in the zone that is used as an address; returns undefined for any other name. */
-export function resolveInside(
-  gathering: LookupContext,
+export function resolveInZone(
+  context: DnsLookupContext,
   name: string,
   type: number,
   depth: number,
 ): AnswerSet | undefined {
-  const named = readName(name.split('.'), type, gathering.profile)
-  if (!('zone' in named)) return undefined
+  const parsed = parseName(name.split('.'), type, context.profile)
+  if (!('zone' in parsed)) return undefined
   // The caller truncates the records of a followed name, since it knows whether the client supports EDNS.
-  const resolution = answer(gathering, { name, zone: named.zone, type, edns: true, depth }, named)
+  const resolution = answer(context, { name, zone: parsed.zone, type, edns: true, depth }, parsed)
   return typeof resolution === 'string' ? undefined : resolution
 }
 
-function answer(gathering: LookupContext, ask: ZoneQuestion, named: NamedQuestion): Resolution {
-  switch (named.kind) {
+function answer(context: DnsLookupContext, question: ZoneQuestion, parsed: ParsedName): Resolution {
+  switch (parsed.kind) {
     case 'service':
-      return answerService(gathering, ask, named)
+      return answerService(context, question, parsed)
     case 'node':
-      return answerNode(gathering, ask, named)
+      return answerNode(context, question, parsed)
     case 'address':
-      return answerAddress(gathering, ask, named)
+      return answerAddress(context, question, parsed)
     case 'query': {
-      if (isForeign(gathering, named.datacenter)) return noSuchName(gathering, ask)
-      const outcome = resolveQuery(gathering, named.query)
-      return outcome?.isParent === true ? noData(gathering, ask) : answerQuery(gathering, ask, outcome)
+      if (isForeign(context, parsed.datacenter)) return noSuchName(context, question)
+      const outcome = resolveQuery(context, parsed.query)
+      return outcome?.isParent === true ? noData(context, question) : answerQuery(context, question, outcome)
     }
     case 'apex':
-      return answerApex(gathering, ask)
+      return answerApex(context, question)
     case 'transfer':
-      return answerSet(gathering, { rcode: rcode.NOTIMP })
+      return answerSet(context, { rcode: rcode.NOTIMP })
     case 'reverse':
-      return answerReverse(gathering, ask, named.address) ?? unknownAddress(gathering, ask)
+      return answerReverse(context, question, parsed.address) ?? unknownAddress(context, question)
     case 'unknown':
-      return noSuchName(gathering, ask)
+      return noSuchName(context, question)
     case 'outside':
       return 'outside'
   }
 }
 
-const unknownAddress = (gathering: LookupContext, ask: ZoneQuestion): Resolution =>
-  !gathering.profile.recursionAvailable && gathering.profile.unknownAddress === 'NXDOMAIN'
-    ? noSuchName(gathering, ask)
+const unknownAddress = (context: DnsLookupContext, question: ZoneQuestion): Resolution =>
+  !context.profile.recursionAvailable && context.profile.unknownAddress === 'NXDOMAIN'
+    ? noSuchName(context, question)
     : 'nameless'
 
 /** Resolves `NAME` or `_NAME._PROTOCOL`. A template may match the second form as it is, and then takes precedence. */
-function resolveQuery(gathering: LookupContext, name: string): ResolvedQuery | undefined {
-  const literal = gathering.query(name)
+function resolveQuery(context: DnsLookupContext, name: string): ResolvedQuery | undefined {
+  const literal = context.query(name)
   const [, bare] = /^_(.+)\._[^.]+$/.exec(name) ?? []
-  return bare === undefined || (literal?.instances.length ?? 0) > 0 ? literal : (gathering.query(bare) ?? literal)
+  return bare === undefined || (literal?.instances.length ?? 0) > 0 ? literal : (context.query(bare) ?? literal)
 }
 
 /** Only local prepared queries are served; they fail over to other datacenters themselves. */
-const isForeign = (gathering: LookupContext, datacenter: string): boolean => !gathering.isLocal(datacenter)
+const isForeign = (context: DnsLookupContext, datacenter: string): boolean => !context.isLocal(datacenter)
 
 /** Whether the question class is IN or ANY. */
-export const isAnsweredClass = (question: number): boolean => question === 1 || question === recordType.ANY
+export const isAnsweredClass = (questionClass: number): boolean =>
+  questionClass === 1 || questionClass === recordType.ANY

@@ -8,16 +8,16 @@ import type { AnswerObserver } from './cache/answer-sets.js'
 import { echoSubnet, subnetAddress } from './wire/client-subnet.js'
 import type { DnsCounters } from './counters.js'
 import { encodeBareHeader, encodeMessage } from './wire/encode.js'
-import { externalKey, LookupContext, type FetchedData, type Sources } from './lookup-context.js'
+import { externalKey, DnsLookupContext, type FetchedData, type DnsSources } from './lookup-context.js'
 import { CachedAnswer } from './cache/cached-answer.js'
-import { readName } from './names.js'
+import { parseName } from './names.js'
 import { Orders } from './cache/orders.js'
 import { profileOf, type Profile } from './profile.js'
 import { rcode } from './wire/protocol.js'
-import { isQuery, isStandardQuery, scanQuery, newLayout, readQuery, type Query } from './wire/query.js'
+import { isQuery, isStandardQuery, scanQuery, newLayout, readQuery, type DnsQuery } from './wire/query.js'
 import type { AnswerSet, DnsRecord } from './records/records.js'
 import type { Recursors } from './recursors.js'
-import { isAnsweredClass, resolve, resolveInside, type Resolution } from './resolve.js'
+import { isAnsweredClass, resolve, resolveInZone, type Resolution } from './resolve.js'
 import { isTruncated, limitsFor, maxAnswersOf, writeAnswer } from './wire/truncate.js'
 
 export type Transport = 'udp' | 'tcp'
@@ -31,7 +31,7 @@ export interface Freshness {
 }
 
 export interface ResponderDeps {
-  readonly sources: Sources
+  readonly sources: DnsSources
   /** Whether the agent may answer from its state. Called for every query, so it must be cheap. */
   readonly ready: () => boolean
   readonly freshness?: Freshness
@@ -43,11 +43,11 @@ export interface ResponderDeps {
 }
 
 interface DnsRequest {
-  readonly query: Query
+  readonly query: DnsQuery
   readonly transport: Transport
   readonly client: string
   readonly key: string | undefined
-  readonly observe?: (context: LookupContext) => AnswerObserver
+  readonly observe?: (context: DnsLookupContext) => AnswerObserver
 }
 
 /** Maximum fetch rounds for one question: a name may lead to a prepared query, whose instances lead to more names. */
@@ -62,11 +62,11 @@ export class Responder {
   #epoch = 0
   readonly #caches = { udp: new AnswerCache(), tcp: new AnswerCache() }
   readonly #layout = newLayout()
-  readonly #repeats: DeduplicatingLog
+  readonly #dedupedLog: DeduplicatingLog
 
   constructor(settings: Settings, deps: ResponderDeps) {
     this.#deps = deps
-    this.#repeats = new DeduplicatingLog(deps.log, deps.clock)
+    this.#dedupedLog = new DeduplicatingLog(deps.log, deps.clock)
     this.#profile = profileOf(settings)
     deps.recursors.update(settings)
   }
@@ -98,12 +98,12 @@ export class Responder {
       return encodeBareHeader(packet.readUInt16BE(0), packet.readUInt16BE(2), rcode.FORMERR)
     }
     let key: string | undefined
-    if (layout.usual && this.#deps.ready() && !this.#needsBarrier()) {
+    if (layout.isSimple && this.#deps.ready() && !this.#needsBarrier()) {
       key = packet.toString('latin1', 2, layout.optEnd)
       if (layout.subnetEnd > 0) key += packet.toString('latin1', layout.subnetStart, layout.subnetEnd)
       const cached = this.#caches[transport].get(key)
       if (cached?.isCurrent(this.#currentEpoch()) === true) {
-        const ready = copy ? Buffer.from(cached.take()) : cached.take()
+        const ready = copy ? Buffer.from(cached.nextPacket()) : cached.nextPacket()
         ready[0] = packet[0] ?? 0
         ready[1] = packet[1] ?? 0
         counts.cacheHits++
@@ -111,13 +111,13 @@ export class Responder {
         return ready
       }
     }
-    const requested: DnsRequest = {
+    const request: DnsRequest = {
       query: readQuery(packet, layout),
       transport,
       client,
       key: copy ? undefined : key,
     }
-    return counts.timed(() => this.#attempt(requested))
+    return counts.timed(() => this.#attempt(request))
   }
 
   /**
@@ -143,87 +143,90 @@ export class Responder {
   }
 
   /** Client input must never crash the process, so any exception is logged and becomes SERVFAIL. */
-  #attempt(requested: DnsRequest): Buffer | Promise<Buffer> {
-    const failed = (thrown: unknown): Buffer => {
-      if (thrown instanceof MusterError && thrown.code === 'ACL_NOT_FOUND') return this.#withoutToken(requested.query)
+  #attempt(request: DnsRequest): Buffer | Promise<Buffer> {
+    const failed = (error: unknown): Buffer => {
+      if (error instanceof MusterError && error.code === 'ACL_NOT_FOUND') return this.#withoutToken(request.query)
       this.#deps.log.error('DNS query failed', {
-        name: requested.query.labels.join('.'),
-        type: requested.query.type,
-        reason: errorMessage(thrown),
+        name: request.query.labels.join('.'),
+        type: request.query.type,
+        reason: errorMessage(error),
       })
-      return this.#emptyAnswer(requested.query, rcode.SERVFAIL)
+      return this.#emptyAnswer(request.query, rcode.SERVFAIL)
     }
     try {
-      const answer = this.#answer(requested)
+      const answer = this.#answer(request)
       return answer instanceof Promise ? answer.catch(failed) : answer
-    } catch (thrown) {
-      return failed(thrown)
+    } catch (error) {
+      return failed(error)
     }
   }
 
   /** Answers SERVFAIL: with an invalid token, DNS reveals nothing, not even that a name does not exist. */
-  #withoutToken(query: Query): Buffer {
-    this.#repeats.tell('warn', 'DNS queries are failing: the DNS token was deleted or has expired', '', {
+  #withoutToken(query: DnsQuery): Buffer {
+    this.#dedupedLog.log('warn', 'DNS queries are failing: the DNS token was deleted or has expired', '', {
       hint: 'run "muster acl agent-tokens", or "muster acl set-agent-token dns TOKEN"',
     })
     return this.#emptyAnswer(query, rcode.SERVFAIL, { authoritative: true })
   }
 
-  #answer(requested: DnsRequest): Buffer | Promise<Buffer> {
-    const { query } = requested
+  #answer(request: DnsRequest): Buffer | Promise<Buffer> {
+    const { query } = request
     if (!isStandardQuery(query.flags)) return this.#emptyAnswer(query, rcode.NOTIMP)
     if (query.edns !== undefined && query.edns.version > 0) return this.#emptyAnswer(query, rcode.BADVERS)
-    if (!isAnsweredClass(query.class)) return this.#refuse(query)
+    if (!isAnsweredClass(query.class)) return this.#rejection(query)
     const { ready, freshness } = this.#deps
-    const answer = (): Buffer | Promise<Buffer> => this.#fromCatalog(requested, nothingFetched, 0)
+    const answer = (): Buffer | Promise<Buffer> => this.#fromCatalog(request, nothingFetched, 0)
     if (ready() && !this.#needsBarrier()) return answer()
-    if (readName(query.labels, query.type, this.#profile).kind === 'outside') return answer()
+    if (parseName(query.labels, query.type, this.#profile).kind === 'outside') return answer()
     return ready() && freshness !== undefined
       ? freshness.barrier().then(answer)
       : this.#emptyAnswer(query, rcode.SERVFAIL)
   }
 
-  #fromCatalog(requested: DnsRequest, learned: FetchedData, round: number): Buffer | Promise<Buffer> {
-    const { query, client, observe } = requested
+  #fromCatalog(request: DnsRequest, fetched: FetchedData, round: number): Buffer | Promise<Buffer> {
+    const { query, client, observe } = request
     const subnet = query.edns?.subnet === undefined ? undefined : subnetAddress(query.edns.subnet)
     const { sources, clock, random } = this.#deps
-    const maxAnswers = observe ? Infinity : maxAnswersOf(limitsFor(query, requested.transport, this.#profile))
-    const gathering = new LookupContext(
+    const maxAnswers = observe ? Infinity : maxAnswersOf(limitsFor(query, request.transport, this.#profile))
+    const context = new DnsLookupContext(
       sources,
       this.#profile,
       clock.now(),
       random,
       { address: client, subnet, maxAnswers },
-      learned,
-      resolveInside,
+      fetched,
+      resolveInZone,
     )
-    const resolution = resolve(gathering, query, observe?.(gathering))
+    const resolution = resolve(context, query, observe?.(context))
     const complete =
-      gathering.wantedNames.size === 0 && gathering.wantedQueries.size === 0 && gathering.wantedViews.size === 0
-    if (gathering.wantedViews.size > 0 && round >= maxRounds) return this.#emptyAnswer(query, rcode.SERVFAIL)
-    if (complete || round >= maxRounds) return this.#finish(requested, resolution)
-    return this.#fetchMissing(gathering, learned, requested.transport).then(more =>
-      this.#fromCatalog(requested, more, round + 1),
+      context.pendingNames.size === 0 && context.pendingQueries.size === 0 && context.pendingViews.size === 0
+    if (context.pendingViews.size > 0 && round >= maxRounds) return this.#emptyAnswer(query, rcode.SERVFAIL)
+    if (complete || round >= maxRounds) return this.#finish(request, resolution)
+    return this.#fetchMissing(context, fetched, request.transport).then(more =>
+      this.#fromCatalog(request, more, round + 1),
     )
   }
 
-  async #fetchMissing(gathering: LookupContext, before: FetchedData, transport: Transport): Promise<FetchedData> {
-    const names = [...gathering.wantedNames.values()].map(async (name): Promise<[string, readonly DnsRecord[]]> => [
+  async #fetchMissing(context: DnsLookupContext, before: FetchedData, transport: Transport): Promise<FetchedData> {
+    const names = [...context.pendingNames.values()].map(async (name): Promise<[string, readonly DnsRecord[]]> => [
       externalKey(name),
-      await this.#deps.recursors.lookUp(name, transport),
+      await this.#deps.recursors.resolveAddresses(name, transport),
     ])
     let failed = false
-    const queries = [...gathering.wantedQueries].map(
+    const queries = [...context.pendingQueries].map(
       async ([name, outcome]): Promise<[string, ResolvedQuery | undefined]> => [
         name,
-        await outcome.catch((thrown: unknown) => {
-          this.#deps.log.debug('failed to execute a prepared query', { query: name, reason: errorMessage(thrown) })
+        await outcome.catch((error: unknown) => {
+          this.#deps.log.debug('failed to execute a prepared query', { query: name, reason: errorMessage(error) })
           failed = true
           return undefined
         }),
       ],
     )
-    const views = [...gathering.wantedViews].map(async ([key, there]): Promise<[string, boolean]> => [key, await there])
+    const views = [...context.pendingViews].map(async ([key, loaded]): Promise<[string, boolean]> => [
+      key,
+      await loaded,
+    ])
     return {
       names: new Map([...before.names, ...(await Promise.all(names))]),
       queries: new Map([...before.queries, ...(await Promise.all(queries))]),
@@ -232,29 +235,27 @@ export class Responder {
     }
   }
 
-  #finish(requested: DnsRequest, resolution: Resolution): Buffer | Promise<Buffer> {
-    if (typeof resolution === 'string') return this.#recurse(requested, resolution)
+  #finish(request: DnsRequest, resolution: Resolution): Buffer | Promise<Buffer> {
+    if (typeof resolution === 'string') return this.#recurse(request, resolution)
     if (resolution.rcode === rcode.NXDOMAIN && this.#deps.sources.access?.isTokenInvalid === true)
-      return this.#withoutToken(requested.query)
-    if (resolution.rcode === rcode.SERVFAIL) return this.#emptyAnswer(requested.query, rcode.SERVFAIL)
+      return this.#withoutToken(request.query)
+    if (resolution.rcode === rcode.SERVFAIL) return this.#emptyAnswer(request.query, rcode.SERVFAIL)
     const packet =
-      requested.key === undefined
-      || !(resolution.maxAge > 0)
-      || !this.#caches[requested.transport].isWorthKeeping(requested.key)
-        ? this.#writeOnce(requested, resolution)
-        : this.#cache(requested, requested.key, resolution)
+      request.key === undefined || !(resolution.maxAge > 0) || !this.#caches[request.transport].shouldCache(request.key)
+        ? this.#writeOnce(request, resolution)
+        : this.#cache(request, request.key, resolution)
     if (isTruncated(packet)) this.#deps.counts.truncated++
     return packet
   }
 
-  #writeOnce(requested: DnsRequest, set: AnswerSet): Buffer {
-    return this.#writer(requested, set)(new Orders(set.units.length, !set.shuffled, this.#deps.random).next())
+  #writeOnce(request: DnsRequest, set: AnswerSet): Buffer {
+    return this.#writer(request, set)(new Orders(set.units.length, !set.shuffled, this.#deps.random).next())
   }
 
-  #cache(requested: DnsRequest, key: string, set: AnswerSet): Buffer {
+  #cache(request: DnsRequest, key: string, set: AnswerSet): Buffer {
     const { clock, random } = this.#deps
-    const cached = new CachedAnswer(set, this.#currentEpoch(), this.#writer(requested, set), random, clock)
-    this.#caches[requested.transport].put(key, cached)
+    const cached = new CachedAnswer(set, this.#currentEpoch(), this.#writer(request, set), random, clock)
+    this.#caches[request.transport].put(key, cached)
     return cached.first
   }
 
@@ -270,7 +271,7 @@ export class Responder {
   #recurse({ query, transport, observe }: DnsRequest, reason: 'outside' | 'nameless'): Buffer | Promise<Buffer> {
     if (!this.#profile.recursionAvailable || observe !== undefined)
       return reason === 'outside'
-        ? this.#refuse(query)
+        ? this.#rejection(query)
         : this.#emptyAnswer(query, rcode.SERVFAIL, { recursionAvailable: true })
     this.#deps.counts.recursed++
     return this.#deps.recursors
@@ -278,14 +279,14 @@ export class Responder {
       .then(answer => answer ?? this.#emptyAnswer(query, rcode.SERVFAIL))
   }
 
-  #refuse(query: Query): Buffer {
+  #rejection(query: DnsQuery): Buffer {
     this.#deps.counts.refused++
     return this.#emptyAnswer(query, rcode.REFUSED)
   }
 
   /** Encodes an answer with a response code and no records. */
   #emptyAnswer(
-    query: Query,
+    query: DnsQuery,
     code: number,
     { recursionAvailable = this.#profile.recursionAvailable, authoritative = false } = {},
   ): Buffer {

@@ -5,7 +5,7 @@ import { listenErrorHint } from '../lib/net/listen-hint.js'
 import type { Settings } from '../config/index.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import { DnsCounters, type DnsMetrics } from './counters.js'
-import type { DnsAccess, DnsViews, OwnEntries, PreparedQueries } from './lookup-context.js'
+import type { DnsAccess, DnsViews, FallbackEntries, PreparedQueries } from './lookup-context.js'
 import { Recursors } from './recursors.js'
 import { Responder, type Freshness, type Transport } from './responder.js'
 import { TcpListener } from './tcp.js'
@@ -31,7 +31,7 @@ export interface DnsServerDeps {
   /** For partial catalogs: a client agent's, and those of other datacenters. If absent, all catalogs are complete. */
   readonly views?: DnsViews
   /** A client agent's own entries, used during an outage. */
-  readonly own?: OwnEntries
+  readonly fallback?: FallbackEntries
   /** ACL filter for answers. If absent, everything is visible. */
   readonly access?: DnsAccess
   /** For `allow_stale` and `max_stale`. If absent, the catalog is never stale. */
@@ -50,7 +50,7 @@ export interface DnsServer {
    * all of them; -1 disables DNS. Rejects with DNS_LISTEN, leaving nothing bound.
    * @param skipped addresses not to bind
    */
-  start(absent?: ReadonlySet<string>): Promise<void>
+  start(skipped?: ReadonlySet<string>): Promise<void>
   /** Binds one more address after `start`. Rejects with DNS_LISTEN. */
   listen(address: string): Promise<void>
   /** The bound addresses; empty before `start`. */
@@ -70,7 +70,7 @@ export function createDnsServer(deps: DnsServerDeps): DnsServer {
   return new Listeners(deps)
 }
 
-interface Listener {
+interface DnsListener {
   readonly port: number
   close(): Promise<void>
 }
@@ -81,7 +81,7 @@ const maxAttempts = 20
 class Listeners implements DnsServer {
   readonly #deps: DnsServerDeps
   addresses: readonly DnsAddress[] = []
-  #listeners: readonly Listener[] = []
+  #listeners: readonly DnsListener[] = []
   readonly #counts: DnsCounters
   readonly #responder: Responder
   readonly #log: Logger
@@ -89,7 +89,7 @@ class Listeners implements DnsServer {
   constructor(deps: DnsServerDeps) {
     this.#deps = deps
 
-    const { settings, catalog, remote, access, queries, views, own, freshness, ready, clock, random } = deps
+    const { settings, catalog, remote, access, queries, views, fallback, freshness, ready, clock, random } = deps
     this.#log = deps.log.child('dns')
     this.#counts = new DnsCounters(deps.metrics, clock)
     this.#responder = new Responder(settings, {
@@ -99,7 +99,7 @@ class Listeners implements DnsServer {
         ...(access && { access }),
         ...(queries && { queries }),
         ...(views && { views }),
-        ...(own && { own }),
+        ...(fallback && { fallback }),
       },
       ...(freshness && { freshness }),
       recursors: new Recursors({ log: this.#log, clock, random }),
@@ -111,10 +111,10 @@ class Listeners implements DnsServer {
     })
   }
 
-  async start(absent: ReadonlySet<string> = new Set()): Promise<void> {
+  async start(skipped: ReadonlySet<string> = new Set()): Promise<void> {
     const { addresses, ports } = this.#deps.settings
     if (ports.dns < 0 || addresses.dns.length === 0) return
-    await this.#add(addresses.dns.filter(address => !absent.has(address)))
+    await this.#add(addresses.dns.filter(address => !skipped.has(address)))
     this.#counts.start()
   }
 
@@ -123,15 +123,15 @@ class Listeners implements DnsServer {
   }
 
   async #add(addresses: readonly string[]): Promise<void> {
-    const wanted = this.#listeners[0]?.port ?? this.#deps.settings.ports.dns
-    let bound: readonly Listener[] | undefined
+    const requestedPort = this.#listeners[0]?.port ?? this.#deps.settings.ports.dns
+    let bound: readonly DnsListener[] | undefined
     for (let attempt = 1; bound === undefined; attempt++) {
       try {
-        bound = await this.#bindAll(addresses, wanted)
-      } catch (thrown) {
-        if (!(thrown instanceof BindFailure)) throw thrown
+        bound = await this.#bindAll(addresses, requestedPort)
+      } catch (error) {
+        if (!(error instanceof BindFailure)) throw error
         // Another process may hold the port on the other transport. Retry only if no port was configured.
-        if (wanted !== 0 || thrown.code !== 'EADDRINUSE' || attempt === maxAttempts) throw listenError(thrown)
+        if (requestedPort !== 0 || error.code !== 'EADDRINUSE' || attempt === maxAttempts) throw listenError(error)
       }
     }
     const port = bound[0]?.port ?? 0
@@ -160,18 +160,18 @@ class Listeners implements DnsServer {
     await Promise.all(listeners.map(listener => listener.close()))
   }
 
-  async #bindAll(addresses: readonly string[], port: number): Promise<Listener[]> {
-    const bound: Listener[] = []
+  async #bindAll(addresses: readonly string[], port: number): Promise<DnsListener[]> {
+    const bound: DnsListener[] = []
     let number = port
     for (const address of addresses) {
       for (const open of [TcpListener.open.bind(TcpListener), UdpListener.open.bind(UdpListener)]) {
         try {
-          const listener: Listener = await open(address, number, this.#responder, this.#log)
+          const listener: DnsListener = await open(address, number, this.#responder, this.#log)
           bound.push(listener)
           number = listener.port
-        } catch (thrown) {
+        } catch (error) {
           await Promise.all(bound.map(listener => listener.close()))
-          throw new BindFailure(address, number, thrown)
+          throw new BindFailure(address, number, error)
         }
       }
     }

@@ -45,7 +45,7 @@ export class TcpListener {
   ): Promise<TcpListener> {
     return new Promise((resolve, reject) => {
       const sockets = new Set<Socket>()
-      const turns = new RoundRobin(limits.perTurn)
+      const scheduler = new RoundRobin(limits.perTurn)
       const server = createServer({ noDelay: true }, socket => {
         for (const oldest of sockets) {
           if (sockets.size < limits.connections) break
@@ -56,7 +56,7 @@ export class TcpListener {
         socket.once('close', () => {
           sockets.delete(socket)
         })
-        new Connection(socket, responder, limits, turns).start()
+        new TcpConnection(socket, responder, limits, scheduler).start()
       })
       server.once('error', reject)
       server.listen({ port, host: address, ipv6Only: isIPv6(address), exclusive: true }, () => {
@@ -83,14 +83,14 @@ export class TcpListener {
 /** Schedules connections round-robin, one query each, with a limit per event loop turn. */
 class RoundRobin {
   readonly #perTurn: number
-  readonly #waiting = new Set<Connection>()
+  readonly #waiting = new Set<TcpConnection>()
   #scheduled = false
 
   constructor(perTurn: number) {
     this.#perTurn = perTurn
   }
 
-  add(connection: Connection): void {
+  add(connection: TcpConnection): void {
     this.#waiting.add(connection)
     if (this.#scheduled) return
     this.#scheduled = true
@@ -109,13 +109,13 @@ class RoundRobin {
         return
       }
       this.#waiting.delete(connection)
-      connection.turn()
+      connection.answerNext()
     }
   }
 }
 
 /** One client connection: splits the stream into messages and frames the answers. */
-class Connection {
+class TcpConnection {
   readonly #socket: Socket
   readonly #responder: Responder
   readonly #limits: TcpLimits
@@ -124,11 +124,11 @@ class Connection {
   #pending = 0
   readonly #client: string
 
-  constructor(socket: Socket, responder: Responder, limits: TcpLimits, turns: RoundRobin) {
+  constructor(socket: Socket, responder: Responder, limits: TcpLimits, scheduler: RoundRobin) {
     this.#socket = socket
     this.#responder = responder
     this.#limits = limits
-    this.#scheduler = turns
+    this.#scheduler = scheduler
 
     this.#client = socket.remoteAddress ?? ''
   }
@@ -143,16 +143,16 @@ class Connection {
       socket.destroy()
     })
     socket.on('drain', () => {
-      this.#work()
+      this.#schedule()
     })
     socket.on('data', data => {
       this.#received = this.#received.length === 0 ? data : Buffer.concat([this.#received, data])
-      this.#work()
+      this.#schedule()
     })
   }
 
   /** Pauses reading until the complete queries received so far are answered. */
-  #work(): void {
+  #schedule(): void {
     if (!this.#hasMessage()) {
       this.#socket.resume()
       return
@@ -162,7 +162,7 @@ class Connection {
   }
 
   /** Answers one query, unless the socket has backpressure or too many answers are pending. */
-  turn(): void {
+  answerNext(): void {
     const message = this.#mayAnswer() ? this.#nextMessage() : undefined
     if (message === undefined) return
     const answer = this.#responder.respond(message, 'tcp', this.#client)
@@ -173,7 +173,7 @@ class Connection {
     }
     if (answer instanceof Promise) this.#wait(answer)
     else this.#send(answer)
-    this.#work()
+    this.#schedule()
   }
 
   #mayAnswer(): boolean {
@@ -182,11 +182,11 @@ class Connection {
 
   #wait(answer: Promise<Buffer>): void {
     this.#pending++
-    void answer.then(late => {
+    void answer.then(packet => {
       this.#pending--
       if (this.#socket.destroyed) return
-      this.#send(late)
-      this.#work()
+      this.#send(packet)
+      this.#schedule()
     })
   }
 

@@ -1,6 +1,6 @@
 import type { Instance, Node } from '../catalog/index.js'
 import type { AnswerObserver } from './cache/answer-sets.js'
-import type { LookupContext } from './lookup-context.js'
+import type { DnsLookupContext } from './lookup-context.js'
 import type { Responder } from './responder.js'
 import { completeName, nameParts, parseLabels, type NameParts } from './typed-name.js'
 import { headerSize, rcode, recordClass, recordType } from './wire/protocol.js'
@@ -27,14 +27,14 @@ export interface NameTrace extends NameParts {
 
 /** Records the entries behind the answer to one query. */
 class Recorder implements AnswerObserver {
-  context: LookupContext | undefined
+  context: DnsLookupContext | undefined
   datacenter: string | undefined
   node: Node | undefined
   selected: readonly Instance[] = []
   readonly answered = new Set<Instance>()
 
   /** Called for each attempt; the last one yields the answer. */
-  readonly begin = (context: LookupContext): AnswerObserver => {
+  readonly startAttempt = (context: DnsLookupContext): AnswerObserver => {
     this.context = context
     this.selected = []
     this.answered.clear()
@@ -94,7 +94,7 @@ export async function traceName(deps: TraceDeps, typed: string): Promise<NameTra
   }
 }
 
-type QueryResult = Awaited<ReturnType<typeof runQuery>>
+type TracedQuery = Awaited<ReturnType<typeof runQuery>>
 
 async function runQuery({ responder }: TraceDeps, labels: readonly string[], type: keyof typeof recordType) {
   const header = Buffer.alloc(headerSize)
@@ -103,11 +103,14 @@ async function runQuery({ responder }: TraceDeps, labels: readonly string[], typ
   const name = labels.map(label => String.fromCharCode(label.length) + label).join('')
   const end = Buffer.from([0, 0, recordType[type], 0, recordClass.IN])
   const recorder = new Recorder()
-  const answer = await responder.observe(Buffer.concat([header, Buffer.from(name, 'latin1'), end]), recorder.begin)
+  const answer = await responder.observe(
+    Buffer.concat([header, Buffer.from(name, 'latin1'), end]),
+    recorder.startAttempt,
+  )
   return { type, recorder, code: answer.readUInt16BE(2) & 0xf, hasRecords: answer.readUInt16BE(6) > 0 }
 }
 
-function failureOf(deps: TraceDeps, { kind }: NameParts, results: readonly QueryResult[]): NameTrace['failure'] {
+function failureOf(deps: TraceDeps, { kind }: NameParts, results: readonly TracedQuery[]): NameTrace['failure'] {
   const failed = results.find(({ code }) => code === rcode.SERVFAIL)
   const forwarded = deps.responder.profile.recursionAvailable ? 'recursors' : undefined
   if (failed === undefined) return kind === 'outside' ? forwarded : undefined

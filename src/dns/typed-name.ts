@@ -1,5 +1,5 @@
 // Completes and parses DNS names that users type, which may be abbreviated.
-import { readName, type NamedQuestion, type Zones } from './names.js'
+import { parseName, type ParsedName, type Zones } from './names.js'
 import { recordType } from './wire/protocol.js'
 
 const keywords = new Set(['service', 'node', 'query', 'addr'])
@@ -12,7 +12,7 @@ export function completeName(typed: string, zones: Zones): string {
   if (typed.endsWith('.')) return typed.slice(0, -1)
   const labels = typed.split('.')
   // `v1.consul` is a tag of the service `consul`.
-  if (labels.length > 2 && readName(labels, recordType.SRV, zones).kind !== 'outside') return typed
+  if (labels.length > 2 && parseName(labels, recordType.SRV, zones).kind !== 'outside') return typed
   const hasKeyword = labels.slice(1).some(label => keywords.has(label.toLowerCase()))
   return `${typed}${hasKeyword ? '' : '.service'}.${zones.domain}`
 }
@@ -38,7 +38,7 @@ export function parseLabels(name: string): readonly string[] | undefined {
 /** The components of a name. Fields that do not apply are ''. */
 export interface NameParts {
   /** `invalid` if no query can contain the name. */
-  readonly kind: NamedQuestion['kind'] | 'invalid'
+  readonly kind: ParsedName['kind'] | 'invalid'
   /** The service, node or prepared query. */
   readonly subject: string
   readonly tag: string
@@ -48,15 +48,15 @@ export interface NameParts {
 
 export function nameParts(labels: readonly string[] | undefined, zones: Zones): NameParts {
   // SRV has the most forms of names.
-  const named = labels === undefined ? ({ kind: 'invalid' } as const) : readName(labels, recordType.SRV, zones)
+  const parsed = labels === undefined ? ({ kind: 'invalid' } as const) : parseName(labels, recordType.SRV, zones)
   const parts = {
-    kind: named.kind,
+    kind: parsed.kind,
     subject: '',
     tag: '',
     port: '',
-    datacenter: 'datacenter' in named ? named.datacenter : '',
+    datacenter: 'datacenter' in parsed ? parsed.datacenter : '',
   }
-  if (named.kind === 'service') return { ...parts, subject: named.service, tag: named.tag, port: named.port ?? '' }
-  if (named.kind === 'node') return { ...parts, subject: named.node }
-  return named.kind === 'query' ? { ...parts, subject: named.query } : parts
+  if (parsed.kind === 'service') return { ...parts, subject: parsed.service, tag: parsed.tag, port: parsed.port ?? '' }
+  if (parsed.kind === 'node') return { ...parts, subject: parsed.node }
+  return parsed.kind === 'query' ? { ...parts, subject: parsed.query } : parts
 }

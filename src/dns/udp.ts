@@ -59,8 +59,8 @@ export class UdpListener {
 function growReceiveBuffer(socket: Socket, log: Logger): void {
   try {
     socket.setRecvBufferSize(receiveBuffer)
-  } catch (thrown) {
-    log.debug('failed to increase the receive buffer of the DNS socket', { reason: errorMessage(thrown) })
+  } catch (error) {
+    log.debug('failed to increase the receive buffer of the DNS socket', { reason: errorMessage(error) })
   }
 }
 
@@ -80,8 +80,8 @@ function serve(socket: Socket, responder: Responder): void {
     const answer = responder.respond(packet, 'udp', client.address, busy)
     if (answer === undefined) return
     if (answer instanceof Promise)
-      void answer.then(late => {
-        if (open) send(late, client)
+      void answer.then(resolved => {
+        if (open) send(resolved, client)
       })
     else send(answer, client)
   })

@@ -1,5 +1,5 @@
 import { createSocket } from 'node:dgram'
-import { End } from '../lib/async/end-signal.js'
+import { LightSignal } from '../lib/async/light-signal.js'
 import { errorMessage } from '../lib/errors.js'
 import { withDeadline } from '../lib/async/with-deadline.js'
 import { dial } from '../lib/net/dial.js'
@@ -23,10 +23,12 @@ export async function exchange(
   timeout: number,
   isReply: (reply: Buffer) => boolean,
 ): Promise<Buffer | string> {
-  const ask = transport === 'udp' ? queryUdp : queryTcp
-  const ended = await withDeadline<Buffer | Error>(new End(), timeout, done => ask(upstream, request, isReply, done))
-  if (Buffer.isBuffer(ended)) return ended
-  return ended instanceof Error ? errorMessage(ended) : `no answer within ${timeout / 1000} s`
+  const sendQuery = transport === 'udp' ? queryUdp : queryTcp
+  const result = await withDeadline<Buffer | Error>(new LightSignal(), timeout, done =>
+    sendQuery(upstream, request, isReply, done),
+  )
+  if (Buffer.isBuffer(result)) return result
+  return result instanceof Error ? errorMessage(result) : `no answer within ${timeout / 1000} s`
 }
 
 /** Sends the request and calls `done` with the reply or an error. Returns a function that closes the socket. */

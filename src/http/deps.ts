@@ -22,21 +22,21 @@ import type { Callers } from './access/caller.js'
 import type { Revocations } from './access/revocations.js'
 import type { Forwarding } from './middleware/forwarding.js'
 import type { FilterWork } from './reads/item-filter.js'
-import type { Reads } from './reads/reads.js'
+import type { HttpReads } from './reads/reads.js'
 import type { UnreadResponses } from './response/unread-responses.js'
 import type { FragmentsFor } from './reads/fragments-for.js'
 
 export interface AclEndpointDeps {
-  readonly rights: TokenPermissions
+  readonly permissions: TokenPermissions
   readonly logins: Logins
   /** Returns recent denials from the agents of the datacenter, for one accessor or for all. */
-  readonly refused: (accessor: string | undefined) => Promise<CollectedDenials>
+  readonly collectDenials: (accessor: string | undefined) => Promise<CollectedDenials>
   /** The default and down policies, for reporting only. */
   readonly defaultPolicy: string
   readonly downPolicy: string
 }
 
-export interface DnsAnswer {
+export interface DnsLookupResult {
   /** `NOERROR`, `NXDOMAIN` and so on. */
   readonly code: string
   /** The answer section in zone file notation; `ttl` is in seconds. */
@@ -49,7 +49,7 @@ export interface DnsAnswer {
 }
 
 /** Queries this agent's DNS server in process. `type` is `A`, `AAAA`, `SRV`, `TXT` or `ANY`. */
-export type LookUp = (name: string, type: string) => Promise<DnsAnswer>
+export type DnsLookup = (name: string, type: string) => Promise<DnsLookupResult>
 
 /** What DNS answers for a name, and from which entries; `NameTrace` in dns/trace.ts describes the fields. */
 export interface DnsTrace extends Readonly<
@@ -67,17 +67,17 @@ export interface TemplateReports {
   statuses(): readonly TemplateStatus[]
   /** Validates templates, and renders those that differ from the running ones without writing them. */
   plan(
-    wanted: ReadonlyMap<string, DeclaredTemplate>,
+    declared: ReadonlyMap<string, DeclaredTemplate>,
   ): Promise<{ readonly previews: readonly TemplatePreview[]; readonly diagnostics: readonly Diagnostic[] }>
 }
 
 /** Dependencies of endpoints that only read the catalog, which may be a view. */
-export interface ReadDeps extends Pick<Deps, 'settings' | 'reads' | 'filterWork' | 'fragmentsFor'> {
+export interface ReadDeps extends Pick<RouteDeps, 'settings' | 'reads' | 'filterWork' | 'fragmentsFor'> {
   readonly catalog: CatalogReads
 }
 
 /** Dependencies of the route handlers. Call `settings` on each use, since a reload may change them. */
-export interface Deps {
+export interface RouteDeps {
   readonly settings: () => Settings
   readonly agent: AgentApi
   readonly catalog: CatalogReads & CatalogWrites
@@ -88,9 +88,9 @@ export interface Deps {
   readonly permissions: PermissionWatch
   readonly revocations: Revocations
   /** Undefined if coordinates are not measured. */
-  readonly places: ServerCoordinates | undefined
+  readonly coordinates: ServerCoordinates | undefined
   /** Failover targets for prepared queries; undefined if there are no other datacenters. */
-  readonly others: RemoteDatacenters | undefined
+  readonly datacenters: RemoteDatacenters | undefined
   /** Operates on the keyrings of all agents; undefined if RPCs are plaintext. */
   readonly keyrings: KeyringOperator | undefined
   readonly events: EventLog
@@ -100,24 +100,24 @@ export interface Deps {
   readonly clock: Clock
   /** In [0, 1). */
   readonly random: () => number
-  readonly reads: Reads
+  readonly reads: HttpReads
   readonly filterWork: FilterWork
   readonly fragmentsFor: FragmentsFor
   /** Milliseconds since this server last had contact with a leader; 0 while it has one. */
   readonly lastContact: () => number
   /** Reports whether writes would succeed and whether member statuses are reliable. */
-  readonly standing: ReadinessSource
+  readonly readiness: ReadinessSource
   readonly forwarding: Forwarding
   readonly unread: UnreadResponses
   /** Handles an in-process request with the same routes and rules as any other. Rejects when `signal` is aborted. */
-  readonly ask: (request: InternalRequest, signal: AbortSignal) => Promise<InternalResponse>
+  readonly dispatch: (request: InternalRequest, signal: AbortSignal) => Promise<InternalResponse>
   /** Undefined if DNS is disabled. */
-  readonly lookUp: LookUp | undefined
+  readonly lookupDns: DnsLookup | undefined
   readonly traceDns?: ((name: string) => Promise<DnsTrace>) | undefined
   readonly templates?: TemplateReports | undefined
   readonly problems?: { of(caller: Caller): readonly Problem[] } | undefined
   /** Undefined if the web UI is disabled. */
-  readonly page: WebUi | undefined
+  readonly webUi: WebUi | undefined
   /** Aborted when the server closes, to end all waits. */
   readonly closing: AbortSignal
 }

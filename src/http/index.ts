@@ -1,4 +1,5 @@
-export { createHttpServer, type HttpServer, type HttpServerOptions } from './server/server.js'
+export { createHttpServer } from './server/server.js'
+export type { HttpServer, HttpServerOptions } from './server/types.js'
 export type { Forwarding } from './middleware/forwarding.js'
 export type { WebUi, WebUiFile } from './web-ui.js'
 export { uploadSuffix } from './request/upload-file.js'

@@ -1,13 +1,13 @@
 import type { HeaderList } from './header-list.js'
-import type { Caller, Shows } from '../acl/model/access.js'
-import type { EndSignal } from '../lib/async/end-signal.js'
+import type { Caller, ResultFilter } from '../acl/model/access.js'
+import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { Settings } from '../config/index.js'
 import type { ConsulVersion } from '../consul-version.js'
 import type { RpcPort } from '../cluster/rpc/index.js'
 import type { ApiResponse } from './response/api-response.js'
-import type { RequestNeeds } from './access/requirements.js'
-import type { Parameters } from './parameters.js'
-import type { Query } from './request/query.js'
+import type { RequestRequirements } from './access/requirements.js'
+import type { ParameterDocs } from './parameters.js'
+import type { RequestQuery } from './request/query.js'
 
 /** A request that has passed the common checks. */
 export interface ApiRequest {
@@ -16,7 +16,7 @@ export interface ApiRequest {
   readonly path: string
   /** The decoded part of the path that matches the `*` of the route; may contain slashes. */
   readonly rest: string
-  readonly query: Query
+  readonly query: RequestQuery
   /** The raw request target, for the response cache. */
   readonly url: string
   /** The client's address; undefined for Unix sockets and in-process requests. */
@@ -29,7 +29,7 @@ export interface ApiRequest {
   /** The `accepts` of the matched endpoint. */
   readonly accepts: AcceptedRequests
   /** The resources by which the response is filtered. */
-  readonly shows: Shows
+  readonly filtersBy: ResultFilter
   /** The Consul version of the agent that the client sent the request to. */
   readonly consul: ConsulVersion
   readonly caller: Caller
@@ -37,12 +37,12 @@ export interface ApiRequest {
    * Resolves the token again after a blocking wait, since it may have been deleted or lost permissions.
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
    */
-  readonly callerNow: () => Caller | Promise<Caller>
+  readonly reauthorize: () => Caller | Promise<Caller>
   readonly pretty: boolean
   /** Whether this request created the view that serves it, so that nothing was cached before. */
   readonly viewIsNew?: boolean
   /** Aborted when the client disconnects or the server closes. Created lazily, so call it only in order to wait. */
-  readonly gone: () => EndSignal
+  readonly abortSignal: () => AbortSignalLike
 }
 
 /**
@@ -57,7 +57,7 @@ export type AcceptedRequests = 'local' | 'own-node' | 'forwarded'
 export const isAcceptedOn = (accepts: AcceptedRequests, port: RpcPort): boolean =>
   accepts === 'forwarded' || (accepts === 'own-node' && port === 'lan')
 
-export type Handler = (request: ApiRequest) => ApiResponse | Promise<ApiResponse>
+export type RouteHandler = (request: ApiRequest) => ApiResponse | Promise<ApiResponse>
 
 /** An operation's documentation in the API reference, besides its access requirements. */
 export interface OperationDocs {
@@ -66,7 +66,7 @@ export interface OperationDocs {
   /** Anything unexpected about the response. */
   readonly details?: string
   /** Query parameters other than the `common` ones, and `dc` and `node`, which follow from {@link AcceptedRequests}. */
-  readonly parameters?: Parameters
+  readonly parameters?: ParameterDocs
   /** Describes the request body; omitted if there is none. */
   readonly body?: string
 }
@@ -75,15 +75,15 @@ export interface OperationDocs {
  * One method of an endpoint. `requires` and `filtersBy` are mandatory, so that none is left unprotected by accident.
  */
 export interface Operation extends OperationDocs {
-  readonly needs: RequestNeeds
-  readonly shows: Shows
-  readonly answer: Handler
+  readonly requires: RequestRequirements
+  readonly filtersBy: ResultFilter
+  readonly handler: RouteHandler
   /**
    * Returns the datacenter that must handle the request, whichever one received it; '' for this one. That datacenter
    * authorizes it, so it is forwarded before any local check.
    * @throws MusterError if no datacenter can handle it
    */
-  readonly home?: (requested: RoutedRequest) => string
+  readonly home?: (request: RoutedRequest) => string
 }
 
 /** The parts of a request that determine its home datacenter. */
@@ -123,15 +123,15 @@ export interface Route extends Endpoint {
   /** An exact path such as `/v1/catalog/nodes`, or a prefix such as `/v1/catalog/node/*`, where `*` may be empty. */
   readonly path: string
   /** Endpoints for paths under a `*` that end with a suffix such as `/execute`. The suffix is not part of `rest`. */
-  readonly endings?: Readonly<Record<string, Endpoint>>
+  readonly suffixes?: Readonly<Record<string, Endpoint>>
 }
 
 /** Returns a route's endpoint for a path, and the part that matches its `*`. */
 export function endpointAt(route: Route, path: string): { readonly endpoint: Endpoint; readonly rest: string } {
   const rest = route.path.endsWith('*') ? path.slice(route.path.length - 1) : ''
-  if (route.endings !== undefined)
-    for (const [ending, endpoint] of Object.entries(route.endings))
-      if (rest.endsWith(ending)) return { endpoint, rest: rest.slice(0, -ending.length) }
+  if (route.suffixes !== undefined)
+    for (const [suffix, endpoint] of Object.entries(route.suffixes))
+      if (rest.endsWith(suffix)) return { endpoint, rest: rest.slice(0, -suffix.length) }
   return { endpoint: route, rest }
 }
 

@@ -12,5 +12,5 @@ export interface WebUi {
   /** Returns a file by its path relative to the UI root; undefined if it does not exist. */
   file(path: string): WebUiFile | undefined | Promise<WebUiFile | undefined>
   /** True for a UI from `ui_config.dir`, whose scripts muster does not restrict. */
-  readonly isForeign: boolean
+  readonly isCustom: boolean
 }

@@ -3,14 +3,14 @@ import { systemClock, type Clock } from '../lib/async/clock.js'
 import { GroupCommit } from '../lib/async/group-commit.js'
 import type { Duration } from '../lib/time/duration.js'
 import type { MusterError } from '../lib/errors.js'
-import { evaluateBatch, type BatchResult, type FinalState, type KeyState, type Request } from './evaluate-batch.js'
+import { evaluateBatch, type BatchResult, type FinalState, type KeyState, type BatchRequest } from './evaluate-batch.js'
 import { storeClosed } from './errors.js'
 import { Leases } from './leases.js'
 import { SortedKeys } from '../lib/data/sorted-keys.js'
 import type {
-  Batch,
+  ChangeBatch,
   Committed,
-  Entry,
+  StoreEntry,
   Lease,
   LeaseId,
   Revision,
@@ -29,10 +29,10 @@ export interface StoredKey {
 }
 
 /** The storage backend of an embedded store. Calls never overlap with a write in progress. */
-export interface Engine {
+export interface StorageEngine {
   readonly name: 'memory' | 'lmdb'
   /** Returns the entries modified after a revision (0 for all), in key order. */
-  entries(modifiedAfter: number): Entry[]
+  entries(modifiedAfter: number): StoreEntry[]
   /** Atomically persists a batch's writes and its revision. `ttlOf` returns the TTL of a lease with attached keys. */
   write(
     finals: ReadonlyMap<string, FinalState>,
@@ -40,13 +40,13 @@ export interface Engine {
     ttlOf: (lease: LeaseId) => Duration | undefined,
   ): Promise<void>
   /** Returns the error that currently blocks all writes, if any. */
-  fault(): MusterError | undefined
+  writeError(): MusterError | undefined
   close(): Promise<void>
 }
 
 /** An engine and its contents when it was opened. */
 export interface OpenedEngine {
-  readonly engine: Engine
+  readonly engine: StorageEngine
   readonly revision: Revision
   readonly keys: Iterable<StoredKey>
   readonly leases: ReadonlyMap<LeaseId, Duration>
@@ -66,30 +66,30 @@ export interface EmbeddedOptions {
 const shortHistory: HistoryLimits = { ...defaultHistory, changes: 256 }
 
 /** A key's state in the index. Mutated in place so that frequently written keys create no old-generation garbage. */
-type Indexed = { -readonly [Field in keyof KeyState]: KeyState[Field] }
+type IndexedKeyState = { -readonly [Field in keyof KeyState]: KeyState[Field] }
 
 /**
  * An in-process store. Evaluates transactions in memory against an index of key revisions; the engine only stores
  * bytes. The index and watchers advance only after the engine persists a batch, so visible data is always durable.
  */
 export class EmbeddedStore implements Store {
-  readonly #engine: Engine
-  readonly #index = new Map<string, Indexed>()
+  readonly #engine: StorageEngine
+  readonly #index = new Map<string, IndexedKeyState>()
   /** Sorted index keys, built on the first range request. */
   #sorted: SortedKeys | undefined
   readonly #hub: WatchHub
   readonly #leases: Leases
-  readonly #batches: GroupCommit<Request, Committed>
+  readonly #batches: GroupCommit<BatchRequest, Committed>
   #closing: Promise<void> | undefined
 
   constructor({ engine, revision, keys, leases }: OpenedEngine, options: EmbeddedOptions = {}) {
     this.#engine = engine
     this.#hub = new WatchHub(revision, after => engine.entries(after), options.history ?? shortHistory)
-    this.#batches = new GroupCommit<Request, Committed>(requests => this.#run(requests), storeClosed)
+    this.#batches = new GroupCommit<BatchRequest, Committed>(requests => this.#run(requests), storeClosed)
     this.#leases = new Leases({
       clock: options.clock ?? systemClock,
       newId: options.newId ?? randomUUID,
-      end: lease => this.#batches.submit({ kind: 'end-lease', lease }),
+      deleteLease: lease => this.#batches.submit({ kind: 'delete-lease', lease }),
     })
     for (const [id, ttl] of leases) this.#leases.resume(id, ttl)
     for (const { key, state } of keys) this.#setState(key, state)
@@ -100,7 +100,7 @@ export class EmbeddedStore implements Store {
   }
 
   /** @throws MusterError STORE_CLOSED, or STORE_COMPACTED if deletions since `after` are not retained */
-  watch(after: Revision, on: (batch: Batch) => void): Subscription {
+  watch(after: Revision, on: (batch: ChangeBatch) => void): Subscription {
     if (this.#closing !== undefined) throw storeClosed()
     const watcher = this.#hub.add(after, on)
     if (watcher.behind)
@@ -129,11 +129,11 @@ export class EmbeddedStore implements Store {
 
   async status(): Promise<StoreStatus> {
     const revision = await this.barrier()
-    const fault = this.#engine.fault()
+    const writeError = this.#engine.writeError()
     return {
       engine: this.#engine.name,
-      writable: fault === undefined,
-      ...(fault !== undefined && { reason: fault.message }),
+      writable: writeError === undefined,
+      ...(writeError !== undefined && { reason: writeError.message }),
       revision,
       term: 1,
       members: [],
@@ -152,23 +152,23 @@ export class EmbeddedStore implements Store {
     await this.#engine.close()
   }
 
-  async #run(requests: readonly Request[]): Promise<BatchResult['outcomes']> {
-    const decision = evaluateBatch(requests, {
+  async #run(requests: readonly BatchRequest[]): Promise<BatchResult['outcomes']> {
+    const result = evaluateBatch(requests, {
       revision: this.#hub.revision,
       key: key => this.#index.get(key),
       keysBetween: (from, to) => (this.#sorted ??= new SortedKeys(this.#index.keys())).between(from, to),
-      leaseLives: lease => this.#leases.lives(lease),
+      isLeaseAlive: lease => this.#leases.isAlive(lease),
       keysOfLease: lease => this.#leases.keys(lease),
     })
-    if (decision.changes.length > 0)
-      await this.#engine.write(decision.finals, decision.revision, lease => this.#leases.ttl(lease))
-    this.#adopt(decision)
-    return decision.outcomes
+    if (result.changes.length > 0)
+      await this.#engine.write(result.finalStates, result.revision, lease => this.#leases.ttl(lease))
+    this.#applyResult(result)
+    return result.outcomes
   }
 
-  #adopt({ finals, endedLeases, changes, revision }: BatchResult): void {
-    for (const [key, final] of finals) this.#setState(key, final?.state)
-    for (const lease of endedLeases) this.#leases.ended(lease)
+  #applyResult({ finalStates, deletedLeases, changes, revision }: BatchResult): void {
+    for (const [key, final] of finalStates) this.#setState(key, final?.state)
+    for (const lease of deletedLeases) this.#leases.forget(lease)
     if (changes.length > 0) this.#hub.publish({ revision, changes })
   }
 

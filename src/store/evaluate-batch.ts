@@ -4,13 +4,13 @@ import { isWithin } from './key-order.js'
 import { compareText } from '../lib/text/text-order.js'
 import {
   revision as asRevision,
-  type Change,
+  type StoreChange,
   type Committed,
   type Condition,
   type LeaseId,
   type Revision,
   type Transaction,
-  type Write,
+  type StoreWrite,
 } from './store.js'
 import { transactionError } from './validate-transaction.js'
 
@@ -25,16 +25,16 @@ export interface StateBeforeBatch {
   readonly key: (key: string) => KeyState | undefined
   /** Returns the existing keys in [from, to), in order. An empty `to` is unbounded. */
   readonly keysBetween: (from: string, to: string) => Iterable<string>
-  readonly leaseLives: (lease: LeaseId) => boolean
+  readonly isLeaseAlive: (lease: LeaseId) => boolean
   readonly keysOfLease: (lease: LeaseId) => Iterable<string>
 }
 
 /**
  * A transaction, or the deletion of a revoked or expired lease, which deletes the keys attached to it at that point.
  */
-export type Request =
+export type BatchRequest =
   | { readonly kind: 'transaction'; readonly transaction: Transaction }
-  | { readonly kind: 'end-lease'; readonly lease: LeaseId }
+  | { readonly kind: 'delete-lease'; readonly lease: LeaseId }
 
 /** A key's state and value after the last write of a batch; undefined if it was deleted. */
 export type FinalState = { readonly state: KeyState; readonly value: Uint8Array } | undefined
@@ -44,10 +44,10 @@ export interface BatchResult {
   readonly revision: Revision
   readonly outcomes: readonly (Committed | MusterError)[]
   /** All changes in order. A key may appear more than once. */
-  readonly changes: readonly Change[]
+  readonly changes: readonly StoreChange[]
   /** What to persist: one entry per changed key. */
-  readonly finals: ReadonlyMap<string, FinalState>
-  readonly endedLeases: ReadonlySet<LeaseId>
+  readonly finalStates: ReadonlyMap<string, FinalState>
+  readonly deletedLeases: ReadonlySet<LeaseId>
 }
 
 /**
@@ -55,58 +55,58 @@ export interface BatchResult {
  * effective write gets its own revision. A request that is invalid or fails its conditions has no effect, including on
  * the other requests.
  */
-export function evaluateBatch(requests: readonly Request[], standing: StateBeforeBatch): BatchResult {
-  const group = new BatchEvaluator(standing)
+export function evaluateBatch(requests: readonly BatchRequest[], before: StateBeforeBatch): BatchResult {
+  const evaluator = new BatchEvaluator(before)
   const outcomes = requests.map(request =>
-    request.kind === 'transaction' ? group.transaction(request.transaction) : group.endLease(request.lease),
+    request.kind === 'transaction' ? evaluator.transaction(request.transaction) : evaluator.deleteLease(request.lease),
   )
   return {
-    revision: group.revision,
+    revision: evaluator.revision,
     outcomes,
-    changes: group.changes,
-    finals: group.finals,
-    endedLeases: group.endedLeases,
+    changes: evaluator.changes,
+    finalStates: evaluator.finalStates,
+    deletedLeases: evaluator.deletedLeases,
   }
 }
 
 class BatchEvaluator {
-  readonly changes: Change[] = []
-  readonly finals = new Map<string, FinalState>()
-  readonly endedLeases = new Set<LeaseId>()
+  readonly changes: StoreChange[] = []
+  readonly finalStates = new Map<string, FinalState>()
+  readonly deletedLeases = new Set<LeaseId>()
   revision: Revision
   readonly #before: StateBeforeBatch
 
-  constructor(standing: StateBeforeBatch) {
-    this.#before = standing
-    this.revision = standing.revision
+  constructor(before: StateBeforeBatch) {
+    this.#before = before
+    this.revision = before.revision
   }
 
   transaction(transaction: Transaction): Committed | MusterError {
-    const fault = this.#validate(transaction)
-    if (fault !== undefined) return fault
+    const error = this.#validate(transaction)
+    if (error !== undefined) return error
     const ok = transaction.when.every(condition => this.#holds(condition))
     if (ok) this.#apply(transaction.then)
     return { ok, revision: this.revision }
   }
 
-  endLease(lease: LeaseId): Committed {
-    const candidates = new Set([...this.#before.keysOfLease(lease), ...this.finals.keys()])
+  deleteLease(lease: LeaseId): Committed {
+    const candidates = new Set([...this.#before.keysOfLease(lease), ...this.finalStates.keys()])
     const attached = [...candidates].filter(key => this.#state(key)?.lease === lease)
-    this.endedLeases.add(lease)
+    this.deletedLeases.add(lease)
     this.#apply(attached.map(key => ({ kind: 'delete', key })))
     return { ok: true, revision: this.revision }
   }
 
   #state(key: string): KeyState | undefined {
-    return this.finals.has(key) ? this.finals.get(key)?.state : this.#before.key(key)
+    return this.finalStates.has(key) ? this.finalStates.get(key)?.state : this.#before.key(key)
   }
 
   /** Returns the keys in a range, in order, including earlier changes in this batch. */
   #keysBetween(from: string, to: string): string[] {
     const keys: string[] = []
-    for (const key of this.#before.keysBetween(from, to)) if (!this.finals.has(key)) keys.push(key)
+    for (const key of this.#before.keysBetween(from, to)) if (!this.finalStates.has(key)) keys.push(key)
     let added = false
-    for (const [key, final] of this.finals) {
+    for (const [key, final] of this.finalStates) {
       if (final === undefined || !isWithin(key, from, to)) continue
       keys.push(key)
       added = true
@@ -122,7 +122,7 @@ class BatchEvaluator {
         return this.#state(condition.key) !== undefined
       case 'unmodified':
         return this.#state(condition.key)?.modified === condition.modified
-      case 'quiet':
+      case 'range-unmodified':
         return this.#keysBetween(condition.from, condition.to).every(
           key => (this.#state(key)?.modified ?? 0) <= condition.since,
         )
@@ -130,7 +130,7 @@ class BatchEvaluator {
   }
 
   /** A transaction never writes a key twice, so its writes are independent. */
-  #apply(writes: readonly Write[]): void {
+  #apply(writes: readonly StoreWrite[]): void {
     const revision = asRevision(this.revision + 1)
     const before = this.changes.length
     for (const write of writes) {
@@ -141,28 +141,28 @@ class BatchEvaluator {
     if (this.changes.length > before) this.revision = revision
   }
 
-  #put({ key, value, lease }: Extract<Write, { readonly kind: 'put' }>, modified: Revision): void {
+  #put({ key, value, lease }: Extract<StoreWrite, { readonly kind: 'put' }>, modified: Revision): void {
     const created = this.#state(key)?.created ?? modified
-    this.finals.set(key, { state: { created, modified, lease }, value })
+    this.finalStates.set(key, { state: { created, modified, lease }, value })
     this.changes.push({ kind: 'put', entry: { key, value, created, modified } })
   }
 
   #delete(key: string, revision: Revision): void {
     if (this.#state(key) === undefined) return
-    this.finals.set(key, undefined)
+    this.finalStates.set(key, undefined)
     this.changes.push({ kind: 'delete', key, revision })
   }
 
   #validate(transaction: Transaction): MusterError | undefined {
     for (const write of transaction.then) {
-      if (write.kind === 'put' && write.lease !== undefined && !this.#leaseLives(write.lease)) {
+      if (write.kind === 'put' && write.lease !== undefined && !this.#isLeaseAlive(write.lease)) {
         return transactionError(transaction) ?? leaseLost(write.lease)
       }
     }
     return transactionError(transaction)
   }
 
-  #leaseLives(lease: LeaseId): boolean {
-    return !this.endedLeases.has(lease) && this.#before.leaseLives(lease)
+  #isLeaseAlive(lease: LeaseId): boolean {
+    return !this.deletedLeases.has(lease) && this.#before.isLeaseAlive(lease)
   }
 }

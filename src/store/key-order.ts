@@ -1,9 +1,9 @@
 import { compareText } from '../lib/text/text-order.js'
 
-const loneSurrogate = /\p{Surrogate}/u
+const unpairedSurrogate = /\p{Surrogate}/u
 
 /** Whether a string round-trips through UTF-8, which a lone surrogate does not. */
-export const isEncodable = (text: string): boolean => !loneSurrogate.test(text)
+export const isEncodable = (text: string): boolean => !unpairedSurrogate.test(text)
 
 /** A valid key is non-empty, encodable and does not start with NUL, which is reserved for internal keys. */
 export const isKey = (text: string): boolean => text !== '' && !text.startsWith('\0') && isEncodable(text)

@@ -4,9 +4,9 @@ import { invalid, leaseLost } from './errors.js'
 import type { Lease, LeaseId } from './store.js'
 
 /** Milliseconds before retrying a failed deletion of an expired lease's keys, such as on a full disk. */
-const retryDelay = 1000
+const retryDelayMs = 1000
 
-interface Held {
+interface LeaseState {
   readonly ttl: Duration
   readonly keys: Set<string>
   deadline: number
@@ -19,20 +19,20 @@ interface Held {
  * renewed lease costs one timer per TTL, not one per keep-alive.
  */
 export class Leases {
-  readonly #held = new Map<LeaseId, Held>()
+  readonly #leases = new Map<LeaseId, LeaseState>()
   readonly #clock: Clock
   readonly #newId: () => string
-  readonly #end: (lease: LeaseId) => Promise<unknown>
+  readonly #deleteLease: (lease: LeaseId) => Promise<unknown>
   #closed = false
 
   constructor(deps: {
     readonly clock: Clock
     readonly newId: () => string
-    readonly end: (lease: LeaseId) => Promise<unknown>
+    readonly deleteLease: (lease: LeaseId) => Promise<unknown>
   }) {
     this.#clock = deps.clock
     this.#newId = deps.newId
-    this.#end = deps.end
+    this.#deleteLease = deps.deleteLease
   }
 
   /**
@@ -53,76 +53,76 @@ export class Leases {
       ttl,
       keepAlive: () => (this.#keepAlive(id) ? Promise.resolve() : Promise.reject(leaseLost(id))),
       revoke: async () => {
-        if (this.#held.has(id)) await this.#end(id)
+        if (this.#leases.has(id)) await this.#deleteLease(id)
       },
     }
   }
 
   /** Starts the TTL of an existing lease, such as one read from disk at open. */
   resume(id: LeaseId, ttl: Duration): void {
-    if (this.#held.has(id)) return
+    if (this.#leases.has(id)) return
     const deadline = this.#clock.monotonic() + ttl
-    this.#held.set(id, { ttl, deadline, keys: new Set(), timer: this.#arm(id, ttl) })
+    this.#leases.set(id, { ttl, deadline, keys: new Set(), timer: this.#startTimer(id, ttl) })
   }
 
-  lives(id: LeaseId): boolean {
-    return this.#held.has(id)
+  isAlive(id: LeaseId): boolean {
+    return this.#leases.has(id)
   }
 
   /** Returns the original TTL of a live lease. */
   ttl(id: LeaseId): Duration | undefined {
-    return this.#held.get(id)?.ttl
+    return this.#leases.get(id)?.ttl
   }
 
   keys(id: LeaseId): Iterable<string> {
-    return this.#held.get(id)?.keys ?? []
+    return this.#leases.get(id)?.keys ?? []
   }
 
   /** Moves a key between leases; undefined means no lease. */
   move(key: string, from: LeaseId | undefined, to: LeaseId | undefined): void {
     if (from === to) return
-    if (from !== undefined) this.#held.get(from)?.keys.delete(key)
-    if (to !== undefined) this.#held.get(to)?.keys.add(key)
+    if (from !== undefined) this.#leases.get(from)?.keys.delete(key)
+    if (to !== undefined) this.#leases.get(to)?.keys.add(key)
   }
 
   /** Forgets a lease whose keys have been deleted. */
-  ended(id: LeaseId): void {
-    this.#held.get(id)?.timer.cancel()
-    this.#held.delete(id)
+  forget(id: LeaseId): void {
+    this.#leases.get(id)?.timer.cancel()
+    this.#leases.delete(id)
   }
 
   /** Stops all timers, so no more leases expire. */
   close(): void {
     this.#closed = true
-    for (const { timer } of this.#held.values()) timer.cancel()
+    for (const { timer } of this.#leases.values()) timer.cancel()
   }
 
   #keepAlive(id: LeaseId): boolean {
-    const held = this.#held.get(id)
-    if (held === undefined || this.#closed || held.deadline <= this.#clock.monotonic()) return false
-    held.deadline = this.#clock.monotonic() + held.ttl
+    const state = this.#leases.get(id)
+    if (state === undefined || this.#closed || state.deadline <= this.#clock.monotonic()) return false
+    state.deadline = this.#clock.monotonic() + state.ttl
     return true
   }
 
-  #arm(id: LeaseId, delay: number): Timer {
+  #startTimer(id: LeaseId, delay: number): Timer {
     return this.#clock.after(delay, () => {
-      void this.#due(id)
+      void this.#onTimer(id)
     })
   }
 
-  async #due(id: LeaseId): Promise<void> {
-    const held = this.#held.get(id)
-    if (held === undefined || this.#closed) return
-    const left = held.deadline - this.#clock.monotonic()
-    if (left > 0) {
-      held.timer = this.#arm(id, left)
+  async #onTimer(id: LeaseId): Promise<void> {
+    const state = this.#leases.get(id)
+    if (state === undefined || this.#closed) return
+    const remainingMs = state.deadline - this.#clock.monotonic()
+    if (remainingMs > 0) {
+      state.timer = this.#startTimer(id, remainingMs)
       return
     }
     try {
-      await this.#end(id)
+      await this.#deleteLease(id)
     } catch {
       // The lease has expired, but its keys could not be deleted. Try again until the disk accepts writes.
-      held.timer = this.#arm(id, retryDelay)
+      state.timer = this.#startTimer(id, retryDelayMs)
     }
   }
 }

@@ -1,6 +1,6 @@
 import { compareText } from '../lib/text/text-order.js'
-import { EmbeddedStore, type EmbeddedOptions, type Engine } from './embedded.js'
-import { revision, type Entry, type Store } from './store.js'
+import { EmbeddedStore, type EmbeddedOptions, type StorageEngine } from './embedded.js'
+import { revision, type StoreEntry, type Store } from './store.js'
 
 /**
  * Opens an in-memory store, used by `agent -dev` and in tests. The store takes ownership of committed values; the
@@ -11,22 +11,22 @@ export function openMemoryStore(options: EmbeddedOptions = {}): Store {
   return new EmbeddedStore({ engine: memoryEngine(), revision: revision(1), keys: [], leases: new Map() }, options)
 }
 
-function memoryEngine(): Engine {
-  const held = new Map<string, Entry>()
+function memoryEngine(): StorageEngine {
+  const stored = new Map<string, StoreEntry>()
   return {
     name: 'memory',
     entries: after =>
-      [...held.values()].filter(entry => entry.modified > after).sort((a, b) => compareText(a.key, b.key)),
-    write: finals => {
-      for (const [key, final] of finals) {
-        if (final === undefined) held.delete(key)
-        else held.set(key, { key, value: final.value, created: final.state.created, modified: final.state.modified })
+      [...stored.values()].filter(entry => entry.modified > after).sort((a, b) => compareText(a.key, b.key)),
+    write: finalStates => {
+      for (const [key, final] of finalStates) {
+        if (final === undefined) stored.delete(key)
+        else stored.set(key, { key, value: final.value, created: final.state.created, modified: final.state.modified })
       }
       return Promise.resolve()
     },
-    fault: () => undefined,
+    writeError: () => undefined,
     close: () => {
-      held.clear()
+      stored.clear()
       return Promise.resolve()
     },
   }

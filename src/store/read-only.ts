@@ -6,8 +6,8 @@ export class ReadOnlyStore implements Pick<Store, 'commit' | 'lease' | 'resumeLe
   readonly #reason: string
 
   /** @param reason the error message for writes */
-  constructor(why: string) {
-    this.#reason = why
+  constructor(reason: string) {
+    this.#reason = reason
   }
 
   commit(): Promise<Committed> {

@@ -10,7 +10,7 @@ export type Revision = number & { readonly __unit: 'revision' }
 export const revision = (count: number): Revision => count as Revision
 
 /** A key, its value and the revisions that created and last modified it. */
-export interface Entry {
+export interface StoreEntry {
   readonly key: string
   readonly value: Uint8Array
   readonly created: Revision
@@ -18,20 +18,20 @@ export interface Entry {
 }
 
 /** What a commit did to one key. */
-export type Change =
-  | { readonly kind: 'put'; readonly entry: Entry }
+export type StoreChange =
+  | { readonly kind: 'put'; readonly entry: StoreEntry }
   | { readonly kind: 'delete'; readonly key: string; readonly revision: Revision }
 
 /** All changes of one or more consecutive revisions, in order. `revision` is the newest. */
-export interface Batch {
+export interface ChangeBatch {
   readonly revision: Revision
-  readonly changes: readonly Change[]
+  readonly changes: readonly StoreChange[]
 }
 
 /** The whole store at one revision, in key order (UTF-8 byte order). */
 export interface Snapshot {
   readonly revision: Revision
-  readonly entries: readonly Entry[]
+  readonly entries: readonly StoreEntry[]
 }
 
 /** A transaction precondition, evaluated against the state before the transaction. */
@@ -40,10 +40,10 @@ export type Condition =
   | { readonly test: 'present'; readonly key: string }
   | { readonly test: 'unmodified'; readonly key: string; readonly modified: Revision }
   /** No key in [from, to) was put after `since`. Deletions are ignored. An empty `to` is unbounded. */
-  | { readonly test: 'quiet'; readonly from: string; readonly to: string; readonly since: Revision }
+  | { readonly test: 'range-unmodified'; readonly from: string; readonly to: string; readonly since: Revision }
 
 /** One write of a transaction. `lease` attaches the key to a lease. A transaction may write each key at most once. */
-export type Write =
+export type StoreWrite =
   | { readonly kind: 'put'; readonly key: string; readonly value: Uint8Array; readonly lease?: LeaseId }
   | { readonly kind: 'delete'; readonly key: string }
   /**
@@ -55,7 +55,7 @@ export type Write =
 /** A conditional write. If every `when` holds, `then` is applied atomically at one revision; otherwise nothing is. */
 export interface Transaction {
   readonly when: readonly Condition[]
-  readonly then: readonly Write[]
+  readonly then: readonly StoreWrite[]
 }
 
 /**
@@ -112,7 +112,7 @@ export interface Store {
    * @throws MusterError STORE_COMPACTED if the deletions since `after` are unknown, as after a restart, so the caller
    * must load first; STORE_CLOSED after close
    */
-  watch(after: Revision, on: (batch: Batch) => void): Subscription
+  watch(after: Revision, on: (batch: ChangeBatch) => void): Subscription
   /**
    * Applies a transaction durably: once the promise resolves, the write survives a process crash. Calls in the same
    * tick are written together (group commit) but evaluated individually, in call order. The store takes ownership of

@@ -1,27 +1,27 @@
 import type { MusterError } from '../lib/errors.js'
 import { invalid } from './errors.js'
 import { isEncodable, isKey, isWithin } from './key-order.js'
-import type { Condition, Transaction, Write } from './store.js'
+import type { Condition, Transaction, StoreWrite } from './store.js'
 
 /** Returns the contract violation in a transaction, if any. Independent of the store's contents. */
 export function transactionError({ when, then }: Transaction): MusterError | undefined {
   for (const condition of when) {
-    const wrong = conditionError(condition)
-    if (wrong !== undefined) return invalid(wrong)
+    const problem = conditionError(condition)
+    if (problem !== undefined) return invalid(problem)
   }
   for (const write of then) {
-    const wrong = writeError(write)
-    if (wrong !== undefined) return invalid(wrong)
+    const problem = writeError(write)
+    if (problem !== undefined) return invalid(problem)
   }
-  return then.length > 1 ? overlap(then) : undefined
+  return then.length > 1 ? overlapError(then) : undefined
 }
 
 function conditionError(condition: Condition): string | undefined {
-  if (condition.test === 'quiet') return keyRangeError(condition)
+  if (condition.test === 'range-unmodified') return keyRangeError(condition)
   return isKey(condition.key) ? undefined : `a condition names ${JSON.stringify(condition.key)}, which cannot be a key`
 }
 
-function writeError(write: Write): string | undefined {
+function writeError(write: StoreWrite): string | undefined {
   if (write.kind === 'delete-range') return keyRangeError(write)
   return isKey(write.key)
     ? undefined
@@ -33,9 +33,9 @@ const keyRangeError = ({ from, to }: { readonly from: string; readonly to: strin
     ? undefined
     : `the range from ${JSON.stringify(from)} to ${JSON.stringify(to)} has an end that is not UTF-8 text`
 
-function overlap(then: readonly Write[]): MusterError | undefined {
+function overlapError(then: readonly StoreWrite[]): MusterError | undefined {
   const seen = new Set<string>()
-  const ranges: (Write & { readonly kind: 'delete-range' })[] = []
+  const ranges: (StoreWrite & { readonly kind: 'delete-range' })[] = []
   for (const write of then) {
     if (write.kind === 'delete-range') {
       if (ranges.some(({ from, to }) => isWithin(write.from, from, to) || isWithin(from, write.from, write.to))) {

@@ -1,5 +1,12 @@
 import { compacted } from './errors.js'
-import { revision, type Batch, type Change, type Entry, type Revision, type Subscription } from './store.js'
+import {
+  revision,
+  type ChangeBatch,
+  type StoreChange,
+  type StoreEntry,
+  type Revision,
+  type Subscription,
+} from './store.js'
 
 /** Limits on the history retained for exact replay. Older watches get a difference instead. */
 export interface HistoryLimits {
@@ -20,7 +27,7 @@ export const defaultHistory: HistoryLimits = { changes: 4096, bytes: 4 << 20, de
 
 interface Watcher {
   cursor: number
-  readonly on: (batch: Batch) => void
+  readonly on: (batch: ChangeBatch) => void
   closed: boolean
   /** A difference is loading; new changes wait in the history. */
   loading: boolean
@@ -30,12 +37,12 @@ interface Watcher {
  * Returns the entries modified after `after`, as of revision `at`. A synchronous implementation returns the current
  * entries.
  */
-export type EntriesAfter = (after: number, at: Revision) => readonly Entry[] | Promise<readonly Entry[]>
+export type EntriesAfter = (after: number, at: Revision) => readonly StoreEntry[] | Promise<readonly StoreEntry[]>
 
 /** Milliseconds before retrying a failed load of a difference. */
-const retryDelay = 250
+const retryDelayMs = 250
 
-export const changeRevision = (change: Change): Revision =>
+export const changeRevision = (change: StoreChange): Revision =>
   change.kind === 'put' ? change.entry.modified : change.revision
 
 /**
@@ -49,7 +56,7 @@ export class WatchHub {
   readonly #limits: HistoryLimits
   readonly #entriesAfter: EntriesAfter
   readonly #watchers = new Set<Watcher>()
-  readonly #history: Batch[] = []
+  readonly #history: ChangeBatch[] = []
   /** Number of leading history slots that hold only placeholders. */
   #dropped = 0
   #historyChanges = 0
@@ -73,7 +80,7 @@ export class WatchHub {
    * `revision`. An earlier `publish` also catches the watcher up.
    * @throws MusterError STORE_COMPACTED if deletions after `after` may have been discarded
    */
-  add(after: Revision, on: (batch: Batch) => void): Subscription & { readonly behind: boolean; catchUp(): void } {
+  add(after: Revision, on: (batch: ChangeBatch) => void): Subscription & { readonly behind: boolean; catchUp(): void } {
     // Revision 1 is the empty store: a watcher that starts there has missed no deletions.
     if (after > 1 && after < this.#deletionsFrom) throw compacted(after, this.#deletionsFrom)
     const watcher: Watcher = { cursor: after, on, closed: false, loading: false }
@@ -91,7 +98,7 @@ export class WatchHub {
   }
 
   /** Delivers a batch to all watchers synchronously. */
-  publish(batch: Batch): void {
+  publish(batch: ChangeBatch): void {
     const before = this.revision
     this.revision = batch.revision
     this.#record(batch)
@@ -118,9 +125,9 @@ export class WatchHub {
       const at = this.revision
       // Collect the deletions now: a key that is written again while the entries load would no longer count as deleted.
       const deletions = this.#deletionsAfter(watcher.cursor)
-      const found = this.#entriesAfter(watcher.cursor, at)
-      if (found instanceof Promise) this.#wait(watcher, at, deletions, found)
-      else this.#deliver(watcher, { revision: at, changes: inOrder(deletions, found) })
+      const loaded = this.#entriesAfter(watcher.cursor, at)
+      if (loaded instanceof Promise) this.#deliverWhenLoaded(watcher, at, deletions, loaded)
+      else this.#deliver(watcher, { revision: at, changes: inOrder(deletions, loaded) })
       return
     }
     for (const batch of this.#history) {
@@ -130,22 +137,27 @@ export class WatchHub {
     }
   }
 
-  #deliver(watcher: Watcher, batch: Batch): void {
+  #deliver(watcher: Watcher, batch: ChangeBatch): void {
     if (watcher.closed) return
     watcher.cursor = batch.revision
     if (batch.changes.length === 0) return
     try {
       watcher.on(batch)
-    } catch (thrown) {
+    } catch (error) {
       setImmediate(() => {
-        throw thrown
+        throw error
       })
     }
   }
 
-  #wait(watcher: Watcher, at: Revision, deletions: readonly Change[], found: Promise<readonly Entry[]>): void {
+  #deliverWhenLoaded(
+    watcher: Watcher,
+    at: Revision,
+    deletions: readonly StoreChange[],
+    loaded: Promise<readonly StoreEntry[]>,
+  ): void {
     watcher.loading = true
-    found.then(
+    loaded.then(
       entries => {
         watcher.loading = false
         this.#deliver(watcher, { revision: at, changes: inOrder(deletions, entries) })
@@ -155,18 +167,18 @@ export class WatchHub {
         setTimeout(() => {
           watcher.loading = false
           this.#serve(watcher)
-        }, retryDelay).unref()
+        }, retryDelayMs).unref()
       },
     )
   }
 
-  #deletionsAfter(after: number): Change[] {
-    const changes: Change[] = []
+  #deletionsAfter(after: number): StoreChange[] {
+    const changes: StoreChange[] = []
     for (const [key, revision] of this.#deletions) if (revision > after) changes.push({ kind: 'delete', key, revision })
     return changes
   }
 
-  #record(batch: Batch): void {
+  #record(batch: ChangeBatch): void {
     this.#history.push(batch)
     this.#historyChanges += batch.changes.length
     this.#historyBytes += valueBytes(batch)
@@ -204,15 +216,15 @@ export class WatchHub {
 }
 
 /** Placeholder for a dropped batch. Every watcher is past revision 0. */
-const droppedBatch: Batch = { revision: revision(0), changes: [] }
+const droppedBatch: ChangeBatch = { revision: revision(0), changes: [] }
 
 /** Maximum placeholders before the history array is compacted. */
 const maxDropped = 1024
 
-const inOrder = (deletions: readonly Change[], entries: readonly Entry[]): Change[] =>
-  [...deletions, ...entries.map((entry): Change => ({ kind: 'put', entry }))].sort(
+const inOrder = (deletions: readonly StoreChange[], entries: readonly StoreEntry[]): StoreChange[] =>
+  [...deletions, ...entries.map((entry): StoreChange => ({ kind: 'put', entry }))].sort(
     (a, b) => changeRevision(a) - changeRevision(b),
   )
 
-const valueBytes = ({ changes }: Batch): number =>
+const valueBytes = ({ changes }: ChangeBatch): number =>
   changes.reduce((sum, change) => (change.kind === 'put' ? sum + change.entry.value.byteLength : sum), 0)

@@ -46,7 +46,7 @@ export const read = async <Data>(path: string): Promise<Data> => (await (await r
 
 /** Appends query parameters, omitting those that are '' or undefined. */
 export function withQuery(path: string, query: Readonly<Record<string, string | undefined>>): string {
-  const given = Object.entries(query).filter((entry): entry is [string, string] => (entry[1] ?? '') !== '')
-  const text = new URLSearchParams(given).toString()
+  const present = Object.entries(query).filter((entry): entry is [string, string] => (entry[1] ?? '') !== '')
+  const text = new URLSearchParams(present).toString()
   return text === '' ? path : `${path}${path.includes('?') ? '&' : '?'}${text}`
 }

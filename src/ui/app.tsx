@@ -1,11 +1,11 @@
 import type { ComponentChildren } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import { address, setQueryParam, datacenter, linkTo } from './address.js'
+import { route, setQueryParam, datacenter, linkTo } from './route.js'
 import { KeyboardShortcuts } from './keyboard-shortcuts.js'
-import { lostSince, useLive } from './live/live.js'
+import { disconnectedSince, useLive } from './live/live.js'
 import { clockText } from './components/time.js'
 import { texts } from './texts.js'
-import type { Self } from './types.js'
+import type { AgentSelfJson } from './types.js'
 import { Access } from './pages/acl/access.js'
 import { Events } from './pages/events.js'
 import { Files } from './pages/files.js'
@@ -40,7 +40,7 @@ const names = Object.keys(pages) as readonly PageName[]
 
 /** The root component: the menu, the connection notice and the current page. */
 export function App() {
-  const { path } = address.value
+  const { path } = route.value
   const current = names.find(name => name === path[0]) ?? 'overview'
   const name = path.slice(1).join('/')
   useEffect(() => {
@@ -48,8 +48,8 @@ export function App() {
     scrollTo(0, 0)
   }, [current, name])
   return (
-    <div class={lostSince.value === undefined ? 'app' : 'app lost'}>
-      <a class="skip" href="#main" onClick={toContent}>
+    <div class={disconnectedSince.value === undefined ? 'app' : 'app lost'}>
+      <a class="skip" href="#main" onClick={focusContent}>
         {texts.skip}
       </a>
       <header>
@@ -59,9 +59,9 @@ export function App() {
         <Menu current={current} />
         <Datacenters />
       </header>
-      {lostSince.value !== undefined && (
+      {disconnectedSince.value !== undefined && (
         <div class="notice lost-note" role="alert">
-          {texts.lost.since(clockText(lostSince.value))}
+          {texts.lost.since(clockText(disconnectedSince.value))}
         </div>
       )}
       <main id="main" tabIndex={-1}>
@@ -74,7 +74,7 @@ export function App() {
 }
 
 /** The URL fragment is used for routing, so this link only moves the focus. */
-function toContent(event: Event): void {
+function focusContent(event: Event): void {
   event.preventDefault()
   document.getElementById('main')?.focus()
 }
@@ -85,7 +85,7 @@ const aclOff = 401
 function Menu({ current }: { readonly current: PageName }) {
   const self = useLive('/v1/acl/token/self')
   const hasAcl = self.state === 'ready' || (self.state === 'refused' && self.status !== aclOff)
-  const shown = names.filter(name => name !== 'access' || hasAcl)
+  const visible = names.filter(name => name !== 'access' || hasAcl)
   const menu = useRef<HTMLElement>(null)
   // The menu overflows in a narrow window, so scroll the current item into view.
   useEffect(() => {
@@ -94,7 +94,7 @@ function Menu({ current }: { readonly current: PageName }) {
   }, [current])
   return (
     <nav ref={menu} aria-label={texts.menu.label}>
-      {shown.map(name => (
+      {visible.map(name => (
         <a
           key={name}
           href={linkTo(name === 'overview' ? [] : [name])}
@@ -110,20 +110,20 @@ function Menu({ current }: { readonly current: PageName }) {
 /** The datacenter selector. Hidden if there is only one datacenter. */
 function Datacenters() {
   const all = useLive<readonly string[]>('/v1/catalog/datacenters')
-  const self = useLive<Self>('/v1/agent/self')
-  const own = self.state === 'ready' ? self.data.Config.Datacenter : ''
+  const self = useLive<AgentSelfJson>('/v1/agent/self')
+  const localDatacenter = self.state === 'ready' ? self.data.Config.Datacenter : ''
   // Consul's links always name the datacenter; drop it if it is the agent's own.
   useEffect(() => {
-    if (own !== '' && datacenter.value === own) setQueryParam('dc', '')
-  }, [own, datacenter.value])
+    if (localDatacenter !== '' && datacenter.value === localDatacenter) setQueryParam('dc', '')
+  }, [localDatacenter, datacenter.value])
   if (all.state !== 'ready' || all.data.length < 2) return null
   return (
     <select
       aria-label={texts.datacenter}
-      value={datacenter.value === '' ? own : datacenter.value}
+      value={datacenter.value === '' ? localDatacenter : datacenter.value}
       onChange={event => {
         const { value } = event.currentTarget
-        location.hash = linkTo(address.value.path.slice(0, 1), { dc: value === own ? '' : value })
+        location.hash = linkTo(route.value.path.slice(0, 1), { dc: value === localDatacenter ? '' : value })
       }}
     >
       {all.data.map(name => (
@@ -134,7 +134,7 @@ function Datacenters() {
 }
 
 function Footer() {
-  const self = useLive<Self>('/v1/agent/self')
+  const self = useLive<AgentSelfJson>('/v1/agent/self')
   return (
     <footer>
       {self.state === 'ready' && (

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { goTo } from './address.js'
+import { goTo } from './route.js'
 import { Dialog } from './components/action.js'
 import { texts } from './texts.js'
 
@@ -10,16 +10,16 @@ const shortcutPages: Readonly<Record<string, string>> = { o: '', s: 'services', 
 export function KeyboardShortcuts() {
   const [isOpen, setOpen] = useState(false)
   useEffect(() => {
-    let before = ''
-    const press = (event: KeyboardEvent): void => {
+    let previousKey = ''
+    const onKeyDown = (event: KeyboardEvent): void => {
       const { key } = event
       const isTyping = event.target instanceof HTMLElement && event.target.matches('input, textarea, select')
       if (key === 'Escape' && isTyping) event.target.blur()
       if (isTyping || event.ctrlKey || event.metaKey || event.altKey || document.querySelector('dialog[open]') !== null)
         return
-      const place = before === 'g' ? shortcutPages[key] : undefined
-      before = key
-      if (place !== undefined) goTo(place === '' ? [] : [place])
+      const page = previousKey === 'g' ? shortcutPages[key] : undefined
+      previousKey = key
+      if (page !== undefined) goTo(page === '' ? [] : [page])
       else if (key === '/') document.querySelector<HTMLElement>('main .search')?.focus()
       else if (key === '?') setOpen(true)
       else if (key === 'j' || key === 'ArrowDown') step(1, key, event)
@@ -27,9 +27,9 @@ export function KeyboardShortcuts() {
       else return
       if (key === '/') event.preventDefault()
     }
-    addEventListener('keydown', press)
+    addEventListener('keydown', onKeyDown)
     return () => {
-      removeEventListener('keydown', press)
+      removeEventListener('keydown', onKeyDown)
     }
   }, [])
   if (!isOpen) return null

@@ -16,7 +16,7 @@ export interface ServiceSummary {
   readonly ChecksCritical: number
 }
 
-export interface Check {
+export interface CheckJson {
   readonly Node: string
   readonly CheckID: string
   readonly Name: string
@@ -52,33 +52,33 @@ export interface Node {
 }
 
 /** An entry of `/v1/health/service/NAME`. */
-export interface Instance {
+export interface InstanceJson {
   readonly Node: Node
   readonly Service: Service
-  readonly Checks: readonly Check[]
+  readonly Checks: readonly CheckJson[]
 }
 
 /** An entry of `/v1/internal/ui/nodes`. */
-export interface NodeDetails extends Node {
+export interface NodeDetailsJson extends Node {
   readonly Services: readonly Service[]
-  readonly Checks: readonly Check[]
+  readonly Checks: readonly CheckJson[]
 }
 
 /** `/v1/agent/service/ID`. `Origin`: `conf/web3.json:4` or `api`. */
 export interface AgentService extends Service {
   readonly Origin: string
   readonly OriginAccessor?: string
-  readonly TagsFromChecks?: Readonly<Record<string, Pick<Check, 'Status' | 'Output' | 'Type' | 'StatusSince'>>>
+  readonly TagsFromChecks?: Readonly<Record<string, Pick<CheckJson, 'Status' | 'Output' | 'Type' | 'StatusSince'>>>
 }
 
 /** An entry of `/v1/agent/check/history/ID`. */
-export interface StatusChange {
+export interface StatusChangeJson {
   readonly Status: Status
   readonly Since: string
   readonly Output: string
 }
 
-export interface Member {
+export interface MemberJson {
   readonly Name: string
   readonly Addr: string
   readonly Port: number
@@ -133,7 +133,7 @@ export interface Reload {
 }
 
 /** `/v1/agent/config`. */
-export interface Configuration {
+export interface AgentConfigJson {
   readonly Paths: readonly string[]
   readonly Files: readonly ConfigFile[]
   readonly Reloads: readonly Reload[]
@@ -144,7 +144,7 @@ export interface Configuration {
 }
 
 /** The parts of `/v1/agent/self` that the web UI uses. */
-export interface Self {
+export interface AgentSelfJson {
   readonly Config: {
     readonly Datacenter: string
     readonly NodeName: string
@@ -167,7 +167,7 @@ export interface AgentProblem {
 }
 
 /** `/v1/agent/sync` */
-export interface SyncState {
+export interface SyncStateJson {
   readonly Denied: readonly {
     readonly Kind: 'node' | 'service' | 'check'
     readonly ID: string

@@ -5,13 +5,13 @@ import { pushNode } from '../../src/catalog/index.js'
 import { startWebServer } from '../support/web-server.js'
 import { until } from '../support/until.js'
 import { check, service } from './definitions.js'
-import { place, startNode } from './node.js'
+import { agentDirs, startNode } from './node.js'
 
 const api = (definition: ReturnType<typeof service>) => ({ definition, replaceExistingChecks: false })
 
 t.test('registrations, check results, maintenance mode and the node ID survive an agent restart', async t => {
   const server = await startWebServer(t)
-  const at = place(t, {
+  const at = agentDirs(t, {
     'web.json': {
       service: {
         name: 'file',
@@ -26,7 +26,7 @@ t.test('registrations, check results, maintenance mode and the node ID survive a
   const first = await startNode(t, at)
   const { agent } = first
   await until('the HTTP check has run', () => agent.checks().get('file-http')?.status === 'passing')
-  const answered = agent.checks().get('file-http')?.output ?? ''
+  const httpOutput = agent.checks().get('file-http')?.output ?? ''
   await agent.registerService(
     api(
       service('web-1', {
@@ -60,7 +60,7 @@ t.test('registrations, check results, maintenance mode and the node ID survive a
     'web-ttl': 'passing|fine|',
     'web-passing': 'passing||',
     'file-ttl': 'warning|so so|',
-    'file-http': `passing|${answered}|`,
+    'file-http': `passing|${httpOutput}|`,
     'lone': 'critical||kept',
     'short': 'critical|TTL expired (last output before timeout follows): still here|',
     '_service_maintenance:web-1': 'critical||rebuild',
@@ -87,7 +87,7 @@ t.test('registrations, check results, maintenance mode and the node ID survive a
 })
 
 t.test('a config file permanently replaces an API registration with the same ID', async t => {
-  const at = place(t)
+  const at = agentDirs(t)
   const first = await startNode(t, at)
   await first.agent.registerService(api(service('web', { port: 1, checks: [check('api-check')] })))
   await first.agent.registerCheck(check('disk'))
@@ -108,7 +108,7 @@ t.test('a config file permanently replaces an API registration with the same ID'
 })
 
 t.test('a service whose file was deleted while the agent was down is removed from the catalog', async t => {
-  const at = place(t, {
+  const at = agentDirs(t, {
     'a.json': { service: { name: 'a' } },
     'b.json': { service: { name: 'b', check: { ttl: '1h' } } },
   })
@@ -127,7 +127,7 @@ t.test('a service whose file was deleted while the agent was down is removed fro
 })
 
 t.test('a -dev agent does not create a data directory', async t => {
-  const at = place(t)
+  const at = agentDirs(t)
   const { agent, stop } = await startNode(t, at, { dev: true })
   await agent.registerService(api(service('web')))
   await stop()
@@ -135,7 +135,7 @@ t.test('a -dev agent does not create a data directory', async t => {
 })
 
 t.test('the agent rejects API script checks by default, and requests for unknown services or checks', async t => {
-  const at = place(t)
+  const at = agentDirs(t)
   const { agent } = await startNode(t, at)
   const script = check('s', { kind: { type: 'script', args: ['true'], interval: 1000, timeout: 1000 } })
   const disabled = {
@@ -159,15 +159,15 @@ t.test('the agent rejects API script checks by default, and requests for unknown
 })
 
 t.test('a registration fails while the journal is unwritable, and a later retry is persisted', async t => {
-  const at = place(t)
+  const at = agentDirs(t)
   const { agent } = await startNode(t, at)
   const services = path.join(at.dataDir, 'registered')
   fs.rmSync(services, { recursive: true })
   await t.rejects(agent.registerService(api(service('web'))), { code: 'AGENT_NOT_SAVED' })
   fs.mkdirSync(services)
   await agent.registerService(api(service('web')))
-  const kept = (): string => fs.readFileSync(path.join(services, 'journal'), 'utf8')
-  t.match(kept(), /"service web"/)
+  const journal = (): string => fs.readFileSync(path.join(services, 'journal'), 'utf8')
+  t.match(journal(), /"service web"/)
   fs.renameSync(services, `${services}.away`)
   await t.rejects(agent.setMaintenance('web', true, 'move'), {
     code: 'AGENT_NOT_SAVED',
@@ -175,7 +175,7 @@ t.test('a registration fails while the journal is unwritable, and a later retry 
   })
   fs.renameSync(`${services}.away`, services)
   t.equal(await agent.setMaintenance('web', true, 'move'), true)
-  t.match(kept(), /"check _service_maintenance:web"/)
+  t.match(journal(), /"check _service_maintenance:web"/)
   fs.rmSync(services, { recursive: true })
   const unsaved = { code: 'AGENT_NOT_SAVED', message: /would come back at a restart/ }
   for (const remove of [() => agent.setMaintenance('web', false, ''), () => agent.deregisterService('web')]) {
@@ -185,7 +185,7 @@ t.test('a registration fails while the journal is unwritable, and a later retry 
 })
 
 t.test('registering a service again writes only the entries that are not on disk yet', async t => {
-  const at = place(t, { 'db.json': { service: { name: 'db', check: { id: 'db-up', ttl: '1h' } } } })
+  const at = agentDirs(t, { 'db.json': { service: { name: 'db', check: { id: 'db-up', ttl: '1h' } } } })
   const { agent } = await startNode(t, at)
   let lines = 0
   const written = (): string[] => {
@@ -208,7 +208,7 @@ t.test('registering a service again writes only the entries that are not on disk
 })
 
 t.test('concurrent registrations share a few catalog writes, and resolve only after them', async t => {
-  const at = place(t)
+  const at = agentDirs(t)
   const { agent, catalog } = await startNode(t, at)
   const { revision } = catalog
   await Promise.all(
@@ -219,7 +219,7 @@ t.test('concurrent registrations share a few catalog writes, and resolve only af
 })
 
 t.test('an alias check mirrors the health of a local service or of another node', async t => {
-  const at = place(t)
+  const at = agentDirs(t)
   const { agent, catalog } = await startNode(t, at)
   await agent.registerService(api(service('target', { checks: [check('target-ttl', { status: 'passing' })] })))
   const alias = (target: string, node = '') => ({ kind: { type: 'alias' as const, service: target, node } })
@@ -242,7 +242,7 @@ t.test('an alias check mirrors the health of a local service or of another node'
 })
 
 t.test('an alias of a missing node does not match a node whose ID has that name as a prefix', async t => {
-  const { agent, catalog } = await startNode(t, place(t))
+  const { agent, catalog } = await startNode(t, agentDirs(t))
   const nothing = { services: [], checks: [] }
   const add = (node: string, id: string) =>
     pushNode(catalog, {
@@ -259,7 +259,7 @@ t.test('an alias of a missing node does not match a node whose ID has that name 
 })
 
 t.test('a service that is critical for too long is deregistered, and a reload restores it from its file', async t => {
-  const at = place(t, { 'web.json': { service: { name: 'web', checks: [{ id: 'web-ttl', ttl: '1h' }] } } })
+  const at = agentDirs(t, { 'web.json': { service: { name: 'web', checks: [{ id: 'web-ttl', ttl: '1h' }] } } })
   let reap: (serviceId: string, checkId: string) => void = () => undefined
   const { agent, catalog, log } = await startNode(t, at, {
     onRunner: ({ reports }) => {
@@ -281,13 +281,13 @@ t.test('a service that is critical for too long is deregistered, and a reload re
 })
 
 t.test('leaving removes the node from the catalog, and a failed leave lets the agent continue', async t => {
-  const at = place(t, { 'web.json': { service: { name: 'web' } } })
+  const at = agentDirs(t, { 'web.json': { service: { name: 'web' } } })
   const { agent, catalog, membership, stopped } = await startNode(t, at)
   t.strictSame(agent.readiness(), { ready: true })
   const leave = membership.leave.bind(membership)
   membership.leave = () => Promise.reject(new Error('no leader'))
   await t.rejects(agent.leave(), { message: 'no leader' })
-  t.equal(stopped.asked, false)
+  t.equal(stopped.requested, false)
   t.strictSame(agent.readiness(), { ready: true }, 'it goes on as before')
   await agent.registerService(api(service('late')))
   t.ok(catalog.services.get('n1', 'late'))
@@ -295,6 +295,6 @@ t.test('leaving removes the node from the catalog, and a failed leave lets the a
   await agent.leave()
   t.equal(catalog.nodes.find('n1'), undefined)
   t.strictSame(catalog.services.ofNode('n1'), [])
-  t.equal(stopped.asked, true)
+  t.equal(stopped.requested, true)
   t.match(agent.readiness(), { ready: false, reason: 'the agent is leaving' })
 })

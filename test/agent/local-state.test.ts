@@ -15,7 +15,7 @@ function observed(discardOutput = false) {
   local.subscribe(change => {
     changes.push(change)
   })
-  return { local, announced: () => changes.splice(0).map(({ kind, id, what }) => `${kind} ${id} ${what}`) }
+  return { local, announced: () => changes.splice(0).map(({ kind, id, op }) => `${kind} ${id} ${op}`) }
 }
 
 t.test('an identical registration notifies no subscriber and retains check status and output', async t => {

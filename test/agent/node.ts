@@ -16,7 +16,7 @@ import { RecordingMetrics } from '../support/recording-metrics.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
 /** A config directory and a data directory, which successive agents share. */
-export interface Place {
+export interface AgentDirs {
   readonly conf: string
   readonly dataDir: string
   /** Writes a configuration file by rename; objects as JSON. Undefined removes it. */
@@ -24,7 +24,7 @@ export interface Place {
 }
 
 /** Creates the directories of an agent, with these files in `conf`. */
-export function place(t: Test, files: Readonly<Record<string, unknown>> = {}): Place {
+export function agentDirs(t: Test, files: Readonly<Record<string, unknown>> = {}): AgentDirs {
   const directory = temporaryDirectory(t)
   const conf = path.join(directory, 'conf')
   fs.mkdirSync(conf)
@@ -44,7 +44,7 @@ export function place(t: Test, files: Readonly<Record<string, unknown>> = {}): P
 /** Starts the agent of a single server from real components, with an in-memory catalog. */
 export async function startNode(
   t: Test,
-  { conf, dataDir }: Place,
+  { conf, dataDir }: AgentDirs,
   options: { dev?: boolean; watch?: boolean; catalog?: Catalog; onRunner?: (deps: RunnerDependencies) => void } = {},
 ) {
   const log = new RecordingLog()
@@ -104,7 +104,7 @@ export async function startNode(
     log,
   })
   await membership.start()
-  const stopped = { asked: false }
+  const stopped = { requested: false }
   const agent = (known.agent = new Agent({
     settings,
     nodeId,
@@ -127,7 +127,7 @@ export async function startNode(
     log,
     metrics,
     stop: () => {
-      stopped.asked = true
+      stopped.requested = true
     },
   }))
   const close = async (): Promise<void> => {

@@ -7,7 +7,7 @@ import { check, service } from './definitions.js'
 
 const persistence = openPersistence(process.argv[2] ?? '', systemClock, new RecordingLog())
 persistence.setStatus('first', { status: 'passing', output: 'x'.repeat(2000), reported: true })
-const say = (what: string): void => {
+const print = (what: string): void => {
   process.stdout.write(`${what}\n`)
 }
 
@@ -15,16 +15,16 @@ async function register(worker: number): Promise<never> {
   for (let number = 0; ; number++) {
     const id = `${worker}-${number}`
     await Promise.all([persistence.putService(service(id)), persistence.putCheck(check(`check-${id}`))])
-    say(`put ${id}`)
+    print(`put ${id}`)
     persistence.setStatus(`check-${id}`, { status: 'warning', output: id, reported: true })
     if (number % 3 === 1) {
-      await persistence.putMark(`_service_maintenance:${id}`, id, 'moves', number)
-      say(`marked ${id}`)
+      await persistence.putMarker(`_service_maintenance:${id}`, id, 'moves', number)
+      print(`marked ${id}`)
     }
     if (number % 3 !== 0) continue
-    say(`removing ${id}`)
+    print(`removing ${id}`)
     await Promise.all([persistence.deleteService(id), persistence.deleteCheck(`check-${id}`)])
-    say(`gone ${id}`)
+    print(`gone ${id}`)
   }
 }
 

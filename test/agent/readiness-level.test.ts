@@ -11,65 +11,79 @@ const blind = { writable: false, serving: false, reason: 'nobody answers', hint:
 
 t.test('each readiness level reports ready, or the reason why the agent has not reached it', async t => {
   const cases: readonly [what: string, facts: ReadinessFacts, started: string, serving: string, writable: string][] = [
-    ['all is well', { agent: ready, alone: false, loaded: true, standing: writable }, 'yes', 'yes', 'yes'],
+    ['all is well', { agent: ready, singleServer: false, loaded: true, cluster: writable }, 'yes', 'yes', 'yes'],
     [
       'its files are being read',
-      { agent: starting, alone: false, loaded: true, standing: writable },
+      { agent: starting, singleServer: false, loaded: true, cluster: writable },
       'the agent is starting',
       'the agent is starting',
       'the agent is starting',
     ],
     [
       'it leaves',
-      { agent: { ready: false, reason: 'leaving' }, alone: false, loaded: true, standing: writable },
+      { agent: { ready: false, reason: 'leaving' }, singleServer: false, loaded: true, cluster: writable },
       'leaving',
       'leaving',
       'leaving',
     ],
     [
       'the first server of three',
-      { agent: syncing, alone: false, loaded: false, standing: blind },
+      { agent: syncing, singleServer: false, loaded: false, cluster: blind },
       'yes',
       'nobody answers',
       'nobody answers',
     ],
     [
       'it is part of a cluster, whose catalog it loads',
-      { agent: syncing, alone: false, loaded: false, standing: writable },
+      { agent: syncing, singleServer: false, loaded: false, cluster: writable },
       'yes',
       'the catalog is being loaded',
       'the catalog is being loaded',
     ],
     [
       'its own entries are on their way',
-      { agent: syncing, alone: false, loaded: true, standing: writable },
+      { agent: syncing, singleServer: false, loaded: true, cluster: writable },
       'yes',
       'yes',
       'not in the catalog yet',
     ],
     [
       'the same where nobody else has them',
-      { agent: syncing, alone: true, loaded: true, standing: writable },
+      { agent: syncing, singleServer: true, loaded: true, cluster: writable },
       'yes',
       'not in the catalog yet',
       'not in the catalog yet',
     ],
-    ['the majority is gone', { agent: ready, alone: false, loaded: true, standing: cutOff }, 'yes', 'yes', 'no leader'],
+    [
+      'the majority is gone',
+      { agent: ready, singleServer: false, loaded: true, cluster: cutOff },
+      'yes',
+      'yes',
+      'no leader',
+    ],
     [
       'a client agent without a server',
-      { agent: ready, alone: false, loaded: true, standing: blind },
+      { agent: ready, singleServer: false, loaded: true, cluster: blind },
       'yes',
       'nobody answers',
       'nobody answers',
     ],
-    ['its disk is full', { agent: ready, alone: true, loaded: true, standing: cutOff }, 'yes', 'yes', 'no leader'],
+    [
+      'its disk is full',
+      { agent: ready, singleServer: true, loaded: true, cluster: cutOff },
+      'yes',
+      'yes',
+      'no leader',
+    ],
   ]
   for (const [what, facts, ...expected] of cases) {
     const found = readinessLevels.map(level => {
-      const answer = readyAt(level, facts)
-      return answer.ready ? 'yes' : answer.reason
+      const result = readyAt(level, facts)
+      return result.ready ? 'yes' : result.reason
     })
     t.strictSame(found, expected, what)
   }
-  t.match(readyAt('writable', { agent: ready, alone: false, loaded: true, standing: cutOff }), { hint: 'start them' })
+  t.match(readyAt('writable', { agent: ready, singleServer: false, loaded: true, cluster: cutOff }), {
+    hint: 'start them',
+  })
 })

@@ -9,10 +9,10 @@ import { systemClock } from '../../src/lib/async/clock.js'
 import { unrestrictedCaller } from '../../src/acl/policy/index.js'
 import { consulService, registerSyncHandlers, remoteSyncTarget } from '../../src/cluster/index.js'
 import type { Caller } from '../../src/acl/model/access.js'
-import { End } from '../../src/lib/async/end-signal.js'
+import { LightSignal } from '../../src/lib/async/light-signal.js'
 import { decodeError, encodeError } from '../../src/cluster/rpc/protocol.js'
 import type { RpcHandler } from '../../src/cluster/rpc/index.js'
-import { anybody } from '../support/open-calls.js'
+import { unrestrictedPeer } from '../support/rpc-without-acls.js'
 import { openMemoryStore } from '../../src/store/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
@@ -32,15 +32,22 @@ export const own: NodeData = {
 const noTokens = { agent: '', configFileServiceRegistration: '', default: '' }
 
 /** A sync target that uses the RPC handlers, as a client agent does. Responses and errors pass through JSON. */
-function throughCalls(catalog: Catalog, rights: TokenPermissions | undefined): SyncTarget {
+function throughCalls(catalog: Catalog, permissions: TokenPermissions | undefined): SyncTarget {
   const handlers = new Map<string, RpcHandler>()
   registerSyncHandlers({ handle: (method, _terms, handler) => void handlers.set(method, handler) }, catalog)
   const sent = (value: unknown): unknown => JSON.parse(JSON.stringify(value))
   return remoteSyncTarget({
     call: async (method, body, { token = '' } = {}) => {
-      const who = (): Caller => rights?.of(token) ?? unrestrictedCaller
+      const who = (): Caller => permissions?.of(token) ?? unrestrictedCaller
       try {
-        return sent(await handlers.get(method)?.(sent(body), { ...anybody, address: '', aborted: new End(), who }))
+        return sent(
+          await handlers.get(method)?.(sent(body), {
+            ...unrestrictedPeer,
+            address: '',
+            aborted: new LightSignal(),
+            authorize: who,
+          }),
+        )
       } catch (error) {
         const { status, json } = encodeError(error)
         throw decodeError(status, json)
@@ -69,20 +76,20 @@ export async function syncing(
   const metrics = new RecordingMetrics()
   const local = new LocalState({ discardOutput: false, now: () => 0 })
   const writes: { readonly token: string; readonly changes: SyncRequest }[] = []
-  const fault: { on: boolean; stall?: Promise<void> } = { on: false }
+  const outage: { on: boolean; stall?: Promise<void> } = { on: false }
   const node = { data: own }
-  const rights =
+  const permissions =
     tokens && new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => Date.now() })
   const real = remote
-    ? throughCalls(catalog, rights)
-    : catalogTarget(catalog, rights && { callerOf: token => rights.of(token), onDenied: () => undefined })
+    ? throughCalls(catalog, permissions)
+    : catalogTarget(catalog, permissions && { callerOf: token => permissions.of(token), onDenied: () => undefined })
   const target: SyncTarget = {
-    read: (name, token) => (fault.on ? Promise.reject(new Error('no leader')) : real.read(name, token)),
+    read: (name, token) => (outage.on ? Promise.reject(new Error('no leader')) : real.read(name, token)),
     write: async (changes, token) => {
       writes.push({ token, changes })
       onWrite()
-      if (fault.stall !== undefined) await fault.stall
-      return fault.on ? Promise.reject(new Error('no leader')) : real.write(changes, token)
+      if (outage.stall !== undefined) await outage.stall
+      return outage.on ? Promise.reject(new Error('no leader')) : real.write(changes, token)
     },
   }
   const sync = new Sync({
@@ -90,7 +97,7 @@ export async function syncing(
     target,
     tokens: tokens ?? noTokens,
     node: () => node.data,
-    own: servers,
+    consulService: servers,
     checkUpdateInterval: () => interval,
     members: () => 1,
     clock,
@@ -114,5 +121,5 @@ export async function syncing(
       ].join(' '),
     }))
   const written = () => sent().map(({ entries }) => entries)
-  return { catalog, clock, log, metrics, local, sync, sent, written, fault, node }
+  return { catalog, clock, log, metrics, local, sync, sent, written, outage, node }
 }

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { until } from '../support/until.js'
 import { startWebServer } from '../support/web-server.js'
-import { place, startNode } from './node.js'
+import { agentDirs, startNode } from './node.js'
 
 const declare = (port: number) => ({
   service: { name: 'db', tags_from_checks: { primary: { http: `http://127.0.0.1:${port}/`, interval: '1h' } } },
@@ -9,7 +9,7 @@ const declare = (port: number) => ({
 
 t.test('the agent counts as settled once the first result of a tag check is in the catalog', async t => {
   const { port } = await startWebServer(t)
-  const { agent, catalog } = await startNode(t, place(t, { 'db.json': declare(port) }))
+  const { agent, catalog } = await startNode(t, agentDirs(t, { 'db.json': declare(port) }))
   const tags = await until('it has settled', () => agent.settled().ready && catalog.services.get('n1', 'db')?.tags)
   t.strictSame(tags, ['primary'])
 })
@@ -21,7 +21,7 @@ for (const [stop, grace, isAnnounced, expected] of [
 ] as const)
   t.test(`after ${stop}, the restored tags from checks are [${expected.join()}]`, async t => {
     const server = await startWebServer(t)
-    const at = place(t, { 'db.json': declare(server.port), 'agent.json': { restart_grace: grace } })
+    const at = agentDirs(t, { 'db.json': declare(server.port), 'agent.json': { restart_grace: grace } })
     const first = await startNode(t, at)
     await until('it has settled', () => first.agent.settled().ready)
     if (isAnnounced) first.agent.prepareRestart()

@@ -8,7 +8,7 @@ void t.test('a failure to move from LMDB to etcd counts as persistent after thre
   const failures = new MoveFailures({ monotonic: () => now })
   const fail = (): boolean => {
     failures.attemptFailed(error)
-    return failures.isLasting
+    return failures.isPersistent
   }
   failures.started()
   t.strictSame([fail(), fail(), fail()], [false, false, true])
@@ -16,7 +16,7 @@ void t.test('a failure to move from LMDB to etcd counts as persistent after thre
   t.equal(fail(), false)
   now += 15_000
   t.equal(fail(), true)
-  t.match(failures.last, { cause: 'the disk is full', wentBack: false })
+  t.match(failures.last, { cause: 'the disk is full', isReverted: false })
   failures.succeeded()
   t.equal(failures.last, undefined)
 })
@@ -26,10 +26,10 @@ void t.test('the delay before retrying a failed move to etcd doubles, up to an h
   const failures = new MoveFailures({ monotonic: () => now })
   const minutes = Array.from({ length: 8 }, () => {
     const from = now
-    failures.wentBack(error)
+    failures.reverted(error)
     while (failures.blocking !== undefined) now += 60_000
     return (now - from) / 60_000
   })
   t.strictSame(minutes, [1, 2, 4, 8, 16, 32, 60, 60])
-  t.equal(failures.last?.wentBack, true, 'it is reported until a move succeeds')
+  t.equal(failures.last?.isReverted, true, 'it is reported until a move succeeds')
 })

@@ -19,7 +19,7 @@ void t.test('a server is a candidate for the read lease unless performance.read_
       kindOf: () => 'nothing',
     })
     const server = testRpcServer()
-    const peers = sharedPeers({ settings, nodeId: 'id', calls: { server } } as unknown as RoleDeps, () => catalog)
+    const peers = sharedPeers({ settings, nodeId: 'id', rpc: { server } } as unknown as RoleDeps, () => catalog)
     await server.start()
     t.teardown(() => server.close())
     t.equal(peers.address() !== '', offers, JSON.stringify(performance))

@@ -29,7 +29,7 @@ void t.test('a client agent reports a failing lookup, joins once it works, and n
   t.match(client.output, /auto-join lookup failed.*status 403/)
 
   mock.api = () => [200, ec2Page([client.address, '127.0.0.2', server.address])]
-  await cluster.membersAre({ s1: 'alive', c1: 'alive' })
+  await cluster.waitForMembers({ s1: 'alive', c1: 'alive' })
 
   client.write('a.json', config('B'))
   const archive = path.join(client.dataDir, '..', 'debug')

@@ -4,16 +4,16 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { signedHeaders } from '../../src/auto-join/providers/aws-auth.js'
-import { testAuthority, writePem } from '../support/authority.js'
+import { testCa, writePem } from '../support/test-ca.js'
 import { newCluster } from '../support/cluster.js'
 import { startKubeApiServer } from '../support/kube-apiserver.js'
 import { isListening } from '../support/listening.js'
 import { loopbackAddress } from '../support/loopback-address.js'
-import type { Place } from '../support/place.js'
+import type { AgentHost } from '../support/agent-host.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { startCloudMock, type CloudMock } from './cloud-mock.js'
-import { lookUp, scriptEntry } from './lookups.js'
+import { runLookup, scriptEntry } from './lookups.js'
 
 /** Starts moto with a user that may describe instances. `authenticate` makes it check signatures and permissions. */
 async function startMoto(t: Test, { env }: CloudMock) {
@@ -52,7 +52,7 @@ async function startMoto(t: Test, { env }: CloudMock) {
 }
 
 /** A loopback address whose programs see the result of a shell command that mounts something. */
-const placeWithMount = async (mount: string): Promise<Place> => ({
+const hostWithMount = async (mount: string): Promise<AgentHost> => ({
   address: await loopbackAddress(),
   command: (program, args) => ['unshare', ['--mount', 'sh', '-c', `${mount} && exec "$@"`, 'sh', program, ...args]],
 })
@@ -65,10 +65,10 @@ void t.test('moto accepts the AWS request signature, and the lookup filters by t
   await moto.stop(await moto.run('10.0.0.3', 'muster server'))
   await moto.authenticate()
   mock.role = moto.keys
-  t.strictSame(await lookUp(t, moto.entry, mock.env), ['10.0.0.1'])
-  t.equal((await lookUp(t, `${moto.entry} addr_type=public_v4`, mock.env)).length, 1)
+  t.strictSame(await runLookup(t, moto.entry, mock.env), ['10.0.0.1'])
+  t.equal((await runLookup(t, `${moto.entry} addr_type=public_v4`, mock.env)).length, 1)
   const wrong = `${moto.entry} access_key_id=${moto.keys.AccessKeyId} secret_access_key=wrong`
-  await t.rejects(lookUp(t, wrong, mock.env), { message: /status 40[13]: ./ })
+  await t.rejects(runLookup(t, wrong, mock.env), { message: /status 40[13]: ./ })
 })
 
 void t.test('servers bootstrap through EC2 tags, and all agents find them again at new addresses', async t => {
@@ -88,14 +88,14 @@ void t.test('servers bootstrap through EC2 tags, and all agents find them again 
   const instances = await Promise.all(cluster.servers.map(({ address }) => moto.run(address, 'muster server')))
   await started
   const everyone = { s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive', c2: 'alive' } as const
-  await cluster.membersAre(everyone)
+  await cluster.waitForMembers(everyone)
   for (const server of cluster.servers)
     await until('all vote', async () => (await server.get<string[]>('/v1/status/peers')).length === 3)
   await running.put('/v1/kv/a', 'b')
 
   await Promise.all([restarted, ...cluster.servers].map(agent => agent.crash()))
   for (const id of instances) await moto.stop(id)
-  for (const server of cluster.servers) server.place = { ...server.place, address: await loopbackAddress() }
+  for (const server of cluster.servers) server.host = { ...server.host, address: await loopbackAddress() }
   const moved = Promise.all(cluster.servers.map(server => server.start()))
   for (const { address } of cluster.servers) await moto.run(address, 'muster server')
   await moved
@@ -137,17 +137,17 @@ void t.test('agents in pods find each other through the Kubernetes API, also aft
   await addPod('web', 'web', { phase: 'Running', podIP: '127.0.0.9' })
   const env = { KUBERNETES_SERVICE_HOST: new URL(kube.url).hostname, KUBERNETES_SERVICE_PORT: '6443' }
   const flags = ['-retry-join=provider=k8s label_selector="app=muster"', '-retry-interval=1s', '-log-level=debug']
-  const place = () => placeWithMount(`mount --bind ${directory} /var/run`)
+  const host = () => hostWithMount(`mount --bind ${directory} /var/run`)
   for (const name of ['s1', 's2'])
     await cluster.add({
       name,
       role: 'server',
       expect: 2,
       env,
-      place: await place(),
+      host: await host(),
       flags: [...flags, '-serf-lan-port=7301'],
     })
-  const client = await cluster.add({ name: 'c1', role: 'client', env, place: await place(), flags })
+  const client = await cluster.add({ name: 'c1', role: 'client', env, host: await host(), flags })
   await Promise.all(cluster.agents.map(agent => agent.start()))
   const allReport = (pattern: RegExp) =>
     Promise.all(
@@ -161,7 +161,7 @@ void t.test('agents in pods find each other through the Kubernetes API, also aft
   await mountToken('muster')
   await allReport(/pods match, but none is running and ready/)
   for (const { name, address } of cluster.servers) await addPod(name, 'muster', { phase: 'Running', podIP: address })
-  await cluster.membersAre({ s1: 'alive', s2: 'alive', c1: 'alive' })
+  await cluster.waitForMembers({ s1: 'alive', s2: 'alive', c1: 'alive' })
   t.notMatch(client.output, '127.0.0.9')
 })
 
@@ -171,16 +171,16 @@ void t.test('a server joins the WAN through SRV records', async t => {
   const first = await (await cluster.add({ name: 's1', role: 'server', expect: 1, conf })).start()
   fs.writeFileSync(resolvConf, `nameserver ${first.address}\n`)
   const flags = ['-datacenter=dc2', '-retry-join-wan=provider=srv service=wan domain=service.consul']
-  const place = await placeWithMount(`mount --bind ${resolvConf} /etc/resolv.conf`)
-  await (await cluster.add({ name: 's2', role: 'server', expect: 1, place, flags })).start()
+  const host = await hostWithMount(`mount --bind ${resolvConf} /etc/resolv.conf`)
+  await (await cluster.add({ name: 's2', role: 'server', expect: 1, host, flags })).start()
   t.ok(await until('they federate', async () => (await first.get<string[]>('/v1/catalog/datacenters')).includes('dc2')))
 })
 
 void t.test('a client agent gets its certificate although the lookup also finds other programs', async t => {
-  const [cluster, authority, mock] = [newCluster(t), testAuthority(), await startCloudMock(t)]
+  const [cluster, testRoot, mock] = [newCluster(t), testCa(), await startCloudMock(t)]
   const { ca, cert, key } = writePem(temporaryDirectory(t), {
-    ca: authority.ca,
-    ...authority.sign('server.dc1.consul'),
+    ca: testRoot.ca,
+    ...testRoot.sign('server.dc1.consul'),
   })
   const tls = { ca_file: ca, verify_outgoing: true, verify_server_hostname: true }
   const own = { cert_file: cert, key_file: key, verify_incoming: true, encrypt: Buffer.alloc(32, 1).toString('base64') }
@@ -195,7 +195,7 @@ void t.test('a client agent gets its certificate although the lookup also finds 
       conf: { 'a.json': { ...tls, retry_join, auto_encrypt: { tls: true } } },
     })
   ).start()
-  await t.resolves(cluster.membersAre({ s1: 'alive', c1: 'alive' }))
+  await t.resolves(cluster.waitForMembers({ s1: 'alive', c1: 'alive' }))
 })
 
 void t.test('a lookup times out on a silent metadata service and on a hanging program', async t => {
@@ -203,7 +203,7 @@ void t.test('a lookup times out on a silent metadata service and on a hanging pr
   mock.api = () => 'hang'
   const entry = `provider=aws tag_key=a tag_value=b endpoint=${mock.url}`
   await Promise.all([
-    t.rejects(lookUp(t, entry, mock.env), { message: /hop limit of 2.*no response within 10 s/ }),
-    t.rejects(lookUp(t, 'exec=sleep 600'), { message: /did not finish within 30 s/ }),
+    t.rejects(runLookup(t, entry, mock.env), { message: /hop limit of 2.*no response within 10 s/ }),
+    t.rejects(runLookup(t, 'exec=sleep 600'), { message: /did not finish within 30 s/ }),
   ])
 })

@@ -4,16 +4,16 @@ import { SecretValues } from '../../src/lib/text/secret-values.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { until } from '../support/until.js'
-import { lookUp, newAutoJoin, scriptEntry } from './lookups.js'
+import { runLookup, newAutoJoin, scriptEntry } from './lookups.js'
 
 const count = (addresses: readonly string[]): Promise<number> => Promise.resolve(addresses.length)
 
 void t.test('an exec lookup returns the addresses that the program prints', async t => {
   const { entry } = scriptEntry(t, `echo note > /dev/stderr; printf '"10.0.0.2"\\t10.0.0.1\\r\\n%s\\n' "$*"`)
-  t.strictSame(await lookUp(t, `${entry}  10.0.0.1 [fd00::1]:7000 2001:db8:1:2:3:4:5:6`), [
+  t.strictSame(await runLookup(t, `${entry}  10.0.0.1 [fd00::1]:7000 2001:db8:1:2:3:4:5:6`), [
     ...['10.0.0.1', '10.0.0.2', '2001:db8:1:2:3:4:5:6', '[fd00::1]:7000'],
   ])
-  t.equal((await lookUp(t, scriptEntry(t, 'seq -f 10.0.0.%g 200').entry)).length, 64)
+  t.equal((await runLookup(t, scriptEntry(t, 'seq -f 10.0.0.%g 200').entry)).length, 64)
 })
 
 void t.test('the error of an exec lookup describes how the program failed', async t => {
@@ -25,9 +25,9 @@ void t.test('the error of an exec lookup describes how the program failed', asyn
     ['head -c 2000000 /dev/zero', 'printed more than 1048576 bytes'],
     ['seq 10000 >&2; exit 1', /^exec=.{495} \.\.\. .{495}10000$/],
   ] as const)
-    await t.rejects(lookUp(t, scriptEntry(t, script).entry), { message }, script)
-  await t.rejects(lookUp(t, 'exec=/no/such/program'), { message: 'cannot start the program (ENOENT)' })
-  await t.rejects(lookUp(t, 'exec=echo $(id);'), { message: 'found $(id);' }, 'there is no shell')
+    await t.rejects(runLookup(t, scriptEntry(t, script).entry), { message }, script)
+  await t.rejects(runLookup(t, 'exec=/no/such/program'), { message: 'cannot start the program (ENOENT)' })
+  await t.rejects(runLookup(t, 'exec=echo $(id);'), { message: 'found $(id);' }, 'there is no shell')
 })
 
 void t.test('a failed lookup is logged without secrets, and the other entries are still joined', async t => {
@@ -65,7 +65,7 @@ void t.test('repeated lookups back off up to the interval, with jitter, and rese
   const join = (): Promise<number> => Promise.resolve(times.push(clock.monotonic()))
   autoJoin.rejoin(join)
   t.equal(clock.pending, 0, 'not before the first join')
-  const lookUpAfter = async (start: () => unknown): Promise<void> => {
+  const expectLookupAfter = async (start: () => unknown): Promise<void> => {
     const before = times.length
     for (start(); clock.pending === 0; start()) await clock.advance(250)
     while (clock.pending > 0) await clock.advance(250)
@@ -75,10 +75,10 @@ void t.test('repeated lookups back off up to the interval, with jitter, and rese
   const rejoin = (): void => {
     autoJoin.rejoin(join)
   }
-  await lookUpAfter(() => autoJoin.join([], join))
-  for (let round = 0; round < 4; round++) await lookUpAfter(rejoin)
+  await expectLookupAfter(() => autoJoin.join([], join))
+  for (let round = 0; round < 4; round++) await expectLookupAfter(rejoin)
   await clock.advance(100_000)
-  await lookUpAfter(rejoin)
+  await expectLookupAfter(rejoin)
   t.strictSame(
     times.map((time, at) => time - (times[at - 1] ?? 0)),
     [250, 1000 + 500, 2000 + 1000, 4000 + 2000, 8000 + 2000, 100_000 + 250],

@@ -21,7 +21,7 @@ export function newAutoJoin(t: Test, entries: readonly string[], more: Partial<A
 }
 
 /** Runs one lookup as an agent does, and returns the sorted addresses. */
-export async function lookUp(t: Test, entry: string, env?: AutoJoinOptions['env']): Promise<readonly string[]> {
+export async function runLookup(t: Test, entry: string, env?: AutoJoinOptions['env']): Promise<readonly string[]> {
   let found: readonly string[] = []
   await newAutoJoin(t, [entry], env && { env }).join([], addresses => Promise.resolve((found = addresses).length))
   return found.toSorted()

@@ -1,6 +1,6 @@
 import t, { type Test } from 'tap'
 import { ec2Page, startCloudMock, type MockRequest } from './cloud-mock.js'
-import { lookUp } from './lookups.js'
+import { runLookup } from './lookups.js'
 
 async function ec2(t: Test) {
   const mock = await startCloudMock(t)
@@ -10,7 +10,7 @@ async function ec2(t: Test) {
     return [200, isSecond ? ec2Page(['10.0.0.3']) : ec2Page(['10.0.0.1', '10.0.0.2'], 'a+b=')]
   }
   const entry = `provider=aws tag_key=role tag_value="a b" endpoint=${mock.url}`
-  return { mock, find: (more = '', env = {}) => lookUp(t, `${entry} ${more}`, { ...mock.env, ...env }) }
+  return { mock, find: (more = '', env = {}) => runLookup(t, `${entry} ${more}`, { ...mock.env, ...env }) }
 }
 
 const signer = (request: MockRequest | undefined): readonly unknown[] => [
@@ -47,12 +47,16 @@ void t.test('unsupported credential types are errors that suggest exec=', async 
     await t.rejects(find('', { [name]: 'a' }), { message: new RegExp(`${name} selects are not supported.*exec=`) })
   await t.rejects(find('', { AWS_EC2_METADATA_DISABLED: 'true' }), { message: /DISABLED.*exec=/ })
   const withFile = { ...mock.env, GOOGLE_APPLICATION_CREDENTIALS: '/a.json' }
-  await t.rejects(lookUp(t, 'provider=gce tag_value=a', withFile), { message: /GOOGLE_APPLICATION_CREDENTIALS.*exec=/ })
-  await t.rejects(lookUp(t, 'provider=k8s', mock.env), { message: /outside a pod.*exec=/ })
+  await t.rejects(runLookup(t, 'provider=gce tag_value=a', withFile), {
+    message: /GOOGLE_APPLICATION_CREDENTIALS.*exec=/,
+  })
+  await t.rejects(runLookup(t, 'provider=k8s', mock.env), { message: /outside a pod.*exec=/ })
   t.strictSame(mock.requests, [])
   mock.role = undefined
   await t.rejects(find(), { message: /security-credentials\/: status 404; attach an instance role.*exec=/ })
-  await t.rejects(lookUp(t, 'provider=gce tag_value=a', mock.env), { message: /404; attach a service account.*exec=/ })
+  await t.rejects(runLookup(t, 'provider=gce tag_value=a', mock.env), {
+    message: /404; attach a service account.*exec=/,
+  })
 })
 
 void t.test('a bad API response is an error without credentials or request IDs', async t => {
@@ -75,7 +79,7 @@ void t.test('a redirect of the metadata service is not followed', async t => {
   const { mock, find } = await ec2(t)
   mock.api = () => [307, '', { location: `${mock.url}/elsewhere` }]
   await t.rejects(find(), { message: /status 307/ })
-  await t.rejects(lookUp(t, 'provider=gce tag_value=a', mock.env), { message: /status 307/ })
+  await t.rejects(runLookup(t, 'provider=gce tag_value=a', mock.env), { message: /status 307/ })
   t.equal(mock.requests.length, 2)
 })
 
@@ -96,7 +100,7 @@ void t.test('gce returns the first interface of the running instances in matchin
     }
     return [200, { items, nextPageToken: 'second' }]
   }
-  const find = (keys: string) => lookUp(t, `provider=gce ${keys}`, mock.env)
+  const find = (keys: string) => runLookup(t, `provider=gce ${keys}`, mock.env)
   const sent = (): readonly unknown[] => [mock.requests.at(-1)?.path, mock.requests.at(-1)?.query.get('filter')]
   t.strictSame(await find('tag_value=a'), ['10.0.0.1', '10.0.0.2'])
   t.strictSame(sent(), ['/compute/v1/projects/own-project/aggregated/instances', '(tags.items:"a")'])

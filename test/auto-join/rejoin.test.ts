@@ -7,26 +7,29 @@ import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'
 import { newAutoJoin, scriptEntry } from './lookups.js'
 
-void t.test('servers whose first lookups find only themselves still form a cluster, and then stop the lookups', async t => {
-  const world = new MemoryServers()
-  const servers = [world.make(), world.make(), world.make()]
-  const script = scriptEntry(t, 'echo $1')
-  const passing = (what: string, holds: () => boolean) => until(what, () => world.clock.advance(250).then(holds))
-  for (const server of servers) {
-    const autoJoin = newAutoJoin(t, [`${script.entry} ${server.host}`], { clock: world.clock, interval: 2000 })
-    server.start({ retryJoin: { addresses: [], autoJoin, interval: 2000, maxAttempts: 0 } })
-  }
-  await passing('each has joined itself', () => servers.every(({ log }) => log.messages('info').includes('joined')))
-  script.write(`echo ${servers.map(({ host }) => host).join(' ')}`)
-  await passing('they know each other', () => servers.every(({ formation }) => formation.servers().length === 3))
-  await world.agree(servers)
-  const runs = script.runs()
-  for (let round = 0; round < 20; round++) {
-    await world.clock.advance(3000)
-    await new Promise<void>(resolve => commandClock.after(10, resolve))
-  }
-  t.ok(script.runs() <= runs + servers.length, 'only lookups that had begun')
-})
+void t.test(
+  'servers whose first lookups find only themselves still form a cluster, and then stop the lookups',
+  async t => {
+    const world = new MemoryServers()
+    const servers = [world.make(), world.make(), world.make()]
+    const script = scriptEntry(t, 'echo $1')
+    const passing = (what: string, holds: () => boolean) => until(what, () => world.clock.advance(250).then(holds))
+    for (const server of servers) {
+      const autoJoin = newAutoJoin(t, [`${script.entry} ${server.host}`], { clock: world.clock, interval: 2000 })
+      server.start({ retryJoin: { addresses: [], autoJoin, interval: 2000, maxAttempts: 0 } })
+    }
+    await passing('each has joined itself', () => servers.every(({ log }) => log.messages('info').includes('joined')))
+    script.write(`echo ${servers.map(({ host }) => host).join(' ')}`)
+    await passing('they know each other', () => servers.every(({ formation }) => formation.servers().length === 3))
+    await world.waitForCluster(servers)
+    const runs = script.runs()
+    for (let round = 0; round < 20; round++) {
+      await world.clock.advance(3000)
+      await new Promise<void>(resolve => commandClock.after(10, resolve))
+    }
+    t.ok(script.runs() <= runs + servers.length, 'only lookups that had begun')
+  },
+)
 
 void t.test('a WAN lookup is repeated while it finds only this datacenter, and after another one is lost', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]

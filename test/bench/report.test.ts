@@ -7,7 +7,7 @@ import { cellsOf } from '../../bench/support/row.js'
 
 t.test('the benchmark ratio is the median of the per-round ratios, not the quotient of the medians', async t => {
   t.hasStrict(
-    cellsOf({ what: 'a', unit: '/s', ours: 12_345, peer: { value: 10_000, ratios: [3, 0.5, 1.5] }, bare: 24_690 }),
+    cellsOf({ label: 'a', unit: '/s', ours: 12_345, peer: { value: 10_000, ratios: [3, 0.5, 1.5] }, bare: 24_690 }),
     {
       ours: '12,300/s',
       ratio: '1.50',
@@ -19,8 +19,8 @@ t.test('the benchmark ratio is the median of the per-round ratios, not the quoti
 
 t.test('a chart bar starts at 1, and the ratios 0.5 and 2 give bars of equal length', async t => {
   const svg = ratioChart('a & b', [
-    { what: '<', ratio: '0.5' },
-    { what: 'b', ratio: '2' },
+    { label: '<', ratio: '0.5' },
+    { label: 'b', ratio: '2' },
   ])
   const [half, twice] = [...svg.matchAll(/<rect x="(\d+)" y="\d+" width="(\d+)"/g)].map(([, x, width]) => [
     Number(x),
@@ -39,8 +39,8 @@ t.test('the sizing table names the resource that is closest to its limit', async
 
 t.test("the README's performance table has the same ratios as the benchmark page", async t => {
   const [readme, page] = [fs.readFileSync('README.md', 'utf8'), fs.readFileSync('docs/benchmarks.md', 'utf8')]
-  const comparisons = [...page.matchAll(/^\| (.+?) \|.*\*\*([\d.]+)\*\*/gm)].map(([, what = '', ratio]) => ({
-    what,
+  const comparisons = [...page.matchAll(/^\| (.+?) \|.*\*\*([\d.]+)\*\*/gm)].map(([, label = '', ratio]) => ({
+    label,
     unit: '/s' as const,
     ours: 0,
     peer: { value: 0, ratios: [Number(ratio)] },

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
 import t from 'tap'
-import { Index, type Row } from '../../src/catalog/bucket.js'
+import { Index, type TableRow } from '../../src/catalog/bucket.js'
 
 interface Value {
   readonly name: string | undefined
@@ -13,19 +13,19 @@ t.test('a secondary index returns its rows in order after every change', async t
     key: fc.constantFrom(...'abcde'),
     rank: fc.option(fc.nat(2)),
     name: fc.constantFrom('web', 'db', undefined),
-    asked: fc.constantFrom('web', 'db'),
+    queried: fc.constantFrom('web', 'db'),
   })
   const property = fc.property(fc.array(change, { maxLength: 60, size: 'max' }), changes => {
     const index = new Index<Value>()
-    const rows = new Map<string, Row<Value> | undefined>()
-    return changes.every(({ key, rank, name, asked }) => {
+    const rows = new Map<string, TableRow<Value> | undefined>()
+    return changes.every(({ key, rank, name, queried }) => {
       const order = `${rank ?? ''}${key}`
       const after = rank === null ? undefined : { key, order, value: { name, order } }
       index.replace({ before: rows.get(key), after }, value => value.name)
       rows.set(key, after)
-      const expected = [...rows.values()].flatMap(row => (row?.value.name === asked ? row.order : [])).sort()
-      const found = index.values(asked).map(value => value.order)
-      return isDeepStrictEqual(found, expected) && index.has(asked) === expected.length > 0
+      const expected = [...rows.values()].flatMap(row => (row?.value.name === queried ? row.order : [])).sort()
+      const found = index.values(queried).map(value => value.order)
+      return isDeepStrictEqual(found, expected) && index.has(queried) === expected.length > 0
     })
   })
   t.doesNotThrow(() => {

@@ -1,9 +1,9 @@
 import t from 'tap'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { Catalog, deregister, nodeKey, register, removeNode, serviceKey } from '../../src/catalog/index.js'
-import type { Command } from '../../src/catalog/index.js'
+import type { CatalogCommand } from '../../src/catalog/index.js'
 import { openMemoryStore } from '../../src/store/index.js'
-import type { Batch, Store } from '../../src/store/index.js'
+import type { ChangeBatch, Store } from '../../src/store/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { contents, openCatalog } from './samples.js'
 
@@ -12,13 +12,13 @@ const node = { node: 'n1', address: '192.0.2.1' }
 /**
  * Increments a counter in a node's meta if the node is unchanged, so each such write depends on the previous one.
  */
-const countUp: Command<number> = state => {
-  const standing = state.nodes.find('n1')
+const countUp: CatalogCommand<number> = state => {
+  const existing = state.nodes.find('n1')
   const key = nodeKey('n1')
-  const count = Number(standing?.meta?.count ?? 0) + 1
+  const count = Number(existing?.meta?.count ?? 0) + 1
   const value = Buffer.from(JSON.stringify({ ...node, meta: { count: String(count) } }))
   return {
-    when: [standing === undefined ? { test: 'absent', key } : { test: 'unmodified', key, modified: standing.modified }],
+    when: [existing === undefined ? { test: 'absent', key } : { test: 'unmodified', key, modified: existing.modified }],
     then: [{ kind: 'put', key, value }],
     result: count,
   }
@@ -36,7 +36,7 @@ function lagging(store: Store): Store & { hold(): void; release(): void } {
     status: () => store.status(),
     close: () => store.close(),
     watch: (after, on) =>
-      store.watch(after, (batch: Batch) => {
+      store.watch(after, (batch: ChangeBatch) => {
         if (held === undefined) on(batch)
         else
           held.push(() => {
@@ -224,22 +224,22 @@ void t.test('a catalog that lags behind the store catches up before it responds'
   await t.test('a barrier fails with CATALOG_BEHIND if the catalog has not caught up in 15 s', async t => {
     const { behind, clock } = await setUp()
     const barrier = behind.barrier()
-    const refused = t.rejects(barrier, {
+    const rejected = t.rejects(barrier, {
       code: 'CATALOG_BEHIND',
       message: /at revision 1 and did not reach 2 within 15 s/,
     })
     await settled(barrier)
     await clock.advance(15_000)
-    await refused
+    await rejected
   })
 
   await t.test('a pending barrier and later writes fail with CATALOG_CLOSED once the catalog closes', async t => {
     const { behind } = await setUp()
     const waiting = behind.barrier()
-    const refused = t.rejects(waiting, { code: 'CATALOG_CLOSED', status: 503 })
+    const rejected = t.rejects(waiting, { code: 'CATALOG_CLOSED', status: 503 })
     await settled(waiting)
     behind.close()
-    await refused
+    await rejected
     await t.rejects(behind.execute(register(node)), { code: 'CATALOG_CLOSED' })
     await t.rejects(behind.barrier(), { code: 'CATALOG_CLOSED' })
   })
@@ -272,19 +272,19 @@ void t.test('an unreadable store value is reported and treated as absent', async
       { kind: 'put', key: 'elsewhere/x', value: Buffer.from('?') },
     ],
   })
-  const told: string[] = []
+  const reported: string[] = []
   const catalog = await Catalog.open({
     store,
     clock: systemClock,
     onUnreadable: (key, error) => {
-      told.push(`${key} ${error.code}`)
+      reported.push(`${key} ${error.code}`)
     },
   })
   await catalog.execute(register({ ...node, service: { name: 'web' } }))
-  t.strictSame(told, ['service/n1/bad CATALOG_UNREADABLE'], 'once, and tables of others are none of its business')
+  t.strictSame(reported, ['service/n1/bad CATALOG_UNREADABLE'], 'once, and tables of others are none of its business')
   await store.commit({ when: [], then: [{ kind: 'put', key: serviceKey('n1', 'web'), value: Buffer.from('garbage') }] })
   t.strictSame(catalog.health.instances('web'), [])
-  t.equal(told.length, 2)
+  t.equal(reported.length, 2)
   t.equal(catalog.health.topics.instances('web').index, catalog.revision)
   await catalog.execute(register({ ...node, service: { name: 'web' } }))
   t.equal(catalog.health.instances('web').length, 1, 'and are written over')

@@ -19,16 +19,16 @@ t.test('a write waits exactly if it depends on an in-flight write', async t => {
   const step = fc.oneof(fc.constant(undefined), fc.record({ reads: fc.oneof(fc.constant([]), keys), writes: keys }))
   const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), steps => {
     const order = new CommitOrder()
-    const inFlight: (Keys & { readonly place: CommitPosition })[] = []
+    const inFlight: (Keys & { readonly position: CommitPosition })[] = []
     return steps.every(arriving => {
       if (arriving === undefined) {
-        inFlight.shift()?.place.leave()
+        inFlight.shift()?.position.leave()
         return true
       }
       const mustWait = inFlight.some(other => dependsOn(arriving, other))
-      const place = enter(order, arriving)
-      inFlight.push({ ...arriving, place })
-      return mustWait === (place.turn !== undefined)
+      const position = enter(order, arriving)
+      inFlight.push({ ...arriving, position })
+      return mustWait === (position.ready !== undefined)
     })
   })
   t.doesNotThrow(() => {
@@ -40,8 +40,8 @@ t.test('a write still waits for a slow one that many others have overtaken', asy
   const order = new CommitOrder()
   const slow = enter(order, { reads: [], writes: ['a'] })
   for (let i = 0; i < 100; i++) enter(order, { reads: [], writes: ['b'] }).leave()
-  const { turn } = enter(order, { reads: ['a', 'b'], writes: ['c'] })
-  const state = () => Promise.race([turn?.then(() => 'goes'), nextTurn().then(() => 'waits')])
+  const { ready } = enter(order, { reads: ['a', 'b'], writes: ['c'] })
+  const state = () => Promise.race([ready?.then(() => 'goes'), nextTurn().then(() => 'waits')])
   t.equal(await state(), 'waits')
   slow.leave()
   t.equal(await state(), 'goes')

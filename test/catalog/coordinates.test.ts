@@ -121,10 +121,10 @@ void t.test('sorting by distance is stable, with the origin first and nodes with
       fc.array(name, { maxLength: 20 }),
       fc.dictionary(name, fc.integer({ min: 0, max: 5 })),
       name,
-      (nodes, places, origin) => {
+      (nodes, positions, origin) => {
         const items = nodes.map((node, i) => ({ node, i }))
         const coordinateOf = (node: string): Coordinate | undefined =>
-          places[node] === undefined ? undefined : at(places[node])
+          positions[node] === undefined ? undefined : at(positions[node])
         const sorted = nearestFirst(items, origin, ({ node }) => node.toUpperCase(), coordinateOf)
         const from = coordinateOf(origin)
         const distance = (node: string): number => {

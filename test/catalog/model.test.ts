@@ -3,10 +3,10 @@ import fc from 'fast-check'
 import t from 'tap'
 import { MusterError } from '../../src/lib/errors.js'
 import { Catalog, deregister, pushNode, register, syncNode } from '../../src/catalog/index.js'
-import type { CatalogReads, Command, RegisterRequest, SyncRequest, Topic } from '../../src/catalog/index.js'
+import type { CatalogReads, CatalogCommand, RegisterRequest, SyncRequest, Topic } from '../../src/catalog/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { openMemoryStore } from '../../src/store/index.js'
-import { counted, engines, type Counted, type Engine } from '../support/engines.js'
+import { countCommits, engines, type CountedStore, type TestEngine } from '../support/engines.js'
 import { Model } from './model.js'
 import { checkData, nodeData, serviceData, uuid } from './samples.js'
 
@@ -45,14 +45,14 @@ const checks = few(check, value => value.id)
 
 interface Step {
   readonly run: (model: Model) => boolean
-  readonly command: Command<unknown>
+  readonly command: CatalogCommand<unknown>
 }
-interface Told {
+interface LabeledStep {
   readonly text: string
   readonly step: Step
 }
 
-const told = (text: string, step: Step): Told => ({ text, step })
+const labeled = (text: string, step: Step): LabeledStep => ({ text, step })
 const registration = fc
   .record({ node, skipNodeUpdate: fc.boolean(), service: fc.option(service, { nil: undefined }), checks })
   .map(given => {
@@ -62,7 +62,7 @@ const registration = fc
       checks: given.checks.map(item => checkData({ ...item, node: given.node.node })),
       ...(given.service === undefined ? {} : { service: given.service }),
     }
-    return told(`register ${JSON.stringify(request)}`, {
+    return labeled(`register ${JSON.stringify(request)}`, {
       run: model => model.register(request),
       command: register(request),
     })
@@ -74,7 +74,7 @@ const removal = fc
     checkId: fc.constantFrom('', ...checkIds),
   })
   .map(request =>
-    told(`deregister ${JSON.stringify(request)}`, {
+    labeled(`deregister ${JSON.stringify(request)}`, {
       run: model => model.deregister(request),
       command: deregister(request),
     }),
@@ -94,42 +94,42 @@ const push = fc
       put: { services: given.services.map(serviceData), checks: given.checks.map(checkData) },
       remove: { services: gone, checks: given.goneChecks },
     }
-    return told(`sync ${JSON.stringify(request)}`, { run: model => model.sync(request), command: syncNode(request) })
+    return labeled(`sync ${JSON.stringify(request)}`, { run: model => model.sync(request), command: syncNode(request) })
   })
 const steps = fc.array(fc.oneof(registration, push, removal), { maxLength: 20 })
 
 /** Each topic with the result of its query, computed by the model. */
-function topics(catalog: CatalogReads, engine: Engine): { topic: Topic; answer: (model: Model) => unknown }[] {
+function topics(catalog: CatalogReads, engine: TestEngine): { topic: Topic; resultOf: (model: Model) => unknown }[] {
   const on = <T extends { node: string }>(rows: T[], name: string): T[] =>
     rows.filter(row => row.node.toLowerCase() === name.toLowerCase())
   return [
     // etcd's revision also counts its internal writes.
-    ...(engine.clocked ? [{ topic: catalog.topics.all(), answer: (model: Model) => model.revision }] : []),
-    { topic: catalog.nodes.topics.all(), answer: model => model.nodes() },
-    { topic: catalog.services.topics.names(), answer: model => model.names() },
+    ...(engine.usesInjectedClock ? [{ topic: catalog.topics.all(), resultOf: (model: Model) => model.revision }] : []),
+    { topic: catalog.nodes.topics.all(), resultOf: model => model.nodes() },
+    { topic: catalog.services.topics.names(), resultOf: model => model.names() },
     {
       topic: catalog.services.topics.namesOnNodes(),
-      answer: model =>
+      resultOf: model =>
         model
           .services()
           .map(({ node, id, name, tags }) => [node.toLowerCase(), id, name, tags, on(model.nodes(), node)[0]?.meta]),
     },
-    { topic: catalog.checks.topics.inState('any'), answer: model => model.checks() },
+    { topic: catalog.checks.topics.inState('any'), resultOf: model => model.checks() },
     ...states.map(state => ({
       topic: catalog.checks.topics.inState(state),
-      answer: (model: Model) => model.checks().filter(item => item.status === state),
+      resultOf: (model: Model) => model.checks().filter(item => item.status === state),
     })),
     ...['WEB', 'db', 'never'].map(name => ({
       topic: catalog.health.topics.instances(name),
-      answer: (model: Model) => model.instances(name),
+      resultOf: (model: Model) => model.instances(name),
     })),
     ...['WEB', 'db', 'never'].map(name => ({
       topic: catalog.checks.topics.ofService(name),
-      answer: (model: Model) => model.checks().filter(item => item.serviceName.toLowerCase() === name.toLowerCase()),
+      resultOf: (model: Model) => model.checks().filter(item => item.serviceName.toLowerCase() === name.toLowerCase()),
     })),
     ...['N1', 'n1-b', 'ü/%', 'never'].map(name => ({
       topic: catalog.nodes.topics.one(name),
-      answer: (model: Model) => [on(model.nodes(), name), on(model.services(), name), on(model.checks(), name)],
+      resultOf: (model: Model) => [on(model.nodes(), name), on(model.services(), name), on(model.checks(), name)],
     })),
   ]
 }
@@ -197,22 +197,22 @@ const canonical = (json: string): unknown => JSON.parse(json)
 interface Run {
   readonly catalog: Catalog
   readonly model: Model
-  readonly written: Counted
-  readonly engine: Engine
+  readonly written: CountedStore
+  readonly engine: TestEngine
 }
 
 /** Assertions throw in here, so that fast-check can look for the shortest sequence that fails. */
-async function runStep({ catalog, model, written, engine }: Run, { text, step }: Told): Promise<void> {
-  const watched = topics(catalog, engine).map(({ topic, answer }) => ({
+async function runStep({ catalog, model, written, engine }: Run, { text, step }: LabeledStep): Promise<void> {
+  const watched = topics(catalog, engine).map(({ topic, resultOf }) => ({
     topic,
-    answer,
+    resultOf,
     index: topic.index,
-    before: JSON.stringify(answer(model)),
+    before: JSON.stringify(resultOf(model)),
   }))
   const stops = watched.map(() => new AbortController())
   const waits = watched.map(({ topic, index }, i) => catalog.wait(topic, index, 60_000, stops[i]?.signal))
   const commits = written.commits
-  const refused = await catalog.execute(step.command).then(
+  const rejected = await catalog.execute(step.command).then(
     () => false,
     (error: unknown) => {
       if (error instanceof MusterError && error.code.startsWith('CATALOG_')) return true
@@ -222,13 +222,13 @@ async function runStep({ catalog, model, written, engine }: Run, { text, step }:
   // A change gets the revision that the store gave it.
   model.revision = Math.max(model.revision, written.revision - 1)
   const accepted = step.run(model)
-  assert.equal(refused, !accepted, `${text} ${accepted ? 'is accepted' : 'is refused'}`)
+  assert.equal(rejected, !accepted, `${text} ${accepted ? 'is accepted' : 'is refused'}`)
   assert.equal(written.commits - commits, model.changed ? 1 : 0, `${text} writes only what changes something`)
   assert.deepEqual(canonical(reads(catalog)), canonical(expected(model)), `${text} leaves what the model has`)
   for (const stop of stops) stop.abort()
   const woken = await Promise.all(waits)
-  watched.forEach(({ topic, answer, index, before }, i) => {
-    const changed = JSON.stringify(answer(model)) !== before
+  watched.forEach(({ topic, resultOf, index, before }, i) => {
+    const changed = JSON.stringify(resultOf(model)) !== before
     assert.equal(topic.index, changed ? model.revision : index, `${text}: ${topic.name} ${changed ? 'moves' : 'stays'}`)
     assert.equal(woken[i], changed, `${text}: waiters on ${topic.name} ${changed ? 'wake' : 'sleep on'}`)
   })
@@ -240,14 +240,14 @@ for (const engine of engines(t)) {
     async () => {
       await fc.assert(
         fc.asyncProperty(steps, async sequence => {
-          const written = counted(await engine.open(systemClock))
+          const written = countCommits(await engine.open(systemClock))
           const { store } = written
           const catalog = await Catalog.open({ store, clock: systemClock })
           const model = new Model(catalog.revision)
           try {
             for (const step of sequence) {
               await runStep({ catalog, model, written, engine }, step)
-              if (engine.clocked) assert.equal(catalog.revision, model.revision, 'a revision for each change')
+              if (engine.usesInjectedClock) assert.equal(catalog.revision, model.revision, 'a revision for each change')
             }
             const fresh = await Catalog.open({ store, clock: systemClock })
             assert.deepEqual(
@@ -255,7 +255,7 @@ for (const engine of engines(t)) {
               canonical(reads(catalog)),
               'a load gives the state that watching gave',
             )
-            if (engine.clocked) assert.equal(fresh.revision, catalog.revision)
+            if (engine.usesInjectedClock) assert.equal(fresh.revision, catalog.revision)
             for (const [i, { topic }] of topics(fresh, engine).entries()) {
               assert.equal(topic.index, fresh.revision, 'after a load everything is at the loaded revision')
               assert.ok(

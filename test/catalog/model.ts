@@ -22,7 +22,7 @@ const at = (node: string, id: string): string => `${low(node)}\n${id}`
 const bytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b))
 
 /** Thrown by the model where the catalog must reject a command. */
-class Refused extends Error {}
+class Rejected extends Error {}
 
 /**
  * A reference model of the catalog: plain maps, with every result computed from scratch. It is slow, but too simple to
@@ -40,12 +40,12 @@ export class Model {
 
   register(request: RegisterRequest): boolean {
     return this.#transact(plain => {
-      const standing = plain.nodes.get(low(request.node))
+      const existing = plain.nodes.get(low(request.node))
       const { id = '', address = '', taggedAddresses = null, meta = null } = request
       const node =
-        request.skipNodeUpdate === true && standing !== undefined
-          ? standing.node
-          : place(plain, { node: request.node, id, address, taggedAddresses, meta })
+        request.skipNodeUpdate === true && existing !== undefined
+          ? existing.node
+          : putNode(plain, { node: request.node, id, address, taggedAddresses, meta })
       if (request.service !== undefined) {
         const service = serviceData({ ...request.service, id: request.service.id ?? request.service.name ?? '', node })
         plain.services.set(at(node, service.id), service)
@@ -66,7 +66,7 @@ export class Model {
     return this.#transact(plain => {
       // A check gets its service's new name even if the same request changes the case of the node name.
       const namesBefore = new Map([...plain.checks].map(([key, { serviceName }]) => [key, serviceName]))
-      const node = place(plain, wanted)
+      const node = putNode(plain, wanted)
       const putChecks = new Set(put.checks.map(check => check.id))
       for (const service of put.services) plain.services.set(at(node, service.id), { ...service, node })
       for (const check of put.checks) putCheck(plain, { ...check, node })
@@ -139,9 +139,9 @@ export class Model {
     const after = { nodes: new Map(before.nodes), services: new Map(before.services), checks: new Map(before.checks) }
     try {
       change(after)
-    } catch (refused) {
-      if (refused instanceof Refused) return false
-      throw refused
+    } catch (error) {
+      if (error instanceof Rejected) return false
+      throw error
     }
     const next = this.revision + 1
     for (const [kind, table] of [
@@ -167,7 +167,7 @@ export class Model {
   }
 }
 
-function place(plain: Plain, { node, id, address, taggedAddresses, meta }: NodeData): string {
+function putNode(plain: Plain, { node, id, address, taggedAddresses, meta }: NodeData): string {
   const holder = plain.nodes.get(low(node))
   const same = [...plain.nodes.values()].find(other => id !== '' && other.id === id)
   const moved = same !== undefined && low(same.node) !== low(node)
@@ -177,7 +177,7 @@ function place(plain: Plain, { node, id, address, taggedAddresses, meta }: NodeD
     && (holder.id !== '' || moved)
     && (plain.checks.get(at(node, 'serfHealth'))?.status ?? 'critical') !== 'critical'
   )
-    throw new Refused()
+    throw new Rejected()
   if (moved) removeNode(plain, same.node)
   const spelling = id === '' ? (holder?.node ?? node) : node
   plain.nodes.set(low(node), {
@@ -199,7 +199,7 @@ function place(plain: Plain, { node, id, address, taggedAddresses, meta }: NodeD
 function putCheck(plain: Plain, check: CheckData): void {
   const { node, id, name, status, notes, output, serviceId, type, definition } = check
   const service = serviceId === '' ? undefined : plain.services.get(at(node, serviceId))
-  if (serviceId !== '' && service === undefined) throw new Refused()
+  if (serviceId !== '' && service === undefined) throw new Rejected()
   plain.checks.set(at(node, id), {
     node,
     id,

@@ -129,45 +129,42 @@ void t.test('one transaction can delete a KV tree and write into it again', asyn
   )
 })
 
-void t.test(
-  'a node deleted and recreated in one transaction has exactly the services written again',
-  async t => {
-    const { catalog } = await openCatalog(t)
-    const service = serviceData({ id: 'web', node: 'n1' })
-    const node = nodeData({ node: 'n1', id: uuid('a') })
-    await catalog.execute(
-      syncNode({
-        node,
-        put: { services: [service, serviceData({ id: 'db', node: 'n1' })], checks: [] },
-        remove: { services: [], checks: [] },
-      }),
-    )
-    await catalog.execute(
-      drafted(draft => {
-        const standing = draft.nodeNamed('n1')
-        if (standing !== undefined) draft.deleteNode(standing)
-        draft.putNode(node)
-        draft.putService(service)
-        return true
-      }),
-    )
-    t.strictSame(
-      catalog.services.ofNode('n1').map(({ id }) => id),
-      ['web'],
-    )
-    t.equal(catalog.nodes.find('n1')?.id, uuid('a'))
-  },
-)
+void t.test('a node deleted and recreated in one transaction has exactly the services written again', async t => {
+  const { catalog } = await openCatalog(t)
+  const service = serviceData({ id: 'web', node: 'n1' })
+  const node = nodeData({ node: 'n1', id: uuid('a') })
+  await catalog.execute(
+    syncNode({
+      node,
+      put: { services: [service, serviceData({ id: 'db', node: 'n1' })], checks: [] },
+      remove: { services: [], checks: [] },
+    }),
+  )
+  await catalog.execute(
+    drafted(draft => {
+      const existing = draft.nodeNamed('n1')
+      if (existing !== undefined) draft.deleteNode(existing)
+      draft.putNode(node)
+      draft.putService(service)
+      return true
+    }),
+  )
+  t.strictSame(
+    catalog.services.ofNode('n1').map(({ id }) => id),
+    ['web'],
+  )
+  t.equal(catalog.nodes.find('n1')?.id, uuid('a'))
+})
 
 void t.test('a node ID belongs to at most one node', async t => {
   const { catalog } = await openCatalog(t)
-  const place = (name: string, id: string) =>
+  const putNode = (name: string, id: string) =>
     catalog.execute(drafted(draft => upsertNode(draft, nodeData({ node: name, id }))))
-  await place('n1', uuid('a'))
-  await place('n2', uuid('a'))
+  await putNode('n1', uuid('a'))
+  await putNode('n2', uuid('a'))
   await catalog.execute(deregister({ node: 'n2' }))
-  await place('n3', uuid('a'))
-  await place('n4', uuid('b'))
+  await putNode('n3', uuid('a'))
+  await putNode('n4', uuid('b'))
   t.strictSame(
     [...catalog.nodes.all()].map(({ node, id }) => `${node} ${id}`),
     [`n3 ${uuid('a')}`, `n4 ${uuid('b')}`],

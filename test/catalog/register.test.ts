@@ -186,10 +186,10 @@ void t.test('a check definition is normalized, and determines the type if the ch
     [{ TTL: '10s' }, 'ttl', { TTL: '10s' }],
     [{ Interval: 'soon' }, '', { Interval: 'soon' }],
   ] as const
-  for (const [definition, type, kept] of cases) {
+  for (const [definition, type, stored] of cases) {
     await catalog.execute(register({ ...node, checks: [{ id: 'c', definition }] }))
     t.match(catalog.checks.get('x', 'c'), { type })
-    t.strictSame(catalog.checks.get('x', 'c')?.definition, kept)
+    t.strictSame(catalog.checks.get('x', 'c')?.definition, stored)
   }
   await catalog.execute(register({ ...node, checks: [{ id: 'c', type: 'mine', definition: { TCP: 'x:1' } }] }))
   t.equal(catalog.checks.get('x', 'c')?.type, 'mine')
@@ -276,7 +276,7 @@ void t.test('a node is identified by its ID', async t => {
     await catalog.execute(register({ ...node, id: 'abcdef01-0000-4000-8000-000000000000' }))
     await catalog.execute(register({ ...node, node: 'y', id: 'abcdef02-0000-4000-8000-000000000000' }))
     await catalog.execute(register({ ...node, node: 'z', id: 'fedcba98-0000-4000-8000-000000000000' }))
-    for (const [asked, found] of [
+    for (const [nameOrId, found] of [
       ['abcdef01-0000-4000-8000-000000000000', 'x'],
       ['ABCDEF02', 'y'],
       ['abcdef01-0', 'x'],
@@ -287,7 +287,7 @@ void t.test('a node is identified by its ID', async t => {
       ['Y', 'y'],
       ['abcdeg', undefined],
     ] as const)
-      t.equal(catalog.nodes.find(asked)?.node, found, asked)
+      t.equal(catalog.nodes.find(nameOrId)?.node, found, nameOrId)
     await catalog.execute(register({ ...node, node: 'abcdef02' }))
     t.equal(catalog.nodes.find('abcdef02')?.node, 'abcdef02', 'a name comes before an id')
   })

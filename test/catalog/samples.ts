@@ -6,17 +6,17 @@ import { openMemoryStore } from '../../src/store/index.js'
 import type { Store } from '../../src/store/index.js'
 
 /** Builds a complete entry from defaults and overrides. */
-export const nodeData = (given: Partial<NodeData> & { readonly node: string }): NodeData => ({
+export const nodeData = (overrides: Partial<NodeData> & { readonly node: string }): NodeData => ({
   id: '',
   address: '192.0.2.1',
   taggedAddresses: null,
   meta: null,
-  ...given,
+  ...overrides,
 })
 
-export const serviceData = (given: Partial<ServiceData> & { readonly id: string }): ServiceData => ({
+export const serviceData = (overrides: Partial<ServiceData> & { readonly id: string }): ServiceData => ({
   node: 'n1',
-  name: given.id,
+  name: overrides.id,
   kind: '',
   tags: [],
   address: '',
@@ -26,19 +26,19 @@ export const serviceData = (given: Partial<ServiceData> & { readonly id: string 
   socketPath: '',
   weights: { passing: 1, warning: 1 },
   enableTagOverride: false,
-  ...given,
+  ...overrides,
 })
 
-export const checkData = (given: Partial<CheckData> & { readonly id: string }): CheckData => ({
+export const checkData = (overrides: Partial<CheckData> & { readonly id: string }): CheckData => ({
   node: 'n1',
-  name: given.id,
+  name: overrides.id,
   status: 'passing',
   notes: '',
   output: '',
   serviceId: '',
   type: '',
   definition: {},
-  ...given,
+  ...overrides,
 })
 
 /** A UUID that starts with eight copies of `digit`. */

@@ -6,7 +6,7 @@ import { nodeKey } from '../../src/catalog/keys.js'
 import { forMembers, isSaved, restoreSteps } from '../../src/catalog/saved-state.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { milliseconds, seconds } from '../../src/lib/time/duration.js'
-import { openMemoryStore, revision, type Entry } from '../../src/store/index.js'
+import { openMemoryStore, revision, type StoreEntry } from '../../src/store/index.js'
 
 const tables = ['node', 'service', 'kv', 'session', 'alive', 'member', 'lock-delay']
 const entries = fc
@@ -15,7 +15,7 @@ const entries = fc
     { selector: ({ table, name }) => `${table}/${name}` },
   )
   .map(list =>
-    list.map(({ table, name, value }): Entry => ({
+    list.map(({ table, name, value }): StoreEntry => ({
       key: `${table}/${name}`,
       value,
       created: revision(2),
@@ -49,9 +49,14 @@ void t.test('a restore turns the snapshot tables of any state into the snapshot,
 })
 
 void t.test('a restore writes entries in dependency order and deletes them in reverse', t => {
-  const entry = (key: string): Entry => ({ key, value: Buffer.from('x'), created: revision(2), modified: revision(2) })
+  const entry = (key: string): StoreEntry => ({
+    key,
+    value: Buffer.from('x'),
+    created: revision(2),
+    modified: revision(2),
+  })
   const some = ['session/s', 'check/n/c', 'service/n/s', 'node/n'].map(entry)
-  const keys = (present: readonly Entry[], saved: readonly Entry[]): readonly string[] =>
+  const keys = (present: readonly StoreEntry[], saved: readonly StoreEntry[]): readonly string[] =>
     restoreSteps(present, saved).flatMap(({ then }) =>
       then.map(write => (write.kind === 'delete-range' ? '' : write.key)),
     )
@@ -61,7 +66,7 @@ void t.test('a restore writes entries in dependency order and deletes them in re
 })
 
 void t.test('a restore is split into transactions by size and count, with an oversized entry alone', t => {
-  const large = (i: number, bytes: number): Entry => ({
+  const large = (i: number, bytes: number): StoreEntry => ({
     key: `kv/${i}`,
     value: Buffer.alloc(bytes, 1),
     created: revision(2),

@@ -21,13 +21,13 @@ const first = request([web, serviceData({ id: 'db' })], [webCheck, checkData({ i
 void t.test('a sync writes a node with its services and checks in one transaction, and a repeat nothing', async t => {
   const { catalog } = await openCatalog(t)
   const { result, revision } = await catalog.execute(syncNode(first))
-  t.strictSame(result, { writes: 5, complete: true, refused: [] })
+  t.strictSame(result, { writes: 5, complete: true, denials: [] })
   t.equal(revision, 2)
   t.strictSame(
     catalog.health.instances('web')[0]?.checks.map(({ id }) => id),
     ['node', 'service:web'],
   )
-  t.strictSame((await catalog.execute(syncNode(first))).result, { writes: 0, complete: true, refused: [] })
+  t.strictSame((await catalog.execute(syncNode(first))).result, { writes: 0, complete: true, denials: [] })
   t.equal(catalog.revision, 2)
 })
 
@@ -46,23 +46,20 @@ void t.test('a sync writes only the entries that differ', async t => {
   )
 })
 
-void t.test(
-  'a renamed service updates its checks, but new tags reach a check only when it is synced',
-  async t => {
-    const { catalog } = await openCatalog(t)
-    await catalog.execute(syncNode(first))
-    await catalog.execute(syncNode(request([{ ...web, tags: ['new'] }], [])))
-    t.strictSame(catalog.checks.get('n1', 'service:web')?.serviceTags, ['old'])
-    await catalog.execute(syncNode(request([], [webCheck])))
-    t.strictSame(catalog.checks.get('n1', 'service:web')?.serviceTags, ['new'])
-    await catalog.execute(syncNode(request([{ ...web, name: 'shop', tags: ['new'] }], [webCheck])))
-    t.strictSame(
-      catalog.checks.ofService('shop').map(({ id }) => id),
-      ['service:web'],
-    )
-    t.strictSame(catalog.checks.ofService('web'), [])
-  },
-)
+void t.test('a renamed service updates its checks, but new tags reach a check only when it is synced', async t => {
+  const { catalog } = await openCatalog(t)
+  await catalog.execute(syncNode(first))
+  await catalog.execute(syncNode(request([{ ...web, tags: ['new'] }], [])))
+  t.strictSame(catalog.checks.get('n1', 'service:web')?.serviceTags, ['old'])
+  await catalog.execute(syncNode(request([], [webCheck])))
+  t.strictSame(catalog.checks.get('n1', 'service:web')?.serviceTags, ['new'])
+  await catalog.execute(syncNode(request([{ ...web, name: 'shop', tags: ['new'] }], [webCheck])))
+  t.strictSame(
+    catalog.checks.ofService('shop').map(({ id }) => id),
+    ['service:web'],
+  )
+  t.strictSame(catalog.checks.ofService('web'), [])
+})
 
 void t.test('a sync removes the listed checks and services with their checks, and nothing else', async t => {
   const { catalog } = await openCatalog(t)

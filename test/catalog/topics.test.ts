@@ -118,17 +118,17 @@ void t.test('the topic of a missing service advances only when it is created or 
 void t.test('a wait on an unknown node ID wakes when the node appears, and its index never decreases', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(on('n2', 'web'))
-  for (const asked of [uuid('a'), uuid('a').slice(0, 8)]) {
-    const topic = catalog.nodes.topics.one(asked)
+  for (const idOrPrefix of [uuid('a'), uuid('a').slice(0, 8)]) {
+    const topic = catalog.nodes.topics.one(idOrPrefix)
     const woken = catalog.wait(topic, topic.index, 60_000)
     await catalog.execute(register({ node: 'n3', address: '192.0.2.3' }))
     t.not(topic.index, catalog.revision, 'other nodes do not concern it')
     await catalog.execute(register({ node: 'n1', id: uuid('a'), address: '192.0.2.1' }))
     t.equal(await woken, true)
-    const { index } = catalog.nodes.topics.one(asked)
+    const { index } = catalog.nodes.topics.one(idOrPrefix)
     t.equal(index, catalog.nodes.topics.one('n1').index)
     await catalog.execute(deregister({ node: 'n1' }))
-    t.ok(catalog.nodes.topics.one(asked).index > index)
+    t.ok(catalog.nodes.topics.one(idOrPrefix).index > index)
     await catalog.execute(deregister({ node: 'n3' }))
   }
 })
@@ -152,15 +152,15 @@ void t.test('topics of unknown names are garbage collected, while a topic in use
   const collect = runInNewContext('gc') as () => void
   const { catalog } = await openCatalog(t)
   const before = catalog.topicCount
-  const kept = catalog.health.topics.instances('kept')
+  const retained = catalog.health.topics.instances('kept')
   for (let i = 0; i < 20_000; i++) catalog.health.topics.instances(`stranger-${i}`)
   await until('the strangers are forgotten', () => {
     collect()
     return catalog.topicCount <= before + 1
   })
-  t.equal(catalog.health.topics.instances('kept'), kept)
+  t.equal(catalog.health.topics.instances('kept'), retained)
   const { revision: at } = await catalog.execute(on('n1', 'kept'))
-  t.equal(kept.index, at, 'and it learns of the birth')
+  t.equal(retained.index, at, 'and it learns of the birth')
 })
 
 void t.test('a wait on a topic ends on a change, a timeout, an abort or a close', async t => {
@@ -179,14 +179,14 @@ void t.test('a wait on a topic ends on a change, a timeout, an abort or a close'
 
   await t.test('a wait resolves to false after its timeout', async t => {
     const { catalog, topic } = await setUp()
-    let answer: boolean | undefined
+    let result: boolean | undefined
     void catalog.wait(topic, topic.index, 1000).then(moved => {
-      answer = moved
+      result = moved
     })
     await clock.advance(999)
-    t.equal(answer, undefined)
+    t.equal(result, undefined)
     await clock.advance(1)
-    t.equal(answer, false)
+    t.equal(result, false)
     t.equal(await catalog.wait(topic, topic.index, 0), false, 'no time at all')
     t.equal(clock.pending, 0)
   })

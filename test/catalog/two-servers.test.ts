@@ -12,7 +12,7 @@ import {
   register,
   removeNode,
   runTransaction,
-  type Command,
+  type CatalogCommand,
 } from '../../src/catalog/index.js'
 import { MusterError } from '../../src/lib/errors.js'
 import { milliseconds, seconds } from '../../src/lib/time/duration.js'
@@ -52,7 +52,8 @@ const step = fc.record({
 })
 type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never
 
-const refusals = /reserved by node|Missing|critical state|conflicted with other writes 10 times|invalid session|no such/
+const expectedErrors =
+  /reserved by node|Missing|critical state|conflicted with other writes 10 times|invalid session|no such/
 
 /** A store shared by several servers, each receiving changes with its own delay. */
 async function servers(inner: Store, clock: FakeClock, lag: () => number) {
@@ -60,116 +61,110 @@ async function servers(inner: Store, clock: FakeClock, lag: () => number) {
   return Promise.all([Catalog.open({ store, clock }), Catalog.open({ store, clock })])
 }
 
-void t.test(
-  'two servers converge after any concurrent writes, and leave no orphaned entries',
-  async () => {
-    await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.array(step, { minLength: 1, maxLength: 8 }), { maxLength: 8 }),
-        fc.infiniteStream(fc.nat(4)),
-        async (rounds, lags) => {
-          const clock = new FakeClock()
-          const inner = openMemoryStore({ clock })
-          const pair = await servers(inner, clock, () => Number(lags.next().value))
-          let made = 0
-          const sessions: string[] = []
-          const take = async (one: Step): Promise<unknown> => {
-            const catalog = pair[one.server] ?? pair[0]
-            const { node, id, service, check, status } = one
-            const to = { node, address: '192.0.2.1' }
-            switch (one.do) {
-              case 'register':
-                return catalog.execute(register({ ...to, id }))
-              case 'service':
-                return catalog.execute(
-                  register({
-                    ...to,
-                    service: { id: service, port: one.port, name: service },
-                    checks: [{ id: check, status, serviceId: service }],
-                  }),
-                )
-              case 'check':
-                return catalog.execute(
-                  register({
-                    ...to,
-                    skipNodeUpdate: true,
-                    checks: [{ id: check, status, ...(one.port > 1 && { serviceId: service }) }],
-                  }),
-                )
-              case 'remove service':
-                return catalog.execute(deregister({ node, serviceId: service }))
-              case 'remove check':
-                return catalog.execute(deregister({ node, checkId: check }))
-              case 'remove node':
-                return catalog.execute(removeNode(node, id === '' ? undefined : id))
-              case 'remove':
-                return catalog.execute(deregister({ node }))
-              case 'session': {
-                const session = {
-                  id: `00000000-0000-4000-8000-${String(++made).padStart(12, '0')}`,
-                  node,
-                  name: '',
-                  behavior: '',
-                  ttl: '',
-                  lockDelay: milliseconds(0),
-                  nodeChecks: [check],
-                  serviceChecks: [],
-                  checks: [],
-                }
-                sessions.push((await catalog.execute(createSession(session, seconds(10)))).result)
-                return
+void t.test('two servers converge after any concurrent writes, and leave no orphaned entries', async () => {
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(fc.array(step, { minLength: 1, maxLength: 8 }), { maxLength: 8 }),
+      fc.infiniteStream(fc.nat(4)),
+      async (rounds, lags) => {
+        const clock = new FakeClock()
+        const inner = openMemoryStore({ clock })
+        const pair = await servers(inner, clock, () => Number(lags.next().value))
+        let made = 0
+        const sessions: string[] = []
+        const take = async (one: Step): Promise<unknown> => {
+          const catalog = pair[one.server] ?? pair[0]
+          const { node, id, service, check, status } = one
+          const to = { node, address: '192.0.2.1' }
+          switch (one.do) {
+            case 'register':
+              return catalog.execute(register({ ...to, id }))
+            case 'service':
+              return catalog.execute(
+                register({
+                  ...to,
+                  service: { id: service, port: one.port, name: service },
+                  checks: [{ id: check, status, serviceId: service }],
+                }),
+              )
+            case 'check':
+              return catalog.execute(
+                register({
+                  ...to,
+                  skipNodeUpdate: true,
+                  checks: [{ id: check, status, ...(one.port > 1 && { serviceId: service }) }],
+                }),
+              )
+            case 'remove service':
+              return catalog.execute(deregister({ node, serviceId: service }))
+            case 'remove check':
+              return catalog.execute(deregister({ node, checkId: check }))
+            case 'remove node':
+              return catalog.execute(removeNode(node, id === '' ? undefined : id))
+            case 'remove':
+              return catalog.execute(deregister({ node }))
+            case 'session': {
+              const session = {
+                id: `00000000-0000-4000-8000-${String(++made).padStart(12, '0')}`,
+                node,
+                name: '',
+                behavior: '',
+                ttl: '',
+                lockDelay: milliseconds(0),
+                nodeChecks: [check],
+                serviceChecks: [],
+                checks: [],
               }
-              case 'lock':
-                return catalog.execute(
-                  kvAcquire(
-                    { key: `a/${check}`, flags: 0n, value: Buffer.from(service) },
-                    sessions.at(-1) ?? uuid('f'),
-                  ),
-                )
-              case 'tree':
-                return catalog.execute(kvDeleteTree('a/'))
-              case 'put':
-                return catalog.execute(kvPut({ key: `a/${check}`, flags: 0n, value: Buffer.from(service) }))
-              default:
-                return runTransaction(catalog, [
-                  {
-                    kind: 'node',
-                    verb: 'set',
-                    node: { node, id, address: '192.0.2.3', taggedAddresses: null, meta: null },
-                    index: 0,
-                  },
-                  { kind: 'service', verb: 'delete', node, service: { id: service }, index: 0 },
-                  {
-                    kind: 'kv',
-                    verb: 'delete-tree',
-                    data: { key: 'a/', flags: 0n, value: Buffer.alloc(0) },
-                    index: 0,
-                    session: '',
-                  },
-                ])
+              sessions.push((await catalog.execute(createSession(session, seconds(10)))).result)
+              return
             }
+            case 'lock':
+              return catalog.execute(
+                kvAcquire({ key: `a/${check}`, flags: 0n, value: Buffer.from(service) }, sessions.at(-1) ?? uuid('f')),
+              )
+            case 'tree':
+              return catalog.execute(kvDeleteTree('a/'))
+            case 'put':
+              return catalog.execute(kvPut({ key: `a/${check}`, flags: 0n, value: Buffer.from(service) }))
+            default:
+              return runTransaction(catalog, [
+                {
+                  kind: 'node',
+                  verb: 'set',
+                  node: { node, id, address: '192.0.2.3', taggedAddresses: null, meta: null },
+                  index: 0,
+                },
+                { kind: 'service', verb: 'delete', node, service: { id: service }, index: 0 },
+                {
+                  kind: 'kv',
+                  verb: 'delete-tree',
+                  data: { key: 'a/', flags: 0n, value: Buffer.alloc(0) },
+                  index: 0,
+                  session: '',
+                },
+              ])
           }
-          try {
-            for (const round of rounds) {
-              for (const outcome of await Promise.allSettled(round.map(take))) {
-                if (outcome.status === 'rejected') assert.match(String(outcome.reason), refusals)
-              }
-              await Promise.all(pair.map(server => server.barrier()))
-              const fresh = await Catalog.open({ store: inner, clock })
-              for (const server of pair) assert.deepEqual(contents(server), contents(fresh))
-              assertSound(fresh)
-              fresh.close()
+        }
+        try {
+          for (const round of rounds) {
+            for (const outcome of await Promise.allSettled(round.map(take))) {
+              if (outcome.status === 'rejected') assert.match(String(outcome.reason), expectedErrors)
             }
-          } finally {
-            for (const server of pair) server.close()
-            await inner.close()
+            await Promise.all(pair.map(server => server.barrier()))
+            const fresh = await Catalog.open({ store: inner, clock })
+            for (const server of pair) assert.deepEqual(contents(server), contents(fresh))
+            assertSound(fresh)
+            fresh.close()
           }
-        },
-      ),
-      { numRuns: propertyRuns(1500) },
-    )
-  },
-)
+        } finally {
+          for (const server of pair) server.close()
+          await inner.close()
+        }
+      },
+    ),
+    { numRuns: propertyRuns(1500) },
+  )
+})
 
 function assertSound(catalog: Catalog): void {
   const nodes = [...catalog.nodes.all()]
@@ -202,7 +197,7 @@ void t.test('two servers lose no acknowledged write to a counter or to the servi
   const inner = openMemoryStore({ clock })
   let turn = 0
   const pair = await servers(inner, clock, () => turn++ % 5)
-  const persist = async <Result>(server: Catalog, command: () => Command<Result>): Promise<Result> => {
+  const persist = async <Result>(server: Catalog, command: () => CatalogCommand<Result>): Promise<Result> => {
     for (;;) {
       try {
         return (await server.execute(command())).result
@@ -213,9 +208,9 @@ void t.test('two servers lose no acknowledged write to a counter or to the servi
   }
   const raise = async (server: Catalog): Promise<void> => {
     for (;;) {
-      const standing = server.kv.get('n')
-      const value = Buffer.from(String(Number(standing?.value.toString() ?? '0') + 1))
-      if (await persist(server, () => kvCas({ key: 'n', flags: 0n, value }, standing?.modified ?? 0))) return
+      const existing = server.kv.get('n')
+      const value = Buffer.from(String(Number(existing?.value.toString() ?? '0') + 1))
+      if (await persist(server, () => kvCas({ key: 'n', flags: 0n, value }, existing?.modified ?? 0))) return
       await server.barrier()
     }
   }

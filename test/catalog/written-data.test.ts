@@ -2,21 +2,21 @@ import t from 'tap'
 import { updateReplicationState } from '../../src/acl/replication/replicate.js'
 import { bootstrapAcl, createPolicy, initializeAcls } from '../../src/acl/store/index.js'
 import { encodeAclOrigin } from '../../src/catalog/acl/acl-codec.js'
-import { countWrittenData, kvPut, register, type Command } from '../../src/catalog/index.js'
+import { countWrittenData, kvPut, register, type CatalogCommand } from '../../src/catalog/index.js'
 import { aclOriginKey, declaredKey } from '../../src/catalog/keys.js'
 import { openCatalog, uuid } from './samples.js'
 
 const owner = { id: uuid('a'), name: 'own', initialToken: uuid('b') }
 const builtIn = initializeAcls({ now: 1 })
 const policy = createPolicy({ id: uuid('c'), name: 'web', description: '', rules: '', datacenters: [] })
-const origin = { kind: 'policy', id: uuid('c'), name: 'web', place: 'acl.hcl:1', server: owner.id } as const
-const declared: Command<true> = () => ({
+const origin = { kind: 'policy', id: uuid('c'), name: 'web', location: 'acl.hcl:1', server: owner.id } as const
+const declared: CatalogCommand<true> = () => ({
   when: [],
   then: [{ kind: 'put', key: aclOriginKey(declaredKey(origin)), value: encodeAclOrigin(origin) }],
   result: true,
 })
 
-const cases: readonly (readonly [string, readonly Command<unknown>[], Readonly<Record<string, number>>])[] = [
+const cases: readonly (readonly [string, readonly CatalogCommand<unknown>[], Readonly<Record<string, number>>])[] = [
   ['its own node', [register({ node: 'OWN', address: '192.0.2.1' })], {}],
   ['its own node under an earlier name', [register({ node: 'before', id: owner.id, address: '192.0.2.1' })], {}],
   ['the configured token', [initializeAcls({ now: 1, initial: { accessor: uuid('d'), secret: uuid('b') } })], {}],

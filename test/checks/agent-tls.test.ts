@@ -6,7 +6,7 @@ import t, { type Test } from 'tap'
 import { encodeHealthRequest, decodeServingStatus } from '../../src/checks/kinds/grpc/runner.js'
 import { kinds, type CheckTls } from '../../src/checks/index.js'
 import { CertificateReloader } from '../../src/lib/tls/index.js'
-import { testAuthority, writePem } from '../support/authority.js'
+import { testCa, writePem } from '../support/test-ca.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { context, plainTls } from './definition.js'
 
@@ -22,9 +22,13 @@ async function listening(t: Test, server: Server): Promise<string> {
 }
 
 void t.test("checks present the agent's client certificate and verify the configured server name", async t => {
-  const authority = testAuthority()
-  const [own, served] = [authority.sign('agent.test'), authority.sign('served.test')]
-  const files = writePem(temporaryDirectory(t), { ca: authority.ca, cert: own.cert, key: own.key })
+  const testRoot = testCa()
+  const [agentCertificate, served] = [testRoot.sign('agent.test'), testRoot.sign('served.test')]
+  const files = writePem(temporaryDirectory(t), {
+    ca: testRoot.ca,
+    cert: agentCertificate.cert,
+    key: agentCertificate.key,
+  })
   const certificates = new CertificateReloader({
     caFile: files.ca,
     caPath: '',
@@ -37,15 +41,15 @@ void t.test("checks present the agent's client certificate and verify the config
     context: () => certificates.context,
     serverName: () => serverName,
   })
-  const demanding = { ...served, ca: authority.ca, requestCert: true, rejectUnauthorized: true }
+  const mutualTls = { ...served, ca: testRoot.ca, requestCert: true, rejectUnauthorized: true }
   const web = await listening(
     t,
-    createServer(demanding, (_request, response) => {
+    createServer(mutualTls, (_request, response) => {
       response.end('fine')
     }),
   )
-  const http2 = await listening(t, createSecureServer(demanding))
-  const rpc = await grpcServer(t, authority.ca, served)
+  const http2 = await listening(t, createSecureServer(mutualTls))
+  const rpc = await grpcServer(t, testRoot.ca, served)
   const runs = {
     http: (tls: CheckTls) =>
       kinds.http.run(

@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { createServer as createTlsServer } from 'node:tls'
 import t from 'tap'
 import { kinds } from '../../src/checks/index.js'
-import { End, type EndSignal } from '../../src/lib/async/end-signal.js'
+import { LightSignal, type AbortSignalLike } from '../../src/lib/async/light-signal.js'
 import { testCertificate } from '../support/certificate.js'
 import { listening } from '../support/listening.js'
 import { context, plainTls } from './definition.js'
@@ -56,7 +56,7 @@ void t.test('a TCP check passes if the connection or TLS handshake succeeds, and
 void t.test('concurrent and repeated TCP checks each get the result of their own connection', async t => {
   const port = await listening(t, createServer())
   const second = await listening(t, createServer(), '::1')
-  const check = (address: string, signal: EndSignal) =>
+  const check = (address: string, signal: AbortSignalLike) =>
     kinds.tcp.run(
       { type: 'tcp', address, useTls: false, ...timed, ...tls },
       { signal, outputMaxSize: 100, tls: plainTls },
@@ -70,12 +70,12 @@ void t.test('concurrent and repeated TCP checks each get the result of their own
   for (let round = 0; round < 4; round++) {
     const results = Array.from({ length: 200 }, (_, i) => {
       const [address, status, output] = cases[(i + round) % cases.length] ?? cases[0]
-      const end = new End()
+      const end = new LightSignal()
       const result = check(address, end)
       if (i % 10 === 0) end.abort()
-      return { result, wanted: i % 10 === 0 ? { status: 'critical', output: /timed out/ } : { status, output } }
+      return { result, expected: i % 10 === 0 ? { status: 'critical', output: /timed out/ } : { status, output } }
     })
-    for (const { result, wanted } of results) t.match(await result, wanted)
+    for (const { result, expected } of results) t.match(await result, expected)
   }
 })
 
@@ -96,9 +96,9 @@ void t.test('a TCP check connects to an IPv6 address, with or without a zone', a
 })
 
 void t.test('a UDP check passes on a reply or on silence, and is critical if the port is closed', async t => {
-  const bound = async (answer: boolean): Promise<{ socket: Socket; port: number }> => {
+  const bound = async (replies: boolean): Promise<{ socket: Socket; port: number }> => {
     const socket = createSocket('udp4')
-    if (answer)
+    if (replies)
       socket.on('message', (_bytes, from) => {
         socket.send('pong', from.port, from.address)
       })
@@ -109,15 +109,15 @@ void t.test('a UDP check passes on a reply or on silence, and is critical if the
   }
   const check = (address: string, timeout = 3000) =>
     kinds.udp.run({ type: 'udp', address, interval: 10_000, timeout }, context())
-  const talking = await bound(true)
+  const replying = await bound(true)
   const silent = await bound(false)
   t.teardown(() => {
-    talking.socket.close()
+    replying.socket.close()
     silent.socket.close()
   })
-  t.strictSame(await check(`127.0.0.1:${talking.port}`), {
+  t.strictSame(await check(`127.0.0.1:${replying.port}`), {
     status: 'passing',
-    output: `UDP connect 127.0.0.1:${talking.port}: Success`,
+    output: `UDP connect 127.0.0.1:${replying.port}: Success`,
   })
   t.match(await check(`127.0.0.1:${silent.port}`, 100), { status: 'passing' }, 'silence is no refusal')
   const closed = await bound(false)

@@ -18,7 +18,7 @@ interface Setup {
  */
 function setup({ concurrency = 100, took = () => 0, random = () => 0 }: Setup = {}) {
   const clock = new FakeClock()
-  const began: { address: string; at: number }[] = []
+  const started: { address: string; at: number }[] = []
   const reports: { id: string; at: number; output: string }[] = []
   const active = new Map<string, number>()
   let most = 0
@@ -31,7 +31,7 @@ function setup({ concurrency = 100, took = () => 0, random = () => 0 }: Setup = 
     (options, { signal }) => {
       const address = options.type === 'tcp' ? options.address : ''
       const id = address.split('/')[0] ?? ''
-      began.push({ address, at: clock.monotonic() })
+      started.push({ address, at: clock.monotonic() })
       if ((active.get(id) ?? 0) > 0) overlaps++
       active.set(id, (active.get(id) ?? 0) + 1)
       most = Math.max(
@@ -60,15 +60,15 @@ function setup({ concurrency = 100, took = () => 0, random = () => 0 }: Setup = 
     checks.start(made, kind, known)
     return made
   }
-  return { clock, began, reports, checks, start, most: () => most, overlaps: () => overlaps }
+  return { clock, started, reports, checks, start, most: () => most, overlaps: () => overlaps }
 }
 
 void t.test('a check runs again one interval after its last run finished', async t => {
-  const { clock, began, start, checks } = setup({ took: () => 300 })
+  const { clock, started, start, checks } = setup({ took: () => 300 })
   start('a', 1000)
   await clock.advance(4000)
   t.strictSame(
-    began.map(b => b.at),
+    started.map(b => b.at),
     [0, 1300, 2600, 3900],
   )
   const closed = checks.close()
@@ -80,11 +80,11 @@ void t.test('a check runs again one interval after its last run finished', async
 void t.test('checks that are due at nearly the same time run together, without changing their interval', async t => {
   let seed = 1
   const random = (): number => (seed = (seed * 16_807) % 2_147_483_647) / 2_147_483_647
-  const { clock, began, start } = setup({ random, took: () => random() * 10 })
+  const { clock, started, start } = setup({ random, took: () => random() * 10 })
   for (let i = 0; i < 500; i++) start(`c${i}`, 10_000)
   start('short', 50)
   await clock.advance(100_000)
-  const runs = (id: string): readonly number[] => began.filter(b => b.address === `${id}/`).map(b => b.at)
+  const runs = (id: string): readonly number[] => started.filter(b => b.address === `${id}/`).map(b => b.at)
   for (let i = 0; i < 500; i++) {
     const [first = 0, second = 0, ...later] = runs(`c${i}`)
     t.ok(Math.abs(second - first - 10_000) <= 60, 'the second turn is moved')
@@ -94,74 +94,74 @@ void t.test('checks that are due at nearly the same time run together, without c
       'and the others stay where it is',
     )
   }
-  const turns = new Set(began.filter(b => b.at > 20_000 && b.address !== 'short/').map(b => Math.round(b.at / 50)))
+  const turns = new Set(started.filter(b => b.at > 20_000 && b.address !== 'short/').map(b => Math.round(b.at / 50)))
   t.ok(turns.size <= 800, 'at the most ten wakes a second')
   t.ok(runs('short').length > 1500, 'short intervals are not moved')
 })
 
 void t.test('the first run of a check is staggered', t => {
   void t.test('a single new check runs within 200 ms, whatever its interval', async t => {
-    const { clock, began, start } = setup({ random: () => 0.999 })
+    const { clock, started, start } = setup({ random: () => 0.999 })
     start('a', 3_600_000)
     await clock.advance(200)
-    t.equal(began.length, 1)
+    t.equal(started.length, 1)
   })
   void t.test('a check with the initial status passing first runs at a random time within its interval', async t => {
-    const { clock, began, checks } = setup({ random: () => 0.5 })
+    const { clock, started, checks } = setup({ random: () => 0.5 })
     const kind = { ...someTcp(3_600_000), address: 'a/' }
     checks.start({ ...definition(kind, { id: 'a' }), status: 'passing' }, kind, false)
     await clock.advance(1_799_000)
-    t.equal(began.length, 0)
+    t.equal(started.length, 0)
     await clock.advance(1000)
-    t.equal(began.length, 1)
+    t.equal(started.length, 1)
   })
   void t.test('a check with a restored status first runs within its interval, and within ten seconds', async t => {
-    const { clock, began, start } = setup({ random: () => 0.999 })
+    const { clock, started, start } = setup({ random: () => 0.999 })
     start('short', 5000, true)
     start('long', 3_600_000, true)
     await clock.advance(4990)
-    t.equal(began.length, 0)
+    t.equal(started.length, 0)
     await clock.advance(10)
-    t.equal(began.length, 1)
+    t.equal(started.length, 1)
     await clock.advance(5000)
-    t.ok(began.some(b => b.address.startsWith('long')))
+    t.ok(started.some(b => b.address.startsWith('long')))
   })
   void t.test('the first runs of 5,000 new checks are spread over several seconds', async t => {
     let seed = 1
-    const { clock, began, start } = setup({
+    const { clock, started, start } = setup({
       random: () => (seed = (seed * 16_807) % 2_147_483_647) / 2_147_483_647,
       concurrency: 10_000,
     })
     for (let i = 0; i < 5000; i++) start(`c${i}`, 60_000)
     await clock.advance(10_000)
-    t.equal(began.length, 5000)
-    const perSecond = [0, 1, 2, 3, 4, 5].map(second => began.filter(b => Math.floor(b.at / 1000) === second).length)
+    t.equal(started.length, 5000)
+    const perSecond = [0, 1, 2, 3, 4, 5].map(second => started.filter(b => Math.floor(b.at / 1000) === second).length)
     t.ok(Math.max(...perSecond) <= 1300, perSecond.join(' '))
-    t.ok((began.at(-1)?.at ?? 0) >= 4000 && (began.at(-1)?.at ?? 0) < 5500)
-    began.length = 0
+    t.ok((started.at(-1)?.at ?? 0) >= 4000 && (started.at(-1)?.at ?? 0) < 5500)
+    started.length = 0
     start('new', 60_000)
     await clock.advance(200)
-    t.equal(began.length, 1, 'and one that comes later does not wait for them')
+    t.equal(started.length, 1, 'and one that comes later does not wait for them')
   })
   void t.test('every new check first runs within its interval', async t => {
-    const { clock, began, start } = setup({ random: () => 0.5 })
+    const { clock, started, start } = setup({ random: () => 0.5 })
     for (let i = 0; i < 3000; i++) start(`c${i}`, 1000)
     await clock.advance(999)
-    t.equal(new Set(began.map(b => b.address)).size, 3000)
+    t.equal(new Set(started.map(b => b.address)).size, 3000)
   })
   t.end()
 })
 
 void t.test('concurrent runs stay within the limit, and every queued check runs', async t => {
-  const { clock, began, start, most } = setup({ took: () => 100, concurrency: 3 })
+  const { clock, started, start, most } = setup({ took: () => 100, concurrency: 3 })
   for (let i = 0; i < 10; i++) start(`c${i}`, 100_000)
   await clock.advance(1000)
   t.equal(most(), 3)
-  t.equal(new Set(began.map(b => b.address)).size, 10)
+  t.equal(new Set(started.map(b => b.address)).size, 10)
 })
 
 void t.test('a stopped check reports nothing and does not run again', async t => {
-  const { clock, began, reports, start, checks } = setup({ took: () => 500 })
+  const { clock, started, reports, start, checks } = setup({ took: () => 500 })
   start('a', 1000)
   start('queued', 1000)
   await clock.advance(100)
@@ -169,7 +169,7 @@ void t.test('a stopped check reports nothing and does not run again', async t =>
   checks.stop('queued')
   checks.stop('never started')
   await clock.advance(5000)
-  t.equal(began.length, 2)
+  t.equal(started.length, 2)
   t.strictSame(reports, [])
   t.equal(clock.pending, 0)
 })
@@ -233,7 +233,7 @@ void t.test('runs of one check never overlap, in any sequence of starts, replace
 })
 
 void t.test('hanging checks of a container do not delay other containers or other checks', async t => {
-  const { clock, began, reports, start, checks } = setup({
+  const { clock, started, reports, start, checks } = setup({
     concurrency: 2,
     took: address => (address.startsWith('hangs') ? 60_000 : 0),
   })
@@ -244,7 +244,7 @@ void t.test('hanging checks of a container do not delay other containers or othe
   startIn('b', 'other')
   start('file', 1_000_000, true)
   await clock.advance(1000)
-  t.strictSame([began.length, reports.map(({ id }) => id).sort()], [18, ['file', 'other']])
+  t.strictSame([started.length, reports.map(({ id }) => id).sort()], [18, ['file', 'other']])
   await clock.advance(130_000)
   t.equal(reports.length, 22, 'the waiting ones run later')
   await checks.close()
@@ -256,7 +256,7 @@ void t.test("the whole output of a container's check is limited", async t => {
   const checks = new PolledChecks(
     { clock, random: () => 0, concurrency: 1, tls: plainTls },
     (_, { output }) => outputs.push(output),
-    (_, { ofContainer }) => Promise.resolve({ status: 'passing', output: `${ofContainer} `.repeat(1000) }),
+    (_, { isContainerCheck }) => Promise.resolve({ status: 'passing', output: `${isContainerCheck} `.repeat(1000) }),
   )
   checks.start(definition(someTcp(1000), { container: 'a', outputMaxSize: 1 }), someTcp(1000), true)
   await clock.advance(1)

@@ -90,14 +90,14 @@ void t.test('a TTL check turns critical without updates', t => {
     await clock.advance(2999)
     t.equal(reports[1], 'soon critical TTL expired (last output before timeout follows): was fine')
     // What it says by then is what a restart begins with.
-    const said = 'TTL expired (last output before timeout follows): was fine'
+    const expiredOutput = 'TTL expired (last output before timeout follows): was fine'
     runner.start(definition(ttl(10_000), { id: 'again' }), {
       status: 'critical',
       ttlExpires: clock.now() - 1,
-      output: said,
+      output: expiredOutput,
     })
     await clock.advance(1)
-    t.equal(reports[2], `again critical ${said}`)
+    t.equal(reports[2], `again critical ${expiredOutput}`)
   })
   void t.test('a TTL update for another kind of check or an unknown ID is rejected', async t => {
     const { runner } = setup()
@@ -144,8 +144,16 @@ void t.test('an alias check mirrors the worst status of its target', t => {
   const check = (name: string, status: CheckStatus, output = ''): AliasedCheck => ({ name, status, output })
   for (const [name, found, expected] of [
     ['a target without checks is passing', [], 'c passing No checks found.'],
-    ['a target whose checks all pass is passing', [check('a', 'passing'), check('b', 'passing')], 'c passing All checks passing.'],
-    ['a warning on the target makes the alias warn', [check('a', 'passing'), check('b', 'warning', 'hm')], 'c warning Aliased check "b" failing: hm'],
+    [
+      'a target whose checks all pass is passing',
+      [check('a', 'passing'), check('b', 'passing')],
+      'c passing All checks passing.',
+    ],
+    [
+      'a warning on the target makes the alias warn',
+      [check('a', 'passing'), check('b', 'warning', 'hm')],
+      'c warning Aliased check "b" failing: hm',
+    ],
     [
       'a critical check takes precedence over a warning',
       [check('a', 'warning', 'hm'), check('b', 'critical', 'no')],
@@ -156,7 +164,11 @@ void t.test('an alias check mirrors the worst status of its target', t => {
       [{ ...check('self', 'critical'), id: 'c' }, check('a', 'passing')],
       'c passing All checks passing.',
     ],
-    ['a target with only the alias check itself is passing', [{ ...check('self', 'critical'), id: 'c' }], 'c passing No checks found.'],
+    [
+      'a target with only the alias check itself is passing',
+      [{ ...check('self', 'critical'), id: 'c' }],
+      'c passing No checks found.',
+    ],
   ] as const) {
     void t.test(name, async t => {
       const { clock, reports, targets, runner } = setup()

@@ -5,11 +5,11 @@ import { FakeClock } from '../support/fake-clock.js'
 
 interface Item {
   due: number
-  place: number
+  heapIndex: number
   readonly name: number
 }
 
-const item = (name: number): Item => ({ due: 0, place: -1, name })
+const item = (name: number): Item => ({ due: 0, heapIndex: -1, name })
 
 void t.test('scheduled items wake on time and in order, after any reschedules and removals', async t => {
   const step = fc.record({ name: fc.nat(20), due: fc.integer({ min: 0, max: 1000 }), remove: fc.boolean() })

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { count, fullCounts } from '../../src/checks/thresholds.js'
+import { applyThresholds, initialCounts } from '../../src/checks/thresholds.js'
 import type { CheckResult } from '../../src/checks/index.js'
 
 const results: Readonly<Record<string, CheckResult>> = {
@@ -12,12 +12,12 @@ const results: Readonly<Record<string, CheckResult>> = {
 
 /** Feeds results by letter; gives the reported status of each by letter, `-` for none. */
 function reported(sequence: string, success: number, critical: number, warning = 0): string {
-  let counts = fullCounts
+  let counts = initialCounts
   let out = ''
   for (const letter of sequence) {
     const result = results[letter]
     if (result === undefined) throw new Error(letter)
-    const step = count(
+    const step = applyThresholds(
       { successBeforePassing: success, failuresBeforeCritical: critical, failuresBeforeWarning: warning },
       counts,
       result,

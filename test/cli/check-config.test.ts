@@ -27,10 +27,10 @@ t.test('check-config lists each key as working unchanged, having no effect or ha
   )
   const about = (heading: string, key: string): readonly string[] | undefined =>
     sections.get(heading)?.find(([name]) => name === key)
-  const kept = 'Works unchanged:'
-  t.match(about(kept, 'data_dir'), ['data_dir', 'consul.d/consul.hcl:1:1', /choose another folder/])
-  t.strictSame(about(kept, 'service.check.tcp'), ['service.check.tcp', 'consul.d/a.json:1:37'])
-  t.strictSame(about(kept, 'services.name'), ['services.name', 'consul.d/b.json:1:16 and 1 more'])
+  const unchanged = 'Works unchanged:'
+  t.match(about(unchanged, 'data_dir'), ['data_dir', 'consul.d/consul.hcl:1:1', /choose another folder/])
+  t.strictSame(about(unchanged, 'service.check.tcp'), ['service.check.tcp', 'consul.d/a.json:1:37'])
+  t.strictSame(about(unchanged, 'services.name'), ['services.name', 'consul.d/b.json:1:16 and 1 more'])
   t.match(about('Works, but has a newer spelling:', 'acl_token'), [
     'acl_token',
     'consul.d/consul.hcl:2:1',

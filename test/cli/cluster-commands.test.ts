@@ -2,9 +2,9 @@ import t from 'tap'
 import { startAgent } from '../support/agent-process.js'
 import { startApiStub, type ApiStub } from '../support/api-stub.js'
 import { muster } from '../support/muster.js'
-import type { Outcome } from '../support/run.js'
+import type { RunResult } from '../support/run.js'
 
-const at = (stub: ApiStub, ...args: string[]): Promise<Outcome> =>
+const at = (stub: ApiStub, ...args: string[]): Promise<RunResult> =>
   muster(args, { env: { MUSTER_HTTP_ADDR: `127.0.0.1:${stub.port}` } })
 
 t.test('join counts the addresses that responded and prints an error for each of the others', async t => {
@@ -20,7 +20,7 @@ t.test('join counts the addresses that responded and prints an error for each of
   })
   t.matchStrict(await at(stub, 'join', 'gone'), { code: 1, out: '', err: 'Failed to join any nodes.\n' })
   await at(stub, 'join', '-wan', '10.0.0.1')
-  t.equal(stub.asked.at(-1), 'PUT /v1/agent/join/10.0.0.1?wan=1')
+  t.equal(stub.requests.at(-1), 'PUT /v1/agent/join/10.0.0.1?wan=1')
   t.match(await at(stub, 'join'), { code: 1, err: 'At least one address to join must be specified.' })
   t.match(await muster(['join', '-http-addr=127.0.0.1:1', 'a']), { code: 1, err: /no agent answers at 127\.0\.0\.1:1/ })
 })
@@ -32,7 +32,7 @@ t.test("force-leave requires exactly one node name, forwards -prune and reports 
   })
   t.strictSame(await at(stub, 'force-leave', 'n3'), { code: 0, out: '', err: '' })
   await at(stub, 'force-leave', '-prune', 'n3')
-  t.strictSame(stub.asked, ['PUT /v1/agent/force-leave/n3', 'PUT /v1/agent/force-leave/n3?prune=1'])
+  t.strictSame(stub.requests, ['PUT /v1/agent/force-leave/n3', 'PUT /v1/agent/force-leave/n3?prune=1'])
   t.match(await at(stub, 'force-leave', 'x'), { code: 1, err: /500 \(agent: No node found with name 'x'\)/ })
   t.equal((await at(stub, 'force-leave')).code, 1)
   t.equal((await at(stub, 'force-leave', 'a', 'b')).code, 1)
@@ -63,13 +63,13 @@ t.test('operator raft lists peers, removes a peer, transfers leadership and repo
       '',
     ].join('\n'),
   )
-  t.match(stub.asked[0], '?stale')
+  t.match(stub.requests[0], '?stale')
   t.equal((await at(stub, 'operator', 'raft', 'remove-peer', '-id=id-3')).out, 'Removed peer with id "id-3"\n')
   t.equal(
     (await at(stub, 'operator', 'raft', 'remove-peer', '-address=10.0.0.3:8300')).out,
     'Removed peer with address "10.0.0.3:8300"\n',
   )
-  t.strictSame(stub.asked.slice(1), [
+  t.strictSame(stub.requests.slice(1), [
     'DELETE /v1/operator/raft/peer?id=id-3',
     'DELETE /v1/operator/raft/peer?address=10.0.0.3%3A8300',
   ])
@@ -83,14 +83,14 @@ t.test('operator raft lists peers, removes a peer, transfers leadership and repo
     out: 'Success\n',
     err: '',
   })
-  const refusing = await startApiStub(t, {
+  const failing = await startApiStub(t, {
     'DELETE /v1/operator/raft/peer': { status: 500, body: 'id "x" was not found in the Raft configuration' },
   })
-  t.match(await at(refusing, 'operator', 'raft', 'remove-peer', '-id=x'), {
+  t.match(await at(failing, 'operator', 'raft', 'remove-peer', '-id=x'), {
     code: 1,
     err: 'Error removing peer: Unexpected response code: 500 (id "x" was not found',
   })
-  t.match(await at(refusing, 'operator', 'raft', 'transfer-leader'), {
+  t.match(await at(failing, 'operator', 'raft', 'transfer-leader'), {
     code: 1,
     err: 'Error transferring leadership: ',
   })
@@ -165,7 +165,7 @@ t.test('operator autopilot shows the configuration and state, and updates the co
     (await at(stub, 'operator', 'autopilot', 'set-config', '-cleanup-dead-servers=false', '-min-quorum=3')).out,
     'Configuration updated!\n',
   )
-  const [line = '', body = ''] = /^(.*?) (\{.*)$/.exec(stub.asked.at(-1) ?? '')?.slice(1) ?? []
+  const [line = '', body = ''] = /^(.*?) (\{.*)$/.exec(stub.requests.at(-1) ?? '')?.slice(1) ?? []
   t.equal(line, 'PUT /v1/operator/autopilot/configuration?cas=7')
   t.match(JSON.parse(body), {
     CleanupDeadServers: false,
@@ -210,7 +210,7 @@ t.test('keygen generates encryption and join keys, and keyring lists and install
   )
   t.notMatch((await at(stub, 'keyring', '-list-primary')).out, 'k2=')
   t.equal((await at(stub, 'keyring', '-install=k3=')).out, '==> Installing new gossip encryption key...\n')
-  t.equal(stub.asked.at(-1), 'POST /v1/operator/keyring {"Key":"k3="}')
+  t.equal(stub.requests.at(-1), 'POST /v1/operator/keyring {"Key":"k3="}')
   t.match(await at(stub, 'keyring', '-list', '-use=x'), { code: 1, err: 'Only a single action is allowed' })
   t.equal((await at(stub, 'keyring')).code, 1)
   const agent = await startAgent(t, { dev: true })
@@ -227,7 +227,7 @@ const has = (service: string) => ({ body: { Node: {}, Services: [{ ID: 'web1', S
 const hasNot = { body: { Node: {}, Services: [] } }
 
 t.test('services deregister finds the node that has the service, and requires -node if several do', async t => {
-  const answers = (nodes: Readonly<Record<string, { services: { body: unknown }; checks: unknown }>>) => ({
+  const stubResponses = (nodes: Readonly<Record<string, { services: { body: unknown }; checks: unknown }>>) => ({
     'GET /v1/agent/services': { body: {} },
     'GET /v1/catalog/nodes': { body: Object.keys(nodes).map(Node => ({ Node })) },
     'PUT /v1/agent/service/deregister/web1': {
@@ -243,17 +243,17 @@ t.test('services deregister finds the node that has the service, and requires -n
   })
   const one = await startApiStub(
     t,
-    answers({ n1: { services: has('web'), checks: live }, n2: { services: hasNot, checks: live } }),
+    stubResponses({ n1: { services: has('web'), checks: live }, n2: { services: hasNot, checks: live } }),
   )
   t.strictSame(await at(one, 'services', 'deregister', '-id=web1'), {
     code: 0,
     out: 'Deregistered service: web1\n',
     err: '  it belonged to node n1\n  warning: service "web1" is declared by conf/web.json:4 and comes back\n',
   })
-  t.equal(one.asked.at(-1), 'PUT /v1/agent/service/deregister/web1?node=n1')
+  t.equal(one.requests.at(-1), 'PUT /v1/agent/service/deregister/web1?node=n1')
   const two = await startApiStub(
     t,
-    answers({
+    stubResponses({
       n1: { services: has('web'), checks: live },
       n2: { services: has('web'), checks: dead },
       n3: { services: has('ext'), checks: [] },
@@ -272,7 +272,7 @@ t.test('services deregister finds the node that has the service, and requires -n
     code: 0,
     out: 'Deregistered service: web1\n',
   })
-  t.equal(two.asked.at(-1), 'PUT /v1/catalog/deregister {"Node":"n3","ServiceID":"web1"}')
+  t.equal(two.requests.at(-1), 'PUT /v1/catalog/deregister {"Node":"n3","ServiceID":"web1"}')
 })
 
 t.test('services deregister handles external, unknown and file-declared services on a real agent', async t => {

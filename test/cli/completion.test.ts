@@ -48,11 +48,11 @@ async function scriptFor(t: Test, shell: string): Promise<string> {
   return file
 }
 
-for (const [shell, asked] of Object.entries(shells))
+for (const [shell, completerFor] of Object.entries(shells))
   t.test(`${shell} completes commands, options and their values`, async t => {
     const folder = temporaryDirectory(t)
     fs.writeFileSync(path.join(folder, 'backup.snap'), '')
-    const complete = asked(await scriptFor(t, shell), folder)
+    const complete = completerFor(await scriptFor(t, shell), folder)
     const offers = async (line: string, expected: readonly string[], not: readonly string[] = []): Promise<void> => {
       const found = (await complete(line)).map(word => word.replace(/^-[a-z-]+=(?=.)/, ''))
       for (const word of expected) t.ok(found.includes(word), `${line}: ${word}`)

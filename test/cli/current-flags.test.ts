@@ -3,7 +3,7 @@ import path from 'node:path'
 import t from 'tap'
 import { signingKey } from '../acl/auth/signing.js'
 import { master, serveAcl } from '../http/acl/served.js'
-import { OperatorTwin } from '../http/support/operator-twin.js'
+import { FakeOperator } from '../http/support/fake-operator.js'
 import { startApiStub } from '../support/api-stub.js'
 import { commandLine } from '../support/command-line.js'
 
@@ -11,7 +11,7 @@ import { commandLine } from '../support/command-line.js'
 
 void t.test('commands and flags that Consul added after 1.10 work against an agent', async t => {
   const { port, ok, membership } = await serveAcl(t, { consulVersion: '1.21' })
-  membership.operator = new OperatorTwin()
+  membership.operator = new FakeOperator()
   const cwd = t.testdir({ 'node.hcl': 'TemplatedPolicy "builtin/node" { Name = "n2" }' })
   const run = (line: string) => commandLine(line.split(' '), { port, cwd, env: { CONSUL_HTTP_TOKEN: master } })
   const out = async (line: string): Promise<string> => {
@@ -72,7 +72,7 @@ void t.test('commands and flags that Consul added after 1.10 work against an age
     t.match(await run('watch -type=key -key=a -filter=x'), { code: 1, err: /Invalid parameters: \[filter\]/ })
     t.match(await run('members -filter=Name!=n1'), { code: 2 })
     t.match(await run('force-leave -wan n1'), { code: 1, err: /No node found/ })
-    t.strictSame(membership.told, [])
+    t.strictSame(membership.calls, [])
     t.match(await out('operator usage instances -billable -all-datacenters'), /Billable service instances\ndc1 +1\n/)
     t.match(await out('operator usage instances -connect'), /Connect service instances\ndc1 +0\n/)
     t.match(await out('operator raft list-peers'), /Commit Index +Trails Leader By\n.* \d+ +-\n/)

@@ -15,7 +15,7 @@ t.test('debug stops capturing on SIGINT and still writes an archive, without KV 
   const debug = startCommand(t, agent, 'debug', `-output=${output}`)
   await until('the first interval has begun', () => debug.out().includes('Beginning capture interval'))
   debug.child.kill('SIGINT')
-  t.equal(await debug.ended, 0, debug.out())
+  t.equal(await debug.exited, 0, debug.out())
   t.match(debug.out(), 'Saved debug archive: bundle.tar.gz')
   const files = new Map(
     unpackTar(gunzipSync(fs.readFileSync(`${output}.tar.gz`))).map(({ name, data }) => [name, data.toString()]),
@@ -61,10 +61,10 @@ t.test('debug captures CPU and heap profiles, and skips them if enable_debug is 
     'the agent takes none any more',
     async () => (await agent.api('/debug/pprof/heap?seconds=1')).status === 404,
   )
-  const refused = await muster(['debug', '-archive=false', '-capture=pprof', '-duration=10s', `-output=${output}2`], {
+  const skipped = await muster(['debug', '-archive=false', '-capture=pprof', '-duration=10s', `-output=${output}2`], {
     agent,
   })
-  t.match(refused, { code: 0, err: 'pprof: skipped' })
+  t.match(skipped, { code: 0, err: 'pprof: skipped' })
   t.strictSame(fs.readdirSync(`${output}2`), ['index.json'])
 })
 

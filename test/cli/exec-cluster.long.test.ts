@@ -45,13 +45,13 @@ t.test('exec runs a command on the matching servers and client agents that allow
   c2.write('exec.json', { disable_remote_exec: true })
   await c2.stop()
   await c2.start()
-  await cluster.membersAre({ s1: 'alive', c1: 'alive', c2: 'alive' })
+  await cluster.waitForMembers({ s1: 'alive', c1: 'alive', c2: 'alive' })
   const file = path.join(t.testdir(), 'pid')
-  const asking = startCommand(t, { address: c1.address, http: 8500 }, 'exec', `echo $$ > ${file}.$$; exec sleep 1000`)
+  const exec = startCommand(t, { address: c1.address, http: 8500 }, 'exec', `echo $$ > ${file}.$$; exec sleep 1000`)
   const pids = (): number[] => fs.readdirSync(path.dirname(file)).map(name => Number(name.split('.').at(-1)))
   await until('two run it', () => pids().length === 2)
-  asking.child.kill('SIGINT')
-  await asking.ended
+  exec.child.kill('SIGINT')
+  await exec.exited
   await until('they are killed when nobody listens any more', () => !pids().some(isRunning))
   t.equal(pids().length, 2, 'the one with disable_remote_exec runs nothing')
 })

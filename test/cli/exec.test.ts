@@ -17,8 +17,8 @@ interface Entry {
 t.test('exec prints the output and exit code of each node, and removes its keys and session', async t => {
   const agent = await startAgent(t, { dev: true })
   const jobs = async (): Promise<Entry[]> => {
-    const answer = await agent.api('/v1/kv/_rexec/?recurse')
-    return answer.status === 404 ? [] : ((await answer.json()) as Entry[])
+    const response = await agent.api('/v1/kv/_rexec/?recurse')
+    return response.status === 404 ? [] : ((await response.json()) as Entry[])
   }
   const exec = startCommand(t, agent, 'exec', '-wait=2s', '-verbose', '-node=^n', 'uptime', '-p')
   const job = await until(
@@ -39,7 +39,7 @@ t.test('exec prints the output and exit code of each node, and removes its keys 
   await report('n1/out/00001', '')
   await report('n1/exit', '0')
   await report('n2/exit', '1')
-  t.equal(await exec.ended, 2, 'one of them failed')
+  t.equal(await exec.exited, 2, 'one of them failed')
   const out = exec.out()
   for (const line of [
     '==> n1: acknowledged',
@@ -89,7 +89,7 @@ t.test('empty responses to blocking queries do not extend the -wait timeout of e
     }),
     { code: 0, out: '0 / 0 node(s) completed / acknowledged\n', err: '' },
   )
-  t.match(stub.asked.at(-1), `DELETE /v1/kv/a%20%3F%2F${ID}%2F?recurse=`)
+  t.match(stub.requests.at(-1), `DELETE /v1/kv/a%20%3F%2F${ID}%2F?recurse=`)
 })
 
 t.test('exec runs nothing if it is interrupted before it fires the event', async t => {
@@ -101,7 +101,7 @@ t.test('exec runs nothing if it is interrupted before it fires the event', async
     async () => exec.out().includes('Created') && (await agent.api('/v1/kv/_rexec/?recurse')).status === 200,
   )
   exec.child.kill('SIGINT')
-  t.equal(await exec.ended, 1)
+  t.equal(await exec.exited, 1)
   t.notMatch(exec.out(), 'Fired')
   t.equal((await agent.api('/v1/kv/_rexec/?recurse')).status, 404)
   t.notOk(fs.existsSync(file))

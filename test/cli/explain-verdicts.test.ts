@@ -2,7 +2,7 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import fc from 'fast-check'
 import t, { type Test } from 'tap'
-import type { Explanation } from '../../src/cli/explain/explanation.js'
+import type { DnsExplanation } from '../../src/cli/explain/explanation.js'
 import { startAgent, type AgentProcess } from '../support/agent-process.js'
 import { commandLine } from '../support/command-line.js'
 import { propertyRuns } from '../support/property-runs.js'
@@ -23,8 +23,8 @@ async function asOlderAgent(t: Test, agent: AgentProcess): Promise<number> {
     if (path.startsWith('/v1/agent/dns/verdict')) response.writeHead(404).end()
     else
       request.pipe(
-        http.request({ host: '127.0.0.1', port: agent.http, method, path, headers }, answer => {
-          answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers))
+        http.request({ host: '127.0.0.1', port: agent.http, method, path, headers }, upstreamResponse => {
+          upstreamResponse.pipe(response.writeHead(upstreamResponse.statusCode ?? 500, upstreamResponse.headers))
         }),
       )
   })
@@ -117,7 +117,7 @@ t.test('muster explain agrees with dig on whether a name resolves', async t => {
         const expected = (await resolves(name)) ? 0 : 2
         const check = async (caller: keyof typeof tokens, port: number, mustKnow: boolean): Promise<void> => {
           const { code, out, err } = await explain(name, tokens[caller], port, '-format=json')
-          const { InDNS, Instances } = JSON.parse(out) as Explanation
+          const { InDNS, Instances } = JSON.parse(out) as DnsExplanation
           const isRight = code === expected || (!mustKnow && code === 1 && InDNS === null)
           const isConsistent = code !== 2 || Instances.every(one => one.InDNS === false && one.Reasons.length > 0)
           const leaks = caller !== 'root' && caller !== 'reader' && /secret|192\.0\.2\.99/.test(out + err)
@@ -175,17 +175,17 @@ t.test('muster explain agrees with dig on whether a name resolves', async t => {
   })
 
   await t.test('the DNS verdict does not reveal whether a name exists that the token may not read', async t => {
-    const asked = ['db', 'near.query', 'secret.node.consul', '99.2.0.192.in-addr.arpa']
+    const queried = ['db', 'near.query', 'secret.node.consul', '99.2.0.192.in-addr.arpa']
     const seen = (): Promise<unknown> =>
       Promise.all(
         [tokens.anonymous, tokens.operator].flatMap(token =>
-          asked.map(async name => (await agent.api(`/v1/agent/dns/verdict?name=${name}&token=${token}`)).json()),
+          queried.map(async name => (await agent.api(`/v1/agent/dns/verdict?name=${name}&token=${token}`)).json()),
         ),
       )
     await register([], tokens.reader)
     const without = await seen()
     await register([one({ node: 'secret', Tags: ['primary'] })], tokens.reader)
-    t.strictSame(await Promise.all(asked.map(resolves)), [true, true, true, true])
+    t.strictSame(await Promise.all(queried.map(resolves)), [true, true, true, true])
     t.strictSame(await seen(), without)
     t.match(await explain('db', tokens.narrow), { code: 1, out: /may be in DNS \(unknown\)/ })
   })

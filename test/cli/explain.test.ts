@@ -1,5 +1,5 @@
 import t from 'tap'
-import type { Explanation } from '../../src/cli/explain/explanation.js'
+import type { DnsExplanation } from '../../src/cli/explain/explanation.js'
 import { startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
 import { dig } from '../support/dig.js'
 import { muster } from '../support/muster.js'
@@ -11,8 +11,8 @@ const root = '10000000-0000-4000-8000-000000000001'
 const explain = (agent: AgentProcess, name: string, token = '', ...flags: string[]) =>
   muster(['explain', name, ...flags], { agent, env: { CONSUL_HTTP_TOKEN: token } })
 
-const explained = async (agent: AgentProcess, name: string, token = ''): Promise<Explanation> =>
-  JSON.parse((await explain(agent, name, token, '-format=json')).out) as Explanation
+const explained = async (agent: AgentProcess, name: string, token = ''): Promise<DnsExplanation> =>
+  JSON.parse((await explain(agent, name, token, '-format=json')).out) as DnsExplanation
 
 const put = (agent: AgentProcess, url: string, body?: unknown): Promise<Response> =>
   agent.api(url, { method: 'PUT', body: JSON.stringify(body), headers: { 'x-consul-token': root } })

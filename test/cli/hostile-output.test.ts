@@ -1,7 +1,7 @@
 import t from 'tap'
 import { renderText, styled } from '../../src/cli/output/style.js'
 import { printable, printableLines } from '../../src/lib/text/printable.js'
-import { plainly, program } from '../support/agent-process.js'
+import { withoutNodeOptions, program } from '../support/agent-process.js'
 import { startApiStub } from '../support/api-stub.js'
 import { musterProcess as muster } from '../support/muster.js'
 import { run } from '../support/run.js'
@@ -17,7 +17,7 @@ const node = {
   TaggedAddresses: { lan: evil },
   Meta: { [evil]: evil },
 }
-const answers = {
+const responses = {
   'GET /v1/agent/members': {
     body: [
       {
@@ -59,7 +59,7 @@ const answers = {
 }
 
 t.test('commands escape control characters and newlines in the names and output that the API returns', async t => {
-  const stub = await startApiStub(t, answers)
+  const stub = await startApiStub(t, responses)
   const env = { MUSTER_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   const commands = [
     ['members'],
@@ -97,10 +97,10 @@ t.test('commands escape control characters and newlines in the names and output 
 })
 
 t.test('kv get writes a value unchanged to a pipe, and escaped to a terminal', async t => {
-  const stub = await startApiStub(t, answers)
+  const stub = await startApiStub(t, responses)
   const env = { MUSTER_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   t.equal((await muster(['kv', 'get', 'a'], { env })).out, `${evil}\n`)
-  const [command, args] = plainly('script', ['-qec', `${process.execPath} ${program} kv get a`, '/dev/null'])
+  const [command, args] = withoutNodeOptions('script', ['-qec', `${process.execPath} ${program} kv get a`, '/dev/null'])
   t.equal(
     (await run(command, args, { env })).out.replaceAll('\r\n', '\n'),
     'evil\\u001b[2J\nforged\\u009b31m\\u202e\\u007f\n',

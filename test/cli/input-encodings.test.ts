@@ -4,7 +4,7 @@ import t from 'tap'
 import { decodeText } from '../../src/lib/text/decode-text.js'
 import { program, startAgent } from '../support/agent-process.js'
 import { muster } from '../support/muster.js'
-import { run, type Outcome } from '../support/run.js'
+import { run, type RunResult } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
 const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le')
@@ -28,7 +28,7 @@ void t.test('commands decode their files and trim tokens', async t => {
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: token } }
   const agent = await startAgent(t, { dev: true, conf: { 'acl.json': { acl } } })
   const cwd = temporaryDirectory(t)
-  const withFile = (line: string, content: string | Buffer): Promise<Outcome> => {
+  const withFile = (line: string, content: string | Buffer): Promise<RunResult> => {
     fs.writeFileSync(path.join(cwd, 'f'), content)
     return muster(line.split(' '), { agent, cwd, env: { CONSUL_HTTP_TOKEN: `${token}\r` } })
   }

@@ -10,8 +10,8 @@ export interface Entry {
 
 /** Every key below `prefix`. */
 export const entries = async (agent: AgentProcess, prefix: string): Promise<Entry[]> => {
-  const answer = await agent.api(`/v1/kv/${prefix}?recurse`)
-  return answer.status === 404 ? [] : ((await answer.json()) as Entry[])
+  const response = await agent.api(`/v1/kv/${prefix}?recurse`)
+  return response.status === 404 ? [] : ((await response.json()) as Entry[])
 }
 
 /** Every session of the agent. */

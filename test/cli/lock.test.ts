@@ -34,7 +34,7 @@ t.test('lock runs the program while it holds the lock, then removes its key and 
   )
   t.match(await muster(['lock', '-pass-stdin', 'jobs/a', 'cat'], { agent, input: 'given' }), { code: 0, out: 'given' })
   t.matchStrict(await muster(['lock', 'jobs/a', 'cat'], { agent, input: 'given' }), { code: 0, out: '' })
-  const refused: readonly [readonly string[], string][] = [
+  const rejected: readonly [readonly string[], string][] = [
     [[], 'Key prefix and child command must be specified'],
     [['jobs/a'], 'Key prefix and child command must be specified'],
     [['-n=2', '/', 'true'], 'The key prefix must not be empty with -n'],
@@ -43,7 +43,7 @@ t.test('lock runs the program while it holds the lock, then removes its key and 
     [['-try=-10s', 'jobs/a', 'true'], 'Timeout must be positive, found -10s'],
     [['-monitor-retry=-5', 'jobs/a', 'true'], "Number for 'monitor-retry' must be >= 0, found -5"],
   ]
-  for (const [args, text] of refused) {
+  for (const [args, text] of rejected) {
     const { code, out, err } = await muster(['lock', ...args], { agent })
     t.strictSame([code, out, err.split('\n')[0]], [1, '', `Error: ${text}`], args.join(' '))
   }
@@ -88,12 +88,12 @@ t.test('a semaphore counts holders whose contender keys lack the semaphore flags
     return id
   }
   const ids = [await held(), await held()]
-  const places = (holders: readonly string[]): Promise<unknown> =>
+  const slots = (holders: readonly string[]): Promise<unknown> =>
     agent.api(`/v1/kv/jobs/g/.lock?flags=${semaphore}`, {
       method: 'PUT',
       body: JSON.stringify({ Limit: 2, Holders: Object.fromEntries(holders.map(id => [id, true])) }),
     })
-  await places(ids)
+  await slots(ids)
   t.matchStrict(
     await muster(['lock', '-n=2', '-timeout=300ms', 'jobs/g', 'echo never'], { agent }),
     { code: 1, out: '' },
@@ -133,8 +133,8 @@ t.test('a second lock command waits until the first one releases the lock', asyn
   await until('the second waits', async () => (await sessions(agent)).some(({ Name }) => Name === 'mine'), timeoutMs)
   t.notMatch(second.out(), 'second')
   first.child.stdin?.end()
-  t.equal(await first.ended, 0)
-  t.equal(await second.ended, 0)
+  t.equal(await first.exited, 0)
+  t.equal(await second.exited, 0)
   t.match(second.out(), 'second')
   t.strictSame(await entries(agent, 'jobs/b'), [])
 })
@@ -153,8 +153,8 @@ t.test("lock -n admits at most n holders and uses Consul's semaphore key layout"
   const found = await entries(agent, 'jobs/e')
   t.strictSame(found.map(({ Key }) => Key).sort(), ['jobs/e/.lock', ...ids.map(id => `jobs/e/${id}`)].sort())
   t.match(await (await agent.api('/v1/kv/jobs/e?recurse')).text(), /"Flags": ?16210313421097356768[,}]/)
-  const places = found.find(({ Key }) => Key === 'jobs/e/.lock')?.Value ?? ''
-  t.strictSame(JSON.parse(Buffer.from(places, 'base64').toString()), {
+  const slots = found.find(({ Key }) => Key === 'jobs/e/.lock')?.Value ?? ''
+  t.strictSame(JSON.parse(Buffer.from(slots, 'base64').toString()), {
     Limit: 2,
     Holders: Object.fromEntries(ids.map(id => [id, true])),
   })
@@ -166,11 +166,11 @@ t.test("lock -n admits at most n holders and uses Consul's semaphore key layout"
   t.match(await muster(['lock', 'jobs/e', 'true'], { agent }), { code: 1, err: 'Existing key does not match lock use' })
   const third = startCommand(t, agent, 'lock', '-n=2', 'jobs/e', 'echo three')
   one?.child.stdin?.end()
-  t.equal(await one?.ended, 0)
-  t.equal(await third.ended, 0)
+  t.equal(await one?.exited, 0)
+  t.equal(await third.exited, 0)
   t.match(third.out(), 'three')
   two?.child.stdin?.end()
-  t.equal(await two?.ended, 0)
+  t.equal(await two?.exited, 0)
   t.strictSame(await entries(agent, 'jobs/e'), [])
 })
 

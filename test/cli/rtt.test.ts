@@ -13,8 +13,8 @@ void t.test('rtt estimates the round-trip time between nodes, to the agent, and 
     t,
     {},
     {
-      places: {
-        own: undefined,
+      coordinates: {
+        local: undefined,
         ofDatacenters: () => [
           { datacenter: 'dc1', servers: [{ node: 'n1', coordinate: at(0) }] },
           { datacenter: 'dc.2', servers: [{ node: 's.1', coordinate: { ...at(0.02), adjustment: 0.001 } }] },

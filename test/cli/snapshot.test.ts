@@ -76,10 +76,10 @@ t.test('snapshot inspect reports the same counts for a Consul archive as Consul 
 t.test('snapshot save and reload work against a Consul agent, and a truncated snapshot is not saved', async t => {
   const archive = fs.readFileSync('test/fixtures/snapshots/consul-1.10-open.snap')
   const damaged = Buffer.from(archive.subarray(0, -40))
-  const kept = { snapshot: archive, asked: [] as string[] }
+  const stub = { snapshot: archive, requests: [] as string[] }
   const server = http.createServer((request, response) => {
-    kept.asked.push(`${request.method ?? ''} ${request.url ?? ''}`)
-    if (request.url?.startsWith('/v1/snapshot') === true) response.end(kept.snapshot)
+    stub.requests.push(`${request.method ?? ''} ${request.url ?? ''}`)
+    if (request.url?.startsWith('/v1/snapshot') === true) response.end(stub.snapshot)
     else response.end()
   })
   await new Promise<void>(resolve => {
@@ -100,7 +100,7 @@ t.test('snapshot save and reload work against a Consul agent, and a truncated sn
     err: '  note: this is a Consul archive; both Consul and muster can restore it\n',
   })
   t.ok(fs.readFileSync(file).equals(archive))
-  kept.snapshot = damaged
+  stub.snapshot = damaged
   t.matchStrict(await muster(['snapshot', 'save', path.join(folder, 'cut.snap')], { env }), {
     code: 1,
     out: '',
@@ -108,5 +108,5 @@ t.test('snapshot save and reload work against a Consul agent, and a truncated sn
   })
   t.notOk(fs.existsSync(path.join(folder, 'cut.snap')))
   t.matchStrict(await muster(['reload'], { env }), { code: 0, out: 'Configuration reload triggered\n', err: '' })
-  t.equal(kept.asked.at(-1), 'PUT /v1/agent/reload?format=json')
+  t.equal(stub.requests.at(-1), 'PUT /v1/agent/reload?format=json')
 })

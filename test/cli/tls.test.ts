@@ -7,7 +7,7 @@ import path from 'node:path'
 import { Readable } from 'node:stream'
 import t, { type Test } from 'tap'
 import { dispatch } from '../../src/cli/dispatch.js'
-import { testAuthority, writePem } from '../support/authority.js'
+import { testCa, writePem } from '../support/test-ca.js'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
@@ -29,53 +29,50 @@ function commandLine(cwd: string) {
   }
 }
 
-void t.test(
-  "tls ca create and tls cert create use Consul's file names, modes and key usages",
-  async t => {
-    const folder = temporaryDirectory(t)
-    const muster = commandLine(folder)
-    t.strictSame(await muster('tls ca create'), {
-      code: 0,
-      out: '==> Saved consul-agent-ca.pem\n==> Saved consul-agent-ca-key.pem\n',
-      err: '',
-    })
-    t.match(await muster('tls ca create'), { code: 1, err: /^Error: consul-agent-ca\.pem already exists\./ })
-    t.match(await muster('tls cert create -server -node n1 -additional-dnsname a.test -additional-ipaddress fd00::1'), {
-      code: 0,
-      out: '==> Using consul-agent-ca.pem and consul-agent-ca-key.pem\n==> Saved dc1-server-consul-0.pem\n==> Saved dc1-server-consul-0-key.pem\n',
-      err: /^==> WARNING/,
-    })
-    t.match(await muster('tls cert create -server -dc dc2'), { out: /dc2-server-consul-0\.pem/ })
-    t.match(await muster('tls cert create -server'), { out: /dc1-server-consul-1\.pem/ })
-    await muster('tls cert create -client')
-    await muster('tls cert create -cli -additional-dnsname a.test -days 2')
-    const names = certificate(folder, 'dc1-server-consul-0')
-    t.equal(
-      names.subjectAltName,
-      'DNS:a.test, DNS:n1.server.dc1.consul, DNS:server.dc1.consul, DNS:localhost, IP Address:FD00:0:0:0:0:0:0:1, IP Address:127.0.0.1',
-    )
-    const cli = certificate(folder, 'dc1-cli-consul-0')
-    t.match(cli, {
-      subject: 'CN=cli.dc1.consul',
-      subjectAltName: 'DNS:cli.dc1.consul, DNS:localhost',
-      keyUsage: undefined,
-    })
-    t.equal(Date.parse(cli.validTo) - Date.parse(cli.validFrom), 2 * 86_400_000)
-    t.equal(fs.statSync(path.join(folder, 'dc1-cli-consul-0-key.pem')).mode & 0o777, 0o600)
-    t.match(fs.readFileSync(path.join(folder, 'consul-agent-ca-key.pem'), 'utf8'), /^-----BEGIN EC PRIVATE KEY-----/)
-    const verified = async (purpose: string, name: string): Promise<string> =>
-      (
-        await run('openssl', ['verify', '-x509_strict', '-CAfile', 'consul-agent-ca.pem', '-purpose', purpose, name], {
-          cwd: folder,
-        })
-      ).out
-    for (const purpose of ['sslserver', 'sslclient']) {
-      t.equal(await verified(purpose, 'dc1-server-consul-0.pem'), 'dc1-server-consul-0.pem: OK\n')
-      t.equal(await verified(purpose, 'dc1-client-consul-0.pem'), 'dc1-client-consul-0.pem: OK\n')
-    }
-    t.equal(await verified('sslclient', 'dc1-cli-consul-0.pem'), 'dc1-cli-consul-0.pem: OK\n')
-  },
-)
+void t.test("tls ca create and tls cert create use Consul's file names, modes and key usages", async t => {
+  const folder = temporaryDirectory(t)
+  const muster = commandLine(folder)
+  t.strictSame(await muster('tls ca create'), {
+    code: 0,
+    out: '==> Saved consul-agent-ca.pem\n==> Saved consul-agent-ca-key.pem\n',
+    err: '',
+  })
+  t.match(await muster('tls ca create'), { code: 1, err: /^Error: consul-agent-ca\.pem already exists\./ })
+  t.match(await muster('tls cert create -server -node n1 -additional-dnsname a.test -additional-ipaddress fd00::1'), {
+    code: 0,
+    out: '==> Using consul-agent-ca.pem and consul-agent-ca-key.pem\n==> Saved dc1-server-consul-0.pem\n==> Saved dc1-server-consul-0-key.pem\n',
+    err: /^==> WARNING/,
+  })
+  t.match(await muster('tls cert create -server -dc dc2'), { out: /dc2-server-consul-0\.pem/ })
+  t.match(await muster('tls cert create -server'), { out: /dc1-server-consul-1\.pem/ })
+  await muster('tls cert create -client')
+  await muster('tls cert create -cli -additional-dnsname a.test -days 2')
+  const names = certificate(folder, 'dc1-server-consul-0')
+  t.equal(
+    names.subjectAltName,
+    'DNS:a.test, DNS:n1.server.dc1.consul, DNS:server.dc1.consul, DNS:localhost, IP Address:FD00:0:0:0:0:0:0:1, IP Address:127.0.0.1',
+  )
+  const cli = certificate(folder, 'dc1-cli-consul-0')
+  t.match(cli, {
+    subject: 'CN=cli.dc1.consul',
+    subjectAltName: 'DNS:cli.dc1.consul, DNS:localhost',
+    keyUsage: undefined,
+  })
+  t.equal(Date.parse(cli.validTo) - Date.parse(cli.validFrom), 2 * 86_400_000)
+  t.equal(fs.statSync(path.join(folder, 'dc1-cli-consul-0-key.pem')).mode & 0o777, 0o600)
+  t.match(fs.readFileSync(path.join(folder, 'consul-agent-ca-key.pem'), 'utf8'), /^-----BEGIN EC PRIVATE KEY-----/)
+  const verified = async (purpose: string, name: string): Promise<string> =>
+    (
+      await run('openssl', ['verify', '-x509_strict', '-CAfile', 'consul-agent-ca.pem', '-purpose', purpose, name], {
+        cwd: folder,
+      })
+    ).out
+  for (const purpose of ['sslserver', 'sslclient']) {
+    t.equal(await verified(purpose, 'dc1-server-consul-0.pem'), 'dc1-server-consul-0.pem: OK\n')
+    t.equal(await verified(purpose, 'dc1-client-consul-0.pem'), 'dc1-client-consul-0.pem: OK\n')
+  }
+  t.equal(await verified('sslclient', 'dc1-cli-consul-0.pem'), 'dc1-cli-consul-0.pem: OK\n')
+})
 
 /** The members of a certificate that tests compare: they are getters. */
 function certificate(folder: string, name: string) {
@@ -131,17 +128,17 @@ async function listening(t: Test, server: Server): Promise<string> {
 void t.test('a TLS connection error names the certificate problem and the flag that fixes it', async t => {
   const folder = temporaryDirectory(t)
   const muster = commandLine(folder)
-  const [authority, other] = [testAuthority(), testAuthority('Other CA')]
-  const [own, foreign] = [authority.sign('cli.test'), other.sign('cli.test')]
+  const [issuer, other] = [testCa(), testCa('Other CA')]
+  const [own, foreign] = [issuer.sign('cli.test'), other.sign('cli.test')]
   writePem(folder, {
-    'ca': authority.ca,
+    'ca': issuer.ca,
     'other': other.ca,
     'own': own.cert,
     'own-key': own.key,
     'foreign': foreign.cert,
     'foreign-key': foreign.key,
   })
-  const serve = (options: ServerOptions = authority.sign('agent.test')): Promise<string> =>
+  const serve = (options: ServerOptions = issuer.sign('agent.test')): Promise<string> =>
     listening(
       t,
       createServer(options, (_request, response) => {
@@ -149,11 +146,11 @@ void t.test('a TLS connection error names the certificate problem and the flag t
       }),
     )
   const good = await serve()
-  const expired = await serve(authority.sign('agent.test', 0.5))
-  const strict = { ...authority.sign('agent.test'), ca: authority.ca, requestCert: true, rejectUnauthorized: true }
-  const [asking, askingOld] = [await serve(strict), await serve({ ...strict, maxVersion: 'TLSv1.2' })]
+  const expired = await serve(issuer.sign('agent.test', 0.5))
+  const strict = { ...issuer.sign('agent.test'), ca: issuer.ca, requestCert: true, rejectUnauthorized: true }
+  const [mutual, mutualTls12] = [await serve(strict), await serve({ ...strict, maxVersion: 'TLSv1.2' })]
   const plain = await listening(t, createPlain())
-  const cases: readonly (readonly [address: string, flags: string, said: RegExp])[] = [
+  const cases: readonly (readonly [address: string, flags: string, expected: RegExp])[] = [
     [good, '-ca-file other.pem', /is not trusted: .*\n.*-ca-file or -ca-path did not sign it/],
     [good, '', /is not trusted: .*\n.*with -ca-file \(MUSTER_CACERT, CONSUL_CACERT\)/],
     [
@@ -162,10 +159,10 @@ void t.test('a TLS connection error names the certificate problem and the flag t
       /is for other names: agent\.test, .*\n.*-tls-server-name=agent\.test/,
     ],
     [expired, '-ca-file ca.pem', /is not trusted: a certificate of its chain has expired\n.*"cert_file" of the agent/],
-    [asking, '-ca-file ca.pem', /requires a client certificate\n.*-client-cert and -client-key/],
-    [askingOld, '-ca-file ca.pem', /requires a client certificate/],
+    [mutual, '-ca-file ca.pem', /requires a client certificate\n.*-client-cert and -client-key/],
+    [mutualTls12, '-ca-file ca.pem', /requires a client certificate/],
     [
-      asking,
+      mutual,
       '-ca-file ca.pem -client-cert foreign.pem -client-key foreign-key.pem',
       /after receiving the client certificate\n/,
     ],
@@ -178,13 +175,13 @@ void t.test('a TLS connection error names the certificate problem and the flag t
     [good, '-ca-file nowhere.pem', /open .*nowhere\.pem: no such file or directory\n.*-ca-file \(or CONSUL_CACERT\)/],
     [plain, '-ca-file ca.pem', /does not speak TLS\n/],
   ]
-  for (const [address, flags, said] of cases) {
+  for (const [address, flags, expected] of cases) {
     const { code, err } = await muster(`operator raft list-peers -http-addr=https://${address} ${flags}`.trim())
     t.equal(code, 1, flags)
-    t.match(err, said, flags)
+    t.match(err, expected, flags)
   }
   const env = {
-    CONSUL_HTTP_ADDR: asking,
+    CONSUL_HTTP_ADDR: mutual,
     CONSUL_HTTP_SSL: 'true',
     CONSUL_CACERT: 'other.pem',
     MUSTER_CACERT: 'ca.pem',

@@ -86,7 +86,7 @@ t.test('watch runs its handler once for each change, and exits with 1 when the h
   t.match(lines()[3], /^\d+$/)
   fs.writeFileSync(`${file}.stop`, '')
   await put(agent, 'k', 'w')
-  t.equal(await watch.ended, 1)
+  t.equal(await watch.exited, 1)
   t.match(watch.out(), 'exit status 1')
 })
 
@@ -134,9 +134,9 @@ t.test('watch stops its handler and exits with 0 on SIGTERM or SIGINT', async t 
     timeoutMs,
   )
   idle.child.kill('SIGTERM')
-  t.equal(await idle.ended, 0)
+  t.equal(await idle.exited, 0)
   const busy = startCommand(t, agent, 'watch', '-type=nodes', 'echo begun; exec sleep 60')
   await until('the program runs', () => busy.out().includes('begun'), timeoutMs)
   busy.child.kill('SIGINT')
-  t.equal(await busy.ended, 0, 'the program ended, and with it the command')
+  t.equal(await busy.exited, 0, 'the program ended, and with it the command')
 })

@@ -4,11 +4,11 @@ import t, { type Test } from 'tap'
 import { program } from '../support/agent-process.js'
 import { commandLine } from '../support/command-line.js'
 import { musterProcess } from '../support/muster.js'
-import { run, type Outcome } from '../support/run.js'
+import { run, type RunResult } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
 /** Runs muster in `root/gone`, which is deleted first. */
-function inDeletedDirectory(root: string, ...args: readonly string[]): Promise<Outcome> {
+function inDeletedDirectory(root: string, ...args: readonly string[]): Promise<RunResult> {
   const script = 'cd "$(mktemp -d "$0/gone.XXXXXX")" && rmdir "$PWD" && exec "$@"'
   const env = { MUSTER_HTTP_ADDR: '', CONSUL_HTTP_ADDR: '' }
   return run('sh', ['-c', script, root, process.execPath, program, ...args], { env })

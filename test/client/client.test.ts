@@ -1,7 +1,7 @@
 import t from 'tap'
 import { AgentError, Client, pick, type Instance } from '../../client/src/index.js'
 import { startAgent } from '../support/agent-process.js'
-import { startApiStub, type StubAnswer } from '../support/api-stub.js'
+import { startApiStub, type StubResponse } from '../support/api-stub.js'
 import { until } from '../support/until.js'
 
 const web1 = { service: { id: 'web1', name: 'web', port: 8080 } }
@@ -37,7 +37,7 @@ t.test('a watch turns stale when its agent hangs, and retains the last known ins
 })
 
 t.test('a watch resets its index after an error or a lower index, and stops when its signal aborts', async t => {
-  const answers: StubAnswer[] = [
+  const responses: StubResponse[] = [
     { headers: { 'X-Consul-Index': '7' }, body: ['passing', 'warning', 'critical'].map(one => healthEntry(one, one)) },
     { status: 403, body: 'Permission denied' },
     { headers: { 'X-Consul-Index': '9' }, body: [] },
@@ -45,14 +45,14 @@ t.test('a watch resets its index after an error or a lower index, and stops when
     { headers: { 'X-Consul-Index': '3' }, body: [healthEntry('last', 'passing')] },
   ]
   const stub = await startApiStub(t, {
-    'GET /v1/health/service/web': () => answers.shift() ?? { headers: { 'X-Consul-Index': '3' }, body: [] },
+    'GET /v1/health/service/web': () => responses.shift() ?? { headers: { 'X-Consul-Index': '3' }, body: [] },
   })
   const client = new Client({ address: `http://127.0.0.1:${stub.port}`, token: 'secret' })
   const ending = new AbortController()
   const seen: (readonly Instance[])[] = []
   const web = client.service('web', { tag: 'v1', signal: ending.signal })
-  const told: string[] = []
-  web.on('stale', ({ message }) => told.push(message))
+  const staleMessages: string[] = []
+  web.on('stale', ({ message }) => staleMessages.push(message))
   for await (const instances of web) {
     seen.push(instances)
     if (instances[0]?.id === 'last') ending.abort()
@@ -70,13 +70,13 @@ t.test('a watch resets its index after an error or a lower index, and stops when
     ],
     'critical ones are left out, and a warning has its own weight',
   )
-  t.strictSame(told, [`GET http://127.0.0.1:${stub.port}/v1/health/service/web: 403 Permission denied`])
+  t.strictSame(staleMessages, [`GET http://127.0.0.1:${stub.port}/v1/health/service/web: 403 Permission denied`])
   t.strictSame(
-    stub.asked.map(asked => new URL(asked.split(' ')[1] ?? '', 'http://stub').searchParams.get('index')),
+    stub.requests.map(line => new URL(line.split(' ')[1] ?? '', 'http://stub').searchParams.get('index')),
     ['0', '7', '0', '9', '0'],
     'after an error, and when the index went back, the next answer comes at once',
   )
-  t.match(stub.asked[0], 'tag=v1')
+  t.match(stub.requests[0], 'tag=v1')
   t.equal(stub.headers[0]?.['x-consul-token'], 'secret')
 })
 
@@ -116,20 +116,22 @@ t.test('a watch of a service that the token cannot read throws instead of yieldi
 })
 
 t.test('a watch retains the known instances when its token loses read permission', async t => {
-  const answers: StubAnswer[] = [
+  const responses: StubResponse[] = [
     { headers: { 'X-Consul-Index': '7' }, body: [healthEntry('one', 'passing')] },
     { headers: { 'X-Consul-Index': '8', 'X-Consul-Results-Filtered-By-ACLs': 'true' }, body: [] },
   ]
   const stub = await startApiStub(t, {
-    'GET /v1/health/service/web': () => answers.shift() ?? { headers: { 'X-Consul-Index': '9' }, body: [] },
+    'GET /v1/health/service/web': () => responses.shift() ?? { headers: { 'X-Consul-Index': '9' }, body: [] },
   })
   const web = new Client({ address: `http://127.0.0.1:${stub.port}` }).service('web')
-  const told: string[] = []
-  web.on('stale', ({ message }) => told.push(`${web.instances.length} ${message}`))
+  const staleMessages: string[] = []
+  web.on('stale', ({ message }) => staleMessages.push(`${web.instances.length} ${message}`))
   const instances = web[Symbol.asyncIterator]()
   await instances.next()
   t.strictSame((await instances.next()).value, [], 'once the agent says that there are none')
-  t.strictSame(told, [`1 GET http://127.0.0.1:${stub.port}/v1/health/service/web: the results were filtered by ACLs`])
+  t.strictSame(staleMessages, [
+    `1 GET http://127.0.0.1:${stub.port}/v1/health/service/web: the results were filtered by ACLs`,
+  ])
 })
 
 t.test('KV writes and deletes with cas succeed only if the index matches', async t => {

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { plainly, startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
+import { withoutNodeOptions, startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
 import { run } from '../support/run.js'
 import { fencedBlocks } from '../support/shell-document.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
@@ -16,7 +16,7 @@ const [setup = '', ...examples] = fencedBlocks(fs.readFileSync('client/README.md
 
 /** Runs a program to its end, which has to be a good one. */
 async function succeed(directory: string, command: string, ...args: string[]): Promise<void> {
-  const { code, out, err } = await run(...plainly(command, args), { cwd: directory, timeout: 300_000 })
+  const { code, out, err } = await run(...withoutNodeOptions(command, args), { cwd: directory, timeout: 300_000 })
   if (code !== 0) throw new Error(`${command} ${args.join(' ')}: ${out}${err}`)
 }
 
@@ -44,7 +44,7 @@ async function install(t: Test, agent: AgentProcess): Promise<string> {
 
 /** Starts an example; the test's end kills it. */
 function start(t: Test, directory: string, example: number): { out: () => string; ended: Promise<number | null> } {
-  const child = spawn(...plainly(process.execPath, [`${example}.js`]), { cwd: directory })
+  const child = spawn(...withoutNodeOptions(process.execPath, [`${example}.js`]), { cwd: directory })
   let out = ''
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk: Buffer) => {

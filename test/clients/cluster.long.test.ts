@@ -3,10 +3,10 @@ import { newCluster } from '../support/cluster.js'
 import { npmConsul } from './cases/npm-consul.js'
 import { pythonConsul } from './cases/python-consul.js'
 import { recipes } from './cases/recipes.js'
-import { amongOthers } from './target.js'
+import { inCluster } from './target.js'
 
 void t.test('third-party clients work against the agents of a cluster', async t => {
-  const { follower, client } = await amongOthers(newCluster(t))
+  const { follower, client } = await inCluster(newCluster(t))
   for (const [name, open] of [
     ['a follower', follower],
     ['a client agent', client],

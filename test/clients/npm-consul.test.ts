@@ -1,5 +1,5 @@
 import t from 'tap'
 import { npmConsul } from './cases/npm-consul.js'
-import { alone } from './target.js'
+import { singleServer } from './target.js'
 
-void t.test('the npm package consul works against a single server', t => npmConsul(t, alone))
+void t.test('the npm package consul works against a single server', t => npmConsul(t, singleServer))

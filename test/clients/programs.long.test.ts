@@ -6,7 +6,7 @@ import { consulVersionNames, consulVersions } from '../../src/consul-version.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { folderWith } from '../support/conda.js'
 import { loopbackAddress } from '../support/loopback-address.js'
-import { run, type Outcome } from '../support/run.js'
+import { run, type RunResult } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { startWebServer } from '../support/web-server.js'
@@ -16,7 +16,7 @@ import { address, call, management, securedClient } from './secured-client.js'
 // token. Their update checks and cloud fingerprinters are off, so they contact nothing else.
 
 interface Program {
-  readonly place: string
+  readonly directory: string
   output(): string
   kill(): Promise<void>
 }
@@ -31,11 +31,12 @@ function start(
   files: Readonly<Record<string, unknown>>,
   env: Readonly<Record<string, string>> = {},
 ): Program {
-  const place = temporaryDirectory(t)
+  const directory = temporaryDirectory(t)
   // YAML and HCL take JSON.
-  for (const [name, content] of Object.entries(files)) fs.writeFileSync(path.join(place, name), JSON.stringify(content))
+  for (const [name, content] of Object.entries(files))
+    fs.writeFileSync(path.join(directory, name), JSON.stringify(content))
   const child = spawn(program, args, {
-    cwd: place,
+    cwd: directory,
     env: { ...process.env, ...offline, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
   })
@@ -54,7 +55,7 @@ function start(
     return ended
   }
   t.teardown(kill)
-  return { place, output: () => output, kill }
+  return { directory, output: () => output, kill }
 }
 
 const names = async (agent: ClusterAgent): Promise<readonly string[]> =>
@@ -85,15 +86,15 @@ async function traefikCase(t: Test, agent: ClusterAgent): Promise<void> {
       },
     },
   })
-  const asked = async (name: string): Promise<string> =>
+  const fetchVia = async (name: string): Promise<string> =>
     (await run('curl', ['-s', '--noproxy', '*', '-H', `Host: ${name}`, `http://${host}`])).out
-  await until('a declared service is reached', async () => (await asked('web.test')) === 'ok')
+  await until('a declared service is reached', async () => (await fetchVia('web.test')) === 'ok')
   agent.write('web.json', web(other.port))
-  await until('it has moved', async () => (await asked('web.test')) === 'other')
+  await until('it has moved', async () => (await fetchVia('web.test')) === 'other')
   await put(agent, 'traefik/http/routers/r/rule', 'Host(`kv.test`)')
   await put(agent, 'traefik/http/routers/r/service', 's')
   await put(agent, 'traefik/http/services/s/loadbalancer/servers/0/url', `http://127.0.0.1:${one.port}`)
-  await until('a route of the key-value store leads there', async () => (await asked('kv.test')) === 'ok')
+  await until('a route of the key-value store leads there', async () => (await fetchVia('kv.test')) === 'ok')
 }
 
 const vault = await folderWith('vault', ['vault'])
@@ -116,7 +117,7 @@ async function vaultCase(t: Test, agent: ClusterAgent): Promise<void> {
   )
   const [first, second] = servers as [(typeof servers)[0], (typeof servers)[0]]
   let token = ''
-  const command = (url: string, ...args: string[]): Promise<Outcome> =>
+  const command = (url: string, ...args: string[]): Promise<RunResult> =>
     run(`${vault}/vault`, args, { env: { ...offline, VAULT_ADDR: url, VAULT_TOKEN: token } })
   const init = ['operator', 'init', '-key-shares=1', '-key-threshold=1', '-format=json']
   const { out } = await until('it is initialised', async () => {
@@ -215,14 +216,15 @@ async function nomadCase(t: Test, agent: ClusterAgent, reported: string): Promis
       consul: { address: address(agent), token, service_identity: identity, task_identity: identity },
     },
   })
-  fs.writeFileSync(path.join(agentOfNomad.place, 'job.hcl'), helloJob)
+  fs.writeFileSync(path.join(agentOfNomad.directory, 'job.hcl'), helloJob)
   const env = {
     ...offline,
     NOMAD_ADDR: `http://${host}:4646`,
     CONSUL_HTTP_ADDR: address(agent),
     CONSUL_HTTP_TOKEN: management,
   }
-  const command = (...args: string[]): Promise<Outcome> => run(`${nomad}/nomad`, args, { cwd: agentOfNomad.place, env })
+  const command = (...args: string[]): Promise<RunResult> =>
+    run(`${nomad}/nomad`, args, { cwd: agentOfNomad.directory, env })
   await until('a node is ready', async () => (await command('node', 'status')).out.includes('ready'))
   t.match((await command('node', 'status', '-self', '-verbose')).out, new RegExp(`consul.version += ${reported}`))
   const setup = await command('setup', 'consul', '-y', `-jwks-url=http://${host}:4646/.well-known/jwks.json`)

@@ -33,7 +33,7 @@ export async function runCases(t: Test, open: Open, cases: Cases): Promise<void>
 }
 
 /** Starts a single server for the test. */
-export const alone: Open = async t => {
+export const singleServer: Open = async t => {
   const agent = await startAgent(t)
   return {
     host: '127.0.0.1',
@@ -49,7 +49,7 @@ export const alone: Open = async t => {
 }
 
 /** Starts three servers and a client agent in an empty cluster. Tests share them, one at a time. */
-export async function amongOthers(cluster: Cluster): Promise<{ readonly follower: Open; readonly client: Open }> {
+export async function inCluster(cluster: Cluster): Promise<{ readonly follower: Open; readonly client: Open }> {
   await populate(cluster, { servers: 3, clients: 1 })
   const [client] = cluster.clients
   if (client === undefined) throw new Error('there is no client agent')
@@ -83,20 +83,20 @@ function targetOf(cluster: Cluster, agent: ClusterAgent): Target {
 
 /** Removes the data of earlier tests. */
 async function empty(target: Target): Promise<void> {
-  const ask = async (path: string, method: string): Promise<unknown> => {
+  const request = async (path: string, method: string): Promise<unknown> => {
     const response = await target.api(path, { method })
     const text = await response.text()
     if (response.status !== 200) throw new Error(`${method} ${path}: ${response.status} ${text}`)
     return text === '' ? undefined : JSON.parse(text)
   }
   const each = async (path: string, id: string, method: string, remove: string): Promise<void> => {
-    const found = (await ask(path, 'GET')) as
+    const found = (await request(path, 'GET')) as
       Readonly<Record<string, Readonly<Record<string, string>>>> | readonly Readonly<Record<string, string>>[]
-    for (const item of Object.values(found)) await ask(`${remove}/${encodeURIComponent(item[id] ?? '')}`, method)
+    for (const item of Object.values(found)) await request(`${remove}/${encodeURIComponent(item[id] ?? '')}`, method)
   }
   await each('/v1/agent/services', 'ID', 'PUT', '/v1/agent/service/deregister')
   await each('/v1/agent/checks', 'CheckID', 'PUT', '/v1/agent/check/deregister')
   await each('/v1/session/list', 'ID', 'PUT', '/v1/session/destroy')
   await each('/v1/query', 'ID', 'DELETE', '/v1/query')
-  await ask('/v1/kv/?recurse', 'DELETE')
+  await request('/v1/kv/?recurse', 'DELETE')
 }

@@ -1,30 +1,30 @@
 import t from 'tap'
-import { assertDone, poolsOf, summarizePools } from '../../src/cluster/keyring/keyring-pools.js'
-import type { AgentKeyringResponse, HeldKeys } from '../../src/cluster/keyring/keyring-messages.js'
+import { assertNoFailures, poolsOf, summarizePools } from '../../src/cluster/keyring/keyring-pools.js'
+import type { AgentKeyringResponse, AgentKeys } from '../../src/cluster/keyring/keyring-messages.js'
 
-const [one, two, join]: HeldKeys = [
+const [one, two, join]: AgentKeys = [
   { id: '1', text: 'k1=' },
   { id: '2', text: 'k2=' },
   { id: '1', text: 'join1_x' },
 ]
 if (one === undefined || two === undefined || join === undefined) throw new Error('no keys')
 
-const agent = (name: string, keys: HeldKeys, server = false): AgentKeyringResponse => ({ name, server, keys })
+const agent = (name: string, keys: AgentKeys, server = false): AgentKeyringResponse => ({ name, server, keys })
 
 t.test('keyring keys are counted per datacenter, and across the servers of all datacenters', t => {
-  const answers = [
+  const responses = [
     { datacenter: 'dc1', agents: [agent('c1', [join]), agent('s1', [two, one], true)] },
     { datacenter: 'dc2', agents: [agent('s2', [one], true), { name: 'c2', server: false, error: 'it is away' }] },
   ]
-  t.strictSame(summarizePools(poolsOf(answers, false)), [
+  t.strictSame(summarizePools(poolsOf(responses, false)), [
     { wan: true, datacenter: 'dc1', keys: { 'k1=': 2, 'k2=': 1 }, primaryKeys: { 'k1=': 1, 'k2=': 1 }, agents: 2 },
     { wan: false, datacenter: 'dc1', keys: { 'k1=': 2, 'k2=': 1 }, primaryKeys: { 'k1=': 1, 'k2=': 1 }, agents: 2 },
     { wan: false, datacenter: 'dc2', keys: { 'k1=': 1 }, primaryKeys: { 'k1=': 1 }, agents: 2 },
   ])
-  t.equal(summarizePools(poolsOf(answers, true)).length, 2)
+  t.equal(summarizePools(poolsOf(responses, true)).length, 2)
   t.throws(
     () => {
-      assertDone(poolsOf(answers, false))
+      assertNoFailures(poolsOf(responses, false))
     },
     { message: '2 errors occurred:\n\t* dc2 (LAN) error: 1/2 nodes reported failure\n\t* c2: it is away\n\n' },
   )

@@ -6,9 +6,9 @@ import { serverInfo } from './membership/samples.js'
 
 t.test('a key cannot be removed while an etcd authenticates with it or a server does not respond', async t => {
   const clock = new FakeClock()
-  let answer = (): unknown => ({})
+  let respond = (): unknown => ({})
   const client = {
-    call: () => new Promise<unknown>(resolve => resolve(answer())),
+    call: () => new Promise<unknown>(resolve => resolve(respond())),
   }
   const proves = (key: string) => (): unknown => {
     const security = { encrypted: true, trusts: ['new', 'old'], proves: key }
@@ -23,20 +23,20 @@ t.test('a key cannot be removed while an etcd authenticates with it or a server 
     await clock.advance(10_000)
     return seen
   }
-  answer = proves('old')
+  respond = proves('old')
   const seen = await wait()
   t.strictSame(seen, [])
-  answer = proves('new')
+  respond = proves('new')
   await clock.advance(1000)
   t.strictSame(seen, ['without'])
-  answer = () => {
+  respond = () => {
     throw new MusterError('CLUSTER_UNREACHABLE', 'it does not answer')
   }
   const other = await wait()
   t.strictSame(other, [])
   await clock.advance(200_000)
   t.strictSame(other, ['KEYRING_RAFT'])
-  answer = () => {
+  respond = () => {
     throw new MusterError('CLUSTER_UNKNOWN_METHOD', 'it has no etcd')
   }
   t.strictSame(await wait(), ['without'])

@@ -6,7 +6,7 @@ import type { RpcRequirements, IncomingCall } from '../../src/cluster/rpc/index.
 import { openMemoryStore } from '../../src/store/index.js'
 import { minutes } from '../../src/lib/time/duration.js'
 import { FakeClock } from '../support/fake-clock.js'
-import { openTerms } from '../support/open-calls.js'
+import { noRequirements } from '../support/rpc-without-acls.js'
 
 const secret = '00000001-0000-4000-8000-000000000001'
 const ops = '00000001-0000-4000-8000-000000000002'
@@ -48,8 +48,8 @@ async function denying() {
   }
   await clock.advance(60_000)
   const key = new ClusterKey('', () => undefined)
-  const access = new RpcAccess({ isOn: true, key })
-  access.decideBy(
+  const access = new RpcAccess({ aclsEnabled: true, key })
+  access.setResolver(
     new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => clock.now() }),
   )
   return { access, key }
@@ -65,11 +65,15 @@ const call = (parts: Partial<IncomingCall> = {}): IncomingCall => ({
 
 const writesNode: RpcRequirements = {
   from: 'agents',
-  needs: { resource: 'node', access: 'write', name: body => (body as { readonly node: string }).node },
-  shows: 'nothing secret',
+  requires: { resource: 'node', access: 'write', name: body => (body as { readonly node: string }).node },
+  filtersBy: 'nothing secret',
 }
-const inside: RpcRequirements = { from: 'agents', needs: { decidedInside: 'by its handler' }, shows: ['service'] }
-const ofServers: RpcRequirements = { from: 'servers', needs: 'server', shows: 'nothing secret' }
+const inside: RpcRequirements = {
+  from: 'agents',
+  requires: { decidedInside: 'by its handler' },
+  filtersBy: ['service'],
+}
+const ofServers: RpcRequirements = { from: 'servers', requires: 'server', filtersBy: 'nothing secret' }
 
 void t.test('an RPC is authorized by its token', async t => {
   const { access } = await denying()
@@ -90,30 +94,30 @@ void t.test('an RPC is authorized by its token', async t => {
     ['the same, where servers are asked for', { token: expired }, ofServers, { code: 'ACL_NOT_FOUND', status: 403 }],
     ['of operators, where servers are asked for', { token: ops }, ofServers, undefined],
     ['of others there', { token: secret }, ofServers, denied],
-    ['that needs nothing', { token: 'x' }, openTerms, undefined],
+    ['that needs nothing', { token: 'x' }, noRequirements, undefined],
   ]
-  for (const [name, parts, terms, refusal] of cases) {
+  for (const [name, parts, requirements, expectedError] of cases) {
     // Before there is a key, servers cannot be distinguished from other callers.
-    const { access: judge } = terms === ofServers ? await withKey() : { access }
-    const run = async () => judge.admit(call(parts), terms)
-    if (refusal === undefined) await t.resolves(run(), name)
-    else await t.rejects(run(), refusal, name)
+    const { access: authorizer } = requirements === ofServers ? await withKey() : { access }
+    const run = async () => authorizer.admit(call(parts), requirements)
+    if (expectedError === undefined) await t.resolves(run(), name)
+    else await t.rejects(run(), expectedError, name)
   }
 })
 
 async function withKey() {
   const parts = await denying()
-  parts.key.follow(() => 'of the cluster')
+  parts.key.setSource(() => 'of the cluster')
   return parts
 }
 
 void t.test('servers authenticate to each other with a proof that is valid for one method and body', async t => {
   const { access, key } = await denying()
   t.equal(access.isServer(call()), true, 'nobody can show it before there is a key')
-  const kept: string[] = []
-  const other = new ClusterKey('', one => kept.push(one))
+  const persisted: string[] = []
+  const other = new ClusterKey('', one => persisted.push(one))
   let now: string | undefined = 'first'
-  for (const one of [key, other]) one.follow(() => now)
+  for (const one of [key, other]) one.setSource(() => now)
   const proof = other.prove('test/call', { node: 'n1' })
   t.equal(access.isServer(call({ proof })), true)
   await t.resolves(async () => access.admit(call({ proof }), ofServers))
@@ -124,11 +128,11 @@ void t.test('servers authenticate to each other with a proof that is valid for o
   t.notMatch(proof, /first/)
   now = undefined
   t.equal(access.isServer(call({ proof })), true, 'the key is known on while the catalog is away')
-  t.strictSame(kept, ['first'], 'and it is kept')
+  t.strictSame(persisted, ['first'], 'and it is kept')
 })
 
 void t.test('every RPC is allowed when ACLs are disabled', t => {
-  const access = new RpcAccess({ isOn: false, key: new ClusterKey('', () => undefined) })
+  const access = new RpcAccess({ aclsEnabled: false, key: new ClusterKey('', () => undefined) })
   t.match(access.admit(call({ token: 'x' }), writesNode), { unrestricted: true })
   t.equal(access.isServer(call()), true)
   t.end()

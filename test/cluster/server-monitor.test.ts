@@ -73,13 +73,13 @@ void t.test('a blocking query outlasts a restart of every server, but each dead 
   ] as const) {
     const clock = new FakeClock()
     const tried: string[] = []
-    const ask = async (address: string): Promise<never> => {
+    const request = async (address: string): Promise<never> => {
       tried.push(address)
       await clock.advance(wait)
       throw unreachable(address, true, new Error('closed'))
     }
-    const route = upstreams({ ask } as unknown as RpcClient, { addresses: () => ['a', 'b'], isDown }, clock)
-    await route.ask({ method: 'GET', target: '/v1/kv/a?index=1' }, new AbortController().signal)
+    const route = upstreams({ request } as unknown as RpcClient, { addresses: () => ['a', 'b'], isDown }, clock)
+    await route.request({ method: 'GET', target: '/v1/kv/a?index=1' }, new AbortController().signal)
     t.equal(tried.join(' '), expected)
   }
 })

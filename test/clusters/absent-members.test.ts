@@ -1,5 +1,5 @@
 import t from 'tap'
-import { memberStatus, newCluster, type MemberLine } from '../support/cluster.js'
+import { memberStatus, newCluster, type MemberEntry } from '../support/cluster.js'
 import { until } from '../support/until.js'
 import { startBrowser } from '../ui/support/browser.js'
 
@@ -26,7 +26,7 @@ void t.test('nodes without heartbeats stay in DNS, and are shown as absent', asy
   const instances = async () =>
     (await server.get<{ Node: { Node: string } }[]>('/v1/health/service/web?passing')).map(({ Node }) => Node.Node)
   const member = async (name: string) =>
-    (await server.get<(MemberLine & { Absence?: { Reason: string } })[]>('/v1/agent/members')).find(
+    (await server.get<(MemberEntry & { Absence?: { Reason: string } })[]>('/v1/agent/members')).find(
       ({ Name }) => Name === name,
     )
   await until('all are registered', async () => (await instances()).length === 3)

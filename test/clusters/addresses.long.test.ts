@@ -1,8 +1,8 @@
 import t from 'tap'
 import { startCluster } from '../support/cluster.js'
-import { loopbackPlace } from '../support/place.js'
+import { loopbackHost } from '../support/agent-host.js'
 import { propertyRuns } from '../support/property-runs.js'
-import { startElsewhere } from './start-elsewhere.js'
+import { restartAtNewAddresses } from './restart-at-new-addresses.js'
 
 t.test('a cluster recovers after all three servers are killed and restarted on new loopback addresses', async t => {
   const cluster = await startCluster(t, { servers: 3 })
@@ -10,7 +10,7 @@ t.test('a cluster recovers after all three servers are killed and restarted on n
   for (let round = 0; round < propertyRuns(2); round++) {
     const before = cluster.servers.map(server => server.address)
     await Promise.all(cluster.servers.map(server => server.crash()))
-    for (const server of cluster.servers) server.place = await loopbackPlace()
-    await startElsewhere(t, cluster, before)
+    for (const server of cluster.servers) server.host = await loopbackHost()
+    await restartAtNewAddresses(t, cluster, before)
   }
 })

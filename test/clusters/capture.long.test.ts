@@ -1,6 +1,6 @@
 import { connect } from 'node:tls'
 import t, { type Test } from 'tap'
-import { testAuthority } from '../support/authority.js'
+import { testCa } from '../support/test-ca.js'
 import { startCapture } from '../support/capture.js'
 import { startCluster, type Cluster } from '../support/cluster.js'
 import { testKeys } from '../support/identity.js'
@@ -17,28 +17,32 @@ const secrets = {
   node: 'capture-s1',
 } as const
 
-interface Overheard {
+interface CapturedTraffic {
   readonly cluster: Cluster
   /** Hosts on which no agent runs yet. */
   readonly free: readonly Host[]
   /** The secrets that appear in the capture. */
   readonly secrets: readonly string[]
   /** The number of streams that do not start with TLS. */
-  readonly inTheClear: number
+  readonly plaintextStreams: number
 }
 
 /** Captures the traffic while agents join, write, lose their leader (with several servers) and answer DNS queries. */
-async function overhear(t: Test, servers: number, conf: Readonly<Record<string, unknown>>): Promise<Overheard> {
+async function captureTraffic(
+  t: Test,
+  servers: number,
+  conf: Readonly<Record<string, unknown>>,
+): Promise<CapturedTraffic> {
   const network = await startNetwork(t, servers + 3)
   const capture = await startCapture(t, network)
-  const cluster = await startCluster(t, { servers, clients: 1, places: network.hosts, conf, prefix: 'capture-' })
+  const cluster = await startCluster(t, { servers, clients: 1, hosts: network.hosts, conf, prefix: 'capture-' })
   const [client] = cluster.clients
   if (client === undefined) throw new Error('no client')
   client.write('payroll.json', { service: { name: secrets.service, port: 80 } })
   const headers = { 'X-Consul-Token': secrets.token }
   const written = await client.api(`/v1/kv/${secrets.key}`, { method: 'PUT', headers, body: secrets.value })
   t.equal(written.status, 200)
-  const answers = (): Promise<unknown> =>
+  const waitForDns = (): Promise<unknown> =>
     until('every agent answers DNS', async () =>
       (
         await Promise.all(
@@ -46,13 +50,13 @@ async function overhear(t: Test, servers: number, conf: Readonly<Record<string, 
         )
       ).every(({ answer }) => answer.length === 1),
     )
-  await answers()
+  await waitForDns()
   if (servers > 1) {
     const leader = await cluster.leader()
     await leader.crash()
     const ledger = new Ledger()
     await ledger.write(client)
-    await answers()
+    await waitForDns()
     await leader.start()
     await ledger.verify(t, followers(cluster, leader))
   }
@@ -61,17 +65,17 @@ async function overhear(t: Test, servers: number, conf: Readonly<Record<string, 
     cluster,
     free: network.hosts.slice(cluster.agents.length),
     secrets: Object.values(secrets).filter(secret => streams.some(bytes => bytes.includes(secret))),
-    inTheClear: streams.filter(bytes => bytes.length > 0 && !beginsAsTls(bytes)).length,
+    plaintextStreams: streams.filter(bytes => bytes.length > 0 && !startsWithTls(bytes)).length,
   }
 }
 
 /** Whether the first bytes are a TLS handshake or alert record. */
-const beginsAsTls = (bytes: Buffer): boolean => (bytes[0] === 0x16 || bytes[0] === 0x15) && bytes[1] === 0x03
+const startsWithTls = (bytes: Buffer): boolean => (bytes[0] === 0x16 || bytes[0] === 0x15) && bytes[1] === 0x03
 
 /** Connects with a certificate from an unknown CA, and resolves when the connection closes. */
 const callAsStranger = (host: string, port: number): Promise<void> =>
   new Promise(resolve => {
-    const socket = connect({ host, port, ...testAuthority('Strange CA').sign('server'), rejectUnauthorized: false })
+    const socket = connect({ host, port, ...testCa('Strange CA').sign('server'), rejectUnauthorized: false })
     socket.on('error', () => undefined)
     socket.once('close', () => {
       resolve()
@@ -80,9 +84,11 @@ const callAsStranger = (host: string, port: number): Promise<void> =>
   })
 
 t.test('with an encryption key, captured traffic has no secrets and agents without the key cannot join', async t => {
-  const { cluster, free, secrets, inTheClear } = await overhear(t, 3, { 'encrypt.json': { encrypt: testKeys.one } })
+  const { cluster, free, secrets, plaintextStreams } = await captureTraffic(t, 3, {
+    'encrypt.json': { encrypt: testKeys.one },
+  })
   t.strictSame(secrets, [])
-  t.equal(inTheClear, 0, 'Raft included, from the first message on')
+  t.equal(plaintextStreams, 0, 'Raft included, from the first message on')
 
   const [server] = cluster.servers
   if (server === undefined) throw new Error('no server')
@@ -90,7 +96,7 @@ t.test('with an encryption key, captured traffic has no secrets and agents witho
   for (const [at, [name, settings]] of Object.entries(strangers).entries()) {
     const flags = [`-retry-join=${server.address}`, '-retry-interval=1s']
     const conf = { 'encrypt.json': settings }
-    await (await cluster.add({ name, role: 'server', place: free[at], flags, conf })).start()
+    await (await cluster.add({ name, role: 'server', host: free[at], flags, conf })).start()
   }
   await callAsStranger(server.address, 8301)
   await callAsStranger(server.address, 8300)
@@ -106,7 +112,7 @@ t.test('with an encryption key, captured traffic has no secrets and agents witho
 })
 
 t.test('without an encryption key, captured traffic contains the secrets in plaintext', async t => {
-  const overheard = await overhear(t, 1, {})
-  t.strictSame(overheard.secrets, Object.values(secrets))
-  t.ok(overheard.inTheClear > 0)
+  const captured = await captureTraffic(t, 1, {})
+  t.strictSame(captured.secrets, Object.values(secrets))
+  t.ok(captured.plaintextStreams > 0)
 })

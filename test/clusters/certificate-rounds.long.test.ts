@@ -1,12 +1,12 @@
 import path from 'node:path'
 import t from 'tap'
-import { testAuthority, writePem } from '../support/authority.js'
+import { testCa, writePem } from '../support/test-ca.js'
 import { newCluster } from '../support/cluster.js'
 import { testKeys } from '../support/identity.js'
 import { until } from '../support/until.js'
 
 t.test('a cluster with an encryption key switches to TLS certificates in three rolling restarts', async t => {
-  const authority = testAuthority()
+  const issuer = testCa()
   const cluster = newCluster(t)
   const server = await cluster.add({ name: 's1', role: 'server', expect: 1 })
   const client = await cluster.add({ name: 'c1', role: 'client', flags: [`-retry-join=${server.address}`] })
@@ -25,7 +25,7 @@ t.test('a cluster with an encryption key switches to TLS certificates in three r
   for (const [round, settings] of rounds.entries())
     for (const [agent, name] of names) {
       await agent.stop()
-      const { ca, cert, key } = writePem(path.dirname(agent.conf), { ca: authority.ca, ...authority.sign(name) })
+      const { ca, cert, key } = writePem(path.dirname(agent.conf), { ca: issuer.ca, ...issuer.sign(name) })
       agent.write('tls.json', { ...settings, ...(round > 0 && { ca_file: ca, cert_file: cert, key_file: key }) })
       await agent.start()
       if (!client.running) continue

@@ -3,15 +3,15 @@ import path from 'node:path'
 import { connect } from 'node:tls'
 import t from 'tap'
 import { readEncryptionKey } from '../../src/lib/tls/index.js'
-import { testAuthority, writePem } from '../support/authority.js'
+import { testCa, writePem } from '../support/test-ca.js'
 import { newCluster } from '../support/cluster.js'
 import { testKeys } from '../support/identity.js'
-import { shownCertificate } from '../support/shown-certificate.js'
+import { peerCertificate } from '../support/peer-certificate.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
 /** Resolves with the TLS 1.2 cipher suite that the cluster port selects from `ciphers`, or with the error code. */
-const suiteTaken = (host: string, ciphers: string): Promise<string | undefined> =>
+const negotiatedCipher = (host: string, ciphers: string): Promise<string | undefined> =>
   new Promise(resolve => {
     const socket = connect({ host, port: 8301, ciphers, maxVersion: 'TLSv1.2', rejectUnauthorized: false })
     socket.once('secureConnect', () => {
@@ -25,11 +25,11 @@ const suiteTaken = (host: string, ciphers: string): Promise<string | undefined> 
 
 t.test('a cluster works with a Consul-style setup: an encryption key, certificate files and auto_encrypt', async t => {
   const folder = temporaryDirectory(t)
-  const authority = testAuthority()
-  const filesOf = (name: string, by = authority): object => {
-    const place = path.join(folder, name)
-    fs.mkdirSync(place, { recursive: true })
-    const { ca, cert, key } = writePem(place, { ca: authority.ca, ...by.sign(name) })
+  const issuer = testCa()
+  const filesOf = (name: string, by = issuer): object => {
+    const directory = path.join(folder, name)
+    fs.mkdirSync(directory, { recursive: true })
+    const { ca, cert, key } = writePem(directory, { ca: issuer.ca, ...by.sign(name) })
     return { ca_file: ca, cert_file: cert, key_file: key }
   }
   const verified = { verify_incoming: true, verify_outgoing: true, verify_server_hostname: true }
@@ -56,7 +56,7 @@ t.test('a cluster works with a Consul-style setup: an encryption key, certificat
   const { joinKey } = readEncryptionKey(testKeys.one)
   const join = { role: 'client', flags: [`-retry-join=${one.address}`] } as const
   const withFiles = await cluster.add({ name: 'files', ...join, ...tls(filesOf('client.dc1.consul')) })
-  const { ca } = writePem(folder, { ca: authority.ca })
+  const { ca } = writePem(folder, { ca: issuer.ca })
   const without = await cluster.add({
     name: 'auto',
     ...join,
@@ -69,7 +69,7 @@ t.test('a cluster works with a Consul-style setup: an encryption key, certificat
   })
   await Promise.all([withFiles, without, handed].map(agent => agent.start()))
   const members = { s1: 'alive', s2: 'alive', s3: 'alive', files: 'alive', auto: 'alive', handed: 'alive' } as const
-  await cluster.membersAre(members)
+  await cluster.waitForMembers(members)
   await without.put('/v1/kv/a', 'b')
   t.equal(await (await handed.api('/v1/kv/a?raw')).text(), 'b')
   t.equal(await (await withFiles.api('/v1/kv/a?raw')).text(), 'b')
@@ -80,10 +80,10 @@ t.test('a cluster works with a Consul-style setup: an encryption key, certificat
   )
 
   const [chosen, other] = ['ECDHE-ECDSA-AES128-GCM-SHA256', 'ECDHE-ECDSA-AES256-GCM-SHA384'] as const
-  t.equal(await suiteTaken(one.address, `${other}:${chosen}`), chosen)
-  t.match(await suiteTaken(one.address, other), /_ALERT_HANDSHAKE_FAILURE$/, 'no other than the one named')
+  t.equal(await negotiatedCipher(one.address, `${other}:${chosen}`), chosen)
+  t.match(await negotiatedCipher(one.address, other), /_ALERT_HANDSHAKE_FAILURE$/, 'no other than the one named')
 
-  const foreign = filesOf('client.x', testAuthority('Other CA'))
+  const foreign = filesOf('client.x', testCa('Other CA'))
   const stranger = await cluster.add({ name: 'stranger', ...join, ...tls(foreign) })
   const clear = await cluster.add({ name: 'clear', ...join })
   await Promise.all([stranger, clear].map(agent => agent.start()))
@@ -100,7 +100,7 @@ t.test('a cluster works with a Consul-style setup: an encryption key, certificat
   ] as const)
     await until(step, async () => (await one.cli('keyring', step, key)).code === 0)
   await until('the client agent that was handed a certificate has one of the new key', async () =>
-    (await shownCertificate(handed.address, 8301))?.issuer.endsWith(readEncryptionKey(testKeys.other).id),
+    (await peerCertificate(handed.address, 8301))?.issuer.endsWith(readEncryptionKey(testKeys.other).id),
   )
   // The servers restart their etcd for the new key, one at a time.
   await until('it is answered', async () => (await (await handed.api('/v1/kv/a?raw')).text()) === 'b')

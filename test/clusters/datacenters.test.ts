@@ -4,7 +4,9 @@ import { EmptyArray } from '../support/empty.js'
 import { until } from '../support/until.js'
 
 /** Starts two datacenters that are not joined yet. */
-async function two(t: Parameters<typeof newCluster>[0]): Promise<{ readonly near: Cluster; readonly far: Cluster }> {
+async function startTwoDatacenters(
+  t: Parameters<typeof newCluster>[0],
+): Promise<{ readonly near: Cluster; readonly far: Cluster }> {
   const near = newCluster(t)
   const far = newCluster(t)
   await populate(near, { servers: 1, clients: 1, flags: ['-datacenter=dc1'], prefix: 'near-' })
@@ -18,7 +20,7 @@ async function two(t: Parameters<typeof newCluster>[0]): Promise<{ readonly near
 }
 
 t.test('a WAN-joined datacenter serves forwarded requests and query failover, and recovers from an outage', async t => {
-  const { near, far } = await two(t)
+  const { near, far } = await startTwoDatacenters(t)
   const [server] = near.servers
   const [client] = near.clients
   const [remote] = far.servers
@@ -45,11 +47,11 @@ t.test('a WAN-joined datacenter serves forwarded requests and query failover, an
     t.strictSame(await agent.get('/v1/catalog/datacenters'), ['dc1', 'dc2'], agent.name)
     t.equal((await agent.get<unknown[]>('/v1/health/service/web?dc=dc2')).length, 2)
     t.strictSame(await agent.get('/v1/health/service/web'), [])
-    const dug = await until('it answers for the other datacenter', async () => {
+    const result = await until('it answers for the other datacenter', async () => {
       const found = await agent.dig('web.service.dc2.consul', 'SRV')
       return found.answer.length === 2 && found
     })
-    t.strictSame([...dug.answer].sort(), [
+    t.strictSame([...result.answer].sort(), [
       'web.service.dc2.consul. 0 IN SRV 1 1 80 far-s1.node.dc2.consul.',
       'web.service.dc2.consul. 0 IN SRV 1 1 80 far-s2.node.dc2.consul.',
     ])

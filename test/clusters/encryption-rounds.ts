@@ -8,30 +8,30 @@ import { Writers } from './writers.js'
 
 /** Agent settings for each round in docs/security.md. All agents finish one round before any starts the next. */
 export const rounds = {
-  clear: {},
-  understandsBoth: { encrypt: testKeys.one, encrypt_verify_incoming: false, encrypt_verify_outgoing: false },
+  plaintext: {},
+  acceptsBoth: { encrypt: testKeys.one, encrypt_verify_incoming: false, encrypt_verify_outgoing: false },
   encrypts: { encrypt: testKeys.one, encrypt_verify_incoming: false },
-  refusesOthers: { encrypt: testKeys.one },
+  requiresEncryption: { encrypt: testKeys.one },
 } as const
 
 /**
  * Applies each round to three servers and a client agent by rolling restart, while clients write and read through every
  * agent. Asserts that no request fails and no acknowledged write is lost.
  */
-export async function goThrough(t: Test, [first, ...others]: readonly [object, ...object[]]): Promise<void> {
+export async function rollOutRounds(t: Test, [first, ...others]: readonly [object, ...object[]]): Promise<void> {
   const cluster = await startCluster(t, { servers: 3, clients: 1, conf: { 'encrypt.json': first } })
   const [server] = cluster.servers
   if (server === undefined) throw new Error('no server')
-  await raftIsAs(cluster, first)
+  await waitForRaftEncryption(cluster, first)
   const writers = new Writers(cluster.agents)
-  for (const settings of others) await change(cluster, writers, settings)
-  await raftIsAs(cluster, others.at(-1) ?? first)
+  for (const settings of others) await rollingRestart(cluster, writers, settings)
+  await waitForRaftEncryption(cluster, others.at(-1) ?? first)
   await writers.verify(t, server)
 }
 
-async function change(cluster: Cluster, writers: Writers, settings: object): Promise<void> {
+async function rollingRestart(cluster: Cluster, writers: Writers, settings: object): Promise<void> {
   for (const agent of cluster.agents)
-    await writers.without(agent, async () => {
+    await writers.whileDrained(agent, async () => {
       await agent.stop()
       agent.write('encrypt.json', settings)
       if (!('encrypt' in settings)) fs.rmSync(path.join(agent.dataDir, 'serf/local.keyring'), { force: true })
@@ -45,7 +45,7 @@ async function change(cluster: Cluster, writers: Writers, settings: object): Pro
 }
 
 /** Waits until every server reports the Raft encryption state that the settings require. */
-const raftIsAs = (cluster: Cluster, settings: object): Promise<unknown> =>
+const waitForRaftEncryption = (cluster: Cluster, settings: object): Promise<unknown> =>
   until('Raft has followed', async () => {
     const seen = await Promise.all(
       cluster.servers.map(one => one.get<{ Stats: { raft: Record<string, string> } }>('/v1/agent/self')),

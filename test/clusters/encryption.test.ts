@@ -6,7 +6,7 @@ import { createRpcClient } from '../../src/cluster/rpc/index.js'
 import { readEncryptionKey } from '../../src/lib/tls/index.js'
 import { newCluster, startCluster } from '../support/cluster.js'
 import { testIdentity, testKeys } from '../support/identity.js'
-import { namesOfCalls } from '../support/names-of-calls.js'
+import { rpcMethodNames } from '../support/rpc-method-names.js'
 import { until } from '../support/until.js'
 
 const encrypted = (encrypt: string) => ({ 'encrypt.json': { encrypt } })
@@ -22,7 +22,7 @@ t.test('agents with the encryption key or its join key form a cluster, and other
     await cluster.add({ name: 'full', ...join(server.address), conf: encrypted(testKeys.one) })
   ).start()
   const joined = await (await cluster.add({ name: 'joined', ...join(full.address), conf: encrypted(joinKey) })).start()
-  await cluster.membersAre({ s1: 'alive', full: 'alive', joined: 'alive' })
+  await cluster.waitForMembers({ s1: 'alive', full: 'alive', joined: 'alive' })
   await joined.put('/v1/kv/a', 'b')
   t.equal(await (await full.api('/v1/kv/a?raw')).text(), 'b')
   joined.write('web.json', { service: { name: 'web', port: 80 } })
@@ -49,7 +49,7 @@ t.test('agents with the encryption key or its join key form a cluster, and other
     for (const secret of [testKeys.one, testKeys.other, joinKey]) t.notOk(agent.output.includes(secret))
 })
 
-const ofServers = [
+const serverOnlyMethods = [
   ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate'],
   ...['reads/current', 'reads/follow', 'refusals/list'],
   ...['enter', 'entering', 'gone', 'health', 'meant', 'members', 'move-leader', 'promise', 'readdress', 'recovery'].map(
@@ -60,20 +60,20 @@ const ofServers = [
 ]
 
 /** Returns the RPC methods that a server denies to a caller with a join key. */
-async function refusedToClients(address: string): Promise<readonly string[]> {
+async function methodsDeniedToClients(address: string): Promise<readonly string[]> {
   const identity = testIdentity({ keys: [readEncryptionKey(testKeys.one).joinKey], kind: 'client' })
   const client = createRpcClient({ clock: systemClock, secured: { identity, trusted: 'servers' } })
-  const refused: string[] = []
+  const denied: string[] = []
   // view/entries is a stream that never ends.
-  for (const name of namesOfCalls().filter(name => name !== 'view/entries')) {
+  for (const name of rpcMethodNames().filter(name => name !== 'view/entries')) {
     const code = await client.call(address, name, {}).then(
       () => '',
       (error: unknown) => (error instanceof MusterError ? error.code : ''),
     )
-    if (code === 'CLUSTER_SERVERS_ONLY') refused.push(name)
+    if (code === 'CLUSTER_SERVERS_ONLY') denied.push(name)
   }
   client.close()
-  return refused
+  return denied
 }
 
 t.test('a join key cannot call server-only RPC methods, and Raft traffic between servers is encrypted', async t => {
@@ -81,7 +81,7 @@ t.test('a join key cannot call server-only RPC methods, and Raft traffic between
   const cluster = await startCluster(t, { servers: 2, conf })
   const [server] = cluster.servers
   if (server === undefined) throw new Error('no server')
-  t.strictSame(await refusedToClients(`${server.address}:8301`), ofServers)
+  t.strictSame(await methodsDeniedToClients(`${server.address}:8301`), serverOnlyMethods)
   await until('Raft is encrypted', () =>
     cluster.servers.every(({ etcd: [pid] }) =>
       fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('advertise-peer-urls=https:'),

@@ -5,18 +5,18 @@ import { startCluster } from '../support/cluster.js'
 import { startNetwork } from '../support/net.js'
 import { someOf } from '../support/property-runs.js'
 import { until } from '../support/until.js'
-import { Ledger, allAlive, followers } from './ledger.js'
-import { levels } from './levels.js'
+import { Ledger, waitForAllAlive, followers } from './ledger.js'
+import { readinessLevels } from './readiness-levels.js'
 
-const come = (agent: ClusterAgent, statuses: string): Promise<unknown> =>
-  until(`${agent.name} answers ${statuses}`, async () => (await levels(agent)).statuses === statuses)
+const waitForLevels = (agent: ClusterAgent, statuses: string): Promise<unknown> =>
+  until(`${agent.name} answers ${statuses}`, async () => (await readinessLevels(agent)).statuses === statuses)
 
 t.test('a three-server cluster recovers from killed, paused and partitioned servers', async t => {
   const network = await startNetwork(t, 4)
   const cluster = await startCluster(t, {
     servers: 3,
     clients: 1,
-    places: network.hosts,
+    hosts: network.hosts,
     conf: { 'web.json': { service: { name: 'web', port: 80 } } },
   })
   const client = cluster.clients[0]
@@ -31,30 +31,30 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
     await leader.crash()
     for (const agent of [...followers(cluster, leader), client]) await ledger.write(agent)
     t.not(await cluster.leader(followers(cluster, leader)), leader)
-    await cluster.membersAre(
+    await cluster.waitForMembers(
       { ...Object.fromEntries(cluster.agents.map(agent => [agent.name, 'alive' as const])), [leader.name]: 'failed' },
       [client],
     )
     await leader.start()
-    await allAlive(cluster)
+    await waitForAllAlive(cluster)
     await ledger.verify(t, cluster.agents)
 
     leader = await cluster.leader()
     leader.pause()
     for (const agent of [...followers(cluster, leader), client]) await ledger.write(agent)
     leader.resume()
-    await allAlive(cluster)
+    await waitForAllAlive(cluster)
     await ledger.verify(t, cluster.agents)
 
     leader = await cluster.leader()
     const host = network.hosts.find(one => one.address === leader.address)
     if (host === undefined) throw new Error('no host')
     await network.partition(host)
-    const rest = followers(cluster, leader)
+    const remaining = followers(cluster, leader)
     await until('who is cut off says so', async () => (await leader.api('/v1/agent/ready')).status === 503)
     t.equal((await leader.api('/v1/agent/ready?level=serving')).status, 200)
-    for (const agent of [...rest, client]) await ledger.write(agent)
-    for (const agent of [...rest, client])
+    for (const agent of [...remaining, client]) await ledger.write(agent)
+    for (const agent of [...remaining, client])
       await until(`${agent.name} is ready without it`, async () => (await agent.api('/v1/agent/ready')).status === 200)
     const file = path.join(t.testdir(), 'stale.snap')
     // Run concurrently, because each waits several seconds for a leader.
@@ -64,7 +64,7 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
       leader.cli('snapshot', 'save', file),
     ])
     t.not(consistent?.status, 200, 'who is cut off cannot know what is so')
-    for (const refused of [peers, saved]) t.match(refused, { code: 1, err: /No cluster leader/ })
+    for (const result of [peers, saved]) t.match(result, { code: 1, err: /No cluster leader/ })
     t.equal((await leader.api('/v1/kv/ledger/0?stale')).status, 200, 'it tells what it knew to who asks for that')
     t.match((await leader.cli('operator', 'raft', 'list-peers', '-stale')).out, /^s1 [^]*^s2 [^]*^s3 .* follower /m)
     t.match(await leader.cli('snapshot', 'save', '-stale', file), { code: 0, out: /^Saved and verified snapshot/ })
@@ -73,14 +73,14 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
       out: /^ ledger +\d/m,
     })
     await network.heal()
-    await allAlive(cluster)
+    await waitForAllAlive(cluster)
     await ledger.verify(t, cluster.agents)
   })
 
   await t.test(
     'without quorum, the last server serves DNS, is not writable and marks member statuses as unknown',
     async t => {
-      for (const agent of cluster.agents) await come(agent, '200 200 200')
+      for (const agent of cluster.agents) await waitForLevels(agent, '200 200 200')
       const metrics = await (await cluster.servers[0]?.api('/metrics'))?.text()
       t.match(metrics, /^consul_etcd_size_bytes \d{4,}$/m)
       t.strictSame(
@@ -89,43 +89,43 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
       )
       for (const how of someOf(['pause', 'crash'])) {
         // The leader remains, so it has to notice that it has lost its followers.
-        const rest = await cluster.leader()
-        const others = cluster.servers.filter(server => server !== rest)
+        const remaining = await cluster.leader()
+        const others = cluster.servers.filter(server => server !== remaining)
         for (const other of others) await other[how]()
         const names = others
           .map(({ name }) => name)
           .sort()
           .join(', ')
-        await come(rest, '200 200 503')
+        await waitForLevels(remaining, '200 200 503')
         t.match(
-          (await levels(rest)).reason,
+          (await readinessLevels(remaining)).reason,
           /^there is no leader: a majority of the servers was last heard 20\S+Z; start the servers that are down/,
         )
-        t.match(await rest.cli('ready'), { code: 1, err: /^The agent is not ready: there is no leader/ })
-        t.equal((await rest.cli('ready', '-level=serving')).out, 'The agent is serving.\n')
-        t.equal((await rest.dig('web.service.consul')).answer.length > 0, true)
+        t.match(await remaining.cli('ready'), { code: 1, err: /^The agent is not ready: there is no leader/ })
+        t.equal((await remaining.cli('ready', '-level=serving')).out, 'The agent is serving.\n')
+        t.equal((await remaining.dig('web.service.consul')).answer.length > 0, true)
         await until('the members are not vouched for', async () =>
           new RegExp(`^${names}, c1: not heard from since 20\\S+Z \\(no leader\\)$`, 'm').test(
-            (await rest.cli('members')).out,
+            (await remaining.cli('members')).out,
           ),
         )
         const members =
-          await rest.get<{ readonly Name: string; readonly Status: number; readonly UnheardSince?: string }[]>(
+          await remaining.get<{ readonly Name: string; readonly Status: number; readonly UnheardSince?: string }[]>(
             '/v1/agent/members',
           )
         t.strictSame(
           members
-            .map(({ Name, Status, UnheardSince }) => [Name, Status, UnheardSince !== undefined])
-            .filter(([name]) => name === rest.name),
-          [[rest.name, 1, false]],
+            .map(({ Name, Status, UnheardSince: since }) => [Name, Status, since !== undefined])
+            .filter(([name]) => name === remaining.name),
+          [[remaining.name, 1, false]],
         )
-        t.match(await levels(client), { statuses: /^200 ... 503$/ }, 'a client agent says the same')
+        t.match(await readinessLevels(client), { statuses: /^200 ... 503$/ }, 'a client agent says the same')
         await until('and of the members', async () =>
           /^s1, s2, s3: not heard from since 20\S+Z/m.test((await client.cli('members')).out),
         )
         for (const other of others) await (how === 'pause' ? other.resume() : other.start())
-        for (const agent of cluster.agents) await come(agent, '200 200 200')
-        t.notMatch((await rest.cli('members')).out, 'not heard from')
+        for (const agent of cluster.agents) await waitForLevels(agent, '200 200 200')
+        t.notMatch((await remaining.cli('members')).out, 'not heard from')
       }
     },
   )

@@ -15,8 +15,8 @@ t.test('the test network can partition hosts, drop their packets and change thei
   const cluster = newCluster(t)
   const [one, two] = network.hosts
   if (one === undefined || two === undefined) throw new Error('no hosts')
-  const first = await (await cluster.add({ name: 'n1', place: one, role: 'server', expect: 1 })).start()
-  const second = await (await cluster.add({ name: 'n2', place: two, role: 'server', expect: 1 })).start()
+  const first = await (await cluster.add({ name: 'n1', host: one, role: 'server', expect: 1 })).start()
+  const second = await (await cluster.add({ name: 'n2', host: two, role: 'server', expect: 1 })).start()
   t.ok(await reaches(one, `${second.url}/v1/agent/self`))
 
   await network.partition(one)
@@ -37,7 +37,7 @@ t.test('the test network can partition hosts, drop their packets and change thei
 
   const before = second.address
   await second.stop()
-  second.place = await network.readdress(two)
+  second.host = await network.readdress(two)
   await second.start()
   t.not(second.address, before)
   t.ok(await reaches(one, `${second.url}/v1/agent/self`))
@@ -54,7 +54,7 @@ t.test('the test harness can pause, kill and restart an agent, and query it by H
     })
   ).start()
   t.equal(await cluster.leader(), agent)
-  await cluster.membersAre({ alone: 'alive' })
+  await cluster.waitForMembers({ alone: 'alive' })
   t.match((await agent.cli('members')).out, /^alone +/m)
   await until('web is answered', async () => (await agent.dig('web.service.consul')).answer.length === 1)
   await agent.put('/v1/kv/a', 'b')

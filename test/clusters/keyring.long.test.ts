@@ -17,13 +17,13 @@ t.test('the keyring rotates the key on running agents, and an agent with only th
   const { joinKey } = readEncryptionKey(one)
   const flags = [`-retry-join=${server.address}`]
   const joined = await (await cluster.add({ name: 'joined', role: 'client', flags, conf: encrypted(joinKey) })).start()
-  await cluster.membersAre({ s1: 'alive', c1: 'alive', joined: 'alive' })
+  await cluster.waitForMembers({ s1: 'alive', c1: 'alive', joined: 'alive' })
   const away = await (
     await cluster.add({ name: 'away', role: 'client', flags, conf: { ...encrypted(one), 'quick.json': quick } })
   ).start()
-  await cluster.membersAre({ s1: 'alive', c1: 'alive', joined: 'alive', away: 'alive' })
+  await cluster.waitForMembers({ s1: 'alive', c1: 'alive', joined: 'alive', away: 'alive' })
   await away.stop()
-  await cluster.membersAre({ s1: 'alive', c1: 'alive', joined: 'alive', away: 'left' }, [server])
+  await cluster.waitForMembers({ s1: 'alive', c1: 'alive', joined: 'alive', away: 'left' }, [server])
   const keyring = async (...args: readonly string[]): Promise<string> => {
     const { code, out, err } = await client.cli('keyring', ...args)
     t.equal(code, 0, `${args[0] ?? ''} ${err}`)
@@ -63,7 +63,7 @@ t.test('the keyring rotates the key on running agents, and an agent with only th
   fs.rmSync(`${away.dataDir}/serf/local.keyring`)
   away.write('encrypt.json', { encrypt: other })
   await away.start()
-  await cluster.membersAre({ s1: 'alive', c1: 'alive', joined: 'alive', away: 'alive' })
+  await cluster.waitForMembers({ s1: 'alive', c1: 'alive', joined: 'alive', away: 'alive' })
   const late = await (await cluster.add({ name: 'late', role: 'client', flags, conf: encrypted(one) })).start()
   t.match(await late.cli('join', server.address), { code: 1, err: /it has another encryption key \(09633f1e/ })
 })
@@ -89,7 +89,7 @@ t.test('a key change is rejected while an agent lacks the new key, and applies t
   t.match(await keyring(`-install=${other}`), { code: 0 })
   const join = [`-retry-join=${server.address}`]
   await (await near.add({ name: 'late', role: 'client', flags: join, conf: encrypted(one) })).start()
-  await near.membersAre({ s1: 'alive', late: 'alive' })
+  await near.waitForMembers({ s1: 'alive', late: 'alive' })
   t.match(await keyring(`-use=${other}`), { code: 1, err: /late: Requested key is not in the keyring/ })
   t.match(await keyring('-list-primary'), { out: `WAN:\n  ${one} [2/2]\n` }, 'nothing has changed')
   for (const flag of [`-install=${other}`, `-use=${other}`, `-remove=${one}`])

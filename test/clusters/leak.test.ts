@@ -1,8 +1,8 @@
 import t from 'tap'
-import { ask as askDns } from '../dns/support/dns-client.js'
-import { admitTenants, askDnsAs, manageBy, sharedAccess } from '../http/access/admit-tenants.js'
-import { leakRun, leakSeconds, lookForLeaks } from '../http/access/leaks.js'
-import { ask, type AskOptions } from '../http/support/ask.js'
+import { queryDns as askDns } from '../dns/support/dns-client.js'
+import { admitTenants, queryDnsAs, manageBy, sharedAccess } from '../http/access/admit-tenants.js'
+import { leakRun, leakSeconds, checkForLeaks } from '../http/access/leaks.js'
+import { sendRequest, type TestRequestOptions } from '../http/support/send-request.js'
 import { newCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
 
@@ -16,17 +16,17 @@ void t.test(`no data leaks between ACL tokens through a client agent (${leakRun}
   const flags = [`-retry-join=${server.address}`]
   const client = await (await cluster.add({ name: 'n1', role: 'client', conf, flags })).start()
   const host = client.address
-  const get = (path: string, options: AskOptions) => ask(8500, path, { ...options, host })
+  const get = (path: string, options: TestRequestOptions) => sendRequest(8500, path, { ...options, host })
   await until('the client agent has a server', async () => {
     const { body } = await get('/v1/status/leader', {})
     return body.startsWith(`"${server.address}`)
   })
   const put = manageBy(get)
   const secretOf = await admitTenants(put)
-  await lookForLeaks(t, {
+  await checkForLeaks(t, {
     get,
     secretOf,
     ofOthers: ['/v1/agent/members'],
-    dns: [askDnsAs(put, secretOf, question => askDns(8600, { ...question, host }))],
+    dns: [queryDnsAs(put, secretOf, question => askDns(8600, { ...question, host }))],
   })
 })

@@ -31,8 +31,8 @@ export class Ledger {
 }
 
 /** Waits until every agent lists every member as alive. */
-export const allAlive = (cluster: Cluster): Promise<void> =>
-  cluster.membersAre(Object.fromEntries(cluster.agents.map(agent => [agent.name, 'alive' as const])))
+export const waitForAllAlive = (cluster: Cluster): Promise<void> =>
+  cluster.waitForMembers(Object.fromEntries(cluster.agents.map(agent => [agent.name, 'alive' as const])))
 
 export const followers = (cluster: Cluster, leader: ClusterAgent): ClusterAgent[] =>
   cluster.servers.filter(server => server !== leader)

@@ -10,7 +10,7 @@ import { until } from '../support/until.js'
 import { rawValue } from './raw-value.js'
 
 /** Ways for etcd to fail while its agent continues to run. The file `broken` prevents etcd from starting. */
-const faults: Readonly<Record<string, (server: ClusterAgent, broken: string) => void>> = {
+const failures: Readonly<Record<string, (server: ClusterAgent, broken: string) => void>> = {
   'is frozen': server => {
     killAll(server.etcd, 'SIGSTOP')
   },
@@ -20,7 +20,7 @@ const faults: Readonly<Record<string, (server: ClusterAgent, broken: string) => 
   },
 }
 
-for (const [name, inject] of Object.entries(faults))
+for (const [name, inject] of Object.entries(failures))
   void t.test(`a client agent switches servers when the etcd of its server ${name}`, async t => {
     const program = path.join(temporaryDirectory(t), 'etcd')
     const broken = `${program}.broken`
@@ -33,24 +33,24 @@ for (const [name, inject] of Object.entries(faults))
 
     // Only the server that gets this request logs its failure.
     await client.api('/v1/kv/which-server?dc=nowhere')
-    const own = await until('its server is known', () =>
+    const current = await until('its server is known', () =>
       cluster.servers.find(one => one.output.includes('which-server')),
     )
-    const other = cluster.servers.find(one => one !== own)
+    const other = cluster.servers.find(one => one !== current)
     if (other === undefined) throw new Error('no other server')
     await client.put('/v1/kv/watched', 'old')
     const index = (await client.api('/v1/kv/watched')).headers.get('x-consul-index') ?? ''
     const blocked = client.api(`/v1/kv/watched?raw&index=${index}&wait=50s`)
     await client.dig('web.service.consul')
 
-    inject(own, broken)
+    inject(current, broken)
     // A write in the first 40 ms may reach the frozen etcd, and then has an unknown outcome.
     await setTimeout(50)
-    const began = performance.now()
+    const startedAt = performance.now()
     const results = await Promise.all([client.put('/v1/kv/once?cas=0', 'a'), rawValue(client, 'watched')])
-    t.comment(`write and read: ${Math.round(performance.now() - began)} ms`)
+    t.comment(`write and read: ${Math.round(performance.now() - startedAt)} ms`)
     t.strictSame(results, ['true', 'old'])
-    t.match(own.output, 'sending client agents to other servers')
+    t.match(current.output, 'sending client agents to other servers')
 
     await other.put('/v1/kv/watched', 'new')
     t.equal(await (await blocked).text(), 'new', 'a blocking query has moved too')
@@ -61,6 +61,6 @@ for (const [name, inject] of Object.entries(faults))
     )
 
     fs.rmSync(broken, { force: true })
-    own.resume()
-    await until('the server is back', () => own.output.includes('no longer sending client agents'))
+    current.resume()
+    await until('the server is back', () => current.output.includes('no longer sending client agents'))
   })

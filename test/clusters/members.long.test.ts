@@ -64,7 +64,7 @@ t.test('member statuses track agents that stop, crash, pause, leave and rejoin',
     t.notMatch(ofClient, /^(raft|serf_wan):/m)
 
     t.equal(await third.stop('SIGTERM'), 1)
-    await cluster.membersAre({ s1: 'alive', s2: 'alive', s3: 'failed', c1: 'alive', c2: 'alive' }, [first])
+    await cluster.waitForMembers({ s1: 'alive', s2: 'alive', s3: 'failed', c1: 'alive', c2: 'alive' }, [first])
     for (const [agent, node, old, now] of [
       [first, 's3', 'alive', 'failed'],
       [client, 's3', 'alive', 'failed'],
@@ -81,13 +81,13 @@ t.test('member statuses track agents that stop, crash, pause, leave and rejoin',
     t.match(first.output, /the leader has changed: node=s\d old="?"? ?new=127\.\S+:8300 reason=/)
     third.write('leave.json', { leave_on_terminate: true, performance: { leave_drain_time: '0s' } })
     await third.start()
-    await cluster.membersAre({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive', c2: 'alive' }, [first])
+    await cluster.waitForMembers({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive', c2: 'alive' }, [first])
     t.equal(await third.stop('SIGTERM'), 0)
-    await cluster.membersAre({ s1: 'alive', s2: 'alive', s3: 'left', c1: 'alive', c2: 'alive' }, [first])
+    await cluster.waitForMembers({ s1: 'alive', s2: 'alive', s3: 'left', c1: 'alive', c2: 'alive' }, [first])
     // It rejoins through the persisted member list, without a join address.
     third.flags = ['-rejoin']
     await third.start()
-    await cluster.membersAre({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive', c2: 'alive' }, [first])
+    await cluster.waitForMembers({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive', c2: 'alive' }, [first])
   })
 
   await t.test(
@@ -127,9 +127,9 @@ t.test('member statuses track agents that stop, crash, pause, leave and rejoin',
       await two.crash()
       await until('it has failed', async () => (await serfHealth('c2'))?.Status === 'critical')
       t.equal((await server.cli('force-leave', 'c2')).code, 0)
-      await cluster.membersAre({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'left', c2: 'left' }, cluster.servers)
+      await cluster.waitForMembers({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'left', c2: 'left' }, cluster.servers)
       t.equal((await server.cli('force-leave', '-prune', 'c2')).code, 0)
-      await cluster.membersAre({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'left' }, cluster.servers)
+      await cluster.waitForMembers({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'left' }, cluster.servers)
       t.match((await server.cli('force-leave', 'nobody')).err, /No node found with name 'nobody'/)
     },
   )

@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { startCluster } from '../support/cluster.js'
-import { loopbackPlace } from '../support/place.js'
+import { loopbackHost } from '../support/agent-host.js'
 import { until } from '../support/until.js'
 
 t.test('a cluster survives server address changes and the loss of two of three servers', async t => {
@@ -13,10 +13,10 @@ t.test('a cluster survives server address changes and the loss of two of three s
   await t.test('servers can change their address one at a time while the others maintain quorum', async t => {
     for (const server of cluster.servers) {
       await server.stop()
-      server.place = await loopbackPlace()
+      server.host = await loopbackHost()
       await server.start()
       await cluster.leader()
-      await cluster.membersAre(Object.fromEntries(cluster.agents.map(agent => [agent.name, 'alive' as const])))
+      await cluster.waitForMembers(Object.fromEntries(cluster.agents.map(agent => [agent.name, 'alive' as const])))
       await until('it votes at its new address', async () =>
         (await client?.get<string[]>('/v1/status/peers'))?.includes(`${server.address}:8300`),
       )
@@ -30,25 +30,22 @@ t.test('a cluster survives server address changes and the loss of two of three s
     }
   })
 
-  await t.test(
-    'peers.json recovers a cluster from the last server after two of three are lost',
-    async t => {
-      const [last, ...lost] = cluster.servers
-      if (last === undefined) throw new Error('no server')
-      await until('it has it', async () => (await (await last.api('/v1/kv/x?raw&stale')).text()) === 'kept')
-      await Promise.all(lost.map(server => server.crash()))
-      await until('there is no leader any more', async () => (await last.get('/v1/status/leader')) === '')
-      await last.stop()
-      last.flags = []
-      const file = path.join(last.dataDir, 'raft', 'peers.json')
-      fs.mkdirSync(path.dirname(file), { recursive: true })
-      fs.writeFileSync(file, JSON.stringify([`${last.address}:8300`]))
-      await last.start()
-      t.equal(await cluster.leader([last]), last)
-      t.equal(await (await last.api('/v1/kv/x?raw&consistent')).text(), 'kept')
-      t.notOk(fs.existsSync(file), 'it is used once')
-      await last.put('/v1/kv/x', 'and changed')
-      t.strictSame(await last.get('/v1/status/peers'), [`${last.address}:8300`])
-    },
-  )
+  await t.test('peers.json recovers a cluster from the last server after two of three are lost', async t => {
+    const [last, ...lost] = cluster.servers
+    if (last === undefined) throw new Error('no server')
+    await until('it has it', async () => (await (await last.api('/v1/kv/x?raw&stale')).text()) === 'kept')
+    await Promise.all(lost.map(server => server.crash()))
+    await until('there is no leader any more', async () => (await last.get('/v1/status/leader')) === '')
+    await last.stop()
+    last.flags = []
+    const file = path.join(last.dataDir, 'raft', 'peers.json')
+    fs.mkdirSync(path.dirname(file), { recursive: true })
+    fs.writeFileSync(file, JSON.stringify([`${last.address}:8300`]))
+    await last.start()
+    t.equal(await cluster.leader([last]), last)
+    t.equal(await (await last.api('/v1/kv/x?raw&consistent')).text(), 'kept')
+    t.notOk(fs.existsSync(file), 'it is used once')
+    await last.put('/v1/kv/x', 'and changed')
+    t.strictSame(await last.get('/v1/status/peers'), [`${last.address}:8300`])
+  })
 })

@@ -1,14 +1,14 @@
 import t from 'tap'
 import { newCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
-import { levels } from './levels.js'
+import { readinessLevels } from './readiness-levels.js'
 
 t.test('the first of three servers reports that it has started and is waiting for the other servers', async t => {
   const cluster = newCluster(t)
   const server = await cluster.add({ name: 's1', role: 'server', expect: 3 })
   await server.start()
   await until('it has started', async () => (await server.cli('ready', '-level=started')).code === 0)
-  t.match(await levels(server), {
+  t.match(await readinessLevels(server), {
     statuses: '200 503 503',
     reason: /^the cluster has not formed: 1 of the 3 servers .*; start the other servers/,
   })

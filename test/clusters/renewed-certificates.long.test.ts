@@ -6,17 +6,17 @@ import type { ClusterAgent } from '../support/cluster-agent.js'
 import { newCluster, type Cluster } from '../support/cluster.js'
 import { testKeys } from '../support/identity.js'
 import { muster } from '../support/muster.js'
-import { shownCertificate } from '../support/shown-certificate.js'
+import { peerCertificate } from '../support/peer-certificate.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
 /** A CA and its certificates, created by `muster tls`. */
-interface Made {
+interface Certificates {
   readonly ca: string
   readonly pairs: Readonly<Record<'server' | 'client' | 'cli', { readonly cert: string; readonly key: string }>>
 }
 
-async function make(t: Test): Promise<Made> {
+async function createCertificates(t: Test): Promise<Certificates> {
   const cwd = temporaryDirectory(t)
   for (const line of ['ca create', 'cert create -server', 'cert create -client', 'cert create -cli'])
     t.match(await muster(['tls', ...line.split(' ')], { cwd }), { code: 0 }, line)
@@ -30,16 +30,21 @@ async function make(t: Test): Promise<Made> {
 
 /** The paths of an agent's PEM files, which the test replaces while it runs. */
 const filesOf = ({ conf }: ClusterAgent) => {
-  const place = (name: string): string => path.join(path.dirname(conf), `${name}.pem`)
-  return { ca: place('ca'), cert: place('cert'), key: place('key') }
+  const pemPath = (name: string): string => path.join(path.dirname(conf), `${name}.pem`)
+  return { ca: pemPath('ca'), cert: pemPath('cert'), key: pemPath('key') }
 }
 
-async function add(cluster: Cluster, name: string, role: 'server' | 'client', made: Made): Promise<ClusterAgent> {
+async function add(
+  cluster: Cluster,
+  name: string,
+  role: 'server' | 'client',
+  issued: Certificates,
+): Promise<ClusterAgent> {
   const agent = await cluster.add({ name, role, ...(role === 'server' && { expect: 2 }) })
   const { ca, cert, key } = filesOf(agent)
-  fs.writeFileSync(ca, made.ca)
-  fs.writeFileSync(cert, made.pairs[role].cert)
-  fs.writeFileSync(key, made.pairs[role].key)
+  fs.writeFileSync(ca, issued.ca)
+  fs.writeFileSync(cert, issued.pairs[role].cert)
+  fs.writeFileSync(key, issued.pairs[role].key)
   agent.write('tls.json', {
     encrypt: testKeys.one,
     ports: { https: 8501 },
@@ -52,7 +57,7 @@ async function add(cluster: Cluster, name: string, role: 'server' | 'client', ma
 }
 
 /** Sends an HTTPS request on a new connection with the CLI certificate, and resolves with the status. */
-const askSecurely = (agent: ClusterAgent, target: string, { ca, pairs }: Made): Promise<number | undefined> =>
+const httpsStatus = (agent: ClusterAgent, target: string, { ca, pairs }: Certificates): Promise<number | undefined> =>
   new Promise((resolve, reject) => {
     const certificates = { ca, ...pairs.cli, servername: 'localhost' }
     https
@@ -64,21 +69,21 @@ const askSecurely = (agent: ClusterAgent, target: string, { ca, pairs }: Made): 
   })
 
 t.test('the CA and all certificates can be replaced under load without a failed request', async t => {
-  const [old, young] = [await make(t), await make(t)]
+  const [old, renewed] = [await createCertificates(t), await createCertificates(t)]
   const cluster = newCluster(t)
   const servers = await Promise.all(['s1', 's2'].map(name => add(cluster, name, 'server', old)))
   const client = await add(cluster, 'c1', 'client', old)
   const join = servers.map(({ address }) => `-retry-join=${address}`)
   for (const agent of cluster.agents) agent.flags = [...join, '-retry-interval=1s']
   await Promise.all(cluster.agents.map(agent => agent.start()))
-  await cluster.membersAre({ s1: 'alive', s2: 'alive', c1: 'alive' })
+  await cluster.waitForMembers({ s1: 'alive', s2: 'alive', c1: 'alive' })
 
   const agents = [...servers, client]
-  let [person, writes, over] = [old, 0, false]
+  let [operator, writes, isDone] = [old, 0, false]
   const load = (async () => {
-    while (!over) {
+    while (!isDone) {
       await client.put(`/v1/kv/n${writes}`, String(writes))
-      for (const agent of agents) t.equal(await askSecurely(agent, `/v1/kv/n${writes}`, person), 200)
+      for (const agent of agents) t.equal(await httpsStatus(agent, `/v1/kv/n${writes}`, operator), 200)
       writes++
     }
   })()
@@ -88,26 +93,26 @@ t.test('the CA and all certificates can be replaced under load without a failed 
     await until('there is load', () => writes > before + 1)
   }
   await step(agent => {
-    fs.writeFileSync(filesOf(agent).ca, old.ca + young.ca)
+    fs.writeFileSync(filesOf(agent).ca, old.ca + renewed.ca)
   })
-  person = { ca: old.ca + young.ca, pairs: young.pairs }
+  operator = { ca: old.ca + renewed.ca, pairs: renewed.pairs }
   await step((agent, role) => {
-    fs.writeFileSync(filesOf(agent).cert, young.pairs[role].cert)
+    fs.writeFileSync(filesOf(agent).cert, renewed.pairs[role].cert)
   })
   await until('a certificate without its key is told of', () => client.output.includes('private key does not match'))
   await step((agent, role) => {
-    fs.writeFileSync(filesOf(agent).key, young.pairs[role].key)
+    fs.writeFileSync(filesOf(agent).key, renewed.pairs[role].key)
   })
   await step(agent => {
-    fs.writeFileSync(filesOf(agent).ca, young.ca)
+    fs.writeFileSync(filesOf(agent).ca, renewed.ca)
   })
   for (const port of [8301, 8501])
     for (const { name, address } of servers)
-      t.equal((await shownCertificate(address, port))?.toString(), young.pairs.server.cert, `${name}:${port}`)
-  const late = await add(cluster, 'c2', 'client', young)
+      t.equal((await peerCertificate(address, port))?.toString(), renewed.pairs.server.cert, `${name}:${port}`)
+  const late = await add(cluster, 'c2', 'client', renewed)
   late.flags = join
   await late.start()
-  await cluster.membersAre({ s1: 'alive', s2: 'alive', c1: 'alive', c2: 'alive' })
-  over = true
+  await cluster.waitForMembers({ s1: 'alive', s2: 'alive', c1: 'alive', c2: 'alive' })
+  isDone = true
   await load
 })

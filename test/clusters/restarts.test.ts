@@ -3,7 +3,7 @@ import { startCluster } from '../support/cluster.js'
 import { killAll } from '../support/processes.js'
 import { someOf } from '../support/property-runs.js'
 import { until } from '../support/until.js'
-import { Ledger, allAlive, followers } from './ledger.js'
+import { Ledger, waitForAllAlive, followers } from './ledger.js'
 
 t.test('a cluster recovers from restarts of its agents and their etcd processes', async t => {
   const cluster = await startCluster(t, { servers: 3, conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
@@ -43,12 +43,12 @@ t.test('a cluster recovers from restarts of its agents and their etcd processes'
     t.equal((await other.api('/v1/operator/autopilot/health')).status, 429)
     t.match(await other.cli('operator', 'autopilot', 'state'), { code: 0, out: /^Healthy: +false$/m })
     await server.start()
-    await allAlive(cluster)
+    await waitForAllAlive(cluster)
     t.strictSame(server.etcd, before)
     await server.stop()
     t.strictSame(server.etcd, [], 'an ordered stop ends both')
     await server.start()
-    await allAlive(cluster)
+    await waitForAllAlive(cluster)
   })
 
   await t.test('a cluster recovers its data and members after all servers restart without join flags', async t => {
@@ -59,7 +59,7 @@ t.test('a cluster recovers from restarts of its agents and their etcd processes'
       for (const server of cluster.servers) server.flags = []
       await Promise.all(cluster.servers.map(server => server.start()))
       await cluster.leader()
-      await allAlive(cluster)
+      await waitForAllAlive(cluster)
       await ledger.verify(t, cluster.servers)
       for (const server of cluster.servers)
         await until(

@@ -11,9 +11,9 @@ function repeat(pause: number, run: () => Promise<string | undefined>) {
   let [done, ended] = [0, false]
   const running = (async () => {
     while (!ended) {
-      const fault = await run()
+      const failure = await run()
       done++
-      if (fault !== undefined) wrong.push(fault)
+      if (failure !== undefined) wrong.push(failure)
       await new Promise(resolve => setTimeout(resolve, pause))
     }
   })()
@@ -25,7 +25,7 @@ function repeat(pause: number, run: () => Promise<string | undefined>) {
 }
 
 /** Polls a client agent's DNS for `web`. Anything but exactly one record is a failure. */
-function askDns(client: ClusterAgent) {
+function pollDns(client: ClusterAgent) {
   const resolver = new Resolver({ timeout: 2000, tries: 1 })
   resolver.setServers([`${client.address}:8600`])
   return repeat(10, () =>
@@ -39,9 +39,9 @@ function askDns(client: ClusterAgent) {
 /**
  * Polls agents for `web` over HTTP, with default and stale reads. Errors are allowed, but a missing instance is not.
  */
-function askHttp(agents: readonly ClusterAgent[]) {
-  const asked = agents.flatMap(agent => ['', '&stale'].map(mode => ({ agent, mode })))
-  return asked.map(({ agent, mode }) =>
+function pollHttp(agents: readonly ClusterAgent[]) {
+  const targets = agents.flatMap(agent => ['', '&stale'].map(mode => ({ agent, mode })))
+  return targets.map(({ agent, mode }) =>
     repeat(100, async () => {
       const body = await agent.api(`/v1/health/service/web?passing${mode}`, { signal: AbortSignal.timeout(5000) }).then(
         response => (response.status === 200 ? response.text() : undefined),
@@ -55,22 +55,22 @@ function askHttp(agents: readonly ClusterAgent[]) {
 }
 
 /** Starts three servers, a client agent with `web`, and another one to be paused. Each also has the service `own`. */
-async function start(t: Test): Promise<{ cluster: Cluster; client: ClusterAgent; away: ClusterAgent }> {
+async function start(t: Test): Promise<{ cluster: Cluster; client: ClusterAgent; paused: ClusterAgent }> {
   const conf = { 'own.json': { service: { name: 'own', port: 80 } } }
   const cluster = await startCluster(t, { servers: 3, clients: 2, conf })
-  const [client, away] = cluster.clients
-  if (client === undefined || away === undefined) throw new Error('no client')
+  const [client, paused] = cluster.clients
+  if (client === undefined || paused === undefined) throw new Error('no client')
   await client.put('/v1/agent/service/register', { Name: 'web', Port: 80 })
   await until('all know web', async () =>
     (await Promise.all(cluster.agents.map(agent => agent.get<unknown[]>('/v1/health/service/web?passing')))).every(
       list => list.length === 1,
     ),
   )
-  return { cluster, client, away }
+  return { cluster, client, paused }
 }
 
 t.test('a rolling restart of the servers fails no DNS query and loses no data', async t => {
-  const { cluster, client, away } = await start(t)
+  const { cluster, client, paused } = await start(t)
   const ports = async (through: ClusterAgent): Promise<string> =>
     (await through.get<{ Node: string; ServicePort: number }[]>('/v1/catalog/service/own'))
       .map(({ Node, ServicePort }) => `${Node}:${ServicePort}`)
@@ -78,27 +78,27 @@ t.test('a rolling restart of the servers fails no DNS query and loses no data', 
       .join()
   await until('all are there', async () => (await ports(client)) === 'c1:80,c2:80,s1:80,s2:80,s3:80')
   const present = { s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive' } as const
-  const here = [...cluster.servers, client]
-  away.pause()
-  away.write('own.json', { service: { name: 'own', port: 81 } })
-  await cluster.membersAre({ ...present, c2: 'failed' }, [client])
+  const reachable = [...cluster.servers, client]
+  paused.pause()
+  paused.write('own.json', { service: { name: 'own', port: 81 } })
+  await cluster.waitForMembers({ ...present, c2: 'failed' }, [client])
 
   const ledger = new Ledger()
   await ledger.write(client)
-  const endDns = askDns(client)
-  const endHttp = askHttp(here)
+  const stopDns = pollDns(client)
+  const stopHttp = pollHttp(reachable)
   for (const server of cluster.servers) {
     t.equal(await server.stop(), 1)
     server.write('own.json', { service: { name: 'own', port: 82 } })
     await server.start()
-    await cluster.membersAre({ ...present, c2: 'failed' }, here)
+    await cluster.waitForMembers({ ...present, c2: 'failed' }, reachable)
     await until(
       'it votes and is heard',
       async () => (await client.get<{ Healthy: boolean }>('/v1/operator/autopilot/health')).Healthy,
     )
     await ledger.write(client)
   }
-  const { wrong, done } = await endDns()
+  const { wrong, done } = await stopDns()
   t.strictSame(wrong, [], `${done} questions`)
   t.ok(done > 100)
 
@@ -106,8 +106,8 @@ t.test('a rolling restart of the servers fails no DNS query and loses no data', 
   await leader.crash()
   await cluster.leader()
   await leader.start()
-  await cluster.membersAre({ ...present, c2: 'failed' }, here)
-  const seen = await Promise.all(endHttp.map(end => end()))
+  await cluster.waitForMembers({ ...present, c2: 'failed' }, reachable)
+  const seen = await Promise.all(stopHttp.map(end => end()))
   t.strictSame(
     seen.flatMap(({ wrong }) => wrong),
     [],
@@ -115,15 +115,16 @@ t.test('a rolling restart of the servers fails no DNS query and loses no data', 
   )
   t.ok(seen.every(({ done }) => done > 50))
 
-  away.resume()
+  paused.resume()
   await until(
     'who was away is where its file says',
-    async () => (await ports(away)) === 'c1:80,c2:81,s1:82,s2:82,s3:82',
+    async () => (await ports(paused)) === 'c1:80,c2:81,s1:82,s2:82,s3:82',
   )
-  await cluster.membersAre({ ...present, c2: 'alive' })
+  await cluster.waitForMembers({ ...present, c2: 'alive' })
   await until(
     'and answers anew',
-    async () => (await away.dig('own.service.consul', 'SRV')).answer.filter(line => line.includes(' 82 ')).length === 3,
+    async () =>
+      (await paused.dig('own.service.consul', 'SRV')).answer.filter(line => line.includes(' 82 ')).length === 3,
   )
   await ledger.verify(t, cluster.agents)
 })

@@ -37,11 +37,11 @@ t.test('a single server preserves its data if it is killed during the move to et
 
 t.test('a single server can join a second server, but an unconfigured agent does not accept one', async t => {
   const cluster = newCluster(t)
-  const lone = await (await cluster.add({ name: 'lone', role: 'lone' })).start()
-  const flags = [`-retry-join=${lone.address}`, '-retry-interval=1s']
+  const unconfigured = await (await cluster.add({ name: 'lone', role: 'lone' })).start()
+  const flags = [`-retry-join=${unconfigured.address}`, '-retry-interval=1s']
   const second = await (await cluster.add({ name: 'second', role: 'server', flags })).start()
   await untilLogged(second, 'server lone cannot accept another server: it is not configured as a server')
-  await lone.stop()
+  await unconfigured.stop()
 
   const first = await (await cluster.add({ name: 'first', role: 'server', expect: 1 })).start()
   await until('the join is accepted', async () => (await first.put(`/v1/agent/join/${second.address}`, '')) === '')

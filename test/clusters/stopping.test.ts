@@ -1,6 +1,6 @@
 import t from 'tap'
 import { until } from '../support/until.js'
-import { lone } from './lone-server.js'
+import { startSingleServer } from './single-server.js'
 
 const signals = [
   {
@@ -30,7 +30,7 @@ const signals = [
   },
 ] as const
 t.test('leave_on_terminate and skip_leave_on_interrupt decide whether a stopped client agent leaves', async t => {
-  const { cluster, server } = await lone(t)
+  const { cluster, server } = await startSingleServer(t)
   await Promise.all(
     signals.map(async ({ name, role, signal, settings, code, status }, number) => {
       const agent = await cluster.add({

@@ -45,7 +45,7 @@ t.test('a restart of a client agent does not drop entries from rendered template
   for (const signal of ['SIGUSR2', 'SIGTERM', 'SIGKILL'] as const) {
     for (const name of names) fs.writeFileSync(`${file(name)}.seen`, '')
     await client.stop(signal)
-    if (signal === 'SIGKILL') await cluster.membersAre({ s1: 'alive', c1: 'failed' }, [server])
+    if (signal === 'SIGKILL') await cluster.waitForMembers({ s1: 'alive', c1: 'failed' }, [server])
     await client.start()
     await nextRound()
     // Other machines must notice an agent that has left or failed.

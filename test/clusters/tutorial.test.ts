@@ -5,60 +5,57 @@ import { until } from '../support/until.js'
 
 const web3 = (port: number) => ({ service: { name: 'web3', port, tags: ['rails'] } })
 
-t.test(
-  'muster join forms a cluster of two servers and a client agent, and each resolves all services',
-  async t => {
-    const cluster = newCluster(t)
-    const one = await (
-      await cluster.add({ name: 'agent-one', role: 'server', expect: 2, conf: { 'web3.json': web3(8001) } })
-    ).start()
-    const two = await (await cluster.add({ name: 'agent-two', role: 'server', expect: 2 })).start()
-    await cluster.membersAre({ 'agent-one': 'alive' }, [one])
-    await cluster.membersAre({ 'agent-two': 'alive' }, [two])
-    t.equal(await one.get('/v1/status/leader'), '', 'one of two leads nobody')
+t.test('muster join forms a cluster of two servers and a client agent, and each resolves all services', async t => {
+  const cluster = newCluster(t)
+  const one = await (
+    await cluster.add({ name: 'agent-one', role: 'server', expect: 2, conf: { 'web3.json': web3(8001) } })
+  ).start()
+  const two = await (await cluster.add({ name: 'agent-two', role: 'server', expect: 2 })).start()
+  await cluster.waitForMembers({ 'agent-one': 'alive' }, [one])
+  await cluster.waitForMembers({ 'agent-two': 'alive' }, [two])
+  t.equal(await one.get('/v1/status/leader'), '', 'one of two leads nobody')
 
-    const joined = await two.cli('join', one.address)
-    t.equal(joined.out, 'Successfully joined cluster by contacting 1 nodes.\n', joined.err)
-    const leader = await cluster.leader()
-    await cluster.membersAre({ 'agent-one': 'alive', 'agent-two': 'alive' })
-    t.match((await one.cli('members')).out, new RegExp(`^agent-one +${one.address}:8301 +alive +server `, 'm'))
-    await until('both vote', async () => (await two.cli('info')).out.includes('num_peers = 1\n'))
-    t.match((await leader.cli('info')).out, /leader = true\n/)
+  const joined = await two.cli('join', one.address)
+  t.equal(joined.out, 'Successfully joined cluster by contacting 1 nodes.\n', joined.err)
+  const leader = await cluster.leader()
+  await cluster.waitForMembers({ 'agent-one': 'alive', 'agent-two': 'alive' })
+  t.match((await one.cli('members')).out, new RegExp(`^agent-one +${one.address}:8301 +alive +server `, 'm'))
+  await until('both vote', async () => (await two.cli('info')).out.includes('num_peers = 1\n'))
+  t.match((await leader.cli('info')).out, /leader = true\n/)
+  t.strictSame(
+    new Set(await two.get<string[]>('/v1/status/peers')),
+    new Set([`${one.address}:8300`, `${two.address}:8300`]),
+  )
+
+  const three = await (
+    await cluster.add({ name: 'agent-three', role: 'lone', conf: { 'web3.json': web3(8003) } })
+  ).start()
+  t.equal((await three.cli('join', two.address)).code, 0, 'through any member')
+  await cluster.waitForMembers({ 'agent-one': 'alive', 'agent-two': 'alive', 'agent-three': 'alive' })
+  t.match((await three.cli('info')).out, /server = false\n/)
+
+  for (const agent of cluster.agents) {
+    const result = await until(`${agent.name} answers for both`, async () => {
+      const lookup = await agent.dig('web3.service.consul', 'SRV')
+      return lookup.answer.length === 2 && lookup
+    })
     t.strictSame(
-      new Set(await two.get<string[]>('/v1/status/peers')),
-      new Set([`${one.address}:8300`, `${two.address}:8300`]),
+      [...result.answer].sort(),
+      [
+        'web3.service.consul. 0 IN SRV 1 1 8001 agent-one.node.dc1.consul.',
+        'web3.service.consul. 0 IN SRV 1 1 8003 agent-three.node.dc1.consul.',
+      ],
+      agent.name,
     )
+    t.equal((await agent.dig('rails.web3.service.consul')).answer.length, 2)
+    t.strictSame((await agent.dig('agent-two.node.consul')).answer, [`agent-two.node.consul. 0 IN A ${two.address}`])
+  }
 
-    const three = await (
-      await cluster.add({ name: 'agent-three', role: 'lone', conf: { 'web3.json': web3(8003) } })
-    ).start()
-    t.equal((await three.cli('join', two.address)).code, 0, 'through any member')
-    await cluster.membersAre({ 'agent-one': 'alive', 'agent-two': 'alive', 'agent-three': 'alive' })
-    t.match((await three.cli('info')).out, /server = false\n/)
-
-    for (const agent of cluster.agents) {
-      const answer = await until(`${agent.name} answers for both`, async () => {
-        const dug = await agent.dig('web3.service.consul', 'SRV')
-        return dug.answer.length === 2 && dug
-      })
-      t.strictSame(
-        [...answer.answer].sort(),
-        [
-          'web3.service.consul. 0 IN SRV 1 1 8001 agent-one.node.dc1.consul.',
-          'web3.service.consul. 0 IN SRV 1 1 8003 agent-three.node.dc1.consul.',
-        ],
-        agent.name,
-      )
-      t.equal((await agent.dig('rails.web3.service.consul')).answer.length, 2)
-      t.strictSame((await agent.dig('agent-two.node.consul')).answer, [`agent-two.node.consul. 0 IN A ${two.address}`])
-    }
-
-    three.write('web3.json', web3(8333))
-    await until('the edit on the client is seen on a server', async () =>
-      (await one.dig('web3.service.consul', 'SRV')).answer.some(line => line.includes(' 8333 ')),
-    )
-  },
-)
+  three.write('web3.json', web3(8333))
+  await until('the edit on the client is seen on a server', async () =>
+    (await one.dig('web3.service.consul', 'SRV')).answer.some(line => line.includes(' 8333 ')),
+  )
+})
 
 t.test('the second server maintains quorum after the leader leaves, and the old leader can rejoin', async t => {
   const cluster = newCluster(t)
@@ -71,7 +68,7 @@ t.test('the second server maintains quorum after the leader leaves, and the old 
   await until('they have joined', async () => (await one.cli('join', two.address)).code === 0)
   const leader = await cluster.leader()
   const other = leader === one ? two : one
-  await cluster.membersAre({ 'agent-one': 'alive', 'agent-two': 'alive' })
+  await cluster.waitForMembers({ 'agent-one': 'alive', 'agent-two': 'alive' })
   await leader.put('/v1/kv/before', '1')
   await until('both are answered', async () => (await other.dig('web3.service.consul')).answer.length === 2)
 
@@ -82,14 +79,14 @@ t.test('the second server maintains quorum after the leader leaves, and the old 
   t.equal(leader.etcd.length, 0, 'its etcd too')
   t.notMatch(leader.output, /lost the watch on the store/, 'what is meant is no reason to warn')
   t.equal(await cluster.leader([other]), other)
-  await cluster.membersAre({ [other.name]: 'alive', [leader.name]: 'left' }, [other])
+  await cluster.waitForMembers({ [other.name]: 'alive', [leader.name]: 'left' }, [other])
   t.equal((await other.dig('web3.service.consul')).answer.length, 1)
   t.equal(await other.put('/v1/kv/between', '2'), 'true')
   t.strictSame(await other.get('/v1/status/peers'), [`${other.address}:8300`])
 
   await leader.start()
   t.equal((await leader.cli('join', other.address)).code, 0)
-  await cluster.membersAre({ 'agent-one': 'alive', 'agent-two': 'alive' })
+  await cluster.waitForMembers({ 'agent-one': 'alive', 'agent-two': 'alive' })
   await until(
     'it has all',
     async () =>

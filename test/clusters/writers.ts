@@ -2,53 +2,53 @@ import type { Test } from 'tap'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 
 /** The state of the write loop on one agent. */
-interface Program {
-  away: boolean
-  turn: Promise<void>
+interface Writer {
+  isPaused: boolean
+  currentWrite: Promise<void>
 }
 
 /** Runs one loop per agent that writes keys and reads them back until the test ends. No request may fail. */
 export class Writers {
-  readonly #programs = new Map<ClusterAgent, Program>()
+  readonly #writers = new Map<ClusterAgent, Writer>()
   readonly #acknowledged: string[] = []
   readonly #failures: string[] = []
   #stopped = false
 
   constructor(agents: readonly ClusterAgent[]) {
     for (const agent of agents) {
-      const program: Program = { away: false, turn: Promise.resolve() }
-      this.#programs.set(agent, program)
-      void this.#use(agent, program)
+      const writer: Writer = { isPaused: false, currentWrite: Promise.resolve() }
+      this.#writers.set(agent, writer)
+      void this.#runWriter(agent, writer)
     }
   }
 
   /** Sends no requests to an agent while `run` runs, as if a load balancer had drained it. */
-  async without(agent: ClusterAgent, run: () => Promise<void>): Promise<void> {
-    const program = this.#programs.get(agent)
-    if (program === undefined) throw new Error(`nobody uses ${agent.name}`)
-    program.away = true
-    await program.turn
+  async whileDrained(agent: ClusterAgent, run: () => Promise<void>): Promise<void> {
+    const writer = this.#writers.get(agent)
+    if (writer === undefined) throw new Error(`nobody uses ${agent.name}`)
+    writer.isPaused = true
+    await writer.currentWrite
     await run()
-    program.away = false
+    writer.isPaused = false
   }
 
   /** Stops the writers, and asserts that `agent` has every acknowledged write. */
   async verify(t: Test, agent: ClusterAgent): Promise<void> {
     this.#stopped = true
-    await Promise.all([...this.#programs.values()].map(({ turn }) => turn))
+    await Promise.all([...this.#writers.values()].map(({ currentWrite }) => currentWrite))
     t.strictSame(this.#failures, [], 'no request has failed')
-    const kept = new Set(await agent.get<string[]>('/v1/kv/writers?keys&consistent'))
+    const stored = new Set(await agent.get<string[]>('/v1/kv/writers?keys&consistent'))
     t.ok(this.#acknowledged.length > 0)
     t.strictSame(
-      this.#acknowledged.filter(key => !kept.has(key)),
+      this.#acknowledged.filter(key => !stored.has(key)),
       [],
       `all ${this.#acknowledged.length} acknowledged writes are there`,
     )
   }
 
-  async #use(agent: ClusterAgent, program: Program): Promise<void> {
+  async #runWriter(agent: ClusterAgent, writer: Writer): Promise<void> {
     for (let i = 0; !this.#stopped; i++) {
-      if (!program.away) await (program.turn = this.#write(agent, `writers/${agent.name}/${i}`))
+      if (!writer.isPaused) await (writer.currentWrite = this.#write(agent, `writers/${agent.name}/${i}`))
       await new Promise(resolve => setTimeout(resolve, 100))
     }
   }

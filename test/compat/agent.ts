@@ -2,12 +2,12 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
 import path from 'node:path'
-import { plainly, writeConf } from '../support/agent-process.js'
+import { withoutNodeOptions, writeConf } from '../support/agent-process.js'
 import { digAt } from '../support/dig.js'
-import { run, type Outcome } from '../support/run.js'
+import { run, type RunResult } from '../support/run.js'
 import { until } from '../support/until.js'
 
-interface Options {
+interface ReleaseAgentOptions {
   readonly name: string
   /** A loopback address of its own, so that the default ports are free. */
   readonly host: string
@@ -23,10 +23,10 @@ export class ReleaseAgent {
   readonly host: string
   readonly directory: string
   output = ''
-  readonly #options: Options
+  readonly #options: ReleaseAgentOptions
   #child: ChildProcess | undefined
 
-  constructor(options: Options) {
+  constructor(options: ReleaseAgentOptions) {
     this.#options = options
     this.name = options.name
     this.host = options.host
@@ -46,7 +46,7 @@ export class ReleaseAgent {
   async start(program: string, route = '/v1/agent/ready'): Promise<void> {
     const { name, host, flags = [] } = this.#options
     const args = [`-node=${name}`, `-bind=${host}`, `-client=${host}`, '-config-dir=conf', '-data-dir=data', ...flags]
-    const child = spawn(...plainly(process.execPath, [program, 'agent', ...args]), { cwd: this.directory })
+    const child = spawn(...withoutNodeOptions(process.execPath, [program, 'agent', ...args]), { cwd: this.directory })
     this.#child = child
     this.output = ''
     for (const stream of [child.stdout, child.stderr])
@@ -88,8 +88,8 @@ export class ReleaseAgent {
   }
 
   /** Runs a command of any release against this agent. */
-  command(program: string, args: readonly string[]): Promise<Outcome> {
+  command(program: string, args: readonly string[]): Promise<RunResult> {
     const env = { MUSTER_HTTP_ADDR: `${this.host}:8500`, MUSTER_HTTP_TOKEN: this.token }
-    return run(...plainly(process.execPath, [program, ...args]), { cwd: this.directory, env })
+    return run(...withoutNodeOptions(process.execPath, [program, ...args]), { cwd: this.directory, env })
   }
 }

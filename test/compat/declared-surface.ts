@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { commands } from '../../src/cli/commands.js'
-import type { Deps } from '../../src/http/deps.js'
+import type { RouteDeps } from '../../src/http/deps.js'
 import { methods } from '../../src/http/route.js'
 import { allRoutes } from '../../src/http/routes/index.js'
 import { protocolRange } from '../../src/cluster/rpc/protocol.js'
@@ -62,9 +62,9 @@ function configLines(): readonly string[] {
 
 /** Every endpoint of the route table, by its path. */
 export const endpoints = () =>
-  allRoutes({ settings: () => settingsWith() } as Deps).flatMap(route => [
+  allRoutes({ settings: () => settingsWith() } as RouteDeps).flatMap(route => [
     [route.path, route] as const,
-    ...Object.entries(route.endings ?? {}).map(([ending, endpoint]) => [route.path + ending, endpoint] as const),
+    ...Object.entries(route.suffixes ?? {}).map(([ending, endpoint]) => [route.path + ending, endpoint] as const),
   ])
 
 const routeLines = (): readonly string[] =>

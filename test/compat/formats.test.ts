@@ -8,7 +8,7 @@ import { loopbackAddress } from '../support/loopback-address.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { ReleaseAgent } from './agent.js'
 import { fixtureOf, nameOf, releases, type Release } from './releases.js'
-import { losses, managementToken, readAgent, readCatalog, untilWhole } from './sample-data.js'
+import { losses, managementToken, readAgent, readCatalog, untilContains } from './sample-data.js'
 
 /** Creates an agent on the directories that a release wrote. */
 async function unpacked(t: Test, release: Release, name: 'server' | 'client'): Promise<ReleaseAgent> {
@@ -35,7 +35,7 @@ for (const release of releases) {
     const server = await unpacked(t, release, 'server')
     for (const start of ['first', 'second']) {
       await server.start(program)
-      t.ok(await untilWhole('the catalog is whole', expected.catalog, () => readCatalog(server)), start)
+      t.ok(await untilContains('the catalog is whole', expected.catalog, () => readCatalog(server)), start)
       t.strictSame(losses(expected.server, await readAgent(server)), [], start)
       t.strictSame(await server.ports('web.service.consul'), [80], 'the last good content of a broken file')
       await server.stop('SIGKILL')
@@ -45,7 +45,7 @@ for (const release of releases) {
   t.test(`${nameOf(release)}: an agent that became a client by joining is still one after an upgrade`, async t => {
     const client = await unpacked(t, release, 'client')
     await client.start(program, '/v1/agent/services')
-    t.ok(await untilWhole('its entries are whole', expected.client, () => readAgent(client)))
+    t.ok(await untilContains('its entries are whole', expected.client, () => readAgent(client)))
   })
 
   t.test(`${nameOf(release)}: a snapshot of this release restores all data`, async t => {
@@ -58,7 +58,7 @@ for (const release of releases) {
     const withoutIndexes: unknown = JSON.parse(JSON.stringify(expected.catalog), (key, value: unknown) =>
       /^(Create|Modify)Index$/.test(key) ? undefined : value,
     )
-    t.ok(await untilWhole('the catalog is whole', withoutIndexes, () => readCatalog(server)))
+    t.ok(await untilContains('the catalog is whole', withoutIndexes, () => readCatalog(server)))
   })
 }
 

@@ -2,7 +2,7 @@ import { generateKeyPairSync } from 'node:crypto'
 import os from 'node:os'
 import path from 'node:path'
 import { isObject } from '../../src/lib/data/plain-data.js'
-import type { Outcome } from '../support/run.js'
+import type { RunResult } from '../support/run.js'
 import { until } from '../support/until.js'
 import type { ReleaseAgent } from './agent.js'
 import { endpoints } from './declared-surface.js'
@@ -124,7 +124,7 @@ async function metricLines(agent: ReleaseAgent): Promise<readonly string[]> {
 /** Seeds a single server, and returns the JSON fields, headers, metrics and exit codes that it produces. */
 export async function observedSurface(
   agent: ReleaseAgent,
-  command: (args: readonly string[]) => Promise<Outcome>,
+  command: (args: readonly string[]) => Promise<RunResult>,
 ): Promise<readonly string[]> {
   await seedCatalog(agent)
   await seedAgent(agent)

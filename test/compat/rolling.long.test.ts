@@ -8,7 +8,7 @@ import { until } from '../support/until.js'
 import { ReleaseAgent } from './agent.js'
 import { buildRelease, nameOf, releases, type Release } from './releases.js'
 import { aclSettings, managementToken, readAgent, readCatalog } from './sample-data.js'
-import { seedAgent, seedCatalog, seedNamedPorts, untilWhole } from './sample-data.js'
+import { seedAgent, seedCatalog, seedNamedPorts, untilContains } from './sample-data.js'
 
 /** Three servers and two client agents; with ACLs and encryption where the release has them. */
 async function cluster(t: Test, { hasAcls }: Release): Promise<readonly ReleaseAgent[]> {
@@ -93,7 +93,7 @@ for (const release of releases) {
             return cached.length === expected.length
           })
         }
-        await untilWhole(`${agent.name} has the catalog`, catalog, () => readCatalog(agent))
+        await untilContains(`${agent.name} has the catalog`, catalog, () => readCatalog(agent))
       }
       early.writeConf('modern.json', { service: withNewKeys(early) })
       for (const reader of agents)
@@ -101,7 +101,7 @@ for (const release of releases) {
           isDeepStrictEqual(await reader.ports('primary.modern.service.consul'), [80]),
         )
       for (const agent of [early, late]) await writeConcurrently(t, agent)
-      await untilWhole('local entries are whole', locals, () => Promise.all([readAgent(s1), readAgent(late)]))
+      await untilContains('local entries are whole', locals, () => Promise.all([readAgent(s1), readAgent(late)]))
       for (const [cli, command] of [old, program].flatMap(cli =>
         ['reload', 'plan', 'services'].map(one => [cli, one] as const),
       ))

@@ -113,11 +113,11 @@ export function losses(before: unknown, after: unknown, at = ''): readonly strin
 }
 
 /** Resolves once `read` returns everything in `expected`. Rejects with what is missing. */
-export function untilWhole(what: string, expected: unknown, read: () => Promise<unknown>): Promise<true> {
-  const isWhole = async (): Promise<true> => {
+export function untilContains(description: string, expected: unknown, read: () => Promise<unknown>): Promise<true> {
+  const containsAll = async (): Promise<true> => {
     const lost = losses(expected, await read())
     if (lost.length > 0) throw new Error(lost.join('\n'))
     return true
   }
-  return until(what, isWhole, 60_000)
+  return until(description, containsAll, 60_000)
 }

@@ -32,8 +32,9 @@ void t.test('agent tokens are read from the keys of every Consul version', async
 })
 
 void t.test('enable_token_persistence selects which agent tokens are persisted', async t => {
-  const kept = (acl: object): unknown => openConf(t, { 'a.json': { acl } }).source.load().settings?.acl.tokensKept
-  t.equal(kept({}), 'asked')
-  t.equal(kept({ enable_token_persistence: true }), 'all')
-  t.equal(kept({ enable_token_persistence: false }), 'none')
+  const persistenceOf = (acl: object): unknown =>
+    openConf(t, { 'a.json': { acl } }).source.load().settings?.acl.tokenPersistence
+  t.equal(persistenceOf({}), 'on-request')
+  t.equal(persistenceOf({ enable_token_persistence: true }), 'all')
+  t.equal(persistenceOf({ enable_token_persistence: false }), 'none')
 })

@@ -100,7 +100,7 @@ t.test('address templates expand to the addresses of the matching interfaces', t
   t.end()
 })
 
-const faults: readonly (readonly [template: string, fault: RegExp])[] = [
+const invalidTemplates: readonly (readonly [template: string, expectedError: RegExp])[] = [
   ['{{ GetPrivateIPX }}', /unknown function "GetPrivateIPX"; did you mean GetPrivateIPs?\?/],
   ['{{ range . }}', /this range is not closed/],
   ['{{ }}', /expected a value/],
@@ -125,10 +125,10 @@ const faults: readonly (readonly [template: string, fault: RegExp])[] = [
 ]
 
 t.test('an invalid address template is an error, also if the interfaces are not queried', t => {
-  for (const [template, fault] of faults) {
-    t.match(expand(template), fault, template)
-    const judged = expandTemplates(template, undefined)
-    t.equal(judged.kind, 'error', template)
+  for (const [template, expectedError] of invalidTemplates) {
+    t.match(expand(template), expectedError, template)
+    const validated = expandTemplates(template, undefined)
+    t.equal(validated.kind, 'error', template)
   }
   t.strictSame(expandTemplates('{{ GetPrivateIP }}', undefined), { kind: 'unknown' })
   t.strictSame(expandTemplates('{{ index GetAllInterfaces 3 | attr "name" }}', undefined), { kind: 'unknown' })

@@ -120,14 +120,14 @@ t.test('each entry is reported exactly once, as changed or as unchanged', t => {
     fc.property(ids, ids, ids, ids, fc.boolean(), (s1, c1, s2, c2, shared) => {
       const before = declared(s1, c1)
       const after = shared ? before : declared(s2, c2)
-      const told: string[] = []
+      const reported: string[] = []
       const changes = difference(before, after, {
-        service: (_, id) => told.push(`service ${id}`),
-        check: (_, id) => told.push(`check ${id}`),
+        service: (_, id) => reported.push(`service ${id}`),
+        check: (_, id) => reported.push(`check ${id}`),
       })
-      for (const { op, kind, id } of changes) if (op !== 'remove') told.push(`${kind} ${id}`)
+      for (const { op, kind, id } of changes) if (op !== 'remove') reported.push(`${kind} ${id}`)
       const all = [...after.services.keys()].map(id => `service ${id}`)
-      t.strictSame(told.sort(), [...all, ...[...after.checks.keys()].map(id => `check ${id}`)].sort())
+      t.strictSame(reported.sort(), [...all, ...[...after.checks.keys()].map(id => `check ${id}`)].sort())
     }),
   )
   t.end()

@@ -32,8 +32,8 @@ t.test('references to variables and files are expanded in string values', async 
     [`<\${file:${folder}/lines}>`]: '<a\nb>',
     [`\${file:${folder}/none:-x}`]: 'x',
   }
-  for (const [text, wanted] of Object.entries(cases))
-    t.strictSame(read({ tags: [text] }).written.service?.tags, [wanted], text)
+  for (const [text, expected] of Object.entries(cases))
+    t.strictSame(read({ tags: [text] }).written.service?.tags, [expected], text)
   t.hasStrict(read({ Port: '${PORT}', id: '${PORT}', enable_tag_override: '${YES}', meta: { '${NAME}': '${NAME}' } }), {
     ok: true,
     written: { service: { port: 8080, id: '8080', enable_tag_override: true, meta: { '${NAME}': 'web' } } },
@@ -104,9 +104,9 @@ t.test('diagnostics never quote an expanded secret', async t => {
     for (const config of configs) {
       fs.writeFileSync(file, `${secret}\n`)
       const { diagnostics } = openConf(t, { 'a.json': config }, [], { expandFrom: { KEY: secret } }).source.load()
-      const said = diagnostics.map(({ message, hint = '' }) => `${message} ${hint}`).join('\n')
-      if (secret !== 'zq') t.not(said, '')
-      t.notMatch(said, /sesame|23456|"zq"/i)
+      const messages = diagnostics.map(({ message, hint = '' }) => `${message} ${hint}`).join('\n')
+      if (secret !== 'zq') t.not(messages, '')
+      t.notMatch(messages, /sesame|23456|"zq"/i)
     }
 })
 

@@ -9,14 +9,14 @@ import type { Diagnostic } from '../../src/config/index.js'
 const root = 'test/fixtures/config'
 
 interface Expectation {
-  readonly place: string
+  readonly location: string
   readonly code: string
   readonly text: string
 }
 
 const expectations = (file: string): Expectation[] =>
   [...fs.readFileSync(file, 'utf8').matchAll(/^(?:\/\/|#)? ?expect (\d+:\d+) (\S+)(?: (.*))?$/gm)].map(
-    ([, place = '', code = '', text = '']) => ({ place: `${file}:${place}`, code, text }),
+    ([, location = '', code = '', text = '']) => ({ location: `${file}:${location}`, code, text }),
   )
 
 const filesUnder = (entry: string): string[] =>
@@ -28,8 +28,8 @@ const filesUnder = (entry: string): string[] =>
     : [entry]
 
 const found = (diagnostic: Diagnostic): string =>
-  `${placeOf(diagnostic)} ${diagnostic.code} ${diagnosticText(diagnostic)}`
-const placeOf = ({ at }: Diagnostic): string => (at === undefined ? '' : `${at.file}:${at.line}:${at.column}`)
+  `${locationOf(diagnostic)} ${diagnostic.code} ${diagnosticText(diagnostic)}`
+const locationOf = ({ at }: Diagnostic): string => (at === undefined ? '' : `${at.file}:${at.line}:${at.column}`)
 
 for (const name of fs.readdirSync(path.join(root, 'bad'))) {
   const entry = path.join(root, 'bad', name)
@@ -38,10 +38,12 @@ for (const name of fs.readdirSync(path.join(root, 'bad'))) {
     t.ok(expected.length > 0, 'carries an expectation')
     const { diagnostics } = validatePaths([entry])
     const missing = expected.filter(
-      ({ place, code, text }) =>
+      ({ location, code, text }) =>
         !diagnostics.some(
           diagnostic =>
-            placeOf(diagnostic) === place && diagnostic.code === code && diagnosticText(diagnostic).includes(text),
+            locationOf(diagnostic) === location
+            && diagnostic.code === code
+            && diagnosticText(diagnostic).includes(text),
         ),
     )
     t.strictSame(missing, [], `all of these are found: ${diagnostics.map(found).join('\n')}`)

@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { merge } from '../../src/config/combine/merge.js'
-import type { Source } from '../../src/config/combine/merge.js'
+import type { SettingsSource } from '../../src/config/combine/merge.js'
 
-const source = (file: string, value: Record<string, unknown>): Source => ({
+const source = (file: string, value: Record<string, unknown>): SettingsSource => ({
   value,
-  place: path => ({ file, line: path.length, column: 1 }),
+  locate: path => ({ file, line: path.length, column: 1 }),
 })
 const merged = (...values: Record<string, unknown>[]): unknown =>
   merge(values.map((value, i) => source(`f${i}`, value))).value
@@ -61,8 +61,8 @@ t.test('a merged setting has the location of the source that wins', t => {
 })
 
 t.test('a conflict is reported only if two files set a scalar to different values', t => {
-  const codes = (...sources: Source[]): string[] =>
-    merge(sources).disagreements.map(({ key, at, other }) => `${key ?? ''} ${other?.file ?? ''}<${at?.file ?? ''}`)
+  const codes = (...sources: SettingsSource[]): string[] =>
+    merge(sources).conflicts.map(({ key, at, other }) => `${key ?? ''} ${other?.file ?? ''}<${at?.file ?? ''}`)
   t.strictSame(codes(source('a', { log_level: 'INFO' }), source('b', { log_level: 'WARN' })), ['log_level a<b'])
   t.strictSame(codes(source('a', { log_level: 'INFO' }), source('b', { log_level: 'INFO' })), [])
   t.strictSame(codes(source('a', { node_meta: { x: '1' } }), source('b', { node_meta: { x: '2', y: '1' } })), [
@@ -76,7 +76,7 @@ t.test('a conflict is reported only if two files set a scalar to different value
   const secrets = merge([
     source('a', { acl: { tokens: { default: 's1' } }, encrypt: 'k1' }),
     source('b', { acl: { tokens: { default: 's2' } }, encrypt: 'k2' }),
-  ]).disagreements.map(({ message }) => message)
+  ]).conflicts.map(({ message }) => message)
   t.match(secrets, [/"acl.tokens.default" is hidden here/])
   t.notMatch(secrets.join(), /s1|s2/, 'secrets are not told')
   t.strictSame(codes(source('a', { recursors: ['1'] }), source('b', { recursors: ['2'] })), [], 'lists do not compete')

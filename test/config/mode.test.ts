@@ -4,7 +4,7 @@ import type { AgentHistory, Settings } from '../../src/config/index.js'
 import { merge } from '../../src/config/combine/merge.js'
 import { readEncryptionKey } from '../../src/lib/tls/index.js'
 import { resolve } from '../../src/config/resolve/index.js'
-import type { Resolved } from '../../src/config/resolve/index.js'
+import type { ResolvedSettings } from '../../src/config/resolve/index.js'
 import { EmptyArray } from '../support/empty.js'
 
 const testKey = 'AAECAwQFBgcICQoLDA0ODw=='
@@ -15,7 +15,7 @@ interface Given {
   readonly history?: AgentHistory
 }
 
-const attempt = (value: Record<string, unknown>, { dev = false, history }: Given = {}): Resolved =>
+const attempt = (value: Record<string, unknown>, { dev = false, history }: Given = {}): ResolvedSettings =>
   resolve(merge([{ value }]), {
     hostname: 'host-1',
     dev,
@@ -30,10 +30,10 @@ const settingsOf = (value: Record<string, unknown>, given?: Given): Settings => 
   return settings
 }
 
-const was: Record<'server' | 'alone' | 'told' | 'both', AgentHistory> = {
+const histories: Record<'server' | 'singleServer' | 'client' | 'both', AgentHistory> = {
   server: { etcd: true, role: undefined },
-  alone: { etcd: false, role: 'server' },
-  told: { etcd: false, role: 'client' },
+  singleServer: { etcd: false, role: 'server' },
+  client: { etcd: false, role: 'client' },
   both: { etcd: true, role: 'client' },
 }
 
@@ -42,76 +42,106 @@ const modes: readonly [string, Record<string, unknown>, Given, Partial<Settings>
     'an empty config gives a single server without a role',
     {},
     {},
-    { engine: 'lmdb', lone: true, server: true, bootstrap: true, bootstrapExpect: 1, bindAddr: '127.0.0.1' },
+    { engine: 'lmdb', hasNoRole: true, server: true, bootstrap: true, bootstrapExpect: 1, bindAddr: '127.0.0.1' },
   ],
   [
     'an agent that joined before stays a client agent',
     {},
-    { history: was.told },
-    { engine: 'none', lone: false, server: false, bootstrap: false, bootstrapExpect: 0, bindAddr: '0.0.0.0' },
+    { history: histories.client },
+    { engine: 'none', hasNoRole: false, server: false, bootstrap: false, bootstrapExpect: 0, bindAddr: '0.0.0.0' },
   ],
   [
     'an agent that was a single server stays one',
     {},
-    { history: was.alone },
-    { engine: 'lmdb', lone: false, server: true, bootstrap: true },
+    { history: histories.singleServer },
+    { engine: 'lmdb', hasNoRole: false, server: true, bootstrap: true },
   ],
   [
     'retry_join makes a previous single server a client agent',
     { retry_join: ['n1'] },
-    { history: was.alone },
+    { history: histories.singleServer },
     { engine: 'none', server: false },
   ],
   [
     'a clustered server stays clustered with an empty config',
     {},
-    { history: was.server },
-    { engine: 'etcd', lone: false, server: true, bootstrapExpect: 0 },
+    { history: histories.server },
+    { engine: 'etcd', hasNoRole: false, server: true, bootstrapExpect: 0 },
   ],
   [
     'server = true overrides a previous client role',
     { server: true },
-    { history: was.told },
-    { engine: 'lmdb', lone: false, server: true },
+    { history: histories.client },
+    { engine: 'lmdb', hasNoRole: false, server: true },
   ],
   [
     '-dev gives an in-memory server on loopback',
     { server: true },
     { dev: true },
-    { engine: 'memory', lone: false, server: true, bindAddr: '127.0.0.1', dataDir: '' },
+    { engine: 'memory', hasNoRole: false, server: true, bindAddr: '127.0.0.1', dataDir: '' },
   ],
   [
     '-dev ignores the previous role',
     { server: true },
-    { dev: true, history: was.both },
+    { dev: true, history: histories.both },
     { engine: 'memory', server: true },
   ],
   [
     'bootstrap_expect = 1 gives a single server',
     { server: true, bootstrap_expect: 1 },
     {},
-    { engine: 'lmdb', lone: false, bootstrap: true, bootstrapExpect: 1, bindAddr: '127.0.0.1' },
+    { engine: 'lmdb', hasNoRole: false, bootstrap: true, bootstrapExpect: 1, bindAddr: '127.0.0.1' },
   ],
-  ['bootstrap = true gives a single server', { server: true, bootstrap: true }, {}, { engine: 'lmdb', bootstrap: true }],
-  ['server = true alone gives a single server', { server: true }, {}, { engine: 'lmdb', lone: false }],
+  [
+    'bootstrap = true gives a single server',
+    { server: true, bootstrap: true },
+    {},
+    { engine: 'lmdb', bootstrap: true },
+  ],
+  ['server = true alone gives a single server', { server: true }, {}, { engine: 'lmdb', hasNoRole: false }],
   [
     'bootstrap_expect = 3 gives a clustered server',
     { server: true, bootstrap_expect: 3 },
     {},
     { engine: 'etcd', bootstrap: false, bootstrapExpect: 3, bindAddr: '0.0.0.0', advertiseAddr: '192.168.1.5' },
   ],
-  ['a server with retry_join waits to join a cluster', { server: true, retry_join: ['a'] }, {}, { engine: 'etcd', bootstrapExpect: 0 }],
-  ['a server with only retry_join_wan is a single server', { server: true, retry_join_wan: ['a'] }, {}, { engine: 'lmdb' }],
-  ['retry_join_wan alone does not make a client agent', { retry_join_wan: ['a'] }, {}, { engine: 'lmdb', lone: false, server: true }],
+  [
+    'a server with retry_join waits to join a cluster',
+    { server: true, retry_join: ['a'] },
+    {},
+    { engine: 'etcd', bootstrapExpect: 0 },
+  ],
+  [
+    'a server with only retry_join_wan is a single server',
+    { server: true, retry_join_wan: ['a'] },
+    {},
+    { engine: 'lmdb' },
+  ],
+  [
+    'retry_join_wan alone does not make a client agent',
+    { retry_join_wan: ['a'] },
+    {},
+    { engine: 'lmdb', hasNoRole: false, server: true },
+  ],
   [
     'a clustered server stays clustered with bootstrap_expect = 1',
     { server: true, bootstrap_expect: 1 },
-    { history: was.server },
+    { history: histories.server },
     { engine: 'etcd', bootstrapExpect: 1 },
   ],
-  ['server = false gives a client agent that leaves when stopped', { server: false }, {}, { engine: 'none', leaveOnTerminate: true, skipLeaveOnInterrupt: false }],
+  [
+    'server = false gives a client agent that leaves when stopped',
+    { server: false },
+    {},
+    { engine: 'none', leaveOnTerminate: true, skipLeaveOnInterrupt: false },
+  ],
   ['start_join alone gives a client agent', { start_join: ['a:1'] }, {}, { engine: 'none', server: false }],
-  ['leave_on_terminate overrides the default of a client agent', { server: false, leave_on_terminate: false }, {}, { leaveOnTerminate: false }],
+  [
+    'leave_on_terminate overrides the default of a client agent',
+    { server: false, leave_on_terminate: false },
+    {},
+    { leaveOnTerminate: false },
+  ],
   [
     'servers do not leave when stopped',
     { server: true, bootstrap_expect: 3 },
@@ -127,7 +157,7 @@ const modes: readonly [string, Record<string, unknown>, Given, Partial<Settings>
   [
     'etcd endpoints override the previous role',
     { store: { etcd: { endpoints: ['http://e:2379'] } } },
-    { history: was.both },
+    { history: histories.both },
     { engine: 'external', server: true },
   ],
 ]
@@ -138,7 +168,7 @@ for (const [name, value, given, expected] of modes) {
   })
 }
 
-const refused: readonly [string, Record<string, unknown>, Given, RegExp][] = [
+const rejected: readonly [string, Record<string, unknown>, Given, RegExp][] = [
   ['-dev with bootstrap_expect = 3', { server: true, bootstrap_expect: 3 }, { dev: true }, /can only be 1/],
   ['-dev with retry_join', { server: true, retry_join: ['a'] }, { dev: true }, /joins no others/],
   ['-dev with server = false', { server: false }, { dev: true }, /-dev runs a single server/],
@@ -166,9 +196,24 @@ const refused: readonly [string, Record<string, unknown>, Given, RegExp][] = [
     {},
     /"ports.serf_lan" is disabled/,
   ],
-  ['a disabled Raft port', { server: true, bootstrap_expect: 3, ports: { server: -1 } }, {}, /"ports.server" is disabled/],
-  ['a network that is not in CIDR notation', { serf_wan_allowed_cidrs: ['10.0.0.1'] }, {}, /^a network must be in CIDR notation/],
-  ['a restart_grace above the maximum', { restart_grace: '11m' }, {}, /^"restart_grace" must be at most 10m, found "11m"/],
+  [
+    'a disabled Raft port',
+    { server: true, bootstrap_expect: 3, ports: { server: -1 } },
+    {},
+    /"ports.server" is disabled/,
+  ],
+  [
+    'a network that is not in CIDR notation',
+    { serf_wan_allowed_cidrs: ['10.0.0.1'] },
+    {},
+    /^a network must be in CIDR notation/,
+  ],
+  [
+    'a restart_grace above the maximum',
+    { restart_grace: '11m' },
+    {},
+    /^"restart_grace" must be at most 10m, found "11m"/,
+  ],
   ['a retry_interval of 0', { retry_interval: '0s' }, {}, /"retry_interval" must be at least/],
   ['a negative min_quorum', { autopilot: { min_quorum: -1 } }, {}, /at least 0/],
   [
@@ -222,7 +267,7 @@ const refused: readonly [string, Record<string, unknown>, Given, RegExp][] = [
     /^"auto_encrypt.allow_tls" needs "encrypt"/,
   ],
 ]
-for (const [name, value, given, message] of refused) {
+for (const [name, value, given, message] of rejected) {
   t.test(`the settings are rejected for ${name}`, t => {
     const { settings, diagnostics } = attempt(value, given)
     t.equal(settings, undefined)
@@ -266,10 +311,15 @@ const warned: readonly [string, Record<string, unknown>, Given, string[]][] = [
   [
     'bootstrap on a previously clustered server',
     { server: true, bootstrap: true },
-    { history: was.server },
+    { history: histories.server },
     ['ignored-key'],
   ],
-  ['an etcd password without an external etcd', { store: { etcd: { user: 'x', password: 'y' } } }, {}, ['ignored-key', 'ignored-key']],
+  [
+    'an etcd password without an external etcd',
+    { store: { etcd: { user: 'x', password: 'y' } } },
+    {},
+    ['ignored-key', 'ignored-key'],
+  ],
   [
     'an etcd password over plain HTTP',
     { store: { etcd: { endpoints: ['http://e:1'], user: 'x', password: 'y' } } },
@@ -338,11 +388,11 @@ t.test('the etcd password is hidden in settings, restart notices and conflict wa
   const { needsRestart } = settingsDifference(etcd('opensesame'), etcd('otherword'), () => undefined)
   t.strictSame(needsRestart, [{ key: 'store.etcd.password', running: 'hidden', written: 'hidden' }])
   const at = (file: string) => () => ({ file, line: 1, column: 1 })
-  const { disagreements } = merge([
-    { value: { store: { etcd: { password: 'opensesame' } } }, place: at('a') },
-    { value: { store: { etcd: { password: 'otherword' } } }, place: at('b') },
+  const { conflicts } = merge([
+    { value: { store: { etcd: { password: 'opensesame' } } }, locate: at('a') },
+    { value: { store: { etcd: { password: 'otherword' } } }, locate: at('b') },
   ])
-  t.equal(disagreements.length, 1)
-  t.notMatch(disagreements[0]?.message, /opensesame|otherword/)
+  t.equal(conflicts.length, 1)
+  t.notMatch(conflicts[0]?.message, /opensesame|otherword/)
   t.end()
 })

@@ -28,8 +28,8 @@ t.test('only regular config files directly inside a directory are read', t => {
     files.map(file => path.basename(file)),
     ['B.JSON', 'a.json', 'c.json5', 'd.hcl', 'link.json'],
   )
-  const told = diagnostics.map(({ severity, message }) => `${severity} ${message.slice(folder.length + 1)}`).sort()
-  t.strictSame(told, [
+  const messages = diagnostics.map(({ severity, message }) => `${severity} ${message.slice(folder.length + 1)}`).sort()
+  t.strictSame(messages, [
     'warning .hidden.json is not read: it is hidden',
     'warning folder-link.json is not read: it is a symbolic link to a folder',
     'warning sub.json is not read: it is a folder',

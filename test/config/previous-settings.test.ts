@@ -44,11 +44,11 @@ for (const [what, damage] of Object.entries(damages))
       conf.source.load()
       conf.write('listen.json', { client_addr: '0.0.0.0', service: { name: 'db' } })
       damage(conf, 'security.json')
-      const held = load(conf)
-      t.strictSame([held.mayStart || when === 'reload', held.settingsRefused], [true, true])
-      t.strictSame(held.settings?.addresses.http, ['127.0.0.1'])
-      t.strictSame([...held.declared.services.keys()].sort(), ['db', 'web'])
-      t.match(held.diagnostics.find(({ code }) => code === 'settings-held')?.message, /client_addr.*security\.json/)
+      const blocked = load(conf)
+      t.strictSame([blocked.mayStart || when === 'reload', blocked.settingsRejected], [true, true])
+      t.strictSame(blocked.settings?.addresses.http, ['127.0.0.1'])
+      t.strictSame([...blocked.declared.services.keys()].sort(), ['db', 'web'])
+      t.match(blocked.diagnostics.find(({ code }) => code === 'settings-held')?.message, /client_addr.*security\.json/)
       t.strictSame(conf.restart().load().settings?.addresses.http, ['127.0.0.1'], 'also at the next start')
       conf.write('security.json', acl)
       t.match(load(conf).settings, { addresses: { http: ['0.0.0.0'] }, acl: { enabled: true } })
@@ -104,7 +104,7 @@ void t.test('a broken new file does not count as rejected settings while none ha
   const conf = openConf(t, { 'a.json': { log_level: 'WARN' } })
   conf.source.load()
   const load = conf.change({ 'web.json': '{service: {' })
-  t.strictSame([load.settingsRefused, errors(load)], [false, ['syntax']])
+  t.strictSame([load.settingsRejected, errors(load)], [false, ['syntax']])
 })
 
 void t.test('the last good contents from an earlier release serve as the previous settings', async t => {
@@ -128,7 +128,7 @@ void t.test('after any file changes, the settings equal a valid configuration th
       /** The valid files' settings. Each version has its own mark in node_meta; a damaged file has none. */
       const disk = new Map<string, { meta: Record<string, string>; hasAcl: boolean } | undefined>()
       const valid = new Set([describe({}, false)])
-      const mistakes = []
+      const violations = []
       let source = conf.source
       source.load()
       for (let step = 0; step < 25; step++) {
@@ -165,16 +165,16 @@ void t.test('after any file changes, the settings equal a valid configuration th
           // A start that fails persists nothing.
           conf.remembered.clear()
           for (const [file, text] of persisted) conf.remembered.set(file, text)
-          if (isValid) mistakes.push(`step ${step}: valid files were rejected`)
+          if (isValid) violations.push(`step ${step}: valid files were rejected`)
           outcomes.add('rejected')
           continue
         }
         source = next
         const inForce = describe(settings.nodeMeta, settings.acl.enabled)
-        if (isValid ? inForce !== current : !valid.has(inForce)) mistakes.push(`step ${step}: ${inForce}`)
+        if (isValid ? inForce !== current : !valid.has(inForce)) violations.push(`step ${step}: ${inForce}`)
         outcomes.add(isValid ? 'applied' : 'held')
       }
-      t.strictSame(mistakes, [])
+      t.strictSame(violations, [])
     })
   t.strictSame([...outcomes].sort(), ['applied', 'held', 'rejected'])
 })

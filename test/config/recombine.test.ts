@@ -1,7 +1,7 @@
 import t from 'tap'
 import fc from 'fast-check'
 import { combine } from '../../src/config/combine/combine.js'
-import type { Rules } from '../../src/config/combine/combine.js'
+import type { CombineRules } from '../../src/config/combine/combine.js'
 import { readContent } from '../../src/config/read/content.js'
 import { contributionOf } from '../../src/config/combine/contribution.js'
 import type { Contribution } from '../../src/config/combine/contribution.js'
@@ -9,7 +9,11 @@ import { entriesOf } from '../../src/config/complete/entries.js'
 import { ReplacedMap, recombine } from '../../src/config/combine/recombine.js'
 import type { Combination } from '../../src/config/combine/recombine.js'
 
-const rules: Rules = { scriptsAllowed: true, known: () => new Set(['elsewhere']), owner: () => undefined }
+const rules: CombineRules = {
+  scriptsAllowed: true,
+  externalServiceIds: () => new Set(['elsewhere']),
+  owner: () => undefined,
+}
 
 const read = (file: string, value: unknown): Contribution => {
   const content = readContent(file, JSON.stringify(value), 'json')
@@ -29,12 +33,12 @@ const before = (...values: readonly unknown[]): Combination => {
 t.test('an incremental update equals a full combine and does not modify the previous result', async t => {
   const first = before(web(80), db)
   const contributions = [read('0.json', web(81)), ...first.contributions.slice(1)]
-  const made = recombine(first, contributions, true)
-  const anew = combine(contributions, rules)
-  t.strictSame([...(made?.declared.services ?? [])], [...anew.declared.services])
-  t.equal(made?.checkFile('service:web'), '0.json')
+  const actual = recombine(first, contributions, true)
+  const full = combine(contributions, rules)
+  t.strictSame([...(actual?.declared.services ?? [])], [...full.declared.services])
+  t.equal(actual?.checkFile('service:web'), '0.json')
   t.equal(
-    made?.declared.services.get('db'),
+    actual?.declared.services.get('db'),
     first.declared.services.get('db'),
     'what did not change is the same object',
   )
@@ -96,36 +100,36 @@ t.test('a ReplacedMap behaves like a Map with the same entries', async t => {
   const keys = ['a', 'b', 'c', 'd']
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.constantFrom(...keys), fc.integer()), { maxLength: 300 }), changes => {
-      const wanted = new Map(keys.map(key => [key, 0]))
-      let made: ReadonlyMap<string, number> = new Map(wanted)
+      const expected = new Map(keys.map(key => [key, 0]))
+      let actual: ReadonlyMap<string, number> = new Map(expected)
       for (const [key, value] of changes) {
-        wanted.set(key, value)
-        made = ReplacedMap.of(made, new Map([[key, value]]))
+        expected.set(key, value)
+        actual = ReplacedMap.of(actual, new Map([[key, value]]))
       }
       const each: [string, number][] = []
-      made.forEach((value, key) => {
+      actual.forEach((value, key) => {
         each.push([key, value])
       })
       return (
         JSON.stringify([
-          [...made],
-          [...made.keys()],
-          [...made.values()],
-          made.size,
+          [...actual],
+          [...actual.keys()],
+          [...actual.values()],
+          actual.size,
           each,
-          made.has('a'),
-          made.has('x'),
-          made.get('b'),
+          actual.has('a'),
+          actual.has('x'),
+          actual.get('b'),
         ])
         === JSON.stringify([
-          [...wanted],
-          [...wanted.keys()],
-          [...wanted.values()],
-          wanted.size,
-          [...wanted],
+          [...expected],
+          [...expected.keys()],
+          [...expected.values()],
+          expected.size,
+          [...expected],
           true,
           false,
-          wanted.get('b'),
+          expected.get('b'),
         ])
       )
     }),

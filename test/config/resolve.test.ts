@@ -1,5 +1,5 @@
 import t from 'tap'
-import { settingParts } from '../../src/config/index.js'
+import { flattenSettings } from '../../src/config/index.js'
 import type { InterfaceAddress, Settings } from '../../src/config/index.js'
 import { nodeAt } from '../../src/config/read/keys.js'
 import { configKeys } from '../../src/generated/keys.js'
@@ -157,14 +157,18 @@ for (const [name, value, interfaces, expected] of addresses) {
   })
 }
 
-const refusals: readonly [string, Record<string, unknown>, RegExp, (readonly InterfaceAddress[])?][] = [
+const rejected: readonly [string, Record<string, unknown>, RegExp, (readonly InterfaceAddress[])?][] = [
   ['several private addresses', { bind_addr: '0.0.0.0' }, /^Multiple private IPv4 addresses found/, laptop],
   ['no private address', { bind_addr: '0.0.0.0' }, /^No private IPv4 address found/, []],
   ['a template without an address', { bind_addr: '{{ GetInterfaceIP "eth9" }}' }, /finds no address/, laptop],
   ['an unclosed template', { bind_addr: '{{ GetPrivateIP' }, /the action is not closed/, laptop],
   ['two addresses in bind_addr', { bind_addr: '10.0.0.1 10.0.0.2' }, /takes one address/],
   ['an empty bind_addr', { bind_addr: '' }, /^bind_addr cannot be empty/],
-  ['bootstrap together with bootstrap_expect', { server: true, bootstrap: true, bootstrap_expect: 3 }, /mutually exclusive/],
+  [
+    'bootstrap together with bootstrap_expect',
+    { server: true, bootstrap: true, bootstrap_expect: 3 },
+    /mutually exclusive/,
+  ],
   ['bootstrap without server', { bootstrap: true }, /^'bootstrap = true' requires 'server = true'/],
   ['an empty data_dir', { data_dir: '' }, /^data_dir cannot be empty/],
   ['a data_dir that is a file', { data_dir: '/etc/hosts' }, /is not a folder/],
@@ -184,7 +188,7 @@ const refusals: readonly [string, Record<string, unknown>, RegExp, (readonly Int
   ['an invalid UI content_path', { ui_config: { content_path: '/a b/' } }, /content_path/],
   ['an IPv6 address in advertise_addr_ipv4', { advertise_addr_ipv4: '::1' }, /must be an IPv4 address/],
 ]
-for (const [name, value, message, interfaces = []] of refusals) {
+for (const [name, value, message, interfaces = []] of rejected) {
   t.test(`the settings are rejected for ${name}`, t => {
     const { settings, messages } = attempt(value, interfaces)
     t.equal(settings, undefined)
@@ -214,7 +218,7 @@ t.test('-dev ignores data_dir with a warning', t => {
 })
 
 t.test('every setting corresponds to a schema key that has an effect', t => {
-  const keys = settingParts(settingsOf({}))
+  const keys = flattenSettings(settingsOf({}))
   for (const { key } of keys) {
     if (
       [
@@ -238,7 +242,7 @@ t.test('every setting corresponds to a schema key that has an effect', t => {
 })
 
 t.test('every schema key that has an effect corresponds to a setting', t => {
-  const known = new Set(settingParts(settingsOf({})).map(({ key }) => key))
+  const known = new Set(flattenSettings(settingsOf({})).map(({ key }) => key))
   // These shape other settings than the one of their own name.
   const indirect = new Set([
     'advertise_addr_ipv4',

@@ -20,7 +20,7 @@ t.test('the first load applies all config files and warns about skipped and empt
   t.strictSame(load.declared.services.get('web')?.origin, { file: conf.path('b.json'), line: 1, column: 12 })
   t.strictSame(findings(load), ['notes.txt:1:1 warning skipped-file', 'empty.json:1:1 warning empty-file'])
   t.ok(load.mayStart)
-  t.notOk(load.settingsRefused)
+  t.notOk(load.settingsRejected)
   t.equal(load.settings?.nodeName, 'host-1')
   t.strictSame([...conf.remembered.keys()].sort(), ['-settings', ...['a.hcl', 'b.json', 'empty.json'].map(conf.path)])
   t.strictSame(
@@ -105,7 +105,7 @@ t.test('a broken file falls back to its last good content while other files appl
   t.match(findings(broken), [/^a\.json:1:\d+ error /])
   t.equal(broken.declared.services.get('web'), before.declared.services.get('web'), 'untouched')
   t.equal(broken.declared.services.get('api')?.definition.port, 2)
-  t.notOk(broken.settingsRefused)
+  t.notOk(broken.settingsRejected)
   t.equal(conf.remembered.get(conf.path('a.json')), JSON.stringify(web(1)))
   t.strictSame(
     states(conf.change({ 'a.json': { service: { name: 'web', prot: 3 } } })),
@@ -201,10 +201,10 @@ t.test('a check of an unknown service is an error, and returns with its service'
 
 t.test('script checks require enable_script_checks or enable_local_script_checks', t => {
   const script = { service: { name: 'web', check: { args: ['true'], interval: '5s' } } }
-  const refused = openConf(t, { 'a.json': script }).source.load()
-  t.strictSame(findings(refused), ['a.json:1:42 error scripts-disabled'])
-  t.notOk(refused.mayStart)
-  t.strictSame([...refused.declared.services.keys()], [])
+  const rejected = openConf(t, { 'a.json': script }).source.load()
+  t.strictSame(findings(rejected), ['a.json:1:42 error scripts-disabled'])
+  t.notOk(rejected.mayStart)
+  t.strictSame([...rejected.declared.services.keys()], [])
   for (const flag of ['-enable-script-checks', '-enable-local-script-checks'])
     t.ok(openConf(t, { 'a.json': script }, [flag]).source.load().mayStart, flag)
   const conf = openConf(t, { 'a.json': script, 'agent.json': { enable_local_script_checks: true } })
@@ -228,7 +228,7 @@ t.test('one invalid setting blocks all changes to settings, but not to services'
     'more.json': { node_meta: { a: '2' } },
     'web.json': web(2),
   })
-  t.ok(load.settingsRefused)
+  t.ok(load.settingsRejected)
   t.equal(load.settings, before.settings)
   t.equal(load.declared.services.get('web')?.definition.port, 2, 'services apply all the same')
   t.strictSame(states(load), ['agent.json last-good', 'more.json last-good', 'web.json applied'])
@@ -238,7 +238,7 @@ t.test('one invalid setting blocks all changes to settings, but not to services'
   const repaired = conf.change({ 'agent.json': { log_level: 'ERR' } })
   t.equal(repaired.settings?.nodeMeta.a, '2')
   t.equal(repaired.settings?.log.level, 'error')
-  t.notOk(repaired.settingsRefused)
+  t.notOk(repaired.settingsRejected)
   t.end()
 })
 
@@ -249,7 +249,7 @@ t.test('a file with an invalid setting falls back to its previous settings and s
   t.strictSame(states(load), ['all.json last-good'])
   t.equal(load.declared.services.get('web')?.definition.port, 1)
   t.equal(load.settings?.log.level, 'warn')
-  t.ok(load.settingsRefused)
+  t.ok(load.settingsRejected)
   t.end()
 })
 
@@ -346,7 +346,7 @@ t.test('a preview returns what a load would, without changing any state', t => {
 t.test('a reload that enables verify_outgoing without encrypt on a clustered server is rejected', t => {
   const conf = openConf(t, { 'agent.json': { log_level: 'WARN' } })
   const before = conf.source.load().settings
-  const { settings, settingsRefused, diagnostics } = conf.change({
+  const { settings, settingsRejected, diagnostics } = conf.change({
     'acl.json': {
       verify_outgoing: true,
       ca_file: 'acl.json',
@@ -356,7 +356,7 @@ t.test('a reload that enables verify_outgoing without encrypt on a clustered ser
     },
   })
   t.equal(settings, before)
-  t.equal(settingsRefused, true)
+  t.equal(settingsRejected, true)
   t.match(
     diagnostics.filter(({ severity }) => severity === 'error'),
     [{ code: 'not-encrypted' }],
@@ -365,10 +365,10 @@ t.test('a reload that enables verify_outgoing without encrypt on a clustered ser
 })
 
 t.test("the agent's previous role is read only once per data directory", t => {
-  const asked: string[] = []
+  const queried: string[] = []
   const history = (dataDir: string) => {
-    asked.push(dataDir)
-    return { etcd: false, role: asked.length === 1 ? ('client' as const) : undefined }
+    queried.push(dataDir)
+    return { etcd: false, role: queried.length === 1 ? ('client' as const) : undefined }
   }
   const conf = openConf(t, { 'agent.json': { data_dir: '/tmp/a', advertise_addr: '10.0.0.1' } }, [], { history })
   t.equal(conf.source.load().settings?.engine, 'none')
@@ -377,6 +377,6 @@ t.test("the agent's previous role is read only once per data directory", t => {
     'none',
     'a running agent does not change',
   )
-  t.strictSame(asked, ['/tmp/a'])
+  t.strictSame(queried, ['/tmp/a'])
   t.end()
 })

@@ -61,10 +61,15 @@ t.test("a listener's TLS block overrides tls.defaults, which overrides the top-l
   t.end()
 })
 
-const { ca_file: _, ...withoutAuthority } = pair
-const faults: readonly (readonly [Record<string, unknown>, string, string, byValidate: 'error' | 'warning'])[] = [
+const { ca_file: _, ...withoutCa } = pair
+const invalidSettings: readonly (readonly [
+  Record<string, unknown>,
+  string,
+  string,
+  byValidate: 'error' | 'warning',
+])[] = [
   [
-    { verify_incoming: true, ...withoutAuthority },
+    { verify_incoming: true, ...withoutCa },
     'verify_incoming',
     'VerifyIncoming set but no CA certificates were provided',
     'warning',
@@ -106,7 +111,7 @@ const faults: readonly (readonly [Record<string, unknown>, string, string, byVal
     'error',
   ],
 ]
-for (const [value, key, message, byValidate] of faults) {
+for (const [value, key, message, byValidate] of invalidSettings) {
   t.test(`an invalid ${key} prevents a start: ${message}`, t => {
     const started = attempt(value)
     t.equal(started.tls, undefined)

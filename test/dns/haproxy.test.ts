@@ -50,24 +50,24 @@ async function startHaproxy(t: Test, config: string): Promise<Haproxy> {
     child.kill('SIGKILL')
     await ended
   })
-  const ask = async (command: string): Promise<string> => {
+  const sendCommand = async (command: string): Promise<string> => {
     const admin = connect(socket)
     admin.end(`${command}\n`)
-    let answer = ''
-    for await (const chunk of admin) answer += String(chunk)
-    return answer
+    let response = ''
+    for await (const chunk of admin) response += String(chunk)
+    return response
   }
   return {
     // The columns of a line: be_id be_name srv_id srv_name srv_addr srv_op_state; 2 is running.
     up: async backend =>
-      (await ask(`show servers state ${backend}`))
+      (await sendCommand(`show servers state ${backend}`))
         .split('\n')
         .map(line => line.split(' '))
         .filter(([, , , , address, state]) => address?.startsWith('127.1.') === true && state === '2').length,
     counter: async (section, name) =>
       Number(
         new RegExp(`Resolvers section ${section}\\n[^]*?${name}:\\s+(\\d+)`).exec(
-          await ask(`show resolvers ${section}`),
+          await sendCommand(`show resolvers ${section}`),
         )?.[1],
       ),
   }

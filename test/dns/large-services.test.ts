@@ -17,26 +17,26 @@ void t.test('a service too large for one packet is truncated, and every instance
   const clock = new FakeClock()
   const entries = Array.from({ length: 400 }, (_, at) => instance(at, addressOf(at)))
   const dns = await startDns(t, { entries, clock })
-  const full = await dns.ask({ name, edns: 1232 })
+  const full = await dns.query({ name, edns: 1232 })
   t.strictSame([full.answers.length, full.tc], [73, true], 'fills the packet and sets TC')
-  t.equal((await dns.ask({ name, type: 'SRV', transport: 'tcp' })).answers.length, 400, 'is complete over TCP')
+  t.equal((await dns.query({ name, type: 'SRV', transport: 'tcp' })).answers.length, 400, 'is complete over TCP')
 
   const seen = new Set<string>()
   for (let round = 0; round < 200 && seen.size < 400; round++) {
-    for (const answer of (await dns.ask({ name, edns: 1232 })).answers) seen.add(answer)
+    for (const answer of (await dns.query({ name, edns: 1232 })).answers) seen.add(answer)
     await clock.advance(250)
   }
   t.equal(seen.size, 400, 'every instance gets its turn although nothing changes')
 
   await dns.register(instance(400, '2001:db8::1'), instance(0, addressOf(0), 'critical'))
-  t.equal((await dns.ask({ name, type: 'AAAA' })).answers.length, 1, 'the only IPv6 address is found')
-  const all = await dns.ask({ name, transport: 'tcp' })
+  t.equal((await dns.query({ name, type: 'AAAA' })).answers.length, 1, 'the only IPv6 address is found')
+  const all = await dns.query({ name, transport: 'tcp' })
   t.strictSame([all.answers.length, all.answers.some(answer => answer.endsWith(' 10.0.0.0'))], [399, false])
 })
 
 void t.test('a rare address is found among many duplicates and host names', async t => {
   const common = Array.from({ length: 600 }, (_, at) => instance(at, at % 2 ? '10.0.0.1' : `h${at}.example.com`))
   const dns = await startDns(t, { entries: [...common, instance(600, '10.0.0.2')] })
-  const { answers, tc } = await dns.ask(name)
+  const { answers, tc } = await dns.query(name)
   t.strictSame([answers.map(answer => answer.split(' ').pop()), tc], [['10.0.0.1', '10.0.0.2'], false])
 })

@@ -1,12 +1,12 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { formatAddress } from '../../src/dns/records/addresses.js'
-import { isDomainName, readName } from '../../src/dns/names.js'
+import { isDomainName, parseName } from '../../src/dns/names.js'
 import { recordType } from '../../src/dns/wire/protocol.js'
 
 const zones = { domain: 'consul', altDomain: 'test.example' }
 const read = (name: string, type: keyof typeof recordType = 'A'): string => {
-  const named = readName(name.split('.'), recordType[type], zones)
+  const named = parseName(name.split('.'), recordType[type], zones)
   switch (named.kind) {
     case 'service':
       return `service ${named.service} tag=${named.tag} dc=${named.datacenter} ${named.zone}`
@@ -80,12 +80,12 @@ void t.test('every supported form of DNS name is parsed', async t => {
 
 void t.test('if one domain is a suffix of the other, the longer one matches', async t => {
   const nested = { domain: 'consul', altDomain: 'sub.consul' }
-  const named = readName('web.service.sub.consul'.split('.'), recordType.A, nested)
+  const named = parseName('web.service.sub.consul'.split('.'), recordType.A, nested)
   t.matchStrict(named, { kind: 'service', zone: 'sub.consul', datacenter: '' })
 })
 
 void t.test('the root name is outside the zone', async t => {
-  t.equal(readName([], recordType.A, zones).kind, 'outside')
+  t.equal(parseName([], recordType.A, zones).kind, 'outside')
 })
 
 void t.test('parsing a name never throws, whatever its labels', async t => {
@@ -95,8 +95,8 @@ void t.test('parsing a name never throws, whatever its labels', async t => {
         fc.array(fc.string({ minLength: 1, maxLength: 10 })),
         fc.integer({ min: 0, max: 65_535 }),
         (labels, type) => {
-          readName([...labels, 'consul'], type, zones)
-          readName([...labels, 'arpa'], type, zones)
+          parseName([...labels, 'consul'], type, zones)
+          parseName([...labels, 'arpa'], type, zones)
         },
       ),
     )

@@ -56,7 +56,7 @@ void t.test('a DNS name can select a named port and a datacenter', async t => {
     ...['dc2.dc', 'port.dc2', 'node.http.port', '_tcp.port.service'].map(name => [name, 'A', 'NXDOMAIN'] as const),
   ] as const
   for (const [name, type, expected] of cases)
-    t.equal(data(await dns.ask({ name: `${name}.consul`, type, edns: 4096 })), expected, `${type} ${name}`)
+    t.equal(data(await dns.query({ name: `${name}.consul`, type, edns: 4096 })), expected, `${type} ${name}`)
 })
 
 void t.test('a prepared query resolves by its RFC 2782 name', async t => {
@@ -73,7 +73,7 @@ void t.test('a prepared query resolves by its RFC 2782 name', async t => {
     return found && { instances: found, ttl: undefined }
   }
   const dns = await startDns(t, { queries: { resolve } })
-  const srv = async (name: string): Promise<string> => data(await dns.ask({ name, type: 'SRV' }))
+  const srv = async (name: string): Promise<string> => data(await dns.query({ name, type: 'SRV' }))
   t.equal(await srv('_geo._tcp.query.consul'), '1 1 81 n1')
   t.equal(await srv('_geo._udp.query.dc1.consul'), '1 1 81 n1')
   t.equal(await srv('_both._tcp.query.consul'), '1 1 82 n2', 'a query that matches the whole name comes first')
@@ -89,18 +89,18 @@ void t.test('address queries return only the best priority that has a healthy in
     [[web(1, { address: 'fd00::1' }), web(2, { priority: 2 })], 'NOERROR'],
   ] as const
   for (const [entries, expected] of cases)
-    t.equal(data(await (await startDns(t, { entries })).ask('web.service.consul')), expected)
+    t.equal(data(await (await startDns(t, { entries })).query('web.service.consul')), expected)
 })
 
 void t.test('SRV records carry the priority, and truncation drops the worst priorities first', async t => {
   const backups = Array.from({ length: 600 }, (_, n) => web(n + 10, { priority: 9, tags: ['spare'] }))
   const dns = await startDns(t, { entries: [...backups, web(1, { priority: 2 }), web(2, { priority: 0 })] })
   for (let round = 0; round < 10; round++) {
-    const { ordered } = await dns.ask({ name: 'web.service.consul', type: 'SRV' })
+    const { ordered } = await dns.query({ name: 'web.service.consul', type: 'SRV' })
     t.strictSame(
       ordered.map(answer => answer.split(' ')[3]),
       ['0', '2', '9'],
     )
   }
-  t.equal((await dns.ask('spare.web.service.consul')).answers.length, 3, 'the best among those with the tag')
+  t.equal((await dns.query('spare.web.service.consul')).answers.length, 3, 'the best among those with the tag')
 })

@@ -12,12 +12,15 @@ import { startDns } from './support/fixture.js'
  * What a recursor of the test does with a question: gives records, or a response code, or says that they did not fit,
  * or says nothing.
  */
-type Behaviour = (question: { name: string; type: string }, transport: 'udp' | 'tcp') => Told | Promise<Told>
-type Told = Answer[] | number | 'cut' | undefined
+type Behaviour = (
+  question: { name: string; type: string },
+  transport: 'udp' | 'tcp',
+) => RecursorReply | Promise<RecursorReply>
+type RecursorReply = Answer[] | number | 'cut' | undefined
 
 interface FakeRecursor {
   readonly at: string
-  readonly asked: string[]
+  readonly received: string[]
 }
 
 /** A name server on 127.0.0.1, over UDP and TCP. */
@@ -26,19 +29,19 @@ async function startRecursor(
   behave: Behaviour,
   twist: (reply: Buffer) => Buffer[] = reply => [reply],
 ): Promise<FakeRecursor> {
-  const asked: string[] = []
+  const received: string[] = []
   const answer = async (bytes: Buffer, transport: 'udp' | 'tcp'): Promise<Buffer[]> => {
     const query: DecodedPacket = packet.decode(bytes)
     const question = query.questions?.[0]
     if (question === undefined) throw new Error('no question')
-    asked.push(`${transport} ${question.name} ${question.type}`)
-    const told = await behave(question, transport)
-    if (told === undefined) return []
-    const outcome = told === 'cut' ? [] : told
+    received.push(`${transport} ${question.name} ${question.type}`)
+    const scripted = await behave(question, transport)
+    if (scripted === undefined) return []
+    const outcome = scripted === 'cut' ? [] : scripted
     const reply = packet.encode({
       type: 'response',
       id: query.id ?? 0,
-      flags: (told === 'cut' ? packet.TRUNCATED_RESPONSE : 0) | 0x80 | (typeof outcome === 'number' ? outcome : 0),
+      flags: (scripted === 'cut' ? packet.TRUNCATED_RESPONSE : 0) | 0x80 | (typeof outcome === 'number' ? outcome : 0),
       questions: [question],
       answers: typeof outcome === 'number' ? [] : outcome,
     })
@@ -69,7 +72,7 @@ async function startRecursor(
     socket.close()
     server.close()
   })
-  return { at: `127.0.0.1:${port}`, asked }
+  return { at: `127.0.0.1:${port}`, received }
 }
 
 const a = (name: string, data: string): Answer => ({ type: 'A', name, ttl: 300, data })
@@ -85,23 +88,23 @@ const quick = { recursorTimeout: milliseconds(4000) }
 void t.test('a recursor may be a host name', async t => {
   const recursor = await startRecursor(t, addresses)
   const dns = await startDns(t, { settings: { recursors: [recursor.at.replace('127.0.0.1', 'localhost')] } })
-  t.match(await dns.ask('www.example.com'), { answers: ['www.example.com 300 A 198.51.100.7'] })
+  t.match(await dns.query('www.example.com'), { answers: ['www.example.com 300 A 198.51.100.7'] })
 })
 
 void t.test("names outside the zone are forwarded to a recursor over the client's transport", async t => {
   const recursor = await startRecursor(t, addresses)
   const dns = await startDns(t, { settings: { recursors: [recursor.at] } })
   for (const transport of ['udp', 'tcp'] as const) {
-    t.match(await dns.ask({ name: 'www.Example.com', transport, edns: 1232 }), {
+    t.match(await dns.query({ name: 'www.Example.com', transport, edns: 1232 }), {
       rcode: 'NOERROR',
       aa: false,
       ra: true,
       answers: ['www.Example.com 300 A 198.51.100.7'],
     })
   }
-  t.strictSame(recursor.asked, ['udp www.Example.com A', 'tcp www.Example.com A'])
+  t.strictSame(recursor.received, ['udp www.Example.com A', 'tcp www.Example.com A'])
   t.match(
-    await dns.ask('nope.service.consul'),
+    await dns.query('nope.service.consul'),
     { rcode: 'NXDOMAIN', aa: true, ra: true },
     "the zone's own names are not",
   )
@@ -113,8 +116,8 @@ void t.test('a reverse lookup of an unknown address is forwarded to a recursor',
     settings: { recursors: [recursor.at] },
     entries: [{ node: 'n', address: '10.0.0.1' }],
   })
-  t.match(await dns.ask({ name: '1.0.0.10.in-addr.arpa', type: 'PTR' }), { aa: true, answers: [/n\.node/] })
-  t.match(await dns.ask({ name: '2.0.0.10.in-addr.arpa', type: 'PTR' }), {
+  t.match(await dns.query({ name: '1.0.0.10.in-addr.arpa', type: 'PTR' }), { aa: true, answers: [/n\.node/] })
+  t.match(await dns.query({ name: '2.0.0.10.in-addr.arpa', type: 'PTR' }), {
     answers: ['2.0.0.10.in-addr.arpa 60 PTR host.example.com'],
   })
 })
@@ -122,29 +125,32 @@ void t.test('a reverse lookup of an unknown address is forwarded to a recursor',
 void t.test('the next recursor is tried after SERVFAIL, REFUSED or a timeout', async t => {
   const silent = await startRecursor(t, () => undefined)
   const failing = await startRecursor(t, () => 2)
-  const refusing = await startRecursor(t, () => 5)
+  const rejecting = await startRecursor(t, () => 5)
   const good = await startRecursor(t, addresses)
   const dns = await startDns(t, {
-    settings: { recursors: ['127.0.0.1:1', silent.at, failing.at, refusing.at, good.at], dns: quick },
+    settings: { recursors: ['127.0.0.1:1', silent.at, failing.at, rejecting.at, good.at], dns: quick },
     // It stands still: what is reported once in a while is reported once, however long the answers take.
     clock: new FakeClock(),
   })
   for (const transport of ['udp', 'tcp'] as const)
-    t.equal((await dns.ask({ name: 'a.example', transport })).answers.length, 1)
-  t.strictSame([silent.asked.length, failing.asked.length, refusing.asked.length, good.asked.length], [2, 2, 2, 2])
+    t.equal((await dns.query({ name: 'a.example', transport })).answers.length, 1)
+  t.strictSame(
+    [silent.received.length, failing.received.length, rejecting.received.length, good.received.length],
+    [2, 2, 2, 2],
+  )
   t.equal(dns.log.messages('warn').length, 4, 'each failing recursor is reported once in a while')
   dns.update({ recursors: [silent.at, failing.at], dns: quick })
-  t.match(await dns.ask('a.example'), { rcode: 'SERVFAIL', ra: true, aa: false })
+  t.match(await dns.query('a.example'), { rcode: 'SERVFAIL', ra: true, aa: false })
   dns.update({ recursors: [] })
-  t.equal((await dns.ask('a.example')).rcode, 'REFUSED')
+  t.equal((await dns.query('a.example')).rcode, 'REFUSED')
 })
 
 void t.test('NXDOMAIN from a recursor is final', async t => {
   const first = await startRecursor(t, () => 3)
   const second = await startRecursor(t, addresses)
   const dns = await startDns(t, { settings: { recursors: [first.at, second.at] } })
-  t.equal((await dns.ask('a.example')).rcode, 'NXDOMAIN')
-  t.strictSame(second.asked, [])
+  t.equal((await dns.query('a.example')).rcode, 'NXDOMAIN')
+  t.strictSame(second.received, [])
 })
 
 void t.test('recursor_strategy random spreads queries over the recursors', async t => {
@@ -152,15 +158,15 @@ void t.test('recursor_strategy random spreads queries over the recursors', async
   const dns = await startDns(t, {
     settings: { recursors: both.map(({ at }) => at), dns: { recursorStrategy: 'random' } },
   })
-  for (let i = 0; i < 60; i++) await dns.ask('a.example')
+  for (let i = 0; i < 60; i++) await dns.query('a.example')
   t.ok(
-    both.every(({ asked }) => asked.length > 10),
-    both.map(({ asked }) => asked.length).join(),
+    both.every(({ received }) => received.length > 10),
+    both.map(({ received }) => received.length).join(),
   )
   dns.update({ recursors: both.map(({ at }) => at) })
-  const before = both[1]?.asked.length
-  for (let i = 0; i < 10; i++) await dns.ask('a.example')
-  t.equal(both[1]?.asked.length, before, 'sequential asks the first one only')
+  const before = both[1]?.received.length
+  for (let i = 0; i < 10; i++) await dns.query('a.example')
+  t.equal(both[1]?.received.length, before, 'sequential asks the first one only')
 })
 
 void t.test('forged recursor replies are ignored', async t => {
@@ -176,56 +182,50 @@ void t.test('forged recursor replies are ignored', async t => {
   const recursor = await startRecursor(t, ({ name }) => [a(name, '198.51.100.7')], forge)
   const dns = await startDns(t, { settings: { recursors: [recursor.at] } })
   for (const transport of ['udp', 'tcp'] as const)
-    t.strictSame((await dns.ask({ name: 'a.example', transport })).answers, ['a.example 300 A 198.51.100.7'])
+    t.strictSame((await dns.query({ name: 'a.example', transport })).answers, ['a.example 300 A 198.51.100.7'])
 })
 
-void t.test(
-  "external host names resolve with the service's TTL, to at most five records without EDNS",
-  async t => {
-    const recursor = await startRecursor(t, ({ name, type }) =>
-      name === 'many.example.com'
-        ? Array.from({ length: 8 }, (_, i) => a(name, `198.51.100.${i}`))
-        : [
-            { type: 'CNAME', name, ttl: 300, data: 'real.example.com' },
-            ...addresses({ name: 'real.example.com', type }),
-          ],
-    )
-    const entry = (name: string, address: string) => ({
-      node: 'n',
-      address: '10.0.0.1',
-      service: { id: name, name, port: 443, address },
-    })
-    const dns = await startDns(t, {
-      settings: { recursors: [recursor.at] },
-      entries: [
-        entry('site', 'www.example.com'),
-        entry('many', 'many.example.com'),
-        { node: 'ext', address: 'db.example.com' },
-      ],
-    })
-    t.strictSame((await dns.ask({ name: 'site.service.consul', edns: 1232 })).answers, [
-      'real.example.com 0 A 198.51.100.7',
-      'site.service.consul 0 CNAME www.example.com',
-      'www.example.com 0 CNAME real.example.com',
-    ])
-    t.strictSame(
-      (await dns.ask({ name: 'site.service.consul', type: 'AAAA', edns: 1232 })).answers.filter(answer =>
-        answer.includes(' AAAA '),
-      ),
-      ['real.example.com 0 AAAA 2001:db8::7'],
-    )
-    const srv = await dns.ask({ name: 'site.service.consul', type: 'SRV', edns: 1232 })
-    t.strictSame(srv.answers, ['site.service.consul 0 SRV 1 1 443 www.example.com'])
-    t.strictSame(srv.additionals, [
-      'real.example.com 0 A 198.51.100.7',
-      'real.example.com 0 AAAA 2001:db8::7',
-      'www.example.com 0 CNAME real.example.com',
-    ])
-    t.equal((await dns.ask({ name: 'ext.node.consul', edns: 1232 })).answers.length, 3)
-    t.equal((await dns.ask({ name: 'many.service.consul', edns: 1232 })).answers.length, 9)
-    t.equal((await dns.ask({ name: 'many.service.consul', transport: 'tcp' })).answers.length, 6)
-  },
-)
+void t.test("external host names resolve with the service's TTL, to at most five records without EDNS", async t => {
+  const recursor = await startRecursor(t, ({ name, type }) =>
+    name === 'many.example.com'
+      ? Array.from({ length: 8 }, (_, i) => a(name, `198.51.100.${i}`))
+      : [{ type: 'CNAME', name, ttl: 300, data: 'real.example.com' }, ...addresses({ name: 'real.example.com', type })],
+  )
+  const entry = (name: string, address: string) => ({
+    node: 'n',
+    address: '10.0.0.1',
+    service: { id: name, name, port: 443, address },
+  })
+  const dns = await startDns(t, {
+    settings: { recursors: [recursor.at] },
+    entries: [
+      entry('site', 'www.example.com'),
+      entry('many', 'many.example.com'),
+      { node: 'ext', address: 'db.example.com' },
+    ],
+  })
+  t.strictSame((await dns.query({ name: 'site.service.consul', edns: 1232 })).answers, [
+    'real.example.com 0 A 198.51.100.7',
+    'site.service.consul 0 CNAME www.example.com',
+    'www.example.com 0 CNAME real.example.com',
+  ])
+  t.strictSame(
+    (await dns.query({ name: 'site.service.consul', type: 'AAAA', edns: 1232 })).answers.filter(answer =>
+      answer.includes(' AAAA '),
+    ),
+    ['real.example.com 0 AAAA 2001:db8::7'],
+  )
+  const srv = await dns.query({ name: 'site.service.consul', type: 'SRV', edns: 1232 })
+  t.strictSame(srv.answers, ['site.service.consul 0 SRV 1 1 443 www.example.com'])
+  t.strictSame(srv.additionals, [
+    'real.example.com 0 A 198.51.100.7',
+    'real.example.com 0 AAAA 2001:db8::7',
+    'www.example.com 0 CNAME real.example.com',
+  ])
+  t.equal((await dns.query({ name: 'ext.node.consul', edns: 1232 })).answers.length, 3)
+  t.equal((await dns.query({ name: 'many.service.consul', edns: 1232 })).answers.length, 9)
+  t.equal((await dns.query({ name: 'many.service.consul', transport: 'tcp' })).answers.length, 6)
+})
 
 void t.test('an SRV answer includes the AAAA record of an IPv6-only external host', async t => {
   const recursor = await startRecursor(t, question => (question.type === 'AAAA' ? addresses(question) : []))
@@ -233,7 +233,7 @@ void t.test('an SRV answer includes the AAAA record of an IPv6-only external hos
     { node: 'n', address: '10.0.0.1', service: { id: 'six', name: 'six', port: 443, address: 'six.example.com' } },
   ]
   const dns = await startDns(t, { settings: { recursors: [recursor.at] }, entries })
-  t.match(await dns.ask({ name: 'six.service.consul', type: 'SRV', edns: 1232 }), {
+  t.match(await dns.query({ name: 'six.service.consul', type: 'SRV', edns: 1232 }), {
     answers: ['six.service.consul 0 SRV 1 1 443 six.example.com'],
     additionals: ['six.example.com 0 AAAA 2001:db8::7'],
   })
@@ -252,11 +252,11 @@ void t.test("a recursor's record gets the smaller of its own TTL and the service
     settings: { recursors: [recursor.at], dns: { serviceTtl: { '*': milliseconds(60_000) } } },
     entries: [entry('short'), entry('long')],
   })
-  t.strictSame((await dns.ask('short.service.consul')).answers, [
+  t.strictSame((await dns.query('short.service.consul')).answers, [
     'short.example.com 7 A 198.51.100.7',
     'short.service.consul 60 CNAME short.example.com',
   ])
-  t.strictSame((await dns.ask('long.service.consul')).answers, [
+  t.strictSame((await dns.query('long.service.consul')).answers, [
     'long.example.com 60 A 198.51.100.7',
     'long.service.consul 60 CNAME long.example.com',
   ])
@@ -273,28 +273,28 @@ void t.test('a truncated UDP reply from a recursor is retried over TCP', async t
   ]
   const dns = await startDns(t, { settings: { recursors: [recursor.at] }, entries })
   t.match(
-    await dns.ask({ name: 'of20.example.com', edns: 1232 }),
+    await dns.query({ name: 'of20.example.com', edns: 1232 }),
     { tc: false, rcode: 'NOERROR', answers: { length: 20 } },
     'the whole, where it fits',
   )
-  t.strictSame(recursor.asked, ['udp of20.example.com A', 'tcp of20.example.com A'])
+  t.strictSame(recursor.received, ['udp of20.example.com A', 'tcp of20.example.com A'])
   t.match(
-    await dns.ask({ name: 'site.service.consul', edns: 1232 }),
+    await dns.query({ name: 'site.service.consul', edns: 1232 }),
     { tc: false, answers: { length: 21 } },
     'addresses behind a host name too',
   )
   for (const edns of [0, 512, 1232, 4096, 65_535]) {
-    const cut = await dns.ask({ name: 'of600.example.com', edns })
+    const cut = await dns.query({ name: 'of600.example.com', edns })
     t.match(cut, { tc: true, ra: true, answers: { length: 0 } }, `EDNS ${edns}`)
     t.ok(cut.size <= 512)
   }
-  t.match(await dns.ask({ name: 'of600.example.com', transport: 'tcp' }), { tc: false, answers: { length: 600 } })
+  t.match(await dns.query({ name: 'of600.example.com', transport: 'tcp' }), { tc: false, answers: { length: 600 } })
 })
 
 void t.test('a truncated recursor reply is returned with TC if the TCP retry fails', async t => {
   const recursor = await startRecursor(t, (_question, transport) => (transport === 'udp' ? 'cut' : undefined))
   const dns = await startDns(t, { settings: { recursors: [recursor.at], dns: quick } })
-  t.match(await dns.ask('a.example'), { rcode: 'NOERROR', tc: true, answers: { length: 0 } })
+  t.match(await dns.query('a.example'), { rcode: 'NOERROR', tc: true, answers: { length: 0 } })
 })
 
 void t.test('an oversized recursor reply is limited to udp_answer_size', async t => {
@@ -302,9 +302,9 @@ void t.test('an oversized recursor reply is limited to udp_answer_size', async t
     Array.from({ length: 300 }, (_, i) => a(name, `198.51.${i >> 8}.${i & 255}`)),
   )
   const dns = await startDns(t, { settings: { recursors: [recursor.at] } })
-  t.match(await dns.ask({ name: 'a.example', edns: 65_535 }), { tc: true, answers: { length: 0 } })
+  t.match(await dns.query({ name: 'a.example', edns: 65_535 }), { tc: true, answers: { length: 0 } })
   dns.update({ recursors: [recursor.at], dns: { udpAnswerSize: 65_535 } })
-  t.match(await dns.ask({ name: 'a.example', edns: 65_535 }), { tc: false, answers: { length: 300 } })
+  t.match(await dns.query({ name: 'a.example', edns: 65_535 }), { tc: false, answers: { length: 300 } })
 })
 
 void t.test('TC is set if truncation leaves CNAME records without their address', async t => {
@@ -317,10 +317,10 @@ void t.test('TC is set if truncation leaves CNAME records without their address'
     { node: 'n', address: '10.0.0.1', service: { id: 'site', name: 'site', port: 443, address: 'www.example.com' } },
   ]
   const dns = await startDns(t, { settings: { recursors: [recursor.at] }, entries })
-  t.match(await dns.ask('site.service.consul'), { tc: true, answers: { length: 3 } })
-  t.match(await dns.ask({ name: 'site.service.consul', transport: 'tcp' }), { tc: false, answers: { length: 4 } })
+  t.match(await dns.query('site.service.consul'), { tc: true, answers: { length: 3 } })
+  t.match(await dns.query({ name: 'site.service.consul', transport: 'tcp' }), { tc: false, answers: { length: 4 } })
   dns.update({ recursors: [recursor.at], dns: { udpAnswerLimit: 4 } })
-  t.match(await dns.ask('site.service.consul'), { tc: false, answers: { length: 4 } })
+  t.match(await dns.query('site.service.consul'), { tc: false, answers: { length: 4 } })
 })
 
 void t.test('a host name that cannot be resolved is returned as a bare CNAME', async t => {
@@ -328,7 +328,7 @@ void t.test('a host name that cannot be resolved is returned as a bare CNAME', a
     settings: { recursors: ['127.0.0.1:1'], dns: quick },
     entries: [{ node: 'ext', address: 'db.example.com' }],
   })
-  t.match(await dns.ask('ext.node.consul'), {
+  t.match(await dns.query('ext.node.consul'), {
     rcode: 'NOERROR',
     aa: true,
     ra: true,
@@ -346,20 +346,20 @@ void t.test('the number of concurrent recursor queries is limited', async t => {
   const slow = await startRecursor(t, () => failure)
   // With a clock of its own the server answers in this process, not in several that each have their limit.
   const dns = await startDns(t, { settings: { recursors: [slow.at] }, clock: new FakeClock() })
-  let refused = 0
+  let finished = 0
   const outcomes: Promise<string>[] = []
   while (outcomes.length < 700) {
     outcomes.push(
-      dns.ask(`n${outcomes.length}.example`).then(({ rcode }) => {
-        refused++
+      dns.query(`n${outcomes.length}.example`).then(({ rcode }) => {
+        finished++
         return rcode
       }),
     )
     // Both servers read some thirty packets a turn, and what they cannot hold is lost.
     if (outcomes.length % 20 === 0) await new Promise(resolve => setImmediate(resolve))
   }
-  await until('those that are too many have their answer', () => refused === 700 - 512)
-  t.equal(slow.asked.length, 512)
+  await until('those that are too many have their answer', () => finished === 700 - 512)
+  t.equal(slow.received.length, 512)
   fail()
   t.strictSame(new Set(await Promise.all(outcomes)), new Set(['SERVFAIL']))
 })

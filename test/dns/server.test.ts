@@ -83,7 +83,7 @@ void t.test(
 void t.test('the response echoes the EDNS size and client subnet, but no other options', async t => {
   const dns = await startDns(t, { entries: web })
   const opt = async (name: string): Promise<unknown> => {
-    const reply = await dns.ask({ name, edns: 1400, subnet: '192.0.2.0/24' })
+    const reply = await dns.query({ name, edns: 1400, subnet: '192.0.2.0/24' })
     return reply.packet.additionals?.find(record => record.type === 'OPT')
   }
   for (const name of ['web.service.consul', 'web.service.consul', 'nope.service.consul', 'example.com']) {
@@ -97,13 +97,13 @@ void t.test('the response echoes the EDNS size and client subnet, but no other o
       name,
     )
   }
-  t.equal((await dns.ask('web.service.consul')).packet.additionals?.length, 0)
+  t.equal((await dns.query('web.service.consul')).packet.additionals?.length, 0)
 })
 
 void t.test('the cache key includes letter case, flags and EDNS size, but not cookies', async t => {
   const dns = await startDns(t, { entries: web })
-  t.match((await dns.ask('WEB.service.consul')).answers, [/^WEB\.service/, /^WEB/, /^WEB/])
-  t.match((await dns.ask('web.SERVICE.consul')).answers, [/^web\.SERVICE/, /^web/, /^web/])
+  t.match((await dns.query('WEB.service.consul')).answers, [/^WEB\.service/, /^WEB/, /^WEB/])
+  t.match((await dns.query('web.SERVICE.consul')).answers, [/^web\.SERVICE/, /^web/, /^web/])
   const withCookie = (cookie: number): Buffer => {
     const bytes = encodeQuestion({ name: 'web.service.consul', edns: 1232 })
     bytes.writeUInt16BE(12, bytes.length - 2)
@@ -121,12 +121,12 @@ void t.test('names in the zone get SERVFAIL while the agent is not ready', async
   let ready = false
   const dns = await startDns(t, { entries: web, ready: () => ready })
   for (const name of ['web.service.consul', 'nope.service.consul', 'consul', '1.0.0.10.in-addr.arpa'])
-    t.match(await dns.ask(name), { rcode: 'SERVFAIL', answers: EmptyArray }, name)
-  t.equal((await dns.ask('example.com')).rcode, 'REFUSED')
+    t.match(await dns.query(name), { rcode: 'SERVFAIL', answers: EmptyArray }, name)
+  t.equal((await dns.query('example.com')).rcode, 'REFUSED')
   ready = true
-  t.equal((await dns.ask('web.service.consul')).answers.length, 3)
+  t.equal((await dns.query('web.service.consul')).answers.length, 3)
   ready = false
-  t.equal((await dns.ask('web.service.consul')).rcode, 'SERVFAIL', 'nor from an answer kept from before')
+  t.equal((await dns.query('web.service.consul')).rcode, 'SERVFAIL', 'nor from an answer kept from before')
 })
 
 void t.test('with allow_stale off, every answer waits for a read barrier', async t => {
@@ -143,13 +143,13 @@ void t.test('with allow_stale off, every answer waits for a read barrier', async
       age: () => age,
     },
   })
-  for (let i = 0; i < 3; i++) t.equal((await dns.ask('web.service.consul')).answers.length, 3)
+  for (let i = 0; i < 3; i++) t.equal((await dns.query('web.service.consul')).answers.length, 3)
   t.equal(barriers, 3)
   dns.update({})
-  await dns.ask('web.service.consul')
+  await dns.query('web.service.consul')
   t.equal(barriers, 3, 'none while stale answers are allowed')
   age = Number.MAX_SAFE_INTEGER
-  await dns.ask('web.service.consul')
+  await dns.query('web.service.consul')
   t.equal(barriers, 4, 'one more when the view is older than max_stale')
 })
 
@@ -159,7 +159,7 @@ void t.test('a failed read barrier fails the query without crashing the server',
     settings: { dns: { allowStale: false } },
     freshness: { barrier: () => Promise.reject(new Error('no leader')), age: () => 0 },
   })
-  t.equal((await dns.ask('web.service.consul')).rcode, 'SERVFAIL')
+  t.equal((await dns.query('web.service.consul')).rcode, 'SERVFAIL')
   t.match(dns.log.messages('error'), ['DNS query failed'])
 })
 
@@ -169,7 +169,7 @@ void t.test('with an invalid DNS token, queries get SERVFAIL and one warning is 
   }
   const dns = await startDns(t, { entries: web, access: { epoch: 0, node: denied, service: denied } })
   for (let i = 0; i < 3; i++)
-    t.match(await dns.ask('web.service.consul'), { rcode: 'SERVFAIL', aa: true, answers: EmptyArray })
+    t.match(await dns.query('web.service.consul'), { rcode: 'SERVFAIL', aa: true, answers: EmptyArray })
   t.strictSame(dns.log.messages('error'), [])
   t.equal(dns.log.messages('warn').filter(message => message.startsWith('DNS queries are failing')).length, 1)
 })
@@ -197,7 +197,7 @@ void t.test('arbitrary bytes do not crash the DNS server', async t => {
     }),
     { numRuns: 2000 },
   )
-  t.equal((await dns.ask('web.service.consul')).answers.length, 3)
+  t.equal((await dns.query('web.service.consul')).answers.length, 3)
   t.strictSame(dns.log.messages('error'), [])
 })
 
@@ -260,7 +260,7 @@ void t.test('TCP handles pipelined and fragmented queries, and clients that send
       .on('error', () => undefined)
       .resume(),
   )
-  t.equal((await dns.ask({ name: 'web.service.consul', transport: 'tcp' })).answers.length, 3)
+  t.equal((await dns.query({ name: 'web.service.consul', transport: 'tcp' })).answers.length, 3)
 })
 
 void t.test('port 0 binds the same free port on every address, for UDP and TCP', async t => {
@@ -312,10 +312,10 @@ void t.test('a port in use fails the start with a hint and leaves nothing bound'
 
 void t.test('updated DNS settings take effect immediately', async t => {
   const dns = await startDns(t, { entries: web })
-  t.equal((await dns.ask('web.service.consul')).rcode, 'NOERROR')
+  t.equal((await dns.query('web.service.consul')).rcode, 'NOERROR')
   dns.update({ domain: 'example.org', datacenter: 'east' })
-  t.equal((await dns.ask('web.service.consul')).rcode, 'REFUSED')
-  t.match(await dns.ask({ name: 'web.service.east.example.org', type: 'SRV' }), {
+  t.equal((await dns.query('web.service.consul')).rcode, 'REFUSED')
+  t.match(await dns.query({ name: 'web.service.east.example.org', type: 'SRV' }), {
     rcode: 'NOERROR',
     answers: [/node\.east\.example\.org$/, /./, /./],
   })
@@ -325,5 +325,5 @@ void t.test('a datacenter whose catalog is not loaded gets SERVFAIL', async t =>
   const catalog = await openCatalog(t, web)
   const unloaded = Object.create(catalog, { loaded: { value: false } }) as typeof catalog
   const dns = await startDns(t, { remote: () => unloaded })
-  t.equal((await dns.ask('web.service.dc2.consul')).rcode, 'SERVFAIL')
+  t.equal((await dns.query('web.service.dc2.consul')).rcode, 'SERVFAIL')
 })

@@ -29,10 +29,10 @@ void t.test("an instance is omitted while one of its checks or its node's checks
     ],
   })
   const tail = async (): Promise<string[]> =>
-    (await dns.ask({ name: 'web.service.consul', edns: 4096 })).answers.map(answer => answer.split('.').pop() ?? '')
+    (await dns.query({ name: 'web.service.consul', edns: 4096 })).answers.map(answer => answer.split('.').pop() ?? '')
   t.strictSame(await tail(), ['1', '2', '3', '6'])
-  t.equal((await dns.ask('db.service.consul')).rcode, 'NXDOMAIN')
-  t.equal((await dns.ask('node-critical.node.consul')).answers.length, 1, 'nodes resolve whatever their health')
+  t.equal((await dns.query('db.service.consul')).rcode, 'NXDOMAIN')
+  t.equal((await dns.query('node-critical.node.consul')).answers.length, 1, 'nodes resolve whatever their health')
   dns.update({ dns: { onlyPassing: true } })
   t.strictSame(await tail(), ['1', '2'])
 })
@@ -50,7 +50,7 @@ void t.test('the SRV weight depends on the worst check status', async t => {
       web('d', '10.0.0.4'),
     ],
   })
-  const { answers } = await dns.ask({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
+  const { answers } = await dns.query({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
   t.strictSame(
     answers.map(answer => answer.split(' ').slice(4, 7).join(' ')),
     ['1 80 d.node.dc1.consul', '10 80 a.node.dc1.consul', '3 80 b.node.dc1.consul', '3 80 c.node.dc1.consul'],
@@ -66,8 +66,8 @@ void t.test('address records are deduplicated by address, and SRV records by nod
       web('b', '10.0.0.2', { id: 'w4', port: 1, address: '10.0.0.1' }),
     ],
   })
-  t.strictSame((await dns.ask('web.service.consul')).answers, ['web.service.consul 0 A 10.0.0.1'])
-  const srv = await dns.ask({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
+  t.strictSame((await dns.query('web.service.consul')).answers, ['web.service.consul 0 A 10.0.0.1'])
+  const srv = await dns.query({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
   t.strictSame(srv.answers, [
     'web.service.consul 0 SRV 1 1 1 0a000001.addr.dc1.consul',
     'web.service.consul 0 SRV 1 1 1 a.node.dc1.consul',
@@ -84,7 +84,7 @@ void t.test("an SRV record targets the node if the service address is loopback a
       web('six', '2001:db8::1', { address: '::1', port: 82 }),
     ],
   })
-  const srv = await dns.ask({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
+  const srv = await dns.query({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
   t.strictSame(
     srv.answers.map(answer => answer.split(' ').slice(5).join(' ')),
     ['80 far.node.dc1.consul', '81 7f000001.addr.dc1.consul', '82 six.node.dc1.consul'],
@@ -104,12 +104,12 @@ void t.test('a node name that is invalid in DNS is replaced by its .addr name in
       web('ok', '10.0.0.3', { address: 'bad host!' }),
     ],
   })
-  const srv = await dns.ask({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
+  const srv = await dns.query({ name: 'web.service.consul', type: 'SRV', edns: 4096 })
   t.strictSame(
     srv.answers.map(answer => answer.split(' ').pop()),
     ['0a000001.addr.dc1.consul', '0a000002.addr.dc1.consul'],
   )
-  t.equal((await dns.ask({ name: '1.0.0.10.in-addr.arpa', type: 'PTR' })).rcode, 'SERVFAIL')
+  t.equal((await dns.query({ name: '1.0.0.10.in-addr.arpa', type: 'PTR' })).rcode, 'SERVFAIL')
 })
 
 void t.test('host names in the zone are resolved without loops, and used only if no instance has an IP', async t => {
@@ -127,16 +127,16 @@ void t.test('host names in the zone are resolved without loops, and used only if
     ],
     settings: { dns: { serviceTtl: ttls({ l1: 9, l2: 8 }), nodeTtl: seconds(7) } },
   })
-  t.strictSame((await dns.ask('itself.service.consul')).answers, ['itself.service.consul 0 A 10.0.0.1'])
-  t.match((await dns.ask({ name: 'itself.service.consul', type: 'SRV' })).answers, [
+  t.strictSame((await dns.query('itself.service.consul')).answers, ['itself.service.consul 0 A 10.0.0.1'])
+  t.match((await dns.query({ name: 'itself.service.consul', type: 'SRV' })).answers, [
     'itself.service.consul 0 SRV 1 1 80 a.node.dc1.consul',
   ])
-  const circle = await dns.ask({ name: 'ping.service.consul', edns: 4096 })
+  const circle = await dns.query({ name: 'ping.service.consul', edns: 4096 })
   t.equal(circle.rcode, 'NOERROR')
   t.ok(circle.answers.length <= 4, 'the circle ends')
-  t.strictSame((await dns.ask('mixed.service.consul')).answers, ['mixed.service.consul 0 A 10.0.0.2'])
-  t.equal((await dns.ask('one.service.consul')).answers.length, 1, 'a name has one CNAME')
-  t.strictSame((await dns.ask('l1.service.consul')).answers, [
+  t.strictSame((await dns.query('mixed.service.consul')).answers, ['mixed.service.consul 0 A 10.0.0.2'])
+  t.equal((await dns.query('one.service.consul')).answers.length, 1, 'a name has one CNAME')
+  t.strictSame((await dns.query('l1.service.consul')).answers, [
     'L2.service.consul 9 CNAME a.node.consul',
     'a.node.consul 9 A 10.0.0.1',
     'l1.service.consul 9 CNAME L2.service.consul',
@@ -163,7 +163,7 @@ void t.test('A and AAAA queries select the address of their family', async t => 
     ],
   })
   const answers = async (name: string, type: 'A' | 'AAAA' | 'ANY'): Promise<readonly string[]> =>
-    (await dns.ask({ name, type })).answers.map(answer => answer.split(' ').pop() ?? '')
+    (await dns.query({ name, type })).answers.map(answer => answer.split(' ').pop() ?? '')
   t.strictSame(await answers('ondual.service.consul', 'A'), ['10.0.0.1'])
   t.strictSame(await answers('ondual.service.consul', 'AAAA'), ['2001:db8::1'])
   t.strictSame(await answers('ondual.service.consul', 'ANY'), ['10.0.0.1'])
@@ -193,20 +193,20 @@ void t.test('services of other datacenters resolve, with and without WAN address
     },
   ])
   const dns = await startDns(t, { remote: datacenter => (datacenter === 'dc2' ? far : undefined) })
-  t.strictSame((await dns.ask('web.service.DC2.consul')).answers, [
+  t.strictSame((await dns.query('web.service.DC2.consul')).answers, [
     'web.service.DC2.consul 0 A 10.9.0.1',
     'web.service.DC2.consul 0 A 10.9.0.22',
   ])
-  t.equal((await dns.ask('web.service.dc3.consul')).rcode, 'NXDOMAIN')
-  t.equal((await dns.ask('0a000001.addr.dc3.consul')).rcode, 'NXDOMAIN')
-  t.strictSame((await dns.ask('0a000001.addr.dc2.consul')).answers, ['0a000001.addr.dc2.consul 0 A 10.0.0.1'])
+  t.equal((await dns.query('web.service.dc3.consul')).rcode, 'NXDOMAIN')
+  t.equal((await dns.query('0a000001.addr.dc3.consul')).rcode, 'NXDOMAIN')
+  t.strictSame((await dns.query('0a000001.addr.dc2.consul')).answers, ['0a000001.addr.dc2.consul 0 A 10.0.0.1'])
   dns.update({ translateWanAddrs: true })
-  t.strictSame((await dns.ask('web.service.dc2.consul')).answers, [
+  t.strictSame((await dns.query('web.service.dc2.consul')).answers, [
     'web.service.dc2.consul 0 A 198.51.100.1',
     'web.service.dc2.consul 0 A 198.51.100.2',
   ])
-  t.strictSame((await dns.ask('f.node.dc2.consul')).answers, ['f.node.dc2.consul 0 A 198.51.100.1'])
-  t.strictSame((await dns.ask({ name: 'web.service.dc2.consul', type: 'SRV' })).answers, [
+  t.strictSame((await dns.query('f.node.dc2.consul')).answers, ['f.node.dc2.consul 0 A 198.51.100.1'])
+  t.strictSame((await dns.query({ name: 'web.service.dc2.consul', type: 'SRV' })).answers, [
     'web.service.dc2.consul 0 SRV 1 1 80 c6336401.addr.dc2.consul',
     'web.service.dc2.consul 0 SRV 1 1 8080 c6336402.addr.dc2.consul',
   ])
@@ -219,7 +219,7 @@ void t.test('service_ttl matches the exact name, then the longest prefix, then t
     settings: { dns: { serviceTtl: ttls({ 'web': 5, 'web-*': 6, 'web-a*': 7, '*': 8.9 }) } },
   })
   const got = await Promise.all(
-    names.map(async name => (await dns.ask(`${name}.service.consul`)).answers[0]?.split(' ')[1]),
+    names.map(async name => (await dns.query(`${name}.service.consul`)).answers[0]?.split(' ')[1]),
   )
   t.strictSame(got, ['5', '7', '7', '8'])
 })
@@ -242,18 +242,18 @@ void t.test("prepared queries get the client's address, and their result sets th
   })
   for (let i = 0; i < 5; i++)
     t.strictSame(
-      (await dns.ask('Near.query.consul')).ordered.map(answer => answer.slice(-1)),
+      (await dns.query('Near.query.consul')).ordered.map(answer => answer.slice(-1)),
       ['1', '2', '3'],
       'the order stays',
     )
-  t.match((await dns.ask('near.query.consul')).answers[0], /^near.query.consul 7 A /)
-  t.strictSame((await dns.ask({ name: 'later.query.consul', type: 'SRV' })).answers, [
+  t.match((await dns.query('near.query.consul')).answers[0], /^near.query.consul 7 A /)
+  t.strictSame((await dns.query({ name: 'later.query.consul', type: 'SRV' })).answers, [
     'later.query.consul 4 SRV 1 1 80 a.node.dc2.consul',
   ])
-  t.equal((await dns.ask('empty.query.consul')).rcode, 'NXDOMAIN')
-  t.equal((await dns.ask('a.b.query.consul')).rcode, 'NXDOMAIN')
-  t.equal((await dns.ask('near.query.dc2.consul')).rcode, 'NXDOMAIN', 'queries are those of the local datacenter')
-  await dns.ask({ name: 'near.query.consul', edns: 1232, subnet: '192.0.2.0/24' })
+  t.equal((await dns.query('empty.query.consul')).rcode, 'NXDOMAIN')
+  t.equal((await dns.query('a.b.query.consul')).rcode, 'NXDOMAIN')
+  t.equal((await dns.query('near.query.dc2.consul')).rcode, 'NXDOMAIN', 'queries are those of the local datacenter')
+  await dns.query({ name: 'near.query.consul', edns: 1232, subnet: '192.0.2.0/24' })
   t.strictSame(
     [seen[0], seen.at(-1), seen.find(line => line.startsWith('a.b'))],
     ['near 127.0.0.1', 'near 192.0.2.0', 'a.b 127.0.0.1'],
@@ -268,7 +268,7 @@ void t.test('entries that the DNS token cannot read are treated as absent', asyn
     service: (name: string) => !access.hidden.has(name),
   }
   const dns = await startDns(t, { entries: [web('a', '10.0.0.1'), web('b', '10.0.0.2')], access })
-  const count = async (): Promise<number> => (await dns.ask('web.service.consul')).answers.length
+  const count = async (): Promise<number> => (await dns.query('web.service.consul')).answers.length
   t.equal(await count(), 2)
   const hide = (...names: string[]): void => {
     access.hidden = new Set(names)
@@ -276,10 +276,10 @@ void t.test('entries that the DNS token cannot read are treated as absent', asyn
   }
   hide('a')
   t.equal(await count(), 1)
-  t.equal((await dns.ask('a.node.consul')).rcode, 'NXDOMAIN')
-  t.equal((await dns.ask({ name: '1.0.0.10.in-addr.arpa', type: 'PTR' })).rcode, 'SERVFAIL')
+  t.equal((await dns.query('a.node.consul')).rcode, 'NXDOMAIN')
+  t.equal((await dns.query({ name: '1.0.0.10.in-addr.arpa', type: 'PTR' })).rcode, 'SERVFAIL')
   hide('web')
-  t.equal((await dns.ask('web.service.consul')).rcode, 'NXDOMAIN')
+  t.equal((await dns.query('web.service.consul')).rcode, 'NXDOMAIN')
   hide()
   t.equal(await count(), 2)
 })
@@ -306,7 +306,7 @@ void t.test('a service or node whose address is a host name has its CNAME record
   })
   for (const type of ['CNAME', 'MX', 'UNKNOWN_65', 'TXT', 'ANY', 'A', 'AAAA'] as const) {
     t.match(
-      await dns.ask({ name: 'site.service.consul', type, edns: 1232 }),
+      await dns.query({ name: 'site.service.consul', type, edns: 1232 }),
       {
         rcode: 'NOERROR',
         aa: true,
@@ -316,19 +316,19 @@ void t.test('a service or node whose address is a host name has its CNAME record
       `service ${type}`,
     )
     t.match(
-      await dns.ask({ name: 'ext.node.consul', type, edns: 1232 }),
+      await dns.query({ name: 'ext.node.consul', type, edns: 1232 }),
       { rcode: 'NOERROR', answers: ['ext.node.consul 0 CNAME db.example.com'] },
       `node ${type}`,
     )
   }
   t.match(
-    await dns.ask({ name: 'pair.service.consul', type: 'MX' }),
+    await dns.query({ name: 'pair.service.consul', type: 'MX' }),
     { answers: [/ CNAME (?:one|two)\.example\.com$/] },
     'one of them',
   )
-  t.equal((await dns.ask({ name: 'pair.service.consul', type: 'MX' })).answers.length, 1)
+  t.equal((await dns.query({ name: 'pair.service.consul', type: 'MX' })).answers.length, 1)
   t.match(
-    await dns.ask({ name: 'told.node.consul', type: 'TXT' }),
+    await dns.query({ name: 'told.node.consul', type: 'TXT' }),
     { answers: ['told.node.consul 0 TXT ["a=b"]'] },
     'texts of its own',
   )
@@ -341,7 +341,7 @@ void t.test('a service or node whose address is a host name has its CNAME record
   ]) {
     for (const type of ['CNAME', 'MX', 'UNKNOWN_65'] as const)
       t.match(
-        await dns.ask({ name, type }),
+        await dns.query({ name, type }),
         { rcode: 'NOERROR', answers: { length: 0 }, authorities: { length: 1 } },
         `${name} ${type}`,
       )

@@ -5,13 +5,13 @@ import { createRpcClient } from '../../src/cluster/rpc/index.js'
 import { openViews, ViewHub } from '../../src/cluster/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { createDnsServer, type DnsServerDeps } from '../../src/dns/index.js'
-import { patientClock } from '../support/hurried-clock.js'
+import { slowClock } from '../support/scaled-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { RecordingMetrics } from '../support/recording-metrics.js'
 import { testRpcServer } from '../support/rpc-server.js'
 import { until } from '../support/until.js'
 import { seconds } from '../../src/lib/time/duration.js'
-import { ask, type Question, type Reply } from './support/dns-client.js'
+import { queryDns, type Question, type Reply } from './support/dns-client.js'
 import { openCatalog } from './support/fixture.js'
 import { dnsSettings } from './support/settings.js'
 
@@ -26,7 +26,7 @@ async function start(t: Test, deps: Partial<DnsServerDeps> = {}) {
   const views = openViews({
     rpc,
     servers: { addresses: () => addresses },
-    clock: patientClock,
+    clock: slowClock,
     log: new RecordingLog(),
   })
   const seen = await Catalog.open({ store: views.store, clock: systemClock })
@@ -62,8 +62,8 @@ async function start(t: Test, deps: Partial<DnsServerDeps> = {}) {
     views,
     log,
     metrics,
-    ask: (question: Question | string): Promise<Reply> =>
-      ask(port, typeof question === 'string' ? { name: question } : question),
+    query: (question: Question | string): Promise<Reply> =>
+      queryDns(port, typeof question === 'string' ? { name: question } : question),
     cutOff: async (): Promise<void> => {
       addresses = []
       await cluster.close()
@@ -72,7 +72,7 @@ async function start(t: Test, deps: Partial<DnsServerDeps> = {}) {
 }
 
 void t.test('a client agent returns the same DNS answers as a server, from the first query on', async t => {
-  const { catalog, ask: query } = await start(t)
+  const { catalog, query } = await start(t)
   await catalog.execute(
     register({
       node: 'n1',
@@ -104,7 +104,7 @@ void t.test('a client agent returns the same DNS answers as a server, from the f
 })
 
 void t.test("a client agent's answers reflect changes, including names that were NXDOMAIN before", async t => {
-  const { catalog, ask: query } = await start(t)
+  const { catalog, query } = await start(t)
   t.equal((await query('web.service.consul')).rcode, 'NXDOMAIN')
   await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80 } }))
   await until('the birth is seen', async () => (await query('web.service.consul')).answers.length === 1)
@@ -120,12 +120,9 @@ void t.test("a client agent's answers reflect changes, including names that were
 })
 
 void t.test('without a server, names with a view still resolve and others get SERVFAIL', async t => {
-  const {
-    catalog,
-    ask: query,
-    cutOff,
-    log,
-  } = await start(t, { queries: { resolve: () => Promise.reject(new Error('no server')) } })
+  const { catalog, query, cutOff, log } = await start(t, {
+    queries: { resolve: () => Promise.reject(new Error('no server')) },
+  })
   await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80 } }))
   t.equal((await query('web.service.consul')).answers.length, 1)
   await cutOff()
@@ -137,18 +134,15 @@ void t.test('without a server, names with a view still resolve and others get SE
   t.strictSame(log.messages('error'), [], 'which is no defect')
 })
 
-void t.test(
-  'without allow_stale, answers reflect all earlier writes, and fail if no server is reachable',
-  async t => {
-    const { catalog, ask: query, cutOff } = await start(t, { settings: dnsSettings({ dns: { allowStale: false } }) })
-    for (let last = 1; last <= 20; last++) {
-      await catalog.execute(register({ node: 'n1', address: `192.0.2.${last}`, service: { name: 'web', port: 80 } }))
-      t.strictSame((await query('web.service.consul')).answers, [`web.service.consul 0 A 192.0.2.${last}`])
-    }
-    await cutOff()
-    t.equal((await query('web.service.consul')).rcode, 'SERVFAIL')
-  },
-)
+void t.test('without allow_stale, answers reflect all earlier writes, and fail if no server is reachable', async t => {
+  const { catalog, query, cutOff } = await start(t, { settings: dnsSettings({ dns: { allowStale: false } }) })
+  for (let last = 1; last <= 20; last++) {
+    await catalog.execute(register({ node: 'n1', address: `192.0.2.${last}`, service: { name: 'web', port: 80 } }))
+    t.strictSame((await query('web.service.consul')).answers, [`web.service.consul 0 A 192.0.2.${last}`])
+  }
+  await cutOff()
+  t.equal((await query('web.service.consul')).rcode, 'SERVFAIL')
+})
 
 /** Views of `catalog` that have only the service `web`, and whose age the test sets. */
 async function withFixedViews(t: Test, deps: Partial<DnsServerDeps>) {
@@ -161,7 +155,7 @@ async function withFixedViews(t: Test, deps: Partial<DnsServerDeps>) {
     age: () => state.age,
     barrier: () => Promise.resolve(false),
   }
-  const { ask: query } = await start(t, { catalog, views, ...deps })
+  const { query } = await start(t, { catalog, views, ...deps })
   const result = async (name: string, type: 'A' | 'AAAA' = 'A'): Promise<string> => {
     const { rcode, answers } = await query({ name: `${name}.consul`, type })
     return answers.map(answer => answer.split(' ').at(-1)).join() || rcode
@@ -186,7 +180,7 @@ void t.test('without a view, a client agent falls back to its own healthy instan
     )
   }
   const deps = {
-    own: {
+    fallback: {
       isCutOff: false,
       instances: (name: string) => local.health.instances(name),
       node: (name: string) => local.nodes.find(name),

@@ -17,25 +17,25 @@ void t.test('an NS answer lists at most three healthy servers, with their addres
   const dns = await startDns(t, {
     entries: [server(1), server(2, 'critical'), server(3), server(4), server(5), { ...server(6), node: 'not a name' }],
   })
-  const ns = await dns.ask({ name: 'consul', type: 'NS' })
+  const ns = await dns.query({ name: 'consul', type: 'NS' })
   t.equal(ns.answers.length, 3)
   t.equal(ns.additionals.length, 3)
   t.notOk(ns.answers.some(answer => /s2|not a name/.test(answer)))
-  const soa = await dns.ask({ name: 'web.service.consul', type: 'SOA' })
+  const soa = await dns.query({ name: 'web.service.consul', type: 'SOA' })
   t.strictSame(soa.answers, ['consul 0 SOA ns.consul hostmaster.consul 3600 600 86400 0'])
   t.equal(soa.authorities.length, 3)
 })
 
 void t.test('without servers, an NS query gets an empty answer with the SOA record', async t => {
   const dns = await startDns(t)
-  const ns = await dns.ask({ name: 'consul', type: 'NS' })
+  const ns = await dns.query({ name: 'consul', type: 'NS' })
   t.match(ns, { rcode: 'NOERROR', answers: EmptyArray, authorities: [/SOA/] })
 })
 
 void t.test('the negative TTL is min_ttl if set, otherwise 1 s with EDNS and 0 without', async t => {
   const dns = await startDns(t, { entries: [{ node: 'a', address: '10.0.0.1', service: { id: 'web', name: 'web' } }] })
   const soa = async (edns: number, name = 'nope.service.consul', type: 'A' | 'AAAA' = 'A'): Promise<string> =>
-    (await dns.ask({ name, type, edns })).authorities.join()
+    (await dns.query({ name, type, edns })).authorities.join()
   t.equal(await soa(1232), 'consul 1 SOA ns.consul hostmaster.consul 3600 600 86400 1')
   t.equal(await soa(0), 'consul 0 SOA ns.consul hostmaster.consul 3600 600 86400 0')
   t.match(await soa(1232, 'web.service.consul', 'AAAA'), /^consul 1 SOA/)
@@ -49,10 +49,10 @@ void t.test('the negative TTL is min_ttl if set, otherwise 1 s with EDNS and 0 w
 
 void t.test('the SOA record names the queried domain', async t => {
   const dns = await startDns(t, { settings: { altDomain: 'test.example' } })
-  t.match((await dns.ask('nope.service.test.example')).authorities, [
+  t.match((await dns.query('nope.service.test.example')).authorities, [
     /^test\.example 0 SOA ns\.test\.example hostmaster\.test\.example/,
   ])
-  t.match((await dns.ask('nope.service.consul')).authorities, [/^consul 0 SOA/])
+  t.match((await dns.query('nope.service.consul')).authorities, [/^consul 0 SOA/])
 })
 
 void t.test('a reverse lookup returns the node or service that has the address', async t => {
@@ -63,34 +63,41 @@ void t.test('a reverse lookup returns the node or service that has the address',
     ],
   })
   const reverse = (address: string): string => `${address.split('.').reverse().join('.')}.in-addr.arpa`
-  t.strictSame((await dns.ask({ name: reverse('10.0.0.9'), type: 'PTR' })).answers, [
+  t.strictSame((await dns.query({ name: reverse('10.0.0.9'), type: 'PTR' })).answers, [
     '9.0.0.10.in-addr.arpa 0 PTR web.service.dc1.consul',
   ])
-  t.strictSame((await dns.ask({ name: reverse('10.0.0.1'), type: 'A' })).answers, [
+  t.strictSame((await dns.query({ name: reverse('10.0.0.1'), type: 'A' })).answers, [
     '1.0.0.10.in-addr.arpa 0 PTR m.node.dc1.consul',
   ])
-  t.match((await dns.ask({ name: `6.${'0.'.repeat(23)}8.b.d.0.1.0.0.2.ip6.arpa`, type: 'PTR' })).answers, [
+  t.match((await dns.query({ name: `6.${'0.'.repeat(23)}8.b.d.0.1.0.0.2.ip6.arpa`, type: 'PTR' })).answers, [
     / PTR n\.node\.dc1\.consul$/,
   ])
-  t.match(await dns.ask({ name: reverse('10.0.0.2'), type: 'PTR' }), { rcode: 'SERVFAIL', ra: true, aa: false })
+  t.match(await dns.query({ name: reverse('10.0.0.2'), type: 'PTR' }), { rcode: 'SERVFAIL', ra: true, aa: false })
   const current = await startDns(t, { settings: { consulVersion: '1.21' } })
-  t.match(await current.ask({ name: reverse('10.0.0.2'), type: 'PTR' }), { rcode: 'NXDOMAIN', authorities: [/ SOA /] })
-  const rcodeOf = async (name: string) => (await current.ask({ name, type: 'PTR' })).rcode
+  t.match(await current.query({ name: reverse('10.0.0.2'), type: 'PTR' }), {
+    rcode: 'NXDOMAIN',
+    authorities: [/ SOA /],
+  })
+  const rcodeOf = async (name: string) => (await current.query({ name, type: 'PTR' })).rcode
   for (const parent of ['', 'in-addr.', '10.in-addr.', '0.0.10.IN-ADDR.', 'ip6.', '8.b.d.0.1.0.0.2.ip6.'])
     t.equal(await rcodeOf(`${parent}arpa`), 'NOERROR', parent)
   for (const other of ['home', '256.in-addr', 'x.10.in-addr', '1.2.0.0.10.in-addr', '10.ip6', `${'0.'.repeat(32)}ip6`])
     t.equal(await rcodeOf(`${other}.arpa`), 'NXDOMAIN', other)
   await dns.register({ node: 'late', address: '10.0.0.2' })
-  t.match(await dns.ask({ name: reverse('10.0.0.2'), type: 'PTR' }), { rcode: 'NOERROR', aa: true, answers: [/late/] })
+  t.match(await dns.query({ name: reverse('10.0.0.2'), type: 'PTR' }), {
+    rcode: 'NOERROR',
+    aa: true,
+    answers: [/late/],
+  })
 })
 
 void t.test('a node resolves by its ID or an ID prefix', async t => {
   const id = '5f0d9fc2-8f3c-4f6a-9d5a-6f6cf6c1f3a1'
   const dns = await startDns(t, { entries: [{ node: 'n', id, address: '10.0.0.1' }] })
   for (const name of [id, id.toUpperCase(), id.slice(0, 8)])
-    t.strictSame((await dns.ask(`${name}.node.consul`)).answers, [`${name}.node.consul 0 A 10.0.0.1`])
+    t.strictSame((await dns.query(`${name}.node.consul`)).answers, [`${name}.node.consul 0 A 10.0.0.1`])
   await dns.register({ node: 'm', id: `${id.slice(0, 8)}-0000-4f6a-9d5a-6f6cf6c1f3a1`, address: '10.0.0.2' })
-  t.equal((await dns.ask(`${id.slice(0, 8)}.node.consul`)).rcode, 'NXDOMAIN', 'no longer the only one')
+  t.equal((await dns.query(`${id.slice(0, 8)}.node.consul`)).rcode, 'NXDOMAIN', 'no longer the only one')
 })
 
 void t.test('node metadata is served as TXT records (RFC 1464)', async t => {
@@ -98,7 +105,7 @@ void t.test('node metadata is served as TXT records (RFC 1464)', async t => {
   const dns = await startDns(t, {
     entries: [{ node: 'n', address: '10.0.0.1', meta: { 'a=b': 'c`d=e', ' lead ': 'x', 'rfc1035-a': 'plain', long } }],
   })
-  const { answers } = await dns.ask({ name: 'n.node.consul', type: 'TXT', edns: 4096 })
+  const { answers } = await dns.query({ name: 'n.node.consul', type: 'TXT', edns: 4096 })
   t.strictSame(
     answers.map(answer => (JSON.parse(answer.slice('n.node.consul 0 TXT '.length)) as string[]).join('')).sort(),
     ['` lead` =x', 'a`=b=c``d=e', `long=${long}`, 'plain'],
@@ -117,15 +124,15 @@ void t.test('a .addr name resolves to the address that it encodes', async t => {
     ['20010db8000000000000000000000001.addr.consul', 'AAAA', 'NOERROR', 1],
   ] as const
   for (const [name, type, rcode, count] of table)
-    t.match(await dns.ask({ name, type }), { rcode, aa: true, answers: { length: count } }, `${name} ${type}`)
-  t.strictSame((await dns.ask({ name: 'c0000201.addr.consul', type: 'AAAA' })).additionals, [
+    t.match(await dns.query({ name, type }), { rcode, aa: true, answers: { length: count } }, `${name} ${type}`)
+  t.strictSame((await dns.query({ name: 'c0000201.addr.consul', type: 'AAAA' })).additionals, [
     'c0000201.addr.consul 0 A 192.0.2.1',
   ])
 })
 
 void t.test('zone transfers are not implemented', async t => {
   const dns = await startDns(t)
-  t.match(await dns.ask({ name: 'consul', type: 'AXFR', transport: 'tcp' }), { rcode: 'NOTIMP', answers: EmptyArray })
+  t.match(await dns.query({ name: 'consul', type: 'AXFR', transport: 'tcp' }), { rcode: 'NOTIMP', answers: EmptyArray })
 })
 
 void t.test('cached answers expire by monotonic time, even if the wall clock jumps', async t => {
@@ -161,7 +168,7 @@ void t.test('a name that only has names below it exists (RFC 8020)', async t => 
   const empty =
     'dc1 service node query addr service.dc1 node.DC1 _tcp _tcp.dc1 _tcp.service _web._tcp 2.web.service com.node example.com.node.dc1'
   for (const name of ['consul', ...empty.split(' ').map(labels => `${labels}.consul`)])
-    t.match(await dns.ask(name), { rcode: 'NOERROR', aa: true, answers: EmptyArray, authorities: [/SOA/] }, name)
+    t.match(await dns.query(name), { rcode: 'NOERROR', aa: true, answers: EmptyArray, authorities: [/SOA/] }, name)
   const absent = 'dc9 service.dc9 dc1.dc1 service.dc1.dc1 db.service _db._tcp _db._tcp.service v1.web.service org.node'
-  for (const labels of absent.split(' ')) t.match(await dns.ask(`${labels}.consul`), { rcode: 'NXDOMAIN' }, labels)
+  for (const labels of absent.split(' ')) t.match(await dns.query(`${labels}.consul`), { rcode: 'NXDOMAIN' }, labels)
 })

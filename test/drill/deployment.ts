@@ -4,7 +4,7 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import { Cluster } from '../support/cluster.js'
-import type { AgentPlan, ClusterAgent } from '../support/cluster-agent.js'
+import type { ClusterAgentOptions, ClusterAgent } from '../support/cluster-agent.js'
 import { Network, type Host } from '../support/net.js'
 import { until } from '../support/until.js'
 import { clients, remote, servers } from './expectations.js'
@@ -17,7 +17,7 @@ export const tokens = {
 
 /** The program under test. The default is the built muster. */
 export interface Product {
-  readonly command?: AgentPlan['command']
+  readonly command?: ClusterAgentOptions['command']
   /** Consul has no templates, no restart signal and no `acl agent-tokens`. */
   readonly isConsul?: boolean
 }
@@ -50,10 +50,10 @@ export class Deployment {
   static async with<Result>(product: Product, use: (deployment: Deployment) => Promise<Result>): Promise<Result> {
     const deployment = new Deployment(await Network.open(servers.length + clients.length + 1), product)
     try {
-      await deployment.#start()
+      await deployment.#startAll()
       return await use(deployment)
     } catch (error) {
-      throw new Error(`${String(error)}\n${deployment.cluster.tails(15)}`, { cause: error })
+      throw new Error(`${String(error)}\n${deployment.cluster.logTails(15)}`, { cause: error })
     } finally {
       await deployment.#close()
     }
@@ -66,7 +66,7 @@ export class Deployment {
   }
 
   host(name: string): Host {
-    return this.agent(name).place as Host
+    return this.agent(name).host as Host
   }
 
   /** The file that a client agent renders. */
@@ -104,14 +104,14 @@ export class Deployment {
     })
   }
 
-  async #start(): Promise<void> {
-    await new Promise<void>(resolve => this.#app.listen(0, this.network.ownAddress, resolve))
+  async #startAll(): Promise<void> {
+    await new Promise<void>(resolve => this.#app.listen(0, this.network.testAddress, resolve))
     const names = [...servers, ...clients, remote]
     for (const [at, name] of names.entries()) {
       const role = name.startsWith('c') ? ({ role: 'client' } as const) : ({ role: 'server' } as const)
       const expect = name === remote ? 1 : servers.length
       const { dataDir } = await this.cluster.add({
-        ...{ name, place: this.network.hosts[at], command: this.product.command },
+        ...{ name, host: this.network.hosts[at], command: this.product.command },
         ...{ ...role, ...(role.role === 'server' && { expect }) },
       })
       fs.mkdirSync(dataDir)
@@ -151,7 +151,7 @@ export class Deployment {
 
   #settings(name: string): object {
     const { isConsul = false } = this.product
-    const own = isConsul ? { agent: tokens.root, default: tokens.root } : {}
+    const consulTokens = isConsul ? { agent: tokens.root, default: tokens.root } : {}
     const acl = { enabled: true, default_policy: 'deny' }
     const shared = {
       ...{ encrypt: Buffer.alloc(32, 7).toString('base64'), primary_datacenter: 'dc1' },
@@ -161,19 +161,19 @@ export class Deployment {
       const replication = isConsul ? tokens.root : tokens.replication
       return {
         ...{ ...shared, datacenter: 'dc2', retry_join_wan: [this.agent('s1').address] },
-        acl: { ...acl, enable_token_replication: true, tokens: { ...own, replication } },
+        acl: { ...acl, enable_token_replication: true, tokens: { ...consulTokens, replication } },
       }
     }
     const { port } = this.#app.address() as AddressInfo
     const checks = [
-      { id: 'http', name: 'http', http: `http://${this.network.ownAddress}:${port}/`, interval: '2s' },
+      { id: 'http', name: 'http', http: `http://${this.network.testAddress}:${port}/`, interval: '2s' },
       { id: 'ttl', name: 'ttl', ttl: '1h', status: 'passing' },
     ]
     const contents = '{{ keyOrDefault "clock" "0" }}{{ range service "web" }} {{ .Node }}{{ end }}'
     const isServer = name.startsWith('s')
     return {
       ...{ ...shared, retry_join: servers.map(server => this.agent(server).address) },
-      acl: { ...acl, tokens: { ...own, ...(isConsul && isServer && { master: tokens.root }) } },
+      acl: { ...acl, tokens: { ...consulTokens, ...(isConsul && isServer && { master: tokens.root }) } },
       service: { name: 'web', port: 80, checks },
       ...(!isConsul
         && !isServer && { templates: [{ contents, destination: this.renderedFile(name), token: tokens.app }] }),

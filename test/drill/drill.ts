@@ -3,17 +3,17 @@ import { seeded } from '../support/seeded.js'
 import { until } from '../support/until.js'
 import { Deployment, type Product } from './deployment.js'
 import { clients, expectationsOf, servers } from './expectations.js'
-import { canCoincide, faults, type Cast, type Fault } from './faults.js'
+import { canCoincide, faults, type Targets, type Fault } from './faults.js'
 import { Observers } from './observers.js'
-import { isRight, type Round } from './rules.js'
+import { isHealthy, type Round } from './rules.js'
 
 /** Long enough for a node to fail, and for autopilot to remove a server. */
 const defaultSeconds = 22
 /** The deployment counts as recovered once all samples have been healthy for this long. */
-const calmMs = 2000
+const stableMs = 2000
 const maxRecoveryMs = 120_000
 
-const everybody = [...servers, ...clients]
+const localAgents = [...servers, ...clients]
 
 /** Runs faults on a deployment, one round after another, while its applications observe it. */
 export class Drill {
@@ -33,7 +33,8 @@ export class Drill {
     return Deployment.with(product, async deployment => {
       const drill = new Drill(deployment)
       try {
-        if ((await drill.#recovery(performance.now())) === undefined) throw new Error(drill.#lastWrong())
+        if ((await drill.#waitForRecovery(performance.now())) === undefined)
+          throw new Error(drill.#lastUnhealthySamples())
         await drill.#checkSessions()
         return await use(drill)
       } finally {
@@ -42,32 +43,32 @@ export class Drill {
     })
   }
 
-  async run(coinciding: readonly Fault[], seconds?: number): Promise<Round> {
+  async run(simultaneous: readonly Fault[], seconds?: number): Promise<Round> {
     const { deployment } = this
     const { network } = deployment
-    const cast = await this.#cast()
-    const damages = coinciding.map(fault => fault.damage(cast))
-    for (const fault of coinciding) await fault.prepare?.(deployment, cast)
+    const targets = await this.#pickTargets()
+    const impacts = simultaneous.map(fault => fault.impact(targets))
+    for (const fault of simultaneous) await fault.prepare?.(deployment, targets)
     this.#observers.samples.length = 0
-    const lossy = damages.flatMap(damage => damage.lossy ?? []).map(name => deployment.host(name))
-    const cuts = damages.flatMap(damage => damage.cuts ?? [])
+    const lossy = impacts.flatMap(impact => impact.lossy ?? []).map(name => deployment.host(name))
+    const cuts = impacts.flatMap(impact => impact.cuts ?? [])
     await Promise.all(cuts.map(([from, to]) => network.cut(deployment.host(from), deployment.host(to))))
     for (const host of lossy) await network.loss(host, 20, { sparesTest: true })
-    const beganAt = performance.now()
+    const startedAt = performance.now()
     const [repairs] = await Promise.all([
-      Promise.all(coinciding.flatMap(fault => fault.begin?.(deployment, cast) ?? [])),
-      sleep(1000 * (seconds ?? Math.min(...coinciding.map(fault => fault.seconds ?? defaultSeconds)))),
+      Promise.all(simultaneous.flatMap(fault => fault.inject?.(deployment, targets) ?? [])),
+      sleep(1000 * (seconds ?? Math.min(...simultaneous.map(fault => fault.seconds ?? defaultSeconds)))),
     ])
     const endedAt = performance.now()
     await network.heal()
     for (const host of lossy) await network.loss(host, 0)
     await Promise.all(repairs.map(repair => repair()))
     const repairedAt = performance.now()
-    const recovered = await this.#recovery(repairedAt)
+    const recovered = await this.#waitForRecovery(repairedAt)
     return {
       ...{
-        expected: expectationsOf(damages),
-        beganAt,
+        expected: expectationsOf(impacts),
+        startedAt,
         endedAt,
         recoveredAt: recovered && endedAt + recovered - repairedAt,
       },
@@ -77,25 +78,26 @@ export class Drill {
     }
   }
 
-  async #cast(): Promise<Cast> {
+  async #pickTargets(): Promise<Targets> {
     const leader = await this.deployment.leader()
-    const turn = this.#rounds++
-    const follower = servers.filter(name => name !== leader)[turn % 2] ?? ''
-    return { leader, follower, client: clients[turn % clients.length] ?? '' }
+    const index = this.#rounds++
+    const follower = servers.filter(name => name !== leader)[index % 2] ?? ''
+    return { leader, follower, client: clients[index % clients.length] ?? '' }
   }
 
   /** Returns the time of the last unhealthy sample or absent member; undefined if the deployment does not recover. */
-  async #recovery(from: number): Promise<number | undefined> {
-    let wrongAt = from
+  async #waitForRecovery(from: number): Promise<number | undefined> {
+    let lastUnhealthyAt = from
     // A lookup that hangs is recorded only when it times out, which then shows in the number of samples.
     const sources = (since: number): number =>
       new Set(this.#observers.samples.flatMap(one => (one.start > since ? one.agent + one.source : []))).size
     const all = servers.length + clients.length * (this.deployment.product.isConsul === true ? 8 : 9)
     while (performance.now() - from < maxRecoveryMs) {
       const now = performance.now()
-      if (!(await this.#areAllAlive())) wrongAt = now
-      for (const sample of this.#observers.samples) if (!isRight(sample)) wrongAt = Math.max(wrongAt, sample.start)
-      if (now - wrongAt > calmMs && sources(now - calmMs) === all) return wrongAt
+      if (!(await this.#areAllAlive())) lastUnhealthyAt = now
+      for (const sample of this.#observers.samples)
+        if (!isHealthy(sample)) lastUnhealthyAt = Math.max(lastUnhealthyAt, sample.start)
+      if (now - lastUnhealthyAt > stableMs && sources(now - stableMs) === all) return lastUnhealthyAt
       await sleep(250)
     }
     return undefined
@@ -104,11 +106,11 @@ export class Drill {
   async #areAllAlive(): Promise<boolean> {
     type Members = readonly { Status: number; Absence?: unknown }[]
     const members = await this.deployment.request<Members>('s1', 'GET', '/v1/agent/members').catch(() => [])
-    return members.filter(({ Status, Absence }) => Status === 1 && Absence === undefined).length === everybody.length
+    return members.filter(({ Status, Absence }) => Status === 1 && Absence === undefined).length === localAgents.length
   }
 
-  #lastWrong(): string {
-    return JSON.stringify(this.#observers.samples.filter(sample => !isRight(sample)).slice(-5))
+  #lastUnhealthySamples(): string {
+    return JSON.stringify(this.#observers.samples.filter(sample => !isHealthy(sample)).slice(-5))
   }
 
   /** Finds out which nodes have lost their locks, and acquires them again. */
@@ -118,7 +120,7 @@ export class Drill {
     const lostSessions: string[] = []
     const [existing] = await request<readonly { ID: string }[]>('s1', 'GET', '/v1/session/list?consistent')
     const returnedSessions = existing.flatMap(({ ID }) => (this.#destroyed.has(ID) ? ID : []))
-    for (const name of everybody) {
+    for (const name of localAgents) {
       const session = this.#sessions.get(name)
       if (session !== undefined) {
         const [[lock]] = await request<readonly { Session?: string }[]>(name, 'GET', `/v1/kv/lock/${name}`)
@@ -138,11 +140,11 @@ export class Drill {
 export function drawRounds(seed: number, count: number): readonly (readonly Fault[])[] {
   const random = seeded(seed)
   const draw = (among: readonly Fault[]): Fault[] => among.slice(Math.floor(random() * among.length)).slice(0, 1)
-  const cast = { leader: 's1', follower: 's2', client: 'c1' }
+  const targets = { leader: 's1', follower: 's2', client: 'c1' }
   return Array.from({ length: count }, (_, at) =>
     draw(faults).flatMap(first => [
       first,
-      ...(at % 4 === 0 ? [] : draw(faults.filter(other => canCoincide(first, other, cast)))),
+      ...(at % 4 === 0 ? [] : draw(faults.filter(other => canCoincide(first, other, targets)))),
     ]),
   )
 }

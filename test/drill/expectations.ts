@@ -4,7 +4,7 @@ export const clients = ['c1', 'c2', 'c3'] as const
 export const remote = 'r1'
 
 /** What a fault does to the deployment, by agent name. */
-export interface Damage {
+export interface FaultImpact {
   /** Killed or frozen. */
   readonly down?: readonly string[]
   /** Stopped with the restart signal. */
@@ -27,15 +27,15 @@ export interface Expectations {
   readonly leaving: readonly string[]
   readonly hasServerFault: boolean
   /** The client agents that must see changes, and those that must see changes in the other datacenter. */
-  readonly following: readonly string[]
-  readonly followingRemote: readonly string[]
+  readonly upToDate: readonly string[]
+  readonly upToDateRemote: readonly string[]
   /** The client agents that certainly have no current data. */
   readonly stale: readonly string[]
 }
 
-export function expectationsOf(damages: readonly Damage[]): Expectations {
-  const all = (key: Exclude<keyof Damage, 'cuts' | 'isRolling'>) => damages.flatMap(damage => damage[key] ?? [])
-  const cuts = damages.flatMap(damage => damage.cuts ?? [])
+export function expectationsOf(impacts: readonly FaultImpact[]): Expectations {
+  const all = (key: Exclude<keyof FaultImpact, 'cuts' | 'isRolling'>) => impacts.flatMap(impact => impact[key] ?? [])
+  const cuts = impacts.flatMap(impact => impact.cuts ?? [])
   const isUp = (name: string): boolean => !all('down').includes(name) && !all('restarting').includes(name)
   const isCut = (a: string, b: string): boolean => cuts.some(cut => cut.includes(a) && cut.includes(b))
   const peers = (name: string, among: readonly string[]): readonly string[] =>
@@ -45,12 +45,12 @@ export function expectationsOf(damages: readonly Damage[]): Expectations {
   const mayLead = inMajority(servers)
   const healthy = inMajority(servers.filter(name => !all('withoutStore').includes(name)))
   const isPartial = healthy.some(name => peers(name, healthy).length < healthy.length - 1)
-  const spare = Number(isPartial) + Number(damages.some(({ isRolling }) => isRolling === true))
+  const spare = Number(isPartial) + Number(impacts.some(({ isRolling }) => isRolling === true))
   const working = healthy.length - spare >= 2 ? healthy : []
   const reachesWorking = (name: string): boolean => peers(name, working).length > spare
   const witnesses = clients.filter(name => isUp(name) && !all('withoutToken').includes(name) && reachesWorking(name))
   const isHeld = mayLead.length === 0 || clients.every(name => !isUp(name) || peers(name, mayLead).length === 0)
-  const isRolling = damages.some(damage => damage.isRolling === true)
+  const isRolling = impacts.some(impact => impact.isRolling === true)
   const stays = (name: string): boolean => {
     if (all('down').includes(name)) return false
     // A restart that no server can record is a kill.
@@ -60,13 +60,13 @@ export function expectationsOf(damages: readonly Damage[]): Expectations {
       peers(name, [...mayLead, ...witnesses]).length > 0 || (isHeld && (name.startsWith('c') || mayLead.length === 0))
     )
   }
-  const following = clients.filter(name => isUp(name) && reachesWorking(name) && !all('lossy').includes(name))
+  const upToDate = clients.filter(name => isUp(name) && reachesWorking(name) && !all('lossy').includes(name))
   return {
     staying: [...servers, ...clients].filter(stays),
     leaving: witnesses.length > 0 ? all('down').filter(name => name !== remote) : [],
     hasServerFault: healthy.length < servers.length || spare > 0 || all('lossy').length > 0,
-    following,
-    followingRemote: isUp(remote) ? following.filter(name => peers(name, peers(remote, working)).length > spare) : [],
+    upToDate,
+    upToDateRemote: isUp(remote) ? upToDate.filter(name => peers(name, peers(remote, working)).length > spare) : [],
     stale: clients.filter(name => peers(name, mayLead).length === 0),
   }
 }

@@ -6,10 +6,10 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../support/until.js'
 import type { Deployment } from './deployment.js'
-import { clients, remote, servers, type Damage } from './expectations.js'
+import { clients, remote, servers, type FaultImpact } from './expectations.js'
 
 /** The agents that a fault can target in this round. */
-export interface Cast {
+export interface Targets {
   readonly leader: string
   readonly follower: string
   readonly client: string
@@ -20,56 +20,56 @@ type Repair = () => Promise<unknown>
 
 export interface Fault {
   readonly name: string
-  readonly damage: (cast: Cast) => Damage
+  readonly impact: (targets: Targets) => FaultImpact
   /** Runs before the fault's time starts. */
-  readonly prepare?: (deployment: Deployment, cast: Cast) => Promise<void>
+  readonly prepare?: (deployment: Deployment, targets: Targets) => Promise<void>
   /** Injects the part of the fault that the drill does not apply itself. The drill applies cuts and packet loss. */
-  readonly begin?: (deployment: Deployment, cast: Cast) => Promise<Repair>
+  readonly inject?: (deployment: Deployment, targets: Targets) => Promise<Repair>
   /** How long it lasts, unless the default applies. */
   readonly seconds?: number
 }
 
-type Pick = (cast: Cast) => readonly string[]
+type TargetSelector = (targets: Targets) => readonly string[]
 
-const leader: Pick = cast => [cast.leader]
-const follower: Pick = cast => [cast.follower]
-const client: Pick = cast => [cast.client]
-const allServers: Pick = () => servers
+const leader: TargetSelector = targets => [targets.leader]
+const follower: TargetSelector = targets => [targets.follower]
+const client: TargetSelector = targets => [targets.client]
+const allServers: TargetSelector = () => servers
 const otherServers = (name: string): readonly string[] => servers.filter(other => other !== name)
 const each = (names: readonly string[], run: (name: string) => Promise<void>) => Promise.all(names.map(run))
 
-const stopped = (how: Parameters<Deployment['stop']>[1], pick: Pick): NonNullable<Fault['begin']> => {
-  return async (deployment, cast) => {
+const stopped = (how: Parameters<Deployment['stop']>[1], pick: TargetSelector): NonNullable<Fault['inject']> => {
+  return async (deployment, targets) => {
     // Consul is restarted as its package does it.
     const signal = how === 'SIGUSR2' && deployment.product.isConsul === true ? 'SIGTERM' : how
-    await each(pick(cast), name => deployment.stop(name, signal))
-    return () => each(pick(cast), name => deployment.start(name))
+    await each(pick(targets), name => deployment.stop(name, signal))
+    return () => each(pick(targets), name => deployment.start(name))
   }
 }
 
-const kill = (name: string, pick: Pick): Fault => ({
+const kill = (name: string, pick: TargetSelector): Fault => ({
   name,
-  damage: cast => ({ down: pick(cast) }),
-  begin: stopped('crash', pick),
+  impact: targets => ({ down: pick(targets) }),
+  inject: stopped('crash', pick),
 })
 
-const restart = (name: string, pick: Pick): Fault => ({
+const restart = (name: string, pick: TargetSelector): Fault => ({
   name,
-  damage: cast => ({ restarting: pick(cast) }),
-  begin: stopped('SIGUSR2', pick),
+  impact: targets => ({ restarting: pick(targets) }),
+  inject: stopped('SIGUSR2', pick),
   seconds: 12,
 })
 
-const freeze = (name: string, pick: Pick): Fault => ({
+const freeze = (name: string, pick: TargetSelector): Fault => ({
   name,
-  damage: cast => ({ down: pick(cast) }),
-  begin: (deployment, cast) => {
-    for (const one of pick(cast)) {
+  impact: targets => ({ down: pick(targets) }),
+  inject: (deployment, targets) => {
+    for (const one of pick(targets)) {
       deployment.upSince.set(one, Infinity)
       deployment.agent(one).pause()
     }
     return Promise.resolve(() =>
-      each(pick(cast), one => {
+      each(pick(targets), one => {
         deployment.agent(one).resume()
         deployment.upSince.set(one, performance.now())
         return Promise.resolve()
@@ -78,11 +78,11 @@ const freeze = (name: string, pick: Pick): Fault => ({
   },
 })
 
-const fullDisk = (name: string, pick: Pick): Fault => ({
+const fullDisk = (name: string, pick: TargetSelector): Fault => ({
   name,
-  damage: cast => ({ withoutStore: pick(cast) }),
-  begin: async (deployment, cast) => {
-    const [file = ''] = pick(cast).map(one => path.join(deployment.agent(one).dataDir, 'filler'))
+  impact: targets => ({ withoutStore: pick(targets) }),
+  inject: async (deployment, targets) => {
+    const [file = ''] = pick(targets).map(one => path.join(deployment.agent(one).dataDir, 'filler'))
     const { bavail, bsize } = fs.statfsSync(path.dirname(file))
     await once(
       spawn('head', ['-c', String(bavail * bsize * 2), '/dev/zero'], {
@@ -99,23 +99,23 @@ const fullDisk = (name: string, pick: Pick): Fault => ({
 
 const cut = (
   name: string,
-  pairs: (cast: Cast) => readonly [from: readonly string[], to: readonly string[]],
+  pairs: (targets: Targets) => readonly [from: readonly string[], to: readonly string[]],
   { oneWay = false } = {},
 ): Fault => ({
   name,
-  damage: cast => {
-    const [from, to] = pairs(cast)
-    const there = from.flatMap(a => to.flatMap(b => (a === b ? [] : [[a, b] as const])))
-    return { cuts: oneWay ? there : [...there, ...there.map(([a, b]) => [b, a] as const)] }
+  impact: targets => {
+    const [from, to] = pairs(targets)
+    const forward = from.flatMap(a => to.flatMap(b => (a === b ? [] : [[a, b] as const])))
+    return { cuts: oneWay ? forward : [...forward, ...forward.map(([a, b]) => [b, a] as const)] }
   },
 })
 
 const slowFlush: Fault = {
   name: "a flush of 15 s on the leader's disk",
-  damage: cast => ({ withoutStore: [cast.leader] }),
+  impact: targets => ({ withoutStore: [targets.leader] }),
   seconds: 15,
-  begin: (deployment, cast) => {
-    const { etcd, pid } = deployment.agent(cast.leader)
+  inject: (deployment, targets) => {
+    const { etcd, pid } = deployment.agent(targets.leader)
     const delay = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:delay_enter=15000000']
     const tracer = spawn('strace', ['-f', '-qq', '-o', '/dev/null', ...delay, '-p', String(etcd[0] ?? pid)])
     const exited = once(tracer, 'exit')
@@ -128,13 +128,13 @@ const slowFlush: Fault = {
 
 const expiringToken: Fault = {
   name: 'the agent token of a client agent expires',
-  damage: cast => ({ withoutToken: [cast.client] }),
+  impact: targets => ({ withoutToken: [targets.client] }),
   prepare: async (deployment, { client: name }) => {
     const { SecretID } = await createAgentToken(deployment, name, { ExpirationTTL: '61s' })
     await deployment.request(name, 'PUT', '/v1/agent/token/agent', { Token: SecretID })
     await sleep(61_000)
   },
-  begin: (deployment, { client: name }) =>
+  inject: (deployment, { client: name }) =>
     Promise.resolve(async () => {
       const { SecretID } = await until('a token is created', () => createAgentToken(deployment, name, {}))
       await until('it is set', async () => {
@@ -154,9 +154,9 @@ async function createAgentToken(deployment: Deployment, name: string, fields: ob
 /** Restarts each agent on the built muster, or on Consul. An earlier release makes this an upgrade. */
 export const rollingUpgrade: Fault = {
   name: 'a rolling upgrade',
-  damage: () => ({ isRolling: true }),
+  impact: () => ({ isRolling: true }),
   seconds: 0,
-  begin: async deployment => {
+  inject: async deployment => {
     const { isConsul = false } = deployment.product
     for (const name of [...servers, ...clients]) {
       const agent = deployment.agent(name)
@@ -171,7 +171,7 @@ export const rollingUpgrade: Fault = {
   },
 }
 
-const everybody = [...servers, ...clients, remote]
+const allAgents = [...servers, ...clients, remote]
 
 export const faults: readonly Fault[] = [
   kill('a client agent is killed', client),
@@ -184,19 +184,19 @@ export const faults: readonly Fault[] = [
   slowFlush,
   fullDisk("the leader's disk is full", leader),
   fullDisk("a client agent's disk is full", client),
-  cut('a client agent is cut off from all others', cast => [[cast.client], everybody]),
-  cut('a client agent is cut off from the servers', cast => [[cast.client], servers]),
-  cut('one-way cut from a client agent to the servers', cast => [[cast.client], servers], { oneWay: true }),
+  cut('a client agent is cut off from all others', targets => [[targets.client], allAgents]),
+  cut('a client agent is cut off from the servers', targets => [[targets.client], servers]),
+  cut('one-way cut from a client agent to the servers', targets => [[targets.client], servers], { oneWay: true }),
   cut('all client agents are cut off from the servers', () => [clients, servers]),
-  cut('all client agents are cut off from a follower', cast => [clients, [cast.follower]]),
-  cut('a follower is cut off from the other servers', cast => [[cast.follower], servers]),
-  cut('the leader is cut off from the other servers', cast => [[cast.leader], servers]),
-  cut('one-way cut from the leader to a follower', cast => [[cast.leader], [cast.follower]], { oneWay: true }),
+  cut('all client agents are cut off from a follower', targets => [clients, [targets.follower]]),
+  cut('a follower is cut off from the other servers', targets => [[targets.follower], servers]),
+  cut('the leader is cut off from the other servers', targets => [[targets.leader], servers]),
+  cut('one-way cut from the leader to a follower', targets => [[targets.leader], [targets.follower]], { oneWay: true }),
   cut('the datacenters are cut off from each other', () => [[remote], servers]),
-  cut('a follower is cut off from the other datacenter', cast => [[remote], [cast.follower]]),
-  { name: 'a client agent loses 20 % of its packets', damage: cast => ({ lossy: [cast.client] }) },
-  { name: 'the leader loses 20 % of its packets', damage: cast => ({ lossy: [cast.leader] }) },
-  kill('the quorum is lost', cast => otherServers(cast.follower)),
+  cut('a follower is cut off from the other datacenter', targets => [[remote], [targets.follower]]),
+  { name: 'a client agent loses 20 % of its packets', impact: targets => ({ lossy: [targets.client] }) },
+  { name: 'the leader loses 20 % of its packets', impact: targets => ({ lossy: [targets.leader] }) },
+  kill('the quorum is lost', targets => otherServers(targets.follower)),
   kill('all servers are killed', allServers),
   expiringToken,
   rollingUpgrade,
@@ -209,10 +209,10 @@ export function faultNamed(name: string): Fault {
 }
 
 /** Whether two faults can be active at once, which requires that they affect different processes and disks. */
-export function canCoincide(a: Fault, b: Fault, cast: Cast): boolean {
+export function canCoincide(a: Fault, b: Fault, targets: Targets): boolean {
   const handled = (fault: Fault): readonly string[] => {
-    const { down = [], restarting = [], withoutStore = [], withoutToken = [], isRolling } = fault.damage(cast)
-    return isRolling === true ? everybody : [...down, ...restarting, ...withoutStore, ...withoutToken]
+    const { down = [], restarting = [], withoutStore = [], withoutToken = [], isRolling } = fault.impact(targets)
+    return isRolling === true ? allAgents : [...down, ...restarting, ...withoutStore, ...withoutToken]
   }
   return a !== b && !handled(a).some(name => handled(b).includes(name))
 }

@@ -4,7 +4,7 @@ import type { Sample } from './observers.js'
 /** One or two faults and the recovery from them. Times are in ms of `performance.now()`. */
 export interface Round {
   readonly expected: Expectations
-  readonly beganAt: number
+  readonly startedAt: number
   readonly endedAt: number
   /** Undefined if it never recovered. */
   readonly recoveredAt: number | undefined
@@ -28,78 +28,84 @@ const limits = {
   recover: 15_000,
 }
 
-const everybody = [...servers, ...clients]
+const localAgents = [...servers, ...clients]
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
-const missing = ({ nodes }: Sample, wanted: readonly string[]): readonly string[] =>
-  nodes === undefined ? [] : wanted.filter(name => !nodes.includes(name))
+const missing = ({ nodes }: Sample, required: readonly string[]): readonly string[] =>
+  nodes === undefined ? [] : required.filter(name => !nodes.includes(name))
 
 /** How long a sample has lacked an acknowledged write, not counting the time in which its agent was stopped. */
 const lagOf = ({ behind, start, agent }: Sample, upSince: Round['upSince']): number =>
   Math.max(0, start - Math.max(behind?.since ?? Infinity, upSince.get(agent) ?? 0))
 
-const mustFollow = ({ agent, behind }: Sample, { following, followingRemote }: Expectations): boolean =>
-  (behind?.counter === 'remote address' ? followingRemote : following).includes(agent)
+const mustBeCurrent = ({ agent, behind }: Sample, { upToDate, upToDateRemote }: Expectations): boolean =>
+  (behind?.counter === 'remote address' ? upToDateRemote : upToDate).includes(agent)
 
 /** Whether a sample shows a deployment without any trace of a fault. */
-export const isRight = (sample: Sample): boolean =>
+export const isHealthy = (sample: Sample): boolean =>
   sample.error === undefined
-  && missing(sample, everybody).length === 0
+  && missing(sample, localAgents).length === 0
   && lagOf(sample, new Map()) < 2000
   && (sample.age ?? 0) === 0
 
 /** After a restart without a server, an agent has only what it persists. */
-const mayFail = ({ agent, source }: Sample, { upSince, beganAt, expected }: Round): boolean =>
-  (upSince.get(agent) ?? 0) > beganAt
+const mayFail = ({ agent, source }: Sample, { upSince, startedAt, expected }: Round): boolean =>
+  (upSince.get(agent) ?? 0) > startedAt
   && (source === 'cached read' || source === 'prepared query' || source === 'TTL update')
-  && !expected.following.includes(agent)
+  && !expected.upToDate.includes(agent)
 
 /**
  * Returns the violations of the five rules, each with its first example.
  * @param slack ms added to every limit, for the delays of a machine that runs all agents at once
  */
 export function violationsOf(round: Round, slack: number): readonly string[] {
-  const { expected, beganAt, endedAt, recoveredAt, samples, upSince } = round
+  const { expected, startedAt, endedAt, recoveredAt, samples, upSince } = round
   const found = new Map<string, { readonly example: string; count: number }>()
   for (const sample of samples) {
     const { agent, source, start, end, error, nodes, age } = sample
-    const report = (rule: string, what: string): void => {
+    const report = (rule: string, description: string): void => {
       const key = `${rule}: ${source} on ${agent}`
-      const entry = found.get(key) ?? { example: `${what}, ${seconds(start - beganAt)} into the fault`, count: 0 }
+      const entry = found.get(key) ?? {
+        example: `${description}, ${seconds(start - startedAt)} into the fault`,
+        count: 0,
+      }
       found.set(key, { ...entry, count: entry.count + 1 })
     }
-    const [lag, lacks, isDuring] = [lagOf(sample, upSince), missing(sample, expected.staying), end < endedAt]
-    if (lacks.length > 0) report('R1', `lacks ${lacks.join()}`)
-    const leaveBy = beganAt + (expected.hasServerFault ? limits.leaveWithServer : limits.leave) + slack
+    const [lag, missingNodes, isDuring] = [lagOf(sample, upSince), missing(sample, expected.staying), end < endedAt]
+    if (missingNodes.length > 0) report('R1', `lacks ${missingNodes.join()}`)
+    const leaveBy = startedAt + (expected.hasServerFault ? limits.leaveWithServer : limits.leave) + slack
     const dead = expected.leaving.filter(name => nodes?.includes(name))
-    if (isDuring && start > leaveBy && expected.following.includes(agent) && dead.length > 0)
+    if (isDuring && start > leaveBy && expected.upToDate.includes(agent) && dead.length > 0)
       report('R2', `still has ${dead.join()}`)
-    if (isDuring && mustFollow(sample, expected) && lag > limits.follow + slack) report('R2', `${seconds(lag)} behind`)
-    const realAge = Math.max(lag, isDuring && expected.stale.includes(agent) ? start - beganAt : 0)
+    if (isDuring && mustBeCurrent(sample, expected) && lag > limits.follow + slack)
+      report('R2', `${seconds(lag)} behind`)
+    const realAge = Math.max(lag, isDuring && expected.stale.includes(agent) ? start - startedAt : 0)
     if (age !== undefined && realAge - age > limits.notice + slack)
       report('R3', `states an age of ${seconds(age)} instead of ${seconds(realAge)}`)
     if (!sample.isLocal || mayFail(sample, round)) continue
     if (error !== undefined) report('R4', `fails with ${error}`)
     else if (end - start > limits.respond + slack) report('R4', `takes ${seconds(end - start)}`)
   }
-  const took = (recoveredAt ?? Infinity) - endedAt
+  const recoveryMs = (recoveredAt ?? Infinity) - endedAt
   return [
     ...[...found].map(([key, { example, count }]) => `${key} ${example} (${count} times)`),
     ...round.lostSessions.flatMap(name => (expected.staying.includes(name) ? `R1: ${name} lost its session` : [])),
     ...round.returnedSessions.map(id => `R1: the destroyed session ${id} is back`),
-    ...(took > limits.recover + slack
-      ? [`R5: the recovery takes ${seconds(took)}; last: ${JSON.stringify(samples.findLast(one => !isRight(one)))}`]
+    ...(recoveryMs > limits.recover + slack
+      ? [
+          `R5: the recovery takes ${seconds(recoveryMs)}; last: ${JSON.stringify(samples.findLast(one => !isHealthy(one)))}`,
+        ]
       : []),
   ]
 }
 
 /** What a round cost the applications. */
-export function costsOf({ expected, beganAt, endedAt, recoveredAt, samples, upSince, lostSessions }: Round) {
+export function costsOf({ expected, startedAt, endedAt, recoveredAt, samples, upSince, lostSessions }: Round) {
   const lookups = samples.filter(({ source }) => source === 'DNS')
-  const watching = samples.filter(sample => sample.end < endedAt && mustFollow(sample, expected))
+  const watching = samples.filter(sample => sample.end < endedAt && mustBeCurrent(sample, expected))
   const listingDead = lookups.filter(
     ({ agent, nodes, end }) =>
-      end < endedAt && expected.following.includes(agent) && expected.leaving.some(name => nodes?.includes(name)),
+      end < endedAt && expected.upToDate.includes(agent) && expected.leaving.some(name => nodes?.includes(name)),
   )
   return {
     /** Lookups on client agents that failed or lacked a healthy instance. */
@@ -109,7 +115,7 @@ export function costsOf({ expected, beganAt, endedAt, recoveredAt, samples, upSi
     staleMs: Math.max(
       0,
       ...watching.map(one => lagOf(one, upSince)),
-      ...listingDead.map(({ start }) => start - beganAt),
+      ...listingDead.map(({ start }) => start - startedAt),
     ),
     sessionsLost: lostSessions.filter(name => expected.staying.includes(name)).length,
     recoveryMs: (recoveredAt ?? Infinity) - endedAt,

@@ -31,7 +31,7 @@ t.test('checks, watch handlers and remote commands can open their streams by nam
   await until('the remote command has ended', () => exec.out().includes('finished with exit code'))
   t.match(exec.out(), /n1: remote\n[^]*exit code 0/)
   const watch = startCommand(t, agent, 'watch', '-type=nodes', 'cat /dev/stdin; false')
-  await watch.ended
+  await watch.exited
   t.match(watch.out(), '"Node":"n1"')
 })
 

@@ -7,19 +7,20 @@ import { muster } from '../support/muster.js'
 const token = '11111111-1111-4111-8111-111111111111'
 const fixture = 'test/fixtures/snapshots/consul-1.10'
 
-type Shown = Readonly<Record<string, unknown>>
+type JsonObject = Readonly<Record<string, unknown>>
 
 /** Fields that differ between clusters with the same data: indexes, times, ACL hashes and empty mesh settings. */
-const changing: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'CreateTime', 'Proxy'])
-const lasting = (value: unknown): unknown =>
-  JSON.parse(JSON.stringify(value, (key, item: unknown) => (changing.has(key) ? undefined : item)))
+const volatileFields: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'CreateTime', 'Proxy'])
+const withoutVolatileFields = (value: unknown): unknown =>
+  JSON.parse(JSON.stringify(value, (key, item: unknown) => (volatileFields.has(key) ? undefined : item)))
 
-async function ask(agent: AgentProcess, url: string): Promise<readonly Shown[]> {
-  const answer = await agent.api(url, { headers: { 'X-Consul-Token': token } })
-  return lasting(await answer.json()) as readonly Shown[]
+async function getStable(agent: AgentProcess, url: string): Promise<readonly JsonObject[]> {
+  const result = await agent.api(url, { headers: { 'X-Consul-Token': token } })
+  return withoutVolatileFields(await result.json()) as readonly JsonObject[]
 }
 
-const byId = (a: Shown, b: Shown): number => String(a.ID ?? a.AccessorID).localeCompare(String(b.ID ?? b.AccessorID))
+const byId = (a: JsonObject, b: JsonObject): number =>
+  String(a.ID ?? a.AccessorID).localeCompare(String(b.ID ?? b.AccessorID))
 
 for (const engine of ['lmdb', 'etcd'] as const) {
   void t.test(`snapshots saved by Consul are restored with their data and ACLs on ${engine}`, async t => {
@@ -39,26 +40,26 @@ for (const engine of ['lmdb', 'etcd'] as const) {
     const env = { CONSUL_HTTP_TOKEN: token }
 
     for (const archive of ['open', 'acl'] as const) {
-      const recorded = lasting(JSON.parse(fs.readFileSync(`${fixture}-${archive}.contents.json`, 'utf8'))) as Readonly<
-        Record<string, readonly Shown[]>
-      >
-      const answer = await muster(['snapshot', 'restore', `${fixture}-${archive}.snap`], { agent, env })
-      t.match(answer, {
+      const recorded = withoutVolatileFields(
+        JSON.parse(fs.readFileSync(`${fixture}-${archive}.contents.json`, 'utf8')),
+      ) as Readonly<Record<string, readonly JsonObject[]>>
+      const result = await muster(['snapshot', 'restore', `${fixture}-${archive}.snap`], { agent, env })
+      t.match(result, {
         code: 0,
         out: 'Restored snapshot\n',
         err: /left out: 2 records \(ConfigEntry, FederationState\)/,
       })
-      t.notMatch(answer.err, /11111111|e4920668/)
-      t.strictSame(await ask(agent, '/v1/kv/?recurse'), recorded.kv)
-      t.strictSame(await ask(agent, '/v1/health/service/postgres'), recorded.postgres)
-      t.strictSame(await ask(agent, '/v1/health/service/mail'), recorded.mail)
-      t.strictSame([...(await ask(agent, '/v1/query'))].sort(byId), [...(recorded.queries ?? [])].sort(byId))
-      t.strictSame(await ask(agent, '/v1/session/list'), recorded.sessions)
+      t.notMatch(result.err, /11111111|e4920668/)
+      t.strictSame(await getStable(agent, '/v1/kv/?recurse'), recorded.kv)
+      t.strictSame(await getStable(agent, '/v1/health/service/postgres'), recorded.postgres)
+      t.strictSame(await getStable(agent, '/v1/health/service/mail'), recorded.mail)
+      t.strictSame([...(await getStable(agent, '/v1/query'))].sort(byId), [...(recorded.queries ?? [])].sort(byId))
+      t.strictSame(await getStable(agent, '/v1/session/list'), recorded.sessions)
       if (archive === 'open') continue
-      t.strictSame([...(await ask(agent, '/v1/acl/roles'))].sort(byId), recorded.roles)
+      t.strictSame([...(await getStable(agent, '/v1/acl/roles'))].sort(byId), recorded.roles)
       const live = (recorded.tokens ?? []).filter(({ ExpirationTime }) => ExpirationTime === undefined)
-      t.strictSame([...(await ask(agent, '/v1/acl/tokens'))].sort(byId), [...live].sort(byId))
-      t.strictSame(await ask(agent, '/v1/acl/policy/66896dd3-0b00-6e47-a10c-9eb4e5e172ed'), {
+      t.strictSame([...(await getStable(agent, '/v1/acl/tokens'))].sort(byId), [...live].sort(byId))
+      t.strictSame(await getStable(agent, '/v1/acl/policy/66896dd3-0b00-6e47-a10c-9eb4e5e172ed'), {
         ID: '66896dd3-0b00-6e47-a10c-9eb4e5e172ed',
         Name: 'kv-read',
         Description: '',

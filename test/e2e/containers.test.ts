@@ -6,7 +6,7 @@ import { startEngine } from '../support/scripted-engine.js'
 import { until } from '../support/until.js'
 import { startWebServer } from '../support/web-server.js'
 
-const [root, own] = ['10000000-0000-4000-8000-000000000001', '10000000-0000-4000-8000-000000000002']
+const [root, sourceToken] = ['10000000-0000-4000-8000-000000000001', '10000000-0000-4000-8000-000000000002']
 
 t.test("a container is registered in DNS with the Docker source's token, and the CLI reports on it", async t => {
   const [engine, web] = [await startEngine(t), await startWebServer(t)]
@@ -33,22 +33,22 @@ t.test("a container is registered in DNS with the Docker source's token, and the
     Name: 'web',
     Rules: 'service "web" { policy = "write" } agent "n1" { policy = "read" }',
   })
-  await api('/v1/acl/token', { SecretID: own, Policies: [{ Name: 'web' }] })
-  writeConf(`${agent.conf}/docker.json`, { sources: { docker: { token: own } } })
-  const answers = async (name: string) => (await dig(agent, `${name}.service.consul`, 'SRV')).answer.join()
-  t.match(await until('web is in DNS', () => answers('web')), ` ${web.port} n1.node.`)
-  t.equal(await answers('db'), '', 'the token decides which names containers may use')
+  await api('/v1/acl/token', { SecretID: sourceToken, Policies: [{ Name: 'web' }] })
+  writeConf(`${agent.conf}/docker.json`, { sources: { docker: { token: sourceToken } } })
+  const srvRecords = async (name: string) => (await dig(agent, `${name}.service.consul`, 'SRV')).answer.join()
+  t.match(await until('web is in DNS', () => srvRecords('web')), ` ${web.port} n1.node.`)
+  t.equal(await srvRecords('db'), '', 'the token decides which names containers may use')
   t.match(await run('services'), /web:web-1 .*docker:web-1/)
   t.match(await run('doctor'), /ok +docker: 2 services from the engine at unix:.*\nbad +docker: docker:typo: .*"nmae"/)
-  t.notMatch(await api('/v1/agent/sources', undefined, own), /typo|nmae/)
-  for (const path of ['/v1/agent/self', '/v1/agent/config']) t.notMatch(await api(path), own)
+  t.notMatch(await api('/v1/agent/sources', undefined, sourceToken), /typo|nmae/)
+  for (const path of ['/v1/agent/self', '/v1/agent/config']) t.notMatch(await api(path), sourceToken)
 
   await engine.close()
   await until('the metric says so', async () => /^consul_sources_docker_up 0$/m.test(await api('/metrics')))
   t.match(await run('doctor'), /bad +docker: the engine at .* is unreachable since .*, leaving 2 services as last seen/)
-  t.not(await answers('web'), '')
+  t.not(await srvRecords('web'), '')
   await engine.listen()
   engine.exit('web-1')
-  await until('web has left DNS', async () => (await answers('web')) === '')
-  t.notMatch(agent.output(), own)
+  await until('web has left DNS', async () => (await srvRecords('web')) === '')
+  t.notMatch(agent.output(), sourceToken)
 })

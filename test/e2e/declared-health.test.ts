@@ -16,11 +16,11 @@ function example(name: string): string {
   return block.text
 }
 
-const lookUp = async (agent: AgentProcess, name: string, type = 'A'): Promise<string> =>
+const lookup = async (agent: AgentProcess, name: string, type = 'A'): Promise<string> =>
   (await dig(agent, `${name}.consul`, type)).answer.map(record => record.split(' ').slice(4).join(' ')).join()
 
 async function resolves(t: Test, agent: AgentProcess, name: string, expected: string): Promise<void> {
-  await until(`${name} resolves to "${expected}"`, async () => (await lookUp(agent, name)) === expected)
+  await until(`${name} resolves to "${expected}"`, async () => (await lookup(agent, name)) === expected)
   t.pass(`${name} resolves to "${expected}"`)
 }
 
@@ -42,13 +42,13 @@ t.test("the manual's examples for ports, priority and expect work as documented"
   const agent = await startAgent(t, { conf, dev: true })
 
   for (const name of ['_metrics._tcp.api.service', 'api.service.metrics.port'])
-    t.match(await lookUp(agent, name, 'SRV'), /^1 1 9090 /)
+    t.match(await lookup(agent, name, 'SRV'), /^1 1 9090 /)
 
   for (const id of ['mail-1', 'mail-2']) await put(agent, `/v1/agent/check/pass/service:${id}`)
-  t.equal(await lookUp(agent, 'mail.service'), '192.0.2.1')
-  t.match(await lookUp(agent, 'mail.service', 'SRV'), /^1 1 25 c0000201\S+,2 1 25 c0000202\S+$/)
+  t.equal(await lookup(agent, 'mail.service'), '192.0.2.1')
+  t.match(await lookup(agent, 'mail.service', 'SRV'), /^1 1 25 c0000201\S+,2 1 25 c0000202\S+$/)
   await put(agent, '/v1/agent/check/fail/service:mail-1')
-  t.equal(await lookUp(agent, 'mail.service'), '192.0.2.2')
+  t.equal(await lookup(agent, 'mail.service'), '192.0.2.2')
 
   await resolves(t, agent, 'billing.service', '127.0.0.1')
   status = 'DOWN'
@@ -73,20 +73,20 @@ t.test('tags_from_checks moves primary.db.service.consul to the new primary afte
   })
   const get = async (url: string): Promise<unknown> => (await agent.api(url)).json()
   await resolves(t, agent, 'primary.db.service', '192.0.2.1')
-  t.equal((await lookUp(agent, 'db.service')).split(',').length, 2, 'the failing check of a tag is not about health')
+  t.equal((await lookup(agent, 'db.service')).split(',').length, 2, 'the failing check of a tag is not about health')
   t.strictSame(Object.keys((await get('/v1/agent/checks')) as object), ['service:db-1', 'service:db-2'])
 
   // Counting requests instead of seconds: by its second request, a check has reported the first.
   ;[first.status, second.status, first.requests, second.requests] = [503, 200, 0, 0]
   await until('one interval has passed', () => first.requests >= 2 && second.requests >= 2)
-  t.equal(await lookUp(agent, 'primary.db.service'), '192.0.2.2')
+  t.equal(await lookup(agent, 'primary.db.service'), '192.0.2.2')
   t.match(await get('/v1/agent/service/db-1'), { TagsFromChecks: { primary: { Status: 'critical', Output: '503' } } })
   t.match(await get('/v1/health/checks/db'), [{ ServiceID: 'db-1' }, { ServiceTags: ['primary'] }])
 
   const changed = file(2, second.port).replace('5432', '5433')
   writeConf(path.join(agent.conf, 'db-2.json5'), changed)
   await muster(['reload'], { agent })
-  t.match(await lookUp(agent, 'primary.db.service', 'SRV'), /^1 1 5433 /, 'a reload keeps the tag')
+  t.match(await lookup(agent, 'primary.db.service', 'SRV'), /^1 1 5433 /, 'a reload keeps the tag')
 
   const cli = path.join(agent.directory, 'cache.json5')
   writeConf(cli, changed.replace('name: "db", id: "db-2"', 'name: "cache"'))
@@ -97,14 +97,14 @@ t.test('tags_from_checks moves primary.db.service.consul to the new primary afte
   second.status = 503
   agent = await agent.restart()
   for (const name of ['db', 'cache'])
-    t.equal(await lookUp(agent, `primary.${name}.service`), '', 'absent after a restart')
+    t.equal(await lookup(agent, `primary.${name}.service`), '', 'absent after a restart')
   second.status = 200
   for (const name of ['db', 'cache']) await resolves(t, agent, `primary.${name}.service`, '192.0.2.2')
 
   writeConf(path.join(agent.conf, 'db-2.json5'), changed.replace('primary: {', 'leader: {'))
   t.match((await muster(['plan'], { agent })).out, '    tags_from_checks: primary (http) -> leader (http)\n')
   await muster(['reload'], { agent })
-  t.equal(await lookUp(agent, 'primary.db.service'), '')
+  t.equal(await lookup(agent, 'primary.db.service'), '')
   await resolves(t, agent, 'leader.db.service', '192.0.2.2')
 
   const script = { name: 'x', tags_from_checks: { a: { args: ['true'], interval: '1s' } } }

@@ -78,9 +78,9 @@ void t.test('the HTTPS API works with certificates from muster tls, and can requ
 
   const key = fs.readFileSync(keyFile, 'utf8')
   fs.writeFileSync(keyFile, pair.key)
-  const refused = await agent.api('/v1/agent/reload', { method: 'PUT' })
-  t.equal(refused.status, 500)
-  t.match(await refused.text(), /https\.json:\d+:\d+ error .*private key does not match public key/)
+  const rejected = await agent.api('/v1/agent/reload', { method: 'PUT' })
+  t.equal(rejected.status, 500)
+  t.match(await rejected.text(), /https\.json:\d+:\d+ error .*private key does not match public key/)
   t.match(await connect({ ca, ...pair }).kv.get('greeting'), { Value: 'hello' }, 'the last good one goes on')
   fs.writeFileSync(keyFile, key)
   t.equal((await agent.api('/v1/agent/reload', { method: 'PUT' })).status, 200)

@@ -37,9 +37,9 @@ async function withMesh(t: Test, agent: AgentProcess): Promise<string> {
     }
     const { method, url, headers } = request
     request.pipe(
-      http.request({ host: '127.0.0.1', port: agent.http, method, path: url, headers }, answer => {
-        response.writeHead(answer.statusCode ?? 500, answer.headers)
-        answer.pipe(response)
+      http.request({ host: '127.0.0.1', port: agent.http, method, path: url, headers }, upstreamResponse => {
+        response.writeHead(upstreamResponse.statusCode ?? 500, upstreamResponse.headers)
+        upstreamResponse.pipe(response)
       }),
     )
   })
@@ -71,8 +71,8 @@ for (const engine of ['lmdb', 'etcd'] as const)
     const from = await withMesh(t, source)
     const args = ['import', `-from=${from}`, `-from-token=${consulToken}`]
 
-    const refused = await muster(['import', `-from=${from}`, '-from-token='], own)
-    t.match(refused, { code: 1, err: /policies of -from cannot be read, nothing was written/ })
+    const denied = await muster(['import', `-from=${from}`, '-from-token='], own)
+    t.match(denied, { code: 1, err: /policies of -from cannot be read, nothing was written/ })
     const plan = await muster([...args, '-plan'], own)
     t.match(plan, {
       code: 0,

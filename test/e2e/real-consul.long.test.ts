@@ -178,19 +178,19 @@ void t.test("the client package's service watches, KV and locks work against a r
   const consul = await filledConsul(t)
   const client = new Client({ address: consul.address, token: consulToken })
   const web = client.service('web')
-  const heard: string[] = []
-  web.on('stale', () => heard.push('stale'))
-  web.on('fresh', () => heard.push('fresh'))
+  const events: string[] = []
+  web.on('stale', () => events.push('stale'))
+  web.on('fresh', () => events.push('fresh'))
   const instances = web[Symbol.asyncIterator]()
   const first = (await instances.next()).value
   t.match(first, [{ id: 'web', node: 'old-1', port: 80, status: 'passing', weight: 1 }])
   t.equal(pick(web.instances)?.id, 'web')
   const next = instances.next()
   await consul.kill()
-  await until('the loss is heard', () => heard.join() === 'stale')
+  await until('the loss is heard', () => events.join() === 'stale')
   t.equal(web.instances.length, 1)
   await consul.start()
-  await until('the return is heard', () => heard.join() === 'stale,fresh')
+  await until('the return is heard', () => events.join() === 'stale,fresh')
   await consul.api('PUT', '/v1/agent/service/register', { ID: 'web2', Name: 'web', Port: 81 })
   t.equal(((await next).value as readonly unknown[]).length, 2)
   t.match(await client.service('db', { tag: 'primary' })[Symbol.asyncIterator]().next(), {

@@ -118,8 +118,8 @@ for (const [from, to] of [
       ['altered', altered(bytes)],
       ['empty', Buffer.alloc(0)],
     ] as const) {
-      const answer = await put(target, '/v1/snapshot', broken)
-      t.equal(answer.status, 500, `${what}: ${await answer.text()}`)
+      const response = await put(target, '/v1/snapshot', broken)
+      t.equal(response.status, 500, `${what}: ${await response.text()}`)
       fs.writeFileSync(`${file}.broken`, broken)
       t.match(
         await muster(['snapshot', 'restore', `${file}.broken`], { agent: target }),

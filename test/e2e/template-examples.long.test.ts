@@ -66,8 +66,8 @@ t.test('HAProxy, nginx and Prometheus accept the rendered example templates, eve
   const discovered = await run('promtool', ['check', 'service-discovery', '--timeout=2s', config, 'muster'])
   for (const target of ['192.0.2.1:9100', '[2001:db8::1]:8080']) t.match(discovered.out, `"instance": "${target}"`)
 
-  const lookUp = 'mount --bind "$0" /etc/hosts && getent -s files hosts far.node.consul shop.service.consul'
-  const { out } = await run('unshare', ['--mount', 'sh', '-c', lookUp, output('hosts')])
+  const lookupScript = 'mount --bind "$0" /etc/hosts && getent -s files hosts far.node.consul shop.service.consul'
+  const { out } = await run('unshare', ['--mount', 'sh', '-c', lookupScript, output('hosts')])
   t.match(out, /^192.0.2.1 +far.node.consul\n2001:db8::1 +shop.service.consul/)
 
   for (const name of ['haproxy/bind', 'nginx/listen'])

@@ -30,7 +30,7 @@ function setUp(t: Test, key: string) {
 t.test('the -exec child starts after the first render, and receives reload, forwarded and kill signals', async t => {
   const { file, logs, args } = setUp(t, 'signals')
   const exec = ['-exec', `${file('app')} argument`, '-exec-reload-signal=SIGHUP', '-exec-kill-signal=SIGQUIT']
-  const { child, ended, out } = startCommand(t, agent, ...args, ...exec, '-exec-splay=50ms')
+  const { child, exited, out } = startCommand(t, agent, ...args, ...exec, '-exec-splay=50ms')
   await until('it waits for the key', () => out().includes('waiting for data'))
   await put('signals', '1')
   await logs('start 1')
@@ -39,7 +39,7 @@ t.test('the -exec child starts after the first render, and receives reload, forw
   child.kill('SIGUSR1')
   await logs('start 1', 'reload 2', 'usr1 2')
   child.kill('SIGTERM')
-  t.equal(await ended, 7)
+  t.equal(await exited, 7)
   await logs('start 1', 'reload 2', 'usr1 2', 'stop 2')
 })
 
@@ -47,12 +47,12 @@ t.test('the -exec child is restarted if it has no reload signal, and killed if i
   const { file, logs, args } = setUp(t, 'restart')
   await put('restart', '1')
   const exec = ['-exec', file('app'), '-exec-kill-signal=SIGWINCH', '-exec-kill-timeout=100ms']
-  const { child, ended, out } = startCommand(t, agent, ...args, ...exec)
+  const { child, exited, out } = startCommand(t, agent, ...args, ...exec)
   await logs('start 1')
   await put('restart', '2')
   await logs('start 1', 'start 2')
   child.kill('SIGINT')
-  t.equal(await ended, 0)
+  t.equal(await exited, 0)
   t.match(out(), 'did not exit within kill_timeout')
 })
 
@@ -84,7 +84,7 @@ t.test('a reload of muster template applies a new address, log, PID file, reload
   await put('moved', '1')
   await other.api('/v1/kv/moved', { method: 'PUT', body: '2' })
   writeConf(file('a.json'), { pid_file: file('a.pid'), exec: { command: file('app'), reload_signal: 'SIGHUP' } })
-  const { child, ended } = startCommand(t, agent, ...args, '-config', file('a.json'))
+  const { child, exited } = startCommand(t, agent, ...args, '-config', file('a.json'))
   await logs('start 1')
   const moved = {
     ...{ consul: `127.0.0.1:${other.http}`, pid_file: file('b.pid'), reload_signal: 'SIGUSR2' },
@@ -100,5 +100,5 @@ t.test('a reload of muster template applies a new address, log, PID file, reload
   child.kill('SIGUSR2')
   await until('the file is restored', () => fs.existsSync(file('out')), 30_000)
   child.kill('SIGTERM')
-  t.equal(await ended, 0)
+  t.equal(await exited, 0)
 })

@@ -216,13 +216,13 @@ t.test("muster template accepts consul-template's signal and retry settings", as
   }
   declare('first')
   const args = ['template', '-config', config, '-max-stale=1s']
-  const { child, ended, out } = startCommand(t, agent, ...args, '-kill-signal=SIGQUIT')
+  const { child, exited, out } = startCommand(t, agent, ...args, '-kill-signal=SIGQUIT')
   await holds('signals', 'first')
   declare('second')
   child.kill('SIGUSR2')
   await holds('signals', 'second')
   child.kill('SIGQUIT')
-  t.strictSame([await ended, out()], [0, ''])
+  t.strictSame([await exited, out()], [0, ''])
   t.match(await as('', ...args, '-reload-signal=SIGTERM'), { code: 1, err: /"SIGTERM" is not a signal that is free/ })
 })
 
@@ -248,7 +248,7 @@ t.test("muster template watches more services than the agent's connection limit"
     file('many.ctmpl'),
     '{{$n := 0}}{{range services}}{{$n = add $n (len (service .Name))}}{{end}}{{$n}}',
   )
-  const { child, ended, out } = startCommand(
+  const { child, exited, out } = startCommand(
     t,
     agent,
     'template',
@@ -262,5 +262,5 @@ t.test("muster template watches more services than the agent's connection limit"
   await holds('many', '252')
   t.notMatch(agent.output(), /too many open connections/)
   child.kill('SIGTERM')
-  t.strictSame([await ended, out()], [0, ''])
+  t.strictSame([await exited, out()], [0, ''])
 })

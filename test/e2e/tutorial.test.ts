@@ -57,9 +57,9 @@ t.test('DNS reflects a service file as it is added, edited, broken, fixed and re
   })
   t.ok(config)
   t.equal((await dig(agent, 'web3.service.consul', 'SRV')).answer.length, 1, 'a broken file takes nothing away')
-  const refused = await muster(['reload'], { agent })
-  t.equal(refused.code, 1)
-  t.match(refused.err, /web3\.json:1:\d+/)
+  const failedReload = await muster(['reload'], { agent })
+  t.equal(failedReload.code, 1)
+  t.match(failedReload.err, /web3\.json:1:\d+/)
 
   writeConf(file, declaration(9191))
   await until('the mended file is live', async () =>

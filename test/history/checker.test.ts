@@ -2,10 +2,10 @@ import fc from 'fast-check'
 import t from 'tap'
 import { seeded } from '../support/seeded.js'
 import { propertyRuns, someOf } from '../support/property-runs.js'
-import { explainable, PlainKey } from './brute-force.js'
+import { hasValidOrder, SequentialKey } from './brute-force.js'
 import { check, type Operation } from './checker.js'
 import type { Input, Output } from './register.js'
-import { staleFaults } from './stale-reads.js'
+import { staleReadViolations } from './stale-reads.js'
 
 const yes: Output = { done: true }
 const no: Output = { done: false }
@@ -181,28 +181,33 @@ t.test('the linearizability checker agrees with a brute-force search on small ra
   let valid = 0
   let invalid = 0
   fc.assert(
-    fc.property(fc.integer(), fc.integer({ min: 1, max: 6 }), fc.integer({ min: 0, max: 2 }), (seed, length, bends) => {
-      const random = seeded(seed)
-      let history = record({ random, length, clients: 3 })
-      for (let i = 0; i < bends; i++) history = bend(history, random)
-      const indexes = new Map(
-        history.flatMap(({ output }) =>
-          output !== undefined && 'read' in output && output.read !== undefined
-            ? [[output.read.value, output.read.index] as const]
-            : [],
-        ),
-      )
-      const found = check(history)
-      // A version with two indexes is rejected before the search starts.
-      if (found.verdict === 'not-linearizable' && !found.why.startsWith('after')) return
-      const explained = explainable(history, indexes)
-      if (explained) valid++
-      else invalid++
-      if ((found.verdict === 'linearizable') !== explained)
-        throw new Error(
-          `${JSON.stringify(found)}, but every order tried says ${explained}:\n${history.map(operation => JSON.stringify(operation)).join('\n')}`,
+    fc.property(
+      fc.integer(),
+      fc.integer({ min: 1, max: 6 }),
+      fc.integer({ min: 0, max: 2 }),
+      (seed, length, mutations) => {
+        const random = seeded(seed)
+        let history = record({ random, length, clients: 3 })
+        for (let i = 0; i < mutations; i++) history = mutate(history, random)
+        const indexes = new Map(
+          history.flatMap(({ output }) =>
+            output !== undefined && 'read' in output && output.read !== undefined
+              ? [[output.read.value, output.read.index] as const]
+              : [],
+          ),
         )
-    }),
+        const found = check(history)
+        // A version with two indexes is rejected before the search starts.
+        if (found.verdict === 'not-linearizable' && !found.why.startsWith('after')) return
+        const explained = hasValidOrder(history, indexes)
+        if (explained) valid++
+        else invalid++
+        if ((found.verdict === 'linearizable') !== explained)
+          throw new Error(
+            `${JSON.stringify(found)}, but every order tried says ${explained}:\n${history.map(operation => JSON.stringify(operation)).join('\n')}`,
+          )
+      },
+    ),
     { numRuns: propertyRuns(1500) },
   )
   t.ok(valid > propertyRuns(100) && invalid > propertyRuns(100), `${valid} had an order, ${invalid} had none`)
@@ -214,8 +219,8 @@ t.test('the linearizability checker accepts long valid histories and rejects eac
     const history = record({ random, length: 600, clients: 8 })
     const found = check(history)
     t.equal(found.verdict, 'linearizable', `seed ${seed}: ${JSON.stringify(found).slice(0, 500)}`)
-    for (const [what, lie] of Object.entries(lies(history, random))) {
-      t.equal(check(lie).verdict, 'not-linearizable', `seed ${seed}: ${what}`)
+    for (const [what, corrupted] of Object.entries(corruptions(history, random))) {
+      t.equal(check(corrupted).verdict, 'not-linearizable', `seed ${seed}: ${what}`)
     }
   }
 })
@@ -231,11 +236,18 @@ t.test('the stale read checker reports an index that goes backwards and a value 
     output: value === undefined ? nothing : saw(value, index),
   })
   const written = new Set(['a', 'b'])
-  t.strictSame(staleFaults([read(0, 1, undefined), read(2, 5, 'a'), read(4, 5, 'a'), read(6, 7, 'b')], written), [])
-  t.equal(staleFaults([read(0, 5, 'a'), read(2, 4, 'a')], written).length, 1, 'back in time')
-  t.strictSame(staleFaults([read(0, 5, 'a'), read(2, 4, 'a', 's2')], written), [], 'another server may be behind')
-  t.strictSame(staleFaults([read(0, 5, 'a'), read(0.5, 4, 'a')], written), [], 'asked at the same time')
-  t.equal(staleFaults([read(0, 5, 'x')], written).length, 1, 'from nowhere')
+  t.strictSame(
+    staleReadViolations([read(0, 1, undefined), read(2, 5, 'a'), read(4, 5, 'a'), read(6, 7, 'b')], written),
+    [],
+  )
+  t.equal(staleReadViolations([read(0, 5, 'a'), read(2, 4, 'a')], written).length, 1, 'back in time')
+  t.strictSame(
+    staleReadViolations([read(0, 5, 'a'), read(2, 4, 'a', 's2')], written),
+    [],
+    'another server may be behind',
+  )
+  t.strictSame(staleReadViolations([read(0, 5, 'a'), read(0.5, 4, 'a')], written), [], 'asked at the same time')
+  t.equal(staleReadViolations([read(0, 5, 'x')], written).length, 1, 'from nowhere')
 })
 
 /** Generates a linearizable history: each operation takes effect at one moment between its call and its return. */
@@ -259,7 +271,7 @@ function record({
     free[client] = returned
     planned.push({ client: `c${client}`, called, happens, returned, unknown })
   }
-  const key = new PlainKey()
+  const key = new SequentialKey()
   const shown: number[] = []
   let index = 10
   return planned
@@ -287,7 +299,7 @@ function choose(random: () => number, value: string, shown: readonly number[]): 
 }
 
 /** Changes one output or time at random. The result may still be linearizable. */
-function bend(history: readonly Operation[], random: () => number): Operation[] {
+function mutate(history: readonly Operation[], random: () => number): Operation[] {
   const at = Math.floor(random() * history.length)
   const reads = history.flatMap(({ output }) => (output !== undefined && 'read' in output ? [output] : []))
   return history.map((operation, i): Operation => {
@@ -301,7 +313,7 @@ function bend(history: readonly Operation[], random: () => number): Operation[] 
 }
 
 /** Returns variants of a history that cannot be linearizable. */
-function lies(history: readonly Operation[], random: () => number): Record<string, readonly Operation[]> {
+function corruptions(history: readonly Operation[], random: () => number): Record<string, readonly Operation[]> {
   const seen = new Set(
     history.flatMap(({ output }) =>
       output !== undefined && 'read' in output && output.read !== undefined ? [output.read.value] : [],

@@ -41,15 +41,15 @@ export function step(
   output: Output | undefined,
   indexes: Indexes,
 ): Register | undefined {
-  if (input.kind === 'get') return output === undefined || shows(state, output, indexes) ? state : undefined
+  if (input.kind === 'get') return output === undefined || matchesRead(state, output, indexes) ? state : undefined
   const present = state.value !== undefined
   const index = state.value === undefined ? 0 : (indexes.get(state.value) ?? Number.NaN)
-  const may = allowed(input, { present, index, session: state.session })
-  if (output !== undefined && (!('done' in output) || output.done !== may)) return undefined
-  return may ? written(state, input, indexes) : state
+  const succeeds = wouldSucceed(input, { present, index, session: state.session })
+  if (output !== undefined && (!('done' in output) || output.done !== succeeds)) return undefined
+  return succeeds ? applyWrite(state, input, indexes) : state
 }
 
-function shows(state: Register, output: Output, indexes: Indexes): boolean {
+function matchesRead(state: Register, output: Output, indexes: Indexes): boolean {
   if (!('read' in output)) return false
   if (output.read === undefined) return state.value === undefined
   return (
@@ -60,7 +60,7 @@ function shows(state: Register, output: Output, indexes: Indexes): boolean {
 }
 
 /** A version that was never read has an index that no client can have used in a cas request. */
-function allowed(
+function wouldSucceed(
   input: Exclude<Input, { kind: 'get' }>,
   now: { readonly present: boolean; readonly index: number; readonly session: string | undefined },
 ): boolean {
@@ -79,7 +79,7 @@ function allowed(
   }
 }
 
-function written(state: Register, input: Exclude<Input, { kind: 'get' }>, indexes: Indexes): Register | undefined {
+function applyWrite(state: Register, input: Exclude<Input, { kind: 'get' }>, indexes: Indexes): Register | undefined {
   if (input.kind === 'delete' || input.kind === 'delete-cas')
     return { value: undefined, session: undefined, floor: state.floor }
   const index = indexes.get(input.value)

@@ -14,7 +14,7 @@ export interface Recording {
 }
 
 /** The current keys, the sessions to lock with, the random source, and whether to continue. */
-export interface Plan {
+export interface Workload {
   keys(): readonly string[]
   readonly sessions: readonly string[]
   readonly random: () => number
@@ -25,33 +25,38 @@ export interface Plan {
 const timeoutMs = 9_000
 
 /** Errors that guarantee that the operation was not applied. */
-const refused = /^(No cluster leader|No known Consul servers)/
+const rejectedPattern = /^(No cluster leader|No known Consul servers)/
 
-let counted = 0
+let valueCount = 0
 
 /** Sends random operations to one agent sequentially, and records each with its result. */
-export async function work(client: string, address: string, plan: Plan, recording: Recording): Promise<void> {
+export async function runClient(
+  client: string,
+  address: string,
+  workload: Workload,
+  recording: Recording,
+): Promise<void> {
   const agent = new http.Agent({ keepAlive: true })
   const seen = new Map<string, number>()
-  for (let life = 0; plan.running(); life++) {
-    const key = pick(plan.keys(), plan.random)
-    const input = choose(plan, seen.get(key) ?? 0)
+  for (let sequence = 0; workload.running(); sequence++) {
+    const key = pick(workload.keys(), workload.random)
+    const input = choose(workload, seen.get(key) ?? 0)
     if ('value' in input) recording.written.add(input.value)
     const called = performance.now()
-    const answer = await ask(agent, address, requestOf(key, input, plan.random() < 0.5 ? 'consistent' : ''))
+    const result = await send(agent, address, requestOf(key, input, workload.random() < 0.5 ? 'consistent' : ''))
     const returned = performance.now()
-    const name = `${client}.${life}`
-    if (answer.kind === 'answer') {
-      const output = outputOf(input, answer)
+    const name = `${client}.${sequence}`
+    if (result.kind === 'answer') {
+      const output = outputOf(input, result)
       if (output !== undefined) {
         if ('read' in output && output.read !== undefined) seen.set(key, output.read.index)
         recording.operations.push({ client: name, key, called, returned, input, output })
         continue
       }
     }
-    count(recording, answer.text)
+    countError(recording, result.text)
     // An operation that was rejected or never sent had no effect. Any other may have been applied.
-    if (answer.kind !== 'nobody' && !refused.test(answer.text))
+    if (result.kind !== 'nobody' && !rejectedPattern.test(result.text))
       recording.operations.push({ client: name, key, called, input })
     await new Promise(resolve => setTimeout(resolve, 20))
   }
@@ -59,21 +64,26 @@ export async function work(client: string, address: string, plan: Plan, recordin
 }
 
 /** Sends stale reads to one server and records them. */
-export async function workStale(client: string, address: string, plan: Plan, recording: Recording): Promise<void> {
+export async function runStaleClient(
+  client: string,
+  address: string,
+  workload: Workload,
+  recording: Recording,
+): Promise<void> {
   const agent = new http.Agent({ keepAlive: true })
-  while (plan.running()) {
-    const key = pick(plan.keys(), plan.random)
+  while (workload.running()) {
+    const key = pick(workload.keys(), workload.random)
     const called = performance.now()
-    const answer = await ask(agent, address, requestOf(key, { kind: 'get' }, 'stale'))
-    const output = answer.kind === 'answer' ? outputOf({ kind: 'get' }, answer) : undefined
-    if (answer.kind === 'answer' && output !== undefined) {
+    const result = await send(agent, address, requestOf(key, { kind: 'get' }, 'stale'))
+    const output = result.kind === 'answer' ? outputOf({ kind: 'get' }, result) : undefined
+    if (result.kind === 'answer' && output !== undefined) {
       recording.stale.push({
         client,
         server: address,
         key,
         called,
         returned: performance.now(),
-        index: answer.index,
+        index: result.index,
         output,
       })
     }
@@ -85,14 +95,14 @@ export async function workStale(client: string, address: string, plan: Plan, rec
 /** Returns one consistent read as an operation, or undefined if it failed. */
 export async function readOnce(client: string, address: string, key: string): Promise<Operation | undefined> {
   const called = performance.now()
-  const answer = await ask(undefined, address, requestOf(key, { kind: 'get' }, 'consistent'))
-  const output = answer.kind === 'answer' ? outputOf({ kind: 'get' }, answer) : undefined
+  const result = await send(undefined, address, requestOf(key, { kind: 'get' }, 'consistent'))
+  const output = result.kind === 'answer' ? outputOf({ kind: 'get' }, result) : undefined
   return output === undefined
     ? undefined
     : { client, key, called, returned: performance.now(), input: { kind: 'get' }, output }
 }
 
-const count = ({ errors }: Recording, text: string): void => {
+const countError = ({ errors }: Recording, text: string): void => {
   errors.set(text, (errors.get(text) ?? 0) + 1)
 }
 
@@ -102,25 +112,25 @@ function pick<T>(list: readonly T[], random: () => number): T {
   return chosen
 }
 
-function choose({ random, sessions }: Plan, index: number): Input {
-  const value = `v${++counted}`
+function choose({ random, sessions }: Workload, index: number): Input {
+  const value = `v${++valueCount}`
   const session = pick(sessions, random)
-  const dice = random()
-  if (dice < 0.4) return { kind: 'get' }
-  if (dice < 0.6) return { kind: 'put', value }
-  if (dice < 0.8) return { kind: 'cas', index: random() < 0.1 ? 0 : index, value }
-  if (dice < 0.84) return { kind: 'delete' }
-  if (dice < 0.88) return { kind: 'delete-cas', index: Math.max(1, index) }
-  return dice < 0.95 ? { kind: 'acquire', session, value } : { kind: 'release', session, value }
+  const roll = random()
+  if (roll < 0.4) return { kind: 'get' }
+  if (roll < 0.6) return { kind: 'put', value }
+  if (roll < 0.8) return { kind: 'cas', index: random() < 0.1 ? 0 : index, value }
+  if (roll < 0.84) return { kind: 'delete' }
+  if (roll < 0.88) return { kind: 'delete-cas', index: Math.max(1, index) }
+  return roll < 0.95 ? { kind: 'acquire', session, value } : { kind: 'release', session, value }
 }
 
-interface Request {
+interface KvRequest {
   readonly method: 'GET' | 'PUT' | 'DELETE'
   readonly target: string
   readonly body: string
 }
 
-function requestOf(key: string, input: Input, mode: string): Request {
+function requestOf(key: string, input: Input, mode: string): KvRequest {
   const target = `/v1/kv/${key}`
   switch (input.kind) {
     case 'get':
@@ -140,12 +150,16 @@ function requestOf(key: string, input: Input, mode: string): Request {
   }
 }
 
-type Answer =
+type RequestResult =
   | { readonly kind: 'answer'; readonly status: number; readonly index: number; readonly text: string }
   /** The first kind means that no connection was made, so the operation had no effect. */
   | { readonly kind: 'nobody' | 'lost'; readonly text: string }
 
-function ask(agent: http.Agent | undefined, host: string, { method, target, body }: Request): Promise<Answer> {
+function send(
+  agent: http.Agent | undefined,
+  host: string,
+  { method, target, body }: KvRequest,
+): Promise<RequestResult> {
   return new Promise(resolve => {
     const request = http.request(
       { host, port: 8500, method, path: target, ...(agent === undefined ? {} : { agent }) },

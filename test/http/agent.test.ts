@@ -2,7 +2,7 @@ import t from 'tap'
 import type { ServiceDefinition } from '../../src/config/index.js'
 import { version } from '../../src/version.js'
 import { serve } from './support/serve.js'
-import { report } from './support/agent-twin.js'
+import { report } from './support/fake-agent.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'
 import http from 'node:http'
@@ -106,7 +106,7 @@ void t.test('the agent lists its services and checks with their origin', async t
   const removed = await put('/v1/agent/service/deregister/web3')
   t.match(removed.headers['x-muster-warning'], /conf\/web3\.json:4 and comes back/)
   t.equal((await put('/v1/agent/service/register?replace-existing-checks=true', { Name: 'api' })).status, 200)
-  t.ok(agent.told.includes('register api replacing'))
+  t.ok(agent.calls.includes('register api replacing'))
 })
 
 void t.test('API registrations get the same warnings as configuration files', async t => {
@@ -381,9 +381,9 @@ void t.test('the join, leave and force-leave endpoints call the membership and t
   t.match(await put('/v1/agent/join/nowhere'), { status: 500, body: '1 error occurred: * Failed to join nowhere' })
   t.equal((await put('/v1/agent/force-leave/gone?prune')).status, 200)
   t.equal((await put('/v1/agent/force-leave/nobody')).body, "agent: No node found with name 'nobody'")
-  t.strictSame(membership.told, ['join 127.0.0.1:8301', 'join 127.0.0.1:8302 wan', 'force-leave gone pruned'])
+  t.strictSame(membership.calls, ['join 127.0.0.1:8301', 'join 127.0.0.1:8302 wan', 'force-leave gone pruned'])
   t.equal((await put('/v1/agent/leave')).status, 200)
-  t.strictSame(agent.told, ['leave'])
+  t.strictSame(agent.calls, ['leave'])
 })
 
 void t.test('the reload, plan and config endpoints report changes, diagnostics and file states', async t => {

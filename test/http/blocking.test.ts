@@ -1,6 +1,6 @@
 import t from 'tap'
 import { until } from '../support/until.js'
-import type { Reply } from './support/ask.js'
+import type { Reply } from './support/send-request.js'
 import { block, indexOf } from './support/block.js'
 import { serve, type Served } from './support/serve.js'
 import { settingsWith } from './support/settings.js'

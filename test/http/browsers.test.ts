@@ -72,14 +72,14 @@ void t.test('browser requests are rejected for foreign host names and cross-orig
 
 void t.test('an origin allowed by Access-Control-Allow-Origin may write', async t => {
   const origin = 'https://app.example'
-  const asked = async (allowed: string, from: string): Promise<number> => {
+  const statusFor = async (allowed: string, from: string): Promise<number> => {
     const { get } = await serve(t, {
       http: { ...settingsWith().http, responseHeaders: { 'access-control-allow-origin': allowed } },
     })
     const headers = { Host: 'agents.example', Origin: from, ...page('cross-site') }
     return (await get('/v1/kv/k', { method: 'PUT', body: 'v', headers })).status
   }
-  t.equal(await asked(origin, origin), 200)
-  t.equal(await asked('*', 'https://other.example'), 200)
-  t.equal(await asked(origin, 'https://other.example'), 403)
+  t.equal(await statusFor(origin, origin), 200)
+  t.equal(await statusFor('*', 'https://other.example'), 200)
+  t.equal(await statusFor(origin, 'https://other.example'), 403)
 })

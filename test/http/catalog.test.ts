@@ -298,8 +298,8 @@ void t.test('query parameters select and order the entries of catalog and health
     Node: { Node: 'b' },
     Services: { web2: { Port: 81 }, Cache: undefined },
   })
-  const refused = await served.get(`/v1/catalog/nodes?filter=${encodeURIComponent('Nope == 1')}`)
-  t.ok(refused.status >= 400 && refused.body.includes('Selector "Nope" is not valid'), refused.body)
+  const rejected = await served.get(`/v1/catalog/nodes?filter=${encodeURIComponent('Nope == 1')}`)
+  t.ok(rejected.status >= 400 && rejected.body.includes('Selector "Nope" is not valid'), rejected.body)
   t.strictSame(((await served.get('/v1/health/service/web?passing=false')).json() as Json[]).length, 3)
   t.strictSame((await served.get('/v1/catalog/services?node-meta=rack:r1')).json(), { web: ['v1'] })
   t.strictSame((await served.get('/v1/catalog/services?node-meta=rack:none')).json(), {})
@@ -510,7 +510,7 @@ void t.test("a catalog write to the agent's own node warns that the agent owns i
   t.match(await write('deregister', { ServiceID: 'filed' }), /declared by conf\/web3\.json:4.*remove the declaration/)
   t.match(await write('deregister', { ServiceID: 'asked' }), /registered over its API.*removed there too/)
   t.strictSame(
-    agent.told.filter(line => line.startsWith('deregister')),
+    agent.calls.filter(line => line.startsWith('deregister')),
     ['deregister asked'],
     'a removal reaches the owner',
   )

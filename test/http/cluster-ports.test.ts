@@ -3,7 +3,7 @@ import type { Test } from 'tap'
 import t from 'tap'
 import { type RpcServer } from '../../src/cluster/rpc/index.js'
 import type { Settings } from '../../src/config/index.js'
-import type { Deps } from '../../src/http/deps.js'
+import type { RouteDeps } from '../../src/http/deps.js'
 import { methods, type Endpoint } from '../../src/http/route.js'
 import { allRoutes } from '../../src/http/routes/index.js'
 import { testRpcServer } from '../support/rpc-server.js'
@@ -69,11 +69,11 @@ function speak(
  */
 function registered(): readonly { readonly path: string; readonly methods: readonly string[] }[] {
   const named = (endpoint: Endpoint): readonly string[] => methods.filter(method => endpoint[method] !== undefined)
-  return allRoutes({} as Deps).flatMap(route => {
+  return allRoutes({} as RouteDeps).flatMap(route => {
     const path = route.path.replace('*', 'x')
     return [
       { path, methods: named(route) },
-      ...Object.entries(route.endings ?? {}).map(([ending, endpoint]) => ({
+      ...Object.entries(route.suffixes ?? {}).map(([ending, endpoint]) => ({
         path: `${path}${ending}`,
         methods: named(endpoint),
       })),
@@ -99,8 +99,8 @@ void t.test('the cluster ports accept only requests that agents forward', async 
       if (status !== (passes ? 200 : outside)) t.fail(`${name}: OPTIONS ${path} is ${status}`)
       if (passes) continue
       for (const method of methods) {
-        const refused = await speak(port, method, path, { promised: method === 'GET' ? 0 : 1000 })
-        if (refused.status !== outside) t.fail(`${name}: ${method} ${path} is ${refused.status}`)
+        const rejected = await speak(port, method, path, { promised: method === 'GET' ? 0 : 1000 })
+        if (rejected.status !== outside) t.fail(`${name}: ${method} ${path} is ${rejected.status}`)
       }
     }
     t.match(
@@ -145,8 +145,8 @@ void t.test('block_endpoints and allow_write_http_from apply to peers on the clu
   const strict = await onPorts(t, guarded(['192.0.2.7/32']))
   const open = await onPorts(t, guarded(['127.0.0.0/8']))
   for (const which of ['lan', 'wan'] as const) {
-    const refused = await speak(strict.rpc.ports[which], 'PUT', '/v1/kv/a', { promised: 1000 })
-    t.match(refused, { status: 403, body: 'Access is restricted' }, `${which}: before a body is read`)
+    const rejected = await speak(strict.rpc.ports[which], 'PUT', '/v1/kv/a', { promised: 1000 })
+    t.match(rejected, { status: 403, body: 'Access is restricted' }, `${which}: before a body is read`)
     t.equal((await speak(strict.rpc.ports[which], 'PUT', '/v1/agent/service/deregister/x')).status, 403)
     t.equal((await speak(strict.rpc.ports[which], 'GET', '/v1/catalog/nodes')).status, 200, 'reads are free')
     t.strictSame(await speak(open.rpc.ports[which], 'PUT', '/v1/kv/a', { body: which }), { status: 200, body: 'true' })

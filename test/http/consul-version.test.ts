@@ -5,8 +5,8 @@ import { systemClock } from '../../src/lib/async/clock.js'
 import { consulVersionNames } from '../../src/consul-version.js'
 import { signingKey } from '../acl/auth/signing.js'
 import { master, serveAcl } from './acl/served.js'
-import type { Reply } from './support/ask.js'
-import { OperatorTwin } from './support/operator-twin.js'
+import type { Reply } from './support/send-request.js'
+import { FakeOperator } from './support/fake-operator.js'
 import { serve } from './support/serve.js'
 import { client, server } from './support/server-and-client.js'
 
@@ -191,7 +191,7 @@ void t.test('consul_version 1.21 reports that the ACL system is not bootstrapped
 void t.test('the agent reports the Consul version that consul_version selects', async t => {
   const [old, current] = [await serve(t), await serve(t, { consulVersion: '1.21' })]
   for (const { membership } of [old, current]) {
-    membership.operator = new OperatorTwin()
+    membership.operator = new FakeOperator()
     membership.list = membership.list.map(member => ({ ...member, tags: { build: '1.10.0:0.2.0' } }))
   }
   t.matchStrict((await old.get('/v1/agent/self')).json(), {
@@ -243,5 +243,5 @@ void t.test('consul_version is forwarded to another datacenter, through a server
   const current = await client(t, [local.address], { consulVersion: '1.21' })
   t.equal((await local.put('/v1/txn?dc=dc2', reads(100))).status, 413)
   t.equal((await current.put('/v1/txn?dc=dc2', reads(100))).status, 200)
-  t.equal(remote.asked().length, 2)
+  t.equal(remote.forwarded().length, 2)
 })

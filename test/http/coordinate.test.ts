@@ -3,12 +3,12 @@ import { startCoordinate } from '../../src/catalog/model/coordinate.js'
 import { EmptyArray } from '../support/empty.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'
-import type { Reply } from './support/ask.js'
+import type { Reply } from './support/send-request.js'
 import { serve, type Served } from './support/serve.js'
 
 const coord = (x: number) => ({ Vec: [x, 0, 0, 0, 0, 0, 0, 0], Error: 1.5, Adjustment: 0, Height: 0 })
 
-const place = (served: Served, node: string, x: number): Promise<Reply> =>
+const setCoordinate = (served: Served, node: string, x: number): Promise<Reply> =>
   served.put('/v1/coordinate/update', { Node: node, Coord: coord(x) })
 
 async function withNodes(served: Served, ...names: readonly string[]): Promise<void> {
@@ -27,51 +27,48 @@ const nodesOf = (reply: Reply): string[] =>
     typeof node === 'string' ? node : node.Node,
   )
 
-void t.test(
-  'a coordinate change reorders cached ?near responses but does not wake blocking queries',
-  async t => {
-    const served = await serve(t)
-    await withNodes(served, 'a', 'b', 'c', 'd')
-    const paths = ['/v1/catalog/nodes', '/v1/catalog/service/web', '/v1/health/service/web', '/v1/health/state/passing']
-    for (const [node, x] of [
-      ['a', 0],
-      ['b', 2],
-      ['c', 1],
-    ] as const)
-      await place(served, node, x)
-    for (const path of paths) {
-      t.strictSame(nodesOf(await served.get(`${path}?near=A`)), ['a', 'c', 'b', 'd'], path)
-      t.strictSame(nodesOf(await served.get(`${path}?near=A`)), ['a', 'c', 'b', 'd'], `${path} again`)
-    }
-    const before = await served.get('/v1/health/service/web?near=a')
-    let done = false
-    const waiting = served
-      .get(`/v1/health/service/web?near=a&index=${String(before.headers['x-consul-index'])}`)
-      .then(reply => {
-        done = true
-        return reply
-      })
-    await until('it blocks', () => (served.metrics.values.get('http.blocked_queries') ?? 0) > 0)
-    await place(served, 'b', 0.5)
-    for (const path of paths)
-      t.strictSame(nodesOf(await served.get(`${path}?near=a`)), ['a', 'b', 'c', 'd'], `${path} after a change`)
-    t.equal(done, false)
-    await withNodes(served, 'e')
-    t.strictSame(nodesOf(await waiting), ['a', 'b', 'c', 'd', 'e'])
-    t.strictSame(
-      nodesOf(await served.get('/v1/catalog/nodes?near=d')),
-      ['d', 'a', 'b', 'c', 'e'],
-      'near a node without a coordinate: that one, and the rest as it is',
-    )
-    t.strictSame(nodesOf(await served.get('/v1/catalog/nodes?near=nobody')), ['a', 'b', 'c', 'd', 'e'])
-  },
-)
+void t.test('a coordinate change reorders cached ?near responses but does not wake blocking queries', async t => {
+  const served = await serve(t)
+  await withNodes(served, 'a', 'b', 'c', 'd')
+  const paths = ['/v1/catalog/nodes', '/v1/catalog/service/web', '/v1/health/service/web', '/v1/health/state/passing']
+  for (const [node, x] of [
+    ['a', 0],
+    ['b', 2],
+    ['c', 1],
+  ] as const)
+    await setCoordinate(served, node, x)
+  for (const path of paths) {
+    t.strictSame(nodesOf(await served.get(`${path}?near=A`)), ['a', 'c', 'b', 'd'], path)
+    t.strictSame(nodesOf(await served.get(`${path}?near=A`)), ['a', 'c', 'b', 'd'], `${path} again`)
+  }
+  const before = await served.get('/v1/health/service/web?near=a')
+  let done = false
+  const waiting = served
+    .get(`/v1/health/service/web?near=a&index=${String(before.headers['x-consul-index'])}`)
+    .then(reply => {
+      done = true
+      return reply
+    })
+  await until('it blocks', () => (served.metrics.values.get('http.blocked_queries') ?? 0) > 0)
+  await setCoordinate(served, 'b', 0.5)
+  for (const path of paths)
+    t.strictSame(nodesOf(await served.get(`${path}?near=a`)), ['a', 'b', 'c', 'd'], `${path} after a change`)
+  t.equal(done, false)
+  await withNodes(served, 'e')
+  t.strictSame(nodesOf(await waiting), ['a', 'b', 'c', 'd', 'e'])
+  t.strictSame(
+    nodesOf(await served.get('/v1/catalog/nodes?near=d')),
+    ['d', 'a', 'b', 'c', 'e'],
+    'near a node without a coordinate: that one, and the rest as it is',
+  )
+  t.strictSame(nodesOf(await served.get('/v1/catalog/nodes?near=nobody')), ['a', 'b', 'c', 'd', 'e'])
+})
 
 void t.test('blocking coordinate reads wake only for the nodes that they cover', async t => {
   const served = await serve(t)
   await withNodes(served, 'a', 'b')
-  await place(served, 'a', 1)
-  await place(served, 'b', 1)
+  await setCoordinate(served, 'a', 1)
+  await setCoordinate(served, 'b', 1)
   const one = await served.get('/v1/coordinate/node/A')
   t.strictSame(one.json(), [{ Node: 'a', Segment: '', Coord: coord(1) }])
   let woken = false
@@ -80,10 +77,10 @@ void t.test('blocking coordinate reads wake only for the nodes that they cover',
     return reply
   })
   await until('it blocks', () => (served.metrics.values.get('http.blocked_queries') ?? 0) > 0)
-  await place(served, 'b', 2)
+  await setCoordinate(served, 'b', 2)
   t.equal((await served.get('/v1/coordinate/nodes')).json() instanceof Array, true)
   t.equal(woken, false)
-  await place(served, 'a', 3)
+  await setCoordinate(served, 'a', 3)
   t.strictSame((await waiting).json(), [{ Node: 'a', Segment: '', Coord: coord(3) }])
   t.matchStrict(await served.get('/v1/coordinate/node/absent'), { status: 404, body: '' })
   t.match((await served.get('/v1/coordinate/node/absent')).headers, { 'x-consul-index': /^\d+$/ })
@@ -132,8 +129,8 @@ void t.test('the API returns the coordinates of the servers and of this agent', 
     t,
     {},
     {
-      places: {
-        own: startCoordinate,
+      coordinates: {
+        local: startCoordinate,
         ofDatacenters: () => [
           { datacenter: 'dc1', servers: [] },
           { datacenter: 'dc2', servers: [{ node: 's', coordinate: { ...startCoordinate, height: 1 } }] },
@@ -149,16 +146,16 @@ void t.test('the API returns the coordinates of the servers and of this agent', 
 })
 
 void t.test('a prepared query without local instances fails over to other datacenters', async t => {
-  const asked: string[] = []
+  const remoteCalls: string[] = []
   const served = await serve(
     t,
     {},
     {
-      others: {
+      datacenters: {
         clock: new FakeClock(),
         nearest: () => ['dc2', 'dc3'],
         remote: (datacenter, query, limit) => {
-          asked.push(`${datacenter} ${query.service} ${limit}`)
+          remoteCalls.push(`${datacenter} ${query.service} ${limit}`)
           return Promise.resolve(datacenter === 'dc3' ? served.catalog.health.instances('web') : undefined)
         },
       },
@@ -175,5 +172,5 @@ void t.test('a prepared query without local instances fails over to other datace
     Failovers: 2,
     Nodes: [{ Node: { Node: 'a', Datacenter: 'dc3' } }],
   })
-  t.strictSame(asked, ['dc2 absent 3', 'dc3 absent 3'])
+  t.strictSame(remoteCalls, ['dc2 absent 3', 'dc3 absent 3'])
 })

@@ -3,7 +3,7 @@ import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'
 import { serveAcl } from './acl/served.js'
 import { block, indexOf } from './support/block.js'
-import { OperatorTwin } from './support/operator-twin.js'
+import { FakeOperator } from './support/fake-operator.js'
 import { serve, type Served } from './support/serve.js'
 import { client, server } from './support/server-and-client.js'
 
@@ -54,7 +54,7 @@ void t.test('members can be filtered, and a forced leave can be limited to the W
   t.strictSame(await names(`${filtered('/v1/agent/members', 'Name != n1')}&wan=1`), ['n1.dc1'])
   t.match(await put('/v1/agent/force-leave/n1?wan=1'), { status: 500, body: "No node found with name 'n1'" })
   t.match(await put('/v1/agent/force-leave/n1.dc1?wan=1'), { status: 200 })
-  t.strictSame(membership.told, ['force-leave n1.dc1'])
+  t.strictSame(membership.calls, ['force-leave n1.dc1'])
 })
 
 void t.test('tokens can be listed by service', async t => {
@@ -79,7 +79,7 @@ void t.test('tokens can be listed by service', async t => {
 
 void t.test('an unknown field is ignored if it is empty, and rejected otherwise', async t => {
   const { call, membership } = await serveAcl(t)
-  membership.operator = new OperatorTwin()
+  membership.operator = new FakeOperator()
   let n = 0
   const bodies: readonly (readonly [string, string, (more: object) => unknown])[] = [
     ['PUT', '/v1/catalog/register', more => ({ Node: 'a', Address: 'a', Service: { Service: 's', ...more }, ...more })],
@@ -101,13 +101,13 @@ void t.test('an unknown field is ignored if it is empty, and rejected otherwise'
 })
 
 void t.test('a prepared query takes its failover datacenters as targets', async t => {
-  const asked: string[] = []
+  const queried: string[] = []
   const others = {
     clock: new FakeClock(),
     nearest: () => ['dc2', 'dc3'],
-    remote: (datacenter: string) => Promise.resolve(asked.push(datacenter) > 0 ? [] : undefined),
+    remote: (datacenter: string) => Promise.resolve(queried.push(datacenter) > 0 ? [] : undefined),
   }
-  const { get } = await serve(t, {}, { others })
+  const { get } = await serve(t, {}, { datacenters: others })
   const create = (Name: string, Failover: object) =>
     get('/v1/query', { method: 'POST', body: { Name, Service: { Service: 'web', Failover } } })
   const Targets = [
@@ -118,7 +118,7 @@ void t.test('a prepared query takes its failover datacenters as targets', async 
   const { ID } = (await create('q', { Targets })).json() as { ID: string }
   t.match((await get(`/v1/query/${ID}`)).json(), [{ Service: { Failover: { Datacenters: null, Targets } } }])
   t.match((await get('/v1/query/q/execute')).json(), { Failovers: 2 })
-  t.strictSame(asked, ['dc3', 'dc2'])
+  t.strictSame(queried, ['dc3', 'dc2'])
   for (const more of [{ NearestN: 1 }, { Datacenters: ['dc2'] }])
     t.match(await create('both', { Targets, ...more }), {
       status: 500,
@@ -198,7 +198,7 @@ void t.test('usage is counted in every datacenter on request', async t => {
   const targets: string[] = []
   const remote = {
     proxy: () => Promise.resolve(false),
-    ask: ({ target }: { readonly target: string }) => {
+    request: ({ target }: { readonly target: string }) => {
       targets.push(target)
       return Promise.resolve({ status: 200, index: '', body: '{"Usage":{"dc2":{"Nodes":7}}}' })
     },

@@ -9,7 +9,7 @@ import type { Settings } from '../../src/config/index.js'
 import type { Forwarding } from '../../src/http/index.js'
 import { testRpcServer } from '../support/rpc-server.js'
 import { until } from '../support/until.js'
-import { ask } from './support/ask.js'
+import { sendRequest } from './support/send-request.js'
 import { serve, type Served } from './support/serve.js'
 import { settingsWith } from './support/settings.js'
 
@@ -27,7 +27,7 @@ async function server(
   return { ...served, address: `127.0.0.1:${rpc.ports.lan}`, stop: () => rpc.close() }
 }
 
-const clientParts: Partial<Settings> = { nodeName: 'c1', server: false, engine: 'none', lone: false }
+const clientSettings: Partial<Settings> = { nodeName: 'c1', server: false, engine: 'none', hasNoRole: false }
 
 function calls(t: Test): RpcClient {
   const rpc = createRpcClient({ clock: systemClock })
@@ -45,7 +45,7 @@ void t.test('a client agent forwards all but agent-local requests to a server', 
   const client = await serve(
     t,
     {
-      ...clientParts,
+      ...clientSettings,
       http: { ...settingsWith().http, responseHeaders: { 'X-Where': 'client' }, allowWriteHttpFrom: [] },
     },
     { forward: { servers: to(calls(t), s1.address) } },
@@ -71,7 +71,7 @@ void t.test('a client agent forwards all but agent-local requests to a server', 
 
 void t.test("forwarded sessions and near=_agent refer to the client agent's node", async t => {
   const s1 = await server(t)
-  const client = await serve(t, clientParts, { forward: { servers: to(calls(t), s1.address) } })
+  const client = await serve(t, clientSettings, { forward: { servers: to(calls(t), s1.address) } })
   for (const node of ['a1', 'c1', 'z1'])
     await s1.catalog.execute(
       register({
@@ -97,7 +97,7 @@ void t.test('a batched write is subject to the same rules as a single one', asyn
     ['/v1/agent/leave', [], 'PUT', ''],
   ]
   const port = Number(s1.address.split(':')[1])
-  const { body } = await ask(port, '/rpc/writes', {
+  const { body } = await sendRequest(port, '/rpc/writes', {
     method: 'POST',
     body: batch,
     headers: { 'muster-protocol': '1-1' },
@@ -111,7 +111,7 @@ void t.test('a server caches the responses for each consul_version separately', 
   const s1 = await server(t)
   const current = await serve(
     t,
-    { ...clientParts, consulVersion: '1.21' },
+    { ...clientSettings, consulVersion: '1.21' },
     { forward: { servers: to(calls(t), s1.address) } },
   )
   await s1.catalog.execute(
@@ -135,10 +135,10 @@ void t.test('every agent that a request passes applies its own HTTP restrictions
   const strict = await server(t, guarded('10.0.0.0/8'))
   const rpc = calls(t)
   const client = (of: { readonly address: string }, ...writers: readonly string[]): Promise<Served> =>
-    serve(t, { ...clientParts, ...guarded(...writers) }, { forward: { servers: to(rpc, of.address) } })
+    serve(t, { ...clientSettings, ...guarded(...writers) }, { forward: { servers: to(rpc, of.address) } })
   t.equal((await (await client(s1)).put('/v1/kv/a', '1')).body, 'true')
-  for (const refused of [await client(s1, '10.0.0.0/8'), await client(strict)])
-    t.match(await refused.put('/v1/kv/a', '2'), { status: 403, body: 'Access is restricted' })
+  for (const rejected of [await client(s1, '10.0.0.0/8'), await client(strict)])
+    t.match(await rejected.put('/v1/kv/a', '2'), { status: 403, body: 'Access is restricted' })
   t.equal((await (await client(strict)).get('/v1/catalog/nodes')).status, 200)
   t.equal(Buffer.from(s1.catalog.kv.get('a')?.value ?? []).toString(), '1')
 })
@@ -148,7 +148,7 @@ void t.test('a blocking query works through a client agent and fails over to the
   const s2 = await server(t)
   for (const { catalog } of [s1, s2])
     await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80 } }))
-  const client = await serve(t, clientParts, { forward: { servers: to(calls(t), s1.address, s2.address) } })
+  const client = await serve(t, clientSettings, { forward: { servers: to(calls(t), s1.address, s2.address) } })
   const first = await client.get('/v1/health/service/web')
   const waiting = client.get(`/v1/health/service/web?index=${String(first.headers['x-consul-index'])}&wait=60s`)
   await until('the query waits at the server', () => s1.metrics.values.get('http.blocked_queries') === 1)
@@ -173,7 +173,7 @@ void t.test('a blocking query works through a client agent and fails over to the
 })
 
 void t.test('without a server, a client agent immediately rejects all but agent-local requests', async t => {
-  const client = await serve(t, clientParts, { forward: { servers: to(calls(t)) } })
+  const client = await serve(t, clientSettings, { forward: { servers: to(calls(t)) } })
   for (const path of [
     '/v1/kv/a',
     '/v1/status/leader',
@@ -209,7 +209,7 @@ void t.test('a request with ?dc is served by that datacenter', async t => {
       forward: { datacenter: name => (name === 'dc2' ? to(rpc, away.address) : name === 'dc3' ? to(rpc) : undefined) },
     },
   )
-  const client = await serve(t, clientParts, { forward: { servers: to(rpc, here.address) } })
+  const client = await serve(t, clientSettings, { forward: { servers: to(rpc, here.address) } })
   await away.catalog.execute(register({ node: 'm9', address: '192.0.2.9' }))
   for (const agent of [here, client]) {
     t.match((await agent.get('/v1/catalog/node/m9?dc=DC2')).json(), { Node: { Node: 'm9', Datacenter: 'dc2' } })
@@ -249,7 +249,7 @@ void t.test('translate_wan_addrs returns WAN addresses for entries of other data
   const here = await server(t, { translateWanAddrs: true }, { forward: { datacenter } })
   const client = await serve(
     t,
-    { ...clientParts, translateWanAddrs: true },
+    { ...clientSettings, translateWanAddrs: true },
     { forward: { servers: to(rpc, plain.address) } },
   )
   for (const one of [away, plain, here]) {
@@ -259,7 +259,10 @@ void t.test('translate_wan_addrs returns WAN addresses for entries of other data
       Address: '10.0.0.7',
       Service: { ID: 'web2', Service: 'web', Port: 81 },
     })
-    const query = await ask(one.port, '/v1/query', { method: 'POST', body: { Name: 'q', Service: { Service: 'web' } } })
+    const query = await sendRequest(one.port, '/v1/query', {
+      method: 'POST',
+      body: { Name: 'q', Service: { Service: 'web' } },
+    })
     t.equal(query.status, 200)
   }
 
@@ -349,8 +352,12 @@ void t.test('a deregistration with ?node is forwarded to the agent that owns the
 void t.test('a client agent does not forward a request that was already forwarded', async t => {
   const rpc = calls(t)
   const s1 = await server(t)
-  const mistaken = await server(t, clientParts, { forward: { servers: to(rpc, s1.address) } })
-  const client = await serve(t, { ...clientParts, nodeName: 'c2' }, { forward: { servers: to(rpc, mistaken.address) } })
+  const mistaken = await server(t, clientSettings, { forward: { servers: to(rpc, s1.address) } })
+  const client = await serve(
+    t,
+    { ...clientSettings, nodeName: 'c2' },
+    { forward: { servers: to(rpc, mistaken.address) } },
+  )
   t.match(await client.get('/v1/catalog/nodes'), { status: 500, body: 'No known Consul servers' })
 })
 
@@ -395,8 +402,8 @@ void t.test('before the catalog loads, a cluster server reports no leader and a 
     const s1 = await serve(t, { engine, cluster: { ...settingsWith().cluster, rpcHoldTimeout: milliseconds(60) } })
     let loaded = false
     Object.defineProperty(s1.catalog, 'loaded', { get: () => loaded })
-    const refused = await s1.get('/v1/catalog/nodes')
-    t.strictSame([refused.status, refused.body], [status, body], engine)
+    const rejected = await s1.get('/v1/catalog/nodes')
+    t.strictSame([rejected.status, rejected.body], [status, body], engine)
     t.equal((await s1.get('/v1/status/leader')).status, 200)
     t.equal((await s1.get('/v1/catalog/datacenters')).status, 200)
     t.equal((await s1.get('/v1/agent/services')).status, engine === 'etcd' ? 200 : 503)
@@ -409,7 +416,7 @@ void t.test('before the catalog loads, a cluster server reports no leader and a 
   })
   let loaded = false
   Object.defineProperty(forming.catalog, 'loaded', { get: () => loaded })
-  const waiting = ask(forming.port, '/v1/catalog/nodes')
+  const waiting = sendRequest(forming.port, '/v1/catalog/nodes')
   await until('it waits', () => true)
   loaded = true
   t.equal((await waiting).status, 200, 'it waits for the load')

@@ -15,17 +15,17 @@ t.test('a half-closed connection gets its response, unless it is a blocking quer
       else response.end('late')
       return true
     },
-    ask: () => Promise.resolve(undefined),
+    request: () => Promise.resolve(undefined),
   }
-  const { port } = await serve(t, { server: false, engine: 'none', lone: false }, { forward: { servers } })
-  const ask = async (path: string): Promise<string> => {
+  const { port } = await serve(t, { server: false, engine: 'none', hasNoRole: false }, { forward: { servers } })
+  const send = async (path: string): Promise<string> => {
     const socket = net.connect({ port, host: '127.0.0.1', allowHalfOpen: true })
     socket.end(`GET ${path} HTTP/1.1\r\nHost: x\r\n\r\n`)
     let text = ''
     for await (const chunk of socket) text += String(chunk)
     return text
   }
-  t.match(await ask('/v1/kv/a'), /^HTTP\/1\.1 200 OK[^]*late/)
-  t.equal(await ask('/v1/kv/a?index=1'), '')
+  t.match(await send('/v1/kv/a'), /^HTTP\/1\.1 200 OK[^]*late/)
+  t.equal(await send('/v1/kv/a?index=1'), '')
   t.equal(gone, 2)
 })

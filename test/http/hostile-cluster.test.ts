@@ -2,34 +2,34 @@ import fc from 'fast-check'
 import t from 'tap'
 import { packTar } from '../../src/backup/snapshot/index.js'
 import { gzipSync } from 'node:zlib'
-import { ask, type Reply } from './support/ask.js'
-import { operatorIds, OperatorTwin } from './support/operator-twin.js'
+import { sendRequest, type Reply } from './support/send-request.js'
+import { operatorIds, FakeOperator } from './support/fake-operator.js'
 import { serve, type Served } from './support/serve.js'
 import { propertyRuns } from '../support/property-runs.js'
 
 /** Endpoints about the cluster: what stands behind them tells of all that reached it. */
-async function cluster(t: Parameters<typeof serve>[0]): Promise<Served & { readonly operator: OperatorTwin }> {
+async function cluster(t: Parameters<typeof serve>[0]): Promise<Served & { readonly operator: FakeOperator }> {
   const served = await serve(t)
-  const operator = (served.membership.operator = new OperatorTwin())
+  const operator = (served.membership.operator = new FakeOperator())
   await served.put('/v1/catalog/register', { Node: 'a', Address: '192.0.2.1', Service: { Service: 'web' } })
   return { ...served, operator }
 }
 
 /** All that a request may have changed. */
-const touched = ({ catalog, membership, operator, agent }: Served & { readonly operator: OperatorTwin }): unknown => [
+const touched = ({ catalog, membership, operator, agent }: Served & { readonly operator: FakeOperator }): unknown => [
   catalog.revision,
-  membership.told,
-  operator.told,
+  membership.calls,
+  operator.calls,
   operator.configuration,
   agent.services().size,
 ]
 
 const zeros = [0, 0, 0, 0, 0, 0, 0, 0]
-const place = (coord: unknown, more: object = {}): unknown => ({ Node: 'a', Coord: coord, ...more })
+const coordinateBody = (coord: unknown, more: object = {}): unknown => ({ Node: 'a', Coord: coord, ...more })
 const good = { Vec: zeros, Error: 1.5, Adjustment: 0, Height: 0 }
 
 /** Refused with this status, and nothing done. A text is sent as it is. */
-const refused: readonly (readonly [
+const invalidRequests: readonly (readonly [
   method: string,
   path: string,
   body: unknown,
@@ -44,12 +44,12 @@ const refused: readonly (readonly [
   ['PUT', '/v1/coordinate/update', { Node: 'a' }, 400, 'Must provide a coordinate'],
   ['PUT', '/v1/coordinate/update', { Node: 'a', Coord: null }, 400, 'Must provide a coordinate'],
   ['PUT', '/v1/coordinate/update', { Node: 7, Coord: good }, 400, /Node: expected a string/],
-  ['PUT', '/v1/coordinate/update', place({ ...good, Vec: [0] }), 500, 'incompatible coordinate'],
-  ['PUT', '/v1/coordinate/update', place({ ...good, Vec: [...zeros, 0] }), 500, 'incompatible coordinate'],
-  ['PUT', '/v1/coordinate/update', place({}), 500, 'incompatible coordinate'],
-  ['PUT', '/v1/coordinate/update', place({ ...good, Vec: zeros.map(String) }), 400, /expected a number/],
-  ['PUT', '/v1/coordinate/update', place({ ...good, Height: '1' }), 400, /expected a number/],
-  ['PUT', '/v1/coordinate/update', place({ ...good, Depth: 1 }), 400, /unknown field "Depth"/],
+  ['PUT', '/v1/coordinate/update', coordinateBody({ ...good, Vec: [0] }), 500, 'incompatible coordinate'],
+  ['PUT', '/v1/coordinate/update', coordinateBody({ ...good, Vec: [...zeros, 0] }), 500, 'incompatible coordinate'],
+  ['PUT', '/v1/coordinate/update', coordinateBody({}), 500, 'incompatible coordinate'],
+  ['PUT', '/v1/coordinate/update', coordinateBody({ ...good, Vec: zeros.map(String) }), 400, /expected a number/],
+  ['PUT', '/v1/coordinate/update', coordinateBody({ ...good, Height: '1' }), 400, /expected a number/],
+  ['PUT', '/v1/coordinate/update', coordinateBody({ ...good, Depth: 1 }), 400, /unknown field "Depth"/],
   ['PUT', '/v1/coordinate/update', '{"Node":"a","Coord":{"Vec":[1e999,0,0,0,0,0,0,0]}}', 500, 'invalid coordinate'],
   [
     'PUT',
@@ -58,13 +58,13 @@ const refused: readonly (readonly [
     500,
     'invalid coordinate',
   ],
-  ['PUT', '/v1/coordinate/update', place(good, { Segment: 'x' }), 400, /segment "x" not found/],
+  ['PUT', '/v1/coordinate/update', coordinateBody(good, { Segment: 'x' }), 400, /segment "x" not found/],
   ['PUT', '/v1/coordinate/update', 'x'.repeat(20_000), 413],
-  ['POST', '/v1/coordinate/update', place(good), 405],
+  ['POST', '/v1/coordinate/update', coordinateBody(good), 405],
   ['GET', '/v1/coordinate/node/', undefined, 400, 'Missing node name'],
   ['GET', `/v1/coordinate/node/${'x'.repeat(5000)}`, undefined, 404],
   ['GET', '/v1/coordinate/nodes?dc=nowhere', undefined, 500, 'No path to datacenter'],
-  ['PUT', '/v1/coordinate/update?dc=nowhere', place(good), 500, 'No path to datacenter'],
+  ['PUT', '/v1/coordinate/update?dc=nowhere', coordinateBody(good), 500, 'No path to datacenter'],
   ['GET', '/v1/coordinate/nodes?index=x', undefined, 400, /Invalid index/],
 
   ['PUT', '/v1/event/fire/', 'x', 400, 'Missing name'],
@@ -150,10 +150,10 @@ const refused: readonly (readonly [
 
 void t.test('invalid cluster requests are rejected with a reason and change nothing', async t => {
   const served = await cluster(t)
-  for (const [method, path, body, status, text] of refused) {
+  for (const [method, path, body, status, text] of invalidRequests) {
     const what = `${method} ${path.slice(0, 80)} ${typeof body === 'object' && !Buffer.isBuffer(body) ? JSON.stringify(body) : typeof body === 'string' ? body.slice(0, 40) : ''}`
     const before = JSON.stringify(touched(served))
-    const reply = await ask(served.port, path, { method, ...(body !== undefined && { body }) })
+    const reply = await sendRequest(served.port, path, { method, ...(body !== undefined && { body }) })
     t.equal(reply.status, status, `${what}: ${reply.body}`)
     if (text !== undefined) t.match(reply.body, text, what)
     t.equal(JSON.stringify(touched(served)), before, `${what} has changed nothing`)
@@ -297,7 +297,7 @@ void t.test("random cluster requests get a 500 only with one of Consul's message
       bodies,
       async (method, path, search, body) => {
         const target = `${path}?${search}`.replace(/[^\x21-\x7e]/g, '')
-        const reply: Reply = await ask(served.port, target, { method, ...(body !== undefined && { body }) })
+        const reply: Reply = await sendRequest(served.port, target, { method, ...(body !== undefined && { body }) })
         if (reply.status < 200 || reply.status > 500)
           throw new Error(`${method} ${target}: ${reply.status} ${reply.body}`)
         if (reply.status === 500 && !known.some(text => text.test(reply.body)))
@@ -306,7 +306,7 @@ void t.test("random cluster requests get a 500 only with one of Consul's message
     ),
     { numRuns: propertyRuns(400) },
   )
-  t.equal((await ask(served.port, '/v1/status/leader')).status, 200)
+  t.equal((await sendRequest(served.port, '/v1/status/leader')).status, 200)
   for (const path of [
     '/v1/coordinate/nodes',
     '/v1/event/list',

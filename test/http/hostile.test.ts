@@ -2,7 +2,7 @@ import net from 'node:net'
 import fc from 'fast-check'
 import t from 'tap'
 import { readRequestPath } from '../../src/http/request/request-path.js'
-import { ask } from './support/ask.js'
+import { sendRequest } from './support/send-request.js'
 import { serve } from './support/serve.js'
 import { propertyRuns } from '../support/property-runs.js'
 
@@ -179,7 +179,11 @@ void t.test('random requests cause no crash, no hang, and no 5xx without a logge
           '',
         )
         const before = logs.root.lines.length
-        const reply = await ask(port, path, { method, headers, ...(payload !== undefined && { body: payload }) })
+        const reply = await sendRequest(port, path, {
+          method,
+          headers,
+          ...(payload !== undefined && { body: payload }),
+        })
         if (reply.status < 200 || reply.status > 599) throw new Error(`${method} ${path}: ${reply.status}`)
         if (reply.status >= 500 && reply.status !== 503 && path !== '/v1/agent/reload') {
           const reasons = logs.root.lines.slice(before).filter(({ level }) => level === 'warn' || level === 'error')
@@ -198,7 +202,7 @@ void t.test('random requests cause no crash, no hang, and no 5xx without a logge
     ),
     { numRuns: propertyRuns(1500) },
   )
-  t.equal((await ask(port, '/v1/status/leader')).status, 200)
+  t.equal((await sendRequest(port, '/v1/status/leader')).status, 200)
 })
 
 void t.test('the server survives bytes that are not valid HTTP', async t => {
@@ -236,7 +240,7 @@ void t.test('the server survives bytes that are not valid HTTP', async t => {
     ),
     { numRuns: propertyRuns(300) },
   )
-  t.equal((await ask(port, '/v1/status/leader')).status, 200)
+  t.equal((await sendRequest(port, '/v1/status/leader')).status, 200)
 })
 
 void t.test('path cleaning yields a canonical path that cannot split a header', t => {

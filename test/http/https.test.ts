@@ -4,7 +4,7 @@ import path from 'node:path'
 import { connect, type PeerCertificate } from 'node:tls'
 import t from 'tap'
 import { seconds } from '../../src/lib/time/duration.js'
-import { testAuthority, writePem } from '../support/authority.js'
+import { testCa, writePem } from '../support/test-ca.js'
 import { run } from '../support/run.js'
 import { until } from '../support/until.js'
 import { leader, serveSecurely } from './support/serve-securely.js'
@@ -20,14 +20,14 @@ const shown = (port: number, ca: string): Promise<PeerCertificate> =>
   })
 
 /** All that a server answers to some bytes until it closes the connection. */
-const answerTo = (port: number, bytes: string): Promise<string> =>
+const responseTo = (port: number, bytes: string): Promise<string> =>
   new Promise(resolve => {
-    let answer = ''
+    let response = ''
     const socket = net.connect(port, '127.0.0.1', () => socket.write(bytes))
-    socket.on('data', data => (answer += data.toString()))
+    socket.on('data', data => (response += data.toString()))
     socket.on('error', () => undefined)
     socket.on('close', () => {
-      resolve(answer)
+      resolve(response)
     })
   })
 
@@ -61,15 +61,15 @@ void t.test('curl and openssl can connect to the HTTPS API', async t => {
 void t.test('a plaintext client of the HTTPS port gets an error message or is disconnected', async t => {
   const { secure, curl } = await serveSecurely(t)
   t.equal(
-    await answerTo(secure, `GET ${leader} HTTP/1.1\r\nHost: a\r\n\r\n`),
+    await responseTo(secure, `GET ${leader} HTTP/1.1\r\nHost: a\r\n\r\n`),
     'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n',
   )
-  t.equal(await answerTo(secure, '\0\0\0\0'), '')
+  t.equal(await responseTo(secure, '\0\0\0\0'), '')
   t.equal((await curl()).code, 0, 'others are served')
 })
 
 void t.test('verify_incoming requires a client certificate from a trusted CA', async t => {
-  const { curl, folder, authority, logs } = await serveSecurely(t, { verifyIncoming: true })
+  const { curl, folder, testCa: authority, logs } = await serveSecurely(t, { verifyIncoming: true })
   const pair = (name: string, { cert, key }: { cert: string; key: string }): readonly string[] => {
     const files = writePem(folder, { [`${name}-cert`]: cert, [`${name}-key`]: key })
     return ['--cert', files[`${name}-cert`] ?? '', '--key', files[`${name}-key`] ?? '']
@@ -80,7 +80,7 @@ void t.test('verify_incoming requires a client certificate from a trusted CA', a
     ['none', [], 'it presented no certificate'],
     [
       'of another authority of the same name',
-      pair('foreign', testAuthority().sign('someone')),
+      pair('foreign', testCa().sign('someone')),
       'unable to verify the first certificate',
     ],
     ['that has expired', pair('old', authority.sign('someone', 0.5)), 'a certificate of its chain has expired'],
@@ -93,10 +93,10 @@ void t.test('verify_incoming requires a client certificate from a trusted CA', a
 })
 
 void t.test('a renewed certificate is used by the next handshake, and a broken one is not', async t => {
-  const { secure, folder, authority } = await serveSecurely(t)
-  const nameNow = async (): Promise<unknown> => (await shown(secure, authority.ca)).subject.CN
+  const { secure, folder, testCa } = await serveSecurely(t)
+  const nameNow = async (): Promise<unknown> => (await shown(secure, testCa.ca)).subject.CN
   t.equal(await nameNow(), 'api.test')
-  const renewed = authority.sign('renewed.test')
+  const renewed = testCa.sign('renewed.test')
   writePem(folder, { cert: renewed.cert })
   t.equal(await nameNow(), 'api.test', 'its key is still to come')
   writePem(folder, { key: renewed.key })
@@ -109,8 +109,8 @@ void t.test('a renewed certificate is used by the next handshake, and a broken o
 
 void t.test('a connection with a stalled TLS handshake is closed', async t => {
   const { secure, metrics } = await serveSecurely(t, {}, { httpsHandshakeTimeout: seconds(0.2) })
-  t.equal(await answerTo(secure, ''), '', 'nothing said')
-  t.equal(await answerTo(secure, '\x16\x03\x01'), '', 'half a record')
+  t.equal(await responseTo(secure, ''), '', 'nothing said')
+  t.equal(await responseTo(secure, '\x16\x03\x01'), '', 'half a record')
   t.equal(metrics.values.get('http.failed_handshakes'), 1)
 })
 

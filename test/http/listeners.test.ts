@@ -3,7 +3,7 @@ import net from 'node:net'
 import path from 'node:path'
 import t from 'tap'
 import { temporaryDirectory } from '../support/temporary-directory.js'
-import { ask } from './support/ask.js'
+import { sendRequest } from './support/send-request.js'
 import { serve } from './support/serve.js'
 import { settingsWith } from './support/settings.js'
 
@@ -28,8 +28,8 @@ void t.test('the API listens on several addresses, including a Unix socket with 
     [/^http:\/\/127\.0\.0\.1:\d+$/, /^http:\/\/\[::1\]:\d+$/, `unix://${socket}`],
   )
   t.equal(fs.statSync(socket).mode & 0o777, 0o600)
-  t.equal((await ask(0, '/v1/status/leader', { socketPath: socket })).body, '"127.0.0.1:8300"')
-  t.equal((await ask(server.addresses[0]?.port ?? 0, '/v1/status/leader')).status, 200)
+  t.equal((await sendRequest(0, '/v1/status/leader', { socketPath: socket })).body, '"127.0.0.1:8300"')
+  t.equal((await sendRequest(server.addresses[0]?.port ?? 0, '/v1/status/leader')).status, 200)
 
   await t.rejects(serve(t, { addresses: addresses([`unix://${socket}`]) }), {
     code: 'HTTP_SOCKET_TAKEN',

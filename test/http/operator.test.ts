@@ -2,13 +2,13 @@ import t from 'tap'
 import { deferred } from '../../src/lib/async/deferred.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { MusterError } from '../../src/lib/errors.js'
-import { ask } from './support/ask.js'
-import { operatorIds as ids, OperatorTwin } from './support/operator-twin.js'
+import { sendRequest } from './support/send-request.js'
+import { operatorIds as ids, FakeOperator } from './support/fake-operator.js'
 import { serve } from './support/serve.js'
 
 t.test('the Raft endpoints list voters, remove a peer and transfer leadership', async t => {
   const { get, port, membership } = await serve(t)
-  const operator = (membership.operator = new OperatorTwin())
+  const operator = (membership.operator = new FakeOperator())
   t.strictSame((await get('/v1/operator/raft/configuration')).json(), {
     Index: 7,
     Servers: [
@@ -16,8 +16,8 @@ t.test('the Raft endpoints list voters, remove a peer and transfer leadership', 
       { ID: ids[1], Node: 'n2', Address: '127.0.0.2:8300', Leader: false, ProtocolVersion: '3', Voter: true },
     ],
   })
-  const remove = (search: string): ReturnType<typeof ask> =>
-    ask(port, `/v1/operator/raft/peer${search}`, { method: 'DELETE' })
+  const remove = (search: string): ReturnType<typeof sendRequest> =>
+    sendRequest(port, `/v1/operator/raft/peer${search}`, { method: 'DELETE' })
   t.match(await remove(''), {
     status: 400,
     body: "Bad request: Must specify either ?id with the server's ID or ?address with IP:port of peer to remove",
@@ -29,11 +29,11 @@ t.test('the Raft endpoints list voters, remove a peer and transfer leadership', 
   t.match(await remove('?id=x'), { status: 500, body: 'id "x" was not found in the Raft configuration' })
   t.match(await remove('?address=127.0.0.9:8300'), { status: 500, body: 'address "127.0.0.9:8300" was not found' })
   t.matchStrict(await remove(`?id=${ids[1]}`), { status: 200, body: '' })
-  t.strictSame((await ask(port, `/v1/operator/raft/transfer-leader?id=${ids[1]}`, { method: 'POST' })).json(), {
+  t.strictSame((await sendRequest(port, `/v1/operator/raft/transfer-leader?id=${ids[1]}`, { method: 'POST' })).json(), {
     Success: true,
   })
-  t.equal((await ask(port, '/v1/operator/raft/transfer-leader', { method: 'POST' })).status, 200)
-  t.strictSame(operator.told, [`remove ${ids[1]}`, `lead ${ids[1]}`, 'lead anyone'])
+  t.equal((await sendRequest(port, '/v1/operator/raft/transfer-leader', { method: 'POST' })).status, 200)
+  t.strictSame(operator.calls, [`remove ${ids[1]}`, `lead ${ids[1]}`, 'lead anyone'])
   t.match(await get('/v1/operator/raft/configuration?stale&consistent'), { status: 400, body: /^Cannot specify/ })
   t.match(await get('/v1/operator/raft/configuration?dc=nowhere'), { status: 500, body: 'No path to datacenter' })
 })
@@ -41,7 +41,7 @@ t.test('the Raft endpoints list voters, remove a peer and transfer leadership', 
 t.test('with consul_version 1.21, the Raft configuration does not depend on the health report', async t => {
   const clock = new FakeClock()
   const { get, membership } = await serve(t, { consulVersion: '1.21' }, { clock })
-  const operator = (membership.operator = new OperatorTwin())
+  const operator = (membership.operator = new FakeOperator())
   const withoutIndexes = { Servers: [{ LastIndex: 0 }, { LastIndex: 0 }] }
   operator.health = () => Promise.reject(new MusterError('STORE_NO_LEADER', 'No cluster leader'))
   t.match((await get('/v1/operator/raft/configuration')).json(), withoutIndexes)
@@ -58,7 +58,7 @@ t.test('with consul_version 1.21, the Raft configuration does not depend on the 
 
 t.test('an autopilot update resets missing fields to their defaults and checks cas', async t => {
   const { get, put, membership } = await serve(t)
-  membership.operator = new OperatorTwin()
+  membership.operator = new FakeOperator()
   const path = '/v1/operator/autopilot/configuration'
   const standard = {
     CleanupDeadServers: true,
@@ -91,16 +91,16 @@ t.test('an autopilot update resets missing fields to their defaults and checks c
     [{ MinQuorum: -1 }, 'MinQuorum must be'],
     [{ MinQuorums: 1 }, 'json: unknown field "MinQuorums"'],
   ] as const) {
-    const refused = await put(path, body)
-    t.equal(refused.status, 400)
-    t.match(refused.body, `Bad request: Error parsing autopilot config: ${reason}`)
+    const rejected = await put(path, body)
+    t.equal(rejected.status, 400)
+    t.match(rejected.body, `Bad request: Error parsing autopilot config: ${reason}`)
   }
   t.equal((await put(`${path}?cas=x`, {})).status, 400)
 })
 
 t.test('the autopilot health and state endpoints report each server', async t => {
   const { get, membership } = await serve(t)
-  const operator = (membership.operator = new OperatorTwin())
+  const operator = (membership.operator = new FakeOperator())
   const health = await get('/v1/operator/autopilot/health')
   t.equal(health.status, 200)
   t.match(health.json(), {
@@ -149,7 +149,7 @@ t.test('without encryption, keyring requests are rejected', async t => {
     status: 500,
     body: 'Keyring is empty (encryption not enabled)',
   })
-  t.match(await ask(port, '/v1/operator/keyring', { method: 'DELETE' }), {
+  t.match(await sendRequest(port, '/v1/operator/keyring', { method: 'DELETE' }), {
     status: 400,
     body: /^Request decode failed: /,
   })
@@ -157,7 +157,7 @@ t.test('without encryption, keyring requests are rejected', async t => {
 
 t.test('error bodies that clients compare exactly omit the hint, which is logged', async t => {
   const { get, membership, logs } = await serve(t)
-  const operator = (membership.operator = new OperatorTwin())
+  const operator = (membership.operator = new FakeOperator())
   for (const [code, message] of [
     ['STORE_NO_LEADER', 'No cluster leader'],
     ['CLUSTER_NO_SERVERS', 'No known Consul servers'],

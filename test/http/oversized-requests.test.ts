@@ -50,8 +50,8 @@ void t.test('an oversized request gets an error message over HTTP', async t => {
 })
 
 void t.test('an oversized request gets an error message over HTTPS', async t => {
-  const { secure, authority } = await serveSecurely(t)
-  await check(t, () => tls.connect({ port: secure, host: '127.0.0.1', ca: authority.ca }))
+  const { secure, testCa } = await serveSecurely(t)
+  await check(t, () => tls.connect({ port: secure, host: '127.0.0.1', ca: testCa.ca }))
 })
 
 void t.test('an oversized request gets an error message through a client agent', async t => {

@@ -43,11 +43,11 @@ void t.test('the trace and goroutine endpoints for consul debug work if enable_d
 void t.test('a profile stops when its client disconnects', async t => {
   const served = await serve(t, { enableDebug: true })
   const gone = new AbortController()
-  const asking = served.get('/debug/pprof/heap?seconds=300', { signal: gone.signal })
-  const refused = served.get('/debug/pprof/heap?seconds=300')
-  t.equal((await refused).status, 409)
+  const running = served.get('/debug/pprof/heap?seconds=300', { signal: gone.signal })
+  const rejected = served.get('/debug/pprof/heap?seconds=300')
+  t.equal((await rejected).status, 409)
   gone.abort()
-  await t.rejects(asking)
+  await t.rejects(running)
   // The server learns from the closed connection that the client is gone.
   await until('another can be taken', async () => (await served.get('/debug/pprof/heap?seconds=1')).status === 200)
 })

@@ -1,7 +1,7 @@
 import t from 'tap'
 import type { Settings } from '../../src/config/index.js'
 import { FakeClock } from '../support/fake-clock.js'
-import type { Reply } from './support/ask.js'
+import type { Reply } from './support/send-request.js'
 import { serve } from './support/serve.js'
 import { client, server } from './support/server-and-client.js'
 import { settingsWith } from './support/settings.js'

@@ -6,7 +6,7 @@ import type { Topic } from '../../src/catalog/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { createHttpServer } from '../../src/http/index.js'
 import { acceptsGzip, PreparedBody } from '../../src/http/response/prepared-body.js'
-import { Query } from '../../src/http/request/query.js'
+import { RequestQuery } from '../../src/http/request/query.js'
 import { contentKey } from '../../src/http/reads/reads.js'
 import { ResponseCache } from '../../src/http/reads/response-cache.js'
 import { serve, type Served } from './support/serve.js'
@@ -28,28 +28,28 @@ void t.test('the response cache respects its limits and retains entries in use',
       const topic = topicAt(1)
       for (const [key, url, size] of steps) {
         const body = cache.body(`k${key}`) ?? bodyOf(topic, 'x'.repeat(size))
-        if (cache.body(`k${key}`) === undefined) cache.keepBody(`k${key}`, body)
+        if (cache.body(`k${key}`) === undefined) cache.cacheBody(`k${key}`, body)
         cache.cacheResponse(`/${key}/${url}`, `k${key}`, { body, accepts: 'forwarded', plain: [], gzip: 'small' })
-        const { bodies, urls, bytes } = cache.held
+        const { bodies, urls, bytes } = cache.usage
         t.ok(
           bodies <= limits.bodies && bytes <= limits.bytes && urls <= bodies * limits.urlsPerBody && bytes >= 0,
-          JSON.stringify(cache.held),
+          JSON.stringify(cache.usage),
         )
-        const kept = cache.answer(`/${key}/${url}`)
-        t.ok(kept === undefined || kept.body === cache.body(`k${key}`), 'an answer never outlives its body')
+        const cached = cache.response(`/${key}/${url}`)
+        t.ok(cached === undefined || cached.body === cache.body(`k${key}`), 'an answer never outlives its body')
       }
       cache.clear()
-      t.strictSame(cache.held, { bodies: 0, urls: 0, bytes: 0 })
+      t.strictSame(cache.usage, { bodies: 0, urls: 0, bytes: 0 })
     }),
     { numRuns: 60 },
   )
 
   const cache = new ResponseCache(limits)
   const topic = topicAt(1)
-  cache.keepBody('used', bodyOf(topic, 'x'))
+  cache.cacheBody('used', bodyOf(topic, 'x'))
   for (let i = 0; i < 100; i++) {
     t.ok(cache.body('used'), `after ${i} others`)
-    cache.keepBody(`other${i}`, bodyOf(topic, 'y'))
+    cache.cacheBody(`other${i}`, bodyOf(topic, 'y'))
   }
   topic.index = 2 as Topic['index']
   t.equal(cache.body('used'), undefined, 'a topic that moved makes it stale')
@@ -58,7 +58,7 @@ void t.test('the response cache respects its limits and retains entries in use',
 
 const request = (path: string, search: string, pretty = false) => ({
   path,
-  query: new Query(search),
+  query: new RequestQuery(search),
   pretty,
   consul: consulVersions['1.10'],
 })
@@ -169,20 +169,20 @@ void t.test('a cached response always equals a freshly built one', async t => {
     fc.tuple(fc.constant('drop' as const), fc.nat(2), fc.nat(3)),
     fc.tuple(fc.constant('read' as const), fc.nat(paths.length - 1)),
   )
-  const keeping = await serve(t)
+  const caching = await serve(t)
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 25 }), async steps => {
-      for (const one of steps) await run(keeping, one)
-      const kept = await Promise.all(paths.map(async path => (await keeping.get(path)).body))
-      const again = await Promise.all(paths.map(async path => (await keeping.get(path)).body))
+      for (const one of steps) await run(caching, one)
+      const cached = await Promise.all(paths.map(async path => (await caching.get(path)).body))
+      const again = await Promise.all(paths.map(async path => (await caching.get(path)).body))
       // One that has kept nothing, not even parts of answers.
-      const newcomer = createHttpServer({ ...keeping, clock: systemClock, random: () => 0, alwaysCurrent: true })
+      const newcomer = createHttpServer({ ...caching, clock: systemClock, random: () => 0, alwaysCurrent: true })
       const fresh = await Promise.all(
         paths.map(async path => (await newcomer.get(path, new AbortController().signal)).body),
       )
       for (const [i, path] of paths.entries()) {
-        if (kept[i] !== fresh[i] || again[i] !== fresh[i])
-          throw new Error(`${path}: kept ${kept[i] ?? ''}, fresh ${fresh[i] ?? ''}`)
+        if (cached[i] !== fresh[i] || again[i] !== fresh[i])
+          throw new Error(`${path}: kept ${cached[i] ?? ''}, fresh ${fresh[i] ?? ''}`)
       }
     }),
     { numRuns: 40 },

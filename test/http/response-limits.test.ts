@@ -5,7 +5,7 @@ import { BodySerializer, jsonList } from '../../src/http/response/body-serialize
 import { layoutJson } from '../../src/http/response/json-layout.js'
 import { StreamMemory } from '../../src/http/response/stream-memory.js'
 import { until } from '../support/until.js'
-import { follow } from './support/follow.js'
+import { openStream } from './support/open-stream.js'
 import { serve, type Served } from './support/serve.js'
 import { client, server } from './support/server-and-client.js'
 import { settingsWith } from './support/settings.js'
@@ -106,26 +106,23 @@ for (const role of ['a server', 'a client agent'])
     const value = Buffer.alloc(64 * mebibyte + 1)
     await upstream.catalog.execute(kvPut({ key: 'large', value, flags: 0n }))
     const agent = role === 'a server' ? upstream : await client(t, [upstream.address])
-    const { events } = follow(t, agent, ['/v1/kv/large?raw', '/v1/kv/large?raw', '/v1/kv/large?keys'])
+    const { events } = openStream(t, agent, ['/v1/kv/large?raw', '/v1/kv/large?raw', '/v1/kv/large?keys'])
     await until('every watch has a response', () => events.length === 3)
     const tooLarge = '413 Response (67108865 bytes) too large, max size for one stream: 67108864 bytes.'
     t.strictSame(events.map(({ status, body }) => `${status} ${body}`).sort(), ['200 ["large"]', tooLarge, tooLarge])
   })
 
-void t.test(
-  'watches share a per-stream and a per-agent limit, and closing a stream frees its share',
-  async t => {
-    const memory = new StreamMemory()
-    const [first, second, third] = [memory.open(), memory.open(), memory.open()]
-    for (const share of [first, first, second]) share.reserve(0, 64 * mebibyte)
-    t.throws(() => {
-      first.reserve(1, mebibyte)
-    }, /max size for one stream/)
-    const grow = (): void => {
-      third.reserve(0, mebibyte)
-    }
-    t.throws(grow, /max size for all streams/)
-    first.release()
-    t.doesNotThrow(grow)
-  },
-)
+void t.test('watches share a per-stream and a per-agent limit, and closing a stream frees its share', async t => {
+  const memory = new StreamMemory()
+  const [first, second, third] = [memory.open(), memory.open(), memory.open()]
+  for (const share of [first, first, second]) share.reserve(0, 64 * mebibyte)
+  t.throws(() => {
+    first.reserve(1, mebibyte)
+  }, /max size for one stream/)
+  const grow = (): void => {
+    third.reserve(0, mebibyte)
+  }
+  t.throws(grow, /max size for all streams/)
+  first.release()
+  t.doesNotThrow(grow)
+})

@@ -3,34 +3,34 @@ import net from 'node:net'
 import t from 'tap'
 import { milliseconds } from '../../src/lib/time/duration.js'
 import { until } from '../support/until.js'
-import { ask } from './support/ask.js'
+import { sendRequest } from './support/send-request.js'
 import { serve } from './support/serve.js'
 import { settingsWith } from './support/settings.js'
 
 void t.test('requests that name a namespace or partition are rejected', async t => {
   const { get, put } = await serve(t)
   await put('/v1/kv/k', "everybody's")
-  const refused = (what: string) => `Invalid ${what} are a Consul Enterprise feature`
+  const rejected = (what: string) => `Invalid ${what} are a Consul Enterprise feature`
   const cases: readonly [string, string, Record<string, string>, string][] = [
-    ['PUT', '/v1/kv/k?ns=team', {}, refused('query parameter: "ns" - Namespaces')],
-    ['DELETE', '/v1/kv/?recurse&ns=team', {}, refused('query parameter: "ns" - Namespaces')],
-    ['PUT', '/v1/kv/k?partition=p', {}, refused('query parameter: "partition" - Partitions')],
-    ['PUT', '/v1/session/create?ns=team', {}, refused('query parameter: "ns" - Namespaces')],
-    ['PUT', '/v1/txn', { 'X-Consul-Namespace': 'team' }, refused('header: "X-Consul-Namespace" - Namespaces')],
-    ['GET', '/v1/health/service/web?ns=team', {}, refused('query parameter: "ns" - Namespaces')],
+    ['PUT', '/v1/kv/k?ns=team', {}, rejected('query parameter: "ns" - Namespaces')],
+    ['DELETE', '/v1/kv/?recurse&ns=team', {}, rejected('query parameter: "ns" - Namespaces')],
+    ['PUT', '/v1/kv/k?partition=p', {}, rejected('query parameter: "partition" - Partitions')],
+    ['PUT', '/v1/session/create?ns=team', {}, rejected('query parameter: "ns" - Namespaces')],
+    ['PUT', '/v1/txn', { 'X-Consul-Namespace': 'team' }, rejected('header: "X-Consul-Namespace" - Namespaces')],
+    ['GET', '/v1/health/service/web?ns=team', {}, rejected('query parameter: "ns" - Namespaces')],
     // The first answer is kept, and the next two are not it.
     ['GET', '/v1/kv/k', {}, ''],
-    ['GET', '/v1/kv/k', { 'X-Consul-Namespace': 'team' }, refused('header: "X-Consul-Namespace" - Namespaces')],
-    ['GET', '/v1/kv/k', { 'X-Consul-Partition': 'p' }, refused('header: "X-Consul-Partition" - Partitions')],
+    ['GET', '/v1/kv/k', { 'X-Consul-Namespace': 'team' }, rejected('header: "X-Consul-Namespace" - Namespaces')],
+    ['GET', '/v1/kv/k', { 'X-Consul-Partition': 'p' }, rejected('header: "X-Consul-Partition" - Partitions')],
     ['GET', '/v1/kv/k?ns=&partition=', { 'X-Consul-Namespace': '' }, ''],
     ['GET', '/v1/agent/self?ns=team', {}, ''],
-    ['GET', '/v1/agent/services?ns=team', {}, refused('query parameter: "ns" - Namespaces')],
+    ['GET', '/v1/agent/services?ns=team', {}, rejected('query parameter: "ns" - Namespaces')],
   ]
-  for (const [method, path, headers, refusal] of cases) {
+  for (const [method, path, headers, rejection] of cases) {
     const reply = await get(path, { method, headers, ...(method === 'PUT' && { body: '[]' }) })
     t.strictSame(
-      refusal === '' ? reply.status : [reply.status, reply.body],
-      refusal === '' ? 200 : [400, refusal],
+      rejection === '' ? reply.status : [reply.status, reply.body],
+      rejection === '' ? 200 : [400, rejection],
       `${method} ${path} ${JSON.stringify(headers)}`,
     )
   }
@@ -106,7 +106,7 @@ void t.test('unsupported methods and unknown or malformed paths get the expected
     ['GET', '/v1/health/service/web?passing=maybe', 400, {}, 'Invalid value for ?passing'],
   ]
   for (const [method, path, status, headers, body] of cases) {
-    const reply = await ask(port, path, { method })
+    const reply = await sendRequest(port, path, { method })
     t.equal(reply.status, status, `${method} ${path}`)
     t.equal(reply.body, body, `${method} ${path}`)
     for (const [name, value] of Object.entries(headers))
@@ -139,11 +139,14 @@ void t.test('block_endpoints, allow_write_http_from and response_headers apply a
     2,
     'headers that break things are left out and logged',
   )
-  const refused = await put('/v1/agent/service/register', { Name: 'a' })
-  t.equal(refused.status, 403)
-  t.equal(refused.body, 'Access is restricted')
+  const rejected = await put('/v1/agent/service/register', { Name: 'a' })
+  t.equal(rejected.status, 403)
+  t.equal(rejected.body, 'Access is restricted')
   t.equal((await get('/v1/agent/services')).status, 200)
-  t.equal((await ask(server.addresses[0]?.port ?? 0, '/v1/agent/service/register', { method: 'OPTIONS' })).status, 200)
+  t.equal(
+    (await sendRequest(server.addresses[0]?.port ?? 0, '/v1/agent/service/register', { method: 'OPTIONS' })).status,
+    200,
+  )
 
   await get('/v1/catalog/nodes')
   server.update({
@@ -230,7 +233,7 @@ void t.test('an agent that is shutting down rejects requests immediately', async
 
 void t.test('oversized or malformed bodies and unknown keys are rejected', async t => {
   const { put, port } = await serve(t)
-  const faults: readonly [string, string | Buffer, number, RegExp][] = [
+  const invalidBodies: readonly [string, string | Buffer, number, RegExp][] = [
     ['/v1/catalog/register', '', 400, /^Request decode failed: EOF/],
     ['/v1/catalog/register', '{\n  "Node": "x",\n  oops\n}', 400, /^Request decode failed: 3:3 /],
     ['/v1/catalog/register', '{', 400, /^Request decode failed: 1:2 expected "}"/],
@@ -266,7 +269,7 @@ void t.test('oversized or malformed bodies and unknown keys are rejected', async
     ],
     ['/v1/agent/check/update/x', '{"Status":"fine"}', 400, /^Invalid check status: 'fine'$/],
   ]
-  for (const [path, body, status, message] of faults) {
+  for (const [path, body, status, message] of invalidBodies) {
     const reply = await put(path, body, {
       headers: { 'content-type': 'application/x-www-form-urlencoded; nonsense=;;' },
     })
@@ -307,19 +310,19 @@ void t.test('connections over the per-client limit get 429, and invalid HTTP is 
     })
   const sockets = [await open(), await open(), await open()]
   const fourth = await open()
-  let answer = ''
+  let response = ''
   fourth.on('data', chunk => {
-    answer += chunk.toString()
+    response += chunk.toString()
   })
   fourth.write('GET /v1/status/leader HTTP/1.1\r\nHost: x\r\n\r\n')
   await new Promise(resolve => fourth.once('close', resolve))
-  t.match(answer, /^HTTP\/1\.1 429 Too Many Requests\r\n/)
-  t.match(answer, /Retry-After: 1/)
-  t.notMatch(answer, /8300/, 'its request is not answered')
+  t.match(response, /^HTTP\/1\.1 429 Too Many Requests\r\n/)
+  t.match(response, /Retry-After: 1/)
+  t.notMatch(response, /8300/, 'its request is not answered')
   t.equal(metrics.values.get('http.refused_connections'), 1)
   t.match(JSON.stringify(logs.root.lines), /warn.*limits\.http_max_conns_per_client/i)
   for (const socket of sockets) socket.destroy()
-  await until('there is room again', async () => (await ask(port, '/v1/status/leader')).status === 200)
+  await until('there is room again', async () => (await sendRequest(port, '/v1/status/leader')).status === 200)
 
   const odd: readonly [string, RegExp][] = [
     ['nonsense\r\n\r\n', /^HTTP\/1\.1 400 /],

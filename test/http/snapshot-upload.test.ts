@@ -65,7 +65,7 @@ void t.test('snapshots are saved one at a time, and not for disconnected clients
     now--
     return save(options)
   }
-  const asked = Array.from({ length: 3 }, () => served.get('/v1/snapshot'))
+  const pending = Array.from({ length: 3 }, () => served.get('/v1/snapshot'))
   await until('the first is being made', () => release.length === 1)
   const forced = net.connect(served.port, '127.0.0.1')
   forced.on('error', () => undefined)
@@ -77,6 +77,6 @@ void t.test('snapshots are saved one at a time, and not for disconnected clients
     await until('the next is being made', () => release.length === 1)
     release.pop()?.()
   }
-  for (const reply of await Promise.all(asked)) t.equal(reply.status, 200)
+  for (const reply of await Promise.all(pending)) t.equal(reply.status, 200)
   t.strictSame([most, made], [1, 3])
 })

@@ -3,7 +3,7 @@ import { createQuery, kvPut, register } from '../../src/catalog/index.js'
 import { Endpoints } from '../../src/http/server/endpoint.js'
 import { queryData } from '../catalog/queries/samples.js'
 import { until } from '../support/until.js'
-import { follow } from './support/follow.js'
+import { openStream } from './support/open-stream.js'
 import { registered } from './support/registered.js'
 import type { Served } from './support/serve.js'
 import { client, server } from './support/server-and-client.js'
@@ -19,7 +19,7 @@ async function busyTargets(t: Test, agent: Served): Promise<readonly string[]> {
   const requests = t.capture(Endpoints.prototype, 'local', Reflect.get(Endpoints.prototype, 'local'))
   const started = performance.now()
   const marked = targets.map((target, at) => `${target}${target.includes('?') ? '&' : '?'}mark=${at}`)
-  for (let at = 0; at < marked.length; at += 24) follow(t, agent, marked.slice(at, at + 24))
+  for (let at = 0; at < marked.length; at += 24) openStream(t, agent, marked.slice(at, at + 24))
   const counts = targets.map(() => 0)
   await until('every target is requested, and a second has passed', () => {
     for (const { args } of requests()) {

@@ -2,13 +2,13 @@ import t from 'tap'
 import { kvPut } from '../../src/catalog/index.js'
 import { addPolicy, addToken, byName } from '../acl/store/requests.js'
 import { until } from '../support/until.js'
-import { follow } from './support/follow.js'
+import { openStream } from './support/open-stream.js'
 import { serve } from './support/serve.js'
 
 void t.test('a stream sends the responses to several requests, and resends each when it changes', async t => {
   const served = await serve(t)
   const { put, membership } = served
-  const { events, bodies } = follow(t, served, ['/v1/kv/a?raw', '/v1/kv/list?keys', '/v1/agent/members'])
+  const { events, bodies } = openStream(t, served, ['/v1/kv/a?raw', '/v1/kv/list?keys', '/v1/agent/members'])
   await until('all are answered', () => events.length === 3)
   t.match(
     events.toSorted((a, b) => a.watch - b.watch),
@@ -30,7 +30,7 @@ void t.test('a stream sends only the changed part of a long response', async t =
   const { catalog } = served
   const value = (text: string): Buffer => Buffer.from(text)
   for (let i = 100; i < 300; i++) await catalog.execute(kvPut({ key: `many/é${i}`, value: value('old'), flags: 0n }))
-  const { events, bodies } = follow(t, served, ['/v1/kv/many?recurse'])
+  const { events, bodies } = openStream(t, served, ['/v1/kv/many?recurse'])
   await until('it is there', () => bodies.length === 1)
   await catalog.execute(kvPut({ key: 'many/é200', value: value('new'), flags: 0n }))
   await until('the change is there', () => events.length === 2)
@@ -43,7 +43,7 @@ void t.test('a watch with an index gets only newer responses', async t => {
   const { get, put } = served
   await put('/v1/kv/a', 'old')
   const index = String((await get('/v1/kv/a')).headers['x-consul-index'])
-  const { events, bodies } = follow(t, served, [`/v1/kv/a?raw&index=${index}`, '/v1/status/leader'])
+  const { events, bodies } = openStream(t, served, [`/v1/kv/a?raw&index=${index}`, '/v1/status/leader'])
   await until('the other one is answered', () => events.length === 1)
   await put('/v1/kv/a', 'new')
   await until('the change is there', () => bodies[0] === 'new')
@@ -56,7 +56,7 @@ void t.test("each watched request is authorized with the client's token, again f
   for (const key of ['mine', 'theirs']) await catalog.execute(kvPut({ key, value: Buffer.from(key), flags: 0n }))
   await addPolicy(catalog, 'mine', 'key "mine" { policy = "read" }')
   const { secret } = await addToken(catalog, { policies: [byName('mine')] })
-  const { events, bodies } = follow(t, served, ['/v1/kv/mine?raw', '/v1/kv/theirs?raw', '/v1/agent/self'], {
+  const { events, bodies } = openStream(t, served, ['/v1/kv/mine?raw', '/v1/kv/theirs?raw', '/v1/agent/self'], {
     'X-Consul-Token': secret,
   })
   await until('all are answered', () => events.length === 3)
@@ -83,7 +83,7 @@ void t.test('a stream rejects requests that cannot be watched', async t => {
     t.equal(status, 400, query.slice(0, 50))
     t.match(headers['x-muster-hint'], /\?watch=/)
   }
-  const { events } = follow(t, await serve(t), ['/v1/agent/monitor'])
+  const { events } = openStream(t, await serve(t), ['/v1/agent/monitor'])
   await until('it is answered', () => events.length === 1)
   t.match(events, [{ status: 400, body: 'this endpoint streams its response; request it separately' }])
 })

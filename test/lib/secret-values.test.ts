@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import path from 'node:path'
 import t from 'tap'
 import { createCheckRunner, kinds } from '../../src/checks/index.js'
-import { missedExpectation } from '../../src/checks/kinds/http/compare-response.js'
+import { findMismatch } from '../../src/checks/kinds/http/compare-response.js'
 import { http } from '../../src/checks/kinds/http/schema.js'
 import { readRedactedFile } from '../../src/config/redacted-file.js'
 import { runHandler } from '../../src/consumers/watch/handler.js'
@@ -69,7 +69,7 @@ t.test('the message of a failed HTTP check expectation masks the secrets that it
     [{ json: { '': [text] } }, '1'],
   ] as const
   for (const [expect, body] of cases) {
-    const message = missedExpectation(expect, { ...response, body: Buffer.from(body) }, secrets)
+    const message = findMismatch(expect, { ...response, body: Buffer.from(body) }, secrets)
     t.match(message, 'token <hidden>')
     t.notMatch(message, anyPart)
   }

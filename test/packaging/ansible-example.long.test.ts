@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import t from 'tap'
 import { readEncryptionKey } from '../../src/lib/tls/index.js'
 import { until } from '../support/until.js'
-import { allAddresses, bootFleet, key, lookUp, management } from './ansible-fleet.js'
+import { allAddresses, bootFleet, key, lookup, management } from './ansible-fleet.js'
 import { packageFile } from './packages.js'
 
 t.test("the manual's playbook installs a cluster in one batch", async t => {
@@ -14,6 +14,6 @@ t.test("the manual's playbook installs a cluster in one batch", async t => {
   s1.write('/root/group_vars/all.json', JSON.stringify(vault))
   s1.write('/root/hosts', '[servers]\n10.0.0.[1:3]\n[clients]\n10.0.0.4\n')
   await s1.get('cd && LC_ALL=C.UTF-8 ANSIBLE_PIPELINING=1 ansible-playbook -i hosts --become-method=su play.yml')
-  await until('the client resolves all instances', async () => (await lookUp(client, 'web')) === allAddresses)
+  await until('the client resolves all instances', async () => (await lookup(client, 'web')) === allAddresses)
   t.equal((await client.sh(`grep -rlF -e ${management} -e ${key} /etc /root /tmp /var/lib /var/log`)).out, '')
 })

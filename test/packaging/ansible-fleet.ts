@@ -71,7 +71,7 @@ export async function bootFleet(t: Test, debianPackage: string) {
   }
 }
 
-export const lookUp = (machine: FleetMachine, service: string): Promise<string> =>
+export const lookup = (machine: FleetMachine, service: string): Promise<string> =>
   machine.get(`dig +short @127.0.0.1 -p 8600 ${service}.service.consul | sort`)
 
 export const allAddresses = '10.0.0.1\n10.0.0.2\n10.0.0.3\n10.0.0.4'

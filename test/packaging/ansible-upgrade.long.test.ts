@@ -2,7 +2,7 @@
 import t from 'tap'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
-import { allAddresses, bootFleet, lookUp, web, withAcls } from './ansible-fleet.js'
+import { allAddresses, bootFleet, lookup, web, withAcls } from './ansible-fleet.js'
 import { debianPackageOf } from './earlier-package.js'
 import { packageFile } from './packages.js'
 
@@ -37,6 +37,6 @@ t.test('the Ansible role upgrades a cluster installed by the role and package of
     t.equal(await client.get('muster kv get color'), 'red')
     await mustPlay({ vars })
     t.match((await client.sh('muster kv get color')).err, /Permission denied/)
-    t.equal(await lookUp(client, 'web'), allAddresses)
+    t.equal(await lookup(client, 'web'), allAddresses)
   })
 })

@@ -1,6 +1,6 @@
 import t, { type Test } from 'tap'
 import { until } from '../support/until.js'
-import { allAddresses, bootFleet, db, key, lookUp, management, password, web, withAcls } from './ansible-fleet.js'
+import { allAddresses, bootFleet, db, key, lookup, management, password, web, withAcls } from './ansible-fleet.js'
 import { packageFile } from './packages.js'
 
 const debianPackage = packageFile(`_${process.arch === 'x64' ? 'amd64' : 'arm64'}.deb`)
@@ -21,7 +21,7 @@ t.test('the Ansible role installs and maintains a cluster with ACLs', async t =>
   await t.test('the Ansible role installs one machine at a time, without printing a secret', async t => {
     await assertNoSecret(t, await mustPlay({ vars, serial: 1, flags: '-vvv --diff' }))
     for (const machine of machines)
-      await until(`${machine.name} resolves all instances`, async () => (await lookUp(machine, 'web')) === allAddresses)
+      await until(`${machine.name} resolves all instances`, async () => (await lookup(machine, 'web')) === allAddresses)
     t.match((await client.sh('muster kv put color red')).err, /Permission denied/)
     t.equal((await client.sh(`grep -rlF ${management} /etc /root /run /tmp /var/lib /var/log /var/tmp`)).out, '')
     t.equal(await s2.get('ls /var/lib/muster/node-id'), '/var/lib/muster/node-id')
@@ -47,7 +47,7 @@ t.test('the Ansible role installs and maintains a cluster with ACLs', async t =>
       t.ok(message.test(out), `${message}`, { out: out.slice(-1500) })
       await assertNoSecret(t, out)
     }
-    t.equal(await lookUp(client, 'web'), allAddresses, 'a failed run removes nothing')
+    t.equal(await lookup(client, 'web'), allAddresses, 'a failed run removes nothing')
   })
 
   const servers = { restart_grace: '1m' }
@@ -68,7 +68,7 @@ t.test('the Ansible role installs and maintains a cluster with ACLs', async t =>
     await assertNoSecret(t, await mustPlay({ vars, servers, flags: '-v --diff' }))
     t.strictSame(await restartOrder(since), ['s3', 's1', 's2'])
     t.equal(await client.get('cd /etc/muster && ls db* own* web* || true'), 'own.json\nweb.json')
-    await until('the service is gone', async () => (await lookUp(client, 'db')) === '')
+    await until('the service is gone', async () => (await lookup(client, 'db')) === '')
   })
 
   await t.test('the Ansible role aborts at the first server that does not come back', async t => {

@@ -1,10 +1,10 @@
 import type { Test } from 'tap'
-import { shown, stepsOf, type PlacedBlock } from '../support/shell-document.js'
+import { outputPattern, stepsOf, type LocatedBlock } from '../support/shell-document.js'
 import { until } from '../support/until.js'
 import type { FleetMachine } from './machine.js'
 
 /** The machines that the first line of a block names, such as `# On each server`. */
-async function machinesOf({ text, where }: PlacedBlock, fleet: readonly FleetMachine[]): Promise<FleetMachine[]> {
+async function machinesOf({ text, where }: LocatedBlock, fleet: readonly FleetMachine[]): Promise<FleetMachine[]> {
   const [, name, condition, unit] = /^# On (each server|every machine|\w+)(?: (with|without) (\S+))?\n/.exec(text) ?? []
   if (name === undefined) throw new Error(`${where} does not say where it runs`)
   const named: FleetMachine[] = []
@@ -35,7 +35,7 @@ async function inShell(machine: FleetMachine, commands: string): Promise<{ faile
  */
 export async function runOnMachines(
   t: Test,
-  blocks: readonly PlacedBlock[],
+  blocks: readonly LocatedBlock[],
   fleet: readonly FleetMachine[],
 ): Promise<void> {
   for (const block of blocks) {
@@ -44,7 +44,7 @@ export async function runOnMachines(
       for (const { command, prints } of stepsOf(block)) {
         const attempt = async (): Promise<true> => {
           const { failed, printed } = await inShell(machine, command)
-          if (failed || (prints !== undefined && !shown(prints).test(printed.trimEnd())))
+          if (failed || (prints !== undefined && !outputPattern(prints).test(printed.trimEnd())))
             throw new Error(`${where}:\n${printed}\n${await machine.get('journalctl -n 40 -u muster -u "muster-*"')}`)
           return true
         }

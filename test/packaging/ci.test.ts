@@ -5,8 +5,8 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { defaultLoadersSync } from 'cosmiconfig'
 import t, { type Test } from 'tap'
-import { plainly, program } from '../support/agent-process.js'
-import { run, type Outcome } from '../support/run.js'
+import { withoutNodeOptions, program } from '../support/agent-process.js'
+import { run, type RunResult } from '../support/run.js'
 import { fencedBlocks } from '../support/shell-document.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
@@ -38,7 +38,7 @@ const { writeTarball } = (await import(pathToFileURL(path.resolve('tools/package
 }
 
 /** A user's config folder, and a copy of the repository into which releases are downloaded. */
-interface Place {
+interface Workspace {
   readonly folder: string
   readonly copy: string
   /** A local URL in place of GitHub's. */
@@ -47,7 +47,7 @@ interface Place {
 }
 
 /** Creates a workspace whose release has the layout of `npm run package`, and runs this build. */
-function place(t: Test): Place {
+function createWorkspace(t: Test): Workspace {
   const [folder, copy, server] = [temporaryDirectory(t), temporaryDirectory(t), temporaryDirectory(t)]
   for (const file of ['package.json', 'packaging/ci/muster.sh']) fs.cpSync(file, path.join(copy, file))
   const release = path.join(server, `owner/muster/releases/download/v${version}`)
@@ -70,10 +70,10 @@ function place(t: Test): Place {
 }
 
 /** Runs the action as GitHub's runner does, and resolves with its result and report path. */
-async function act(
-  { folder, copy, server }: Place,
+async function runAction(
+  { folder, copy, server }: Workspace,
   inputs: Readonly<Record<string, string>>,
-): Promise<Outcome & { readonly report: string }> {
+): Promise<RunResult & { readonly report: string }> {
   for (const name of Object.keys(inputs)) if (!(name in action.inputs)) throw new Error(`the action has no ${name}`)
   const values: Record<string, string> = {
     'github.server_url': server,
@@ -90,15 +90,18 @@ async function act(
   if (step?.shell !== 'bash' || more.length > 0) throw new Error('the action is one step for bash')
   const output = path.join(copy, 'output')
   fs.writeFileSync(output, '')
-  const outcome = await run(...plainly('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', step.run]), {
-    cwd: folder,
-    env: {
-      GITHUB_ACTION_PATH: copy,
-      GITHUB_OUTPUT: output,
-      RUNNER_TEMP: copy,
-      ...Object.fromEntries(Object.entries(step.env).map(([name, text]) => [name, filled(text)])),
+  const outcome = await run(
+    ...withoutNodeOptions('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', step.run]),
+    {
+      cwd: folder,
+      env: {
+        GITHUB_ACTION_PATH: copy,
+        GITHUB_OUTPUT: output,
+        RUNNER_TEMP: copy,
+        ...Object.fromEntries(Object.entries(step.env).map(([name, text]) => [name, filled(text)])),
+      },
     },
-  })
+  )
   for (const line of fs.readFileSync(output, 'utf8').split('\n').filter(Boolean)) {
     const at = line.indexOf('=')
     values[`steps.${step.id}.outputs.${line.slice(0, at)}`] = line.slice(at + 1)
@@ -108,10 +111,10 @@ async function act(
 }
 
 t.test('the GitHub action annotates config errors, and writes a report if a format is given', async t => {
-  const here = place(t)
-  t.matchStrict(await act(here, { paths: 'conf' }), { code: 0, out: /^muster v.*\n/, err: '', report: '' })
+  const workspace = createWorkspace(t)
+  t.matchStrict(await runAction(workspace, { paths: 'conf' }), { code: 0, out: /^muster v.*\n/, err: '', report: '' })
 
-  const bad = await act(here, { paths: 'conf\nbad one.json\n', format: 'sarif' })
+  const bad = await runAction(workspace, { paths: 'conf\nbad one.json\n', format: 'sarif' })
   t.equal(bad.code, 1)
   t.match(bad.out, /^::error file=bad one\.json,line=1,col=29,title=unknown-key::/m)
   const { runs } = JSON.parse(fs.readFileSync(bad.report, 'utf8')) as { runs: [{ results: { ruleId: string }[] }] }
@@ -120,26 +123,29 @@ t.test('the GitHub action annotates config errors, and writes a report if a form
     ['unknown-key'],
   )
 
-  t.match(await act(here, { paths: '' }), { code: 1, err: /at least one/ })
-  t.match(await act(here, { paths: 'conf', format: 'pdf' }), { code: 1, err: /"pdf" is not known/ })
-  t.match(await act(here, { paths: 'conf', version: 'v9.9.9' }), { code: 1, err: /is there a release 9\.9\.9\?/ })
+  t.match(await runAction(workspace, { paths: '' }), { code: 1, err: /at least one/ })
+  t.match(await runAction(workspace, { paths: 'conf', format: 'pdf' }), { code: 1, err: /"pdf" is not known/ })
+  t.match(await runAction(workspace, { paths: 'conf', version: 'v9.9.9' }), {
+    code: 1,
+    err: /is there a release 9\.9\.9\?/,
+  })
 })
 
 t.test('the GitHub action does not run a download whose checksum is wrong or missing', async t => {
-  const here = place(t)
-  const sums = path.join(here.release, 'SHA256SUMS')
+  const workspace = createWorkspace(t)
+  const sums = path.join(workspace.release, 'SHA256SUMS')
   const text = fs.readFileSync(sums, 'utf8')
   const [another = ''] = text.split('\n')
   for (const wrong of [text.replace(/^\w+(?= {2}muster)/m, '1'.repeat(64)), another]) {
     fs.writeFileSync(sums, wrong)
-    const { code, out } = await act(here, { paths: 'conf' })
+    const { code, out } = await runAction(workspace, { paths: 'conf' })
     t.strictSame([code, out], [1, ''])
-    t.strictSame(fs.readdirSync(path.join(here.copy, 'release')), [], 'nothing of it stays')
+    t.strictSame(fs.readdirSync(path.join(workspace.copy, 'release')), [], 'nothing of it stays')
   }
 })
 
 t.test('the pre-commit hook validates the files passed to it', async t => {
-  const { folder, copy, server } = place(t)
+  const { folder, copy, server } = createWorkspace(t)
   const [hook, ...more] = yaml('.pre-commit-hooks.yaml') as readonly Hook[]
   if (hook === undefined || more.length > 0) throw new Error('there is one hook')
   const files = new RegExp(hook.files)
@@ -150,8 +156,11 @@ t.test('the pre-commit hook validates the files passed to it', async t => {
   await run('git', ['init', '--quiet', copy])
   await run('git', ['-C', copy, 'remote', 'add', 'origin', `${server}/owner/muster.git`])
   const [entry = '', ...args] = hook.entry.split(' ')
-  const commit = (...names: string[]): Promise<Outcome> =>
-    run(...plainly(path.join(copy, entry), [...args, ...names]), { cwd: folder, env: { GIT_DIR: '/nowhere' } })
+  const commit = (...names: string[]): Promise<RunResult> =>
+    run(...withoutNodeOptions(path.join(copy, entry), [...args, ...names]), {
+      cwd: folder,
+      env: { GIT_DIR: '/nowhere' },
+    })
   t.matchStrict(await commit('conf/good.json'), { code: 0, err: '' })
   t.match(await commit('conf/good.json', 'bad one.json'), { code: 1, err: /bad one\.json:1:29 error unknown-key/ })
 })

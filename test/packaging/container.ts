@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
-import { run, type Outcome } from '../support/run.js'
+import { run, type RunResult } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
@@ -28,7 +28,7 @@ export interface Container {
   /** The host PID of the container's process 1. */
   readonly firstProcess: () => Promise<string>
   /** Like `docker exec`. */
-  readonly exec: (...command: readonly string[]) => Promise<Outcome>
+  readonly exec: (...command: readonly string[]) => Promise<RunResult>
   /** Like `docker kill`. */
   readonly kill: (signal: NodeJS.Signals) => Promise<void>
   /** Like `docker wait`. */

@@ -19,7 +19,7 @@ const hierarchies = [
 export function inOwnControlGroups(t: Test): readonly [string, ...string[]] {
   // One name in all hierarchies: systemd-nspawn copies the path from one to the other.
   const name = `muster-test-${randomUUID()}`
-  const groups = presentGroups().map(group => path.join(group, name))
+  const groups = currentGroups().map(group => path.join(group, name))
   for (const group of groups) fs.mkdirSync(group)
   t.teardown(async () => {
     for (const group of groups)
@@ -33,7 +33,7 @@ export function inOwnControlGroups(t: Test): readonly [string, ...string[]] {
 }
 
 /** The directories of this process's cgroups. */
-function presentGroups(): readonly string[] {
+function currentGroups(): readonly string[] {
   const lines = fs.readFileSync('/proc/self/cgroup', 'utf8').trim().split('\n')
   return hierarchies.flatMap(({ name, mounts }) => {
     const group = lines.map(line => line.split(':')).find(fields => fields[1] === name)?.[2]

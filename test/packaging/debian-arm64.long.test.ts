@@ -6,7 +6,7 @@ import t, { type Test } from 'tap'
 import { run } from '../support/run.js'
 import { until } from '../support/until.js'
 import { debianRoot, must } from './debian-root.js'
-import { layOver } from './machine.js'
+import { mountOverlay } from './machine.js'
 import { packageFile, withoutArm64 } from './packages.js'
 
 /** Registers QEMU for arm64 programs in any root directory, unless the machine already has such a handler. */
@@ -28,7 +28,7 @@ async function emulate(t: Test): Promise<void> {
 
 t.test('the arm64 Debian package installs, runs and can be purged', { skip: withoutArm64('_arm64.deb') }, async t => {
   await emulate(t)
-  const root = await layOver(t, await debianRoot('debian-arm64', ['--arch=arm64']))
+  const root = await mountOverlay(t, await debianRoot('debian-arm64', ['--arch=arm64']))
   const inside = (...command: string[]): string[] => ['--mount', '--net', '--pid', '--fork', 'chroot', root, ...command]
   const get = async (...command: string[]): Promise<string> => {
     const { code, out, err } = await run('unshare', inside(...command), { timeout: 300_000 })

@@ -21,13 +21,13 @@ export async function debianRoot(
     .slice(0, 8)
   const root = path.resolve('node_modules/.cache/muster', `${name}-${digest}`)
   if (fs.existsSync(root)) return root
-  const unfinished = `${root}.${process.pid}`
-  fs.mkdirSync(unfinished, { recursive: true })
-  await must('debootstrap', ['--variant=minbase', ...options, suite, unfinished])
-  await complete(unfinished)
+  const staging = `${root}.${process.pid}`
+  fs.mkdirSync(staging, { recursive: true })
+  await must('debootstrap', ['--variant=minbase', ...options, suite, staging])
+  await complete(staging)
   // A concurrent test may have built the same system meanwhile.
-  if (fs.existsSync(root)) fs.rmSync(unfinished, { recursive: true })
-  else fs.renameSync(unfinished, root)
+  if (fs.existsSync(root)) fs.rmSync(staging, { recursive: true })
+  else fs.renameSync(staging, root)
   return root
 }
 

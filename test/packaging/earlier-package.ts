@@ -8,8 +8,8 @@ export const debianPackageOf = (commit: string): Promise<string> => packageOf(co
 export const imageOf = (commit: string): Promise<string> => packageOf(commit, 'image', '-image.tar.gz')
 
 /** Builds a package of an earlier commit from the git history, once, and resolves with its path. */
-async function packageOf(commit: string, kind: string, ending: string): Promise<string> {
-  const file = path.resolve('node_modules/.cache/muster', commit + ending)
+async function packageOf(commit: string, kind: string, suffix: string): Promise<string> {
+  const file = path.resolve('node_modules/.cache/muster', commit + suffix)
   if (fs.existsSync(file)) return file
   const nodes = (process.env.MUSTER_NODE?.split(path.delimiter) ?? []).map(node => `--node=${path.resolve(node)}`)
   const script = `
@@ -19,7 +19,7 @@ async function packageOf(commit: string, kind: string, ending: string): Promise<
     cd "$work"
     npm ci
     node tools/package.mjs --kind=${kind} --platform=linux-${process.arch} "\${@:3}"
-    install -D release/*${ending} "$2"`
+    install -D release/*${suffix} "$2"`
   await must('bash', ['-e', '-o', 'pipefail', '-c', script, '-', commit, file, ...nodes])
   return file
 }

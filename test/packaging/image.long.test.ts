@@ -76,7 +76,7 @@ t.test("the image's entry point reaps orphaned processes", async t => {
 t.test("the Kubernetes manifest's preStop hooks stop agents for a restart", async t => {
   const server = startAgent(t, image, ['-server', '-bootstrap-expect=1', '-node=server', '-bind=127.0.0.1'])
   const members = async (): Promise<string> => (await server.exec('muster', 'members')).out
-  const lookUp = async (): Promise<string> =>
+  const lookup = async (): Promise<string> =>
     (await run('nsenter', [`--net=${network}`, 'dig', '+short', '@127.0.0.1', '-p8600', 'web.service.consul'])).out
   await until('the server runs', async () => (await members()).includes('alive'))
   const network = `/proc/${await server.firstProcess()}/ns/net`
@@ -91,10 +91,10 @@ t.test("the Kubernetes manifest's preStop hooks stop agents for a restart", asyn
 
   await t.test('the preStop hook retains the services of a client agent until its next pod runs', async t => {
     const pod = startPod()
-    await until('the service is in DNS', lookUp)
+    await until('the service is in DNS', lookup)
     await pod.exec(...preStop)
     t.match(await members(), /^client: restarting/m)
-    t.equal(await lookUp(), '127.0.0.2\n')
+    t.equal(await lookup(), '127.0.0.2\n')
     t.equal(await pod.exitCode(), 1)
   })
 
@@ -102,13 +102,13 @@ t.test("the Kubernetes manifest's preStop hooks stop agents for a restart", asyn
     const pod = startPod()
     await pod.exec(...preStop)
     t.match(String(await pod.exitCode()), /^(1|140)$/, 'SIGUSR2 kills an agent that has no handler yet')
-    t.equal(await lookUp(), '127.0.0.2\n')
+    t.equal(await lookup(), '127.0.0.2\n')
   })
 
   await t.test('after the preStop hook, a node leaves if no new pod starts within the grace period', async t => {
     await until('the grace is over', async () => !/^client .* alive /m.test(await members()))
     t.match(await members(), /^client .* left /m)
-    t.equal(await lookUp(), '')
+    t.equal(await lookup(), '')
   })
 
   await t.test('the preStop hook stops a server for a restart', async t => {

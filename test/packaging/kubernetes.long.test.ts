@@ -79,14 +79,14 @@ async function startPods(t: Test, api: KubeApiServer, first: Image) {
   return {
     pod,
     muster,
-    lookUp: async (name: string, query: string): Promise<string> => {
+    lookup: async (name: string, query: string): Promise<string> => {
       const { host } = pod(name)
       return (await run('ip', ['netns', 'exec', host.name, 'dig', '+short', `@${host.address}`, '-p8600', query])).out
     },
     sync: () => Promise.all(names.map(name => pod(name).sync())),
-    replace: async (name: string, { keepsData = true } = {}): Promise<void> => {
+    replace: async (name: string, { retainsData: retainsData = true } = {}): Promise<void> => {
       await pod(name).stop()
-      if (!keepsData) volumes[names.indexOf(name)] = temporaryDirectory(t)
+      if (!retainsData) volumes[names.indexOf(name)] = temporaryDirectory(t)
       if (name !== client) await network.readdress(pod(name).host)
       await start(name, image)
     },
@@ -127,11 +127,11 @@ t.test('the Kubernetes manifest installs a working cluster with ACLs', async t =
   })
 
   await kubectl(`patch configmap muster --patch=${declareService}`)
-  const { pod, muster, lookUp, replace } = await startPods(t, api, image)
+  const { pod, muster, lookup, replace } = await startPods(t, api, image)
 
   await t.test('every agent pod serves DNS, and requests without a token are denied', async t => {
     for (const name of [...servers, client])
-      await until(`${name} resolves it`, async () => (await lookUp(name, 'web.service.consul')).includes('10.0.0.4'))
+      await until(`${name} resolves it`, async () => (await lookup(name, 'web.service.consul')).includes('10.0.0.4'))
     t.match(await muster(client, 'kv put color red'), /Permission denied/)
     t.match(await muster(servers[0], 'kv put color red'), /Success/)
     t.equal((await muster(servers[0], 'members')).match(/ alive /g)?.length, 4)
@@ -147,7 +147,7 @@ t.test('the Kubernetes manifest installs a working cluster with ACLs', async t =
   })
 
   await t.test('a server pod that has lost its volume rejoins and gets the data', async t => {
-    await replace(servers[2], { keepsData: false })
+    await replace(servers[2], { retainsData: false })
     await until('it has the data', async () => (await muster(servers[2], 'kv get -stale color')) === 'red\n')
     t.pass()
   })
@@ -160,7 +160,7 @@ t.test('an upgrade from the manifest of 0.2.0 enables ACLs without an outage', a
   await kubectl('apply --filename=-', (await run('git', ['show', `b2e9330c:${manifest}`])).out)
   await kubectl(`create secret generic muster-key --from-literal=key.json5={encrypt:'${key}'}`)
   await kubectl(`patch configmap muster --patch=${declareService}`)
-  const { pod, muster, lookUp, sync, replace } = await startPods(
+  const { pod, muster, lookup, sync, replace } = await startPods(
     t,
     api,
     await unpackImage(t, await imageOf('b2e9330c')),
@@ -170,7 +170,7 @@ t.test('an upgrade from the manifest of 0.2.0 enables ACLs without an outage', a
   /** Every agent resolves the service, and accepts a write. */
   const assertServing = async (step: string): Promise<void> => {
     for (const name of [...servers, client]) {
-      t.match(await lookUp(name, 'web.service.consul'), '10.0.0.4', `${step}: DNS on ${name}`)
+      t.match(await lookup(name, 'web.service.consul'), '10.0.0.4', `${step}: DNS on ${name}`)
       t.match(await muster(name, `kv put ${tokenFlag} round ${++round}`), /Success/, `${step}: a write on ${name}`)
     }
   }
@@ -186,7 +186,7 @@ t.test('an upgrade from the manifest of 0.2.0 enables ACLs without an outage', a
       await assertServing(`${step} ${name}`)
     }
   }
-  await until('the service is in DNS', async () => (await lookUp(client, 'web.service.consul')).includes('10.0.0.4'))
+  await until('the service is in DNS', async () => (await lookup(client, 'web.service.consul')).includes('10.0.0.4'))
 
   await createSecrets()
   await kubectl('apply --filename=packaging/kubernetes/allow-all.yaml')

@@ -20,14 +20,17 @@ function bundleOf(
   packages: Readonly<Record<string, { license?: string; files?: Readonly<Record<string, string>> }>>,
 ): Metafile {
   const root = path.join(temporaryDirectory(t), 'node_modules')
-  for (const [place, { license, files = {} }] of Object.entries(packages)) {
-    const folder = path.join(root, place)
+  for (const [packagePath, { license, files = {} }] of Object.entries(packages)) {
+    const folder = path.join(root, packagePath)
     fs.mkdirSync(folder, { recursive: true })
-    const name = place.split('node_modules/').at(-1)
+    const name = packagePath.split('node_modules/').at(-1)
     fs.writeFileSync(path.join(folder, 'package.json'), JSON.stringify({ name, version: '1.2.3', license }))
     for (const [file, text] of Object.entries(files)) fs.writeFileSync(path.join(folder, file), text)
   }
-  const inputs = Object.keys(packages).map((place): [string, object] => [path.join(root, place, 'lib/index.js'), {}])
+  const inputs = Object.keys(packages).map((packagePath): [string, object] => [
+    path.join(root, packagePath, 'lib/index.js'),
+    {},
+  ])
   return { inputs: Object.fromEntries([['src/main.ts', {}], ...inputs]) }
 }
 
@@ -51,11 +54,11 @@ t.test('the third-party license file lists every bundled package with its licens
 })
 
 t.test('a package without a license or a usable license text cannot be bundled', async t => {
-  const refused = [
+  const rejected = [
     [{ silent: { files: { LICENSE: 'Terms' } } }, /silent\/package\.json names no licence/],
     [{ textless: { license: 'Apache-2.0' } }, /textless ships no text of its licence \(Apache-2\.0\)/],
     // An MIT text names its copyright holder, so another package cannot borrow it.
     [{ a: { license: 'MIT', files: { LICENSE: 'Copyright (c) A' } }, b: { license: 'MIT' } }, /b ships no text/],
   ] as const
-  for (const [packages, message] of refused) t.throws(() => licencesOf(bundleOf(t, packages)), { message })
+  for (const [packages, message] of rejected) t.throws(() => licencesOf(bundleOf(t, packages)), { message })
 })

@@ -4,7 +4,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
 import { Network } from '../support/net.js'
-import { run, type Outcome } from '../support/run.js'
+import { run, type RunResult } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { inOwnControlGroups } from './control-groups.js'
@@ -13,12 +13,12 @@ import { debianRoot, must } from './debian-root.js'
 /** A Debian container that runs systemd, with an isolated network. */
 export interface Machine {
   /** Runs a script as root. */
-  sh(script: string): Promise<Outcome>
+  sh(script: string): Promise<RunResult>
   /** Like `sh`, but resolves with the trimmed output, and rejects if the script fails. */
   get(script: string): Promise<string>
   write(file: string, text: string): void
   /** Copies a file or directory from the host to the machine. */
-  copy(ours: string, place: string): void
+  copy(source: string, destination: string): void
   /** Kills all its processes, as a power failure would. */
   powerOff(): Promise<void>
 }
@@ -38,10 +38,10 @@ const environment = ['HOME=/root', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin
 
 /** Boots a machine, which is removed when the test ends. */
 export async function bootMachine(t: Test): Promise<Machine> {
-  const base = await debianRoot('debian', [`--include=${packages.join(',')}`], unfinished =>
-    must('chroot', [unfinished, 'systemctl', 'disable', ...services]),
+  const base = await debianRoot('debian', [`--include=${packages.join(',')}`], staging =>
+    must('chroot', [staging, 'systemctl', 'disable', ...services]),
   )
-  return boot(t, await layOver(t, base), '--private-network')
+  return boot(t, await mountOverlay(t, base), '--private-network')
 }
 
 /** A machine on a network with others. */
@@ -75,7 +75,7 @@ export async function bootMachines(t: Test, names: readonly string[]): Promise<r
     network.hosts.map(({ name: namespace, address }, i) => {
       const name = names[i] ?? ''
       const install = async (): Promise<FleetMachine> => {
-        const root = await layOver(t, base)
+        const root = await mountOverlay(t, base)
         fs.writeFileSync(path.join(root, 'etc/hostname'), `${name}\n`)
         fs.writeFileSync(path.join(root, 'etc/hosts'), `127.0.0.1 localhost\n127.0.1.1 ${name}\n`)
         const machine = await boot(t, root, `--network-namespace-path=/run/netns/${namespace}`)
@@ -100,20 +100,20 @@ async function boot(t: Test, root: string, network: string): Promise<Machine> {
   const log = fs.openSync(path.join(temporaryDirectory(t), 'log'), 'w')
   const [shell, ...args] = inOwnControlGroups(t)
   const nspawn = spawn(shell, [...args, 'systemd-nspawn', '-D', root, ...options], { stdio: ['ignore', log, log] })
-  const ended = new Promise(resolve => nspawn.once('exit', resolve))
+  const exited = new Promise(resolve => nspawn.once('exit', resolve))
   const powerOff = async (): Promise<void> => {
     if (nspawn.exitCode !== null || nspawn.signalCode !== null) return
     // The machine would outlive systemd-nspawn. Killing its process 1 kills all its processes.
     await run('pkill', ['-KILL', '--parent', String(nspawn.pid)])
     nspawn.kill('SIGKILL')
-    await ended
+    await exited
   }
   t.teardown(powerOff)
   // The first child of systemd-nspawn is a helper that exits at once.
   const pid = await until('the machine has a first process', async () =>
     (await run('pgrep', ['--parent', String(nspawn.pid), '--exact', 'systemd'])).out.trim(),
   )
-  const sh = (script: string): Promise<Outcome> =>
+  const sh = (script: string): Promise<RunResult> =>
     run('nsenter', ['-t', pid, '-a', 'env', '-i', ...environment, 'sh', '-c', script], { timeout: 600_000 })
   await until('the machine has booted', async () => {
     const { out, err } = await sh('systemctl is-system-running; systemctl --failed --no-legend')
@@ -132,14 +132,14 @@ async function boot(t: Test, root: string, network: string): Promise<Machine> {
       fs.mkdirSync(path.dirname(path.join(root, file)), { recursive: true })
       fs.writeFileSync(path.join(root, file), text)
     },
-    copy: (ours, place) => {
-      fs.cpSync(ours, path.join(root, place), { recursive: true })
+    copy: (source, destination) => {
+      fs.cpSync(source, path.join(root, destination), { recursive: true })
     },
   }
 }
 
 /** Mounts a writable overlay on `base` until the test ends, and returns its path. `base` is not modified. */
-export async function layOver(t: Test, base: string): Promise<string> {
+export async function mountOverlay(t: Test, base: string): Promise<string> {
   const folder = temporaryDirectory(t)
   const root = path.join(folder, 'root')
   for (const name of ['root', 'changes', 'work']) fs.mkdirSync(path.join(folder, name))

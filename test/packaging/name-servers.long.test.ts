@@ -24,16 +24,16 @@ t.test('name servers forward to the agent with the configuration in packaging/dn
   // systemd-resolved answers nothing on a machine without any network.
   await machine.get(`ip link add one type veth peer name other && ip address add 10.9.9.9/24 dev one
     ip link set one up && ip link set other up`)
-  const asked = async (at: string): Promise<string> =>
+  const lookupAt = async (at: string): Promise<string> =>
     (await machine.sh(`dig +short +time=1 +tries=1 @${at} consul.service.consul`)).out.trim()
-  await until('the agent answers', async () => (await asked('127.0.0.1 -p 8600')) === '127.0.0.1')
+  await until('the agent answers', async () => (await lookupAt('127.0.0.1 -p 8600')) === '127.0.0.1')
   for (const { unit, ours, file, at } of servers)
     await t.test(`${unit} forwards .consul queries to the agent`, async () => {
       machine.write(file, fs.readFileSync(`packaging/dns/${ours}`, 'utf8'))
       if (unit === 'named')
         await machine.get(`sed -i 's/dnssec-validation auto/dnssec-validation no/' /etc/bind/named.conf.options`)
       await machine.get(`systemctl start ${unit}`)
-      await until(`${unit} answers`, async () => (await asked(at)) === '127.0.0.1', 30_000)
+      await until(`${unit} answers`, async () => (await lookupAt(at)) === '127.0.0.1', 30_000)
       await machine.get(`systemctl stop ${unit}`)
     })
   await t.test("the packaged logrotate configuration rotates the agent's log", async t => {

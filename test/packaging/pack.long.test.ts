@@ -1,8 +1,8 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { plainly } from '../support/agent-process.js'
-import { run, type Outcome } from '../support/run.js'
+import { withoutNodeOptions } from '../support/agent-process.js'
+import { run, type RunResult } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
 interface Locked {
@@ -15,27 +15,29 @@ interface Locked {
 }
 
 /** Runs npm without the test runner's hooks. Rejects if it fails. */
-async function npm(cwd: string, ...args: string[]): Promise<Outcome> {
-  const [command, plain] = plainly('npm', args)
+async function npm(cwd: string, ...args: string[]): Promise<RunResult> {
+  const [command, plain] = withoutNodeOptions('npm', args)
   const outcome = await run(command, plain, { cwd, timeout: 600_000 })
   if (outcome.code !== 0) throw new Error(`npm ${args.join(' ')}: ${outcome.err}`)
   return outcome
 }
 
-const nameOf = (place: string): string => place.slice(place.lastIndexOf('node_modules/') + 'node_modules/'.length)
+const nameOf = (packagePath: string): string =>
+  packagePath.slice(packagePath.lastIndexOf('node_modules/') + 'node_modules/'.length)
 
 /** Returns each package's versions in a lockfile for this platform, without development dependencies. */
 function locked(lock: string): Map<string, Set<string>> {
   const { packages } = JSON.parse(fs.readFileSync(lock, 'utf8')) as { packages: Record<string, Locked> }
   const versions = new Map<string, Set<string>>()
-  for (const [place, { version = '', dev, devOptional, os, cpu, libc }] of Object.entries(packages)) {
+  for (const [packagePath, { version = '', dev, devOptional, os, cpu, libc }] of Object.entries(packages)) {
     const fits = [
       [os, process.platform],
       [cpu, process.arch],
       [libc, 'glibc'],
     ].every(([allowed, ours]) => allowed === undefined || allowed.includes(ours as string))
-    if (place === '' || dev === true || devOptional === true || !fits || nameOf(place) === 'muster-sd') continue
-    versions.set(nameOf(place), (versions.get(nameOf(place)) ?? new Set()).add(version))
+    if (packagePath === '' || dev === true || devOptional === true || !fits || nameOf(packagePath) === 'muster-sd')
+      continue
+    versions.set(nameOf(packagePath), (versions.get(nameOf(packagePath)) ?? new Set()).add(version))
   }
   return versions
 }
@@ -78,7 +80,7 @@ t.test('npm pack builds a working package that installs the tested dependency ve
         name,
       )
   }
-  const version = await run(...plainly(path.join(elsewhere, 'node_modules/.bin/muster'), ['version']))
+  const version = await run(...withoutNodeOptions(path.join(elsewhere, 'node_modules/.bin/muster'), ['version']))
   t.match(version, { code: 0, out: /^muster v\d/ })
 })
 
@@ -89,11 +91,11 @@ t.test('npm installs muster from a git URL', async t => {
     t.equal((await run('git', args, { cwd: repository })).code, 0)
   const url = `git+file://${repository}`
   const works = async (t: Test, command: string): Promise<void> => {
-    t.match(await run(...plainly(command, ['validate', 'conf.example'])), { code: 0, out: /is valid/ })
+    t.match(await run(...withoutNodeOptions(command, ['validate', 'conf.example'])), { code: 0, out: /is valid/ })
     // The native module is the part that the bundle does not contain.
     const store = `require('module').createRequire(process.argv[1])('lmdb').open({ path: process.argv[2] }).close()`
     const args = ['-e', store, fs.realpathSync(command), temporaryDirectory(t)]
-    t.matchStrict(await run(...plainly(process.execPath, args)), { code: 0, err: '' })
+    t.matchStrict(await run(...withoutNodeOptions(process.execPath, args)), { code: 0, err: '' })
   }
 
   await t.test('npm installs muster from a git URL into a project', async t => {

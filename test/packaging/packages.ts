@@ -5,13 +5,13 @@ import path from 'node:path'
 const folder = process.env.MUSTER_PACKAGES ?? 'release'
 
 /** Returns the path of the package whose name has this suffix. @throws Error if there is none */
-export function packageFile(ending: string): string {
-  const name = fs.readdirSync(folder).find(one => one.endsWith(ending))
-  if (name === undefined) throw new Error(`${folder} has no package *${ending}: make it with npm run package`)
+export function packageFile(suffix: string): string {
+  const name = fs.readdirSync(folder).find(one => one.endsWith(suffix))
+  if (name === undefined) throw new Error(`${folder} has no package *${suffix}: make it with npm run package`)
   return path.resolve(folder, name)
 }
 
 /** The reason to skip a test of the arm64 package with this suffix; false if the package exists. */
-export const withoutArm64 = (ending: string): string | false =>
-  !fs.readdirSync(folder).some(name => name.endsWith(ending))
+export const withoutArm64 = (suffix: string): string | false =>
+  !fs.readdirSync(folder).some(name => name.endsWith(suffix))
   && 'there is no package for arm64: set MUSTER_NODE to an official build of Node.js for linux-arm64'

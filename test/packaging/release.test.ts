@@ -2,8 +2,8 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { plainly } from '../support/agent-process.js'
-import { run, type Outcome } from '../support/run.js'
+import { withoutNodeOptions } from '../support/agent-process.js'
+import { run, type RunResult } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { fakeNodeBuild } from './node-builds.js'
 
@@ -24,7 +24,7 @@ const retiredNode = fakeNodeBuild(t, { text: 'node.js/v20.20.2' })
 interface Repository {
   readonly directory: string
   readonly git: (...args: string[]) => Promise<string>
-  readonly release: (...args: string[]) => Promise<Outcome>
+  readonly release: (...args: string[]) => Promise<RunResult>
   readonly text: (file: string) => string
 }
 
@@ -57,9 +57,9 @@ async function repository(t: Test): Promise<Repository> {
     if (code !== 0) throw new Error(`git ${args.join(' ')}: ${err}`)
     return out.trim()
   }
-  const release = (...args: string[]): Promise<Outcome> => {
+  const release = (...args: string[]): Promise<RunResult> => {
     const node = args.some(arg => arg.startsWith('--node=')) ? [] : [`--node=${supportedNode}`]
-    const [command, plain] = plainly('node', ['tools/release.mjs', ...args, ...node])
+    const [command, plain] = withoutNodeOptions('node', ['tools/release.mjs', ...args, ...node])
     return run(command, plain, { cwd: directory, env })
   }
   await git('init', '--quiet', '--initial-branch=main')
@@ -116,48 +116,53 @@ t.test("the release script's --dry-run prints the steps and changes nothing", as
 
 t.test('the release script rejects a bad version or repository state and changes nothing', async t => {
   const { directory, git, release } = await repository(t)
-  const refused = async (why: RegExp, ...args: string[]): Promise<void> => {
+  const assertRejected = async (why: RegExp, ...args: string[]): Promise<void> => {
     const { code, err } = await release(...args)
     t.equal(code, 1, String(why))
     t.match(err, why)
   }
-  await refused(/usage/)
-  await refused(/usage/, '0.2.0', '--force')
-  await refused(/not a version/, '0.2')
-  await refused(/lower than 0\.1\.0/, '0.0.9')
-  await refused(/lower than 0\.1\.0/, '0.1.0-rc.1')
-  await refused(/Node\.js 20\.20\.2, whose support ended on 2026-04-30/, '0.2.0', '--dry-run', `--node=${retiredNode}`)
-  await refused(/failed with exit code 1/, '0.2.0')
+  await assertRejected(/usage/)
+  await assertRejected(/usage/, '0.2.0', '--force')
+  await assertRejected(/not a version/, '0.2')
+  await assertRejected(/lower than 0\.1\.0/, '0.0.9')
+  await assertRejected(/lower than 0\.1\.0/, '0.1.0-rc.1')
+  await assertRejected(
+    /Node\.js 20\.20\.2, whose support ended on 2026-04-30/,
+    '0.2.0',
+    '--dry-run',
+    `--node=${retiredNode}`,
+  )
+  await assertRejected(/failed with exit code 1/, '0.2.0')
   t.equal(await git('status', '--porcelain'), '', 'the lint is run first, and this package has none')
 
   await git('switch', '--quiet', '--create', 'aside')
-  await refused(/made on main, and this is aside/, '0.2.0', '--tested')
+  await assertRejected(/made on main, and this is aside/, '0.2.0', '--tested')
   await git('switch', '--quiet', 'main')
 
   await git('tag', 'v0.2.0')
-  await refused(/a v0\.2\.0 already/, '0.2.0', '--tested')
+  await assertRejected(/a v0\.2\.0 already/, '0.2.0', '--tested')
   await git('tag', '--delete', 'v0.2.0')
 
   fs.appendFileSync(path.join(directory, 'CHANGELOG.md'), '\n')
-  await refused(/not committed/, '0.2.0', '--tested')
+  await assertRejected(/not committed/, '0.2.0', '--tested')
   fs.writeFileSync(
     path.join(directory, 'CHANGELOG.md'),
     '# Changelog\n\n## Unreleased\n\n### Added\n\n## 0.1.0\n\n- First.\n',
   )
   await git('commit', '--quiet', '--all', '--message', 'changelog: nothing new')
-  await refused(/no entry under/, '0.2.0', '--tested')
+  await assertRejected(/no entry under/, '0.2.0', '--tested')
 
   fs.writeFileSync(path.join(directory, 'CHANGELOG.md'), changelog)
   fs.writeFileSync(path.join(directory, 'src/version.ts'), '')
   await git('commit', '--quiet', '--all', '--message', 'Remove the version')
-  await refused(/has no line/, '0.2.0', '--tested')
+  await assertRejected(/has no line/, '0.2.0', '--tested')
   t.equal(await git('status', '--porcelain'), '', 'files that were written already are as they were')
   t.equal(await git('tag', '--list'), '')
 })
 
 t.test('a package build warns of a Node.js past its end of life, and rejects it with --release', async t => {
   // The unknown kind stops the script before it builds anything.
-  const build = (...args: string[]) => run(...plainly('node', ['tools/package.mjs', '--kind=none', ...args]))
+  const build = (...args: string[]) => run(...withoutNodeOptions('node', ['tools/package.mjs', '--kind=none', ...args]))
   t.match((await build(`--node=${retiredNode}`)).err, /^warning: .* support ended on 2026-04-30.*\n--kind=none/)
   t.matchStrict(await build(`--node=${retiredNode}`, '--release'), { code: 1, err: /^\/.* support ended on .*\n$/ })
   t.match((await build(`--node=${supportedNode}`, '--release')).err, /^--kind=none/)

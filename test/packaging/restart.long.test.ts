@@ -73,14 +73,14 @@ async function startApplication(machine: Machine): Promise<string> {
 }
 
 /** Queries the server until `work` settles, and resolves with the distinct answers. */
-async function answersDuring(machine: Machine, work: Promise<unknown>): Promise<readonly string[]> {
+async function lookupsDuring(machine: Machine, work: Promise<unknown>): Promise<readonly string[]> {
   const state = { running: true }
   const stop = (): boolean => (state.running = false)
   work.then(stop, stop)
-  const answers = new Set<string>()
-  while (state.running) answers.add(await ports(machine))
+  const results = new Set<string>()
+  while (state.running) results.add(await ports(machine))
   await work
-  return [...answers]
+  return [...results]
 }
 
 /** Runs a script that restarts the client agent, and resolves with the unit's log. */
@@ -92,7 +92,7 @@ async function assertNoGap(t: Test, machine: Machine, session: string, script: s
     await machine.get(`muster services register -name=${name}`)
     await until('the agent has synced', async () => (await machine.get('muster catalog services')).includes(name))
   })
-  t.strictSame(await answersDuring(machine, synced), ['80 81'], 'every lookup finds both instances')
+  t.strictSame(await lookupsDuring(machine, synced), ['80 81'], 'every lookup finds both instances')
   t.match(await machine.get('muster kv get -detailed lock'), session, 'the lock is held')
   t.notMatch(await log, /Failed with result|failed to announce/)
   return log

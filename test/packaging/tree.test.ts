@@ -3,7 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
 import { errorMessage } from '../../src/lib/errors.js'
-import { plainly } from '../support/agent-process.js'
+import { withoutNodeOptions } from '../support/agent-process.js'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { importTool, selectNodes, type NodeBuild } from './node-builds.js'
@@ -47,13 +47,13 @@ t.test('the installation tree runs muster on its bundled Node.js, also through a
   const link = path.join(folder, 'muster')
   fs.symlinkSync(path.join(tree, 'bin/muster'), link)
   const node = { PATH: '/usr/bin:/bin' }
-  t.match(await run(...plainly(link, ['version']), { env: node }), {
+  t.match(await run(...withoutNodeOptions(link, ['version']), { env: node }), {
     code: 0,
     out: `runs on Node.js v${build.version}`,
   })
   // Loads the native module.
   const store = `require('${tree}/lib/muster/node_modules/lmdb').open({ path: '${folder}/store' }).close()`
-  t.matchStrict(await run(...plainly(`${tree}/lib/muster/node`, ['-e', store])), { code: 0, err: '' })
+  t.matchStrict(await run(...withoutNodeOptions(`${tree}/lib/muster/node`, ['-e', store])), { code: 0, err: '' })
 
   const docs = path.join(tree, 'share/doc/muster')
   const pages = fs.readdirSync(docs, { recursive: true, encoding: 'utf8' }).filter(name => name.endsWith('.md'))

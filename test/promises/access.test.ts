@@ -10,11 +10,11 @@ import { until } from '../support/until.js'
 const denying = { acl: { enabled: true, default_policy: 'deny' } }
 const web = { service: { name: 'web', port: 80, check: { name: 'up', ttl: '1h', status: 'passing' } } }
 
-const refusals = (output: string): readonly string[] =>
+const denials = (output: string): readonly string[] =>
   output.split('\n').filter(line => /refuses|refused|denied|ACL not found|lacks/i.test(line))
 
 /** Triggers a full sync, which otherwise runs once a minute, and waits for it. */
-async function compare(agent: AgentProcess, token: string): Promise<void> {
+async function forceFullSync(agent: AgentProcess, token: string): Promise<void> {
   const compared = (): number => agent.output().split('compared this node with the catalog').length
   const before = compared()
   // Changing an agent token triggers one.
@@ -29,32 +29,32 @@ async function compare(agent: AgentProcess, token: string): Promise<void> {
 
 t.test('with default-deny ACLs the agent logs the missing rules, and acl bootstrap grants them', async t => {
   const agent = await startAgent(t, { conf: { 'acl.json': denying, 'web.json': web }, flags: ['-log-level=debug'] })
-  const asked = await agent.api('/v1/agent/services')
-  t.equal(asked.status, 200)
-  t.match(asked.headers.get('x-muster-hint'), 'service_prefix "" { policy = "read" }')
-  t.match(refusals(agent.output()).join('\n'), /service \\?"web\\?" \{ policy = \\?"write/, 'the log names the rule')
+  const listing = await agent.api('/v1/agent/services')
+  t.equal(listing.status, 200)
+  t.match(listing.headers.get('x-muster-hint'), 'service_prefix "" { policy = "read" }')
+  t.match(denials(agent.output()).join('\n'), /service \\?"web\\?" \{ policy = \\?"write/, 'the log names the rule')
   t.equal((await dig(agent, 'web.service.consul')).status, 'NXDOMAIN')
 
   const { code, out } = await muster(['acl', 'bootstrap', '-format=json'], { agent })
   t.equal(code, 0)
   const { SecretID: token } = JSON.parse(out) as { readonly SecretID: string }
-  const said = agent.output().length
-  await compare(agent, token)
+  const logOffset = agent.output().length
+  await forceFullSync(agent, token)
   t.equal((await dig(agent, 'web.service.consul')).answer.length, 1, 'the service is there, and DNS may show it')
   await agent.api('/v1/agent/service/register', {
     method: 'PUT',
     headers: { 'X-Consul-Token': token },
     body: JSON.stringify({ Name: 'api', Port: 81 }),
   })
-  await compare(agent, token)
-  t.strictSame(refusals(agent.output().slice(said)), [])
+  await forceFullSync(agent, token)
+  t.strictSame(denials(agent.output().slice(logOffset)), [])
   t.notMatch(agent.output(), 'corrected an entry', 'nobody had changed what was refused')
 
   await agent.stop()
   const again = await agent.restart()
-  await compare(again, token)
+  await forceFullSync(again, token)
   t.equal((await dig(again, 'web.service.consul')).answer.length, 1)
-  t.strictSame(refusals(again.output()), [], 'its tokens are there after a restart')
+  t.strictSame(denials(again.output()), [], 'its tokens are there after a restart')
 })
 
 t.test('watches, exec jobs and services from files are authorized with their configured tokens', async t => {
@@ -74,9 +74,9 @@ t.test('watches, exec jobs and services from files are authorized with their con
 
   const put = async (url: string, body: unknown): Promise<Readonly<Record<string, string>>> => {
     const headers = { 'X-Consul-Token': management }
-    const answer = await agent.api(url, { method: 'PUT', headers, body: JSON.stringify(body) })
-    t.equal(answer.status, 200, url)
-    const text = await answer.text()
+    const response = await agent.api(url, { method: 'PUT', headers, body: JSON.stringify(body) })
+    t.equal(response.status, 200, url)
+    const text = await response.text()
     return text === '' ? {} : (JSON.parse(text) as Readonly<Record<string, string>>)
   }
   await put('/v1/acl/policy', { Name: 'jobs', Rules: 'key_prefix "_rexec/" { policy = "write" }' })

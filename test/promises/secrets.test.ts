@@ -12,7 +12,7 @@ t.setTimeout(120_000)
 
 /** The prefix of every secret in this test, and of nothing else. */
 const mark = '5ec2e700'
-const secret = (place: number): string => `${mark}-0000-4000-8000-${String(place).padStart(12, '0')}`
+const secret = (position: number): string => `${mark}-0000-4000-8000-${String(position).padStart(12, '0')}`
 const management = secret(1)
 
 const tokens = {
@@ -55,20 +55,20 @@ const broken = {
 
 t.test('no log, API response, CLI output or debug bundle contains a token', async t => {
   const agent = await startAgent(t, { conf, flags: ['-log-level=trace'] })
-  const told: [string, string][] = []
-  const tell = (where: string, text: string): void => {
-    told.push([where, text])
+  const outputs: [string, string][] = []
+  const record = (where: string, text: string): void => {
+    outputs.push([where, text])
   }
-  const ask = async (url: string, init: RequestInit = {}): Promise<void> => {
-    const answer = await agent.api(url, { headers: { 'X-Consul-Token': management }, ...init })
-    tell(
+  const request = async (url: string, init: RequestInit = {}): Promise<void> => {
+    const response = await agent.api(url, { headers: { 'X-Consul-Token': management }, ...init })
+    record(
       `${init.method ?? 'GET'} ${url.split('?')[0] ?? ''}`,
-      `${JSON.stringify([...answer.headers])}\n${await answer.text()}`,
+      `${JSON.stringify([...response.headers])}\n${await response.text()}`,
     )
   }
   const run = async (...args: string[]): Promise<void> => {
     const { out, err } = await muster(args, { agent, env: { CONSUL_HTTP_TOKEN: management } })
-    tell(`muster ${args[0] ?? ''}`, out + err)
+    record(`muster ${args[0] ?? ''}`, out + err)
   }
   const put = (body: unknown, token = management): RequestInit => ({
     method: 'PUT',
@@ -77,17 +77,17 @@ t.test('no log, API response, CLI output or debug bundle contains a token', asyn
   })
 
   // Send tokens in every supported way, both valid and malformed.
-  await ask('/v1/agent/service/register', put({ Name: 'api', Port: 1, Token: secret(41), Check: { TTL: '1h' } }))
-  await ask('/v1/agent/check/register', put({ Name: 'beat', TTL: '1h', Token: secret(42) }))
-  await ask(`/v1/agent/services?token=${secret(43)}`, {})
-  await ask('/v1/kv/a', { headers: { Authorization: `Bearer ${secret(44)}` } })
-  await ask('/v1/agent/token/agent', put({ Token: secret(45) }))
-  await ask('/v1/agent/token/agent', put(`{"Token": "${secret(46)}`))
-  await ask('/v1/agent/token/agent', put({ Tokn: secret(47) }))
-  await ask('/v1/agent/service/register', put({ Name: 'no', Port: 1 }, secret(48)))
-  await ask('/v1/query', put({ Name: 'q', Token: secret(49), Service: { Service: 'web' } }))
+  await request('/v1/agent/service/register', put({ Name: 'api', Port: 1, Token: secret(41), Check: { TTL: '1h' } }))
+  await request('/v1/agent/check/register', put({ Name: 'beat', TTL: '1h', Token: secret(42) }))
+  await request(`/v1/agent/services?token=${secret(43)}`, {})
+  await request('/v1/kv/a', { headers: { Authorization: `Bearer ${secret(44)}` } })
+  await request('/v1/agent/token/agent', put({ Token: secret(45) }))
+  await request('/v1/agent/token/agent', put(`{"Token": "${secret(46)}`))
+  await request('/v1/agent/token/agent', put({ Tokn: secret(47) }))
+  await request('/v1/agent/service/register', put({ Name: 'no', Port: 1 }, secret(48)))
+  await request('/v1/query', put({ Name: 'q', Token: secret(49), Service: { Service: 'web' } }))
 
-  const look = async (): Promise<void> => {
+  const readEndpoints = async (): Promise<void> => {
     for (const url of [
       '/v1/agent/self',
       '/v1/agent/config',
@@ -104,9 +104,9 @@ t.test('no log, API response, CLI output or debug bundle contains a token', asyn
       '/v1/health/state/any',
       '/v1/catalog/node-services/n1',
     ])
-      await ask(url)
+      await request(url)
   }
-  await look()
+  await readEndpoints()
   for (const [name, content] of Object.entries({ ...changed, ...broken }))
     writeConf(path.join(agent.conf, name), content)
   await run('plan')
@@ -114,27 +114,27 @@ t.test('no log, API response, CLI output or debug bundle contains a token', asyn
   await run('reload')
   for (const format of ['text', 'json', 'github', 'sarif', 'junit'])
     await run('validate', `-format=${format}`, agent.conf)
-  await look()
+  await readEndpoints()
   for (const name of Object.keys(broken)) fs.rmSync(path.join(agent.conf, name))
   await run('reload', '-format=json')
   for (const command of ['services', 'checks', 'info']) await run(command)
-  await look()
+  await readEndpoints()
 
   const bundle = path.join(agent.directory, 'bundle')
   const debug = startCommand(t, agent, 'debug', `-token=${management}`, `-output=${bundle}`)
   await until('the first interval has begun', () => debug.out().includes('Beginning capture interval'), 30_000)
   debug.child.kill('SIGINT')
-  await debug.ended
+  await debug.exited
   const files = unpackTar(gunzipSync(fs.readFileSync(`${bundle}.tar.gz`)))
   t.ok(files.length > 5)
-  for (const { name, data } of files) tell(`debug: ${name}`, data.toString())
+  for (const { name, data } of files) record(`debug: ${name}`, data.toString())
   await agent.stop()
   const again = await agent.restart()
   await again.stop()
-  tell('the log', agent.output() + again.output())
+  record('the log', agent.output() + again.output())
 
-  t.ok(told.find(([where]) => where === 'the log')?.[1].includes('compared this node'), 'the log is that of details')
-  const leaks = told.flatMap(([where, text]) =>
+  t.ok(outputs.find(([where]) => where === 'the log')?.[1].includes('compared this node'), 'the log is that of details')
+  const leaks = outputs.flatMap(([where, text]) =>
     [...text.matchAll(new RegExp(`.{0,80}${mark}.{0,40}`, 'g'))].map(([found]) => `${where}: ${found}`),
   )
   t.strictSame([...new Set(leaks)], [])

@@ -10,8 +10,8 @@ const [directory = ''] = process.argv.slice(2)
 const reports: (string | undefined)[] = []
 const store = await openLmdbStore({
   directory,
-  report: fault => {
-    reports.push(fault?.code)
+  report: error => {
+    reports.push(error?.code)
   },
 })
 const acknowledged = new Set<string>()

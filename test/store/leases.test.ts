@@ -64,10 +64,10 @@ void t.test("a failed deletion of an expired lease's keys is retried", async t =
   const leases = new Leases({
     clock,
     newId: () => 'the-lease',
-    end: lease => {
+    deleteLease: lease => {
       attempts.push(lease)
       if (attempts.length < 3) return Promise.reject(new Error('no room'))
-      leases.ended(lease)
+      leases.forget(lease)
       return Promise.resolve()
     },
   })

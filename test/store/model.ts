@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { revision } from '../../src/store/index.js'
-import type { Batch, Committed, Condition, Entry, Transaction, Write } from '../../src/store/index.js'
+import type { ChangeBatch, Committed, Condition, StoreEntry, Transaction, StoreWrite } from '../../src/store/index.js'
 
 /** The reference model of a store: a map and a revision counter. */
 export class StoreModel {
-  readonly entries = new Map<string, Entry>()
+  readonly entries = new Map<string, StoreEntry>()
   present: number
 
   constructor(present: number) {
@@ -34,18 +34,18 @@ export class StoreModel {
     return { ok, revision: modified }
   }
 
-  #effects(write: Write): Exclude<Write, { kind: 'delete-range' }>[] {
+  #effects(write: StoreWrite): Exclude<StoreWrite, { kind: 'delete-range' }>[] {
     if (write.kind === 'delete-range')
       return this.#between(write.from, write.to).map(({ key }) => ({ kind: 'delete', key }))
     return write.kind === 'put' || this.entries.has(write.key) ? [write] : []
   }
 
-  #between(from: string, to: string): Entry[] {
+  #between(from: string, to: string): StoreEntry[] {
     return [...this.entries.values()].filter(({ key }) => within(key, from, to))
   }
 
   #holds(condition: Condition): boolean {
-    if (condition.test === 'quiet')
+    if (condition.test === 'range-unmodified')
       return this.#between(condition.from, condition.to).every(({ modified }) => modified <= condition.since)
     const entry = this.entries.get(condition.key)
     if (condition.test === 'absent') return entry === undefined
@@ -60,15 +60,15 @@ const within = (key: string, from: string, to: string): boolean =>
 
 /** Replicates a store as its users do: a load, then batches. Throws when a batch is out of order. */
 export class Follower {
-  readonly entries = new Map<string, Entry>()
+  readonly entries = new Map<string, StoreEntry>()
   revision: number
 
-  constructor(snapshot: { readonly revision: number; readonly entries: readonly Entry[] }) {
+  constructor(snapshot: { readonly revision: number; readonly entries: readonly StoreEntry[] }) {
     this.revision = snapshot.revision
     for (const entry of snapshot.entries) this.entries.set(entry.key, entry)
   }
 
-  readonly on = (batch: Batch): void => {
+  readonly on = (batch: ChangeBatch): void => {
     let last = this.revision
     for (const change of batch.changes) {
       const at = change.kind === 'put' ? change.entry.modified : change.revision
@@ -84,7 +84,7 @@ export class Follower {
 }
 
 /** Entries in a form that compares well: key, value as text, revisions. */
-export const plain = (entries: Iterable<Entry>): unknown[] =>
+export const plain = (entries: Iterable<StoreEntry>): unknown[] =>
   [...entries]
     .map(({ key, value, created, modified }) => ({
       key,
@@ -104,7 +104,7 @@ export interface Draft {
     readonly range: Range
     readonly back: number
   }[]
-  readonly then: readonly Exclude<Write, { kind: 'delete-range' }>[]
+  readonly then: readonly Exclude<StoreWrite, { kind: 'delete-range' }>[]
   /** Deleted too, in place of the writes within it. */
   readonly range: Range | undefined
 }
@@ -122,7 +122,12 @@ const range: fc.Arbitrary<Range> = fc.constantFrom<Range>(
 
 export const draft: fc.Arbitrary<Draft> = fc.record({
   when: fc.array(
-    fc.record({ test: fc.constantFrom('absent', 'present', 'unmodified', 'quiet'), key, range, back: fc.nat(4) }),
+    fc.record({
+      test: fc.constantFrom('absent', 'present', 'unmodified', 'range-unmodified'),
+      key,
+      range,
+      back: fc.nat(4),
+    }),
     { maxLength: 2 },
   ),
   then: fc.uniqueArray(
@@ -139,7 +144,7 @@ export const draft: fc.Arbitrary<Draft> = fc.record({
 export const concrete = ({ when, then, range }: Draft, present: number): Transaction => ({
   when: when.map(({ test, key, range: [from, to], back }): Condition => {
     const past = revision(Math.max(1, present - back))
-    if (test === 'quiet') return { test, from, to, since: past }
+    if (test === 'range-unmodified') return { test, from, to, since: past }
     return test === 'unmodified' ? { test, key, modified: past } : { test, key }
   }),
   then:

@@ -3,26 +3,26 @@ import t from 'tap'
 import type { Test } from 'tap'
 import { seconds } from '../../src/lib/time/duration.js'
 import { revision } from '../../src/store/index.js'
-import type { Batch, Store, Transaction, Write } from '../../src/store/index.js'
+import type { ChangeBatch, Store, Transaction, StoreWrite } from '../../src/store/index.js'
 import { until } from '../support/until.js'
 import { Follower, StoreModel, concrete, draft, plain } from './model.js'
 
 /** Opens an empty store. The suite closes it. */
 export type OpenStore = () => Promise<Store>
 
-export const put = (key: string, value = ''): Write => ({ kind: 'put', key, value: Buffer.from(value) })
-export const remove = (key: string): Write => ({ kind: 'delete', key })
-export const always = (...then: Write[]): Transaction => ({ when: [], then })
+export const put = (key: string, value = ''): StoreWrite => ({ kind: 'put', key, value: Buffer.from(value) })
+export const remove = (key: string): StoreWrite => ({ kind: 'delete', key })
+export const always = (...then: StoreWrite[]): Transaction => ({ when: [], then })
 
 /** The ways in which engines may differ. */
-export interface Liberties {
+export interface EngineTraits {
   /** Transactions of one tick that touch different keys may get the same revision. */
   readonly sharesRevisions?: boolean
   /** Number of random runs against the model; default 40. */
-  readonly stories?: number
+  readonly modelRuns?: number
 }
 
-type Case = (t: Test, store: Store, liberties: Liberties) => Promise<void>
+type Case = (t: Test, store: Store, traits: EngineTraits) => Promise<void>
 
 /**
  * The contract of Store as tests, one suite for every engine. `skip` maps a case's name to the reason why it does not
@@ -32,7 +32,7 @@ export function storeSuite(
   name: string,
   open: OpenStore,
   skip: Readonly<Record<string, string>> = {},
-  liberties: Liberties = {},
+  traits: EngineTraits = {},
 ): void {
   void t.test(`${name} store`, async t => {
     t.strictSame(
@@ -45,7 +45,7 @@ export function storeSuite(
       await t.test(title, reason === undefined ? {} : { skip: reason }, async t => {
         const store = await open()
         try {
-          await run(t, store, liberties)
+          await run(t, store, traits)
         } finally {
           await store.close()
         }
@@ -155,7 +155,7 @@ const cases: Readonly<Record<string, Case>> = {
   'a range condition holds until a key in the range is put': async (t, store) => {
     const { revision: since } = await store.commit(always(put('b/1'), put('b/2')))
     const quiet = async (from: string, to: string, after = since): Promise<boolean> =>
-      (await store.commit({ when: [{ test: 'quiet', from, to, since: after }], then: [] })).ok
+      (await store.commit({ when: [{ test: 'range-unmodified', from, to, since: after }], then: [] })).ok
     t.equal(await quiet('b/', 'b0'), true)
     t.equal(await quiet('b/', 'b0', revision(since - 1)), false)
     t.equal(await quiet('b/2', 'b/2', revision(since - 1)), true, 'an empty range')
@@ -166,7 +166,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.equal(await quiet('', 'c'), true, 'no beginning')
     await store.commit(always(remove('b/1')))
     t.equal(await quiet('b/', 'b0'), true, 'a deletion is not asked for')
-    const both = { when: [{ test: 'quiet', from: 'b/', to: 'b0', since }], then: [put('b/3')] } as const
+    const both = { when: [{ test: 'range-unmodified', from: 'b/', to: 'b0', since }], then: [put('b/3')] } as const
     t.strictSame(
       (await Promise.all([store.commit(both), store.commit(both), store.commit(both)])).map(({ ok }) => ok),
       [true, false, false],
@@ -177,7 +177,7 @@ const cases: Readonly<Record<string, Case>> = {
     const keys = ['a', 'b', 'b/', 'b/1', 'b/\u{1f600}', 'b/\uffee', 'b0', 'c']
     await store.commit(always(...keys.map(key => put(key))))
     const follower = new Follower(await store.load())
-    const gone: Batch[] = []
+    const gone: ChangeBatch[] = []
     store.watch(revision(follower.revision), batch => {
       follower.on(batch)
       gone.push(batch)
@@ -218,7 +218,7 @@ const cases: Readonly<Record<string, Case>> = {
 
   'a transaction with an invalid range or with writes that overlap a range is rejected': async (t, store) => {
     await store.commit(always(put('b')))
-    const range = (from: string, to: string): Write => ({ kind: 'delete-range', from, to })
+    const range = (from: string, to: string): StoreWrite => ({ kind: 'delete-range', from, to })
     const wrong: Transaction[] = [
       always(range('a', 'c'), put('b')),
       always(remove('b'), range('a', '')),
@@ -226,7 +226,7 @@ const cases: Readonly<Record<string, Case>> = {
       always(range('b', ''), range('a', 'c')),
       always(range('\ud800', '')),
       always(range('a', '\ud800')),
-      { when: [{ test: 'quiet', from: 'a', to: '\udc00', since: revision(1) }], then: [put('b')] },
+      { when: [{ test: 'range-unmodified', from: 'a', to: '\udc00', since: revision(1) }], then: [put('b')] },
       always(put('\0b')),
     ]
     for (const outcome of await Promise.allSettled(wrong.map(transaction => store.commit(transaction)))) {
@@ -331,7 +331,7 @@ const cases: Readonly<Record<string, Case>> = {
     const middle = await store.barrier()
     await store.commit(always(put('a', '2')))
     const whole = new Follower({ revision: start, entries: [] })
-    const half: Batch[] = []
+    const half: ChangeBatch[] = []
     store.watch(start, whole.on)
     store.watch(middle, batch => {
       half.push(batch)
@@ -464,7 +464,7 @@ const cases: Readonly<Record<string, Case>> = {
   'random transactions match a reference model, and watchers miss no change': async (
     t,
     store,
-    { sharesRevisions = false, stories = 40 },
+    { sharesRevisions = false, modelRuns = 40 },
   ) => {
     const model = new StoreModel((await store.load()).revision)
     for (const entry of (await store.load()).entries) model.entries.set(entry.key, entry)
@@ -494,7 +494,7 @@ const cases: Readonly<Record<string, Case>> = {
         t.strictSame(plain(late.entries.values()), loaded, 'a late watch has seen it all')
         t.equal(now, model.present)
       }),
-      { numRuns: stories },
+      { numRuns: modelRuns },
     )
   },
 }

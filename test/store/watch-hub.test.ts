@@ -1,11 +1,11 @@
 import t from 'tap'
 import { revision } from '../../src/store/index.js'
-import type { Batch, Change, Entry } from '../../src/store/index.js'
+import type { ChangeBatch, StoreChange, StoreEntry } from '../../src/store/index.js'
 import { WatchHub } from '../../src/store/watch-hub.js'
 
 /** A hub over a map, which is told of changes a revision at a time. */
 function hubOver(limits: { changes: number; bytes: number; deletions: number }) {
-  const entries = new Map<string, Entry>()
+  const entries = new Map<string, StoreEntry>()
   let present = 1
   let differences = 0
   const hub = new WatchHub(
@@ -16,7 +16,7 @@ function hubOver(limits: { changes: number; bytes: number; deletions: number }) 
     },
     limits,
   )
-  const publish = (change: Change): void => {
+  const publish = (change: StoreChange): void => {
     hub.publish({ revision: revision(present), changes: [change] })
   }
   return {
@@ -35,7 +35,7 @@ function hubOver(limits: { changes: number; bytes: number; deletions: number }) 
   }
 }
 
-const told = (batches: readonly Batch[]): string[] =>
+const summarize = (batches: readonly ChangeBatch[]): string[] =>
   batches.flatMap(({ changes }) =>
     changes.map(change => (change.kind === 'put' ? `+${change.entry.key}` : `-${change.key}`)),
   )
@@ -51,26 +51,26 @@ void t.test('a late watcher gets a replay from the history, or one difference if
     remove('a')
     put('b')
     put('c')
-    const late: Batch[] = []
+    const late: ChangeBatch[] = []
     hub
       .add(revision(4), batch => {
         late.push(batch)
       })
       .catchUp()
-    t.strictSame(told(late), ['+b', '+c'])
+    t.strictSame(summarize(late), ['+b', '+c'])
     t.equal(differences(), 0)
-    const later: Batch[] = []
+    const later: ChangeBatch[] = []
     const watcher = hub.add(revision(2), batch => {
       later.push(batch)
     })
     t.equal(watcher.behind, true)
     watcher.catchUp()
     watcher.catchUp()
-    t.strictSame(told(later), ['-a', '+b', '+c'])
+    t.strictSame(summarize(later), ['-a', '+b', '+c'])
     t.equal(later.length, 1)
     t.equal(differences(), 1)
     put('d')
-    t.strictSame(told(later).at(-1), '+d')
+    t.strictSame(summarize(later).at(-1), '+d')
   }
   t.end()
 })
@@ -84,20 +84,20 @@ void t.test('a watch from before discarded deletions is rejected, unless it star
     code: 'STORE_COMPACTED',
     message: /after revision 3 .* after 5/,
   })
-  const known: Batch[] = []
+  const known: ChangeBatch[] = []
   hub
     .add(revision(5), batch => {
       known.push(batch)
     })
     .catchUp()
-  t.strictSame(told(known), ['-b', '-c', '+d'])
-  const whole: Batch[] = []
+  t.strictSame(summarize(known), ['-b', '-c', '+d'])
+  const whole: ChangeBatch[] = []
   hub
     .add(revision(1), batch => {
       whole.push(batch)
     })
     .catchUp()
-  t.strictSame(told(whole).at(-1), '+d')
+  t.strictSame(summarize(whole).at(-1), '+d')
   t.end()
 })
 
@@ -107,13 +107,13 @@ void t.test('a key that was deleted and put again is not reported to a late watc
   remove('a')
   put('a')
   put('b')
-  const batches: Batch[] = []
+  const batches: ChangeBatch[] = []
   hub
     .add(revision(2), batch => {
       batches.push(batch)
     })
     .catchUp()
-  t.strictSame(told(batches), ['+a', '+b'])
+  t.strictSame(summarize(batches), ['+a', '+b'])
   t.end()
 })
 
@@ -122,7 +122,7 @@ void t.test('a watcher that throws does not prevent delivery to other watchers',
   const surfaced = new Promise(resolve => {
     process.once('uncaughtException', resolve)
   })
-  const seen: Batch[] = []
+  const seen: ChangeBatch[] = []
   hub.add(revision(1), () => {
     throw new Error('a defect above')
   })
@@ -130,7 +130,7 @@ void t.test('a watcher that throws does not prevent delivery to other watchers',
     seen.push(batch)
   })
   put('a')
-  t.strictSame(told(seen), ['+a'])
+  t.strictSame(summarize(seen), ['+a'])
   t.match(await surfaced, { message: 'a defect above' })
 })
 

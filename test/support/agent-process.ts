@@ -11,7 +11,7 @@ export const program = path.resolve(process.env.MUSTER_PROGRAM ?? 'dist/muster.j
  * Wraps a command so that it does not load the test runner's hooks. `env` execs the program, so the PID is the
  * program's.
  */
-export const plainly = (command: string, args: readonly string[]): [string, string[]] => [
+export const withoutNodeOptions = (command: string, args: readonly string[]): [string, string[]] => [
   '/usr/bin/env',
   ['-u', 'NODE_OPTIONS', command, ...args],
 ]
@@ -51,7 +51,7 @@ export async function startAgent(t: Test, options: AgentOptions = {}): Promise<A
   for (const [name, content] of Object.entries(options.conf ?? {})) writeConf(path.join(conf, name), content)
   const running = new Set<ChildProcess>()
   t.teardown(async () => {
-    await Promise.all([...running].map(child => ended(child, 'SIGKILL')))
+    await Promise.all([...running].map(child => stopProcess(child, 'SIGKILL')))
     fs.rmSync(directory, { recursive: true, force: true })
   })
   return launch({ directory, conf, options, running, http: 0, dns: 0 })
@@ -64,7 +64,7 @@ export function writeConf(file: string, content: unknown): void {
   fs.renameSync(temporary, file)
 }
 
-interface Launch {
+interface LaunchOptions {
   readonly directory: string
   readonly conf: string
   readonly options: AgentOptions
@@ -73,12 +73,12 @@ interface Launch {
   readonly dns: number
 }
 
-async function launch(plan: Launch): Promise<AgentProcess> {
+async function launch(plan: LaunchOptions): Promise<AgentProcess> {
   const { directory, conf, options, running } = plan
   const dataDir = path.join(directory, 'data')
   const mode = options.dev === true ? ['-dev'] : ['-data-dir', dataDir]
   const child = spawn(
-    ...plainly(process.execPath, [
+    ...withoutNodeOptions(process.execPath, [
       program,
       'agent',
       ...mode,
@@ -118,14 +118,14 @@ async function launch(plan: Launch): Promise<AgentProcess> {
     conf,
     dataDir,
     output: () => output,
-    stop: signal => ended(child, signal ?? 'SIGTERM'),
+    stop: signal => stopProcess(child, signal ?? 'SIGTERM'),
     restart: () => relaunch({ ...plan, ...bound }),
     api: (url, init) => fetch(`http://127.0.0.1:${bound.http}${url}`, init),
   }
 }
 
 /** While the agent was down, the kernel may have given one of its ports to another test. It then gets a new one. */
-async function relaunch(plan: Launch): Promise<AgentProcess> {
+async function relaunch(plan: LaunchOptions): Promise<AgentProcess> {
   try {
     return await launch(plan)
   } catch (error) {
@@ -136,7 +136,7 @@ async function relaunch(plan: Launch): Promise<AgentProcess> {
   }
 }
 
-function ended(child: ChildProcess, signal: NodeJS.Signals): Promise<number | null> {
+function stopProcess(child: ChildProcess, signal: NodeJS.Signals): Promise<number | null> {
   if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve(child.exitCode)
   return new Promise(resolve => {
     child.once('exit', code => {

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
 
 /** A `body` that is not a string is sent as JSON. */
-export interface StubAnswer {
+export interface StubResponse {
   readonly status?: number
   readonly body?: unknown
   readonly headers?: Readonly<Record<string, string>>
@@ -12,7 +12,7 @@ export interface StubAnswer {
 /** Records each request, as `PUT /v1/agent/join/a?wan=1 BODY`, and its headers. */
 export interface ApiStub {
   readonly port: number
-  readonly asked: string[]
+  readonly requests: string[]
   readonly headers: http.IncomingHttpHeaders[]
 }
 
@@ -22,9 +22,9 @@ export interface ApiStub {
  */
 export async function startApiStub(
   t: Test,
-  answers: Readonly<Record<string, StubAnswer | (() => StubAnswer)>>,
+  responses: Readonly<Record<string, StubResponse | (() => StubResponse)>>,
 ): Promise<ApiStub> {
-  const asked: string[] = []
+  const requests: string[] = []
   const received: http.IncomingHttpHeaders[] = []
   const server = http.createServer((request, response) => {
     const chunks: Buffer[] = []
@@ -34,8 +34,8 @@ export async function startApiStub(
     request.on('end', () => {
       const url = request.url ?? ''
       received.push(request.headers)
-      asked.push(`${request.method} ${url} ${Buffer.concat(chunks).toString()}`.trim())
-      const found = answers[`${request.method} ${url.split('?')[0]}`]
+      requests.push(`${request.method} ${url} ${Buffer.concat(chunks).toString()}`.trim())
+      const found = responses[`${request.method} ${url.split('?')[0]}`]
       const {
         status = 200,
         body = '',
@@ -57,5 +57,5 @@ export async function startApiStub(
         })
       }),
   )
-  return { port: (server.address() as AddressInfo).port, asked, headers: received }
+  return { port: (server.address() as AddressInfo).port, requests, headers: received }
 }

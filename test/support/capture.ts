@@ -22,33 +22,33 @@ export async function startCapture(t: Test, network: Network): Promise<Capture> 
       // In KiB. In this mode each packet takes the maximum size, so the default buffer holds only a few dozen.
       ...['-B', '262144'],
       ...['-i', 'br0', '-U', '-Z', 'root', '-w', file],
-      `ip and (tcp or udp) and not host ${network.ownAddress}`,
+      `ip and (tcp or udp) and not host ${network.testAddress}`,
     ]),
     { stdio: ['ignore', 'ignore', 'pipe'] },
   )
-  const ended = new Promise<void>(resolve => {
+  const exited = new Promise<void>(resolve => {
     tcpdump.once('exit', () => {
       resolve()
     })
   })
   t.teardown(() => {
     tcpdump.kill('SIGKILL')
-    return ended
+    return exited
   })
-  let said = ''
+  let stderr = ''
   tcpdump.stderr.on('data', (chunk: Buffer) => {
-    said += String(chunk)
+    stderr += String(chunk)
   })
   await until('tcpdump listens', () => {
-    if (tcpdump.exitCode !== null) throw new Error(said)
-    return said.includes('listening on')
+    if (tcpdump.exitCode !== null) throw new Error(stderr)
+    return stderr.includes('listening on')
   })
   return {
     stop: async () => {
       tcpdump.kill('SIGINT')
-      await ended
-      if (!said.includes('\n0 packets dropped by kernel')) t.comment(`tcpdump: ${said}`)
-      return connectionsIn(fs.readFileSync(file))
+      await exited
+      if (!stderr.includes('\n0 packets dropped by kernel')) t.comment(`tcpdump: ${stderr}`)
+      return parseStreams(fs.readFileSync(file))
     },
   }
 }
@@ -60,7 +60,7 @@ const headers = { file: 24, packet: 16, ethernet: 14 } as const
 const tcp = 6
 
 /** Returns the payload that each side of each connection sent, in capture order. */
-function connectionsIn(capture: Buffer): readonly Buffer[] {
+function parseStreams(capture: Buffer): readonly Buffer[] {
   const connections = new Map<string, Buffer[]>()
   for (let at: number = headers.file; at + headers.packet <= capture.length;) {
     const length = capture.readUInt32LE(at + 8)

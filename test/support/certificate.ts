@@ -8,7 +8,7 @@ export interface TestCertificate {
 
 /** Creates a certificate for these DNS names with openssl. It has no IP address, so 127.0.0.1 does not match it. */
 export async function testCertificate(...names: readonly string[]): Promise<TestCertificate> {
-  const made = await run('openssl', [
+  const result = await run('openssl', [
     'req',
     '-x509',
     '-newkey',
@@ -27,9 +27,9 @@ export async function testCertificate(...names: readonly string[]): Promise<Test
     '-addext',
     `subjectAltName=${names.map(name => `DNS:${name}`).join(',')}`,
   ])
-  const pick = (what: string): string => {
-    const found = new RegExp(`-----BEGIN ${what}-----[^-]+-----END ${what}-----\n`).exec(made.out)
-    if (found === null) throw new Error(`openssl made no ${what}: ${made.err}`)
+  const pick = (label: string): string => {
+    const found = new RegExp(`-----BEGIN ${label}-----[^-]+-----END ${label}-----\n`).exec(result.out)
+    if (found === null) throw new Error(`openssl made no ${label}: ${result.err}`)
     return found[0]
   }
   return { cert: pick('CERTIFICATE'), key: pick('PRIVATE KEY') }

@@ -2,17 +2,17 @@
 import { spawn, type ChildProcess } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
-import { plainly, program, writeConf } from './agent-process.js'
-import { digAt, type Dug } from './dig.js'
+import { withoutNodeOptions, program, writeConf } from './agent-process.js'
+import { digAt, type DigResult } from './dig.js'
 import { isListening } from './listening.js'
-import type { Place } from './place.js'
+import type { AgentHost } from './agent-host.js'
 import { killAll, processesOf } from './processes.js'
-import { run, type Outcome } from './run.js'
+import { run, type RunResult } from './run.js'
 import { until } from './until.js'
 
-export interface AgentPlan {
+export interface ClusterAgentOptions {
   readonly name: string
-  readonly place: Place
+  readonly host: AgentHost
   /** Contains the agent's `conf`, `data` and `log`. */
   readonly directory: string
   /** Overrides the data directory. */
@@ -33,36 +33,36 @@ export interface AgentPlan {
 
 /** An agent on the default ports of its own address. It can be stopped, killed, paused and restarted. */
 export class ClusterAgent {
-  readonly #plan: AgentPlan
+  readonly #options: ClusterAgentOptions
   readonly name: string
   readonly conf: string
   readonly dataDir: string
   /** Can be changed while the agent is stopped, to restart it at another address. */
-  place: Place
+  host: AgentHost
   /** Extra flags. Like `expect` and `command`, they can be changed while the agent is stopped. */
   flags: readonly string[]
   expect: number | undefined
-  command: AgentPlan['command']
+  command: ClusterAgentOptions['command']
   #child: ChildProcess | undefined
   readonly #log: string
 
-  constructor(plan: AgentPlan) {
-    this.#plan = plan
+  constructor(options: ClusterAgentOptions) {
+    this.#options = options
 
-    this.name = plan.name
-    this.place = plan.place
-    this.flags = plan.flags ?? []
-    this.expect = plan.expect
-    this.command = plan.command
-    this.conf = path.join(plan.directory, 'conf')
-    this.dataDir = plan.dataDir ?? path.join(plan.directory, 'data')
-    this.#log = path.join(plan.directory, 'log')
+    this.name = options.name
+    this.host = options.host
+    this.flags = options.flags ?? []
+    this.expect = options.expect
+    this.command = options.command
+    this.conf = path.join(options.directory, 'conf')
+    this.dataDir = options.dataDir ?? path.join(options.directory, 'data')
+    this.#log = path.join(options.directory, 'log')
     fs.mkdirSync(this.conf, { recursive: true })
-    for (const [name, content] of Object.entries(plan.conf ?? {})) this.write(name, content)
+    for (const [name, content] of Object.entries(options.conf ?? {})) this.write(name, content)
   }
 
   get address(): string {
-    return this.place.address
+    return this.host.address
   }
   /** The base URL of the HTTP API. */
   get url(): string {
@@ -80,7 +80,7 @@ export class ClusterAgent {
   }
   /** The PIDs of its etcd: one on a server of a multi-server cluster, otherwise none. */
   get etcd(): readonly number[] {
-    return this.#plan.role === 'client' ? [] : processesOf([this.dataDir], 'etcd')
+    return this.#options.role === 'client' ? [] : processesOf([this.dataDir], 'etcd')
   }
 
   /** Writes a file into the conf directory atomically. */
@@ -91,10 +91,10 @@ export class ClusterAgent {
   /** Starts the agent and resolves once its HTTP API responds. Rejects with its output if it exits first. */
   async start(): Promise<this> {
     const role =
-      this.#plan.role === 'lone'
+      this.#options.role === 'lone'
         ? []
         : [
-            `-server=${this.#plan.role === 'server'}`,
+            `-server=${this.#options.role === 'server'}`,
             ...(this.expect === undefined ? [] : [`-bootstrap-expect=${this.expect}`]),
           ]
     const words = [
@@ -110,17 +110,17 @@ export class ClusterAgent {
       ...this.flags,
     ]
     const log = fs.openSync(this.#log, 'a')
-    const [executable, ...args] = this.command ?? [process.execPath, ...(this.#plan.nodeFlags ?? []), program]
-    const child = spawn(...this.place.command(...plainly(executable, [...args, ...words])), {
+    const [executable, ...args] = this.command ?? [process.execPath, ...(this.#options.nodeFlags ?? []), program]
+    const child = spawn(...this.host.command(...withoutNodeOptions(executable, [...args, ...words])), {
       stdio: ['ignore', log, log],
-      env: { ...process.env, ...this.#plan.env },
+      env: { ...process.env, ...this.#options.env },
     })
     fs.closeSync(log)
     this.#child = child
-    const ended = (): boolean => !this.running
-    await until(`${this.name} listens`, async () => ended() || (await isListening(this.address, 8500)))
+    const exited = (): boolean => !this.running
+    await until(`${this.name} listens`, async () => exited() || (await isListening(this.address, 8500)))
     await until(`${this.name} answers`, async () => {
-      if (ended()) return true
+      if (exited()) return true
       return await fetch(`${this.url}/v1/agent/self`, { signal: AbortSignal.timeout(2000) }).then(
         () => true,
         () => false,
@@ -137,18 +137,18 @@ export class ClusterAgent {
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<number | null> {
     const child = this.#child
     if (child === undefined || !this.running) return child?.exitCode ?? null
-    const ended = new Promise<number | null>(resolve => child.once('exit', resolve))
+    const exited = new Promise<number | null>(resolve => child.once('exit', resolve))
     // A paused process handles the signal only after SIGCONT.
     child.kill(signal)
     child.kill('SIGCONT')
-    return ended
+    return exited
   }
 
   /** Kills the agent and its etcd at once, as a power failure would. */
   async crash(): Promise<void> {
-    const ended = this.stop('SIGKILL')
+    const exited = this.stop('SIGKILL')
     killAll(this.etcd)
-    await ended
+    await exited
     killAll(this.etcd)
   }
 
@@ -194,13 +194,13 @@ export class ClusterAgent {
   }
 
   /** Runs a muster command against this agent. */
-  cli(...args: readonly string[]): Promise<Outcome> {
-    return run(...plainly(process.execPath, [program, ...args]), {
+  cli(...args: readonly string[]): Promise<RunResult> {
+    return run(...withoutNodeOptions(process.execPath, [program, ...args]), {
       env: { MUSTER_HTTP_ADDR: '', CONSUL_HTTP_ADDR: `${this.address}:8500` },
     })
   }
 
-  dig(...args: readonly string[]): Promise<Dug> {
+  dig(...args: readonly string[]): Promise<DigResult> {
     return digAt(this.address, 8600, ...args)
   }
 

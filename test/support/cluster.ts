@@ -3,13 +3,13 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import type { Test } from 'tap'
-import { ClusterAgent, type AgentPlan } from './cluster-agent.js'
-import { loopbackPlace, type Place } from './place.js'
+import { ClusterAgent, type ClusterAgentOptions } from './cluster-agent.js'
+import { loopbackHost, type AgentHost } from './agent-host.js'
 import { isRunning, killAll, processesOf } from './processes.js'
 import { until } from './until.js'
 
 /** An entry of `/v1/agent/members`. */
-export interface MemberLine {
+export interface MemberEntry {
   readonly Name: string
   readonly Addr: string
   readonly Status: number
@@ -19,11 +19,11 @@ export interface MemberLine {
 /** The API's numeric member statuses. */
 export const memberStatus = { alive: 1, leaving: 2, left: 3, failed: 4 } as const
 
-export interface ClusterPlan {
+export interface ClusterOptions {
   readonly servers: number
   readonly clients?: number
   /** Hosts for the agents, servers first. Default: loopback addresses. */
-  readonly places?: readonly Place[]
+  readonly hosts?: readonly AgentHost[]
   /** `bootstrap_expect` of the servers. Default: the number of servers. */
   readonly expect?: number
   readonly flags?: readonly string[]
@@ -52,11 +52,11 @@ export class Cluster {
 
   /** Creates an agent without starting it. */
   async add(
-    plan: Omit<AgentPlan, 'place' | 'directory'> & { readonly place?: Place | undefined },
+    options: Omit<ClusterAgentOptions, 'host' | 'directory'> & { readonly host?: AgentHost | undefined },
   ): Promise<ClusterAgent> {
-    const directory = path.join(this.#directory, `${plan.name}-${this.agents.length}`)
-    const agent = new ClusterAgent({ ...plan, place: plan.place ?? (await loopbackPlace()), directory })
-    if (plan.role === 'server') this.servers.push(agent)
+    const directory = path.join(this.#directory, `${options.name}-${this.agents.length}`)
+    const agent = new ClusterAgent({ ...options, host: options.host ?? (await loopbackHost()), directory })
+    if (options.role === 'server') this.servers.push(agent)
     else this.clients.push(agent)
     return agent
   }
@@ -67,11 +67,11 @@ export class Cluster {
       'there is a leader',
       async () => {
         for (const server of among.filter(one => one.running)) {
-          const answer = await server.api('/v1/status/leader', { signal: AbortSignal.timeout(1000) }).then(
+          const leaderAddress = await server.api('/v1/status/leader', { signal: AbortSignal.timeout(1000) }).then(
             response => response.json(),
             () => '',
           )
-          const address = typeof answer === 'string' ? answer.replace(/:\d+$/, '') : ''
+          const address = typeof leaderAddress === 'string' ? leaderAddress.replace(/:\d+$/, '') : ''
           const leader = among.find(one => one.address === address && one.running)
           if (leader !== undefined) return leader
         }
@@ -82,21 +82,21 @@ export class Cluster {
   }
 
   /** Waits until each of `agents` lists exactly these members with these statuses. */
-  async membersAre(
+  async waitForMembers(
     expected: Readonly<Record<string, keyof typeof memberStatus>>,
     agents: readonly ClusterAgent[] = this.agents,
   ): Promise<void> {
-    const wanted = JSON.stringify(
+    const expectedJson = JSON.stringify(
       Object.entries(expected)
         .map(([name, status]) => `${name} ${memberStatus[status]}`)
         .sort(),
     )
     for (const agent of agents) {
       let last = ''
-      await until(`${agent.name} lists ${wanted}`, async () => {
-        const members = await agent.get<MemberLine[]>('/v1/agent/members')
+      await until(`${agent.name} lists ${expectedJson}`, async () => {
+        const members = await agent.get<MemberEntry[]>('/v1/agent/members')
         last = JSON.stringify(members.map(member => `${member.Name} ${member.Status}`).sort())
-        return last === wanted
+        return last === expectedJson
       }).catch((error: unknown) => {
         throw new Error(`${error instanceof Error ? error.message : String(error)}, it lists ${last}`)
       })
@@ -104,7 +104,7 @@ export class Cluster {
   }
 
   /** The last log lines of each agent, for a failed test. */
-  tails(lines = 40): string {
+  logTails(lines = 40): string {
     return this.agents
       .map(
         agent =>
@@ -125,45 +125,45 @@ export class Cluster {
 export function newCluster(t: Test): Cluster {
   const cluster = new Cluster()
   t.teardown(async () => {
-    if (!t.passing()) t.comment(cluster.tails())
+    if (!t.passing()) t.comment(cluster.logTails())
     await cluster.close()
   })
   return cluster
 }
 
 /** Starts servers and client agents with `retry-join`, and waits until all are members. */
-export async function startCluster(t: Test, plan: ClusterPlan): Promise<Cluster> {
+export async function startCluster(t: Test, options: ClusterOptions): Promise<Cluster> {
   const cluster = newCluster(t)
-  await populate(cluster, plan)
+  await populate(cluster, options)
   return cluster
 }
 
 /** Fills an empty cluster with agents and waits until all are members. */
-export async function populate(cluster: Cluster, plan: ClusterPlan): Promise<void> {
-  const { prefix = '', places = [], expect = plan.servers } = plan
+export async function populate(cluster: Cluster, options: ClusterOptions): Promise<void> {
+  const { prefix = '', hosts = [], expect = options.servers } = options
   const agents: ClusterAgent[] = []
-  for (let number = 1; number <= plan.servers + (plan.clients ?? 0); number++) {
-    const server = number <= plan.servers
+  for (let number = 1; number <= options.servers + (options.clients ?? 0); number++) {
+    const server = number <= options.servers
     agents.push(
       await cluster.add({
-        name: `${prefix}${server ? `s${number}` : `c${number - plan.servers}`}`,
-        place: places[number - 1],
+        name: `${prefix}${server ? `s${number}` : `c${number - options.servers}`}`,
+        host: hosts[number - 1],
         ...(server ? { role: 'server', expect } : { role: 'client' }),
-        dataDir: plan.dataDirs?.[number - 1],
-        ...(plan.conf === undefined ? {} : { conf: plan.conf }),
+        dataDir: options.dataDirs?.[number - 1],
+        ...(options.conf === undefined ? {} : { conf: options.conf }),
       }),
     )
   }
-  const join = agents.slice(0, plan.servers).map(server => `-retry-join=${server.address}`)
-  for (const agent of agents) agent.flags = [...join, '-retry-interval=1s', ...(plan.flags ?? [])]
+  const join = agents.slice(0, options.servers).map(server => `-retry-join=${server.address}`)
+  for (const agent of agents) agent.flags = [...join, '-retry-interval=1s', ...(options.flags ?? [])]
   await Promise.all(agents.map(agent => agent.start()))
   await cluster.leader()
-  await cluster.membersAre(Object.fromEntries(agents.map(agent => [agent.name, 'alive' as const])), agents)
+  await cluster.waitForMembers(Object.fromEntries(agents.map(agent => [agent.name, 'alive' as const])), agents)
   // A new server starts as a learner, and is listed as a peer only once it is a voter.
   for (const server of cluster.servers)
     await until(
       `${server.name} knows all voters`,
-      async () => (await server.get<string[]>('/v1/status/peers')).length === plan.servers,
+      async () => (await server.get<string[]>('/v1/status/peers')).length === options.servers,
     )
 }
 

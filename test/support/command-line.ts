@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { dispatch } from '../../src/cli/dispatch.js'
 import { renderText } from '../../src/cli/output/style.js'
-import type { Outcome } from './run.js'
+import type { RunResult } from './run.js'
 
 /**
  * Runs a muster command in this process, and returns its output and exit code. This is ten times faster than
@@ -15,7 +15,7 @@ export async function commandLine(
     readonly cwd?: string
     readonly env?: Readonly<Record<string, string | undefined>>
   } = {},
-): Promise<Outcome> {
+): Promise<RunResult> {
   const { port } = options
   let [out, err] = ['', '']
   const code = await dispatch(args, {

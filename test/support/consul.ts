@@ -4,7 +4,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
 import { loopbackAddress } from './loopback-address.js'
-import { run, type Outcome } from './run.js'
+import { run, type RunResult } from './run.js'
 import { temporaryDirectory } from './temporary-directory.js'
 import { until } from './until.js'
 
@@ -26,7 +26,7 @@ export interface Consul {
   /** `http://127.x.y.z:8500` */
   readonly address: string
   /** Runs a `consul` command against this server. */
-  command(args: readonly string[], input?: string): Promise<Outcome>
+  command(args: readonly string[], input?: string): Promise<RunResult>
   /** Calls the API with the management token and returns the JSON body. Rejects unless the status is 200. */
   readonly api: <Body = unknown>(method: string, path: string, body?: unknown) => Promise<Body>
   kill(): Promise<void>

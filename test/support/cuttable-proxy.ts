@@ -9,9 +9,9 @@ import type { Test } from 'tap'
 export interface CuttableProxy {
   readonly port: number
   cut(): void
-  mend(): void
+  restore(): void
   stall(): void
-  flow(): void
+  resume(): void
 }
 
 export async function cuttableProxy(
@@ -19,26 +19,26 @@ export async function cuttableProxy(
   to: { readonly host: string; readonly port: number },
 ): Promise<CuttableProxy> {
   const open = new Set<net.Socket>()
-  const answering = new Set<{ readonly from: net.Socket; readonly to: net.Socket }>()
-  let whole = true
-  let flows = true
+  const responsePipes = new Set<{ readonly from: net.Socket; readonly to: net.Socket }>()
+  let isUp = true
+  let isFlowing = true
   const server = net.createServer(socket => {
-    if (!whole) {
+    if (!isUp) {
       socket.destroy()
       return
     }
-    const onward = net.connect(to)
-    const answers = { from: onward, to: socket }
-    answering.add(answers)
-    onward.on('close', () => {
-      answering.delete(answers)
+    const upstream = net.connect(to)
+    const responsePipe = { from: upstream, to: socket }
+    responsePipes.add(responsePipe)
+    upstream.on('close', () => {
+      responsePipes.delete(responsePipe)
     })
     for (const [side, other] of [
-      [socket, onward],
-      [onward, socket],
+      [socket, upstream],
+      [upstream, socket],
     ] as const) {
       open.add(side)
-      if (side === socket || flows) side.pipe(other)
+      if (side === socket || isFlowing) side.pipe(other)
       side.on('error', () => {
         other.destroy()
       })
@@ -49,7 +49,7 @@ export async function cuttableProxy(
     }
   })
   const cut = (): void => {
-    whole = false
+    isUp = false
     for (const socket of open) socket.destroy()
   }
   await new Promise<void>(resolve => {
@@ -66,16 +66,16 @@ export async function cuttableProxy(
   return {
     port: (server.address() as AddressInfo).port,
     cut,
-    mend: () => {
-      whole = true
+    restore: () => {
+      isUp = true
     },
     stall: () => {
-      flows = false
-      for (const { from, to } of answering) from.unpipe(to)
+      isFlowing = false
+      for (const { from, to } of responsePipes) from.unpipe(to)
     },
-    flow: () => {
-      flows = true
-      for (const { from, to } of answering) from.pipe(to)
+    resume: () => {
+      isFlowing = true
+      for (const { from, to } of responsePipes) from.pipe(to)
     },
   }
 }

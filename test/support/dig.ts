@@ -2,7 +2,7 @@ import type { AgentProcess } from './agent-process.js'
 import { run } from './run.js'
 
 /** The parsed output of `dig`. Each record is a string with single spaces between its fields. */
-export interface Dug {
+export interface DigResult {
   readonly status: string
   readonly flags: readonly string[]
   readonly answer: readonly string[]
@@ -11,17 +11,17 @@ export interface Dug {
 }
 
 /** Queries an agent with the real `dig` and its arguments: `dig(agent, 'web.service.consul', 'SRV', '+tcp')`. */
-export async function dig(agent: Pick<AgentProcess, 'dns'>, ...args: readonly string[]): Promise<Dug> {
+export async function dig(agent: Pick<AgentProcess, 'dns'>, ...args: readonly string[]): Promise<DigResult> {
   return digAt('127.0.0.1', agent.dns, ...args)
 }
 
 /** Queries the DNS server at an address. The status is `none` if there is no response. */
-export async function digAt(address: string, port: number, ...args: readonly string[]): Promise<Dug> {
+export async function digAt(address: string, port: number, ...args: readonly string[]): Promise<DigResult> {
   const { out } = await run('dig', [`@${address}`, '-p', String(port), '+tries=1', '+time=2', ...args])
   return parse(out)
 }
 
-function parse(text: string): Dug {
+function parse(text: string): DigResult {
   const section = (name: string): string[] => {
     const body = new RegExp(`;; ${name} SECTION:\\n([^]*?)(?:\\n\\n|$)`).exec(text)?.[1] ?? ''
     return body

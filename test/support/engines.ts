@@ -7,18 +7,18 @@ import { temporaryDirectory } from './temporary-directory.js'
 import { propertyRuns } from './property-runs.js'
 
 /** A store engine for property tests. */
-export interface Engine {
+export interface TestEngine {
   readonly name: 'memory' | 'lmdb' | 'etcd'
   /** Whether leases expire by the clock passed to `open`. etcd's leases use real time. */
-  readonly clocked: boolean
+  readonly usesInjectedClock: boolean
   /** The number of runs on this engine, given the `max` for the memory store. Engines that write to disk get fewer. */
-  runs(most: number): number
+  runs(max: number): number
   /** Opens an empty store. The caller closes it. */
   open(clock: Clock): Promise<Store>
 }
 
 /** A store with a count of its commits. Revisions cannot serve as one, because etcd also uses them for its own work. */
-export interface Counted {
+export interface CountedStore {
   readonly store: Store
   /** The number of successful transactions that contain a write. */
   commits: number
@@ -27,8 +27,8 @@ export interface Counted {
 }
 
 /** Counts the transactions of a store from now on. */
-export function counted(store: Store): Counted {
-  const count: Counted = { store, commits: 0, revision: 0 }
+export function countCommits(store: Store): CountedStore {
+  const count: CountedStore = { store, commits: 0, revision: 0 }
   const commit = store.commit.bind(store)
   store.commit = async transaction => {
     const committed = await commit(transaction)
@@ -40,16 +40,21 @@ export function counted(store: Store): Counted {
 }
 
 /** Returns all store engines. The teardown removes their data. */
-export function engines(t: Test): readonly Engine[] {
+export function engines(t: Test): readonly TestEngine[] {
   let [directory, opened] = ['', 0]
   let etcd: Promise<TestEtcd> | undefined
-  const few = (most: number): number => propertyRuns(Math.ceil(most / 10))
+  const reducedRuns = (max: number): number => propertyRuns(Math.ceil(max / 10))
   return [
-    { name: 'memory', clocked: true, runs: propertyRuns, open: clock => Promise.resolve(openMemoryStore({ clock })) },
+    {
+      name: 'memory',
+      usesInjectedClock: true,
+      runs: propertyRuns,
+      open: clock => Promise.resolve(openMemoryStore({ clock })),
+    },
     {
       name: 'lmdb',
-      clocked: true,
-      runs: few,
+      usesInjectedClock: true,
+      runs: reducedRuns,
       open: clock => {
         directory ||= temporaryDirectory(t)
         return openLmdbStore({ directory: path.join(directory, String(opened++)), clock })
@@ -57,8 +62,8 @@ export function engines(t: Test): readonly Engine[] {
     },
     {
       name: 'etcd',
-      clocked: false,
-      runs: few,
+      usesInjectedClock: false,
+      runs: reducedRuns,
       open: async () => {
         etcd ??= startEtcd(t)
         return openEtcdStore({ connection: { endpoints: [(await etcd).socket] }, prefix: `${opened++}/` })

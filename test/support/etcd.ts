@@ -4,7 +4,7 @@ import http from 'node:http'
 import path from 'node:path'
 import type { Test } from 'tap'
 import { stopTimeoutMs } from '../../src/store/etcd/supervisor/state-machine/timing.js'
-import { loopbackPlace, type Place } from './place.js'
+import { loopbackHost, type AgentHost } from './agent-host.js'
 import { temporaryDirectory } from './temporary-directory.js'
 import { until } from './until.js'
 
@@ -19,7 +19,7 @@ export interface EtcdOptions {
   /** A loopback address on which ports 2379 and 2380 are free. */
   readonly address?: string
   /** The host to run on, instead of `address`. */
-  readonly place?: Place
+  readonly host?: AgentHost
   /** More flags, such as `--max-txn-ops=10000`. */
   readonly args?: readonly string[]
   readonly env?: Readonly<Record<string, string>>
@@ -53,8 +53,8 @@ export interface TestEtcd {
 export async function startEtcd(t: Test, options: EtcdOptions = {}): Promise<TestEtcd> {
   const directory = temporaryDirectory(t)
   const running = new Set<ChildProcess>()
-  t.teardown(() => Promise.all([...running].map(child => ended(child, 'SIGKILL'))))
-  const address = options.address ?? (options.place ?? (await loopbackPlace())).address
+  t.teardown(() => Promise.all([...running].map(child => stopProcess(child, 'SIGKILL'))))
+  const address = options.address ?? (options.host ?? (await loopbackHost())).address
   return launch(directory, { ...options, address }, running)
 }
 
@@ -62,13 +62,13 @@ export async function startEtcd(t: Test, options: EtcdOptions = {}): Promise<Tes
 export async function startEtcdCluster(
   t: Test,
   size: number,
-  options: Pick<EtcdOptions, 'args' | 'env'> & { readonly places?: readonly Place[] } = {},
+  options: Pick<EtcdOptions, 'args' | 'env'> & { readonly hosts?: readonly AgentHost[] } = {},
 ): Promise<readonly TestEtcd[]> {
-  const places = [...(options.places ?? [])]
-  while (places.length < size) places.push(await loopbackPlace())
-  const members = places.map(({ address }, at) => `m${at + 1}=http://${address}:2380`)
+  const hosts = [...(options.hosts ?? [])]
+  while (hosts.length < size) hosts.push(await loopbackHost())
+  const members = hosts.map(({ address }, at) => `m${at + 1}=http://${address}:2380`)
   const started = await Promise.all(
-    places.map((place, at) => startEtcd(t, { ...options, name: `m${at + 1}`, place, members, ready: false })),
+    hosts.map((host, at) => startEtcd(t, { ...options, name: `m${at + 1}`, host, members, ready: false })),
   )
   await Promise.all(started.map(etcd => etcd.ready()))
   return started
@@ -96,8 +96,8 @@ async function launch(
     `--initial-cluster-state=${options.existing === true ? 'existing' : 'new'}`,
     ...(options.args ?? []),
   ]
-  const [program, words] = options.place?.command('etcd', args) ?? ['etcd', args]
-  const child = spawn(program, words, {
+  const [program, commandArgs] = options.host?.command('etcd', args) ?? ['etcd', args]
+  const child = spawn(program, commandArgs, {
     cwd: directory,
     stdio: ['ignore', 'ignore', 'pipe'],
     env: { ...process.env, ...options.env },
@@ -123,11 +123,11 @@ async function launch(
     child,
     output: () => output,
     ready: async () => {
-      const gone = (): boolean => child.exitCode !== null || child.signalCode !== null
-      await until(`etcd ${name} answers`, async () => gone() || (await healthy(path.join(directory, 'client:0'))))
-      if (gone()) throw new Error(`etcd ${name} has ended:\n${output}`)
+      const hasExited = (): boolean => child.exitCode !== null || child.signalCode !== null
+      await until(`etcd ${name} answers`, async () => hasExited() || (await healthy(path.join(directory, 'client:0'))))
+      if (hasExited()) throw new Error(`etcd ${name} has ended:\n${output}`)
     },
-    stop: signal => ended(child, signal ?? 'SIGTERM'),
+    stop: signal => stopProcess(child, signal ?? 'SIGTERM'),
     restart: () => launch(directory, options, running),
   }
   if (options.ready !== false) await etcd.ready()
@@ -150,13 +150,13 @@ function healthy(socketPath: string): Promise<boolean> {
   })
 }
 
-function ended(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
+function stopProcess(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return Promise.resolve()
   return new Promise(resolve => {
     // As the agent does: etcd 3.5.30 waits 7 seconds for open watches.
-    const late = setTimeout(() => child.kill('SIGKILL'), stopTimeoutMs)
+    const killTimer = setTimeout(() => child.kill('SIGKILL'), stopTimeoutMs)
     child.once('exit', () => {
-      clearTimeout(late)
+      clearTimeout(killTimer)
       resolve()
     })
     child.kill(signal)

@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../src/lib/async/clock.js'
 /** A clock that only the test advances. Wall time starts at 1,000,000 s after the epoch, and monotonic time at 0. */
 export class FakeClock implements Clock {
   #elapsed = 0
-  #number = 0
+  #lastTimerId = 0
   readonly #timers = new Map<number, { readonly at: number; readonly run: () => void }>()
 
   now(): number {
@@ -19,7 +19,7 @@ export class FakeClock implements Clock {
   }
 
   after(delay: number, run: () => void): Timer {
-    const number = ++this.#number
+    const number = ++this.#lastTimerId
     this.#timers.set(number, { at: this.#elapsed + Math.max(0, delay), run })
     return {
       cancel: () => {
@@ -34,12 +34,12 @@ export class FakeClock implements Clock {
    */
   async advance(ms: number): Promise<void> {
     const end = this.#elapsed + ms
-    await turn()
+    await nextTick()
     for (let next = this.#next(end); next !== undefined; next = this.#next(end)) {
       this.#timers.delete(next.number)
       this.#elapsed = Math.max(this.#elapsed, next.at)
       next.run()
-      await turn()
+      await nextTick()
     }
     this.#elapsed = end
   }
@@ -53,7 +53,7 @@ export class FakeClock implements Clock {
   }
 }
 
-const turn = (): Promise<void> =>
+const nextTick = (): Promise<void> =>
   new Promise(resolve => {
     setImmediate(resolve)
   })

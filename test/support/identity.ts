@@ -11,7 +11,7 @@ export function testIdentity({
   keys = [testKeys.one],
   kind = 'server',
   hours = 0,
-  ...parts
+  ...overrides
 }: {
   readonly keys?: readonly string[]
   readonly kind?: 'server' | 'client'
@@ -25,6 +25,6 @@ export function testIdentity({
     verifyIncoming: true,
     verifyOutgoing: true,
     now: () => Date.now() + hours * 3_600_000,
-    ...parts,
+    ...overrides,
   })
 }

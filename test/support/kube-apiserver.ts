@@ -5,7 +5,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
 import { Agent, request } from 'undici'
-import { testAuthority, writePem } from './authority.js'
+import { testCa, writePem } from './test-ca.js'
 import { startEtcd } from './etcd.js'
 import { loopbackAddress } from './loopback-address.js'
 import { temporaryDirectory } from './temporary-directory.js'
@@ -27,11 +27,11 @@ export interface KubeApiServer {
 /** Starts etcd and kube-apiserver on loopback addresses of their own. Both stop when the test ends. */
 export async function startKubeApiServer(t: Test): Promise<KubeApiServer> {
   const [etcd, address, directory] = [await startEtcd(t), await loopbackAddress(), temporaryDirectory(t)]
-  const [url, token, authority] = [`https://${address}:6443`, randomUUID(), testAuthority()]
+  const [url, token, issuer] = [`https://${address}:6443`, randomUUID(), testCa()]
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
   const files = writePem(directory, {
-    ca: authority.ca,
-    ...authority.sign('kubernetes', 9, [address]),
+    ca: issuer.ca,
+    ...issuer.sign('kubernetes', 9, [address]),
     signing: privateKey.export({ type: 'pkcs1', format: 'pem' }).toString(),
   })
   fs.writeFileSync(path.join(directory, 'tokens.csv'), `${token},admin,admin,system:masters\n`)
@@ -52,7 +52,7 @@ export async function startKubeApiServer(t: Test): Promise<KubeApiServer> {
     'disable-admission-plugins': 'ServiceAccount',
   })
 
-  const dispatcher = new Agent({ connect: { ca: authority.ca } })
+  const dispatcher = new Agent({ connect: { ca: issuer.ca } })
   t.teardown(() => dispatcher.destroy())
   const call: KubeApiServer['call'] = async (method, target, body) => {
     const type = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json'

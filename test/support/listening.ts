@@ -25,9 +25,9 @@ export async function listening(t: Test, server: Server | Http2Server, host = '1
 export const isListening = (host: string, port: number): Promise<boolean> =>
   new Promise(resolve => {
     const socket = connect({ host, port, timeout: 2000 })
-    const end = (listens: boolean) => () => {
+    const settle = (listens: boolean) => () => {
       socket.destroy()
       resolve(listens)
     }
-    socket.once('connect', end(true)).once('error', end(false)).once('timeout', end(false))
+    socket.once('connect', settle(true)).once('error', settle(false)).once('timeout', settle(false))
   })

@@ -53,7 +53,7 @@ export class MemoryRaft {
     return `e${String(++this.#ids).padStart(3, '0')}`
   }
 
-  found(name: string, peerUrl: string): { readonly cluster: MemoryCluster; readonly member: string } {
+  bootstrap(name: string, peerUrl: string): { readonly cluster: MemoryCluster; readonly member: string } {
     const member = this.newId()
     const cluster: MemoryCluster = {
       id: `c${this.newId()}`,
@@ -68,23 +68,23 @@ export class MemoryRaft {
   }
 
   /** Names the member that was added for this peer URL, and returns it. */
-  enter(name: string, peerUrl: string): { readonly cluster: MemoryCluster; readonly member: string } | undefined {
+  join(name: string, peerUrl: string): { readonly cluster: MemoryCluster; readonly member: string } | undefined {
     for (const cluster of this.clusters) {
-      const place = cluster.members.find(one => one.name === '' && one.peerUrls.includes(peerUrl))
-      if (place === undefined) continue
-      this.decide(
+      const slot = cluster.members.find(one => one.name === '' && one.peerUrls.includes(peerUrl))
+      if (slot === undefined) continue
+      this.commitMembers(
         cluster,
-        cluster.members.map(one => (one === place ? { ...one, name } : one)),
+        cluster.members.map(one => (one === slot ? { ...one, name } : one)),
       )
-      return { cluster, member: place.id }
+      return { cluster, member: slot.id }
     }
     return undefined
   }
 
-  run(member: string, etcd: MemoryEtcd): void {
+  markRunning(member: string, etcd: MemoryEtcd): void {
     this.#running.set(member, etcd)
   }
-  end(member: string): void {
+  markStopped(member: string): void {
     this.#running.delete(member)
   }
 
@@ -92,36 +92,37 @@ export class MemoryRaft {
   leader(cluster: MemoryCluster, member: string): string {
     const voters = cluster.members.filter(({ learner }) => !learner)
     const majority = Math.floor(voters.length / 2) + 1
-    const leads = (id: string): boolean => voters.filter(voter => this.#reach(cluster, id, voter.id)).length >= majority
+    const leads = (id: string): boolean =>
+      voters.filter(voter => this.#canReach(cluster, id, voter.id)).length >= majority
     if (!voters.some(({ id }) => id === cluster.leader) || !leads(cluster.leader)) {
       const next = voters.map(({ id }) => id).find(leads) ?? ''
       if (next !== '') cluster.term++
       cluster.leader = next
     }
-    return cluster.leader !== '' && this.#reach(cluster, member, cluster.leader) ? cluster.leader : ''
+    return cluster.leader !== '' && this.#canReach(cluster, member, cluster.leader) ? cluster.leader : ''
   }
 
   /** Whether this member can reach another running one, from which it would learn of membership changes. */
-  isTold(cluster: MemoryCluster, member: string): boolean {
-    const own = this.#running.get(member)
+  hasReachablePeer(cluster: MemoryCluster, member: string): boolean {
+    const self = this.#running.get(member)
     return cluster.members.some(({ id }) => {
       const other = this.#running.get(id)
-      return id !== member && other !== undefined && own !== undefined && this.#connects(own.host, other.host)
+      return id !== member && other !== undefined && self !== undefined && this.#connects(self.host, other.host)
     })
   }
 
-  decide(cluster: MemoryCluster, members: readonly EtcdMember[]): void {
-    const gone = cluster.members.filter(({ id }) => !members.some(one => one.id === id))
+  commitMembers(cluster: MemoryCluster, members: readonly EtcdMember[]): void {
+    const removedMembers = cluster.members.filter(({ id }) => !members.some(one => one.id === id))
     cluster.members = members
     cluster.index++
-    for (const { id } of gone) this.#running.get(id)?.expel()
+    for (const { id } of removedMembers) this.#running.get(id)?.markRemoved()
   }
 
   /** Whether both members run, are connected, and have each other's current address. */
-  #reach(cluster: MemoryCluster, one: string, other: string): boolean {
+  #canReach(cluster: MemoryCluster, one: string, other: string): boolean {
     const [a, b] = [this.#running.get(one), this.#running.get(other)]
     if (a === undefined || b === undefined) return false
-    return a === b || (this.#connects(a.host, b.host) && a.knows(cluster, b) && b.knows(cluster, a))
+    return a === b || (this.#connects(a.host, b.host) && a.hasAddressOf(cluster, b) && b.hasAddressOf(cluster, a))
   }
 }
 
@@ -158,21 +159,21 @@ export class MemoryEtcd implements EtcdProcess {
 
   async start(start: EtcdStart): Promise<void> {
     this.starts.push(start.how)
-    if (start.how === 'found') this.firstRevision = start.revision
-    this.#become('starting')
+    if (start.how === 'bootstrap') this.firstRevision = start.revision
+    this.#setState('starting')
     await new Promise<void>(resolve => {
       this.raft.clock.after(startTime, resolve)
     })
     if (this.state !== 'starting') throw new MusterError('ETCD_FAILED', 'etcd was stopped while it was starting')
     try {
       const { member } = this.#open(start)
-      this.raft.run(member, this)
-      if (start.how === 'again') this.#findOut()
+      this.raft.markRunning(member, this)
+      if (start.how === 'restart') this.#throwIfRemoved()
     } catch (error) {
-      this.#become(error instanceof MusterError && error.code === 'ETCD_REMOVED' ? 'removed' : 'failed')
+      this.#setState(error instanceof MusterError && error.code === 'ETCD_REMOVED' ? 'removed' : 'failed')
       throw error
     }
-    this.#become('running')
+    this.#setState('running')
   }
 
   programVersion(): Promise<string> {
@@ -195,10 +196,10 @@ export class MemoryEtcd implements EtcdProcess {
   /** Stops immediately, like kill -9. */
   kill(): void {
     if (this.disk.data !== undefined) {
-      this.#note()
-      this.raft.end(this.disk.data.member)
+      this.#catchUp()
+      this.raft.markStopped(this.disk.data.member)
     }
-    this.#become('stopped')
+    this.#setState('stopped')
   }
 
   relocate(name: string, address: string): void {
@@ -214,7 +215,7 @@ export class MemoryEtcd implements EtcdProcess {
     // The simulation never restarts itself, so it never pauses writes.
   }
 
-  answersAt(): Promise<boolean> {
+  isPeerReachable(): Promise<boolean> {
     return Promise.resolve(false)
   }
 
@@ -229,48 +230,50 @@ export class MemoryEtcd implements EtcdProcess {
     this.isDamaged = false
   }
 
-  expel(): void {
-    if (this.disk.data !== undefined) this.raft.end(this.disk.data.member)
-    this.#become('removed')
+  markRemoved(): void {
+    if (this.disk.data !== undefined) this.raft.markStopped(this.disk.data.member)
+    this.#setState('removed')
   }
 
   /** Whether it has the current address of another member. */
-  knows({ members }: MemoryCluster, { name, peerUrl }: MemoryEtcd): boolean {
+  hasAddressOf({ members }: MemoryCluster, { name, peerUrl }: MemoryEtcd): boolean {
     const listed = members.find(one => one.name === name)
     return listed?.peerUrls.includes(peerUrl) === true || this.#relocated.get(name) === peerUrl
   }
 
   #open(start: EtcdStart): { readonly member: string } {
-    if (start.how === 'found' || start.how === 'enter') {
-      const place =
-        start.how === 'found' ? this.raft.found(this.name, this.peerUrl) : this.raft.enter(this.name, this.peerUrl)
-      if (place === undefined) throw new MusterError('ETCD_FAILED', 'there is no place for it')
-      this.disk.data = { ...place, term: place.cluster.term, index: place.cluster.index }
-      return place
+    if (start.how === 'bootstrap' || start.how === 'join') {
+      const membership =
+        start.how === 'bootstrap'
+          ? this.raft.bootstrap(this.name, this.peerUrl)
+          : this.raft.join(this.name, this.peerUrl)
+      if (membership === undefined) throw new MusterError('ETCD_FAILED', 'there is no place for it')
+      this.disk.data = { ...membership, term: membership.cluster.term, index: membership.cluster.index }
+      return membership
     }
     const { data } = this.disk
     if (data === undefined || this.disk.damaged) {
       this.isDamaged = true
       throw new MusterError('ETCD_FAILED', 'its data cannot be read')
     }
-    if (start.how === 'alone') {
+    if (start.how === 'force-new-cluster') {
       const { cluster, member } = data
-      this.raft.decide(cluster, [{ id: member, name: this.name, peerUrls: [this.peerUrl], learner: false }])
+      this.raft.commitMembers(cluster, [{ id: member, name: this.name, peerUrls: [this.peerUrl], learner: false }])
     }
     return data
   }
 
   /** Detects a removal that was committed while this member was down. */
-  #findOut(): void {
+  #throwIfRemoved(): void {
     const { data } = this.disk
     if (data === undefined || data.cluster.members.some(({ id }) => id === data.member)) return
-    if (!this.raft.isTold(data.cluster, data.member)) return
-    this.raft.end(data.member)
+    if (!this.raft.hasReachablePeer(data.cluster, data.member)) return
+    this.raft.markStopped(data.member)
     throw new MusterError('ETCD_REMOVED', 'the cluster has removed this member')
   }
 
   /** Brings the member's log up to date if it can reach the leader. */
-  #note(): void {
+  #catchUp(): void {
     const { data } = this.disk
     if (data === undefined || this.state !== 'running') return
     if (this.raft.leader(data.cluster, data.member) === '') return
@@ -278,14 +281,14 @@ export class MemoryEtcd implements EtcdProcess {
     data.index = data.cluster.index
   }
 
-  #become(state: EtcdState): void {
+  #setState(state: EtcdState): void {
     if (this.state === state) return
     this.state = state
     for (const run of this.#listeners) run(state)
   }
 
   /** Returns the member's state for a call. Throws if it is not running, or if `quorum` is set and it has no leader. */
-  #answering(quorum: boolean): NonNullable<MemoryDisk['data']> & { readonly leader: string } {
+  #requireRunning(quorum: boolean): NonNullable<MemoryDisk['data']> & { readonly leader: string } {
     const { data } = this.disk
     if (data === undefined || this.state !== 'running')
       throw new MusterError('STORE_UNREACHABLE', `cannot reach etcd at ${this.endpoint}`)
@@ -297,8 +300,8 @@ export class MemoryEtcd implements EtcdProcess {
   #admin(): EtcdAdmin {
     const change = async (run: (members: readonly EtcdMember[]) => readonly EtcdMember[]): Promise<MemoryCluster> => {
       await Promise.resolve()
-      const { cluster } = this.#answering(true)
-      this.raft.decide(cluster, run(cluster.members))
+      const { cluster } = this.#requireRunning(true)
+      this.raft.commitMembers(cluster, run(cluster.members))
       return cluster
     }
     const known = (members: readonly EtcdMember[], id: string): EtcdMember => {
@@ -314,7 +317,7 @@ export class MemoryEtcd implements EtcdProcess {
       },
       members: async linearizable => {
         await Promise.resolve()
-        return this.#answering(linearizable).cluster.members
+        return this.#requireRunning(linearizable).cluster.members
       },
       addLearner: async peerUrls => {
         const member: EtcdMember = { id: this.raft.newId(), name: '', peerUrls, learner: true }
@@ -346,11 +349,11 @@ export class MemoryEtcd implements EtcdProcess {
       },
       moveLeader: async to => {
         await Promise.resolve()
-        const { cluster } = this.#answering(true)
+        const { cluster } = this.#requireRunning(true)
         cluster.leader = known(cluster.members, to).id
         cluster.term++
       },
-      disarm: unused,
+      clearNoSpaceAlarm: unused,
       compact: unused,
       defragment: unused,
       close: () => undefined,
@@ -358,21 +361,21 @@ export class MemoryEtcd implements EtcdProcess {
   }
 
   #status(): EtcdStatus {
-    const { cluster, member, leader } = this.#answering(false)
-    this.#note()
+    const { cluster, member, leader } = this.#requireRunning(false)
+    this.#catchUp()
     const { term, index } = this.disk.data ?? cluster
-    const own = cluster.members.find(({ id }) => id === member)
+    const self = cluster.members.find(({ id }) => id === member)
     // Like the real supervisor, a member that can reach the leader updates its own peer URL.
-    if (leader !== '' && own !== undefined && !own.peerUrls.includes(this.peerUrl))
-      this.raft.decide(
+    if (leader !== '' && self !== undefined && !self.peerUrls.includes(this.peerUrl))
+      this.raft.commitMembers(
         cluster,
-        cluster.members.map(one => (one === own ? { ...one, peerUrls: [this.peerUrl] } : one)),
+        cluster.members.map(one => (one === self ? { ...one, peerUrls: [this.peerUrl] } : one)),
       )
     return {
       member,
       cluster: cluster.id,
       leader,
-      learner: own?.learner ?? false,
+      learner: self?.learner ?? false,
       term,
       raftIndex: index,
       appliedIndex: index,

@@ -1,12 +1,12 @@
 import { decodeError, encodeError } from '../../src/cluster/rpc/protocol.js'
-import type { CallOptions, RpcClient, RpcHandler, RpcServer, RpcStreamHandler } from '../../src/cluster/rpc/types.js'
+import type { RpcCallOptions, RpcClient, RpcHandler, RpcServer, RpcStreamHandler } from '../../src/cluster/rpc/types.js'
 import { unreachable } from '../../src/cluster/rpc/unreachable.js'
 import type { Clock } from '../../src/lib/async/clock.js'
 import { MusterError } from '../../src/lib/errors.js'
-import { anybody } from './open-calls.js'
+import { unrestrictedPeer } from './rpc-without-acls.js'
 
 /** An agent's RPC server and client on a {@link MemoryNetwork}. */
-export interface MemoryEnd {
+export interface MemoryEndpoint {
   readonly server: Pick<RpcServer, 'handle' | 'handleStream'>
   readonly client: Pick<RpcClient, 'call' | 'stream'>
   /** Makes the endpoint unreachable, as if its process had exited. */
@@ -29,7 +29,7 @@ const defaultTimeout = 5000
  */
 export class MemoryNetwork {
   readonly #clock: Clock
-  readonly #ends = new Map<string, Registered>()
+  readonly #endpoints = new Map<string, Registered>()
   readonly #cut = new Set<string>()
   /** The one-way latency, in ms. */
   delay = 1
@@ -39,17 +39,17 @@ export class MemoryNetwork {
   }
 
   /** Opens an endpoint at `ip:port`. @throws Error if the address is in use */
-  open(address: string): MemoryEnd {
-    if (this.#ends.has(address)) throw new Error(`${address} is taken`)
-    const own: Registered = { methods: new Map(), streams: new Map(), closed: new AbortController() }
-    this.#ends.set(address, own)
+  open(address: string): MemoryEndpoint {
+    if (this.#endpoints.has(address)) throw new Error(`${address} is taken`)
+    const registered: Registered = { methods: new Map(), streams: new Map(), closed: new AbortController() }
+    this.#endpoints.set(address, registered)
     return {
       server: {
         handle: (method, _terms, handler) => {
-          own.methods.set(method, handler)
+          registered.methods.set(method, handler)
         },
         handleStream: (method, _terms, handler) => {
-          own.streams.set(method, handler)
+          registered.streams.set(method, handler)
         },
       },
       client: {
@@ -57,8 +57,8 @@ export class MemoryNetwork {
         stream: (to, method, body, on, signal) => this.#stream(address, to, method, body, on, signal),
       },
       close: () => {
-        own.closed.abort()
-        this.#ends.delete(address)
+        registered.closed.abort()
+        this.#endpoints.delete(address)
       },
     }
   }
@@ -82,17 +82,17 @@ export class MemoryNetwork {
     to: string,
     method: string,
     body: unknown,
-    { timeout = defaultTimeout, signal }: CallOptions = {},
+    { timeout = defaultTimeout, signal }: RpcCallOptions = {},
   ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted === true) {
-        reject(givenUp())
+        reject(canceledError())
         return
       }
       let sent = false
       const settle = (run: () => void): void => {
         timer?.cancel()
-        signal?.removeEventListener('abort', leave)
+        signal?.removeEventListener('abort', onAbort)
         run()
       }
       const fail = (error: unknown): void => {
@@ -100,8 +100,8 @@ export class MemoryNetwork {
           reject(error instanceof Error ? error : new Error(String(error)))
         })
       }
-      const leave = (): void => {
-        fail(givenUp())
+      const onAbort = (): void => {
+        fail(canceledError())
       }
       const timer =
         timeout === 0
@@ -109,21 +109,21 @@ export class MemoryNetwork {
           : this.#clock.after(timeout, () => {
               fail(unreachable(to, sent, new Error(`no answer within ${timeout} ms`)))
             })
-      signal?.addEventListener('abort', leave)
-      this.#carry(from, to, () => {
-        const end = this.#ends.get(to)
-        if (end === undefined) {
+      signal?.addEventListener('abort', onAbort)
+      this.#transmit(from, to, () => {
+        const endpoint = this.#endpoints.get(to)
+        if (endpoint === undefined) {
           fail(unreachable(to, false, Object.assign(new Error('connection refused'), { code: 'ECONNREFUSED' })))
           return
         }
         sent = true
-        void this.#answer(end, from, method, body).then(answer => {
-          this.#carry(to, from, () => {
-            if (end.closed.signal.aborted) fail(unreachable(to, true, new Error('the connection ended')))
-            else if ('error' in answer) fail(answer.error)
+        void this.#dispatch(endpoint, from, method, body).then(result => {
+          this.#transmit(to, from, () => {
+            if (endpoint.closed.signal.aborted) fail(unreachable(to, true, new Error('the connection ended')))
+            else if ('error' in result) fail(result.error)
             else
               settle(() => {
-                resolve(answer.value)
+                resolve(result.value)
               })
           })
         })
@@ -131,7 +131,7 @@ export class MemoryNetwork {
     })
   }
 
-  async #answer(
+  async #dispatch(
     { methods, closed }: Registered,
     from: string,
     method: string,
@@ -140,7 +140,9 @@ export class MemoryNetwork {
     try {
       const handler = methods.get(method)
       if (handler === undefined) throw unknownMethod(method)
-      return { value: copy(await handler(copy(body), { ...anybody, address: host(from), aborted: closed.signal })) }
+      return {
+        value: copy(await handler(copy(body), { ...unrestrictedPeer, address: host(from), aborted: closed.signal })),
+      }
     } catch (error) {
       return { error: overTheWire(error) }
     }
@@ -155,28 +157,28 @@ export class MemoryNetwork {
     signal: AbortSignal,
   ): Promise<void> {
     if (signal.aborted) throw new MusterError('CLUSTER_ABORTED', 'the RPC was canceled')
-    const over = new AbortController()
+    const finished = new AbortController()
     await new Promise<void>((resolve, reject) => {
       const fail = (error: Error): void => {
-        over.abort()
+        finished.abort()
         reject(error)
       }
       signal.addEventListener('abort', () => {
-        fail(givenUp())
+        fail(canceledError())
       })
-      this.#carry(from, to, () => {
-        const end = this.#ends.get(to)
-        const handler = end?.streams.get(method)
-        if (end === undefined || handler === undefined) {
-          fail(end === undefined ? unreachable(to, false, new Error('nobody is there')) : unknownMethod(method))
+      this.#transmit(from, to, () => {
+        const endpoint = this.#endpoints.get(to)
+        const handler = endpoint?.streams.get(method)
+        if (endpoint === undefined || handler === undefined) {
+          fail(endpoint === undefined ? unreachable(to, false, new Error('nobody is there')) : unknownMethod(method))
           return
         }
-        end.closed.signal.addEventListener('abort', () => {
+        endpoint.closed.signal.addEventListener('abort', () => {
           fail(unreachable(to, true, new Error('the connection ended')))
         })
         const deliver = (run: () => void): void => {
-          this.#carry(to, from, () => {
-            if (!over.signal.aborted) run()
+          this.#transmit(to, from, () => {
+            if (!finished.signal.aborted) run()
           })
         }
         const send = (json: string): boolean => {
@@ -190,7 +192,7 @@ export class MemoryNetwork {
           sendLine: (line: Uint8Array) => send(Buffer.from(line).toString()),
           drained: () => Promise.resolve(),
         }
-        handler(copy(body), { ...anybody, address: host(from), aborted: over.signal }, sink).then(
+        handler(copy(body), { ...unrestrictedPeer, address: host(from), aborted: finished.signal }, sink).then(
           () => {
             deliver(resolve)
           },
@@ -205,7 +207,7 @@ export class MemoryNetwork {
   }
 
   /** Delivers a message after the delay, or drops it if the link is cut. */
-  #carry(from: string, to: string, arrive: () => void): void {
+  #transmit(from: string, to: string, arrive: () => void): void {
     if (!this.connects(host(from), host(to))) return
     this.#clock.after(this.delay, () => {
       if (this.connects(host(from), host(to))) arrive()
@@ -217,7 +219,7 @@ const link = (one: string, other: string): string => [one, other].sort().join(' 
 const host = (address: string): string => address.slice(0, address.lastIndexOf(':'))
 const copy = (value: unknown): unknown =>
   value === undefined ? undefined : (JSON.parse(JSON.stringify(value)) as unknown)
-const givenUp = (): MusterError => new MusterError('CLUSTER_ABORTED', 'the RPC was canceled')
+const canceledError = (): MusterError => new MusterError('CLUSTER_ABORTED', 'the RPC was canceled')
 
 const unknownMethod = (method: string): MusterError =>
   new MusterError('CLUSTER_UNKNOWN_METHOD', `there is no method "${method}"`, { status: 404 })

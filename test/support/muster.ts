@@ -1,8 +1,8 @@
-import { plainly, program, type AgentProcess } from './agent-process.js'
+import { withoutNodeOptions, program, type AgentProcess } from './agent-process.js'
 import { commandLine } from './command-line.js'
-import { run, type Outcome } from './run.js'
+import { run, type RunResult } from './run.js'
 
-interface Surroundings {
+interface CommandOptions {
   readonly agent?: AgentProcess
   readonly input?: string
   readonly cwd?: string
@@ -12,8 +12,8 @@ interface Surroundings {
 /** Runs a muster command in this process, against `agent` if one is given. */
 export function muster(
   args: readonly string[],
-  { agent, input = '', cwd = process.cwd(), env }: Surroundings = {},
-): Promise<Outcome> {
+  { agent, input = '', cwd = process.cwd(), env }: CommandOptions = {},
+): Promise<RunResult> {
   return commandLine(args, { input, cwd, env: { ...process.env, ...addressOf(agent), ...env } })
 }
 
@@ -21,8 +21,14 @@ export function muster(
  * Runs a muster command in a child process. Use it for agents, for commands that start programs or handle signals, and
  * to test the real output streams.
  */
-export function musterProcess(args: readonly string[], { agent, env, ...rest }: Surroundings = {}): Promise<Outcome> {
-  return run(...plainly(process.execPath, [program, ...args]), { ...rest, env: { ...addressOf(agent), ...env } })
+export function musterProcess(
+  args: readonly string[],
+  { agent, env, ...rest }: CommandOptions = {},
+): Promise<RunResult> {
+  return run(...withoutNodeOptions(process.execPath, [program, ...args]), {
+    ...rest,
+    env: { ...addressOf(agent), ...env },
+  })
 }
 
 const addressOf = (agent: AgentProcess | undefined): Readonly<Record<string, string>> => ({

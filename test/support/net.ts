@@ -1,11 +1,11 @@
 // @requires root iptables
 import type { Test } from 'tap'
-import type { Place } from './place.js'
+import type { AgentHost } from './agent-host.js'
 import { isRunning, killAll } from './processes.js'
 import { run } from './run.js'
 
 /** A network namespace with one interface on the bridge. */
-export interface Host extends Place {
+export interface Host extends AgentHost {
   readonly name: string
 }
 
@@ -47,7 +47,7 @@ export class Network {
   }
 
   /** The test process's address on the bridge. */
-  get ownAddress(): string {
+  get testAddress(): string {
     return `${this.#subnet}.254`
   }
 
@@ -77,9 +77,11 @@ export class Network {
   }
 
   /** Cuts these hosts off from all others, in both directions. The test still reaches every host. */
-  async partition(...some: readonly Host[]): Promise<void> {
-    const others = this.#hosts.filter(host => !some.includes(host))
-    await Promise.all(some.flatMap(one => others.flatMap(other => [this.cut(one, other), this.cut(other, one)])))
+  async partition(...isolatedHosts: readonly Host[]): Promise<void> {
+    const others = this.#hosts.filter(host => !isolatedHosts.includes(host))
+    await Promise.all(
+      isolatedHosts.flatMap(one => others.flatMap(other => [this.cut(one, other), this.cut(other, one)])),
+    )
   }
 
   /** Undoes all cuts. */
@@ -91,14 +93,14 @@ export class Network {
 
   /** Drops a percentage of the packets to a host; 0 disables this. `sparesTest` exempts the test's packets. */
   async loss(host: Host, percent: number, { sparesTest = false } = {}): Promise<void> {
-    await inside(host, 'iptables', '-F', 'INPUT')
+    await runOnHost(host, 'iptables', '-F', 'INPUT')
     if (percent > 0)
-      await inside(
+      await runOnHost(
         host,
         'iptables',
         '-A',
         'INPUT',
-        ...(sparesTest ? ['-i', 'eth0', '!', '-s', this.ownAddress] : []),
+        ...(sparesTest ? ['-i', 'eth0', '!', '-s', this.testAddress] : []),
         '-m',
         'statistic',
         '--mode',
@@ -132,7 +134,7 @@ export class Network {
     if (!this.#isIsolated) {
       await ip(['link', 'add', this.#link, 'type', 'veth', 'peer', 'name', 'test', 'netns', this.#lan])
       await ip(['-n', this.#lan, 'link', 'set', 'test', 'master', 'br0', 'up'])
-      await ip(['addr', 'add', `${this.ownAddress}/24`, 'dev', this.#link])
+      await ip(['addr', 'add', `${this.testAddress}/24`, 'dev', this.#link])
       await ip(['link', 'set', this.#link, 'up'])
     }
     for (let number = 1; number <= count; number++) {
@@ -185,7 +187,7 @@ async function ip(args: readonly string[]): Promise<string> {
   return out
 }
 
-async function inside(host: Host, program: string, ...args: readonly string[]): Promise<void> {
+async function runOnHost(host: Host, program: string, ...args: readonly string[]): Promise<void> {
   const { code, err } = await run(...host.command(program, args))
   if (code !== 0) throw new Error(`${program} ${args.join(' ')} on ${host.name} failed: ${err.trim()}`)
 }

@@ -13,11 +13,12 @@ export interface EtcdProgram {
  * package of another Debian release. Undefined when there is none.
  */
 export async function twoEtcdVersions(): Promise<readonly [EtcdProgram, EtcdProgram] | undefined> {
-  const own = { program: 'etcd', version: await etcdVersion('etcd') }
-  const program = process.env.OTHER_ETCD ?? (await fromDebian(isOlderMinor(own.version, '3.5') ? 'trixie' : 'bookworm'))
+  const installed = { program: 'etcd', version: await etcdVersion('etcd') }
+  const program =
+    process.env.OTHER_ETCD ?? (await fromDebian(isOlderMinor(installed.version, '3.5') ? 'trixie' : 'bookworm'))
   if (program === undefined) return undefined
   const other = { program, version: await etcdVersion(program) }
-  return isOlderMinor(own.version, other.version) ? [own, other] : [other, own]
+  return isOlderMinor(installed.version, other.version) ? [installed, other] : [other, installed]
 }
 
 /** Unpacks a suite's etcd into the cache, once, from this machine's Debian mirror. It uses its own apt state. */

@@ -8,7 +8,7 @@ export function processesOf(directories: readonly string[], program?: string): n
     .map(Number)
     .filter(pid => {
       if (pid === process.pid) return false
-      const [command = '', ...args] = words(pid)
+      const [command = '', ...args] = commandLineOf(pid)
       if (program !== undefined && !command.endsWith(program)) return false
       return args.some(arg => directories.some(directory => arg.includes(directory)))
     })
@@ -27,7 +27,7 @@ export function killAll(pids: readonly number[], signal: NodeJS.Signals = 'SIGKI
 
 export const isRunning = (pid: number): boolean => fs.existsSync(`/proc/${pid}`)
 
-function words(pid: number): string[] {
+function commandLineOf(pid: number): string[] {
   try {
     return fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')
   } catch {

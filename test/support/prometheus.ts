@@ -48,13 +48,13 @@ export async function scrape<Job extends string>(
   fs.writeFileSync(path.join(folder, 'prometheus.yml'), JSON.stringify(settings))
   const args = ['--config.file=prometheus.yml', '--web.listen-address=127.0.0.1:0', '--storage.tsdb.path=data']
   const prometheus = spawn('prometheus', args, { cwd: folder, stdio: ['ignore', 'ignore', 'pipe'] })
-  const ended = new Promise(resolve => prometheus.once('exit', resolve))
-  let said = ''
+  const exited = new Promise(resolve => prometheus.once('exit', resolve))
+  let stderr = ''
   prometheus.stderr.on('data', (chunk: Buffer) => {
-    said += String(chunk)
+    stderr += String(chunk)
   })
   try {
-    const address = await until('Prometheus listens', () => /msg="Listening on" address=(\S+)/.exec(said)?.[1])
+    const address = await until('Prometheus listens', () => /msg="Listening on" address=(\S+)/.exec(stderr)?.[1])
     return await until('it has scraped', async () => {
       const { data } = (await (await fetch(`http://${address}/api/v1/targets`)).json()) as Targets
       const outcomes = data.activeTargets.map(({ labels, health, lastError }): [string, string] => [
@@ -70,6 +70,6 @@ export async function scrape<Job extends string>(
     })
   } finally {
     prometheus.kill('SIGKILL')
-    await ended
+    await exited
   }
 }

@@ -15,7 +15,7 @@ export class RecordingLog implements Logger {
   constructor(
     readonly lines: RecordedLine[] = [],
     readonly part = '',
-    readonly takesDebug = false,
+    readonly isDebugEnabled = false,
   ) {}
   trace(message: string, fields = {}): void {
     this.#add('trace', message, fields)
@@ -33,7 +33,7 @@ export class RecordingLog implements Logger {
     this.#add('error', message, fields)
   }
   child(part: string): Logger {
-    return new RecordingLog(this.lines, part, this.takesDebug)
+    return new RecordingLog(this.lines, part, this.isDebugEnabled)
   }
 
   /** The messages logged at a level. */

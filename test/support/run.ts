@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 
 /** A program's exit code and output. */
-export interface Outcome {
+export interface RunResult {
   readonly code: number | null
   readonly out: string
   readonly err: string
@@ -17,7 +17,7 @@ export function run(
     readonly env?: Readonly<Record<string, string>>
     readonly timeout?: number
   } = {},
-): Promise<Outcome> {
+): Promise<RunResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
       timeout: options.timeout ?? 60_000,

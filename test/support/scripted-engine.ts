@@ -7,7 +7,7 @@ import { temporaryDirectory } from './temporary-directory.js'
 /** `1.41` is Docker 20.10. `1.52` is Docker 29, which rejects old versions and lacks the deprecated fields. */
 type Dialect = '1.41' | '1.52' | '1.56' | 'podman'
 
-export interface ContainerSpec {
+export interface ScriptedContainerSpec {
   readonly image?: string
   readonly labels?: Readonly<Record<string, string>>
   readonly env?: Readonly<Record<string, string>>
@@ -24,7 +24,12 @@ export interface ContainerSpec {
   readonly startedAt?: number
 }
 
-export function inspected(name: string, spec: ContainerSpec, dialect: Dialect = '1.52', isRunning = true) {
+export function inspectResponse(
+  name: string,
+  spec: ScriptedContainerSpec,
+  dialect: Dialect = '1.52',
+  isRunning = true,
+) {
   const { mode = 'bridge', networks = mode === 'bridge' ? { bridge: ['172.17.0.2'] } : {}, ports = {}, health } = spec
   const isPodman = dialect === 'podman'
   const paused = isRunning && spec.paused === true
@@ -68,7 +73,7 @@ function bindingsOf(binding: string | number) {
 
 interface ScriptedContainer {
   name: string
-  spec: ContainerSpec
+  spec: ScriptedContainerSpec
   isRunning: boolean
 }
 
@@ -79,7 +84,7 @@ export class ScriptedEngine {
   readonly containers = new Map<string, ScriptedContainer>()
   readonly requests: string[] = []
   /** Makes inspect requests for a container hang or fail, by ID. */
-  readonly faults = new Map<string, 'hang' | 'fail'>()
+  readonly inspectFailures = new Map<string, 'hang' | 'fail'>()
   dropsEvents = false
   readonly #socket: string
   readonly #dialect: Dialect
@@ -113,13 +118,13 @@ export class ScriptedEngine {
     await closed
   }
 
-  start(id: string, spec: ContainerSpec): void {
+  start(id: string, spec: ScriptedContainerSpec): void {
     const name = this.containers.get(id)?.name ?? id
     this.containers.set(id, { name, spec: { ...spec, startedAt: ++this.#time }, isRunning: true })
     this.emit(id, 'start')
   }
 
-  change(id: string, action: string, { name, ...spec }: ContainerSpec & { readonly name?: string }): void {
+  change(id: string, action: string, { name, ...spec }: ScriptedContainerSpec & { readonly name?: string }): void {
     const container = this.containers.get(id)
     if (container === undefined) throw new Error(`there is no container ${id}`)
     Object.assign(container, { name: name ?? container.name, spec: { ...container.spec, ...spec } })
@@ -176,10 +181,10 @@ export class ScriptedEngine {
     else if (route === '/version') json(200, { ApiVersion, MinAPIVersion })
     else if (route === '/events') this.#subscribe(response)
     else if (route === '/containers/json') json(200, this.#list())
-    else if (this.faults.get(id) === 'fail') json(500, { message: 'the container is locked' })
+    else if (this.inspectFailures.get(id) === 'fail') json(500, { message: 'the container is locked' })
     else if (container === undefined) json(404, { message: `No such container: ${id}` })
-    else if (!this.faults.has(id))
-      json(200, inspected(container.name, container.spec, this.#dialect, container.isRunning))
+    else if (!this.inspectFailures.has(id))
+      json(200, inspectResponse(container.name, container.spec, this.#dialect, container.isRunning))
   }
 
   #subscribe(response: ServerResponse): void {
@@ -196,7 +201,7 @@ export class ScriptedEngine {
         Names: [`/${name}`],
         State: spec.paused === true ? 'paused' : 'running',
         Status: `Up ${this.requests.length} seconds${spec.health === undefined ? '' : ` (${spec.health})`}`,
-        NetworkSettings: { Networks: inspected(name, spec).NetworkSettings.Networks },
+        NetworkSettings: { Networks: inspectResponse(name, spec).NetworkSettings.Networks },
       }))
   }
 }

@@ -52,7 +52,7 @@ const varying = [
 ].map(({ source }) => source)
 
 /** Matches the output that a document shows. Varying values match others of their kind, and `...` any text. */
-export function shown(text: string): RegExp {
+export function outputPattern(text: string): RegExp {
   const token = new RegExp([...varying, '\\.{3}', '[^]'].map(source => `(${source})`).join('|'), 'g')
   const patterns = [...varying, '.+']
   const parts = [...text.trimEnd().matchAll(token)].map(
@@ -69,7 +69,7 @@ export const runDocument = (t: Test, file: string, before = ''): Promise<void> =
 export type Tutorial = readonly [file: string, heading: string]
 
 /** Returns the `sh` and `console` blocks of a tutorial. Throws if the section is missing or has none. */
-export function tutorialBlocks([file, heading]: Tutorial): readonly PlacedBlock[] {
+export function tutorialBlocks([file, heading]: Tutorial): readonly LocatedBlock[] {
   const lines = fs.readFileSync(file, 'utf8').split('\n')
   const sectionOf = ({ line }: Block): string | undefined =>
     lines.slice(0, line).findLast(text => text.startsWith('## '))
@@ -83,15 +83,15 @@ export const runTutorial = (t: Test, tutorial: Tutorial, before = ''): Promise<v
   runBlocks(t, { blocks: tutorialBlocks(tutorial), before })
 
 /** Returns a document's blocks with these languages, each with its file and line. */
-export const blocksOf = (file: string, ...languages: readonly string[]): readonly PlacedBlock[] =>
+export const blocksOf = (file: string, ...languages: readonly string[]): readonly LocatedBlock[] =>
   fencedBlocks(fs.readFileSync(file, 'utf8'), ...languages).map(block => ({ ...block, where: `${file}:${block.line}` }))
 
-export interface PlacedBlock extends Block {
+export interface LocatedBlock extends Block {
   readonly where: string
 }
 
-interface Story {
-  readonly blocks: readonly PlacedBlock[]
+interface BlockRun {
+  readonly blocks: readonly LocatedBlock[]
   /** Setup commands that run before the blocks. */
   readonly before: string
 }
@@ -100,7 +100,7 @@ interface Story {
  * Runs `sh` and `console` blocks in order in one shell, in a network namespace so that the default ports are free.
  * Every command of a script must succeed. A command in a `console` block must print its documented output within 30 s.
  */
-export async function runBlocks(t: Test, { blocks, before }: Story): Promise<void> {
+export async function runBlocks(t: Test, { blocks, before }: BlockRun): Promise<void> {
   const home = temporaryDirectory(t)
   // A script instead of a shell function, so that `$!` is the agent's PID.
   const programs = path.join(home, '.programs')
@@ -113,42 +113,42 @@ export async function runBlocks(t: Test, { blocks, before }: Story): Promise<voi
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   t.teardown(() => shell.kill('SIGKILL'))
-  const ended = new Promise<never>((_, reject) => {
+  const exited = new Promise<never>((_, reject) => {
     shell.once('error', reject)
     shell.once('exit', code => {
       reject(new Error(`the shell has ended with ${code}`))
     })
   })
-  ended.catch(() => undefined)
-  let [said, heard] = ['', (): void => undefined]
+  exited.catch(() => undefined)
+  let [stdout, onStdout] = ['', (): void => undefined]
   shell.stdout.on('data', (chunk: Buffer) => {
-    said += chunk.toString()
-    heard()
+    stdout += chunk.toString()
+    onStdout()
   })
   const output = path.join(home, 'output')
-  const perform = async (command: string): Promise<{ readonly failed: string; readonly printed: string }> => {
-    said = ''
+  const execute = async (command: string): Promise<{ readonly failed: string; readonly printed: string }> => {
+    stdout = ''
     const done = new Promise<void>(resolve => {
-      heard = () => {
-        if (said.includes('\n')) resolve()
+      onStdout = () => {
+        if (stdout.includes('\n')) resolve()
       }
     })
     const script = path.join(home, 'step')
     fs.writeFileSync(script, command)
     shell.stdin.write(`failed=; . ${script} > ${output} 2>&1 < /dev/null; echo "ended $failed"\n`)
-    await Promise.race([done, ended])
-    return { failed: said.trim().slice('ended'.length).trim(), printed: fs.readFileSync(output, 'utf8') }
+    await Promise.race([done, exited])
+    return { failed: stdout.trim().slice('ended'.length).trim(), printed: fs.readFileSync(output, 'utf8') }
   }
   // Record a failed command instead of exiting, because the background agents are children of this shell.
-  await perform(`ip link set lo up
+  await execute(`ip link set lo up
 set -E; trap 'failed="$failed $BASH_COMMAND"' ERR`)
   if (before !== '') {
-    const { failed, printed } = await perform(before)
+    const { failed, printed } = await execute(before)
     t.equal(failed, '', `what the blocks find is there: ${printed}`)
   }
   for (const { where, ...block } of blocks) {
     for (const { command, prints } of stepsOf(block)) {
-      const first = await perform(command)
+      const first = await execute(command)
       if (prints === undefined) {
         t.equal(first.failed, '', `${where} succeeds: ${first.printed}`)
         continue
@@ -156,12 +156,12 @@ set -E; trap 'failed="$failed $BASH_COMMAND"' ERR`)
       let { printed } = first
       // Retry: a file change applies before a person could type the next command, but not always before this test does.
       const matches = async (): Promise<boolean> => {
-        if (shown(prints).test(printed.trimEnd())) return true
-        printed = (await perform(command)).printed
+        if (outputPattern(prints).test(printed.trimEnd())) return true
+        printed = (await execute(command)).printed
         return false
       }
       await until(`${where} prints what it shows`, matches, 30_000).catch(() => undefined)
-      t.match(printed.trimEnd(), shown(prints), `${where} $ ${command}`)
+      t.match(printed.trimEnd(), outputPattern(prints), `${where} $ ${command}`)
     }
   }
 }

@@ -4,11 +4,11 @@
  * or error. The default is long enough that only a hang reaches it, even on a busy machine.
  */
 export async function until<T>(
-  what: string,
+  description: string,
   probe: () => T | Promise<T>,
   ms = 120_000,
 ): Promise<Exclude<T, false | 0 | '' | null | undefined>> {
-  const begun = performance.now()
+  const startedAt = performance.now()
   let last: unknown
   for (;;) {
     try {
@@ -18,10 +18,10 @@ export async function until<T>(
     } catch (error) {
       last = error
     }
-    const waited = performance.now() - begun
+    const waited = performance.now() - startedAt
     if (waited > ms)
       throw new Error(
-        `waited ${ms} ms in vain until ${what}; last: ${last instanceof Error ? last.message : JSON.stringify(last)}`,
+        `waited ${ms} ms in vain until ${description}; last: ${last instanceof Error ? last.message : JSON.stringify(last)}`,
       )
     await new Promise(resolve => setTimeout(resolve, Math.min(400, Math.max(5, waited / 5))))
   }

@@ -10,12 +10,12 @@ const compress = 'gzip --no-name'
  * Recursively makes files world-readable, and world-executable if the owner can execute them. Otherwise a restrictive
  * umask on the build machine would carry over into the packages.
  */
-export function openToAll(...places) {
-  if (places.length > 0) run('chmod', ['--recursive', 'u=rwX,go=rX', ...places])
+export function makeWorldReadable(...paths) {
+  if (paths.length > 0) run('chmod', ['--recursive', 'u=rwX,go=rX', ...paths])
 }
 
 /** Returns tar options for reproducible output. `epoch` is in Unix seconds. */
-export const alikeTar = ({ epoch, owner = 0 }) => [
+export const reproducibleTarOptions = ({ epoch, owner = 0 }) => [
   '--sort=name',
   '--format=gnu',
   `--owner=${owner}`,
@@ -31,7 +31,7 @@ export function writeTarball(folder, { name, epoch, target }) {
     '--create',
     `--file=${file}`,
     `--use-compress-program=${compress}`,
-    ...alikeTar({ epoch }),
+    ...reproducibleTarOptions({ epoch }),
     `--directory=${folder}`,
     `--transform=flags=r;s,^\\.,${name},`,
     '.',
@@ -60,7 +60,7 @@ export function writeDebianPackage(tree, { version, platform, epoch, target }) {
   // In Debian versions, a hyphen starts the revision and a tilde sorts first: 1.0.0~rc.1 precedes 1.0.0.
   const debianVersion = version.replace('-', '~')
   writeControl(root, { version: debianVersion, architecture })
-  openToAll(root)
+  makeWorldReadable(root)
   const file = path.join(target, `muster_${debianVersion}_${architecture}.deb`)
   // Level 9 would take three times as long and save 1%.
   run('dpkg-deb', ['--root-owner-group', '-Zgzip', '-z6', '--build', root, file], {

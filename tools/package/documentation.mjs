@@ -9,12 +9,12 @@ const roots = [
 
 /** Returns paths from the top of the repository, which must be the working directory. */
 export function documentationFiles() {
-  const places = new Set(roots)
+  const paths = new Set(roots)
   const files = []
-  for (const place of places) {
-    if (fs.statSync(place).isDirectory()) for (const name of fs.readdirSync(place)) places.add(path.join(place, name))
-    else files.push(place)
-    if (place.endsWith('.md')) for (const target of linkedFiles(place)) places.add(target)
+  for (const entry of paths) {
+    if (fs.statSync(entry).isDirectory()) for (const name of fs.readdirSync(entry)) paths.add(path.join(entry, name))
+    else files.push(entry)
+    if (entry.endsWith('.md')) for (const target of linkedFiles(entry)) paths.add(target)
   }
   return files
 }

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
-import { alikeTar, debianArchitectures } from './archives.mjs'
+import { reproducibleTarOptions, debianArchitectures } from './archives.mjs'
 import { run } from './registry.mjs'
 
 /** The libraries that Node.js links against, etcd for servers, a shell with utilities for checks, and an init. */
@@ -51,9 +51,9 @@ export function writeImage(tree, { version, platform, epoch, target }) {
 
   const layer = path.join(image, 'layer.tar')
   pack('--create', layer, { epoch }, root, fs.readdirSync(root))
-  const own = path.join(context, 'own')
-  fs.mkdirSync(path.join(own, data), { recursive: true })
-  pack('--append', layer, { epoch, owner: user }, own, [data.slice(1)])
+  const userFiles = path.join(context, 'own')
+  fs.mkdirSync(path.join(userFiles, data), { recursive: true })
+  pack('--append', layer, { epoch, owner: user }, userFiles, [data.slice(1)])
   const created = new Date(epoch * 1000).toISOString()
   const configuration = JSON.stringify({
     architecture,
@@ -77,7 +77,7 @@ export function writeImage(tree, { version, platform, epoch, target }) {
 
 /** Adds files and directories under `folder` to a new or existing tar archive. */
 function pack(verb, file, options, folder, names) {
-  run('tar', [verb, `--file=${file}`, ...alikeTar(options), `--directory=${folder}`, ...names.toSorted()])
+  run('tar', [verb, `--file=${file}`, ...reproducibleTarOptions(options), `--directory=${folder}`, ...names.toSorted()])
 }
 
 const sha256 = content => createHash('sha256').update(content).digest('hex')
@@ -113,29 +113,29 @@ function unpackDebian(context, root, architecture) {
 }
 
 /** Files for people and service managers, and programs that muster never runs. */
-const needless = [
+const excluded = [
   ...['usr/share/man', 'usr/share/lintian', 'usr/share/bug', 'usr/lib/systemd', 'etc/init.d', 'etc/default'],
   ...['usr/bin/etcdutl', 'usr/bin/tini-static'],
 ]
 
 /** Common utilities for check scripts, all provided by busybox. */
-const smallPrograms = [
+const busyboxApplets = [
   ...['sh', 'env', 'readlink', 'cat', 'ls', 'test', 'sleep', 'kill', 'ps', 'df', 'free', 'date', 'id'],
   ...['awk', 'grep', 'sed', 'cut', 'head', 'tail', 'wc', 'sort', 'find', 'xargs', 'wget', 'nc', 'nslookup', 'ping'],
 ]
 
 /** Performs the parts of Debian's package installation that the image needs. */
 function completeRoot(root) {
-  const at = place => path.join(root, place)
-  for (const folder of needless) fs.rmSync(at(folder), { recursive: true, force: true })
-  const authorities = at('usr/share/ca-certificates/mozilla')
-  const certificates = fs.readdirSync(authorities).sort()
+  const at = relativePath => path.join(root, relativePath)
+  for (const folder of excluded) fs.rmSync(at(folder), { recursive: true, force: true })
+  const caDirectory = at('usr/share/ca-certificates/mozilla')
+  const certificates = fs.readdirSync(caDirectory).sort()
   fs.mkdirSync(at('etc/ssl/certs'), { recursive: true })
   fs.writeFileSync(
     at('etc/ssl/certs/ca-certificates.crt'),
-    certificates.map(name => fs.readFileSync(path.join(authorities, name), 'utf8')).join(''),
+    certificates.map(name => fs.readFileSync(path.join(caDirectory, name), 'utf8')).join(''),
   )
-  for (const name of smallPrograms) fs.symlinkSync('busybox', at(`usr/bin/${name}`))
+  for (const name of busyboxApplets) fs.symlinkSync('busybox', at(`usr/bin/${name}`))
   // Debian's packages install into /usr, but programs look for the loader and the shell outside it.
   for (const name of ['bin', 'lib', 'lib64'])
     if (fs.existsSync(at(`usr/${name}`))) fs.symlinkSync(`usr/${name}`, at(name))

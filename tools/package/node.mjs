@@ -63,13 +63,14 @@ function versionIn(bytes) {
  * @throws Error when a platform has no suitable Node.js, or two
  */
 export function selectNodes(locations, platforms) {
-  const given = locations.map(inspectNode)
-  const own = `${process.platform}-${process.arch}`
-  const wanted = platforms ?? (given.length > 0 ? given.map(({ platform }) => platform) : [own])
-  return wanted.map(platform => {
-    const matching = given.filter(node => node.platform === platform)
+  const supplied = locations.map(inspectNode)
+  const hostPlatform = `${process.platform}-${process.arch}`
+  const requested = platforms ?? (supplied.length > 0 ? supplied.map(({ platform }) => platform) : [hostPlatform])
+  return requested.map(platform => {
+    const matching = supplied.filter(node => node.platform === platform)
     if (matching.length > 1) throw new Error(`--node names ${matching.length} builds for ${platform}: pass one`)
-    if (matching.length === 0 && platform !== own) throw new Error(`there is no Node.js for ${platform}: ${remedy}`)
+    if (matching.length === 0 && platform !== hostPlatform)
+      throw new Error(`there is no Node.js for ${platform}: ${remedy}`)
     return matching[0] ?? inspectNode(process.execPath)
   })
 }

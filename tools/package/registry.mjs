@@ -10,18 +10,18 @@ import path from 'node:path'
  * @throws Error if the package does not match `integrity`
  */
 export function unpackPackage({ name, version, integrity }, folder) {
-  const place = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-package-'))
+  const downloadDir = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-package-'))
   try {
-    run('npm', ['pack', '--silent', '--prefer-offline', `--pack-destination=${place}`, `${name}@${version}`])
-    const [archive] = fs.readdirSync(place)
-    const file = path.join(place, archive)
+    run('npm', ['pack', '--silent', '--prefer-offline', `--pack-destination=${downloadDir}`, `${name}@${version}`])
+    const [archive] = fs.readdirSync(downloadDir)
+    const file = path.join(downloadDir, archive)
     const [algorithm] = integrity.split('-')
     const found = `${algorithm}-${createHash(algorithm).update(fs.readFileSync(file)).digest('base64')}`
     if (found !== integrity) throw new Error(`${name}@${version} is ${found}, and ${integrity} was expected`)
     fs.mkdirSync(folder, { recursive: true })
     run('tar', ['-xzf', file, '-C', folder, '--strip-components=1'])
   } finally {
-    fs.rmSync(place, { recursive: true, force: true })
+    fs.rmSync(downloadDir, { recursive: true, force: true })
   }
 }
 

@@ -2,12 +2,12 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { unbundled } from '../unbundled.mjs'
-import { openToAll, units } from './archives.mjs'
+import { makeWorldReadable, units } from './archives.mjs'
 import { documentationFiles } from './documentation.mjs'
 import { run, unpackPackage } from './registry.mjs'
 
 /** Package files that are not needed at run time: sources, and native modules for other Node.js versions. */
-const needless =
+const excluded =
   /\.(map|md|markdown|ts|cts|mts|c|cpp|h|gyp)$|\/(dependencies|src|test)$|\.(abi\d+\.glibc|napi\.musl)\.node$/
 
 /** Files used at run time, by their path in share/muster. Minimal systems do not install share/doc. */
@@ -39,20 +39,20 @@ export function layOutTree(folder, { platform, executable, license }) {
   fs.copyFileSync(executable, path.join(lib, 'node'))
   fs.copyFileSync(license, path.join(lib, 'node.LICENSE'))
   for (const file of documentationFiles()) fs.cpSync(file, path.join(folder, 'share/doc/muster', file))
-  for (const [place, source] of Object.entries(resources))
-    fs.cpSync(source, path.join(folder, 'share/muster', place), { recursive: true })
+  for (const [relativePath, source] of Object.entries(resources))
+    fs.cpSync(source, path.join(folder, 'share/muster', relativePath), { recursive: true })
   layOutUnits(folder)
   layOutHelp(folder)
-  openToAll(folder)
+  makeWorldReadable(folder)
 }
 
 /** Puts the units where systemd finds them if the tree is /usr/local. It looks for a bare `muster` there too. */
 function layOutUnits(folder) {
-  for (const place of ['lib/systemd/system', 'share/doc/muster/packaging/systemd']) {
-    fs.mkdirSync(path.join(folder, place), { recursive: true })
+  for (const directory of ['lib/systemd/system', 'share/doc/muster/packaging/systemd']) {
+    fs.mkdirSync(path.join(folder, directory), { recursive: true })
     for (const unit of units) {
       const text = fs.readFileSync(`packaging/systemd/${unit}`, 'utf8')
-      fs.writeFileSync(path.join(folder, place, unit), text.replaceAll('=/usr/bin/muster ', '=muster '))
+      fs.writeFileSync(path.join(folder, directory, unit), text.replaceAll('=/usr/bin/muster ', '=muster '))
     }
   }
   fs.cpSync('packaging/systemd/sysusers.conf', path.join(folder, 'lib/sysusers.d/muster.conf'))
@@ -64,22 +64,22 @@ function layOutHelp(folder) {
   run(process.execPath, ['dist/muster.js', 'man', manual])
   run('gzip', ['--no-name', '--recursive', manual])
   for (const [shell, file] of Object.entries(completions)) {
-    const place = path.join(folder, file)
-    fs.mkdirSync(path.dirname(place), { recursive: true })
-    fs.writeFileSync(place, run(process.execPath, ['dist/muster.js', 'completion', shell]))
+    const target = path.join(folder, file)
+    fs.mkdirSync(path.dirname(target), { recursive: true })
+    fs.writeFileSync(target, run(process.execPath, ['dist/muster.js', 'completion', shell]))
   }
 }
 
 /** Installs the unbundled packages and their dependencies at the versions in the lockfile. */
 function layOutPackages(folder, platform) {
   const lock = JSON.parse(fs.readFileSync('package-lock.json', 'utf8')).packages
-  for (const place of neededPlaces(lock, platform)) {
-    const target = path.join(folder, place.slice('node_modules/'.length))
-    const { os, version, integrity } = lock[place]
-    const filter = name => !needless.test(name.slice(name.lastIndexOf('/node_modules/') + 1))
-    if (os === undefined) fs.cpSync(place, target, { recursive: true, filter })
+  for (const lockPath of requiredLockPaths(lock, platform)) {
+    const target = path.join(folder, lockPath.slice('node_modules/'.length))
+    const { os, version, integrity } = lock[lockPath]
+    const filter = name => !excluded.test(name.slice(name.lastIndexOf('/node_modules/') + 1))
+    if (os === undefined) fs.cpSync(lockPath, target, { recursive: true, filter })
     else {
-      const name = place.slice(place.lastIndexOf('node_modules/') + 'node_modules/'.length)
+      const name = lockPath.slice(lockPath.lastIndexOf('node_modules/') + 'node_modules/'.length)
       unpackPackage({ name, version, integrity }, target)
       for (const file of fs.readdirSync(target)) if (!filter(file)) fs.rmSync(path.join(target, file))
     }
@@ -87,30 +87,30 @@ function layOutPackages(folder, platform) {
 }
 
 /** Returns the lockfile paths of the unbundled packages and their dependencies for a platform. */
-function neededPlaces(lock, platform) {
-  const places = new Set()
+function requiredLockPaths(lock, platform) {
+  const lockPaths = new Set()
   const visit = (name, from) => {
-    const place = findPlace(lock, name, from)
+    const lockPath = findLockPath(lock, name, from)
     // A missing dependency is optional.
-    if (place === undefined || places.has(place) || !fits(lock[place], platform)) return
-    places.add(place)
-    const { dependencies, optionalDependencies } = lock[place]
-    for (const inner of Object.keys({ ...dependencies, ...optionalDependencies })) visit(inner, place)
+    if (lockPath === undefined || lockPaths.has(lockPath) || !supportsPlatform(lock[lockPath], platform)) return
+    lockPaths.add(lockPath)
+    const { dependencies, optionalDependencies } = lock[lockPath]
+    for (const inner of Object.keys({ ...dependencies, ...optionalDependencies })) visit(inner, lockPath)
   }
   for (const name of Object.keys(lock[''].dependencies)) if (unbundled.includes(name)) visit(name, '')
-  return [...places].sort()
+  return [...lockPaths].sort()
 }
 
 /** Resolves a package as Node.js does: in the dependent's own node_modules, then in its parents'. */
-function findPlace(lock, name, from) {
+function findLockPath(lock, name, from) {
   for (let folder = from; ; folder = folder.slice(0, Math.max(0, folder.lastIndexOf('/node_modules/')))) {
-    const place = path.posix.join(folder, 'node_modules', name)
-    if (lock[place] !== undefined) return place
+    const lockPath = path.posix.join(folder, 'node_modules', name)
+    if (lock[lockPath] !== undefined) return lockPath
     if (folder === '') return undefined
   }
 }
 
-const fits = ({ os = [], cpu = [] }, platform) => {
+const supportsPlatform = ({ os = [], cpu = [] }, platform) => {
   const [system, processor] = platform.split('-')
   return (os.length === 0 || os.includes(system)) && (cpu.length === 0 || cpu.includes(processor))
 }

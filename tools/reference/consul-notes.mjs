@@ -1,6 +1,6 @@
 // Notes on how muster's endpoints, commands and keys differ from Consul. Used to generate docs/reference/consul.md.
 
-const aliasRights =
+const aliasPermissionNote =
   'an alias check requires read permission on its target, because it exposes the output of that target'
 const keyring =
   'rejects a change that would disconnect an agent; unresponsive agents are counted as having no key; client agents receive join keys; rejected when `encrypt_verify_outgoing` is false, because keys would be sent in plaintext'
@@ -39,12 +39,12 @@ export const endpointNotes = {
   '/v1/agent/services': 'each entry also reports its source',
   '/v1/agent/service/*':
     "`ContentHash` is not the hash that Consul computes for the same service; also reports the source of the service, with the token's accessor ID if it was registered through the API; `?node=` forwards the request to that node's agent",
-  '/v1/agent/service/register': aliasRights,
+  '/v1/agent/service/register': aliasPermissionNote,
   '/v1/agent/service/deregister/*':
     "sets `X-Muster-Warning` if a file defines the service, because a reload registers it again; `?node=` forwards the request to that node's agent",
   '/v1/agent/service/maintenance/*': "`?node=` forwards the request to that node's agent",
   '/v1/agent/checks': 'each entry also reports its source and the time of its last status change (`StatusSince`)',
-  '/v1/agent/check/register': aliasRights,
+  '/v1/agent/check/register': aliasPermissionNote,
   '/v1/agent/check/deregister/*': "`?node=` forwards the request to that node's agent",
   '/v1/agent/join/*': 'a single server with no configured role becomes a client agent of the cluster that it joins',
   '/v1/agent/reload':
@@ -147,7 +147,7 @@ export const commandNotes = {
 /** Keys that can prevent an agent from starting, because ignoring them would give a false sense of security. */
 const withKey = 'servers that run etcd also require `encrypt`, which encrypts Raft traffic'
 
-export const refusedKeys = {
+export const keyNotes = {
   'encrypt': 'also accepts a join key (`muster keygen -join`), which does not allow the agent to act as a server',
   'verify_incoming': withKey,
   'verify_incoming_rpc': withKey,

@@ -1,12 +1,5 @@
 // Generates the page of differences from Consul, from the notes and the schemas' aliases and no-effect keys.
-import {
-  absentEndpoints,
-  commandNotes,
-  endpointNotes,
-  ownCommands,
-  ownEndpoints,
-  refusedKeys,
-} from './consul-notes.mjs'
+import { absentEndpoints, commandNotes, endpointNotes, ownCommands, ownEndpoints, keyNotes } from './consul-notes.mjs'
 import { anchor, blocks, code, plain, table } from './markdown.mjs'
 
 const introduction = `# Differences from Consul
@@ -33,7 +26,7 @@ export function consulPage({ endpoints, commands, schemas }) {
   )
   assertKnown('endpoint', Object.keys(endpointNotes), new Set(endpoints.map(({ path }) => path)))
   assertKnown('command', [...ownCommands, ...Object.keys(commandNotes)], new Set(commands.map(({ name }) => name)))
-  assertKnown('key', Object.keys(refusedKeys), new Set(keys.map(({ name }) => name)))
+  assertKnown('key', Object.keys(keyNotes), new Set(keys.map(({ name }) => name)))
   return blocks(
     introduction,
     '## Endpoints',
@@ -62,7 +55,7 @@ export function consulPage({ endpoints, commands, schemas }) {
     '## Configuration keys',
     table(
       ['key', 'difference'],
-      Object.entries(refusedKeys).map(([name, note]) => [code(name), note]),
+      Object.entries(keyNotes).map(([name, note]) => [code(name), note]),
     ),
     '### Aliases',
     'Each key on the left is an alias of the key on the right. `initial_management` and `agent_recovery` are the current names in Consul; the others are older or alternative names.',
@@ -91,7 +84,7 @@ const ownRows = endpoints =>
     )
     if (found.length === 0)
       throw new Error(`tools/reference/consul-notes.mjs names ${own}, which is not a known endpoint`)
-    return found.map(({ path, summary, place }) => [code(path), `[${summary}](${place})`])
+    return found.map(({ path, summary, link }) => [code(path), `[${summary}](${link})`])
   })
 
 /** Returns every key with its full name, without descending into keys that have no effect. */

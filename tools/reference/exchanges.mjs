@@ -5,7 +5,7 @@ const id = '8f246b77-f3e1-ff88-5b48-8ec93abf3e05'
 const secretId = 'e7a3c1d2-0b5f-4c8e-9d61-2f4b7a905c13'
 
 /** The placeholders that recordings use for varying values, each with a sample value. */
-const standIns = [
+const placeholders = [
   ['"<index>"', '41'],
   ['<index>', '41'],
   ['"<port serf_lan>"', '8301'],
@@ -35,8 +35,11 @@ export function exchangesOf({ examples, recordings, endpointAt }) {
   const [shown, others] = [examples, recordings].map(steps => byEndpoint(steps, endpointAt))
   return (endpoint, method) => {
     const of = known => (known.get(endpoint) ?? []).filter(({ http }) => (http.method ?? 'GET') === method)
-    const worked = steps => steps.filter(({ expect }) => expect.status < 300)
-    return { example: exampleText(worked(of(shown))[0] ?? bestOf(worked(of(others)))), errors: errorsOf(of(others)) }
+    const successful = steps => steps.filter(({ expect }) => expect.status < 300)
+    return {
+      example: exampleText(successful(of(shown))[0] ?? bestOf(successful(of(others)))),
+      errors: errorsOf(of(others)),
+    }
   }
 }
 
@@ -68,27 +71,27 @@ function bestOf(all) {
 const exampleText = step =>
   step && {
     request: requestText(step.http),
-    answer: answerText(step.expect.body),
+    response: responseText(step.expect.body),
     hasIndex: step.expect.headers?.['x-consul-index'] !== undefined,
   }
 
 function requestText({ method = 'GET', path, body }) {
-  const sent = body === undefined ? '' : `\n\n${typeof body === 'string' ? body : laidOut(body)}`
+  const sent = body === undefined ? '' : `\n\n${typeof body === 'string' ? body : formatJson(body)}`
   return realistic(`${method} ${path}${sent}`)
 }
 
 /** Formats the body as JSON if possible, otherwise as text. Returns undefined if there is no body. */
-function answerText(body) {
+function responseText(body) {
   if (body === undefined || body === '') return undefined
   return typeof body === 'string'
     ? { language: 'text', text: realistic(body) }
-    : { language: 'json', text: realistic(laidOut(body)) }
+    : { language: 'json', text: realistic(formatJson(body)) }
 }
 
 /** Replaces placeholders with sample numbers, IDs and times. */
 function realistic(text) {
   let shown = text
-  for (const [written, example] of standIns) shown = shown.replaceAll(written, example)
+  for (const [written, example] of placeholders) shown = shown.replaceAll(written, example)
   return shown
     .replaceAll(/("SecretID": )"<\w+>"/g, `$1"${secretId}"`)
     .replaceAll(/\$\{port\.[^}]*\}/g, '8301')
@@ -96,13 +99,13 @@ function realistic(text) {
 }
 
 /** Formats JSON, keeping short values on one line. */
-function laidOut(value, indent = '') {
+function formatJson(value, indent = '') {
   const inline = onOneLine(value)
   if (value === null || typeof value !== 'object' || indent.length + inline.length <= 100) return inline
   const deeper = `${indent}  `
   const lines = Array.isArray(value)
-    ? value.map(one => laidOut(one, deeper))
-    : Object.entries(value).map(([name, one]) => `${JSON.stringify(name)}: ${laidOut(one, deeper)}`)
+    ? value.map(one => formatJson(one, deeper))
+    : Object.entries(value).map(([name, one]) => `${JSON.stringify(name)}: ${formatJson(one, deeper)}`)
   const [open, close] = Array.isArray(value) ? '[]' : '{}'
   return `${open}\n${lines.map(line => `${deeper}${line}`).join(',\n')}\n${indent}${close}`
 }
@@ -118,18 +121,22 @@ function onOneLine(value) {
 const shortened = text => (text.length > longestText ? `${text.slice(0, longestText / 2)}...` : text)
 
 /** Errors that are common to all endpoints and documented in the overview. */
-const usual =
+const commonErrors =
   /^(?:Permission denied|ACL not found$|ACL support disabled|method \w+ not allowed|No path to datacenter|Access is restricted)/
 
 /** Returns the errors as status and message. Of messages that differ only in names and numbers, keeps the first. */
 function errorsOf(all) {
-  const told = all.flatMap(({ expect: { status, body } }) =>
-    status >= 400 && typeof body === 'string' && body !== '' && !/<any>| elements>/.test(body) && !usual.test(body)
+  const errors = all.flatMap(({ expect: { status, body } }) =>
+    status >= 400
+    && typeof body === 'string'
+    && body !== ''
+    && !/<any>| elements>/.test(body)
+    && !commonErrors.test(body)
       ? [[status, shortened(realistic(body).replaceAll(/\s+/g, ' '))]]
       : [],
   )
   const kinds = new Map()
-  for (const [status, text] of told) {
+  for (const [status, text] of errors) {
     const kind = `${status} ${text.replaceAll(/"[^"]*"|'[^']*'|\d+|=\w*/g, '')}`
     if (!kinds.has(kind)) kinds.set(kind, [status, text])
   }

@@ -16,9 +16,9 @@ const areas = [
 
 /** Pages with their endpoints. */
 function pagesOf(routes) {
-  const pages = areas.map(([file, title, beginnings]) => ({ file, title, beginnings, entries: [] }))
+  const pages = areas.map(([file, title, prefixes]) => ({ file, title, prefixes, entries: [] }))
   for (const entry of entriesOf(routes))
-    pages.find(({ beginnings }) => beginnings.some(beginning => entry.path.startsWith(beginning))).entries.push(entry)
+    pages.find(({ prefixes }) => prefixes.some(prefix => entry.path.startsWith(prefix))).entries.push(entry)
   return pages
 }
 
@@ -28,7 +28,7 @@ export const endpointsOf = routes =>
     entries.map(({ path, operation: { summary } }) => ({
       path,
       summary,
-      place: `${file}${anchor(summary)}`,
+      link: `${file}${anchor(summary)}`,
     })),
   )
 
@@ -50,7 +50,7 @@ export function httpPages({ routes, parameters, ...recorded }) {
 /** Returns one entry per operation. Methods with the same summary share an entry. */
 const entriesOf = routes =>
   routes.flatMap(route =>
-    [['', route], ...Object.entries(route.endings ?? {})].flatMap(([ending, endpoint]) => {
+    [['', route], ...Object.entries(route.suffixes ?? {})].flatMap(([ending, endpoint]) => {
       const methods = ['GET', 'POST', 'PUT', 'DELETE'].filter(method => endpoint[method] !== undefined)
       return [...new Set(methods.map(method => endpoint[method].summary))].map(summary => {
         const same = methods.filter(method => endpoint[method].summary === summary)
@@ -130,8 +130,9 @@ const parameterTable = parameters =>
 
 function areaPage({ title, entries }, parameters, exchangeOf) {
   const summaries = entries.map(({ operation }) => operation.summary)
-  const twice = summaries.find((summary, at) => summaries.indexOf(summary) !== at)
-  if (twice !== undefined) throw new Error(`two endpoints of the page "${title}" have the same summary: ${twice}`)
+  const duplicate = summaries.find((summary, at) => summaries.indexOf(summary) !== at)
+  if (duplicate !== undefined)
+    throw new Error(`two endpoints of the page "${title}" have the same summary: ${duplicate}`)
   return blocks(
     `# ${title}`,
     'See the [API overview](../http-api.md) for authentication, errors and blocking queries.',
@@ -151,7 +152,7 @@ function section({ methods, path, endpoint, operation }, { waiting, freshness, c
     request({ methods, path }),
     details,
     [
-      `- Required ACLs: ${rightsOf(operation)}.`,
+      `- Required ACLs: ${requiredAcls(operation)}.`,
       ...sharedLine(parameters, waiting, 'Blocking queries', 'blocking-queries', freshness),
       ...sharedLine(parameters, { ...freshness, ...cached }, 'Consistency modes', 'consistency-modes', {}),
       ...(endpoint.accepts === 'forwarded' ? ['- Use `dc` to query another datacenter.'] : []),
@@ -160,7 +161,7 @@ function section({ methods, path, endpoint, operation }, { waiting, freshness, c
     ].join('\n'),
     Object.keys(own).length > 0 && parameterTable(own),
     example && fenced('http', example.request),
-    example?.answer && fenced(example.answer.language, example.answer.text),
+    example?.response && fenced(example.response.language, example.response.text),
     errors.length > 0
       && table(
         ['status', 'meaning'],
@@ -170,14 +171,14 @@ function section({ methods, path, endpoint, operation }, { waiting, freshness, c
 }
 
 /** Lists the shared parameters that an endpoint accepts, with a link to their description. */
-function sharedLine(parameters, group, meaning, place, others) {
+function sharedLine(parameters, group, meaning, fragment, others) {
   const names = Object.keys(group).filter(name => others[name] === undefined && parameters[name] === group[name])
-  return names.length === 0 ? [] : [`- [${meaning}](../http-api.md#${place}): ${names.map(code).join(', ')}.`]
+  return names.length === 0 ? [] : [`- [${meaning}](../http-api.md#${fragment}): ${names.map(code).join(', ')}.`]
 }
 
-function rightsOf({ needs, shows }) {
-  const needed = needs === 'nothing' ? 'none' : (needs.decidedInside ?? code(`${needs.resource}:${needs.access}`))
-  if (shows === 'nothing secret') return needed
-  const seen = shows.filter(one => one !== 'secrets').map(one => code(`${one}:read`))
+function requiredAcls({ requires, filtersBy }) {
+  const needed = requires === 'nothing' ? 'none' : (requires.decidedInside ?? code(`${requires.resource}:${requires.access}`))
+  if (filtersBy === 'nothing secret') return needed
+  const seen = filtersBy.filter(one => one !== 'secrets').map(one => code(`${one}:read`))
   return `${needed}; results are filtered by ${seen.join(' and ')}`
 }

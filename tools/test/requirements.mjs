@@ -4,7 +4,7 @@ import path from 'node:path'
 import { packages } from './programs.mjs'
 
 /** A call that starts a program by a literal name, such as `run('dig', ...)`. */
-const programCall = /\b(?:run|spawn|spawnSync|execFile|execFileSync|plainly|onLan)\(\s*'([\w-]+)'/g
+const programCall = /\b(?:run|spawn|spawnSync|execFile|execFileSync|withoutNodeOptions|onLan)\(\s*'([\w-]+)'/g
 
 const modules = new Map()
 

@@ -1,15 +1,15 @@
 import type { JwtConfig } from '../policy/index.js'
 import { isObject, type Fields } from '../../lib/data/plain-data.js'
-import type { Identity } from './identity.js'
+import type { VerifiedIdentity } from './identity.js'
 import { loginFailed } from './errors.js'
 
 /**
  * Builds an identity from the auth method's claim mappings. Skips missing claims.
  * @throws MusterError ACL_LOGIN_FAILED if a claim is not a string, number, boolean or list of those
  */
-export function identityOfClaims(claims: Fields, config: Pick<JwtConfig, 'claims' | 'listClaims'>): Identity {
-  const values = mapped(claims, config.claims, claimToString)
-  const lists = mapped(claims, config.listClaims, (value, claim) =>
+export function identityOfClaims(claims: Fields, config: Pick<JwtConfig, 'claims' | 'listClaims'>): VerifiedIdentity {
+  const values = mapClaims(claims, config.claims, claimToString)
+  const lists = mapClaims(claims, config.listClaims, (value, claim) =>
     (Array.isArray(value) ? value : [value]).map(one => claimToString(one, claim)),
   )
   return {
@@ -18,7 +18,7 @@ export function identityOfClaims(claims: Fields, config: Pick<JwtConfig, 'claims
   }
 }
 
-function mapped<Value>(
+function mapClaims<Value>(
   claims: Fields,
   mappings: ReadonlyMap<string, string>,
   read: (value: unknown, claim: string) => Value,
@@ -33,15 +33,15 @@ function mapped<Value>(
 
 /** Looks up a claim by name or by JSON pointer: `/project/name`, `/groups/0`. */
 function claimAt(claims: Fields, claim: string): unknown {
-  if (!claim.startsWith('/')) return own(claims, claim)
+  if (!claim.startsWith('/')) return childAt(claims, claim)
   return claim
     .slice(1)
     .split('/')
     .map(part => part.replaceAll('~1', '/').replaceAll('~0', '~'))
-    .reduce<unknown>(own, claims)
+    .reduce<unknown>(childAt, claims)
 }
 
-function own(value: unknown, key: string): unknown {
+function childAt(value: unknown, key: string): unknown {
   if (Array.isArray(value)) return /^\d+$/.test(key) ? (value as readonly unknown[])[Number(key)] : undefined
   return isObject(value) && Object.hasOwn(value, key) ? value[key] : undefined
 }

@@ -27,7 +27,7 @@ export interface ProviderResponse {
  * Sends an HTTP or HTTPS request.
  * @throws MusterError ACL_LOGIN_UNANSWERED on a connection failure, timeout or oversized response
  */
-export type ProviderFetch = (question: ProviderRequest, closing: AbortSignal) => Promise<ProviderResponse>
+export type ProviderFetch = (providerRequest: ProviderRequest, closing: AbortSignal) => Promise<ProviderResponse>
 
 /** Total request timeout. A client is waiting for its login meanwhile. */
 const timeout = seconds(10)
@@ -35,7 +35,7 @@ const timeout = seconds(10)
 const maxReplyBytes = 1024 * 1024
 
 /** Uses a new connection for each request, since logins are rare and certificates may have changed. */
-export const ask: ProviderFetch = async ({ url, caCert, body, bearer }, closing) => {
+export const providerFetch: ProviderFetch = async ({ url, caCert, body, bearer }, closing) => {
   const { Agent, connector, request } = await import('../../lib/http/http-client.js')
   const agent = new Agent({ connect: connector(caCert === '' ? {} : { ca: trustAnchors(caCert) }) })
   const limit = limitedSignal(closing, timeout)

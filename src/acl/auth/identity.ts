@@ -1,6 +1,6 @@
 import type { SelectorTree } from '../../lib/filter/index.js'
 
-export interface Identity {
+export interface VerifiedIdentity {
   /** Fields for binding rule selectors: `value.user`, `list.groups`, `serviceaccount.namespace`. */
   readonly selectable: Readonly<Record<string, unknown>>
   /** Variables for bind names, such as `value.user`. */

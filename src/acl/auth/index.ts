@@ -1,3 +1,3 @@
-export { ask } from './fetch.js'
+export { providerFetch } from './fetch.js'
 export { Logins } from './logins.js'
 export { assertSelector } from './selectors.js'

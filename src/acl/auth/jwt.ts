@@ -4,26 +4,26 @@ import { assertClaims, assertIssuedClaims } from './claims.js'
 import { identityOfClaims } from './claim-mappings.js'
 import { discover } from './discovery.js'
 import type { ProviderFetch } from './fetch.js'
-import type { Identity } from './identity.js'
+import type { VerifiedIdentity } from './identity.js'
 import type { KeySets } from './key-sets.js'
 import { invalidLoginConfig, loginFailed } from './errors.js'
-import { isSignedByOne, readSignedToken, type SignedToken } from './signature.js'
+import { isSignedByAny, readSignedToken, type SignedToken } from './signature.js'
 
 export interface JwtDeps {
-  readonly ask: ProviderFetch
+  readonly providerFetch: ProviderFetch
   readonly keySets: KeySets
   /** Epoch milliseconds. */
   readonly now: () => number
   readonly closing: AbortSignal
 }
 
-type Remote = Exclude<KeySource, { from: 'config' }>
+type RemoteKeySource = Exclude<KeySource, { from: 'config' }>
 
 /**
  * Verifies a JWT and returns its identity.
  * @throws MusterError ACL_LOGIN_FAILED with Consul's message
  */
-export async function identifyByJwt(bearer: string, config: JwtConfig, deps: JwtDeps): Promise<Identity> {
+export async function identifyByJwt(bearer: string, config: JwtConfig, deps: JwtDeps): Promise<VerifiedIdentity> {
   if (bearer === '') throw loginFailed('missing jwt')
   const token = readSignedToken(bearer)
   if (typeof token === 'string') throw loginFailed(`error parsing token: ${token}`)
@@ -40,7 +40,7 @@ async function assertSigned(
   { keySets, now }: JwtDeps,
 ): Promise<void> {
   if (source.from === 'config') {
-    if (!(await isSignedByOne(token, source.keys)))
+    if (!(await isSignedByAny(token, source.keys)))
       throw loginFailed('no known key successfully validated the token signature')
   } else {
     const isSigned = await withErrorPrefix('error verifying token: fetching keys oidc', keySets.isSigned(token, source))
@@ -52,17 +52,17 @@ async function assertSigned(
 async function assertIssued(
   token: SignedToken,
   config: JwtConfig,
-  source: Remote,
-  { ask, keySets, now, closing }: JwtDeps,
+  source: RemoteKeySource,
+  { providerFetch, keySets, now, closing }: JwtDeps,
 ): Promise<void> {
-  const words = 'error validating signature'
-  const provider = await withErrorPrefix(words, discover(ask, source, closing))
+  const prefix = 'error validating signature'
+  const provider = await withErrorPrefix(prefix, discover(providerFetch, source, closing))
   if (!config.algorithms.includes(token.algorithm))
     throw loginFailed(
-      `${words}: oidc: id token signed with unsupported algorithm, expected ${JSON.stringify(config.algorithms)} got ${JSON.stringify(token.algorithm)}`,
+      `${prefix}: oidc: id token signed with unsupported algorithm, expected ${JSON.stringify(config.algorithms)} got ${JSON.stringify(token.algorithm)}`,
     )
-  if (!(await withErrorPrefix(words, keySets.isSigned(token, provider.keys))))
-    throw loginFailed(`${words}: failed to verify signature: failed to verify id token signature`)
+  if (!(await withErrorPrefix(prefix, keySets.isSigned(token, provider.keys))))
+    throw loginFailed(`${prefix}: failed to verify signature: failed to verify id token signature`)
   assertIssuedClaims(token.claims, config, provider.issuer, now())
 }
 
@@ -72,11 +72,11 @@ async function assertIssued(
  */
 export async function assertJwtSourceReachable(
   { source }: JwtConfig,
-  { ask, keySets, closing }: JwtDeps,
+  { providerFetch, keySets, closing }: JwtDeps,
 ): Promise<void> {
   if (source.from === 'config') return
   try {
-    await (source.from === 'jwks' ? keySets.fetch(source) : discover(ask, source, closing))
+    await (source.from === 'jwks' ? keySets.fetch(source) : discover(providerFetch, source, closing))
   } catch (error) {
     const checked = source.from === 'jwks' ? 'JWKSURL: fetching keys oidc' : 'OIDCDiscoveryURL'
     throw invalidLoginConfig(`Invalid Auth Method: error checking ${checked}: ${errorMessage(error)}`, {
@@ -86,10 +86,10 @@ export async function assertJwtSourceReachable(
   }
 }
 
-async function withErrorPrefix<Value>(words: string, response: Promise<Value>): Promise<Value> {
+async function withErrorPrefix<Value>(prefix: string, response: Promise<Value>): Promise<Value> {
   try {
     return await response
   } catch (error) {
-    throw loginFailed(`${words}: ${errorMessage(error)}`, { cause: error })
+    throw loginFailed(`${prefix}: ${errorMessage(error)}`, { cause: error })
   }
 }

@@ -1,11 +1,11 @@
 import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto'
 import type { Clock } from '../../lib/async/clock.js'
 import { minutes, seconds } from '../../lib/time/duration.js'
-import { keepNewest } from '../../lib/data/keep-newest.js'
+import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { tryParseJson, isObject } from '../../lib/data/plain-data.js'
 import type { ProviderFetch } from './fetch.js'
 import { providerError } from './errors.js'
-import { isSignedByOne, type SignedToken } from './signature.js'
+import { isSignedByAny, type SignedToken } from './signature.js'
 
 export interface KeySetLocation {
   readonly url: string
@@ -26,59 +26,59 @@ const minRefetchInterval = seconds(1)
 /** Revoked keys stay valid for at most this long, provided that the provider is reachable. */
 const maxAge = minutes(10)
 /** Maximum length of an unexpected response quoted in an error. */
-const maxShown = 1024
+const maxQuoted = 1024
 
 /**
  * Caches the public keys of identity providers. Fetches a set on first use, and again when a token uses an unknown key.
  */
 export class KeySets {
-  readonly #ask: ProviderFetch
+  readonly #providerFetch: ProviderFetch
   readonly #clock: Clock
   readonly #closing: AbortSignal
   readonly #sets = new Map<string, Promise<KeySet>>()
 
-  constructor(parts: { readonly ask: ProviderFetch; readonly clock: Clock; readonly closing: AbortSignal }) {
-    this.#ask = parts.ask
-    this.#clock = parts.clock
-    this.#closing = parts.closing
+  constructor(deps: { readonly providerFetch: ProviderFetch; readonly clock: Clock; readonly closing: AbortSignal }) {
+    this.#providerFetch = deps.providerFetch
+    this.#clock = deps.clock
+    this.#closing = deps.closing
   }
 
   /**
    * Fetches and caches a key set.
    * @throws MusterError ACL_LOGIN_UNANSWERED
    */
-  async fetch(place: KeySetLocation): Promise<void> {
-    await this.#refresh(place)
+  async fetch(location: KeySetLocation): Promise<void> {
+    await this.#refresh(location)
   }
 
   /**
    * Whether a key in the set signed the token.
    * @throws MusterError ACL_LOGIN_UNANSWERED
    */
-  async isSigned(token: SignedToken, place: KeySetLocation): Promise<boolean> {
-    const known = await this.#recent(place)
-    if (await isSignedByOne(token, keysFor(token, known))) return true
+  async isSigned(token: SignedToken, location: KeySetLocation): Promise<boolean> {
+    const known = await this.#recent(location)
+    if (await isSignedByAny(token, keysFor(token, known))) return true
     if (this.#clock.monotonic() - known.fetchedAt < minRefetchInterval) return false
-    return isSignedByOne(token, keysFor(token, await this.#refresh(place)))
+    return isSignedByAny(token, keysFor(token, await this.#refresh(location)))
   }
 
   /** Returns the key set, refreshing it after `maxAge`. Falls back to the stale set if the refresh fails. */
-  async #recent(place: KeySetLocation): Promise<KeySet> {
-    const kept = this.#sets.get(keyOf(place))
-    if (kept === undefined) return this.#refresh(place)
-    const known = await kept
+  async #recent(location: KeySetLocation): Promise<KeySet> {
+    const cached = this.#sets.get(keyOf(location))
+    if (cached === undefined) return this.#refresh(location)
+    const known = await cached
     if (this.#clock.monotonic() - known.fetchedAt < maxAge) return known
-    return this.#refresh(place).catch(() => known)
+    return this.#refresh(location).catch(() => known)
   }
 
   /** Caches the pending fetch so that concurrent lookups share it. Failures are not cached. */
-  #refresh(place: KeySetLocation): Promise<KeySet> {
-    const key = keyOf(place)
+  #refresh(location: KeySetLocation): Promise<KeySet> {
+    const key = keyOf(location)
     const before = this.#sets.get(key)
-    const fetching = this.#download(place)
+    const fetching = this.#download(location)
     this.#sets.delete(key)
     this.#sets.set(key, fetching)
-    keepNewest(this.#sets, maxKeySets)
+    evictOldest(this.#sets, maxKeySets)
     fetching.catch(() => {
       if (this.#sets.get(key) !== fetching) return
       if (before === undefined) this.#sets.delete(key)
@@ -87,11 +87,11 @@ export class KeySets {
     return fetching
   }
 
-  async #download(place: KeySetLocation): Promise<KeySet> {
+  async #download(location: KeySetLocation): Promise<KeySet> {
     const fetchedAt = this.#clock.monotonic()
-    const reply = await this.#ask(place, this.#closing)
+    const reply = await this.#providerFetch(location, this.#closing)
     if (reply.status !== 200)
-      throw providerError(`get keys failed: ${reply.statusLine} ${reply.text.slice(0, maxShown)}`)
+      throw providerError(`get keys failed: ${reply.statusLine} ${reply.text.slice(0, maxQuoted)}`)
     return { fetchedAt, keys: readKeySet(reply.text) }
   }
 }
@@ -106,9 +106,9 @@ function keysFor({ keyId }: SignedToken, { keys }: KeySet): readonly KeyObject[]
 /** Parses the signature verification keys of a JWKS, skipping unsupported key types. */
 function readKeySet(text: string): KeySet['keys'] {
   const set = tryParseJson(text)
-  if (set === undefined) throw providerError(`failed to decode keys: it is not JSON: ${text.slice(0, maxShown)}`)
-  const written: readonly unknown[] = isObject(set) && Array.isArray(set.keys) ? set.keys : []
-  return written.slice(0, maxKeys).flatMap(jwk => {
+  if (set === undefined) throw providerError(`failed to decode keys: it is not JSON: ${text.slice(0, maxQuoted)}`)
+  const jwks: readonly unknown[] = isObject(set) && Array.isArray(set.keys) ? set.keys : []
+  return jwks.slice(0, maxKeys).flatMap(jwk => {
     if (!isObject(jwk) || jwk.use === 'enc' || jwk.kty === 'oct') return []
     try {
       const key = createPublicKey({ key: jwk as JsonWebKey, format: 'jwk' })

@@ -2,7 +2,7 @@ import type { KubernetesConfig } from '../policy/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { tryParseObject, fieldsOf, type Fields } from '../../lib/data/plain-data.js'
 import type { ProviderFetch, ProviderRequest, ProviderResponse } from './fetch.js'
-import type { Identity } from './identity.js'
+import type { VerifiedIdentity } from './identity.js'
 import { loginFailed } from './errors.js'
 import { readSignedToken } from './signature.js'
 
@@ -22,14 +22,14 @@ const nameAnnotation = 'consul.hashicorp.com/service-name'
 export async function identifyByKubernetes(
   bearer: string,
   config: KubernetesConfig,
-  { ask, closing }: { readonly ask: ProviderFetch; readonly closing: AbortSignal },
-): Promise<Identity> {
+  { providerFetch, closing }: { readonly providerFetch: ProviderFetch; readonly closing: AbortSignal },
+): Promise<VerifiedIdentity> {
   const token = readSignedToken(bearer)
   if (typeof token === 'string') throw loginFailed(`failed to parse and validate JWT: ${token}`)
   const { caCert, serviceAccountJwt } = config
   const host = config.host.replace(/\/$/, '')
-  const call = (path: string, what: string, body?: unknown): Promise<Fields> =>
-    callKubernetes(ask, { url: host + path, caCert, bearer: serviceAccountJwt, body }, what, closing)
+  const call = (path: string, operation: string, body?: unknown): Promise<Fields> =>
+    callKubernetes(providerFetch, { url: host + path, caCert, bearer: serviceAccountJwt, body }, operation, closing)
   const review = await call('/apis/authentication.k8s.io/v1/tokenreviews', 'post tokenreviews.authentication.k8s.io', {
     apiVersion: 'authentication.k8s.io/v1',
     kind: 'TokenReview',
@@ -64,25 +64,25 @@ function reviewedAccount(review: Fields): ServiceAccount {
 }
 
 async function callKubernetes(
-  ask: ProviderFetch,
-  question: ProviderRequest,
-  what: string,
+  providerFetch: ProviderFetch,
+  request: ProviderRequest,
+  operation: string,
   closing: AbortSignal,
 ): Promise<Fields> {
   let reply: ProviderResponse
   try {
-    reply = await ask(question, closing)
+    reply = await providerFetch(request, closing)
   } catch (error) {
-    throw loginFailed(`${what}: ${errorMessage(error)}`, { cause: error })
+    throw loginFailed(`${operation}: ${errorMessage(error)}`, { cause: error })
   }
   const fields = tryParseObject(reply.text)
   if (reply.status >= 200 && reply.status < 300) {
-    if (fields === undefined) throw loginFailed(`${what}: the response is not a JSON object`)
+    if (fields === undefined) throw loginFailed(`${operation}: the response is not a JSON object`)
     return fields
   }
-  const said = typeof fields?.message === 'string' ? fields.message.slice(0, maxShown) : undefined
+  const message = typeof fields?.message === 'string' ? fields.message.slice(0, maxQuoted) : undefined
   throw loginFailed(
-    said ?? `an error on the server ("unknown") has prevented the request from succeeding (${what})`,
+    message ?? `an error on the server ("unknown") has prevented the request from succeeding (${operation})`,
     reply.status === 401 || reply.status === 403
       ? { hint: 'the ServiceAccountJWT of the auth method needs create on tokenreviews and get on serviceaccounts' }
       : {},
@@ -90,4 +90,4 @@ async function callKubernetes(
 }
 
 /** Maximum length of a Kubernetes error message quoted in an error. */
-const maxShown = 1024
+const maxQuoted = 1024

@@ -4,14 +4,14 @@ import type { AuthMethod, BindingRule } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { compareText } from '../../lib/text/text-order.js'
 import type { ProviderFetch } from './fetch.js'
-import type { Identity } from './identity.js'
+import type { VerifiedIdentity } from './identity.js'
 import { assertJwtSourceReachable, identifyByJwt, type JwtDeps } from './jwt.js'
 import { KeySets } from './key-sets.js'
 import { identifyByKubernetes } from './kubernetes.js'
 import { loginFailed } from './errors.js'
 import { selects } from './selectors.js'
 
-export interface Credentials {
+export interface LoginCredentials {
   readonly method: string
   readonly bearer: string
   /** Metadata to include in the token's description. */
@@ -24,7 +24,7 @@ export interface LoginDeps {
     readonly bindingRules: { all(): readonly BindingRule[] }
   }
   readonly datacenter: string
-  readonly ask: ProviderFetch
+  readonly providerFetch: ProviderFetch
   readonly clock: Clock
   /** Aborted on shutdown to cancel pending provider requests. */
   readonly closing: AbortSignal
@@ -39,17 +39,22 @@ export class Logins {
   readonly #datacenter: string
   readonly #jwtDeps: JwtDeps
 
-  constructor({ catalog, datacenter, ask, clock, closing }: LoginDeps) {
+  constructor({ catalog, datacenter, providerFetch, clock, closing }: LoginDeps) {
     this.#catalog = catalog
     this.#datacenter = datacenter
-    this.#jwtDeps = { ask, keySets: new KeySets({ ask, clock, closing }), now: () => clock.now(), closing }
+    this.#jwtDeps = {
+      providerFetch,
+      keySets: new KeySets({ providerFetch, clock, closing }),
+      now: () => clock.now(),
+      closing,
+    }
   }
 
   /**
    * Checks that the auth method's identity provider is reachable.
    * @throws MusterError ACL_INVALID
    */
-  async assertAnswers({ type, config }: Pick<AuthMethod, 'type' | 'config'>): Promise<void> {
+  async assertReachable({ type, config }: Pick<AuthMethod, 'type' | 'config'>): Promise<void> {
     const read = readAuthConfig(type, config)
     if (read.type === 'jwt') await assertJwtSourceReachable(read, this.#jwtDeps)
   }
@@ -58,7 +63,7 @@ export class Logins {
    * Verifies the credentials and returns the token request to write. Its bindings may be empty.
    * @throws MusterError ACL_NOT_FOUND (403) for an unknown auth method, ACL_LOGIN_FAILED (500) for invalid credentials
    */
-  async login({ method: name, bearer, meta }: Credentials): Promise<LoginRequest> {
+  async login({ method: name, bearer, meta }: LoginCredentials): Promise<LoginRequest> {
     const method = this.#catalog.authMethods.get(name)
     if (method === undefined) throw methodNotFound(name)
     const description = descriptionOf(meta)
@@ -67,7 +72,7 @@ export class Logins {
     return { method: method.name, description, ...bindingsFor(identity, method.type, rules, this.#datacenter) }
   }
 
-  #identify(bearer: string, { type, config }: AuthMethod): Promise<Identity> {
+  #identify(bearer: string, { type, config }: AuthMethod): Promise<VerifiedIdentity> {
     const read = readAuthConfig(type, config)
     return read.type === 'jwt'
       ? identifyByJwt(bearer, read, this.#jwtDeps)
@@ -75,13 +80,13 @@ export class Logins {
   }
 }
 
-function descriptionOf(meta: Credentials['meta']): string {
+function descriptionOf(meta: LoginCredentials['meta']): string {
   const pairs = Object.entries(meta).sort(([a], [b]) => compareText(a, b))
   if (pairs.length === 0) return 'token created via login'
-  const shown = JSON.stringify(Object.fromEntries(pairs))
-  if (shown.length > maxMetaLength)
-    throw loginFailed(`the Meta of the login has ${shown.length} characters, at most ${maxMetaLength} are allowed`)
-  return `token created via login: ${shown}`
+  const json = JSON.stringify(Object.fromEntries(pairs))
+  if (json.length > maxMetaLength)
+    throw loginFailed(`the Meta of the login has ${json.length} characters, at most ${maxMetaLength} are allowed`)
+  return `token created via login: ${json}`
 }
 
 /**
@@ -90,7 +95,7 @@ function descriptionOf(meta: Credentials['meta']): string {
  * @throws MusterError ACL_LOGIN_FAILED if a bind name cannot be computed or is invalid
  */
 function bindingsFor(
-  identity: Identity,
+  identity: VerifiedIdentity,
   type: AuthMethodType,
   rules: readonly BindingRule[],
   datacenter: string,
@@ -99,8 +104,8 @@ function bindingsFor(
     .filter(({ selector }) => selects(selector, type, identity))
     .map(rule => ({ type: rule.bindType, template: rule.bindName, name: boundName(rule, identity) }))
     .sort((a, b) => compareText(a.template, b.template) || compareText(a.name, b.name))
-  const named = (wanted: BindingRule['bindType']): readonly string[] => [
-    ...new Set(bound.flatMap(({ type: bindType, name }) => (bindType === wanted ? [name] : []))),
+  const named = (target: BindingRule['bindType']): readonly string[] => [
+    ...new Set(bound.flatMap(({ type: bindType, name }) => (bindType === target ? [name] : []))),
   ]
   return {
     roles: named('role'),
@@ -113,11 +118,11 @@ function bindingsFor(
   }
 }
 
-function boundName(rule: BindingRule, { variables }: Identity): string {
-  const what = JSON.stringify(rule.bindType)
+function boundName(rule: BindingRule, { variables }: VerifiedIdentity): string {
+  const quotedType = JSON.stringify(rule.bindType)
   const bound = bindName(rule, variables)
-  if (!bound.ok) throw loginFailed(`cannot compute ${what} bind name for bind target: ${bound.problem}`)
+  if (!bound.ok) throw loginFailed(`cannot compute ${quotedType} bind name for bind target: ${bound.problem}`)
   if (!bound.isValid)
-    throw loginFailed(`computed ${what} bind name for bind target is invalid: ${JSON.stringify(bound.name)}`)
+    throw loginFailed(`computed ${quotedType} bind name for bind target is invalid: ${JSON.stringify(bound.name)}`)
   return bound.name
 }

@@ -1,7 +1,7 @@
 import type { AuthMethodType } from '../policy/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { compileFilter, Meter } from '../../lib/filter/index.js'
-import { selectableFields, type Identity } from './identity.js'
+import { selectableFields, type VerifiedIdentity } from './identity.js'
 import { invalidLoginConfig } from './errors.js'
 
 /** The prefix of filter errors, which is stripped here. */
@@ -30,7 +30,7 @@ export function assertSelector(selector: string, { type }: { readonly type: Auth
  * could have stored, matches none.
  * @throws MusterError FILTER_TOO_COSTLY
  */
-export function selects(selector: string, type: AuthMethodType, identity: Identity): boolean {
+export function selects(selector: string, type: AuthMethodType, identity: VerifiedIdentity): boolean {
   if (selector === '') return true
   const meter = new Meter()
   try {

@@ -51,7 +51,7 @@ function algorithmsOf(key: KeyObject): readonly string[] {
   }
 }
 
-export async function isSignedByOne(token: SignedToken, keys: readonly KeyObject[]): Promise<boolean> {
+export async function isSignedByAny(token: SignedToken, keys: readonly KeyObject[]): Promise<boolean> {
   for (const key of keys) {
     const algorithms = algorithmsOf(key)
     if (!algorithms.includes(token.algorithm)) continue

@@ -35,27 +35,27 @@ export interface Caller {
 }
 
 /** A required permission. `Request` is what is known of the request or RPC at the time of the check. */
-export interface Need<Asked> {
+export interface Requirement<Request> {
   readonly resource: Resource
   readonly access: Access
   /** Returns the resource name. Omitted for resources without names. */
-  readonly name?: (asked: Asked) => string
+  readonly name?: (request: Request) => string
   /** Consul's response to a denial, if it is not 403 `Permission denied`. */
-  readonly refusal?: { readonly message: string; readonly status?: number }
+  readonly denial?: { readonly message: string; readonly status?: number }
 }
 
 /**
  * The access requirement of a request or RPC. `decidedInside`: the handler checks permissions itself, because they
  * depend on the request or on state; the string explains how. `nothing`: open to anyone who can reach the port.
  */
-export type Needs<Asked> = Need<Asked> | 'nothing' | { readonly decidedInside: string }
+export type Requirements<Request> = Requirement<Request> | 'nothing' | { readonly decidedInside: string }
 
 /**
  * How a response is filtered: it contains only those entries of the listed resources that the caller may read.
  * `secrets`: callers with ACL write permission see more. `nothing secret`: no filtering beyond the request's own
  * requirement.
  */
-export type Shows = readonly (NamedResource | 'secrets')[] | 'nothing secret'
+export type ResultFilter = readonly (NamedResource | 'secrets')[] | 'nothing secret'
 
 /** Prefix of all built-in ACL IDs. Other IDs must not start with it. */
 export const reservedPrefix = '00000000-0000-0000-0000-0000000000'

@@ -32,15 +32,15 @@ export class AuthorizerCache {
    * Returns the authorizer for a set of policy sources, in any order.
    * @throws MusterError ACL_RULES_INVALID if the rules of a source cannot be parsed
    */
-  get(parts: readonly PolicySource[]): Authorizer {
-    const distinct = new Map(parts.map(part => [part.id, part]))
+  get(sources: readonly PolicySource[]): Authorizer {
+    const distinct = new Map(sources.map(source => [source.id, source]))
     // Hashed, because a token may have hundreds of sources and the key is stored for each token.
     const key = createHash('sha256')
       .update([...distinct.keys()].sort().join('\n'))
       .digest('base64url')
     return this.#authorizers.get(key, () => {
-      const policies = [...distinct.values()].map(part =>
-        this.#policies.get(part.id, () => new CompiledPolicy(parsePolicySource(part))),
+      const policies = [...distinct.values()].map(source =>
+        this.#policies.get(source.id, () => new CompiledPolicy(parsePolicySource(source))),
       )
       return new Authorizer(policies, this.#defaultPolicy)
     })

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto'
 import type { Access, NamedResource, Resource, WholeResource } from '../model/access.js'
 import { CompiledPolicy } from './compiled-policy.js'
-import { LayeredRulings } from './layered-rulings.js'
-import { mergeRulings, type PolicyRules, type Ruling } from './merge.js'
-import { grants } from './name-rulings.js'
+import { LayeredRuleTable } from './layered-rule-table.js'
+import { mergeRules, type PolicyRules, type EffectiveRule } from './merge.js'
+import { grants } from './rule-table.js'
 import type { Level, Rule } from './rules/types.js'
 import { readableHash } from './read-fingerprint.js'
 
@@ -23,7 +23,7 @@ export class Authorizer {
   readonly #defaultPolicy: DefaultPolicy
   readonly #policies: readonly CompiledPolicy[]
   /** Filled on first use. */
-  readonly #named: Partial<Record<NamedResource, LayeredRulings>> = {}
+  readonly #named: Partial<Record<NamedResource, LayeredRuleTable>> = {}
   readonly #views = new Map<string, string>()
   #fingerprint: string | undefined
 
@@ -45,13 +45,14 @@ export class Authorizer {
    */
   allows(resource: Resource, access: Access, name = ''): boolean {
     if (resource === 'intention' && name === '*') return this.#allowsIntentions(access)
-    return this.#grants(resource, this.#ruling(resource, name), access)
+    return this.#grants(resource, this.#ruleFor(resource, name), access)
   }
 
   /** Whether the access is allowed for at least one name, such as any one service. */
   allowsSome(resource: NamedResource | 'intention', access: Access): boolean {
     if (this.#allowsPrefix(resource, access, '')) return true
-    for (const ruling of this.#rulings(resource).below('')) if (this.#grants(resource, ruling, access)) return true
+    for (const effective of this.#tableFor(resource).below(''))
+      if (this.#grants(resource, effective, access)) return true
     return false
   }
 
@@ -61,8 +62,8 @@ export class Authorizer {
    */
   allowsAll(resource: NamedResource | 'intention', access: Access, prefix = ''): boolean {
     if (!this.#allowsPrefix(resource, access, prefix)) return false
-    for (const ruling of this.#rulings(resource).below(prefix))
-      if (!this.#grants(resource, ruling, access)) return false
+    for (const effective of this.#tableFor(resource).below(prefix))
+      if (!this.#grants(resource, effective, access)) return false
     return true
   }
 
@@ -75,7 +76,7 @@ export class Authorizer {
     const known = this.#views.get(key)
     if (known !== undefined) return known
     const view = readableHash(
-      resources.map(resource => [resource, this.#rulings(resource)]),
+      resources.map(resource => [resource, this.#tableFor(resource)]),
       this.#defaultPolicy === 'allow',
     )
     this.#views.set(key, view)
@@ -85,19 +86,19 @@ export class Authorizer {
   /** Returns the result of {@link allows} with its reason. */
   explain(resource: Resource, access: Access, name = ''): Reason {
     const allowed = this.allows(resource, access, name)
-    const ruling = this.#ruling(resource, name)
-    return ruling === undefined
+    const effective = this.#ruleFor(resource, name)
+    return effective === undefined
       ? { allowed, byDefault: this.#defaultPolicy }
-      : { allowed, policy: ruling.policy, rule: ruling.rule }
+      : { allowed, policy: effective.policy, rule: effective.rule }
   }
 
   #allowsPrefix(resource: NamedResource | 'intention', access: Access, prefix: string): boolean {
-    return this.#grants(resource, this.#rulings(resource).longestPrefix(prefix), access)
+    return this.#grants(resource, this.#tableFor(resource).longestPrefix(prefix), access)
   }
 
-  #grants(resource: Resource, ruling: Ruling | undefined, access: Access): boolean {
-    if (ruling === undefined) return this.#byDefault(resource)
-    return grants(resource === 'intention' ? intentionLevel(ruling) : ruling.level, access)
+  #grants(resource: Resource, effective: EffectiveRule | undefined, access: Access): boolean {
+    if (effective === undefined) return this.#byDefault(resource)
+    return grants(resource === 'intention' ? intentionLevel(effective) : effective.level, access)
   }
 
   /** Authorizes the `*` wildcard: writing requires access to all intentions, reading to at least one. */
@@ -106,7 +107,7 @@ export class Authorizer {
   }
 
   /** `mesh` falls back to the `operator` rule. */
-  #ruling(resource: Resource, name: string): Ruling | undefined {
+  #ruleFor(resource: Resource, name: string): EffectiveRule | undefined {
     switch (resource) {
       case 'acl':
       case 'keyring':
@@ -115,22 +116,22 @@ export class Authorizer {
       case 'mesh':
         return this.#whole('mesh') ?? this.#whole('operator')
       default:
-        return this.#rulings(resource).of(name)
+        return this.#tableFor(resource).of(name)
     }
   }
 
-  #whole(resource: WholeResource): Ruling | undefined {
-    let merged: Ruling | undefined
+  #whole(resource: WholeResource): EffectiveRule | undefined {
+    let merged: EffectiveRule | undefined
     for (const policy of this.#policies) {
-      const ruling = policy.whole(resource)
-      if (ruling !== undefined) merged = mergeRulings(merged, ruling)
+      const effective = policy.whole(resource)
+      if (effective !== undefined) merged = mergeRules(merged, effective)
     }
     return merged
   }
 
   /** Service rules also govern intentions. */
-  #rulings(about: NamedResource | 'intention'): LayeredRulings {
-    const resource = about === 'intention' ? 'service' : about
+  #tableFor(requested: NamedResource | 'intention'): LayeredRuleTable {
+    const resource = requested === 'intention' ? 'service' : requested
     return (this.#named[resource] ??= layersOf(this.#policies, resource))
   }
 
@@ -141,11 +142,12 @@ export class Authorizer {
 }
 
 /** Read access to a service implies read access to its intentions, unless a rule sets `intentions`. */
-const intentionLevel = ({ level, intentions }: Ruling): Level => intentions ?? (level === 'deny' ? 'deny' : 'read')
+const intentionLevel = ({ level, intentions }: EffectiveRule): Level =>
+  intentions ?? (level === 'deny' ? 'deny' : 'read')
 
-const noRulings = new LayeredRulings([])
+const emptyTable = new LayeredRuleTable([])
 
-function layersOf(policies: readonly CompiledPolicy[], resource: NamedResource): LayeredRulings {
+function layersOf(policies: readonly CompiledPolicy[], resource: NamedResource): LayeredRuleTable {
   const tables = policies.flatMap(policy => policy.named(resource) ?? [])
-  return tables.length === 0 ? noRulings : new LayeredRulings(tables)
+  return tables.length === 0 ? emptyTable : new LayeredRuleTable(tables)
 }

@@ -1,22 +1,22 @@
 import { createHash } from 'node:crypto'
 import type { NamedResource, WholeResource } from '../model/access.js'
-import { mergeRulings, type PolicyRules, type Ruling } from './merge.js'
-import { NameRulings } from './name-rulings.js'
+import { mergeRules, type PolicyRules, type EffectiveRule } from './merge.js'
+import { RuleTable } from './rule-table.js'
 
 /** The lookup tables of one policy. Immutable, so the authorizers of all tokens that have the policy share it. */
 export class CompiledPolicy {
-  readonly #whole: Partial<Record<WholeResource, Ruling>> = {}
-  readonly #named: Partial<Record<NamedResource, NameRulings>> = {}
+  readonly #whole: Partial<Record<WholeResource, EffectiveRule>> = {}
+  readonly #named: Partial<Record<NamedResource, RuleTable>> = {}
   #digest: string | undefined
 
   constructor({ policy, rules }: PolicyRules) {
     for (const rule of rules) {
       const { level } = rule
       if (rule.match === 'whole') {
-        this.#whole[rule.resource] = mergeRulings(this.#whole[rule.resource], { level, rule, policy })
+        this.#whole[rule.resource] = mergeRules(this.#whole[rule.resource], { level, rule, policy })
         continue
       }
-      const table = (this.#named[rule.resource] ??= new NameRulings())
+      const table = (this.#named[rule.resource] ??= new RuleTable())
       table.add({ level, rule, policy, ...(rule.intentions && { intentions: rule.intentions }) })
     }
   }
@@ -24,21 +24,21 @@ export class CompiledPolicy {
   /** A hash of the effective rules, independent of their order and of the policy's name. */
   get digest(): string {
     if (this.#digest !== undefined) return this.#digest
-    const rulings = [
+    const effectiveRules = [
       ...Object.values(this.#whole),
       ...Object.values(this.#named).flatMap(table => [...table.below('')]),
     ]
-    const lines = rulings.map(({ rule, level, intentions }) =>
+    const lines = effectiveRules.map(({ rule, level, intentions }) =>
       JSON.stringify([rule.resource, rule.match, 'name' in rule ? rule.name : '', level, intentions]),
     )
     return (this.#digest = createHash('sha256').update(lines.sort().join('\n')).digest('base64url'))
   }
 
-  whole(resource: WholeResource): Ruling | undefined {
+  whole(resource: WholeResource): EffectiveRule | undefined {
     return this.#whole[resource]
   }
 
-  named(resource: NamedResource): NameRulings | undefined {
+  named(resource: NamedResource): RuleTable | undefined {
     return this.#named[resource]
   }
 }

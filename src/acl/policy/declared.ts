@@ -57,14 +57,14 @@ export interface DeclaredToken extends Named, DeclaredGrants {
   readonly local: boolean
 }
 
-export type DeclaredAccess = DeclaredPolicy | DeclaredRole | DeclaredAuthMethod | DeclaredBindingRule | DeclaredToken
+export type DeclaredAclObject = DeclaredPolicy | DeclaredRole | DeclaredAuthMethod | DeclaredBindingRule | DeclaredToken
 
 /** In dependency order: each kind comes after the kinds it refers to. */
-export const accessKinds = [
+export const declaredAclKinds = [
   'policy',
   'role',
   'auth-method',
   'binding-rule',
   'token',
-] as const satisfies readonly DeclaredAccess['kind'][]
-export type AccessKind = (typeof accessKinds)[number]
+] as const satisfies readonly DeclaredAclObject['kind'][]
+export type DeclaredAclKind = (typeof declaredAclKinds)[number]

@@ -6,7 +6,7 @@ export interface PolicyRules {
 }
 
 /** The effective level for one name, one prefix or a whole resource, and the rule and policy it comes from. */
-export interface Ruling {
+export interface EffectiveRule {
   readonly level: Level
   readonly rule: Rule
   readonly policy: string
@@ -21,7 +21,7 @@ const weight: Readonly<Record<Level, number>> = { deny: 4, write: 3, list: 2, re
  * Merges two rules for the same name: deny beats write beats list beats read, and the first wins a tie. `intentions`
  * are merged separately by the same precedence.
  */
-export function mergeRulings<Kind extends Ruling>(first: Kind | undefined, second: Kind): Kind {
+export function mergeRules<Kind extends EffectiveRule>(first: Kind | undefined, second: Kind): Kind {
   if (first === undefined) return second
   const winner = weight[first.level] >= weight[second.level] ? first : second
   const intentions = stronger(first.intentions, second.intentions)

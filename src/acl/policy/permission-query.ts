@@ -31,7 +31,7 @@ const accesses: Readonly<Record<Resource, readonly string[]>> = {
 }
 
 /** The result of a permission query, with its reason. */
-export interface Explanation {
+export interface PermissionExplanation {
   readonly allowed: boolean
   /** The deciding policy and rule. Undefined if no rule matches. */
   readonly decidedBy?: { readonly policy: string; readonly rule: string }
@@ -43,9 +43,9 @@ export interface Explanation {
  * Returns whether the access is allowed.
  * @throws MusterError ACL_QUESTION (400) with Consul's message if the resource or access level is unknown
  */
-export function evaluatePermissionQuery(permissions: Decisions, question: PermissionQuery): boolean {
-  const { resource, access } = validateQuery(question)
-  const { segment } = question
+export function evaluatePermissionQuery(permissions: Decisions, query: PermissionQuery): boolean {
+  const { resource, access } = validateQuery(query)
+  const { segment } = query
   return access === 'write-prefix'
     ? permissions.allowsAll('key', 'write', segment)
     : permissions.allows(resource, access, segment)
@@ -55,25 +55,25 @@ export function evaluatePermissionQuery(permissions: Decisions, question: Permis
  * Evaluates a permission query and returns the reason.
  * @throws MusterError ACL_QUESTION (400), also for `write-prefix`, which no single rule decides
  */
-export function explainPermissionQuery(permissions: Decisions, question: PermissionQuery): Explanation {
+export function explainPermissionQuery(permissions: Decisions, query: PermissionQuery): PermissionExplanation {
   if (!(permissions instanceof Authorizer)) throw invalidQuery('Bad request: there is no rule behind these rights')
-  const { resource, access } = validateQuery(question)
+  const { resource, access } = validateQuery(query)
   if (access === 'write-prefix')
     throw invalidQuery('Bad request: write-prefix depends on many rules: ask about one key')
-  const reason = permissions.explain(resource, access, question.segment)
+  const reason = permissions.explain(resource, access, query.segment)
   return {
     allowed: reason.allowed,
     ...('rule' in reason && { decidedBy: { policy: reason.policy, rule: ruleText(reason.rule) } }),
-    grantedBy: ruleFor({ resource, access, name: question.segment, isPrefix: false }),
+    grantedBy: ruleFor({ resource, access, name: query.segment, isPrefix: false }),
   }
 }
 
-function validateQuery({ resource: written, access }: PermissionQuery): {
+function validateQuery({ resource: requested, access }: PermissionQuery): {
   readonly resource: Resource
   readonly access: Access | 'write-prefix'
 } {
   // muster has no `peering` rules, and without one Consul applies the `operator` rule.
-  const resource = written === 'peering' ? 'operator' : written
+  const resource = requested === 'peering' ? 'operator' : requested
   if (!isResource(resource))
     throw invalidQuery(`Bad request: Invalid ACL resource requested: ${JSON.stringify(resource)}`)
   if (!accesses[resource].includes(access) || !(isAccess(access) || access === 'write-prefix'))

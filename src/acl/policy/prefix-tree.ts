@@ -1,12 +1,16 @@
-interface Node<Value> {
+interface TreeNode<Value> {
   /** Label of the edge from the parent. */
   label: string
   value: Value | undefined
   /** Keyed by the first code unit of the label. Leaves have no map, which would triple their size. */
-  children: Map<number, Node<Value>> | undefined
+  children: Map<number, TreeNode<Value>> | undefined
 }
 
-const newNode = <Value>(label: string, value: Value | undefined): Node<Value> => ({ label, value, children: undefined })
+const newNode = <Value>(label: string, value: Value | undefined): TreeNode<Value> => ({
+  label,
+  value,
+  children: undefined,
+})
 
 /** A radix tree of values keyed by prefix. A longest-prefix lookup takes one step per node on the matching path. */
 export class PrefixTree<Value> {
@@ -55,7 +59,7 @@ export class PrefixTree<Value> {
   }
 }
 
-function* valuesOf<Value>(node: Node<Value>): Generator<Value> {
+function* valuesOf<Value>(node: TreeNode<Value>): Generator<Value> {
   if (node.value !== undefined) yield node.value
   for (const child of node.children?.values() ?? []) yield* valuesOf(child)
 }
@@ -67,7 +71,7 @@ function sharedLength(label: string, text: string, at: number): number {
 }
 
 /** Splits the label of `below` at `at` and inserts a node there. */
-function split<Value>(above: Node<Value>, below: Node<Value>, at: number): Node<Value> {
+function split<Value>(above: TreeNode<Value>, below: TreeNode<Value>, at: number): TreeNode<Value> {
   const between = newNode<Value>(below.label.slice(0, at), undefined)
   above.children?.set(between.label.charCodeAt(0), between)
   below.label = below.label.slice(at)

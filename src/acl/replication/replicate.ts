@@ -7,7 +7,7 @@ import {
   type ReplicationStateData,
 } from '../../catalog/acl/replication-state.js'
 import type { Token } from '../../catalog/acl/types.js'
-import type { CatalogReads, Command } from '../../catalog/api.js'
+import type { CatalogReads, CatalogCommand } from '../../catalog/api.js'
 import { withoutRevisions } from '../../catalog/fields.js'
 import { aclReplicationKey } from '../../catalog/keys.js'
 import type { Revisions } from '../../catalog/types.js'
@@ -18,8 +18,8 @@ import { putToken, removeToken } from '../store/commands/token-writes.js'
 
 /** Objects to replicate from the primary datacenter, and IDs of objects to delete. */
 export interface ReplicationBatch<Kind extends ReplicatedKind> {
-  readonly wanted: readonly ReplicatedObjects[Kind][]
-  readonly surplus: readonly string[]
+  readonly upserts: readonly ReplicatedObjects[Kind][]
+  readonly deletes: readonly string[]
 }
 
 /**
@@ -28,48 +28,48 @@ export interface ReplicationBatch<Kind extends ReplicatedKind> {
  * conflicting global token was just removed and the next round will succeed.
  */
 export const replicateObjects: {
-  readonly [Kind in ReplicatedKind]: (copies: ReplicationBatch<Kind>) => Command<readonly string[]>
+  readonly [Kind in ReplicatedKind]: (batch: ReplicationBatch<Kind>) => CatalogCommand<readonly string[]>
 } = {
   policies:
-    ({ wanted, surplus }) =>
+    ({ upserts, deletes }) =>
     state =>
       drafted(draft => {
-        policyWrites.copy(draft, state.policies, changed(wanted, state.policies), surplus)
+        policyWrites.replicate(draft, state.policies, changed(upserts, state.policies), deletes)
         return []
       })(state),
   roles:
-    ({ wanted, surplus }) =>
+    ({ upserts, deletes }) =>
     state =>
       drafted(draft => {
-        roleWrites.copy(draft, state.roles, changed(wanted, state.roles), surplus)
+        roleWrites.replicate(draft, state.roles, changed(upserts, state.roles), deletes)
         return []
       })(state),
   tokens:
-    ({ wanted, surplus }) =>
+    ({ upserts, deletes }) =>
     state =>
       drafted(draft => {
-        const gone = new Set(surplus.flatMap(id => globalToken(state, id) ?? []))
-        const late = wanted.filter(token => {
+        const toRemove = new Set(deletes.flatMap(id => globalToken(state, id) ?? []))
+        const conflicting = upserts.filter(token => {
           const existing = state.tokens.get(token.accessor)
           const holders = [existing, ...holdersOf(state, token)].filter(holder => holder !== undefined)
           const others = holders.filter(({ accessor }) => accessor !== token.accessor)
-          for (const holder of others) if (!holder.local) gone.add(holder)
+          for (const holder of others) if (!holder.local) toRemove.add(holder)
           if (existing?.local === true || others.length > 0) return true
           if (existing === undefined || differs(existing, token)) putToken(draft, withoutRevisions(token), existing)
           return false
         })
-        for (const token of gone) removeToken(draft, token)
-        return late.map(({ accessor }) => accessor)
+        for (const token of toRemove) removeToken(draft, token)
+        return conflicting.map(({ accessor }) => accessor)
       })(state),
 }
 
 /** Returns the objects that are missing or different locally. */
 const changed = <Row extends Revisions & { readonly id: string }>(
-  wanted: readonly Row[],
-  here: { get(id: string): Row | undefined },
+  upserts: readonly Row[],
+  local: { get(id: string): Row | undefined },
 ): readonly Row[] =>
-  wanted.filter(row => {
-    const existing = here.get(row.id)
+  upserts.filter(row => {
+    const existing = local.get(row.id)
     return existing === undefined || differs(existing, row)
   })
 
@@ -94,15 +94,15 @@ export interface ReplicationStateUpdate extends Partial<Omit<ReplicationStateDat
 
 /** Stores the replication status so that every server can report it. Each kind of object updates its own index. */
 export const updateReplicationState =
-  (source: string, { copiedTo, ...news }: ReplicationStateUpdate): Command<true> =>
+  (source: string, { copiedTo, ...update }: ReplicationStateUpdate): CatalogCommand<true> =>
   state =>
     drafted(draft => {
-      const existing = state.aclCopies.get(source)
+      const existing = state.aclReplication.get(source)
       const before = existing ?? initialReplicationState(source)
-      draft.relyOnKey(aclReplicationKey(source), existing?.modified)
+      draft.requireUnchanged(aclReplicationKey(source), existing?.modified)
       draft.put(
         aclReplicationKey(source),
-        encodeReplicationState({ ...before, ...news, copiedTo: { ...before.copiedTo, ...copiedTo } }),
+        encodeReplicationState({ ...before, ...update, copiedTo: { ...before.copiedTo, ...copiedTo } }),
       )
       return true as const
     })(state)

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { MusterError } from '../../lib/errors.js'
-import { revision, type Entry } from '../../store/index.js'
+import { revision, type StoreEntry } from '../../store/index.js'
 import type { CatalogReads } from '../../catalog/api.js'
 import {
   decodePolicy,
@@ -29,10 +29,10 @@ type AclState = Pick<CatalogReads, 'policies' | 'roles' | 'tokens' | 'authMethod
 interface ReplicationSpec<Row> {
   readonly table: (state: AclState) => { all(): readonly Row[]; get(id: string): Row | undefined }
   /** Whether an object is replicated at time `now` (Unix milliseconds). Defaults to true. */
-  readonly isCopied?: (row: Row, state: AclState, now: number) => boolean
+  readonly isReplicated?: (row: Row, state: AclState, now: number) => boolean
   readonly idOf: (row: Row) => string
   readonly encode: (row: Row) => Uint8Array
-  readonly decode: (entry: Entry) => Row
+  readonly decode: (entry: StoreEntry) => Row
 }
 
 /** Clears the auth method instance, since other datacenters know only the method's name. */
@@ -44,7 +44,7 @@ const replicationSpecs: { readonly [Kind in ReplicatedKind]: ReplicationSpec<Rep
   roles: { table: ({ roles }) => roles, idOf: ({ id }) => id, encode: encodeRole, decode: decodeRole },
   tokens: {
     table: ({ tokens }) => tokens,
-    isCopied: (token, state, now) => !token.local && isLive(state, token, now),
+    isReplicated: (token, state, now) => !token.local && isLive(state, token, now),
     idOf: ({ accessor }) => accessor,
     encode: token => encodeToken(forReplication(token)),
     decode: decodeToken,
@@ -62,16 +62,16 @@ export const listReplicated = <Kind extends ReplicatedKind>(
   state: AclState,
   kind: Kind,
   now: number,
-): readonly ListedObject[] => listed(replicationSpecs[kind], state, now)
+): readonly ListedObject[] => listRows(replicationSpecs[kind], state, now)
 
-function listed<Row extends object>(
-  { table, isCopied = () => true, idOf, encode }: ReplicationSpec<Row>,
+function listRows<Row extends object>(
+  { table, isReplicated = () => true, idOf, encode }: ReplicationSpec<Row>,
   state: AclState,
   now: number,
 ): readonly ListedObject[] {
   const rows = table(state)
     .all()
-    .filter(row => isCopied(row, state, now))
+    .filter(row => isReplicated(row, state, now))
   return rows.map(row => {
     let hash = hashes.get(row)
     if (hash === undefined) {
@@ -91,17 +91,17 @@ export const encodeReplicated = <Kind extends ReplicatedKind>(
   kind: Kind,
   ids: readonly string[],
   now: number,
-): readonly string[] => written(replicationSpecs[kind], state, ids, now)
+): readonly string[] => encodeRows(replicationSpecs[kind], state, ids, now)
 
-const written = <Row extends object>(
-  { table, isCopied = () => true, encode }: ReplicationSpec<Row>,
+const encodeRows = <Row extends object>(
+  { table, isReplicated = () => true, encode }: ReplicationSpec<Row>,
   state: AclState,
   ids: readonly string[],
   now: number,
 ): readonly string[] =>
   ids
     .flatMap(id => table(state).get(id) ?? [])
-    .filter(row => isCopied(row, state, now))
+    .filter(row => isReplicated(row, state, now))
     .map(row => Buffer.from(encode(row)).toString())
 
 /**
@@ -153,9 +153,9 @@ export const hasBuiltinAcls = ({ policies }: Pick<CatalogReads, 'policies'>): bo
 /** The changes that bring this datacenter in line with the primary. */
 export interface ReplicationDiff {
   /** Missing or different objects, by ID, each with its local and remote hash. */
-  readonly wanted: ReadonlyMap<string, string>
+  readonly upserts: ReadonlyMap<string, string>
   /** IDs of objects to delete. */
-  readonly surplus: readonly string[]
+  readonly deletes: readonly string[]
 }
 
 /**
@@ -163,17 +163,17 @@ export interface ReplicationDiff {
  * @param ignored differences that remained after replication because adjacent versions encode the object differently
  */
 export function replicationDiff(
-  here: readonly ListedObject[],
-  there: readonly ListedObject[],
-  settled: ReplicationDiff['wanted'] = new Map(),
+  local: readonly ListedObject[],
+  remote: readonly ListedObject[],
+  ignored: ReplicationDiff['upserts'] = new Map(),
 ): ReplicationDiff {
-  const present = new Map(here)
-  const known = new Set(there.map(([id]) => id))
-  const differing = there
+  const present = new Map(local)
+  const known = new Set(remote.map(([id]) => id))
+  const differing = remote
     .filter(([id, hash]) => present.get(id) !== hash)
     .map(([id, hash]) => [id, `${present.get(id) ?? ''} ${hash}`] as const)
   return {
-    wanted: new Map(differing.filter(([id, hashes]) => settled.get(id) !== hashes)),
-    surplus: here.filter(([id]) => !known.has(id)).map(([id]) => id),
+    upserts: new Map(differing.filter(([id, hashes]) => ignored.get(id) !== hashes)),
+    deletes: local.filter(([id]) => !known.has(id)).map(([id]) => id),
   }
 }

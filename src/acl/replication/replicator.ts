@@ -32,12 +32,12 @@ export interface AclReplicatorDeps {
    * Sends a request to the primary with the replication token. Resolves to undefined if no server is reachable.
    * @throws MusterError if the request cannot be attempted
    */
-  readonly ask: (target: string, signal: AbortSignal) => Promise<PrimaryResponse | undefined>
+  readonly request: (target: string, signal: AbortSignal) => Promise<PrimaryResponse | undefined>
   readonly clock: Clock
   /** Called when objects were written or removed. */
-  readonly onCopied: (kind: ReplicatedKind, counts: { readonly written: number; readonly removed: number }) => void
+  readonly onReplicated: (kind: ReplicatedKind, counts: { readonly written: number; readonly removed: number }) => void
   /** Called when a round failed. It will be retried. */
-  readonly onFault: (kind: ReplicatedKind, error: unknown) => void
+  readonly onError: (kind: ReplicatedKind, error: unknown) => void
 }
 
 /** Blocking query wait time, in seconds. The last success may appear this old. */
@@ -58,15 +58,15 @@ const writePause = 400
  * unreachable. Runs on the leader until `closed`.
  */
 export async function replicateFromPrimary(deps: AclReplicatorDeps, closed: AbortSignal): Promise<void> {
-  const follower = new AclReplicator(deps, closed)
-  await follower.note({ isRunning: true })
-  await Promise.all(deps.kinds.map(kind => follower.run(kind)))
+  const replicator = new AclReplicator(deps, closed)
+  await replicator.updateStatus({ isRunning: true })
+  await Promise.all(deps.kinds.map(kind => replicator.run(kind)))
 }
 
 class AclReplicator {
   readonly #deps: AclReplicatorDeps
   readonly #closed: AbortSignal
-  readonly #settled = new Map<ReplicatedKind, ReplicationDiff['wanted']>()
+  readonly #ignoredDifferences = new Map<ReplicatedKind, ReplicationDiff['upserts']>()
 
   constructor(deps: AclReplicatorDeps, closed: AbortSignal) {
     this.#deps = deps
@@ -74,69 +74,69 @@ class AclReplicator {
   }
 
   async run(kind: ReplicatedKind): Promise<void> {
-    const { clock, onFault } = this.#deps
+    const { clock, onError } = this.#deps
     let index = 0
     let failures = 0
     while (!this.#closed.aborted) {
       try {
-        const { there, index: at } = await this.#list(kind, index)
-        await this.#copy(kind, there)
+        const { remote, index: at } = await this.#list(kind, index)
+        await this.#replicate(kind, remote)
         index = at
         failures = 0
-        await this.note({ copiedTo: { [kind]: at }, lastSuccess: clock.now() })
+        await this.updateStatus({ copiedTo: { [kind]: at }, lastSuccess: clock.now() })
       } catch (error) {
         if (this.#closed.aborted) return
         index = 0
         failures++
-        onFault(kind, error)
-        await this.note({ lastError: clock.now(), reason: errorMessage(error) })
+        onError(kind, error)
+        await this.updateStatus({ lastError: clock.now(), reason: errorMessage(error) })
       }
       await pause(clock, failures === 0 ? minWait : retryDelay(retries, failures), this.#closed)
     }
   }
 
   /** Publishes the replication status to all servers. Failures are ignored. */
-  async note(news: ReplicationStateUpdate): Promise<void> {
+  async updateStatus(update: ReplicationStateUpdate): Promise<void> {
     const { catalog, source } = this.#deps
-    await catalog.execute(updateReplicationState(source, news)).catch(() => undefined)
+    await catalog.execute(updateReplicationState(source, update)).catch(() => undefined)
   }
 
   /** Lists the primary's objects, blocking until they change after `index`. */
   async #list(
     kind: ReplicatedKind,
     index: number,
-  ): Promise<{ readonly there: readonly ListedObject[]; readonly index: number }> {
+  ): Promise<{ readonly remote: readonly ListedObject[]; readonly index: number }> {
     const response = await this.#request(kind, `index=${index}&wait=${longestWait}s`)
-    return { there: readListed(response.body), index: Number(response.index) }
+    return { remote: readListed(response.body), index: Number(response.index) }
   }
 
-  async #copy<Kind extends ReplicatedKind>(kind: Kind, there: readonly ListedObject[]): Promise<void> {
-    const { catalog, clock, onCopied, source } = this.#deps
-    const { wanted, surplus } = replicationDiff(
+  async #replicate<Kind extends ReplicatedKind>(kind: Kind, remote: readonly ListedObject[]): Promise<void> {
+    const { catalog, clock, onReplicated, source } = this.#deps
+    const { upserts, deletes } = replicationDiff(
       listReplicated(catalog, kind, clock.now()),
-      there,
-      this.#settled.get(kind),
+      remote,
+      this.#ignoredDifferences.get(kind),
     )
-    if (wanted.size + surplus.length === 0) return
-    const late: string[] = []
+    if (upserts.size + deletes.length === 0) return
+    const conflicting: string[] = []
     // Delete first, since a new object may reuse the name or secret of a deleted one.
-    for (const ids of inBatches(surplus)) await this.#write(kind, [], ids)
-    for (const ids of inBatches([...wanted.keys()])) {
+    for (const ids of inBatches(deletes)) await this.#write(kind, [], ids)
+    for (const ids of inBatches([...upserts.keys()])) {
       const { body } = await this.#request(kind, ids.map(id => `id=${encodeURIComponent(id)}`).join('&'))
-      late.push(...(await this.#write(kind, decodeReplicated(kind, body), [])))
+      conflicting.push(...(await this.#write(kind, decodeReplicated(kind, body), [])))
     }
-    onCopied(kind, { written: wanted.size - late.length, removed: surplus.length })
-    if (late.length > 0) throw idConflictError(source, kind, late)
-    this.#settled.set(kind, replicationDiff(listReplicated(catalog, kind, clock.now()), there).wanted)
+    onReplicated(kind, { written: upserts.size - conflicting.length, removed: deletes.length })
+    if (conflicting.length > 0) throw idConflictError(source, kind, conflicting)
+    this.#ignoredDifferences.set(kind, replicationDiff(listReplicated(catalog, kind, clock.now()), remote).upserts)
   }
 
   async #write<Kind extends ReplicatedKind>(
     kind: Kind,
-    wanted: readonly ReplicatedObjects[Kind][],
-    surplus: readonly string[],
+    upserts: readonly ReplicatedObjects[Kind][],
+    deletes: readonly string[],
   ): Promise<readonly string[]> {
     const { catalog, clock } = this.#deps
-    const { result } = await catalog.execute(replicateObjects[kind]({ wanted, surplus }))
+    const { result } = await catalog.execute(replicateObjects[kind]({ upserts, deletes }))
     await pause(clock, writePause, this.#closed)
     this.#closed.throwIfAborted()
     return result
@@ -144,10 +144,10 @@ class AclReplicator {
 
   /** @throws MusterError with a hint for the operator */
   async #request(kind: ReplicatedKind, query: string): Promise<PrimaryResponse> {
-    const { ask, source } = this.#deps
+    const { request, source } = this.#deps
     const { signal, release } = limitedSignal(this.#closed, longestWait * 1000 + responseTimeoutMs)
     try {
-      const response = await ask(`/v1/internal/acl/copies/${kind}?${query}`, signal)
+      const response = await request(`/v1/internal/acl/copies/${kind}?${query}`, signal)
       if (response?.status !== 200) throw replicationError(source, kind, response)
       return response
     } finally {
@@ -168,21 +168,21 @@ const idConflictError = (source: string, kind: ReplicatedKind, ids: readonly str
 
 /** Creates the error for a failed replication request. */
 function replicationError(source: string, kind: ReplicatedKind, response: PrimaryResponse | undefined): MusterError {
-  const refused = (message: string, hint: string): MusterError => new MusterError('ACL_COPY_REFUSED', message, { hint })
+  const failure = (message: string, hint: string): MusterError => new MusterError('ACL_COPY_REFUSED', message, { hint })
   const permission = kind === 'tokens' ? 'acl:write' : 'acl:read'
   if (response === undefined)
-    return refused(`no server of ${source} can be reached`, 'the local ACLs stay unchanged until one is reachable')
-  const said = response.body.trim().slice(0, 200)
-  if (response.status === 403 && said.startsWith('ACL not found'))
-    return refused(`${source} does not know the replication token`, 'set one: muster acl set-agent-token replication')
+    return failure(`no server of ${source} can be reached`, 'the local ACLs stay unchanged until one is reachable')
+  const excerpt = response.body.trim().slice(0, 200)
+  if (response.status === 403 && excerpt.startsWith('ACL not found'))
+    return failure(`${source} does not know the replication token`, 'set one: muster acl set-agent-token replication')
   if (response.status === 403)
-    return refused(
+    return failure(
       `the replication token needs ${permission} in ${source} to replicate ${kind}`,
       'give it a policy with acl = "write" in the primary datacenter, or turn acl.enable_token_replication off',
     )
-  if (response.status === 401) return refused(`ACLs are disabled in ${source}`, 'set acl.enabled there')
-  return refused(
-    `${source} responded with status ${response.status}: ${said}`,
+  if (response.status === 401) return failure(`ACLs are disabled in ${source}`, 'set acl.enabled there')
+  return failure(
+    `${source} responded with status ${response.status}: ${excerpt}`,
     'see the server logs in that datacenter',
   )
 }

@@ -1,5 +1,5 @@
-export { reconcileDeclaredAcls, unwrittenAccess } from './reconcile-declared.js'
-export type { DeclaredAccessSource, DeclaredAclEntry } from './reconcile-declared.js'
+export { reconcileDeclaredAcls, unwrittenAclEntries } from './reconcile-declared.js'
+export type { DeclaredAclSource, DeclaredAclEntry } from './reconcile-declared.js'
 export { policySourcesOf } from './policy-sources.js'
 export { startTokenReaper } from './reaper.js'
 export { PermissionWatch } from './permission-watch.js'

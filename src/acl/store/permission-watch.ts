@@ -1,6 +1,6 @@
 import type { Caller } from '../model/access.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { End } from '../../lib/async/end-signal.js'
+import { LightSignal } from '../../lib/async/light-signal.js'
 import { MusterError } from '../../lib/errors.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { pause } from '../../lib/async/pause.js'
@@ -20,14 +20,14 @@ const tokensPerTurn = 100
 /** The fingerprint used for a token that no longer exists. */
 const revoked = ''
 
-type Listener = () => void
+type ChangeListener = () => void
 
 /** Notifies long-lived responses when the permissions of their token change. Each token is resolved once per check. */
 export class PermissionWatch {
   readonly #options: PermissionWatchOptions
   /** By secret, then by the fingerprint of the permissions that the listener knows. */
-  readonly #listeners = new Map<string, Map<string, Set<Listener>>>()
-  #idle: End | undefined
+  readonly #listeners = new Map<string, Map<string, Set<ChangeListener>>>()
+  #idle: LightSignal | undefined
 
   constructor(options: PermissionWatchOptions) {
     this.#options = options
@@ -37,13 +37,13 @@ export class PermissionWatch {
    * Calls `listener` once, when the token no longer has the permissions of `caller`: it was deleted or has expired, or
    * it, a policy or a role was edited. Returns a function that cancels this.
    */
-  once({ secret, authorizer, unrestricted }: Caller, listener: Listener): () => void {
+  once({ secret, authorizer, unrestricted }: Caller, listener: ChangeListener): () => void {
     if (unrestricted) return () => undefined
     const { fingerprint } = authorizer
-    const groups = this.#listeners.get(secret) ?? new Map<string, Set<Listener>>()
-    const group = groups.get(fingerprint) ?? new Set<Listener>()
+    const groups = this.#listeners.get(secret) ?? new Map<string, Set<ChangeListener>>()
+    const group = groups.get(fingerprint) ?? new Set<ChangeListener>()
     this.#listeners.set(secret, groups.set(fingerprint, group.add(listener)))
-    if (this.#idle === undefined) void this.#run((this.#idle = new End()))
+    if (this.#idle === undefined) void this.#run((this.#idle = new LightSignal()))
     return () => {
       if (group.delete(listener) && group.size === 0) this.#remove(secret, fingerprint)
     }
@@ -58,7 +58,7 @@ export class PermissionWatch {
     this.#idle = undefined
   }
 
-  async #run(idle: End): Promise<void> {
+  async #run(idle: LightSignal): Promise<void> {
     const { catalog, clock } = this.#options
     while (!idle.aborted) {
       const tables = catalog === undefined ? [] : [catalog.tokens, catalog.policies, catalog.roles]
@@ -66,7 +66,7 @@ export class PermissionWatch {
       await this.#checkAll()
       await pause(clock, catalog === undefined ? intervalMs.poll : intervalMs.min, idle)
       if (catalog === undefined) continue
-      const round = new End()
+      const round = new LightSignal()
       const endRound = (): void => {
         round.abort()
       }
@@ -87,16 +87,16 @@ export class PermissionWatch {
   }
 
   async #check(secret: string): Promise<void> {
-    let now: string
+    let current: string
     try {
-      now = (await this.#options.callerOf(secret)).authorizer.fingerprint
+      current = (await this.#options.callerOf(secret)).authorizer.fingerprint
     } catch (error) {
       // Any other failure says nothing about the token; the next check tries again.
       if (!(error instanceof MusterError) || !error.code.startsWith('ACL_')) return
-      now = revoked
+      current = revoked
     }
     for (const [fingerprint, group] of [...(this.#listeners.get(secret) ?? [])]) {
-      if (fingerprint === now) continue
+      if (fingerprint === current) continue
       const listeners = [...group]
       group.clear()
       this.#remove(secret, fingerprint)

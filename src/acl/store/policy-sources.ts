@@ -24,21 +24,21 @@ export const policiesOf = (state: AclReads, token: Token): readonly Policy[] =>
   )
 
 function sourcesOfGrants(state: AclReads, grants: Grants, datacenter: string): readonly PolicySource[] {
-  const holds = (datacenters: readonly string[]): boolean =>
+  const appliesHere = (datacenters: readonly string[]): boolean =>
     datacenters.length === 0 || datacenters.includes(datacenter)
   const policies = grants.policies.flatMap(id => state.policies.get(id) ?? [])
   return [
     ...policies
-      .filter(({ datacenters }) => holds(datacenters))
+      .filter(({ datacenters }) => appliesHere(datacenters))
       .map(({ id, modified, name, rules }) => policySource(`policy ${id} ${modified}`, name, rules)),
     ...grants.serviceIdentities
-      .filter(({ datacenters }) => holds(datacenters))
+      .filter(({ datacenters }) => appliesHere(datacenters))
       .map(({ service }) => policySource(`service ${service}`, `service identity ${service}`, serviceRules(service))),
     ...grants.nodeIdentities
       .filter(identity => identity.datacenter === datacenter)
       .map(({ node }) => policySource(`node ${node}`, `node identity ${node}`, nodeRules(node))),
     ...grants.templatedPolicies
-      .filter(({ datacenters }) => holds(datacenters))
+      .filter(({ datacenters }) => appliesHere(datacenters))
       .map(use => {
         const title = `${use.template} ${use.name}`.trimEnd()
         return policySource(`template ${title}`, `templated policy ${title}`, templateRules(use))

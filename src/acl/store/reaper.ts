@@ -21,7 +21,7 @@ export interface TokenReaperDeps {
 /** Tokens per transaction. Each takes three keys, and an external etcd allows 128 operations. */
 const maxBatchSize = 40
 /** Tokens per round, as in Consul, so that other writes are not starved. */
-const maxInRound = 4096
+const maxPerRound = 4096
 /** Minimum milliseconds between rounds, since hundreds of tokens may be created per second. */
 const minWait = 1000
 /** Maximum milliseconds between rounds. */
@@ -35,25 +35,25 @@ export const startTokenReaper = (deps: TokenReaperDeps): { close(): void } =>
 
 class TokenReaper {
   readonly #deps: TokenReaperDeps
-  readonly #end: AbortSignal
+  readonly #closed: AbortSignal
   /** Index of the auth method table at the last scan for orphaned tokens. */
   #methodsAt = 0
 
-  constructor(deps: TokenReaperDeps, end: AbortSignal) {
+  constructor(deps: TokenReaperDeps, closed: AbortSignal) {
     this.#deps = deps
-    this.#end = end
+    this.#closed = closed
   }
 
   async run(): Promise<void> {
     const { catalog, clock } = this.#deps
-    while (!this.#end.aborted) {
+    while (!this.#closed.aborted) {
       const seen = catalog.tokens.topics.all().index
       const isDone = await this.#round()
-      await pause(clock, minWait, this.#end)
-      if (!isDone || this.#ended()) continue
+      await pause(clock, minWait, this.#closed)
+      if (!isDone || this.#isClosed()) continue
       const [next] = catalog.tokens.expiring()
       const due = next?.expirationTime === undefined ? maxWait : next.expirationTime - clock.now()
-      if (due > 0) await catalog.wait(catalog.tokens.topics.all(), seen, Math.min(due, maxWait), this.#end)
+      if (due > 0) await catalog.wait(catalog.tokens.topics.all(), seen, Math.min(due, maxWait), this.#closed)
     }
   }
 
@@ -61,12 +61,12 @@ class TokenReaper {
   async #round(): Promise<boolean> {
     const { catalog, clock, log } = this.#deps
     try {
-      const over = this.#reapable(clock.now()).slice(0, maxInRound)
-      for (let at = 0; at < over.length && !this.#ended(); at += maxBatchSize)
-        await catalog.execute(reapTokens(over.slice(at, at + maxBatchSize), clock.now()))
+      const invalid = this.#reapable(clock.now()).slice(0, maxPerRound)
+      for (let at = 0; at < invalid.length && !this.#isClosed(); at += maxBatchSize)
+        await catalog.execute(reapTokens(invalid.slice(at, at + maxBatchSize), clock.now()))
       return true
     } catch (error) {
-      if (!this.#ended()) log?.warn('failed to delete expired tokens; retrying', { error: errorMessage(error) })
+      if (!this.#isClosed()) log?.warn('failed to delete expired tokens; retrying', { error: errorMessage(error) })
       return false
     }
   }
@@ -86,7 +86,7 @@ class TokenReaper {
     return orphans
   }
 
-  #ended(): boolean {
-    return this.#end.aborted
+  #isClosed(): boolean {
+    return this.#closed.aborted
   }
 }

@@ -1,37 +1,37 @@
-import { accessKinds, type AccessKind, type DeclaredAccess } from '../policy/index.js'
+import { declaredAclKinds, type DeclaredAclKind, type DeclaredAclObject } from '../policy/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { pause } from '../../lib/async/pause.js'
 import type { CatalogReads, CatalogWrites, Topic } from '../../catalog/api.js'
-import { declareAccess, declaredId, withdrawAccess, type DeclareAclDeps } from './commands/declare.js'
+import { putDeclaredObject, declaredId, removeDeclaredObject, type DeclareAclDeps } from './commands/declare.js'
 import { declaredKey } from '../../catalog/keys.js'
 import type { AclOrigin } from '../../catalog/acl/types.js'
 
 /** A declared ACL object and its position, such as `conf/acl.hcl:4`. */
 export interface DeclaredAclEntry {
-  readonly definition: DeclaredAccess
-  readonly place: string
+  readonly definition: DeclaredAclObject
+  readonly location: string
 }
 
 /** The ACL objects that this server's config files currently declare. */
-export interface DeclaredAccessSource {
+export interface DeclaredAclSource {
   readonly entries: readonly DeclaredAclEntry[]
   /** Resolves when the files no longer match {@link entries}. */
   readonly changed: Promise<void>
 }
 
-export interface AclReconcilerDeps extends Omit<DeclareAclDeps, 'place' | 'now'> {
+export interface AclReconcilerDeps extends Omit<DeclareAclDeps, 'location' | 'now'> {
   readonly catalog: CatalogReads & Pick<CatalogWrites, 'execute'>
-  readonly source: DeclaredAccessSource
+  readonly source: DeclaredAclSource
   readonly clock: Clock
   /** Called when an object was written or deleted. */
   readonly onDone: (
-    what: 'written' | 'deleted',
+    action: 'written' | 'deleted',
     object: DeclaredAclEntry['definition'] | AclOrigin,
-    place: string,
+    location: string,
   ) => void
   /** Called when an object could not be reconciled. It will be retried. */
-  readonly onFault: (object: DeclaredAclEntry['definition'] | AclOrigin, place: string, error: unknown) => void
+  readonly onError: (object: DeclaredAclEntry['definition'] | AclOrigin, location: string, error: unknown) => void
 }
 
 /** Minimum milliseconds between rounds, since every login changes the token table. */
@@ -52,20 +52,21 @@ export async function reconcileDeclaredAcls(deps: AclReconcilerDeps, closed: Abo
     const isDone = await reconcileOnce(deps, closed)
     await pause(deps.clock, minWait, closed)
     const next = new AbortController()
-    const end = AbortSignal.any([closed, next.signal])
+    const signal = AbortSignal.any([closed, next.signal])
     const wait = isDone ? maxWait : retryWait
-    await Promise.race([changed, ...seen.map(({ topic, index }) => deps.catalog.wait(topic, index, wait, end))])
+    await Promise.race([changed, ...seen.map(({ topic, index }) => deps.catalog.wait(topic, index, wait, signal))])
     next.abort()
   }
 }
 
 /** Returns the declared objects that have not been written yet. */
-export const unwrittenAccess = (
+export const unwrittenAclEntries = (
   { aclOrigins }: Pick<CatalogReads, 'aclOrigins'>,
   entries: readonly DeclaredAclEntry[],
 ): readonly DeclaredAclEntry[] => entries.filter(({ definition }) => aclOrigins.get(keyOf(definition)) === undefined)
 
-const keyOf = (definition: DeclaredAccess): string => declaredKey({ kind: definition.kind, id: declaredId(definition) })
+const keyOf = (definition: DeclaredAclObject): string =>
+  declaredKey({ kind: definition.kind, id: declaredId(definition) })
 
 const topicsOf = ({ policies, roles, authMethods, bindingRules, tokens, aclOrigins }: CatalogReads): readonly Topic[] =>
   [policies, roles, authMethods, bindingRules, tokens, aclOrigins].map(({ topics }) => topics.all())
@@ -73,51 +74,51 @@ const topicsOf = ({ policies, roles, authMethods, bindingRules, tokens, aclOrigi
 /** Returns false if any write failed. */
 async function reconcileOnce(deps: AclReconcilerDeps, closed: AbortSignal): Promise<boolean> {
   const { catalog, source, clock } = deps
-  const wanted = [...source.entries].sort((a, b) => rank(a.definition.kind) - rank(b.definition.kind))
-  const keys = new Set(wanted.map(({ definition }) => keyOf(definition)))
-  const surplus = catalog.aclOrigins
+  const declared = [...source.entries].sort((a, b) => rank(a.definition.kind) - rank(b.definition.kind))
+  const keys = new Set(declared.map(({ definition }) => keyOf(definition)))
+  const undeclared = catalog.aclOrigins
     .all()
-    .filter(noted => !keys.has(declaredKey(noted)) && isOurs(noted, deps))
+    .filter(origin => !keys.has(declaredKey(origin)) && mayDelete(origin, deps))
     .sort((a, b) => rank(b.kind) - rank(a.kind))
   let isDone = true
   const attempt = async (
-    object: DeclaredAccess | AclOrigin,
-    place: string,
+    object: DeclaredAclObject | AclOrigin,
+    location: string,
     write: () => Promise<'written' | 'deleted' | undefined>,
   ): Promise<void> => {
     if (closed.aborted) return
     try {
       const done = await write()
-      if (done !== undefined) deps.onDone(done, object, place)
+      if (done !== undefined) deps.onDone(done, object, location)
     } catch (error) {
       isDone = false
-      if (!isClosed(error)) deps.onFault(object, place, error)
+      if (!isClosed(error)) deps.onError(object, location, error)
     }
   }
-  const withdraw = async (noted: AclOrigin): Promise<void> =>
-    attempt(noted, noted.place, async () => {
-      await catalog.execute(withdrawAccess(noted))
+  const remove = async (origin: AclOrigin): Promise<void> =>
+    attempt(origin, origin.location, async () => {
+      await catalog.execute(removeDeclaredObject(origin))
       return 'deleted'
     })
   // Delete tokens first, since another token may reuse the secret. Delete other objects last, since they may still be
   // referenced.
-  for (const noted of surplus) if (noted.kind === 'token') await withdraw(noted)
-  for (const { definition, place } of wanted)
-    await attempt(definition, place, async () => {
-      const command = declareAccess(definition, { ...deps, place, now: clock.now() })
+  for (const origin of undeclared) if (origin.kind === 'token') await remove(origin)
+  for (const { definition, location } of declared)
+    await attempt(definition, location, async () => {
+      const command = putDeclaredObject(definition, { ...deps, location, now: clock.now() })
       return (await catalog.execute(command)).result ? 'written' : undefined
     })
-  for (const noted of surplus) if (noted.kind !== 'token') await withdraw(noted)
+  for (const origin of undeclared) if (origin.kind !== 'token') await remove(origin)
   return isDone
 }
 
-const rank = (kind: AccessKind): number => accessKinds.indexOf(kind)
+const rank = (kind: DeclaredAclKind): number => declaredAclKinds.indexOf(kind)
 
 /**
  * Whether this server may delete an object that its files do not declare. A server with no ACL declarations leaves
  * those of other servers alone, since it may be the leader only briefly.
  */
-const isOurs = ({ server }: AclOrigin, deps: AclReconcilerDeps): boolean =>
+const mayDelete = ({ server }: AclOrigin, deps: AclReconcilerDeps): boolean =>
   deps.source.entries.length > 0 || server === deps.server
 
 const isClosed = (error: unknown): boolean => error instanceof MusterError && error.code.endsWith('_CLOSED')

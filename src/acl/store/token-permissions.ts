@@ -74,9 +74,9 @@ export class TokenPermissions {
   }
 
   /** Returns the rules that would grant a token the permissions it was denied. */
-  missing(token: Token, lacked: readonly MissingPermission[]): MissingRules {
+  missing(token: Token, denied: readonly MissingPermission[]): MissingRules {
     return missingRules(
-      lacked,
+      denied,
       policySourcesOf(this.#state, token, this.#datacenter).map(parsePolicySource),
       this.#defaultPolicy,
     )

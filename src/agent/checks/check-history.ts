@@ -1,6 +1,6 @@
 import type { StatusChange } from '../api.js'
 import type { LocalChange, LocalState } from '../local-state.js'
-import { shownOutput } from './status-log.js'
+import { summarizeOutput } from './status-log.js'
 
 /** Status changes retained per check: enough to show flapping, yet little memory for thousands of checks. */
 const maxChanges = 20
@@ -28,19 +28,19 @@ export class CheckHistory {
     return (this.#changes.get(checkId) ?? []).toReversed()
   }
 
-  #changed({ kind, id, what, old }: LocalChange): void {
+  #changed({ kind, id, op, old }: LocalChange): void {
     if (kind !== 'check') return
     const check = this.#local.checks().get(id)
-    if (what === 'gone' || check === undefined) {
+    if (op === 'gone' || check === undefined) {
       this.#changes.delete(id)
       return
     }
     const known = this.#changes.get(id)
     const last = known?.at(-1)
-    const seen = { status: check.status, at: check.since ?? this.#now(), output: shownOutput(check.output) }
-    if (known === undefined) this.#changes.set(id, [seen])
+    const change = { status: check.status, at: check.since ?? this.#now(), output: summarizeOutput(check.output) }
+    if (known === undefined) this.#changes.set(id, [change])
     // Most checks change only once, when they first pass. `push` would over-allocate the array.
-    else if (old !== undefined) this.#changes.set(id, known.concat(seen).slice(-maxChanges))
-    else if (last?.output === '') this.#changes.set(id, known.with(-1, { ...last, output: seen.output }))
+    else if (old !== undefined) this.#changes.set(id, known.concat(change).slice(-maxChanges))
+    else if (last?.output === '') this.#changes.set(id, known.with(-1, { ...last, output: change.output }))
   }
 }

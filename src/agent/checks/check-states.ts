@@ -29,9 +29,9 @@ export class CheckStates {
   #timer: Timer | undefined
 
   /** `persisted` holds the states of the previous process. */
-  constructor(deps: CheckStatesDependencies, found: ReadonlyMap<string, PersistedStatus>) {
+  constructor(deps: CheckStatesDependencies, persisted: ReadonlyMap<string, PersistedStatus>) {
     this.#deps = deps
-    this.#persisted = found
+    this.#persisted = persisted
     this.#subscription = deps.local.subscribe(change => {
       this.#changed(change)
     })
@@ -42,26 +42,28 @@ export class CheckStates {
    * Returns undefined for a check that never reported, so it starts with its declared status.
    */
   restore(definition: CheckDefinition): RestoredStatus | undefined {
-    const found = this.#persisted.get(definition.id)
-    if (found === undefined) return undefined
+    const persisted = this.#persisted.get(definition.id)
+    if (persisted === undefined) return undefined
     if (
       definition.kind.type === 'ttl'
       && this.expires(definition.id) !== undefined
-      && (found.expires ?? 0) <= this.#deps.clock.now()
+      && (persisted.expires ?? 0) <= this.#deps.clock.now()
     ) {
       const output =
-        found.output === '' ? 'TTL expired' : `TTL expired (last output before timeout follows): ${found.output}`
-      const moved = found.status !== 'critical'
-      const since = moved ? found.expires : found.since
+        persisted.output === ''
+          ? 'TTL expired'
+          : `TTL expired (last output before timeout follows): ${persisted.output}`
+      const statusChanged = persisted.status !== 'critical'
+      const since = statusChanged ? persisted.expires : persisted.since
       return {
         status: 'critical',
         output,
         reported: true,
         ...(since !== undefined && { since }),
-        ...(moved && { old: found.status }),
+        ...(statusChanged && { old: persisted.status }),
       }
     }
-    return found.reported ? found : undefined
+    return persisted.reported ? persisted : undefined
   }
 
   /** Returns the persisted deadline of a TTL check. Available until {@link discardPersisted} is called. */
@@ -70,7 +72,7 @@ export class CheckStates {
   }
 
   /** Call after restoring all checks. Discards the remaining persisted states, including on disk. */
-  forgetFound(): void {
+  discardPersisted(): void {
     const { local, save } = this.#deps
     for (const id of this.#persisted.keys()) if (!local.checks().has(id)) save(id, undefined)
     this.#persisted = new Map()
@@ -104,12 +106,12 @@ export class CheckStates {
     this.#saveOutputs()
   }
 
-  #changed({ kind, id, what }: LocalChange): void {
+  #changed({ kind, id, op }: LocalChange): void {
     if (kind !== 'check') return
-    if (what === 'gone') {
+    if (op === 'gone') {
       this.#outputs.delete(id)
       this.#deps.save(id, undefined)
-    } else if (what === 'output' && this.#deps.local.checks().get(id)?.type !== 'ttl') {
+    } else if (op === 'output' && this.#deps.local.checks().get(id)?.type !== 'ttl') {
       this.#outputs.add(id)
       this.#timer ??= this.#deps.clock.after(outputSaveIntervalMs, () => {
         this.#saveOutputs()

@@ -63,7 +63,7 @@ export class ContainerMaintenance {
     // A service that moves directly to another container or source retains its marker.
     const mark = previous === container ? undefined : local.checks().get(maintenanceCheckId(serviceId))
     if (mark !== undefined && waiting === undefined)
-      this.#logFailure(persistence.putMark(mark.id, serviceId, mark.notes, mark.since, container))
+      this.#logFailure(persistence.putMarker(mark.id, serviceId, mark.notes, mark.since, container))
   }
 
   containerRemoved(id: string): void {

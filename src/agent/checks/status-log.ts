@@ -6,7 +6,7 @@ import type { LocalState } from '../local-state.js'
 const maxOutputLength = 200
 
 /** Returns the first line of a check's output for the log, truncated and with control characters escaped. */
-export function shownOutput(output: string): string {
+export function summarizeOutput(output: string): string {
   const line = printable(firstLine(output))
   return line.length > maxOutputLength ? `${line.slice(0, maxOutputLength)}…` : line
 }
@@ -24,7 +24,7 @@ export function logStatusChanges(local: LocalState, log: Logger): { close(): voi
       ...service,
       old,
       new: status,
-      output: shownOutput(output),
+      output: summarizeOutput(output),
     })
   })
 }

@@ -3,7 +3,7 @@ import { deferred } from '../../lib/async/deferred.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { LocalState } from '../local-state.js'
 import type { PersistedStatus } from '../persistence/persisted-format.js'
-import { shownOutput } from './status-log.js'
+import { summarizeOutput } from './status-log.js'
 
 interface TagChecksDependencies {
   readonly local: LocalState
@@ -89,6 +89,6 @@ export class TagChecks {
     const [service, tag] = JSON.parse(id) as readonly [string, string]
     if (!this.#deps.local.setTagStatus(service, tag, status, output)) return
     const message = status === 'passing' ? 'added a tag whose check passes' : 'removed a tag whose check does not pass'
-    this.#deps.log.info(message, { service, tag, output: shownOutput(output) })
+    this.#deps.log.info(message, { service, tag, output: summarizeOutput(output) })
   }
 }

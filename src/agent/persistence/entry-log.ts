@@ -20,10 +20,10 @@ const defaultMaxBytes = 100 * 1024 * 1024
  * Bytes of obsolete lines (about 15,000) to tolerate before compacting, since all clients wait while the file is
  * rewritten.
  */
-const slack = 4 * 1024 * 1024
+const compactionSlackBytes = 4 * 1024 * 1024
 
 /** What a caller waits for: one entry by ID, or all entries. */
-type Wanted = string | typeof everything
+type WaitTarget = string | typeof everything
 const everything = Symbol('everything')
 
 /**
@@ -36,7 +36,7 @@ export class EntryLog {
   readonly #clock: Clock
   readonly #log: Logger
   readonly #file: JournalFile
-  readonly #groupCommit: GroupCommit<Wanted, true>
+  readonly #groupCommit: GroupCommit<WaitTarget, true>
   /** IDs changed since the last write started. */
   #changed = new Set<string>()
   /** Resolves when the write that covers `#changed` completes. */
@@ -44,7 +44,7 @@ export class EntryLog {
   /** IDs whose write failed. */
   readonly #unsaved = new Set<string>()
   /** Runs once all imported entries are written. */
-  #onceWritten: (() => Promise<void>) | undefined
+  #onImported: (() => Promise<void>) | undefined
   /** Consecutive retries. */
   #retries = 0
   #timer: Timer | undefined
@@ -59,7 +59,7 @@ export class EntryLog {
     this.#clock = clock
     this.#log = log
     ensureFolder(dirname(path), 0o700)
-    this.#file = new JournalFile(path, slack)
+    this.#file = new JournalFile(path, compactionSlackBytes)
     this.#groupCommit = new GroupCommit(ids => this.#save(ids), logClosed)
     const { lines, damaged } = this.#file.unreadable
     if (damaged)
@@ -78,10 +78,10 @@ export class EntryLog {
    * Imports entries. They are persisted by the next write, or at the latest by {@link close}, and then `onWritten` is
    * called.
    */
-  adopt(entries: Iterable<readonly [string, unknown]>, written: () => Promise<void>): void {
+  importEntries(entries: Iterable<readonly [string, unknown]>, onWritten: () => Promise<void>): void {
     for (const [id, value] of entries) this.#file.set(id, JSON.stringify(value))
     this.#file.rewriteNext()
-    this.#onceWritten = written
+    this.#onImported = onWritten
   }
 
   /**
@@ -90,7 +90,7 @@ export class EntryLog {
    */
   put(id: string, value: unknown): Promise<void> {
     const json = JSON.stringify(value)
-    if (!this.#file.fits(id, json, this.#maxBytes)) return Promise.reject(tooMany(this.#maxBytes))
+    if (!this.#file.fits(id, json, this.#maxBytes)) return Promise.reject(tooManyEntriesError(this.#maxBytes))
     return this.#set(id, json)
   }
 
@@ -110,7 +110,7 @@ export class EntryLog {
     this.#timer?.cancel()
     await this.#groupCommit.close()
     // `#write` logs failures.
-    if (this.#unsaved.size > 0 || this.#onceWritten !== undefined) await this.#write().catch(() => undefined)
+    if (this.#unsaved.size > 0 || this.#onImported !== undefined) await this.#write().catch(() => undefined)
     if (this.#unsaved.size > 0)
       this.#log.error('failed to persist registrations; they will be lost on restart', {
         path: this.#file.path,
@@ -135,7 +135,7 @@ export class EntryLog {
   }
 
   /** Writes if necessary, and returns for each ID whether its entry is on disk. */
-  async #save(ids: readonly Wanted[]): Promise<readonly (true | Error)[]> {
+  async #save(ids: readonly WaitTarget[]): Promise<readonly (true | Error)[]> {
     try {
       if (this.#changed.size > 0 || ids.some(id => this.#isUnsaved(id))) await this.#write()
       return ids.map(() => true)
@@ -145,7 +145,7 @@ export class EntryLog {
     }
   }
 
-  #isUnsaved(id: Wanted): boolean {
+  #isUnsaved(id: WaitTarget): boolean {
     return id === everything ? this.#unsaved.size > 0 : this.#unsaved.has(id)
   }
 
@@ -171,14 +171,14 @@ export class EntryLog {
       this.#retries = 0
       this.#log.info('all registrations are persisted again', { path: this.#file.path })
     }
-    await this.#endAdoption()
+    await this.#finishImport()
   }
 
-  async #endAdoption(): Promise<void> {
-    const written = this.#onceWritten
-    this.#onceWritten = undefined
+  async #finishImport(): Promise<void> {
+    const onWritten = this.#onImported
+    this.#onImported = undefined
     try {
-      await written?.()
+      await onWritten?.()
     } catch (error) {
       this.#log.warn('failed to remove migrated registration files', { error: errorMessage(error) })
     }
@@ -200,7 +200,7 @@ const logClosed = (): MusterError =>
 
 const done = (): void => undefined
 
-const tooMany = (maxBytes: number): MusterError =>
+const tooManyEntriesError = (maxBytes: number): MusterError =>
   new MusterError('AGENT_TOO_MANY_ENTRIES', `the registrations on this agent exceed ${maxBytes} bytes`, {
     hint: 'deregister unused services and checks, or declare them in config files',
   })

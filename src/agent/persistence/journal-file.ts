@@ -26,7 +26,7 @@ export class JournalFile {
   #fileBytes = 0
   /** Set when the file's content is unknown or its last line is truncated. */
   #rewrite = false
-  #keepDamaged: boolean
+  #needsDamagedCopy: boolean
   #file: AppendedFile | undefined
 
   /**
@@ -38,7 +38,7 @@ export class JournalFile {
     this.path = path
     this.#slack = slack
     this.unreadable = this.#read()
-    this.#keepDamaged = this.unreadable.damaged
+    this.#needsDamagedCopy = this.unreadable.damaged
   }
 
   /** All values, parsed. */
@@ -48,9 +48,11 @@ export class JournalFile {
 
   /** Whether all keys and values would fit in `maxBytes` with this value set. */
   fits(key: string, json: string, maxBytes: number): boolean {
-    const room = maxBytes - this.#liveBytes
+    const freeBytes = maxBytes - this.#liveBytes
     // Fast path: a UTF-16 code unit takes at most three bytes.
-    return 3 * (key.length + json.length) <= room || bytesOf(key, json) - (this.#live.get(key)?.bytes ?? 0) <= room
+    return (
+      3 * (key.length + json.length) <= freeBytes || bytesOf(key, json) - (this.#live.get(key)?.bytes ?? 0) <= freeBytes
+    )
   }
 
   /** Whether the file must be written even if nothing changes. */
@@ -100,8 +102,8 @@ export class JournalFile {
   #lines(keys: Iterable<string>): string {
     let text = ''
     for (const key of keys) {
-      const kept = this.#live.get(key)
-      text += kept === undefined ? `[${JSON.stringify(key)}]\n` : `[${JSON.stringify(key)},${kept.json}]\n`
+      const entry = this.#live.get(key)
+      text += entry === undefined ? `[${JSON.stringify(key)}]\n` : `[${JSON.stringify(key)},${entry.json}]\n`
     }
     return text
   }
@@ -112,7 +114,7 @@ export class JournalFile {
     const skipped: number[] = []
     for (const [at, line] of lines.entries()) {
       if (line === '') continue
-      const entry = parsedLine(line)
+      const entry = parseLine(line)
       if (entry === undefined) skipped.push(at)
       else this.set(entry[0], entry.length === 1 ? undefined : JSON.stringify(entry[1]))
     }
@@ -131,18 +133,18 @@ export class JournalFile {
   async #replace(): Promise<void> {
     await this.close()
     // Keep a copy, so that acknowledged data is not lost just because this version cannot read it.
-    if (this.#keepDamaged) await copyIfThere(this.path, `${this.path}.damaged`)
+    if (this.#needsDamagedCopy) await copyIfExists(this.path, `${this.path}.damaged`)
     const text = this.#lines(this.#live.keys())
     await replaceFile(this.path, text)
     this.#fileBytes = Buffer.byteLength(text)
     this.#rewrite = false
-    this.#keepDamaged = false
+    this.#needsDamagedCopy = false
   }
 }
 
 const bytesOf = (key: string, json: string): number => Buffer.byteLength(key) + Buffer.byteLength(json)
 
-async function copyIfThere(from: string, to: string): Promise<void> {
+async function copyIfExists(from: string, to: string): Promise<void> {
   try {
     await copyFile(from, to)
   } catch (error) {
@@ -150,7 +152,7 @@ async function copyIfThere(from: string, to: string): Promise<void> {
   }
 }
 
-function parsedLine(line: string): readonly [string] | readonly [string, unknown] | undefined {
+function parseLine(line: string): readonly [string] | readonly [string, unknown] | undefined {
   const value = tryParseJson(line)
   if (!Array.isArray(value) || typeof value[0] !== 'string') return undefined
   return value.length === 1 ? [value[0]] : [value[0], value[1] as unknown]

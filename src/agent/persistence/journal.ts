@@ -6,7 +6,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import { JournalFile } from './journal-file.js'
 
 /** Changes are batched for this many milliseconds, which is also what a crash may lose. */
-const flushAfter = 500
+const flushDelayMs = 500
 
 /**
  * A persistent map of small JSON values that handles thousands of changes per second by batching writes. A crash or
@@ -46,7 +46,7 @@ export class Journal {
   set(key: string, value: unknown): void {
     if (this.#closed || !this.#file.set(key, value === undefined ? undefined : JSON.stringify(value))) return
     this.#dirty.add(key)
-    this.#timer ??= this.#clock.after(flushAfter, () => {
+    this.#timer ??= this.#clock.after(flushDelayMs, () => {
       void this.flush()
     })
   }
@@ -93,7 +93,7 @@ export class Journal {
         })
       this.#failing = true
       if (!this.#closed)
-        this.#timer ??= this.#clock.after(flushAfter * 10, () => {
+        this.#timer ??= this.#clock.after(flushDelayMs * 10, () => {
           void this.flush()
         })
     }

@@ -16,13 +16,13 @@ const sources = ['/sys/class/dmi/id/product_uuid', '/etc/machine-id'] as const
 /** Derives a node ID from the machine ID as Consul does. Returns undefined if there is no machine ID. */
 export function hostNodeId(read: (path: string) => string | undefined = tryReadFile): string | undefined {
   for (const path of sources) {
-    const said = (read(path) ?? '')
+    const machineId = (read(path) ?? '')
       .trim()
       .toLowerCase()
       .replace(/^([0-9a-f]{8})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{12})$/, '$1-$2-$3-$4-$5')
-    if (!isUuid(said)) continue
+    if (!isUuid(machineId)) continue
     // Hashed, since the machine ID should not be published.
-    const hash = createHash('sha512').update(said).digest('hex')
+    const hash = createHash('sha512').update(machineId).digest('hex')
     return hash.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5')
   }
   return undefined
@@ -43,16 +43,17 @@ export function resolveNodeId(settings: {
   if (settings.nodeId !== '') return settings.nodeId.toLowerCase()
   if (settings.dataDir === '') return randomUUID()
   const path = join(settings.dataDir, 'node-id')
-  const kept = readSmallFile(path)?.trim().toLowerCase()
-  if (kept !== undefined) {
-    if (isUuid(kept)) return kept
-    const found = kept === '' ? 'is empty' : `contains ${JSON.stringify(kept.slice(0, 40))}, which is not a UUID`
-    throw new MusterError('AGENT_NODE_ID', `${path} ${found}`, {
+  const persisted = readSmallFile(path)?.trim().toLowerCase()
+  if (persisted !== undefined) {
+    if (isUuid(persisted)) return persisted
+    const problem =
+      persisted === '' ? 'is empty' : `contains ${JSON.stringify(persisted.slice(0, 40))}, which is not a UUID`
+    throw new MusterError('AGENT_NODE_ID', `${path} ${problem}`, {
       hint: 'restore it from a backup, or delete it to become a new node',
     })
   }
-  const made = (settings.disableHostNodeId === false ? hostNodeId() : undefined) ?? randomUUID()
+  const generated = (settings.disableHostNodeId === false ? hostNodeId() : undefined) ?? randomUUID()
   ensureFolder(settings.dataDir, 0o700)
-  replaceFileSync(path, made)
-  return made
+  replaceFileSync(path, generated)
+  return generated
 }

@@ -38,8 +38,8 @@ export interface Persistence {
    * Persists a maintenance marker. `serviceId` is '' for the node. `since` is the start time in Unix milliseconds, if
    * known.
    */
-  putMark(
-    markId: string,
+  putMarker(
+    markerId: string,
     serviceId: string,
     reason: string,
     since: number | undefined,
@@ -74,16 +74,16 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     ...legacy.services.map(Service => [servicePrefix + Service.id, { Source: 'remote', Service }] as const),
     ...legacy.checks.map(([id, check]) => [checkPrefix + id, check] as const),
   ]
-  if (migrated.length > 0) registered.adopt(migrated, legacy.remove)
-  const kept = registered.entries()
+  if (migrated.length > 0) registered.importEntries(migrated, legacy.remove)
+  const stored = registered.entries()
   const found = {
-    services: readable(kept, servicePrefix, parsePersistedService, log),
-    checks: readable(kept, checkPrefix, parsePersistedCheck, log),
+    services: parseEntries(stored, servicePrefix, parsePersistedService, log),
+    checks: parseEntries(stored, checkPrefix, parsePersistedCheck, log),
   }
   return {
-    lastGood: textsIn(texts),
-    templateSources: textsIn(sources),
-    templateBaselines: textsIn(baselines),
+    lastGood: journalStore(texts),
+    templateSources: journalStore(sources),
+    templateBaselines: journalStore(baselines),
     restore: () => ({
       ...found,
       statuses: new Map(
@@ -97,8 +97,8 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
       registered.put(servicePrefix + Service.id, { Source: 'remote', Service } satisfies PersistedService),
     deleteService: id => registered.delete(servicePrefix + id),
     putCheck: Check => registered.put(checkPrefix + Check.id, { Source: 'remote', Check } satisfies PersistedCheck),
-    putMark: (markId, ServiceID, Reason, Since, Container) =>
-      registered.put(checkPrefix + markId, {
+    putMarker: (markerId, ServiceID, Reason, Since, Container) =>
+      registered.put(checkPrefix + markerId, {
         Source: 'maintenance',
         ServiceID,
         Reason,
@@ -120,14 +120,14 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
   }
 }
 
-const textsIn = (journal: Journal): LastGoodStore => ({
+const journalStore = (journal: Journal): LastGoodStore => ({
   all: () => journal.entries().flatMap(([path, text]) => (typeof text === 'string' ? [{ path, text }] : [])),
   set: (path, text) => {
     journal.set(path, text)
   },
 })
 
-function textsInMemory(): LastGoodStore {
+function inMemoryStore(): LastGoodStore {
   const texts = new Map<string, string>()
   return {
     all: () => [...texts].map(([path, text]) => ({ path, text })),
@@ -142,13 +142,13 @@ const servicePrefix = 'service '
 const checkPrefix = 'check '
 
 /** Parses the entries of one kind. Those that this version cannot parse are logged and left on disk. */
-function readable<Entry>(
-  kept: readonly (readonly [string, unknown])[],
+function parseEntries<Entry>(
+  stored: readonly (readonly [string, unknown])[],
   prefix: string,
   parse: (value: unknown) => Entry | undefined,
   log: Logger,
 ): readonly Entry[] {
-  const ofKind = kept.filter(([key]) => key.startsWith(prefix))
+  const ofKind = stored.filter(([key]) => key.startsWith(prefix))
   const entries = ofKind.flatMap(([, value]) => parse(value) ?? [])
   if (entries.length < ofKind.length)
     log.warn('skipped persisted entries in an unsupported format', { entries: ofKind.length - entries.length })
@@ -162,14 +162,14 @@ function readable<Entry>(
 export function noPersistence(): Persistence {
   const done = (): Promise<void> => Promise.resolve()
   return {
-    lastGood: textsInMemory(),
-    templateSources: textsInMemory(),
-    templateBaselines: textsInMemory(),
+    lastGood: inMemoryStore(),
+    templateSources: inMemoryStore(),
+    templateBaselines: inMemoryStore(),
     restore: () => ({ services: [], checks: [], statuses: new Map() }),
     putService: done,
     deleteService: done,
     putCheck: done,
-    putMark: done,
+    putMarker: done,
     deleteCheck: done,
     flush: done,
     setStatus: () => undefined,

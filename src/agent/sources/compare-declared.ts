@@ -35,12 +35,12 @@ export function compareDeclared(
   const services = local.services()
   const checks = local.checks()
   /** Whether a service exists after the changes are applied. '' means the node. */
-  const stays = (serviceId: string): boolean =>
+  const remains = (serviceId: string): boolean =>
     serviceId === '' || after.services.has(serviceId) || (services.get(serviceId)?.origin.source ?? source) !== source
   const isComplete = ({ definition }: DeclaredService): boolean =>
     definition.checks.every(({ id }) => {
       const check = checks.get(id)
-      return check !== undefined && stays(check.serviceId)
+      return check !== undefined && remains(check.serviceId)
     })
   const changes = difference(before, after, {
     service: (declared, id) => {
@@ -56,7 +56,7 @@ export function compareDeclared(
       const known = checks.get(id)?.origin
       if (known?.source === source) {
         if (known.at !== origin) moved.push({ kind: 'check', id, at: origin })
-      } else if (stays(definition.serviceId)) missing.push({ kind: 'check', op: 'add', id, declared })
+      } else if (remains(definition.serviceId)) missing.push({ kind: 'check', op: 'add', id, declared })
     },
   })
   return { changes, missing, moved }

@@ -34,7 +34,10 @@ export type Declarations = Pick<Declared, 'services' | 'checks'> & Partial<Pick<
  * Applies the difference to the source's previous declarations, and returns it.
  * @param wasRead selects the files whose unchanged entries are restored if they are missing; all by default
  */
-export type UpdateSource = (declared: Declarations, wasRead?: (file: string) => boolean) => readonly DeclaredChange[]
+export type ApplyDeclarations = (
+  declared: Declarations,
+  wasRead?: (file: string) => boolean,
+) => readonly DeclaredChange[]
 
 /** The state of a source that reads from another program. */
 export interface SourceStatus {
@@ -64,7 +67,7 @@ export interface ServiceSource {
    * Calls `update` with the whole current set, at the start and after each change. Resolves once changes are being
    * watched. What it registers before its first `await` is part of the agent's first sync.
    */
-  start(update: UpdateSource): Promise<void>
+  start(update: ApplyDeclarations): Promise<void>
   /** No update follows once this has resolved. */
   close(): Promise<void>
 }

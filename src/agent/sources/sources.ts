@@ -13,10 +13,10 @@ interface SourcesDeps {
   readonly log: Logger
 }
 
-const nothing: Declarations = { services: new Map(), checks: new Map() }
+const noDeclarations: Declarations = { services: new Map(), checks: new Map() }
 
 /** Runs the sources of an agent and applies what they declare. If two declare the same ID, the earlier one wins. */
-export class Sources {
+export class ServiceSources {
   readonly #sources: readonly ServiceSource[]
   readonly #deps: SourcesDeps
   readonly #declared = new Map<SourceKind, Declarations>()
@@ -64,10 +64,13 @@ export class Sources {
     const { local, registrations } = this.#deps
     const declared = this.#declared.get(source)
     if (declared === undefined) return []
-    const wanted = winners.reduce((rest, winner) => without(rest, this.#declared.get(winner) ?? nothing), declared)
-    const compared = compareDeclared(source, this.#applied.get(source) ?? nothing, wanted, local, wasRead)
+    const effective = winners.reduce(
+      (rest, winner) => without(rest, this.#declared.get(winner) ?? noDeclarations),
+      declared,
+    )
+    const compared = compareDeclared(source, this.#applied.get(source) ?? noDeclarations, effective, local, wasRead)
     const changes = [...compared.changes, ...compared.missing]
-    this.#applied.set(source, wanted)
+    this.#applied.set(source, effective)
     // Removals come last, so that a check that moves to another service, or out of one, keeps its status.
     for (const change of changes)
       if (
@@ -80,7 +83,7 @@ export class Sources {
       if (change.kind === 'check' && change.op !== 'remove' && this.#mayRun(source, [change.declared.definition]))
         registrations.declareCheck(source, change.declared)
     const removals = changes.filter(({ op }) => op === 'remove')
-    const checks = removals.length === 0 ? undefined : checkIdsOf(wanted)
+    const checks = removals.length === 0 ? undefined : checkIdsOf(effective)
     // A service that another source has taken over stays, but without the checks of this one.
     for (const id of removals.flatMap(checkIdsRemovedBy)) if (!checks?.has(id)) registrations.withdrawCheck(source, id)
     for (const { kind, id } of removals) if (kind === 'service') registrations.withdrawService(source, id)
@@ -99,11 +102,11 @@ export class Sources {
   }
 }
 
-function without(declared: Declarations, taken: Declarations): Declarations {
+function without(declared: Declarations, overriding: Declarations): Declarations {
   return {
     ...declared,
-    services: new Map([...declared.services].filter(([id]) => !taken.services.has(id))),
-    checks: new Map([...declared.checks].filter(([id]) => !taken.checks.has(id))),
+    services: new Map([...declared.services].filter(([id]) => !overriding.services.has(id))),
+    checks: new Map([...declared.checks].filter(([id]) => !overriding.checks.has(id))),
   }
 }
 

@@ -1,10 +1,10 @@
-import type { CheckData, NodeData, ServiceData, SyncRefusal, SyncRequest } from '../../catalog/index.js'
+import type { CheckData, NodeData, ServiceData, DeniedSyncEntry, SyncRequest } from '../../catalog/index.js'
 import type { EntryTokens, TokenBatch } from './entry-tokens.js'
 import { entryName, type SyncDenials } from './denial-log.js'
 
 /** Batches that can be sent concurrently, by token. */
 class Wave {
-  readonly #parts = new Map<
+  readonly #changes = new Map<
     string,
     {
       readonly put: { readonly services: ServiceData[]; readonly checks: CheckData[] }
@@ -13,17 +13,17 @@ class Wave {
   >()
 
   of(token: string) {
-    const standing = this.#parts.get(token)
-    if (standing !== undefined) return standing
-    const part = { put: { services: [], checks: [] }, remove: { services: [], checks: [] } }
-    this.#parts.set(token, part)
-    return part
+    const existing = this.#changes.get(token)
+    if (existing !== undefined) return existing
+    const entries = { put: { services: [], checks: [] }, remove: { services: [], checks: [] } }
+    this.#changes.set(token, entries)
+    return entries
   }
 
-  portions(node: NodeData, agentToken: string): readonly TokenBatch[] {
-    return [...this.#parts].map(([token, part]) => ({
+  batches(node: NodeData, agentToken: string): readonly TokenBatch[] {
+    return [...this.#changes].map(([token, entries]) => ({
       token,
-      changes: { node, ...(token !== agentToken && { skipNodeUpdate: true }), ...part },
+      changes: { node, ...(token !== agentToken && { skipNodeUpdate: true }), ...entries },
     }))
   }
 }
@@ -60,21 +60,22 @@ export function batchByToken(
   }
   for (const id of remove.services) removals.of(agent).remove.services.push(id)
   for (const id of remove.checks) removals.of(agent).remove.checks.push(id)
-  return [ofNode, ofServices, others, removals].map(wave => wave.portions(node, agent)).filter(wave => wave.length > 0)
+  return [ofNode, ofServices, others, removals].map(wave => wave.batches(node, agent)).filter(wave => wave.length > 0)
 }
 
 /**
  * A second attempt at denied changes with another token. The agent's token reports the health of a service whose own
  * token is gone. A removal falls back to the entry's token, for agents that have none of their own.
  */
-export function fallbackPortions(
+export function fallbackBatches(
   { node, put, remove }: SyncRequest,
   tokens: Pick<EntryTokens, 'agent' | 'check' | 'previous'>,
-  refused: readonly SyncRefusal[],
+  denied: readonly DeniedSyncEntry[],
   earlier: Pick<SyncDenials, 'has'>,
 ): readonly TokenBatch[] {
   const { agent } = tokens
-  const deniedIds = (kind: SyncRefusal['kind']) => new Set(refused.filter(one => one.kind === kind).map(one => one.id))
+  const deniedIds = (kind: DeniedSyncEntry['kind']) =>
+    new Set(denied.filter(one => one.kind === kind).map(one => one.id))
   const [services, checks] = [deniedIds('service'), deniedIds('check')]
   const written = new Set(put.services.map(({ id }) => id))
   const isDenied = (id: string): boolean =>
@@ -93,5 +94,5 @@ export function fallbackPortions(
     const token = tokens.previous('check', id)
     if (checks.has(id) && token !== agent) wave.of(token).remove.checks.push(id)
   }
-  return wave.portions(node, agent)
+  return wave.batches(node, agent)
 }

@@ -18,14 +18,14 @@ import { nodeFields } from '../../catalog/model/node-fields.js'
 import { serviceFields } from '../../catalog/model/service-fields.js'
 
 /** This server's `consul` service in the catalog. Undefined on a client agent. */
-export type ServersService = Omit<ServiceData, 'node'> | undefined
+export type ConsulService = Omit<ServiceData, 'node'> | undefined
 
 /**
  * Whether the ID is that of the server's `consul` service, which the cluster manages unless the agent has its own
  * service with that ID.
  */
-const isClustersService = (id: string, local: LocalReads, own: ServersService): boolean =>
-  id === own?.id && !local.services().has(id)
+const isClusterManaged = (id: string, local: LocalReads, consulService: ConsulService): boolean =>
+  id === consulService?.id && !local.services().has(id)
 
 /** A catalog entry of this node that was changed externally and is being corrected. */
 export interface Correction {
@@ -39,7 +39,7 @@ export interface Correction {
  * The result of a full comparison. `tags` holds the catalog's tags for services with tag override, to be adopted
  * locally.
  */
-export interface Comparison {
+export interface SyncComparison {
   readonly changes: SyncRequest
   readonly corrections: readonly Correction[]
   readonly tags: ReadonlyMap<string, readonly string[]>
@@ -48,7 +48,7 @@ export interface Comparison {
 /** The cluster manages `consulService`. */
 export interface CompareOptions {
   readonly ignoreOutput: boolean
-  readonly own: ServersService
+  readonly consulService: ConsulService
 }
 
 export const isEmpty = ({ put, remove }: SyncRequest): boolean =>
@@ -59,7 +59,12 @@ export const isEmpty = ({ put, remove }: SyncRequest): boolean =>
  * removed, except for the entries that the cluster manages (`serfHealth`, and a server's `consul` service unless
  * declared locally) and the tags of services with tag override. `ignoreOutput` skips checks that differ only in output.
  */
-export function compare(local: LocalReads, remote: NodeContents, node: NodeData, options: CompareOptions): Comparison {
+export function compare(
+  local: LocalReads,
+  remote: NodeContents,
+  node: NodeData,
+  options: CompareOptions,
+): SyncComparison {
   const services = compareServices(local, remote, node.node, options)
   const checks = compareChecks(local, remote, node.node, options)
   return {
@@ -74,63 +79,63 @@ export function compare(local: LocalReads, remote: NodeContents, node: NodeData,
 }
 
 /** Whether the catalog's node entry is up to date. */
-export const sameNode = (remote: NodeContents, wanted: NodeData): boolean =>
-  remote.node !== undefined && nodeFields.equal(withMaps(remote.node), withMaps(wanted), ['node', 'origin'])
+export const sameNode = (remote: NodeContents, desired: NodeData): boolean =>
+  remote.node !== undefined && nodeFields.equal(withMaps(remote.node), withMaps(desired), ['node', 'origin'])
 
 function compareServices(local: LocalReads, remote: NodeContents, node: string, options: CompareOptions) {
-  const held = new Map(remote.services.map(service => [service.id, service]))
+  const remoteById = new Map(remote.services.map(service => [service.id, service]))
   const put: ServiceData[] = []
   const corrections: Correction[] = []
   const tags = new Map<string, readonly string[]>()
   for (const [id, { definition, origin }] of local.services()) {
-    const there = held.get(id)
-    const takeTags = there !== undefined && definition.enableTagOverride && !sameData(there.tags, definition.tags)
-    if (takeTags) tags.set(id, there.tags)
-    const wanted = serviceData(node, takeTags ? { ...definition, tags: there.tags } : definition)
-    if (there !== undefined && sameService(there, wanted)) continue
-    put.push(wanted)
+    const stored = remoteById.get(id)
+    const adoptsTags = stored !== undefined && definition.enableTagOverride && !sameData(stored.tags, definition.tags)
+    if (adoptsTags) tags.set(id, stored.tags)
+    const desired = serviceData(node, adoptsTags ? { ...definition, tags: stored.tags } : definition)
+    if (stored !== undefined && sameService(stored, desired)) continue
+    put.push(desired)
     corrections.push({
       entry: `service ${id}`,
       owner: originText(origin),
-      reason: there === undefined ? 'missing in the catalog' : 'changed by someone else',
+      reason: stored === undefined ? 'missing in the catalog' : 'changed by someone else',
     })
   }
   const remove = remote.services
     .map(service => service.id)
-    .filter(id => !isClustersService(id, local, options.own) && !local.services().has(id))
-  const standIn = options.own && held.get(options.own.id)
+    .filter(id => !isClusterManaged(id, local, options.consulService) && !local.services().has(id))
+  const storedConsulService = options.consulService && remoteById.get(options.consulService.id)
   if (
-    options.own !== undefined
-    && standIn !== undefined
-    && isClustersService(standIn.id, local, options.own)
-    && !isServerService(standIn)
+    options.consulService !== undefined
+    && storedConsulService !== undefined
+    && isClusterManaged(storedConsulService.id, local, options.consulService)
+    && !isServerService(storedConsulService)
   ) {
-    put.push({ ...options.own, node })
-    corrections.push({ entry: `service ${standIn.id}`, owner: 'nobody', reason: 'changed by someone else' })
+    put.push({ ...options.consulService, node })
+    corrections.push({ entry: `service ${storedConsulService.id}`, owner: 'nobody', reason: 'changed by someone else' })
   }
   corrections.push(...remove.map(id => unknownEntry(`service ${id}`)))
   return { put, remove, corrections, tags }
 }
 
 function compareChecks(local: LocalReads, remote: NodeContents, node: string, options: CompareOptions) {
-  const held = new Map(remote.checks.map(check => [check.id, check]))
+  const remoteById = new Map(remote.checks.map(check => [check.id, check]))
   const put: CheckData[] = []
   const corrections: Correction[] = []
   for (const [id, check] of local.checks()) {
     if (id === serfHealthCheckId) continue
-    const there = held.get(id)
-    const wanted = checkData(node, check)
-    const same = there !== undefined && sameCheck(there, wanted, options.ignoreOutput)
-    if (same && !hasOldTags(there, check, local)) continue
-    put.push(wanted)
+    const stored = remoteById.get(id)
+    const desired = checkData(node, check)
+    const same = stored !== undefined && sameCheck(stored, desired, options.ignoreOutput)
+    if (same && !hasOldTags(stored, check, local)) continue
+    put.push(desired)
     if (same) continue
     corrections.push({
       entry: `check ${id}`,
       owner: originText(check.origin),
-      reason: there === undefined ? 'missing in the catalog' : 'changed by someone else',
+      reason: stored === undefined ? 'missing in the catalog' : 'changed by someone else',
     })
   }
-  const remove = remote.checks.filter(check => isForeign(check, local, options.own)).map(check => check.id)
+  const remove = remote.checks.filter(check => isForeign(check, local, options.consulService)).map(check => check.id)
   corrections.push(...remove.map(id => unknownEntry(`check ${id}`)))
   return { put, remove, corrections }
 }
@@ -139,25 +144,27 @@ function compareChecks(local: LocalReads, remote: NodeContents, node: string, op
  * Checks carry their service's name and tags as of their own last write, both locally and in the catalog. A check that
  * was re-registered with its service has the new tags; a standalone check keeps the old ones.
  */
-function hasOldTags(there: Check, check: LocalCheck, local: LocalReads): boolean {
+function hasOldTags(stored: Check, check: LocalCheck, local: LocalReads): boolean {
   const service = local.services().get(check.serviceId)?.definition
   if (service === undefined || service.enableTagOverride) return false
   return (
-    there.serviceName !== check.serviceName
-    || (sameData(check.serviceTags, service.tags) && !sameData(there.serviceTags, service.tags))
+    stored.serviceName !== check.serviceName
+    || (sameData(check.serviceTags, service.tags) && !sameData(stored.serviceTags, service.tags))
   )
 }
 
-const isForeign = (check: Check, local: LocalReads, own: ServersService): boolean =>
-  check.id !== serfHealthCheckId && !isClustersService(check.serviceId, local, own) && !local.checks().has(check.id)
+const isForeign = (check: Check, local: LocalReads, consulService: ConsulService): boolean =>
+  check.id !== serfHealthCheckId
+  && !isClusterManaged(check.serviceId, local, consulService)
+  && !local.checks().has(check.id)
 
 const unknownEntry = (entry: string): Correction => ({ entry, owner: 'nobody', reason: 'registered by someone else' })
 
-const sameService = (there: Service, wanted: ServiceData): boolean =>
-  serviceFields.equal(withMaps(there), withMaps(wanted), ['node'])
+const sameService = (stored: Service, desired: ServiceData): boolean =>
+  serviceFields.equal(withMaps(stored), withMaps(desired), ['node'])
 
-const sameCheck = (there: Check, wanted: CheckData, ignoreOutput: boolean): boolean =>
-  checkFields.equal(there, wanted, ignoreOutput ? ['node', 'since', 'output'] : ['node', 'since'])
+const sameCheck = (stored: Check, desired: CheckData, ignoreOutput: boolean): boolean =>
+  checkFields.equal(stored, desired, ignoreOutput ? ['node', 'since', 'output'] : ['node', 'since'])
 
 /** Replaces null maps with empty ones, which mean the same to an agent. */
 const withMaps = <Data extends NodeData | ServiceData>(data: Data): Data => ({

@@ -1,11 +1,11 @@
-import type { SyncRefusal, SyncRequest } from '../../catalog/index.js'
+import type { DeniedSyncEntry, SyncRequest } from '../../catalog/index.js'
 import { grouped } from '../../lib/data/grouped.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 
 /** Maximum entries listed in one log line. The rest are counted. */
 const namedEntries = 20
 
-export const entryName = ({ kind, id }: Pick<SyncRefusal, 'kind' | 'id'>): string => `${kind} ${id}`
+export const entryName = ({ kind, id }: Pick<DeniedSyncEntry, 'kind' | 'id'>): string => `${kind} ${id}`
 
 /** The services and checks of a request, named by {@link entryName}. */
 export const entryNames = ({ put, remove }: SyncRequest): readonly string[] => [
@@ -19,7 +19,7 @@ export const entryNames = ({ put, remove }: SyncRequest): readonly string[] => [
  */
 export class SyncDenials {
   readonly #log: Logger
-  readonly #denied = new Map<string, SyncRefusal>()
+  readonly #denied = new Map<string, DeniedSyncEntry>()
 
   constructor(log: Logger) {
     this.#log = log
@@ -29,7 +29,7 @@ export class SyncDenials {
     return this.#denied.size
   }
 
-  get all(): readonly SyncRefusal[] {
+  get all(): readonly DeniedSyncEntry[] {
     return [...this.#denied.values()]
   }
 
@@ -42,18 +42,18 @@ export class SyncDenials {
    * Records the outcome of a write.
    * @param tried `all` after a full comparison, which has tried every entry that still differs
    */
-  settle(tried: SyncRequest | 'all', refused: readonly SyncRefusal[]): void {
-    if (refused.length === 0 && this.#denied.size === 0) return
+  record(tried: SyncRequest | 'all', denials: readonly DeniedSyncEntry[]): void {
+    if (denials.length === 0 && this.#denied.size === 0) return
     // The first reason for an entry is the cause: the node is denied to its own token before it is to any other.
-    const first = [...grouped(refused, entryName).values()].flatMap(same => same.slice(0, 1))
-    const news = first.filter(one => this.#denied.get(entryName(one))?.reason !== one.reason)
+    const first = [...grouped(denials, entryName).values()].flatMap(same => same.slice(0, 1))
+    const changed = first.filter(one => this.#denied.get(entryName(one))?.reason !== one.reason)
     const names = tried === 'all' ? [...this.#denied.keys()] : entryNames(tried)
-    const ended = names.filter(entry => this.#denied.delete(entry))
+    const cleared = names.filter(entry => this.#denied.delete(entry))
     for (const one of first) this.#denied.set(entryName(one), one)
-    for (const [reason, entries] of grouped(news, one => one.reason))
+    for (const [reason, entries] of grouped(changed, one => one.reason))
       this.#log.warn('sync of local entries was denied by ACLs', { ...named(entries.map(entryName)), reason })
-    const taken = ended.filter(entry => !this.#denied.has(entry))
-    if (taken.length > 0) this.#log.info('synced local entries that were previously denied', named(taken))
+    const accepted = cleared.filter(entry => !this.#denied.has(entry))
+    if (accepted.length > 0) this.#log.info('synced local entries that were previously denied', named(accepted))
   }
 }
 

@@ -1,10 +1,10 @@
-import type { SyncRefusal } from '../../catalog/index.js'
+import type { DeniedSyncEntry } from '../../catalog/index.js'
 import { isIdentityName } from '../../acl/model/identity-names.js'
 import type { LocalReads, SyncDenial } from '../api.js'
 import type { EntryOrigin } from '../sources/source.js'
 import type { EntryTokens } from './entry-tokens.js'
 
-interface Context {
+interface DenialContext {
   readonly local: LocalReads
   readonly tokens: Pick<EntryTokens, 'hasOwn'>
   readonly node: string
@@ -14,7 +14,7 @@ interface Context {
 const renewTokens = 'muster acl agent-tokens'
 
 /** Adds to a server's denial what the agent knows of the entry, and the command that fixes it. */
-export function describeDenial(denial: SyncRefusal, context: Context): SyncDenial {
+export function describeDenial(denial: DeniedSyncEntry, context: DenialContext): SyncDenial {
   const { local, tokens, node } = context
   const { kind, id, reason } = denial
   const check = kind === 'check' ? local.checks().get(id) : undefined
@@ -35,13 +35,13 @@ export function describeDenial(denial: SyncRefusal, context: Context): SyncDenia
 }
 
 /** The flag of `acl token` that grants write permission on a service, or on the node for ''. */
-function grantFor(service: string, { node, datacenter }: Context): string {
+function grantFor(service: string, { node, datacenter }: DenialContext): string {
   if (!isIdentityName(service || node)) return 'policy-name POLICY'
   return service === '' ? `node-identity ${node}:${datacenter}` : `service-identity ${service}`
 }
 
 /** The fix for an entry that is synced with a token of its own. */
-function ownTokenFix({ accessor = '' }: SyncRefusal, grant: string, origin: EntryOrigin | undefined): string {
+function ownTokenFix({ accessor = '' }: DeniedSyncEntry, grant: string, origin: EntryOrigin | undefined): string {
   if (accessor !== '') return `muster acl token update -id ${accessor} -append-${grant} && muster reload`
   const { isDeclarative = false, name = '', tokenKey = `"token" in the ${name}` } = origin?.source ?? {}
   const use = isDeclarative ? `set it as ${tokenKey}` : 'register again with it'

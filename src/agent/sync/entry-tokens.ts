@@ -1,4 +1,4 @@
-import type { SyncRefusal, SyncRequest } from '../../catalog/index.js'
+import type { DeniedSyncEntry, SyncRequest } from '../../catalog/index.js'
 import type { LocalReads } from '../api.js'
 
 /** The agent's ACL tokens for syncing local state to the catalog; '' means none. They may change at any time. */
@@ -44,8 +44,8 @@ export class EntryTokens {
   /** A check without its own token uses that of its service or node. */
   check(id: string): string {
     const check = this.#local.checks().get(id)
-    const own = check?.definition?.token ?? ''
-    if (own !== '') return own
+    const checkToken = check?.definition?.token ?? ''
+    if (checkToken !== '') return checkToken
     return check === undefined || check.serviceId === '' ? this.#tokens.agent : this.service(check.serviceId)
   }
 
@@ -55,9 +55,9 @@ export class EntryTokens {
   }
 
   /** Returns a denial for each change in a batch whose token was deleted or has expired. */
-  refused({ token, changes: { node, put, remove } }: TokenBatch): readonly SyncRefusal[] {
+  unknownTokenDenials({ token, changes: { node, put, remove } }: TokenBatch): readonly DeniedSyncEntry[] {
     const reason = `${this.#nameOf(token)} was deleted or has expired`
-    const all = (kind: SyncRefusal['kind'], ids: readonly string[]) => ids.map(id => ({ kind, id, reason }))
+    const all = (kind: DeniedSyncEntry['kind'], ids: readonly string[]) => ids.map(id => ({ kind, id, reason }))
     return [
       ...all('node', token === this.agent ? [node.node] : []),
       ...all('service', [...put.services.map(({ id }) => id), ...remove.services]),
@@ -82,13 +82,13 @@ export class EntryTokens {
   }
 
   /** Records the token of a locally removed entry; '' means none. */
-  left(kind: 'service' | 'check', id: string, token: string): void {
+  onRemovedLocally(kind: 'service' | 'check', id: string, token: string): void {
     if (token === '') this.#removedTokens.delete(`${kind} ${id}`)
     else this.#removedTokens.set(`${kind} ${id}`, token)
   }
 
   /** Forgets the tokens of attempted removals. Any retry uses the agent token. */
-  removed({ services, checks }: SyncRequest['remove']): void {
+  onRemovalsSent({ services, checks }: SyncRequest['remove']): void {
     for (const id of services) this.#removedTokens.delete(`service ${id}`)
     for (const id of checks) this.#removedTokens.delete(`check ${id}`)
   }

@@ -26,12 +26,12 @@ export class SyncLag {
   }
 
   /** Marks all changes so far as in flight. */
-  begin(): void {
+  startAttempt(): void {
     this.#inFlight = this.#waiting
     this.#waiting = undefined
   }
 
-  end(outcome: 'succeeded' | 'failed'): void {
+  finishAttempt(outcome: 'succeeded' | 'failed'): void {
     if (outcome === 'failed') this.#waiting = this.#inFlight ?? this.#waiting ?? this.#clock.monotonic()
     this.#inFlight = undefined
   }

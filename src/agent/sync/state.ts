@@ -3,12 +3,12 @@
  * state is `behind` until a full sync succeeds. Changes are still attempted meanwhile (`trying`), since a client may be
  * waiting for them.
  */
-export type SyncState = 'idle' | 'full' | 'pushing' | 'behind' | 'trying' | 'stopped'
+export type AntiEntropyState = 'idle' | 'full' | 'pushing' | 'behind' | 'trying' | 'stopped'
 
 /** If `full-due` or `changes-due` occurs during a sync, the caller fires it again afterward. */
 export type SyncEvent = 'full-due' | 'changes-due' | 'succeeded' | 'failed' | 'stop'
 
-const stays = (state: SyncState): Readonly<Record<SyncEvent, SyncState>> => ({
+const defaultTransitions = (state: AntiEntropyState): Readonly<Record<SyncEvent, AntiEntropyState>> => ({
   'full-due': state,
   'changes-due': state,
   'succeeded': state,
@@ -16,16 +16,17 @@ const stays = (state: SyncState): Readonly<Record<SyncEvent, SyncState>> => ({
   'stop': 'stopped',
 })
 
-const table: Readonly<Record<SyncState, Readonly<Record<SyncEvent, SyncState>>>> = {
-  idle: { ...stays('idle'), 'full-due': 'full', 'changes-due': 'pushing' },
-  full: { ...stays('full'), succeeded: 'idle', failed: 'behind' },
-  pushing: { ...stays('pushing'), succeeded: 'idle', failed: 'behind' },
-  behind: { ...stays('behind'), 'full-due': 'full', 'changes-due': 'trying' },
+const table: Readonly<Record<AntiEntropyState, Readonly<Record<SyncEvent, AntiEntropyState>>>> = {
+  idle: { ...defaultTransitions('idle'), 'full-due': 'full', 'changes-due': 'pushing' },
+  full: { ...defaultTransitions('full'), succeeded: 'idle', failed: 'behind' },
+  pushing: { ...defaultTransitions('pushing'), succeeded: 'idle', failed: 'behind' },
+  behind: { ...defaultTransitions('behind'), 'full-due': 'full', 'changes-due': 'trying' },
   // The catalog is reachable again, so do not wait for the retry timer.
-  trying: { ...stays('trying'), succeeded: 'full', failed: 'behind' },
-  stopped: stays('stopped'),
+  trying: { ...defaultTransitions('trying'), succeeded: 'full', failed: 'behind' },
+  stopped: defaultTransitions('stopped'),
 }
 
-export const next = (state: SyncState, event: SyncEvent): SyncState => table[state][event]
+export const next = (state: AntiEntropyState, event: SyncEvent): AntiEntropyState => table[state][event]
 
-export const isWorking = (state: SyncState): boolean => state === 'full' || state === 'pushing' || state === 'trying'
+export const isWorking = (state: AntiEntropyState): boolean =>
+  state === 'full' || state === 'pushing' || state === 'trying'

@@ -1,4 +1,4 @@
-import type { NodeContents, NodeData, SyncRefusal, SyncRequest, SyncTarget } from '../../catalog/index.js'
+import type { NodeContents, NodeData, DeniedSyncEntry, SyncRequest, SyncTarget } from '../../catalog/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { deferred, type Deferred } from '../../lib/async/deferred.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
@@ -11,11 +11,11 @@ import { checkData, serviceData } from './catalog-data.js'
 import { DeferredOutputs } from './deferred-outputs.js'
 import { EntryTokens, type AgentEntryTokens } from './entry-tokens.js'
 import type { LocalChange, LocalState } from '../local-state.js'
-import { compare, isEmpty, sameNode, union, type Correction, type ServersService } from './compare.js'
+import { compare, isEmpty, sameNode, union, type Correction, type ConsulService } from './compare.js'
 import { describeDenial } from './denials.js'
 import { SyncLag } from './lag.js'
 import { SyncDenials } from './denial-log.js'
-import { isWorking, next, type SyncEvent, type SyncState } from './state.js'
+import { isWorking, next, type SyncEvent, type AntiEntropyState } from './state.js'
 import { isUnknownToken, writeChanges } from './write.js'
 
 export interface SyncDependencies {
@@ -24,7 +24,7 @@ export interface SyncDependencies {
   readonly tokens: AgentEntryTokens
   readonly node: () => NodeData
   /** This server's `consul` service. It is restored when a local service with the same ID is removed. */
-  readonly own: ServersService
+  readonly consulService: ConsulService
   /**
    * Returns `check_update_interval` in milliseconds; 0 syncs every output change. A function, since reloads can change
    * it.
@@ -62,15 +62,15 @@ export class Sync {
   readonly #outputs: DeferredOutputs
   readonly #failures: Counter
   readonly #corrections: Counter
-  readonly #repeats: DeduplicatingLog
+  readonly #failureLog: DeduplicatingLog
   readonly #tokens: EntryTokens
   readonly #denials: SyncDenials
   readonly #lag: SyncLag
-  #state: SyncState = 'idle'
+  #state: AntiEntropyState = 'idle'
   #services = new Set<string>()
   #checks = new Set<string>()
-  #fullWanted = false
-  #changesWanted = false
+  #isFullPending = false
+  #isPushPending = false
   #syncedFully = false
   /** Consecutive attempts that failed or left entries denied. */
   #retries = 0
@@ -82,7 +82,7 @@ export class Sync {
   #fullTimer: Timer | undefined
   #fullDueAt = Infinity
   #subscription: { close(): void } | undefined
-  #announceFirst: (() => void) | undefined
+  #resolveFirstSync: (() => void) | undefined
 
   constructor(deps: SyncDependencies) {
     this.#deps = deps
@@ -91,7 +91,7 @@ export class Sync {
       this.#push()
     })
     this.#failures = deps.metrics.counter('sync.failures', 'failed attempts to sync local state to the catalog')
-    this.#repeats = new DeduplicatingLog(deps.log, deps.clock)
+    this.#failureLog = new DeduplicatingLog(deps.log, deps.clock)
     this.#tokens = new EntryTokens(deps.local, deps.tokens)
     this.#denials = new SyncDenials(deps.log)
     this.#lag = new SyncLag(deps.clock)
@@ -113,7 +113,7 @@ export class Sync {
   start(): Promise<void> {
     this.#subscribe()
     const first = new Promise<void>(resolve => {
-      this.#announceFirst = resolve
+      this.#resolveFirstSync = resolve
     })
     this.#fire('full-due')
     return first
@@ -122,7 +122,7 @@ export class Sync {
   /** Resolves when all changes so far have been sent, or the attempt has failed and was logged. */
   pushed(): Promise<void> {
     if (this.#state === 'stopped') return Promise.resolve()
-    return this.#changesWanted ? (this.#next ??= deferred()).promise : this.#inFlight
+    return this.#isPushPending ? (this.#next ??= deferred()).promise : this.#inFlight
   }
 
   /** Like {@link pushed}, but resolves at the latest when the oldest unsynced change is `ms` old. */
@@ -132,13 +132,13 @@ export class Sync {
   }
 
   /** Schedules a full sync within three seconds, for example when a server appears. */
-  soon(): void {
+  scheduleFullSync(): void {
     const { members, random } = this.#deps
     this.#scheduleFull(serverStagger * Math.min(1, members() / largeCluster) * random())
   }
 
   /** Runs a full sync now, after the node entry or an agent token has changed. */
-  compareNow(): void {
+  syncFullNow(): void {
     // Before the start, the local state is incomplete and a sync would remove the missing entries.
     if (this.#subscription !== undefined) this.#fire('full-due')
   }
@@ -172,7 +172,7 @@ export class Sync {
     this.#outputs.close()
     const working = this.#working
     this.#state = next(this.#state, 'stop')
-    this.#announceFirst?.()
+    this.#resolveFirstSync?.()
     this.#next?.resolve()
     this.#next = undefined
     await working
@@ -185,8 +185,8 @@ export class Sync {
   }
 
   #changed(change: LocalChange): void {
-    if (change.what === 'gone') this.#tokens.left(change.kind, change.id, change.token ?? '')
-    if (change.kind === 'check' && change.what === 'output' && this.#outputs.defer(change.id)) return
+    if (change.op === 'gone') this.#tokens.onRemovedLocally(change.kind, change.id, change.token ?? '')
+    if (change.kind === 'check' && change.op === 'output' && this.#outputs.defer(change.id)) return
     if (change.kind === 'check') {
       this.#outputs.forget(change.id)
       this.#checks.add(change.id)
@@ -197,10 +197,10 @@ export class Sync {
 
   /** Schedules a push that batches all changes of this event loop turn. */
   #push(): void {
-    if (this.#changesWanted || this.#state === 'stopped') return
-    this.#changesWanted = true
+    if (this.#isPushPending || this.#state === 'stopped') return
+    this.#isPushPending = true
     setImmediate(() => {
-      if (this.#changesWanted) this.#fire('changes-due')
+      if (this.#isPushPending) this.#fire('changes-due')
     })
   }
 
@@ -209,7 +209,7 @@ export class Sync {
   }
 
   #fire(event: SyncEvent): void {
-    if (event === 'full-due') this.#fullWanted = true
+    if (event === 'full-due') this.#isFullPending = true
     if (isWorking(this.#state)) return
     this.#state = next(this.#state, event)
     if (isWorking(this.#state)) this.#working = this.#work()
@@ -219,20 +219,20 @@ export class Sync {
     while (isWorking(this.#state)) {
       const waitedFor = this.#next
       this.#next = undefined
-      this.#changesWanted = false
-      if (this.#state === 'full') this.#fullWanted = false
-      this.#lag.begin()
+      this.#isPushPending = false
+      if (this.#state === 'full') this.#isFullPending = false
+      this.#lag.startAttempt()
       // Until a full sync has succeeded, the catalog may lack the service of a changed check, or the reverse.
       const attempt = this.#attempt(this.#state === 'full' || !this.#syncedFully)
       this.#inFlight = attempt.then(() => undefined)
       const outcome = await attempt
-      this.#lag.end(outcome)
+      this.#lag.finishAttempt(outcome)
       waitedFor?.resolve()
       this.#state = next(this.#state, outcome)
       if (outcome === 'failed' || this.#denials.count > 0) this.#scheduleRetry()
       else this.#retries = 0
-      if (this.#fullWanted) this.#state = next(this.#state, 'full-due')
-      else if (this.#changesWanted) this.#state = next(this.#state, 'changes-due')
+      if (this.#isFullPending) this.#state = next(this.#state, 'full-due')
+      else if (this.#isPushPending) this.#state = next(this.#state, 'changes-due')
     }
   }
 
@@ -244,14 +244,14 @@ export class Sync {
     this.#checks = new Set()
     try {
       if (full || !(await this.#sendChanges(services, checks))) await this.#compareAll(services, checks)
-      this.#repeats.over()
+      this.#failureLog.reset()
       return 'succeeded'
     } catch (error) {
       for (const id of services) this.#services.add(id)
       for (const id of checks) this.#checks.add(id)
       this.#failures.add()
-      this.#repeats.tell(
-        isWaiting(error) ? 'warn' : 'error',
+      this.#failureLog.log(
+        isNoServerError(error) ? 'warn' : 'error',
         'failed to sync local state to the catalog; retrying',
         errorMessage(error),
         { full, error: errorMessage(error) },
@@ -264,7 +264,7 @@ export class Sync {
   async #sendChanges(services: ReadonlySet<string>, checks: ReadonlySet<string>): Promise<boolean> {
     const changes = this.#changes(services, checks)
     try {
-      if (!isEmpty(changes)) this.#denials.settle(changes, await this.#write(changes, false))
+      if (!isEmpty(changes)) this.#denials.record(changes, await this.#write(changes, false))
       return true
     } catch (error) {
       if (errorCode(error) === 'CATALOG_MISSING_SERVICE') return false
@@ -282,26 +282,26 @@ export class Sync {
   }
 
   async #compareAll(services: ReadonlySet<string>, checks: ReadonlySet<string>): Promise<void> {
-    const { local, target, node, own, clock, random, members, log } = this.#deps
-    const wanted = node()
+    const { local, target, node, consulService, clock, random, members, log } = this.#deps
+    const desired = node()
     const started = clock.monotonic()
-    const remote = await target.read(wanted.node, this.#tokens.agent).catch(emptyIfUnknownToken)
-    const { changes, corrections, tags } = compare(local, remote, wanted, {
+    const remote = await target.read(desired.node, this.#tokens.agent).catch(emptyIfUnknownToken)
+    const { changes, corrections, tags } = compare(local, remote, desired, {
       ignoreOutput: this.#deps.checkUpdateInterval() > 0,
-      own,
+      consulService,
     })
     for (const [id, foreign] of tags) if (!services.has(id)) local.adoptTags(id, foreign)
     const all = union(changes, this.#changes(services, checks))
-    const isNodeRight = sameNode(remote, wanted)
+    const isNodeCurrent = sameNode(remote, desired)
     // A previously denied entry is not an external change.
-    const isTaken = (entry: string): boolean => !this.#denials.has(entry)
-    const wrong = corrections.filter(({ entry }) => !isOwn(entry, services, checks) && isTaken(entry))
-    this.#denials.settle('all', !isEmpty(all) || !isNodeRight ? await this.#write(all, !isNodeRight) : [])
+    const isAllowed = (entry: string): boolean => !this.#denials.has(entry)
+    const external = corrections.filter(({ entry }) => !isLocalChange(entry, services, checks) && isAllowed(entry))
+    this.#denials.record('all', !isEmpty(all) || !isNodeCurrent ? await this.#write(all, !isNodeCurrent) : [])
     this.#report(
-      wrong.filter(
+      external.filter(
         ({ entry, reason }) =>
           // An entry that ACLs hide from this agent may still exist.
-          isTaken(entry) && !(remote.leftOut === true && reason === 'missing in the catalog'),
+          isAllowed(entry) && !(remote.leftOut === true && reason === 'missing in the catalog'),
       ),
     )
     log.debug('compared this node with the catalog', {
@@ -310,42 +310,42 @@ export class Sync {
     })
     this.#scheduleFull(scale(members()) * (fullInterval + fullStagger * random()))
     this.#syncedFully = true
-    this.#announceFirst?.()
-    this.#announceFirst = undefined
+    this.#resolveFirstSync?.()
+    this.#resolveFirstSync = undefined
   }
 
-  async #write(changes: SyncRequest, withNode: boolean): Promise<readonly SyncRefusal[]> {
-    const context = { target: this.#deps.target, tokens: this.#tokens, refusals: this.#denials }
-    const refused = await writeChanges(context, changes, withNode)
-    this.#tokens.removed(changes.remove)
-    return refused
+  async #write(changes: SyncRequest, withNode: boolean): Promise<readonly DeniedSyncEntry[]> {
+    const context = { target: this.#deps.target, tokens: this.#tokens, denials: this.#denials }
+    const denied = await writeChanges(context, changes, withNode)
+    this.#tokens.onRemovalsSent(changes.remove)
+    return denied
   }
 
   /** Logs corrections. During the first sync, additions are expected and only removals are logged. */
   #report(corrections: readonly Correction[]): void {
-    const told = this.#syncedFully
+    const reported = this.#syncedFully
       ? corrections
       : corrections.filter(({ reason }) => reason === 'registered by someone else')
-    this.#corrections.add(told.length)
-    for (const correction of told.slice(0, loggedCorrections)) {
+    this.#corrections.add(reported.length)
+    for (const correction of reported.slice(0, loggedCorrections)) {
       if (this.#syncedFully) this.#deps.log.warn('corrected an entry of this node in the catalog', { ...correction })
       else
         this.#deps.log.info('removed an entry of this node that is not declared any more', { entry: correction.entry })
     }
-    if (told.length > loggedCorrections)
+    if (reported.length > loggedCorrections)
       this.#deps.log.warn('corrected more entries of this node in the catalog', {
-        count: told.length - loggedCorrections,
+        count: reported.length - loggedCorrections,
       })
   }
 
   #changes(services: ReadonlySet<string>, checks: ReadonlySet<string>): SyncRequest {
-    const { local, own } = this.#deps
+    const { local, consulService } = this.#deps
     const node = this.#deps.node()
     const put: SyncRequest['put'] & { services: unknown[]; checks: unknown[] } = { services: [], checks: [] }
     const remove = { services: [] as string[], checks: [] as string[] }
     for (const id of services) {
       const service = local.services().get(id)
-      if (service === undefined && id === own?.id) put.services.push({ ...own, node: node.node })
+      if (service === undefined && id === consulService?.id) put.services.push({ ...consulService, node: node.node })
       else if (service === undefined) remove.services.push(id)
       else put.services.push(serviceData(node.node, service.definition))
     }
@@ -382,7 +382,7 @@ function emptyIfUnknownToken(error: unknown): NodeContents {
   return { node: undefined, services: [], checks: [], leftOut: true }
 }
 
-const isOwn = (entry: string, services: ReadonlySet<string>, checks: ReadonlySet<string>): boolean =>
+const isLocalChange = (entry: string, services: ReadonlySet<string>, checks: ReadonlySet<string>): boolean =>
   entry.startsWith('service ') ? services.has(entry.slice(8)) : checks.has(entry.slice(6))
 
 /** Interval multiplier: adds 1 for each doubling of the cluster above 128 members, to limit the total load. */
@@ -391,5 +391,5 @@ const scale = (members: number): number => (members <= 128 ? 1 : Math.ceil(Math.
 /**
  * Whether no server is available yet: the cluster is forming or electing a leader, or no server has been discovered.
  */
-const isWaiting = (error: unknown): boolean =>
+const isNoServerError = (error: unknown): boolean =>
   error instanceof MusterError && (error.code === 'STORE_NO_LEADER' || error.code === 'CLUSTER_NO_SERVERS')

@@ -4,7 +4,7 @@ import {
   isServerService,
   type CatalogReads,
   type CatalogWrites,
-  type SyncRefusal,
+  type DeniedSyncEntry,
   type SyncTarget,
 } from '../../catalog/index.js'
 import type { Caller } from '../../acl/model/access.js'
@@ -15,33 +15,33 @@ interface SyncAcl {
    * @throws MusterError ACL_NOT_FOUND if it does not exist
    */
   readonly callerOf: (token: string) => Caller | Promise<Caller>
-  readonly onDenied: (denied: NonNullable<SyncRefusal['denied']>) => void
+  readonly onDenied: (denied: NonNullable<DeniedSyncEntry['denied']>) => void
 }
 
 /**
  * Returns a sync target for the in-process catalog.
  * @param acl omitted if ACLs are disabled
  */
-export function catalogTarget(catalog: CatalogReads & CatalogWrites, rights?: SyncAcl): SyncTarget {
+export function catalogTarget(catalog: CatalogReads & CatalogWrites, acl?: SyncAcl): SyncTarget {
   return {
     read: async (node, token) => {
       await catalog.barrier()
-      return nodeContents(catalog, node, await rights?.callerOf(token))
+      return nodeContents(catalog, node, await acl?.callerOf(token))
     },
     write: async (changes, token) => {
       const { node, put } = changes
       // The `consul` service belongs to the cluster, so restoring it requires no permission.
-      const ofServer = rights === undefined ? [] : put.services.filter(isServerService)
-      if (ofServer.length > 0) {
-        const alone = { services: ofServer, checks: [] }
+      const serverServices = acl === undefined ? [] : put.services.filter(isServerService)
+      if (serverServices.length > 0) {
+        const serverOnly = { services: serverServices, checks: [] }
         const nothing = { services: [], checks: [] }
-        await pushNode(catalog, { node, skipNodeUpdate: true, put: alone, remove: nothing })
+        await pushNode(catalog, { node, skipNodeUpdate: true, put: serverOnly, remove: nothing })
       }
-      const services = ofServer.length === 0 ? put.services : put.services.filter(one => !isServerService(one))
+      const services = serverServices.length === 0 ? put.services : put.services.filter(one => !isServerService(one))
       const others = { ...changes, put: { ...put, services } }
-      const { refused } = await pushNode(catalog, others, undefined, await rights?.callerOf(token))
-      for (const { denied } of refused) if (denied !== undefined) rights?.onDenied(denied)
-      return refused
+      const { denials } = await pushNode(catalog, others, undefined, await acl?.callerOf(token))
+      for (const { denied } of denials) if (denied !== undefined) acl?.onDenied(denied)
+      return denials
     },
   }
 }

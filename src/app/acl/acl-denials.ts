@@ -6,8 +6,8 @@ import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 /** Records a denied sync of a node's entries without logging it, since that node's agent logs it. */
 export const recordSyncDenial =
   (denials: DenialTracker) =>
-  ({ accessor, lacked }: AccessDenied): void => {
-    denials.remember(accessor, lacked)
+  ({ accessor, missing }: AccessDenied): void => {
+    denials.addWithoutLogging(accessor, missing)
   }
 
 /** Records results hidden from DNS as denials. */
@@ -18,19 +18,19 @@ export const recordDnsDenial =
   }
 
 /** Maximum number of token and permission pairs that the log tracks separately. */
-const maxReasons = 1000
+const maxLogKeys = 1000
 
 /**
  * Creates the ACL denial tracker. Logs the first denial for each token and permission, then a count once a minute, so
  * that a client trying many names cannot flood the log.
  */
 export function openDenials(clock: Clock, log: Logger): DenialTracker {
-  const repeats = new DeduplicatingLog(log, clock, maxReasons)
+  const dedupLog = new DeduplicatingLog(log, clock, maxLogKeys)
   return new DenialTracker(
     () => clock.now(),
     (accessor, missing, where) => {
       const { resource, access, name } = missing
-      repeats.tell('warn', 'access denied by ACLs', `${accessor} ${resource}:${access}`, {
+      dedupLog.log('warn', 'access denied by ACLs', `${accessor} ${resource}:${access}`, {
         accessor,
         needs: `${resource}:${access}`,
         ...(name !== undefined && { name }),

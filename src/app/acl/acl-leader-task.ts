@@ -18,7 +18,7 @@ interface AclInitDeps {
   readonly log: Logger
 }
 
-const retryAfter = 1000
+const retryDelayMs = 1000
 
 /**
  * Creates or repairs the cluster key and the built-in ACL objects. Does nothing if ACLs are disabled. A secondary
@@ -50,7 +50,7 @@ export const startAclLeaderTask = (deps: AclLeaderTaskDeps): { close(): void } =
   untilClosed(async closed => {
     if (!deps.settings.acl.enabled) return
     await initializeWithRetry(deps, closed)
-    const repeats = new DeduplicatingLog(deps.log, deps.clock)
+    const dedupLog = new DeduplicatingLog(deps.log, deps.clock)
     await reconcileDeclaredAcls(
       {
         catalog: deps.catalog,
@@ -59,14 +59,14 @@ export const startAclLeaderTask = (deps: AclLeaderTaskDeps): { close(): void } =
         clock: deps.clock,
         assertSelector,
         secretOf: ({ secretFile }) => readSecretFile(secretFile),
-        onDone: (what, object, place) => {
-          deps.log.info(`an ACL object was ${what} to match the config files`, logFields(object, place))
+        onDone: (action, object, location) => {
+          deps.log.info(`an ACL object was ${action} to match the config files`, logFields(object, location))
         },
-        onFault: (object, place, error) => {
-          const [why, hint] = [errorMessage(error), error instanceof MusterError ? error.hint : undefined]
-          repeats.tell('error', 'an ACL object does not match its config file', `${place} ${why}`, {
-            ...logFields(object, place),
-            error: why,
+        onError: (object, location, error) => {
+          const [reason, hint] = [errorMessage(error), error instanceof MusterError ? error.hint : undefined]
+          dedupLog.log('error', 'an ACL object does not match its config file', `${location} ${reason}`, {
+            ...logFields(object, location),
+            error: reason,
             ...(hint !== undefined && { hint }),
           })
         },
@@ -83,7 +83,7 @@ async function initializeWithRetry(deps: AclInitDeps, closed: AbortSignal): Prom
       return
     } catch (error) {
       deps.log.warn('failed to write the built-in ACL objects', { error: errorMessage(error) })
-      await pause(deps.clock, retryAfter, closed)
+      await pause(deps.clock, retryDelayMs, closed)
     }
   }
 }

@@ -26,23 +26,23 @@ export const startAclReplication = (deps: AclReplicationDeps): { close(): void }
   untilClosed(async closed => {
     const { settings, tokens, log, clock } = deps
     if (!settings.acl.enabled || !isSecondary(settings)) return
-    const repeats = new DeduplicatingLog(log, clock)
+    const dedupLog = new DeduplicatingLog(log, clock)
     while (!closed.aborted) {
-      const over = new AbortController()
-      const end = (): void => {
-        over.abort()
+      const attempt = new AbortController()
+      const abortAttempt = (): void => {
+        attempt.abort()
       }
-      const listening = tokens.onSet(end)
-      closed.addEventListener('abort', end)
-      await replicate(deps, repeats, over.signal)
-      listening.close()
-      closed.removeEventListener('abort', end)
+      const subscription = tokens.onSet(abortAttempt)
+      closed.addEventListener('abort', abortAttempt)
+      await replicate(deps, dedupLog, attempt.signal)
+      subscription.close()
+      closed.removeEventListener('abort', abortAttempt)
     }
   })
 
 function replicate(
   { settings, catalog, wan, tokens, clock, log }: AclReplicationDeps,
-  repeats: DeduplicatingLog,
+  dedupLog: DeduplicatingLog,
   closed: AbortSignal,
 ): Promise<void> {
   const { primaryDatacenter: source, acl } = settings
@@ -52,18 +52,20 @@ function replicate(
       catalog,
       source,
       kinds: replicatedKinds.filter(kind => kind !== 'tokens' || acl.enableTokenReplication),
-      ask: async (target, signal): Promise<PrimaryResponse | undefined> => {
-        if (token === '') throw noToken(source)
-        return wan.route(source)?.ask({ method: 'GET', target, headers: [tokenHeader, tokenForHeader(token)] }, signal)
+      request: async (target, signal): Promise<PrimaryResponse | undefined> => {
+        if (token === '') throw missingTokenError(source)
+        return wan
+          .route(source)
+          ?.request({ method: 'GET', target, headers: [tokenHeader, tokenForHeader(token)] }, signal)
       },
       clock,
-      onCopied: (kind, { written, removed }) => {
-        repeats.over()
+      onReplicated: (kind, { written, removed }) => {
+        dedupLog.reset()
         log.info(`replicated ${kind} from the primary datacenter`, { primary: source, written, removed })
       },
-      onFault: (kind, error) => {
+      onError: (kind, error) => {
         const reason = errorMessage(error)
-        repeats.tell('warn', 'failed to replicate ACLs from the primary datacenter; retrying', reason, {
+        dedupLog.log('warn', 'failed to replicate ACLs from the primary datacenter; retrying', reason, {
           primary: source,
           what: kind,
           error: reason,
@@ -75,7 +77,7 @@ function replicate(
   )
 }
 
-const noToken = (source: string): MusterError =>
+const missingTokenError = (source: string): MusterError =>
   new MusterError('ACL_COPY_REFUSED', 'there is no replication token', {
     hint: `create a token with acl = "write" in ${source}, and set it here: muster acl set-agent-token replication`,
   })

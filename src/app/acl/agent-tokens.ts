@@ -6,7 +6,7 @@ import { PersistedTokens } from './persisted-tokens.js'
 /** The agent's own ACL tokens. A token set through the API overrides the configured one; '' means no token. */
 export class AgentTokens {
   readonly #persisted: PersistedTokens
-  readonly #set: Map<AgentToken, string>
+  readonly #overrides: Map<AgentToken, string>
   readonly #listeners = new Set<() => unknown>()
   readonly #log: Logger
   #configured: Settings['acl']['tokens']
@@ -15,17 +15,17 @@ export class AgentTokens {
   constructor(settings: Settings, log: Logger) {
     this.#configured = settings.acl.tokens
     this.#persisted = new PersistedTokens(settings)
-    this.#set = new Map(this.#persisted.all)
+    this.#overrides = new Map(this.#persisted.all)
     this.#log = log
-    this.#warnOfOverrides()
+    this.#warnAboutOverrides()
   }
 
   update(settings: Settings): void {
     const before = this.#configured
     this.#configured = settings.acl.tokens
     if (sameData(before, this.#configured)) return
-    this.#warnOfOverrides()
-    for (const run of this.#listeners) run()
+    this.#warnAboutOverrides()
+    for (const listener of this.#listeners) listener()
   }
 
   /**
@@ -34,59 +34,59 @@ export class AgentTokens {
    * @returns whether the token was persisted
    * @throws MusterError AGENT_NOT_SAVED if the token was set but could not be persisted
    */
-  async set(kind: AgentToken, secret: string, keep: boolean): Promise<boolean> {
-    const before = this.#of(kind)
-    this.#set.set(kind, secret)
-    const told = before === secret ? [] : [...this.#listeners].map(run => run())
+  async set(kind: AgentToken, secret: string, persist: boolean): Promise<boolean> {
+    const before = this.#get(kind)
+    this.#overrides.set(kind, secret)
+    const notifications = before === secret ? [] : [...this.#listeners].map(listener => listener())
     try {
-      return this.#persisted.set(kind, secret, keep)
+      return this.#persisted.set(kind, secret, persist)
     } finally {
-      await Promise.all(told)
+      await Promise.all(notifications)
     }
   }
 
   /** Calls `listener` after each token change, until closed. If it returns a promise, `set` waits for it. */
-  onSet(run: () => unknown): { close(): void } {
-    this.#listeners.add(run)
+  onSet(listener: () => unknown): { close(): void } {
+    this.#listeners.add(listener)
     return {
       close: () => {
-        this.#listeners.delete(run)
+        this.#listeners.delete(listener)
       },
     }
   }
 
   /** Used for requests that carry no token. */
   get default(): string {
-    return this.#of('default')
+    return this.#get('default')
   }
 
   /** Used for this agent's node. */
   get agent(): string {
-    return this.#of('agent') || this.default
+    return this.#get('agent') || this.default
   }
 
   /** Used for services in config files that specify no token. */
   get configFileServiceRegistration(): string {
-    return this.#of('configFileServiceRegistration') || this.default
+    return this.#get('configFileServiceRegistration') || this.default
   }
 
   /** Used to replicate ACLs from the primary datacenter. */
   get replication(): string {
-    return this.#of('replication')
+    return this.#get('replication')
   }
 
   /** Used for DNS queries. */
   get dns(): string {
-    return this.#of('dns') || this.default
+    return this.#get('dns') || this.default
   }
 
   /** Grants access to this agent while tokens cannot be resolved. */
   get agentRecovery(): string {
-    return this.#of('agentRecovery')
+    return this.#get('agentRecovery')
   }
 
-  #warnOfOverrides(): void {
-    for (const [kind, secret] of this.#set)
+  #warnAboutOverrides(): void {
+    for (const [kind, secret] of this.#overrides)
       if (this.#configured[kind] !== '' && this.#configured[kind] !== secret)
         this.#log.warn('a token set through the API overrides the configured token', {
           setting: settingKey(`acl.tokens.${kind}`),
@@ -94,7 +94,7 @@ export class AgentTokens {
         })
   }
 
-  #of(kind: AgentToken): string {
-    return this.#set.get(kind) ?? this.#configured[kind]
+  #get(kind: AgentToken): string {
+    return this.#overrides.get(kind) ?? this.#configured[kind]
   }
 }

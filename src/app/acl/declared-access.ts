@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs'
 import type { AclOrigin } from '../../catalog/index.js'
-import type { DeclaredAccessSource, DeclaredAclEntry } from '../../acl/store/index.js'
+import type { DeclaredAclSource, DeclaredAclEntry } from '../../acl/store/index.js'
 import { deferred, type Deferred } from '../../lib/async/deferred.js'
 import { MusterError } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
@@ -8,14 +8,14 @@ import { isUuid } from '../../lib/text/uuid.js'
 import type { Declared } from '../../config/index.js'
 
 /** The ACL objects declared in this agent's config files, as of the last load. */
-export class DeclaredAccessFiles implements DeclaredAccessSource {
+export class DeclaredAccessFiles implements DeclaredAclSource {
   #declared: Declared['access']
   #entries: readonly DeclaredAclEntry[]
   #changed: Deferred<void> = deferred()
 
   constructor(declared: Declared['access']) {
     this.#declared = declared
-    this.#entries = withPositions(declared)
+    this.#entries = withLocations(declared)
   }
 
   get entries(): readonly DeclaredAclEntry[] {
@@ -30,17 +30,17 @@ export class DeclaredAccessFiles implements DeclaredAccessSource {
    * Applies a reload. An explicit reload always counts as a change, because a token's secret is in a separate
    * file that may have changed.
    */
-  update(declared: Declared['access'], { isAsked }: { readonly isAsked: boolean }): void {
-    if (declared === this.#declared && !isAsked) return
+  update(declared: Declared['access'], { isExplicit }: { readonly isExplicit: boolean }): void {
+    if (declared === this.#declared && !isExplicit) return
     this.#declared = declared
-    this.#entries = withPositions(declared)
+    this.#entries = withLocations(declared)
     this.#changed.resolve()
     this.#changed = deferred()
   }
 }
 
-const withPositions = (declared: Declared['access']): readonly DeclaredAclEntry[] =>
-  [...declared.values()].map(({ definition, origin }) => ({ definition, place: `${origin.file}:${origin.line}` }))
+const withLocations = (declared: Declared['access']): readonly DeclaredAclEntry[] =>
+  [...declared.values()].map(({ definition, origin }) => ({ definition, location: `${origin.file}:${origin.line}` }))
 
 /**
  * Reads the secret file of a declared token.
@@ -68,5 +68,5 @@ export function readSecretFile(file: string): string {
 /** Returns the log fields for an ACL object. They never include a secret. */
 export const logFields = (
   { kind, name }: DeclaredAclEntry['definition'] | AclOrigin,
-  place: string,
-): Readonly<Record<string, unknown>> => ({ kind, name, at: place })
+  location: string,
+): Readonly<Record<string, unknown>> => ({ kind, name, at: location })

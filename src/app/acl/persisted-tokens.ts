@@ -9,7 +9,7 @@ import type { AgentToken, Settings } from '../../config/index.js'
 const fileName = 'acl-tokens.json'
 
 /** Each token's keys in the file. The first is used for writing; all are accepted when reading. */
-const names: Readonly<Record<AgentToken, readonly [string, ...string[]]>> = {
+const fileKeys: Readonly<Record<AgentToken, readonly [string, ...string[]]>> = {
   replication: ['replication'],
   agentRecovery: ['agent_master', 'agent_recovery'],
   default: ['default'],
@@ -27,8 +27,8 @@ export class PersistedTokens {
 
   /** @throws MusterError AGENT_TOKENS_FILE if the file cannot be read */
   constructor({ dataDir, acl }: Pick<Settings, 'dataDir' | 'acl'>) {
-    this.#persistsAll = acl.tokensKept === 'all'
-    if (dataDir === '' || !acl.enabled || acl.tokensKept === 'none') return
+    this.#persistsAll = acl.tokenPersistence === 'all'
+    if (dataDir === '' || !acl.enabled || acl.tokenPersistence === 'none') return
     this.#file = path.join(dataDir, fileName)
     this.#tokens = readTokens(this.#file)
   }
@@ -44,16 +44,16 @@ export class PersistedTokens {
    * @returns whether the change survives a restart
    * @throws MusterError AGENT_NOT_SAVED
    */
-  set(kind: AgentToken, secret: string, asked: boolean): boolean {
+  set(kind: AgentToken, secret: string, isRequested: boolean): boolean {
     if (this.#file === undefined) return false
-    const standing = this.#tokens.get(kind)
-    if (!this.#persistsAll && !asked && standing === undefined) return false
-    if (secret === (standing ?? '')) return true
+    const current = this.#tokens.get(kind)
+    if (!this.#persistsAll && !isRequested && current === undefined) return false
+    if (secret === (current ?? '')) return true
     const next = new Map(this.#tokens)
     if (secret === '') next.delete(kind)
     else next.set(kind, secret)
     try {
-      const content = Object.fromEntries([...next].map(([one, value]) => [names[one][0], value]))
+      const content = Object.fromEntries([...next].map(([one, value]) => [fileKeys[one][0], value]))
       replaceFileSync(this.#file, `${JSON.stringify(content)}\n`)
     } catch (cause) {
       throw new MusterError(
@@ -70,12 +70,12 @@ export class PersistedTokens {
 function readTokens(file: string): ReadonlyMap<AgentToken, string> {
   const tokens = new Map<AgentToken, string>()
   try {
-    const written: unknown = JSON.parse(readSmallFile(file) ?? '{}')
-    if (!isObject(written)) throw new Error('expected a JSON object')
-    for (const kind of Object.keys(names) as AgentToken[]) {
-      const secret = names[kind].map(name => written[name] ?? '').find(one => one !== '')
+    const parsed: unknown = JSON.parse(readSmallFile(file) ?? '{}')
+    if (!isObject(parsed)) throw new Error('expected a JSON object')
+    for (const kind of Object.keys(fileKeys) as AgentToken[]) {
+      const secret = fileKeys[kind].map(name => parsed[name] ?? '').find(one => one !== '')
       if (secret === undefined) continue
-      if (typeof secret !== 'string') throw new Error(`"${names[kind][0]}" is not a string`)
+      if (typeof secret !== 'string') throw new Error(`"${fileKeys[kind][0]}" is not a string`)
       tokens.set(kind, secret)
     }
   } catch (error) {

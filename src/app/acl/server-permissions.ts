@@ -3,7 +3,7 @@ import type { TokenPermissions } from '../../acl/store/index.js'
 import { RemoteTokenResolver, type RpcTokenResolver, type Wan } from '../../cluster/index.js'
 import type { Caller } from '../../acl/model/access.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { keepNewest } from '../../lib/data/keep-newest.js'
+import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { isSecondary, type Settings } from '../../config/index.js'
 import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
 import { MusterError } from '../../lib/errors.js'
@@ -26,11 +26,11 @@ const primaryTokenResolver = (
     try {
       const target = `/v1/internal/acl/rights?for=${datacenter}`
       const headers = token === '' ? [] : [tokenHeader, tokenForHeader(token)]
-      const response = await wan.route(source)?.ask({ method: 'GET', target, headers }, signal)
+      const response = await wan.route(source)?.request({ method: 'GET', target, headers }, signal)
       if (response?.status === 403)
         throw new MusterError(denialCode(response.body), response.body.trim(), { status: 403 })
-      const told: unknown = response?.status === 200 ? JSON.parse(response.body) : undefined
-      if (isObject(told)) return { ...told, defaultPolicy }
+      const description: unknown = response?.status === 200 ? JSON.parse(response.body) : undefined
+      if (isObject(description)) return { ...description, defaultPolicy }
       throw new MusterError('CLUSTER_UNREACHABLE', `no server in ${source} could resolve the token`)
     } finally {
       release()
@@ -44,7 +44,7 @@ interface ServerPermissionsDeps {
   readonly settings: Settings
   readonly catalog: Catalog
   /** Both resolve tokens from the catalog: `local` immediately, `callers` after waiting for a lagging catalog. */
-  readonly own: TokenPermissions
+  readonly local: TokenPermissions
   readonly callers: RpcTokenResolver
   readonly wan: Pick<Wan, 'route'>
   readonly clock: Clock
@@ -60,7 +60,7 @@ const maxCachedTokens = 1000
 export class ServerPermissions implements RpcTokenResolver {
   readonly #deps: ServerPermissionsDeps
   readonly #primary: RemoteTokenResolver
-  readonly #last = new Map<string, Caller>()
+  readonly #lastKnown = new Map<string, Caller>()
 
   constructor(deps: ServerPermissionsDeps) {
     this.#deps = deps
@@ -80,15 +80,15 @@ export class ServerPermissions implements RpcTokenResolver {
    * Synchronous variant of `of`: returns the last known result while the primary datacenter is queried.
    * @throws as {@link ServerPermissions.of}, and also for a token that has not been resolved yet
    */
-  now(secret: string): Caller {
-    if (!this.#resolvesInPrimary(secret)) return this.#deps.own.of(secret)
-    const found = this.#primary.of(secret)
-    if (!(found instanceof Promise)) return this.#cache(secret, found)
-    found.then(
+  ofSync(secret: string): Caller {
+    if (!this.#resolvesInPrimary(secret)) return this.#deps.local.of(secret)
+    const result = this.#primary.of(secret)
+    if (!(result instanceof Promise)) return this.#cache(secret, result)
+    result.then(
       caller => this.#cache(secret, caller),
-      () => this.#last.delete(secret),
+      () => this.#lastKnown.delete(secret),
     )
-    const last = this.#last.get(secret)
+    const last = this.#lastKnown.get(secret)
     if (last === undefined) throw aclNotFound()
     return last
   }
@@ -98,10 +98,10 @@ export class ServerPermissions implements RpcTokenResolver {
    * @throws as {@link ServerPermissions.of}
    */
   describe(secret: string): unknown {
-    const { own, settings, wan } = this.#deps
+    const { local, settings, wan } = this.#deps
     return this.#resolvesInPrimary(secret)
       ? primaryTokenResolver(settings, wan).call('', {}, { token: secret })
-      : own.describe(secret)
+      : local.describe(secret)
   }
 
   /** Refreshes a cached token. Only tokens resolved through the primary datacenter are cached. */
@@ -110,8 +110,8 @@ export class ServerPermissions implements RpcTokenResolver {
   }
 
   #cache(secret: string, caller: Caller): Caller {
-    this.#last.set(secret, caller)
-    keepNewest(this.#last, maxCachedTokens)
+    this.#lastKnown.set(secret, caller)
+    evictOldest(this.#lastKnown, maxCachedTokens)
     return caller
   }
 
@@ -120,7 +120,7 @@ export class ServerPermissions implements RpcTokenResolver {
     if (!isSecondary(settings)) return false
     // Tokens left over from when replication was enabled are stale.
     if (!settings.acl.enableTokenReplication) return true
-    const { tokens = 0 } = catalog.aclCopies.get(settings.primaryDatacenter)?.copiedTo ?? {}
+    const { tokens = 0 } = catalog.aclReplication.get(settings.primaryDatacenter)?.copiedTo ?? {}
     return tokens === 0 && catalog.tokens.withSecret(secret) === undefined
   }
 }

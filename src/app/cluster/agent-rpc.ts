@@ -25,10 +25,10 @@ const fileName = 'cluster-key'
  * that restarts on a new address needs the key before its catalog is loaded.
  */
 function openClusterKey({ server, dataDir, acl }: Settings, log: Logger): ClusterKey {
-  const isKept = server && acl.enabled && dataDir !== ''
+  const isPersisted = server && acl.enabled && dataDir !== ''
   const file = path.join(dataDir, fileName)
-  return new ClusterKey(isKept ? (readSmallFile(file)?.trim() ?? '') : '', secret => {
-    if (!isKept) return
+  return new ClusterKey(isPersisted ? (readSmallFile(file)?.trim() ?? '') : '', secret => {
+    if (!isPersisted) return
     try {
       replaceFileSync(file, `${secret}\n`)
     } catch (error) {
@@ -41,8 +41,8 @@ interface AgentRpcDeps {
   readonly clock: Clock
   readonly log: Logger
   readonly metrics: Metrics
-  readonly opened: Closers
-  readonly refusals: DenialTracker
+  readonly closers: Closers
+  readonly denials: DenialTracker
   /** The identity that this agent authenticates with. */
   readonly identity: AgentIdentity
 }
@@ -54,11 +54,11 @@ export interface AgentRpc {
   /** Connects to servers in other datacenters. */
   readonly remote: RpcClient
   /** Connects to any agent. */
-  readonly anyone: RpcClient
+  readonly anyAgent: RpcClient
   /** Authorizes incoming RPCs. */
-  readonly access: Pick<RpcAccess, 'decideBy'>
+  readonly access: Pick<RpcAccess, 'setResolver'>
   /** The shared key with which servers authenticate to each other. */
-  readonly key: Pick<ClusterKey, 'follow'>
+  readonly key: Pick<ClusterKey, 'setSource'>
 }
 
 /**
@@ -70,17 +70,17 @@ export interface AgentRpc {
 export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Promise<AgentRpc> {
   const key = openClusterKey(settings, deps.log.child('cluster'))
   const access = new RpcAccess({
-    isOn: settings.acl.enabled,
+    aclsEnabled: settings.acl.enabled,
     key,
     onDenied: (error, call) => {
-      deps.refusals.note(error, { call })
+      deps.denials.recordError(error, { call })
     },
   })
   const clients = openClients(deps, settings.server ? key.prove : undefined)
   try {
-    return { server: await listen(settings, deps, { access, really: true }), ...clients, access, key }
+    return { server: await listen(settings, deps, { access, bindPorts: true }), ...clients, access, key }
   } catch (error) {
-    const optional = settings.dev || settings.lone
+    const optional = settings.dev || settings.hasNoRole
     if (
       !optional
       || !(error instanceof MusterError)
@@ -89,26 +89,26 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
     )
       throw error
     deps.log.warn('other agents cannot join this agent: its cluster ports are in use', { reason: error.message })
-    return { server: await listen(settings, deps, { access, really: false }), ...clients, access, key }
+    return { server: await listen(settings, deps, { access, bindPorts: false }), ...clients, access, key }
   }
 }
 
 function openClients(
-  { clock, opened, identity }: AgentRpcDeps,
+  { clock, closers, identity }: AgentRpcDeps,
   prove: ClusterKey['prove'] | undefined,
-): Pick<AgentRpc, 'client' | 'remote' | 'anyone'> {
+): Pick<AgentRpc, 'client' | 'remote' | 'anyAgent'> {
   const open = (trusted: Trusted): RpcClient => {
     const client = createRpcClient({
       clock,
       ...(prove !== undefined && { prove }),
       ...(identity.verifyOutgoing && { secured: { identity, trusted } }),
     })
-    opened.add(`calls to ${trusted}`, () => {
+    closers.add(`calls to ${trusted}`, () => {
       client.close()
     })
     return client
   }
-  return { client: open('servers'), remote: open('remote-servers'), anyone: open('agents') }
+  return { client: open('servers'), remote: open('remote-servers'), anyAgent: open('agents') }
 }
 
 /** Maximum connections from one address to each cluster port; 0 means unlimited. */
@@ -117,19 +117,19 @@ export const connectionsPerClient = ({ cluster }: Settings): number =>
 
 async function listen(
   settings: Settings,
-  { clock, log, metrics, opened, identity }: AgentRpcDeps,
-  { access, really }: { readonly access: RpcAuthorizer; readonly really: boolean },
+  { clock, log, metrics, closers, identity }: AgentRpcDeps,
+  { access, bindPorts }: { readonly access: RpcAuthorizer; readonly bindPorts: boolean },
 ): Promise<RpcServer> {
   const { ports, cluster, limits } = settings
   const server = createRpcServer({
-    lan: { bind: cluster.lanBind, port: really ? ports.serfLan : -1, allowed: cluster.lanAllowedCidrs },
+    lan: { bind: cluster.lanBind, port: bindPorts ? ports.serfLan : -1, allowed: cluster.lanAllowedCidrs },
     wan: {
       bind: cluster.wanBind,
-      port: really && settings.server ? ports.serfWan : -1,
+      port: bindPorts && settings.server ? ports.serfWan : -1,
       allowed: cluster.wanAllowedCidrs,
     },
     connectionsPerClient: connectionsPerClient(settings),
-    authority: access,
+    authorizer: access,
     secured: { identity, handshakeMs: limits.rpcHandshakeTimeout },
     clock,
     log: log.child('cluster'),
@@ -138,6 +138,6 @@ async function listen(
   if (identity.keyring !== undefined) registerKeyringHandlers(server, identity.keyring)
   else if (identity.keysChanged !== undefined) registerKeylessHandlers(server, identity.keysChanged)
   await server.start()
-  opened.add('cluster ports', () => server.close())
+  closers.add('cluster ports', () => server.close())
   return server
 }

@@ -3,16 +3,16 @@ import type { RoleDeps } from '../roles/role.js'
 
 /** Splits `retry_join` or `retry_join_wan` into plain addresses and an `AutoJoin` for its lookups, if any. */
 export function openAutoJoin(
-  { settings: { cluster }, secrets, clock, random, log, opened }: RoleDeps,
+  { settings: { cluster }, secrets, clock, random, log, closers }: RoleDeps,
   scope: 'lan' | 'wan',
 ): { readonly addresses: readonly string[]; readonly autoJoin: AutoJoin | undefined } {
   const [all, interval] =
     scope === 'lan' ? [cluster.retryJoin, cluster.retryInterval] : [cluster.retryJoinWan, cluster.retryIntervalWan]
   const [entries, addresses] = [all.filter(isLookup), all.filter(entry => !isLookup(entry))]
   if (entries.length === 0) return { addresses, autoJoin: undefined }
-  const own = log.child(scope === 'lan' ? 'cluster' : 'wan')
-  const autoJoin = new AutoJoin({ entries, interval, env: process.env, secrets, clock, random, log: own })
-  opened.add(`auto-join (${scope})`, () => {
+  const scopedLog = log.child(scope === 'lan' ? 'cluster' : 'wan')
+  const autoJoin = new AutoJoin({ entries, interval, env: process.env, secrets, clock, random, log: scopedLog })
+  closers.add(`auto-join (${scope})`, () => {
     autoJoin.close()
   })
   return { addresses, autoJoin }

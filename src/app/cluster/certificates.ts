@@ -16,10 +16,10 @@ const pollIntervalMs = 1000
 const expiryWarningFraction = 0.1
 
 /** The `tls` sections whose certificates an agent presents. */
-type Listener = 'https' | 'internal_rpc'
+type TlsSection = 'https' | 'internal_rpc'
 
 interface Expiry {
-  readonly listener: Listener
+  readonly listener: TlsSection
   readonly message: string
 }
 
@@ -27,7 +27,7 @@ export interface CertificateDeps {
   readonly clock: Clock
   readonly metrics: Metrics
   /** Called when the files have been unusable for a second, and when they are usable again. */
-  readonly changed: () => void
+  readonly onChange: () => void
 }
 
 /**
@@ -72,13 +72,13 @@ export class AgentCertificates {
     this.#seen = this.#reported = joinMessages([https, internalRpc, ...expiries])
     this.#schedulePoll()
     const found = [diagnostic(https, 'https', origin), diagnostic(internalRpc, 'internal_rpc', origin)]
-    const faults = found.flatMap((one, i) => (one === undefined || one.message === found[i - 1]?.message ? [] : one))
+    const errors = found.flatMap((one, i) => (one === undefined || one.message === found[i - 1]?.message ? [] : one))
     const hint = 'replace the file with a renewed certificate; new connections use it immediately'
-    const late = expiries.map(({ listener, message }): Diagnostic => {
-      const place = positionOf('cert_file', listener, origin)
-      return { severity: 'warning', code: 'certificate-expiry', message, hint, ...place }
+    const warnings = expiries.map(({ listener, message }): Diagnostic => {
+      const position = positionOf('cert_file', listener, origin)
+      return { severity: 'warning', code: 'certificate-expiry', message, hint, ...position }
     })
-    return [...faults, ...late]
+    return [...errors, ...warnings]
   }
 
   close(): void {
@@ -93,14 +93,14 @@ export class AgentCertificates {
       const { from, until } = validity
       const left = until - now
       if (left >= (until - from) * expiryWarningFraction) return []
-      const end = new Date(until).toISOString()
-      const message = left > 0 ? `expires at ${end}` : `expired at ${end}: peers reject it`
+      const expiresAt = new Date(until).toISOString()
+      const message = left > 0 ? `expires at ${expiresAt}` : `expired at ${expiresAt}: peers reject it`
       return [{ listener, message: `the certificate in ${certFile} ${message}` }]
     })
     return found.filter(({ message }, i) => found.findIndex(one => one.message === message) === i)
   }
 
-  get #presented(): readonly (readonly [Listener, TlsSettings, CertificateReloader])[] {
+  get #presented(): readonly (readonly [TlsSection, TlsSettings, CertificateReloader])[] {
     const { https, internalRpc } = this.#settings
     return [
       ['https', https, this.https],
@@ -110,8 +110,10 @@ export class AgentCertificates {
 
   /** Seconds until the first certificate expires; NaN if there is none. */
   get #secondsLeft(): number {
-    const ends = this.#presented.flatMap(([, , { validity }]) => validity?.until ?? [])
-    return ends.length === 0 ? Number.NaN : Math.round((Math.min(...ends) - this.#deps.clock.now()) / 1000)
+    const expiryTimes = this.#presented.flatMap(([, , { validity }]) => validity?.until ?? [])
+    return expiryTimes.length === 0
+      ? Number.NaN
+      : Math.round((Math.min(...expiryTimes) - this.#deps.clock.now()) / 1000)
   }
 
   /** Schedules the next poll if any files are configured. */
@@ -119,7 +121,7 @@ export class AgentCertificates {
     this.#timer?.cancel()
     const { https, internalRpc } = this.#settings
     if (![https, internalRpc].some(({ certFile, caFile, caPath }) => `${certFile}${caFile}${caPath}` !== '')) return
-    const { clock, metrics, changed } = this.#deps
+    const { clock, metrics, onChange } = this.#deps
     if (`${https.certFile}${internalRpc.certFile}` !== '')
       metrics.gauge(
         'agent.tls.cert.expiry',
@@ -128,37 +130,37 @@ export class AgentCertificates {
       )
     this.#timer = clock.after(pollIntervalMs, () => {
       const before = this.#seen
-      this.#seen = joinMessages([this.https.look(), this.internalRpc.look(), ...this.#expiries()])
+      this.#seen = joinMessages([this.https.reloadIfChanged(), this.internalRpc.reloadIfChanged(), ...this.#expiries()])
       // A certificate and its key briefly mismatch while they are replaced one after the other.
-      if (this.#seen !== this.#reported && (this.#seen === before || this.#seen === '')) changed()
+      if (this.#seen !== this.#reported && (this.#seen === before || this.#seen === '')) onChange()
       this.#schedulePoll()
     })
   }
 }
 
-const joinMessages = (said: readonly ({ readonly message: string } | undefined)[]): string =>
-  said.map(one => one?.message ?? '').join('')
+const joinMessages = (problems: readonly ({ readonly message: string } | undefined)[]): string =>
+  problems.map(one => one?.message ?? '').join('')
 
 /** Converts a file error to a diagnostic at the config position that names the file. */
 function diagnostic(
-  fault: MusterError | undefined,
-  listener: Listener,
+  error: MusterError | undefined,
+  listener: TlsSection,
   origin: (key: string) => Origin | undefined,
 ): Diagnostic | undefined {
-  if (fault === undefined) return undefined
+  if (error === undefined) return undefined
   return {
     severity: 'error',
     code: 'bad-certificate',
-    message: fault.message,
-    hint: `${fault.hint === undefined ? '' : `${fault.hint}; `}until this is fixed, the agent keeps using the previous certificates`,
-    ...positionOf(tlsFileErrorCodes[fault.code as keyof typeof tlsFileErrorCodes], listener, origin),
+    message: error.message,
+    hint: `${error.hint === undefined ? '' : `${error.hint}; `}until this is fixed, the agent keeps using the previous certificates`,
+    ...positionOf(tlsFileErrorCodes[error.code as keyof typeof tlsFileErrorCodes], listener, origin),
   }
 }
 
 /** Returns the config key that names a listener's file, and its position. */
 function positionOf(
   name: string,
-  listener: Listener,
+  listener: TlsSection,
   origin: (key: string) => Origin | undefined,
 ): Pick<Diagnostic, 'key' | 'at'> {
   const keys = [`tls.${listener}.${name}`, `tls.defaults.${name}`, name]

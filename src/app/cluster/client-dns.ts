@@ -1,5 +1,5 @@
 import type { Caller } from '../../acl/model/access.js'
-import { ownInstances, ownNode } from '../../agent/index.js'
+import { localInstances, localNode } from '../../agent/index.js'
 import {
   PersistedViews,
   remoteQueries,
@@ -10,7 +10,7 @@ import {
 import { DnsPermissions } from '../../dns/index.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { recordDnsDenial } from '../acl/acl-denials.js'
-import type { Role, RoleDeps } from '../roles/role.js'
+import type { AgentRole, RoleDeps } from '../roles/role.js'
 import { clientRemoteViews } from './remote-views.js'
 
 interface ClientDnsDeps {
@@ -24,24 +24,24 @@ interface ClientDnsDeps {
 export function openClientDns(
   deps: RoleDeps,
   { pool, views, permissions }: ClientDnsDeps,
-): Pick<Role, 'dns' | 'ownEntries'> & { readonly persisted: PersistedViews | undefined } {
-  const { settings, tokens, refusals, clock } = deps
+): Pick<AgentRole, 'dns' | 'localEntries'> & { readonly persisted: PersistedViews | undefined } {
+  const { settings, tokens, denials, clock } = deps
   const token = (): string => tokens.dns
-  const onDenied = recordDnsDenial(refusals)
-  let seenBy: Caller['authorizer'] | undefined
+  const onDenied = recordDnsDenial(denials)
+  let lastAuthorizer: Caller['authorizer'] | undefined
   /** Renews the views when the token's permissions change, since an empty view would never receive an update. */
-  const renewed = (): void => {
-    const now = permissions?.authorizerOf(token())
-    if (seenBy !== undefined && now !== undefined && now !== seenBy) views.renew()
-    seenBy = now ?? seenBy
+  const renewIfPermissionsChanged = (): void => {
+    const authorizer = permissions?.authorizerOf(token())
+    if (lastAuthorizer !== undefined && authorizer !== undefined && authorizer !== lastAuthorizer) views.reopen()
+    lastAuthorizer = authorizer ?? lastAuthorizer
   }
   const remote = clientRemoteViews(deps, pool, (kind, name) => views.ready(kind, name))
   const withToken: typeof remote.ready = (datacenter, kind, name) => {
     const ready = (): true | Promise<boolean> => {
-      renewed()
+      renewIfPermissionsChanged()
       return remote.ready(datacenter, kind, name)
     }
-    return permissions?.lookUp(token())?.then(ready) ?? ready()
+    return permissions?.prefetch(token())?.then(ready) ?? ready()
   }
   /** Whether DNS may serve cached data while no server can resolve the token. */
   const mayUseCache = (): boolean =>
@@ -50,24 +50,24 @@ export function openClientDns(
     persisted: persistViews(deps, permissions, datacenter => (datacenter === '' ? views : remote.open(datacenter))),
     dns: {
       ...(permissions && {
-        access: new DnsPermissions({ rights: { of: secret => permissions.known(secret) }, token, onDenied }),
+        access: new DnsPermissions({ permissions: { of: secret => permissions.known(secret) }, token, onDenied }),
       }),
       views: { ...remote, ready: withToken },
       remote: datacenter => remote.of(datacenter),
       queries: remoteQueries({ pool, nodeName: settings.nodeName, token, mayUseCache, clock }),
     },
-    ownEntries: agent => ({
+    localEntries: agent => ({
       get isCutOff() {
         return pool.isDown
       },
-      instances: service => (mayUseCache() ? ownInstances(agent, service) : []),
-      node: name => (mayUseCache() && sameName(name, settings.nodeName) ? ownNode(agent) : undefined),
+      instances: service => (mayUseCache() ? localInstances(agent, service) : []),
+      node: name => (mayUseCache() && sameName(name, settings.nodeName) ? localNode(agent) : undefined),
     }),
   }
 }
 
 function persistViews(
-  { settings: { dataDir, datacenter, ports }, nodeId, tokens, views, clock, log, opened }: RoleDeps,
+  { settings: { dataDir, datacenter, ports }, nodeId, tokens, views, clock, log, closers }: RoleDeps,
   permissions: RemoteTokenResolver | undefined,
   open: (datacenter: string) => Views,
 ): PersistedViews | undefined {
@@ -78,6 +78,6 @@ function persistViews(
     dnsToken: () => tokens.dns,
   })
   persisted.start()
-  opened.add('persisted views', () => persisted.close())
+  closers.add('persisted views', () => persisted.close())
   return persisted
 }

@@ -5,7 +5,7 @@ import { createRpcClient, fetchCertificate } from '../../cluster/rpc/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import {
   ClusterIdentity,
-  FileIdentity,
+  CertificateFileIdentity,
   AutoEncryptIdentity,
   type AgentIdentity,
   type AgentNames,
@@ -41,44 +41,44 @@ export function openIdentities(settings: Settings, deps: IdentityDeps): Identiti
   const { nodeId, files } = deps
   const { internalRpc: rules } = tls
   const names = { node: nodeName, nodeId, datacenter, addresses: [...new Set([advertiseAddr, advertiseAddrWan])] }
-  const byKey = identityByKey(settings, names, deps)
-  const asksForFiles = rules.verifyIncoming || rules.verifyOutgoing || autoEncrypt.tls || autoEncrypt.allowTls
+  const keyIdentity = openKeyIdentity(settings, names, deps)
+  const requiresFiles = rules.verifyIncoming || rules.verifyOutgoing || autoEncrypt.tls || autoEncrypt.allowTls
   // While this agent accepts plaintext RPCs, its peers may switch to certificates before it does.
-  if (byKey?.verifyIncoming === true && !asksForFiles) return { agent: byKey, raft: byKey }
-  const withFiles = (more: KeyIdentity | undefined): FileIdentity =>
-    new FileIdentity({ files, byKey: more, rules, autoEncrypt, datacenter, domain })
-  const isHandedOne = byKey === undefined && autoEncrypt.tls && !server
-  const agent = withFiles(isHandedOne ? identityByServers(withFiles(undefined), names, deps) : byKey)
-  return { agent, raft: byKey && raftIdentity(byKey, agent) }
+  if (keyIdentity?.verifyIncoming === true && !requiresFiles) return { agent: keyIdentity, raft: keyIdentity }
+  const withFiles = (fallback: KeyIdentity | undefined): CertificateFileIdentity =>
+    new CertificateFileIdentity({ files, byKey: fallback, rules, autoEncrypt, datacenter, domain })
+  const usesAutoEncrypt = keyIdentity === undefined && autoEncrypt.tls && !server
+  const agent = withFiles(usesAutoEncrypt ? openAutoEncryptIdentity(withFiles(undefined), names, deps) : keyIdentity)
+  return { agent, raft: keyIdentity && raftIdentity(keyIdentity, agent) }
 }
 
 /** Raft traffic is encrypted whenever RPCs are, whichever setting enables that. */
-const raftIdentity = (byKey: ClusterIdentity, agent: AgentIdentity): Identities['raft'] => ({
+const raftIdentity = (keyIdentity: ClusterIdentity, agent: AgentIdentity): Identities['raft'] => ({
   get keys() {
-    return byKey.keys
+    return keyIdentity.keys
   },
   get verifyOutgoing() {
     return agent.verifyOutgoing
   },
 })
 
-function identityByKey(
+function openKeyIdentity(
   settings: Settings,
   names: AgentNames,
   { clock, log }: IdentityDeps,
 ): ClusterIdentity | undefined {
   const keyring = openKeyring(settings, log.child('cluster'))
   if (keyring === undefined) return undefined
-  const { encryption, server, lone } = settings
-  const maySign = keyring.keys[0].servers.issuer !== undefined
-  if (server && !lone && !maySign)
+  const { encryption, server, hasNoRole } = settings
+  const canSign = keyring.keys[0].servers.issuer !== undefined
+  if (server && !hasNoRole && !canSign)
     throw new MusterError('KEYRING_FILE', 'this agent is configured as a server but has only a join key', {
       hint: 'if this is a client machine, remove "server" and any secrets of the servers from its files. On a server, remove serf/local.keyring from the data directory, and set "encrypt" to the full key',
     })
   return new ClusterIdentity({
     keyring,
     // An agent with no role acts as a server until it joins a cluster, and may have only a join key.
-    kind: server && maySign ? 'server' : 'client',
+    kind: server && canSign ? 'server' : 'client',
     names,
     verifyIncoming: encryption.encryptVerifyIncoming,
     verifyOutgoing: encryption.encryptVerifyOutgoing,
@@ -87,14 +87,14 @@ function identityByKey(
 }
 
 /** @param requester the identity used to request a certificate: it verifies servers but presents no certificate */
-const identityByServers = (
-  applicant: AgentIdentity,
+const openAutoEncryptIdentity = (
+  requester: AgentIdentity,
   names: AgentNames,
   { clock, tokens }: IdentityDeps,
 ): AutoEncryptIdentity =>
   new AutoEncryptIdentity(
     async address => {
-      const client = createRpcClient({ clock, secured: { identity: applicant, trusted: 'servers' } })
+      const client = createRpcClient({ clock, secured: { identity: requester, trusted: 'servers' } })
       try {
         return await fetchCertificate(client, address, names, tokens.agent)
       } finally {

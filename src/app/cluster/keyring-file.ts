@@ -5,7 +5,7 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import type { Settings } from '../../config/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import { Keyring, readEncryptionKey, type Keys } from '../../lib/tls/index.js'
+import { Keyring, readEncryptionKey, type KeyringKeys } from '../../lib/tls/index.js'
 
 /** Consul's keyring file: a JSON array with the primary key first. */
 const keyringPath = (dataDir: string): string => path.join(dataDir, 'serf', 'local.keyring')
@@ -18,30 +18,30 @@ const keyringPath = (dataDir: string): string => path.join(dataDir, 'serf', 'loc
 export function openKeyring({ dataDir, encryption }: Settings, log: Logger): Keyring | undefined {
   const { encrypt, disableKeyringFile } = encryption
   const file = dataDir === '' || disableKeyringFile ? undefined : keyringPath(dataDir)
-  const keep = (texts: readonly string[]): void => {
-    if (file !== undefined) write(file, texts)
+  const persist = (encodedKeys: readonly string[]): void => {
+    if (file !== undefined) write(file, encodedKeys)
   }
-  const kept = file === undefined ? undefined : readKeys(file)
-  if (kept !== undefined) {
+  const persisted = file === undefined ? undefined : readKeys(file)
+  if (persisted !== undefined) {
     if (encrypt === '')
       log.info('using the keyring in the data directory although "encrypt" is not set', {
         file,
         remedy: 'to return to plaintext, remove the file and restart',
       })
-    else if (kept.every(({ text }) => text !== encrypt))
+    else if (persisted.every(({ text }) => text !== encrypt))
       log.warn('using the keyring in the data directory and ignoring "encrypt"', {
         file,
         remedy: 'change keys with "muster keyring"; to start over with "encrypt", remove the file and restart',
       })
-    return new Keyring(kept, keep)
+    return new Keyring(persisted, persist)
   }
   if (encrypt === '') return undefined
-  keep([encrypt])
-  return new Keyring([readEncryptionKey(encrypt)], keep)
+  persist([encrypt])
+  return new Keyring([readEncryptionKey(encrypt)], persist)
 }
 
-function readKeys(file: string): Keys | undefined {
-  const fault = (reason: string, cause?: unknown): MusterError =>
+function readKeys(file: string): KeyringKeys | undefined {
+  const keyringError = (reason: string, cause?: unknown): MusterError =>
     new MusterError('KEYRING_FILE', `the keys in ${file} cannot be used: ${reason}`, {
       cause,
       hint: 'restore the file, or remove it to start over with the key in "encrypt"',
@@ -49,19 +49,19 @@ function readKeys(file: string): Keys | undefined {
   try {
     const text = readSmallFile(file)
     if (text === undefined) return undefined
-    const texts: unknown = JSON.parse(text)
-    if (!Array.isArray(texts)) throw new Error('expected a JSON array')
-    const [first, ...others] = texts.map(one => readEncryptionKey(String(one)))
+    const encodedKeys: unknown = JSON.parse(text)
+    if (!Array.isArray(encodedKeys)) throw new Error('expected a JSON array')
+    const [first, ...others] = encodedKeys.map(one => readEncryptionKey(String(one)))
     if (first === undefined) throw new Error('it is empty')
     return [first, ...others]
   } catch (error) {
     // The message of a syntax error quotes the file, which holds the keys.
-    throw error instanceof SyntaxError ? fault('it is not valid JSON') : fault(errorMessage(error), error)
+    throw error instanceof SyntaxError ? keyringError('it is not valid JSON') : keyringError(errorMessage(error), error)
   }
 }
 
-function write(file: string, texts: readonly string[]): void {
+function write(file: string, encodedKeys: readonly string[]): void {
   const folder = path.dirname(file)
   if (fs.mkdirSync(folder, { recursive: true, mode: 0o700 }) !== undefined) flushFolderSync(path.dirname(folder))
-  replaceFileSync(file, `${JSON.stringify(texts, undefined, 2)}\n`)
+  replaceFileSync(file, `${JSON.stringify(encodedKeys, undefined, 2)}\n`)
 }

@@ -4,7 +4,7 @@ import type { RoleDeps } from '../roles/role.js'
 
 /** Opens this agent's network coordinate, which closes with the agent. `send` publishes each update. */
 export function openCoordinates(
-  { settings, nodeId, calls, clock, random, log, opened }: RoleDeps,
+  { settings, nodeId, rpc, clock, random, log, closers }: RoleDeps,
   membership: Membership,
   send: (update: CoordinateUpdate) => Promise<void>,
 ): Coordinates {
@@ -13,14 +13,14 @@ export function openCoordinates(
     id: nodeId,
     node: settings.nodeName,
     members: () => membership.members(),
-    server: calls.server,
-    client: calls.anyone,
+    server: rpc.server,
+    client: rpc.anyAgent,
     send,
     clock,
     random,
     log: log.child('coordinates'),
   })
-  opened.add('coordinates', () => {
+  closers.add('coordinates', () => {
     coordinates.close()
   })
   return coordinates

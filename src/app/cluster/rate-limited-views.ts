@@ -9,7 +9,7 @@ import type { Metrics } from '../../lib/telemetry/index.js'
 export class RateLimitedViews {
   #cache: Settings['cache']
   readonly #tokens: Pick<AgentTokens, 'dns'>
-  readonly #open = new Map<string, Views>()
+  readonly #byDatacenter = new Map<string, Views>()
 
   /** @param tokens the agent's tokens; views use the DNS token because DNS clients see their content */
   constructor({ cache, datacenter }: Settings, tokens: Pick<AgentTokens, 'dns' | 'onSet'>, metrics: Metrics) {
@@ -22,7 +22,7 @@ export class RateLimitedViews {
       label: 'datacenter',
       read: () =>
         Object.fromEntries(
-          [...this.#open].flatMap(([name, views]) =>
+          [...this.#byDatacenter].flatMap(([name, views]) =>
             Number.isFinite(views.age()) ? [[name || datacenter, views.age() / 1000]] : [],
           ),
         ),
@@ -31,16 +31,16 @@ export class RateLimitedViews {
 
   /** The views by datacenter; '' is the agent's own. */
   get all(): ReadonlyMap<string, Views> {
-    return this.#open
+    return this.#byDatacenter
   }
 
-  open(datacenter: string, options: Omit<ViewsOptions, 'pace' | 'token'>): Views {
-    const pace = () =>
+  open(datacenter: string, options: Omit<ViewsOptions, 'rateLimit' | 'token'>): Views {
+    const rateLimit = () =>
       this.#cache.entryFetchRate > 0
         ? { rate: this.#cache.entryFetchRate, burst: this.#cache.entryFetchMaxBurst }
         : undefined
-    const views = openViews({ ...options, rpc: withWholeViews(options.rpc), pace, token: () => this.#tokens.dns })
-    this.#open.set(datacenter, views)
+    const views = openViews({ ...options, rpc: withWholeViews(options.rpc), rateLimit, token: () => this.#tokens.dns })
+    this.#byDatacenter.set(datacenter, views)
     return views
   }
 
@@ -51,6 +51,6 @@ export class RateLimitedViews {
   }
 
   #renew(): void {
-    for (const views of this.#open.values()) views.renew()
+    for (const views of this.#byDatacenter.values()) views.reopen()
   }
 }

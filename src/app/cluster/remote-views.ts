@@ -21,9 +21,9 @@ export interface RemoteViews extends DnsViews {
 }
 
 type Ready = Views['ready']
-type RemoteViewsDeps = Pick<RoleDeps, 'calls' | 'views' | 'clock' | 'log' | 'opened'>
+type RemoteViewsDeps = Pick<RoleDeps, 'rpc' | 'views' | 'clock' | 'log' | 'closers'>
 /** One datacenter's views. `ready` is like {@link Views.ready} but also waits for the catalog to load. */
-interface Remote {
+interface DatacenterViews {
   readonly catalog: Catalog
   readonly views: Views
   readonly ready: Ready
@@ -31,34 +31,34 @@ interface Remote {
 
 /** Opens each datacenter's views on the first query for it. */
 function openLazily(
-  { views: paced, clock, log, opened }: RemoteViewsDeps,
-  from: (datacenter: string) => Pick<ViewsOptions, 'rpc' | 'servers' | 'datacenter'>,
-): Remotes {
-  const remotes = new Map<string, Remote>()
+  { views: rateLimited, clock, log, closers }: RemoteViewsDeps,
+  connectionFor: (datacenter: string) => Pick<ViewsOptions, 'rpc' | 'servers' | 'datacenter'>,
+): DatacenterViewsCache {
+  const remotes = new Map<string, DatacenterViews>()
   return {
     known: datacenter => remotes.get(datacenter),
     open: datacenter => {
       const known = remotes.get(datacenter)
       if (known !== undefined) return known
-      const views = paced.open(datacenter, { clock, log: log.child('views'), ...from(datacenter) })
-      opened.add(`views of ${datacenter}`, () => {
+      const views = rateLimited.open(datacenter, { clock, log: log.child('views'), ...connectionFor(datacenter) })
+      closers.add(`views of ${datacenter}`, () => {
         views.close()
       })
-      const failures = new DeduplicatingLog(log, clock)
-      const catalog = Catalog.follow({
+      const dedupLog = new DeduplicatingLog(log, clock)
+      const catalog = Catalog.openDeferred({
         store: Promise.resolve(views.store),
         clock,
         onLoadFailure: error => {
-          failures.tell('error', 'failed to load the catalog of another datacenter', errorMessage(error), {
+          dedupLog.log('error', 'failed to load the catalog of another datacenter', errorMessage(error), {
             datacenter,
             error: errorMessage(error),
           })
         },
       })
-      opened.add(`catalog of ${datacenter}`, () => {
+      closers.add(`catalog of ${datacenter}`, () => {
         catalog.close()
       })
-      const remote: Remote = {
+      const remote: DatacenterViews = {
         catalog,
         views,
         ready: (kind, name) => {
@@ -77,9 +77,9 @@ const freshnessOf = ({ views }: RemoteViewsDeps): Pick<DnsViews, 'age' | 'barrie
   barrier: datacenter => views.all.get(datacenter)?.barrier() ?? Promise.resolve(true),
 })
 
-interface Remotes {
-  known(datacenter: string): Remote | undefined
-  open(datacenter: string): Remote
+interface DatacenterViewsCache {
+  known(datacenter: string): DatacenterViews | undefined
+  open(datacenter: string): DatacenterViews
 }
 
 /**
@@ -92,7 +92,7 @@ export function serverRemoteViews(
   hubOptions: Pick<ViewHubOptions, 'callerOf' | 'members'>,
 ): RemoteViews & { hub(datacenter: string): ViewHub | undefined } {
   const remotes = openLazily(deps, datacenter => ({
-    rpc: deps.calls.remote,
+    rpc: deps.rpc.remote,
     servers: {
       addresses: () => wan.servers(datacenter).map(({ wanAddress, ports }) => hostPort(wanAddress, ports.wan)),
     },
@@ -132,10 +132,10 @@ export function serverRemoteViews(
 export function clientRemoteViews(
   deps: RemoteViewsDeps,
   pool: ServerPool,
-  own: Ready,
+  localReady: Ready,
 ): RemoteViews & { open(datacenter: string): Views } {
-  const { clock, calls } = deps
-  const remotes = openLazily(deps, datacenter => ({ datacenter, rpc: calls.client, servers: pool }))
+  const { clock, rpc } = deps
+  const remotes = openLazily(deps, datacenter => ({ datacenter, rpc: rpc.client, servers: pool }))
   const known = new KnownDatacenters(pool, clock)
   return {
     of: datacenter => (known.has(datacenter) ? remotes.open(datacenter).catalog : undefined),
@@ -146,7 +146,7 @@ export function clientRemoteViews(
       return remotes.open(datacenter).views
     },
     ready: (datacenter, kind, name) => {
-      if (datacenter === '') return own(kind, name)
+      if (datacenter === '') return localReady(kind, name)
       const refreshed = known.refresh()
       const ready = (): true | Promise<boolean> => remotes.open(datacenter).ready(kind, name)
       if (known.has(datacenter)) return ready()

@@ -7,7 +7,7 @@ import type { Settings } from '../../config/index.js'
 export function selfInfo(
   { nodeName, datacenter, advertiseAddr, advertiseAddrWan, ports, server, acl }: Settings,
   nodeId: string,
-  calls: RpcServer,
+  rpcServer: RpcServer,
 ): AgentInfo {
   return {
     id: nodeId,
@@ -18,12 +18,12 @@ export function selfInfo(
     server,
     build: version,
     ...(acl.enabled && { acls: true }),
-    ports: { raft: server ? ports.server : 0, lan: calls.ports.lan, wan: server ? calls.ports.wan : 0 },
+    ports: { raft: server ? ports.server : 0, lan: rpcServer.ports.lan, wan: server ? rpcServer.ports.wan : 0 },
   }
 }
 
 /** {@link selfInfo} of a server. */
-export const selfServer = (settings: Settings, nodeId: string, calls: RpcServer): ServerInfo => ({
-  ...selfInfo(settings, nodeId, calls),
+export const selfServer = (settings: Settings, nodeId: string, rpcServer: RpcServer): ServerInfo => ({
+  ...selfInfo(settings, nodeId, rpcServer),
   server: true,
 })

@@ -2,7 +2,7 @@ import type { Catalog } from '../../catalog/index.js'
 import {
   catalogDirectory,
   createWan,
-  decorated,
+  decorateMembership,
   memberCounts,
   type ClusterMembership,
   type Membership,
@@ -15,20 +15,20 @@ import { selfServer } from './self-info.js'
 
 /** Opens a server's connection to the other datacenters. */
 export function openWan(deps: RoleDeps, catalog: Catalog, membership: () => ClusterMembership): Wan {
-  const { settings, nodeId, calls, tokens, clock, random, log, opened } = deps
+  const { settings, nodeId, rpc, tokens, clock, random, log, closers } = deps
   const { cluster } = settings
   const { addresses, autoJoin } = openAutoJoin(deps, 'wan')
   const directory: WanDirectory = catalogDirectory(catalog, cluster.reconnectTimeoutWan)
   const wan = createWan({
-    self: () => selfServer(settings, nodeId, calls.server),
+    self: () => selfServer(settings, nodeId, rpc.server),
     directory,
     catalog,
     lanServers: () =>
       membership()
         .servers()
         .map(server => ({ ...server, status: membership().statusOf(server.id) })),
-    server: calls.server,
-    client: calls.remote,
+    server: rpc.server,
+    client: rpc.remote,
     token: () => tokens.replication || tokens.agent,
     startJoin: cluster.startJoinWan,
     retryJoin: addresses,
@@ -40,7 +40,7 @@ export function openWan(deps: RoleDeps, catalog: Catalog, membership: () => Clus
     random,
     log: log.child('wan'),
   })
-  opened.add('WAN', () => {
+  closers.add('WAN', () => {
     wan.close()
   })
   return wan
@@ -48,7 +48,7 @@ export function openWan(deps: RoleDeps, catalog: Catalog, membership: () => Clus
 
 /** Extends leave and force-leave to the WAN. */
 export function withWan(membership: ClusterMembership, wan: Wan): Membership {
-  return decorated(membership, {
+  return decorateMembership(membership, {
     stats: async () => {
       const stats = await membership.stats()
       return { ...stats, serf_wan: { ...stats.serf_wan, ...memberCounts(wan.members()) } }

@@ -24,23 +24,23 @@ export interface BannerData {
   readonly files: readonly LoadedFile[]
   readonly declared: Declared
   /** Name of a service that currently resolves, for the example commands. */
-  readonly answered: string
+  readonly exampleService: string
   /** Milliseconds from process start to ready. */
-  readonly took: number
+  readonly startupMs: number
 }
 
 /**
  * Returns the startup banner: the fields of Consul's banner under the same names, a summary of the config files, and
  * two example commands that are ready to run.
  */
-export function banner(facts: BannerData): string {
-  const { settings, nodeId, declared } = facts
+export function banner(data: BannerData): string {
+  const { settings, nodeId, declared } = data
   const {
     autoEncrypt,
     tls: { internalRpc },
   } = settings
-  const served = (scheme: HttpAddress['scheme']): readonly HttpAddress[] =>
-    facts.http.filter(address => address.scheme === scheme)
+  const addressesFor = (scheme: HttpAddress['scheme']): readonly HttpAddress[] =>
+    data.http.filter(address => address.scheme === scheme)
   const checks =
     declared.checks.size
     + [...declared.services.values()].reduce((sum, { definition }) => sum + definition.checks.length, 0)
@@ -52,19 +52,19 @@ export function banner(facts: BannerData): string {
     ['Server', `${settings.server} (Bootstrap: ${settings.bootstrap || settings.bootstrapExpect === 1})`],
     [
       'Client Addr',
-      `[${settings.clientAddrs.join(' ')}] (HTTP: ${port(served('http'))}, HTTPS: ${port(served('https'))}, gRPC: -1, DNS: ${port(facts.dns)})`,
+      `[${settings.clientAddrs.join(' ')}] (HTTP: ${port(addressesFor('http'))}, HTTPS: ${port(addressesFor('https'))}, gRPC: -1, DNS: ${port(data.dns)})`,
     ],
-    ['Cluster Addr', `${settings.advertiseAddr} (LAN: ${bound(facts.cluster.lan)}, WAN: ${bound(facts.cluster.wan)})`],
+    ['Cluster Addr', `${settings.advertiseAddr} (LAN: ${bound(data.cluster.lan)}, WAN: ${bound(data.cluster.wan)})`],
     [
       'Encrypt',
-      `Gossip: ${facts.cluster.encrypted}, TLS-Outgoing: ${internalRpc.verifyOutgoing}, TLS-Incoming: ${internalRpc.verifyIncoming}, Auto-Encrypt-TLS: ${autoEncrypt.tls || autoEncrypt.allowTls}`,
+      `Gossip: ${data.cluster.encrypted}, TLS-Outgoing: ${internalRpc.verifyOutgoing}, TLS-Incoming: ${internalRpc.verifyIncoming}, Auto-Encrypt-TLS: ${autoEncrypt.tls || autoEncrypt.allowTls}`,
     ],
     ['Store', storeOf(settings)],
     [
       'Config',
-      facts.configPaths.length === 0
+      data.configPaths.length === 0
         ? 'no files'
-        : `${facts.configPaths.join(' ')} (${count(facts.files.length, 'file')}${settings.autoReloadConfig ? ', watched' : ''})`,
+        : `${data.configPaths.join(' ')} (${count(data.files.length, 'file')}${settings.autoReloadConfig ? ', watched' : ''})`,
     ],
     ['Declared', `${count(declared.services.size, 'service')}, ${count(checks, 'check')}`],
   ]
@@ -73,8 +73,8 @@ export function banner(facts: BannerData): string {
     '==> Starting muster agent...',
     ...rows.map(([name, value]) => `${name.padStart(width)}: ${value}`),
     '',
-    `==> muster agent running! Ready in ${(facts.took / 1000).toFixed(2)} s. Look next:`,
-    ...examples(facts),
+    `==> muster agent running! Ready in ${(data.startupMs / 1000).toFixed(2)} s. Look next:`,
+    ...examples(data),
     '',
     '==> Log data will now stream in as it occurs:',
     '',
@@ -99,15 +99,16 @@ function storeOf({ engine, dataDir, bootstrapExpect, etcd, advertiseAddr, ports 
   }
 }
 
-function examples({ settings, http, dns, answered }: BannerData): string[] {
+function examples({ settings, http, dns, exampleService }: BannerData): string[] {
   const lines: string[] = []
   const [firstDns] = dns
   const [firstHttp] = http
   if (firstDns !== undefined)
     lines.push(
-      `      dig @${reachable(firstDns.address)} -p ${firstDns.port} ${answered}.service.${settings.domain} SRV`,
+      `      dig @${reachable(firstDns.address)} -p ${firstDns.port} ${exampleService}.service.${settings.domain} SRV`,
     )
-  if (firstHttp !== undefined) lines.push(`      curl ${curlTarget(firstHttp)}/v1/health/service/${answered}?pretty`)
+  if (firstHttp !== undefined)
+    lines.push(`      curl ${curlTarget(firstHttp)}/v1/health/service/${exampleService}?pretty`)
   return lines
 }
 

@@ -3,7 +3,7 @@ import { Writable } from 'node:stream'
 /** Buffers log lines until released, so that the banner is printed first. */
 export class BufferedOutput extends Writable {
   readonly #target: NodeJS.WritableStream
-  #held: Buffer[] | undefined = []
+  #buffered: Buffer[] | undefined = []
 
   constructor(target: NodeJS.WritableStream) {
     super()
@@ -12,13 +12,13 @@ export class BufferedOutput extends Writable {
 
   /** Flushes the buffer and passes later lines straight through. */
   release(): void {
-    for (const chunk of this.#held ?? []) this.#target.write(chunk)
-    this.#held = undefined
+    for (const chunk of this.#buffered ?? []) this.#target.write(chunk)
+    this.#buffered = undefined
   }
 
   override _write(chunk: Buffer, _encoding: BufferEncoding, done: () => void): void {
-    if (this.#held === undefined) this.#target.write(chunk)
-    else this.#held.push(chunk)
+    if (this.#buffered === undefined) this.#target.write(chunk)
+    else this.#buffered.push(chunk)
     done()
   }
 }

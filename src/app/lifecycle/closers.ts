@@ -4,7 +4,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 /** Closes resources in reverse order of opening. If one fails to close, the rest are still closed. */
 export class Closers {
   readonly #log: Logger
-  readonly #open: { readonly name: string; readonly close: () => unknown }[] = []
+  readonly #resources: { readonly name: string; readonly close: () => unknown }[] = []
   #closing: Promise<void> | undefined
 
   constructor(log: Logger) {
@@ -12,7 +12,7 @@ export class Closers {
   }
 
   add(name: string, close: () => unknown): void {
-    this.#open.push({ name, close })
+    this.#resources.push({ name, close })
   }
 
   close(): Promise<void> {
@@ -21,7 +21,7 @@ export class Closers {
   }
 
   async #closeAll(): Promise<void> {
-    for (const { name, close } of this.#open.reverse()) {
+    for (const { name, close } of this.#resources.reverse()) {
       try {
         await close()
       } catch (error) {

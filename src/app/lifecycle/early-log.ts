@@ -1,7 +1,7 @@
 import type { Logger, LogLevel } from '../../lib/telemetry/index.js'
 
 type Line = readonly [
-  part: string,
+  component: string,
   level: LogLevel,
   message: string,
   fields: Readonly<Record<string, unknown>> | undefined,
@@ -12,16 +12,16 @@ export class EarlyLog {
   readonly #lines: Line[] = []
   #target: Logger | undefined
 
-  child(part: string): Logger {
+  child(component: string): Logger {
     const write =
       (level: LogLevel) =>
       (message: string, fields?: Readonly<Record<string, unknown>>): void => {
-        if (this.#target === undefined) this.#lines.push([part, level, message, fields])
-        else this.#target.child(part)[level](message, fields)
+        if (this.#target === undefined) this.#lines.push([component, level, message, fields])
+        else this.#target.child(component)[level](message, fields)
       }
-    const takesDebug = (): boolean => this.#target?.takesDebug ?? true
+    const takesDebug = (): boolean => this.#target?.isDebugEnabled ?? true
     return {
-      get takesDebug() {
+      get isDebugEnabled() {
         return takesDebug()
       },
       trace: write('trace'),
@@ -33,9 +33,9 @@ export class EarlyLog {
     }
   }
 
-  handOver(target: Logger): void {
+  flushTo(target: Logger): void {
     this.#target = target
-    for (const [part, level, message, fields] of this.#lines) target.child(part)[level](message, fields)
+    for (const [component, level, message, fields] of this.#lines) target.child(component)[level](message, fields)
     this.#lines.length = 0
   }
 }

@@ -5,7 +5,7 @@ import { errorMessage } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { Daemon } from '../daemon.js'
 
-export type StopReason = 'left' | 'stopped' | 'gave up' | 'anew'
+export type StopReason = 'left' | 'stopped' | 'aborted' | 'restart'
 
 const stopSignals = ['SIGINT', 'SIGTERM', 'SIGUSR2'] as const
 type StopSignal = (typeof stopSignals)[number]
@@ -19,8 +19,8 @@ const announceTimeoutMs = 8000
  * beginning, including during startup.
  */
 export class Lifecycle {
-  readonly #ended = deferred<StopReason>()
-  readonly ended: Promise<StopReason> = this.#ended.promise
+  readonly #stopRequested = deferred<StopReason>()
+  readonly stopRequested: Promise<StopReason> = this.#stopRequested.promise
   /** Aborted on a second stop request, to skip all remaining waits. */
   readonly forced = new AbortController()
   readonly #log: Logger
@@ -36,26 +36,26 @@ export class Lifecycle {
         this.#reload()
       },
       stop: signal => {
-        this.#stop(signal)
+        this.#onStopSignal(signal)
       },
       abort: () => {
         // A second signal during startup: nothing needs closing yet.
         if (this.#daemon === undefined) process.exit(1)
         this.forced.abort()
-        this.end('gave up')
+        this.requestStop('aborted')
       },
     })
   }
 
   /** Marks the agent as running and handles the requests received during startup. */
-  running(daemon: Pick<Daemon, 'agent' | 'membership'>): void {
+  markRunning(daemon: Pick<Daemon, 'agent' | 'membership'>): void {
     this.#daemon = daemon
     if (this.#pending.reload) this.#reload()
-    if (this.#pending.stop !== undefined) this.#stop(this.#pending.stop)
+    if (this.#pending.stop !== undefined) this.#onStopSignal(this.#pending.stop)
   }
 
-  end(how: StopReason): void {
-    this.#ended.resolve(how)
+  requestStop(reason: StopReason): void {
+    this.#stopRequested.resolve(reason)
   }
 
   close(): void {
@@ -82,10 +82,10 @@ export class Lifecycle {
         error: failure,
       })
     else agent.prepareRestart()
-    this.end('stopped')
+    this.requestStop('stopped')
   }
 
-  #stop(signal: StopSignal): void {
+  #onStopSignal(signal: StopSignal): void {
     if (this.#daemon === undefined) {
       this.#pending.stop = signal
       return
@@ -98,15 +98,15 @@ export class Lifecycle {
     const leaves = signal === 'SIGINT' ? !agent.settings.skipLeaveOnInterrupt : agent.settings.leaveOnTerminate
     this.#log.info(leaves ? 'leaving and stopping' : 'stopping', { signal })
     if (!leaves) {
-      this.end('stopped')
+      this.requestStop('stopped')
       return
     }
     systemClock.after(leaveTimeoutMs, () => {
-      this.end('gave up')
+      this.requestStop('aborted')
     })
     agent.leave().catch((error: unknown) => {
       this.#log.error('failed to leave the cluster', { error: errorMessage(error) })
-      this.end('gave up')
+      this.requestStop('aborted')
     })
   }
 }

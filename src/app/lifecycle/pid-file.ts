@@ -37,12 +37,12 @@ function runningOwner(path: string): number | undefined {
 }
 
 function readPid(path: string): number | undefined {
-  const pid = Number(textOf(path)?.trim())
+  const pid = Number(tryRead(path)?.trim())
   return Number.isSafeInteger(pid) && pid > 0 ? pid : undefined
 }
 
 /** @throws MusterError NOT_A_FILE, because writing to a pipe would block forever */
-function textOf(path: string): string | undefined {
+function tryRead(path: string): string | undefined {
   try {
     return readSmallFile(path)
   } catch (error) {
@@ -53,6 +53,6 @@ function textOf(path: string): string | undefined {
 
 /** Whether the process runs the same executable with an `agent` argument. False if /proc is unavailable. */
 function isAgent(pid: number): boolean {
-  const words = tryReadFile(`/proc/${pid}/cmdline`)?.split('\0') ?? []
-  return words.includes('agent') && words.some(word => basename(word) === basename(process.argv[1] ?? ''))
+  const args = tryReadFile(`/proc/${pid}/cmdline`)?.split('\0') ?? []
+  return args.includes('agent') && args.some(arg => basename(arg) === basename(process.argv[1] ?? ''))
 }

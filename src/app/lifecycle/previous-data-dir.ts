@@ -21,9 +21,9 @@ export function previousDataDirs(
   flag: string | undefined,
 ): readonly string[] {
   if (flag !== undefined) return [settings?.dataDir ?? flag]
-  const named = (file: LoadedFile): string | undefined =>
+  const dataDirIn = (file: LoadedFile): string | undefined =>
     /\bdata_dir["']?\s*[:=]?\s*["']([^"'\n]+)/i.exec(file.hash === '' ? '' : (tryReadFile(file.path) ?? ''))?.[1]
-  const all = [readPointer(paths), ...files.map(named).reverse(), settings?.dataDir, 'muster-data']
+  const all = [readPointer(paths), ...files.map(dataDirIn).reverse(), settings?.dataDir, 'muster-data']
   const existing = all.flatMap(dir => (dir !== undefined && fs.existsSync(path.join(dir, 'config')) ? dir : []))
   return [...new Set(existing)]
 }

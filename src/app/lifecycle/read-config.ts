@@ -29,7 +29,7 @@ export interface StartConfig {
   readonly paths: readonly string[]
   readonly format: ConfigFormat | undefined
   /** Supplies the IDs of services not declared in files, once the agent exists. Checks in files may refer to them. */
-  knownServices(ids: () => Iterable<string>): void
+  setKnownServices(ids: () => Iterable<string>): void
   /** The configuration that a restart would load if the data directory had this history. Changes nothing. */
   preview(history: AgentHistory): ConfigLoad
   /** Starts persisting the last good contents of files. Call it once the data directory is locked. */
@@ -59,19 +59,19 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
       ...(format !== undefined && { format }),
       ...(flagIsSet(flags, expandEnvFlag.name) && { expandFrom: process.env }),
     })
-  const attempt = (persistence?: Persistence): Attempt => {
+  const attempt = (persistence?: Persistence): LoadAttempt => {
     const registered = persistence?.restore().services.map(({ id }) => id) ?? []
     known = () => registered
-    const late = new BufferedLastGood(persistence?.lastGood.all() ?? [])
-    const source = open(late)
-    return { source, late, load: source.load(), persistence }
+    const bufferedLastGood = new BufferedLastGood(persistence?.lastGood.all() ?? [])
+    const source = open(bufferedLastGood)
+    return { source, bufferedLastGood, load: source.load(), persistence }
   }
   const first = attempt()
   const isDev = flagIsSet(flags, 'dev')
-  const given = flagValue(flags, 'data-dir')
-  const dataDirs = isDev || isClean(first.load) ? [] : previousDataDirs(paths, first.load, given)
+  const dataDirFlag = flagValue(flags, 'data-dir')
+  const dataDirs = isDev || isClean(first.load) ? [] : previousDataDirs(paths, first.load, dataDirFlag)
   const restored = restore(dataDirs, dataDir => attempt(openDataDir(dataDir, clock, log)))
-  const { source, late, load } = restored ?? first
+  const { source, bufferedLastGood, load } = restored ?? first
   if (!load.mayStart || load.settings === undefined) throw new ConfigRejectedError(load)
   const { dataDir } = load.settings
   const persistence =
@@ -83,20 +83,20 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
     paths,
     format,
     initial: { load, at, took: clock.monotonic() - startedAt },
-    knownServices: ids => {
+    setKnownServices: ids => {
       known = ids
     },
     preview: history => open(new BufferedLastGood(persistence.lastGood.all()), () => history).load(),
     persistLastGood: () => {
-      late.become(persistence.lastGood)
-      if (!isDev && given === undefined) recordDataDir(paths, load, log)
+      bufferedLastGood.flushTo(persistence.lastGood)
+      if (!isDev && dataDirFlag === undefined) recordDataDir(paths, load, log)
     },
   }
 }
 
-interface Attempt {
+interface LoadAttempt {
   readonly source: ConfigSource
-  readonly late: BufferedLastGood
+  readonly bufferedLastGood: BufferedLastGood
   readonly load: ConfigLoad
   readonly persistence: Persistence | undefined
 }
@@ -105,7 +105,7 @@ interface Attempt {
  * Loads the files with the last good contents of each directory in turn, and skips those whose settings name
  * another one. A load that cannot start ends the search, since a later directory has older settings.
  */
-function restore(dataDirs: readonly string[], attemptIn: (dataDir: string) => Attempt): Attempt | undefined {
+function restore(dataDirs: readonly string[], attemptIn: (dataDir: string) => LoadAttempt): LoadAttempt | undefined {
   for (const dataDir of dataDirs) {
     const attempt = attemptIn(dataDir)
     const { mayStart, settings } = attempt.load
@@ -159,7 +159,7 @@ class BufferedLastGood implements LastGoodStore {
   }
 
   /** Flushes to the real store and removes its entries for files that were not set again. */
-  become(store: LastGoodStore): void {
+  flushTo(store: LastGoodStore): void {
     this.#store = store
     const known = new Map(store.all().map(({ path, text }) => [path, text]))
     for (const path of known.keys()) if (!this.#buffered?.has(path)) store.set(path, undefined)

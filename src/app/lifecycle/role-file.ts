@@ -31,7 +31,7 @@ export const readHistory = (dataDir: string): AgentHistory => ({
 })
 
 /** Returns the addresses through which the agent joined as a client agent, if any. */
-export const joinedThrough = (dataDir: string): readonly string[] => readSavedRole(dataDir).joined
+export const savedJoinAddresses = (dataDir: string): readonly string[] => readSavedRole(dataDir).joined
 
 /** An unreadable file counts as empty. */
 function readSavedRole(dataDir: string): SavedRole {
@@ -50,7 +50,7 @@ function readSavedRole(dataDir: string): SavedRole {
  * Persists the client role, which the agent keeps even after it leaves.
  * @throws MusterError DATA_DIR
  */
-export const becomeClient = (dataDir: string, joined: readonly string[]): void => {
+export const persistClientRole = (dataDir: string, joined: readonly string[]): void => {
   writeRoleFile(dataDir, { role: 'client', joined })
 }
 
@@ -59,22 +59,22 @@ export const becomeClient = (dataDir: string, joined: readonly string[]): void =
  * default is not recorded.
  * @throws MusterError DATA_DIR
  */
-export function rememberRole({ dataDir, dev, server, lone, cluster }: Settings): void {
-  if (dev || dataDir === '' || lone) return
+export function persistRole({ dataDir, dev, server, hasNoRole, cluster }: Settings): void {
+  if (dev || dataDir === '' || hasNoRole) return
   // A lookup may hold secrets, and must stop running once it is removed from the configuration.
   const configured = [...cluster.startJoin, ...cluster.retryJoin.filter(entry => !isLookup(entry))]
   writeRoleFile(
     dataDir,
     server
       ? { role: 'server', joined: [] }
-      : { role: 'client', joined: configured.length > 0 ? configured : joinedThrough(dataDir) },
+      : { role: 'client', joined: configured.length > 0 ? configured : savedJoinAddresses(dataDir) },
   )
 }
 
 /** Writes the role file if it changed. The write is durable on return, because the agent then acts in that role. */
-function writeRoleFile(dataDir: string, told: SavedRole): void {
+function writeRoleFile(dataDir: string, saved: SavedRole): void {
   const file = path.join(dataDir, roleFile)
-  const text = `${JSON.stringify(told)}\n`
+  const text = `${JSON.stringify(saved)}\n`
   try {
     if (readSmallFile(file) !== text) replaceFileSync(file, text)
   } catch (cause) {

@@ -6,7 +6,7 @@ import { report, type Settings } from '../../config/index.js'
 import { createLogHub, type Logger, type LogHub } from '../../lib/telemetry/index.js'
 import { banner } from './banner.js'
 import { startDaemon, type Daemon } from '../daemon.js'
-import { goBack, isClusterOnlyError } from '../roles/back-to-single-server.js'
+import { revertToSingleServer, isClusterOnlyError } from '../roles/revert-to-single-server.js'
 import { MoveFailures } from '../roles/move-failures.js'
 import { EarlyLog } from './early-log.js'
 import { BufferedOutput } from './buffered-output.js'
@@ -34,7 +34,7 @@ export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number
   try {
     for (;;) {
       const outcome = await runOnce(flags, io, { manager, moveFailures })
-      if (outcome !== 'anew') return outcome
+      if (outcome !== 'restart') return outcome
     }
   } finally {
     manager.close()
@@ -42,29 +42,29 @@ export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number
 }
 
 /** State that survives an in-process restart in another role. */
-interface AcrossRestarts {
+interface ProcessState {
   readonly manager: ServiceManager
   readonly moveFailures: MoveFailures
 }
 
 /** Runs the agent once. Resolves with the exit code, or 'restart' if the agent must restart in another role. */
-async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: AcrossRestarts): Promise<number | 'anew'> {
+async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): Promise<number | 'restart'> {
   const { manager, moveFailures } = shared
-  const early = new EarlyLog()
-  const lifecycle = new Lifecycle(early.child('agent'))
-  const config = tryConfig(flags, early, io)
+  const earlyLog = new EarlyLog()
+  const lifecycle = new Lifecycle(earlyLog.child('agent'))
+  const config = tryReadConfig(flags, earlyLog, io)
   if (config === undefined) {
     lifecycle.close()
     return 1
   }
   const { settings } = config
   const output = new BufferedOutput(process.stdout)
-  const logs = tryLog(config, output, io)
+  const logs = tryOpenLog(config, output, io)
   if (logs === undefined) {
     lifecycle.close()
     return 1
   }
-  early.handOver(logs.root)
+  earlyLog.flushTo(logs.root)
   let removePidFile: (() => void) | undefined
   let started = false
   try {
@@ -78,18 +78,18 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: AcrossRestarts)
       clock: systemClock,
       random: Math.random,
       stop: () => {
-        lifecycle.end('left')
+        lifecycle.requestStop('left')
       },
-      startAnew: () => {
-        lifecycle.end('anew')
+      restart: () => {
+        lifecycle.requestStop('restart')
       },
-      giveUp: error => {
+      onFatal: error => {
         printError(error, io)
-        lifecycle.end('gave up')
+        lifecycle.requestStop('aborted')
       },
     })
     started = true
-    lifecycle.running(daemon)
+    lifecycle.markRunning(daemon)
     if (!settings.log.json) io.out(bannerOf(daemon, config))
     output.release()
     logs.root.child('agent').info('muster agent running!')
@@ -98,7 +98,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: AcrossRestarts)
     return await untilStopped(daemon, logs, lifecycle)
   } catch (error) {
     output.release()
-    if (isClusterOnlyError(error) && goBack({ config, logs, moveFailures }, error)) return 'anew'
+    if (isClusterOnlyError(error) && revertToSingleServer({ config, logs, moveFailures }, error)) return 'restart'
     printError(error, io)
     return 1
   } finally {
@@ -117,9 +117,9 @@ function ignoreOutputErrors(): void {
   }
 }
 
-function tryConfig(flags: ParsedFlags, early: EarlyLog, io: DaemonIo): StartConfig | undefined {
+function tryReadConfig(flags: ParsedFlags, earlyLog: EarlyLog, io: DaemonIo): StartConfig | undefined {
   try {
-    return readStartConfig(flags, systemClock, early.child('config'))
+    return readStartConfig(flags, systemClock, earlyLog.child('config'))
   } catch (error) {
     if (!(error instanceof ConfigRejectedError)) {
       if (error instanceof MusterError && error.code === 'USAGE') throw error
@@ -133,7 +133,7 @@ function tryConfig(flags: ParsedFlags, early: EarlyLog, io: DaemonIo): StartConf
   }
 }
 
-function tryLog(config: StartConfig, stream: BufferedOutput, io: DaemonIo): LogHub | undefined {
+function tryOpenLog(config: StartConfig, stream: BufferedOutput, io: DaemonIo): LogHub | undefined {
   try {
     return openLog(config, stream, io)
   } catch (error) {
@@ -184,8 +184,8 @@ const bannerOf = ({ agent, nodeId, http, dns, cluster }: Daemon, { settings }: S
     configPaths: agent.configPaths,
     files: agent.files,
     declared: agent.declared,
-    answered: exampleService(agent),
-    took: performance.now(),
+    exampleService: exampleService(agent),
+    startupMs: performance.now(),
   })
 
 /** Returns a declared service that has no critical check, or `consul`. */
@@ -196,17 +196,17 @@ function exampleService(agent: Daemon['agent']): string {
   return healthy?.definition.name ?? 'consul'
 }
 
-async function untilStopped(daemon: Daemon, logs: LogHub, lifecycle: Lifecycle): Promise<number | 'anew'> {
+async function untilStopped(daemon: Daemon, logs: LogHub, lifecycle: Lifecycle): Promise<number | 'restart'> {
   const log = logs.root.child('agent')
-  const how = await lifecycle.ended
-  if (how === 'anew') {
+  const reason = await lifecycle.stopRequested
+  if (reason === 'restart') {
     await daemon.close()
-    return how
+    return reason
   }
-  if (how === 'left') await drain(daemon.agent.settings.leaveDrainTime, log, lifecycle.forced.signal)
+  if (reason === 'left') await drain(daemon.agent.settings.leaveDrainTime, log, lifecycle.forced.signal)
   await daemon.close()
   log.info('stopped')
-  return how === 'left' && !lifecycle.forced.signal.aborted ? 0 : 1
+  return reason === 'left' && !lifecycle.forced.signal.aborted ? 0 : 1
 }
 
 /** Keeps serving for a while after this node has left, so that clients that still query it get responses. */

@@ -3,16 +3,16 @@ import type { Clock } from '../../lib/async/clock.js'
 import { expiriesOf, type CertificateReloader } from '../../lib/tls/index.js'
 import type { ProblemSource } from './problem-list.js'
 
-type Listener = 'https' | 'internalRpc'
+type TlsListenerKey = 'https' | 'internalRpc'
 
 /** The certificates and CAs that the listeners use now, if they expire soon. */
 export function certificateProblems(
-  reloaders: Readonly<Record<Listener, CertificateReloader>>,
+  reloaders: Readonly<Record<TlsListenerKey, CertificateReloader>>,
   tls: () => Settings['tls'],
   clock: Clock,
 ): ProblemSource {
   const parsed = new WeakMap<object, ReturnType<typeof expiriesOf>>()
-  const of = (listener: Listener) => {
+  const problemsFor = (listener: TlsListenerKey) => {
     const { options } = reloaders[listener]
     const { ca, cert } = options
     const expiries =
@@ -21,5 +21,9 @@ export function certificateProblems(
     return expiries(clock.now())
   }
   // Both listeners often have the same files.
-  return () => [...new Map([...of('https'), ...of('internalRpc')].map(one => [one.subject + one.cause, one])).values()]
+  return () => [
+    ...new Map(
+      [...problemsFor('https'), ...problemsFor('internalRpc')].map(one => [one.subject + one.cause, one]),
+    ).values(),
+  ]
 }

@@ -4,7 +4,7 @@ import type { Problem } from '../../lib/problem.js'
 import { orNone } from '../../lib/text/or-none.js'
 import type { ProblemSource } from './problem-list.js'
 
-const shown = (value: unknown): string => (orNone(value) === value ? JSON.stringify(value) : 'none')
+const formatValue = (value: unknown): string => (orNone(value) === value ? JSON.stringify(value) : 'none')
 
 /** The diagnostics of the last reload, and the settings that wait for a restart. */
 export const configProblems =
@@ -27,7 +27,7 @@ export const configProblems =
     const waiting = needsRestart.map(({ key, running, written, since }): Problem => ({
       code: 'restart-required',
       subject: key,
-      cause: `running with ${shown(running)}, but the file specifies ${shown(written)}`,
+      cause: `running with ${formatValue(running)}, but the file specifies ${formatValue(written)}`,
       remedy: 'restart the agent to apply it',
       since,
     }))

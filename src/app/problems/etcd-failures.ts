@@ -24,14 +24,14 @@ export class EtcdFailures {
       if (this.#span === undefined) return
       this.#span = undefined
       this.#reasons.clear()
-      this.#log.over()
+      this.#log.reset()
       return
     }
     const now = this.#clock.monotonic()
     this.#span = { first: this.#span?.first ?? now, last: now }
     this.#reasons.set(endpoint, error)
     if (now - this.#span.first >= reportAfterMs)
-      this.#log.tell('warn', 'cannot use etcd; retrying', endpoint + error, { endpoint, error, hint: remedyFor(error) })
+      this.#log.log('warn', 'cannot use etcd; retrying', endpoint + error, { endpoint, error, hint: remedyFor(error) })
   }
 
   problems(): readonly Problem[] {

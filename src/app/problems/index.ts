@@ -13,7 +13,7 @@ import { deniedSyncProblems, syncLagProblems, unsavedProblems } from './sync-pro
 import { templateProblems } from './template-problems.js'
 import { viewProblems } from './view-problems.js'
 
-interface AgentParts extends Pick<RoleDeps, 'settings' | 'views' | 'previous' | 'clock'> {
+interface AgentProblemsDeps extends Pick<RoleDeps, 'settings' | 'views' | 'previousStore' | 'clock'> {
   readonly agent: Agent
   readonly config: StartConfig
   readonly certificates: AgentCertificates
@@ -22,18 +22,18 @@ interface AgentParts extends Pick<RoleDeps, 'settings' | 'views' | 'previous' | 
 }
 
 /** Returns the problem sources that every agent has. A role adds its own when it opens. */
-export function agentProblems(parts: AgentParts): readonly ProblemSource[] {
-  const { agent, settings, clock } = parts
+export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[] {
+  const { agent, settings, clock } = deps
   return [
     configProblems(agent),
-    certificateProblems(parts.certificates, () => agent.settings.tls, clock),
+    certificateProblems(deps.certificates, () => agent.settings.tls, clock),
     deniedSyncProblems(agent),
     syncLagProblems(agent),
-    unsavedProblems(parts.config.persistence, settings.dataDir),
-    templateProblems(parts.templates),
+    unsavedProblems(deps.config.persistence, settings.dataDir),
+    templateProblems(deps.templates),
     sourceProblems(agent),
-    viewProblems(parts.views.all, settings.datacenter, clock),
-    unusedCatalogProblems(parts.previous),
-    moveProblems(parts.moveFailures, settings.nodeName),
+    viewProblems(deps.views.all, settings.datacenter, clock),
+    unusedCatalogProblems(deps.previousStore),
+    moveProblems(deps.moveFailures, settings.nodeName),
   ]
 }

@@ -1,5 +1,5 @@
 import type { Catalog } from '../../catalog/index.js'
-import { serverReadiness, type ServerFacts } from '../../cluster/index.js'
+import { serverReadiness, type ServerReadinessInput } from '../../cluster/index.js'
 import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import type { ProblemSource } from './problem-list.js'
 
@@ -8,14 +8,14 @@ const nearQuota = 0.8
 
 /** Why a server cannot write. */
 export const readinessProblems =
-  (facts: () => ServerFacts, datacenter: string): ProblemSource =>
+  (facts: () => ServerReadinessInput, datacenter: string): ProblemSource =>
   () => {
-    const now = facts()
-    const readiness = serverReadiness(now)
+    const current = facts()
+    const readiness = serverReadiness(current)
     if (readiness.writable) return []
     const { reason, hint: remedy, since } = readiness
-    const isOnlyFull = serverReadiness({ ...now, full: false }).writable
-    const cause = [reason, ...(isOnlyFull ? [] : (now.lookupFailures ?? []))].join('; ')
+    const isOnlyFull = serverReadiness({ ...current, isQuotaExhausted: false }).writable
+    const cause = [reason, ...(isOnlyFull ? [] : (current.lookupFailures ?? []))].join('; ')
     return [
       { subject: datacenter, cause, remedy, ...(isOnlyFull ? { code: 'etcd-full' } : { code: 'no-leader', since }) },
     ]
@@ -35,18 +35,18 @@ export const etcdProcessProblems =
 export const quotaProblems =
   (size: () => number | undefined, quota: number): ProblemSource =>
   () => {
-    const share = (size() ?? 0) / quota
-    if (share <= nearQuota) return []
-    const cause = `etcd has used ${Math.round(share * 100)}% of its quota`
+    const usage = (size() ?? 0) / quota
+    if (usage <= nearQuota) return []
+    const cause = `etcd has used ${Math.round(usage * 100)}% of its quota`
     const remedy = 'delete unused keys, or raise the quota on all servers and restart them one at a time'
     return [{ code: 'etcd-near-quota', subject: 'store.etcd.quota', cause, remedy }]
   }
 
 /** Whether the last round of ACL replication from the primary datacenter failed. */
 export const replicationProblems =
-  (catalog: Pick<Catalog, 'aclCopies'>, primary: string): ProblemSource =>
+  (catalog: Pick<Catalog, 'aclReplication'>, primary: string): ProblemSource =>
   () => {
-    const { lastError = 0, lastSuccess = 0, reason = '' } = catalog.aclCopies.get(primary) ?? {}
+    const { lastError = 0, lastSuccess = 0, reason = '' } = catalog.aclReplication.get(primary) ?? {}
     if (lastError <= lastSuccess) return []
     const cause = `changes to its ACLs, revocations included, do not arrive here: ${reason}`
     const remedy = 'check the connection to that datacenter, and that the replication token has acl = "write"'

@@ -8,14 +8,14 @@ const maxAgeMs = 10_000
 
 /** @param views by datacenter; '' is the local one */
 export const viewProblems =
-  (views: ReadonlyMap<string, Pick<Views, 'age'>>, own: string, clock: Clock): ProblemSource =>
+  (views: ReadonlyMap<string, Pick<Views, 'age'>>, localDatacenter: string, clock: Clock): ProblemSource =>
   () =>
     [...views].flatMap(([datacenter, view]): Problem | [] => {
       const age = view.age()
       if (age < maxAgeMs || !Number.isFinite(age)) return []
       return {
         code: 'views-stale',
-        subject: datacenter || own,
+        subject: datacenter || localDatacenter,
         cause: `DNS and blocking queries are served from data that is ${Math.round(age / 1000)} s old`,
         remedy: 'check that the servers of this datacenter are reachable and have a leader',
         since: clock.now() - age,

@@ -10,31 +10,31 @@ import {
   serversFile,
   upstreams,
 } from '../../cluster/index.js'
-import { joinedThrough } from '../lifecycle/role-file.js'
+import { savedJoinAddresses } from '../lifecycle/role-file.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import { openClientDns } from '../cluster/client-dns.js'
-import type { Role, RoleDeps } from './role.js'
+import type { AgentRole, RoleDeps } from './role.js'
 import { selfInfo } from '../cluster/self-info.js'
 
 /** Opens the role of a client agent, which stores no catalog and queries the servers. */
-export async function clientRole(deps: RoleDeps): Promise<Role> {
-  const { settings, calls, clock, log, opened } = deps
+export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
+  const { settings, rpc, clock, log, closers } = deps
   const pool = await openPool(deps)
   const permissions = openPermissions(deps, pool)
   const membership = openMembership(deps, pool, () => persisted?.discard())
   const views = deps.views.open('', {
-    ...{ rpc: calls.client, servers: pool, clock, log: log.child('views') },
+    ...{ rpc: rpc.client, servers: pool, clock, log: log.child('views') },
     // The server learns of a revocation before this agent's token cache does.
     onDenied: () => permissions?.refreshSoon(deps.tokens.dns),
   })
-  opened.add('views', () => {
+  closers.add('views', () => {
     views.close()
   })
   const catalog = await Catalog.open({ store: views.store, clock })
-  opened.add('catalog', () => {
+  closers.add('catalog', () => {
     catalog.close()
   })
   const { persisted, ...dns } = openClientDns(deps, { pool, views, permissions })
@@ -44,19 +44,19 @@ export async function clientRole(deps: RoleDeps): Promise<Role> {
   return {
     catalog,
     membership,
-    standing: membership,
-    target: remoteSyncTarget(pool),
+    readiness: membership,
+    syncTarget: remoteSyncTarget(pool),
     alwaysCurrent: true,
-    alone: false,
+    isSingleServer: false,
     ...(permissions && { callers: permissions }),
     forward: {
-      servers: upstreams(calls.client, pool, clock),
+      servers: upstreams(rpc.client, pool, clock),
       views,
-      owner: node => nodeAgentUpstream(membership, calls.anyone, node),
+      owner: node => nodeAgentUpstream(membership, rpc.anyAgent, node),
     },
-    places: {
-      get own() {
-        return coordinates.own
+    coordinates: {
+      get local() {
+        return coordinates.local
       },
       ofDatacenters: () => [],
     },
@@ -67,7 +67,7 @@ export async function clientRole(deps: RoleDeps): Promise<Role> {
       log: log.child('events'),
     }),
     ...dns,
-    begin: async () => {
+    start: async () => {
       await membership.start()
       coordinates.start()
     },
@@ -76,29 +76,29 @@ export async function clientRole(deps: RoleDeps): Promise<Role> {
 
 /** Returns a resolver that fetches token permissions from the servers; undefined if ACLs are disabled. */
 function openPermissions(
-  { settings: { acl }, calls, refusals, clock, opened }: RoleDeps,
+  { settings: { acl }, rpc, denials, clock, closers }: RoleDeps,
   pool: ServerPool,
 ): RemoteTokenResolver | undefined {
   const { enabled, ttl, downPolicy, defaultPolicy } = acl
   if (!enabled) return undefined
   const permissions = new RemoteTokenResolver({ ttl, downPolicy, defaultPolicy, pool, clock })
-  calls.access.decideBy(permissions)
+  rpc.access.setResolver(permissions)
   const reports = new DenialReporter({ pool, secretOf: accessor => permissions.secretOf(accessor), clock })
-  opened.add('denial reports', () => {
+  closers.add('denial reports', () => {
     reports.close()
   })
-  refusals.follow(reports.add)
+  denials.setListener(reports.add)
   return permissions
 }
 
 /** Opens the server pool with the servers known at the last shutdown. */
-async function openPool({ settings, nodeId, tokens, calls, clock, log, opened }: RoleDeps): Promise<ServerPool> {
+async function openPool({ settings, nodeId, tokens, rpc, clock, log, closers }: RoleDeps): Promise<ServerPool> {
   const file = serversFile(settings.dataDir, clock, log.child('cluster'))
-  opened.add('list of servers', () => file.close())
+  closers.add('list of servers', () => file.close())
   return new ServerPool({
     agentId: nodeId,
     initial: await file.read(),
-    rpc: calls.client,
+    rpc: rpc.client,
     token: () => tokens.agent,
     clock,
     changed: servers => {
@@ -108,33 +108,33 @@ async function openPool({ settings, nodeId, tokens, calls, clock, log, opened }:
 }
 
 function openMembership(deps: RoleDeps, pool: ServerPool, onLeft: () => void): ClientMembership {
-  const { settings, nodeId, calls, clock, random, log, opened, serversChanged, giveUp } = deps
+  const { settings, nodeId, rpc, clock, random, log, closers, serversChanged, onFatal } = deps
   const { cluster, dataDir } = settings
-  const self = () => selfInfo(settings, nodeId, calls.server)
+  const self = () => selfInfo(settings, nodeId, rpc.server)
   const { addresses, autoJoin } = openAutoJoin(deps, 'lan')
   const membership = new ClientMembership({
     self,
     pool,
     probeKey: openProbeKey(deps),
-    anyone: calls.anyone,
-    server: calls.server,
+    anyAgent: rpc.anyAgent,
+    server: rpc.server,
     port: settings.ports.serfLan,
     startJoin: cluster.startJoin,
-    retryJoin: cluster.startJoin.length + cluster.retryJoin.length > 0 ? addresses : joinedThrough(dataDir),
+    retryJoin: cluster.startJoin.length + cluster.retryJoin.length > 0 ? addresses : savedJoinAddresses(dataDir),
     autoJoin,
     retryInterval: cluster.retryInterval,
     retryMax: cluster.retryMax,
-    onServers: serversChanged,
+    onConnected: serversChanged,
     onLeft,
-    onAbandoned: giveUp,
+    onJoinExhausted: onFatal,
     clock,
     random,
     log: log.child('cluster'),
   })
-  opened.add('membership', () => membership.close())
+  closers.add('membership', () => membership.close())
   deps.problems.add(() => membership.problems())
   const monitor = pool.monitor({ members: () => membership.members().length, log: log.child('cluster') })
-  opened.add('server monitor', () => {
+  closers.add('server monitor', () => {
     monitor.close()
   })
   return membership

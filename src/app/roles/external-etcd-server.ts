@@ -3,18 +3,18 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { TlsFiles } from '../../lib/net/certificates/tls-settings.js'
 import { expiriesOf, readTlsFiles, type KeyMaterial } from '../../lib/tls/index.js'
 import { EtcdFailures } from '../problems/etcd-failures.js'
-import { openSharedCatalog, openQuorum, statusSourceFrom } from './shared-catalog.js'
+import { openSharedCatalog, openQuorum, readinessSourceFrom } from './shared-catalog.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
 import type { RoleDeps } from './role.js'
-import type { ServerKind } from './server-role.js'
+import type { ServerBackend } from './server-role.js'
 
 /** A server backed by an external etcd, through which it also discovers the other servers. */
-export function externalKind(deps: RoleDeps): ServerKind {
+export function externalEtcdBackend(deps: RoleDeps): ServerBackend {
   const { settings } = deps
   const { endpoints, caFile, certFile, keyFile, user, password } = settings.etcd
   const { ca, pair } = readEtcdTls({ caFile, caPath: '', certFile, keyFile })
   const tls = { ...(ca !== undefined && { ca: ca.join('') }), ...pair }
-  const full = { is: false }
+  const quota = { isExhausted: false }
   const failures = new EtcdFailures(deps.clock, deps.log.child('store'))
   const expiries = expiriesOf({ ca, cert: pair?.cert }, settings.etcd)
   deps.problems.add(
@@ -29,24 +29,24 @@ export function externalKind(deps: RoleDeps): ServerKind {
   }
   const store = openSharedStore(
     deps,
-    full,
+    quota,
     connection,
     sharedPeers(deps, () => catalog),
   )
-  deps.opened.add('store', () => store.close())
+  deps.closers.add('store', () => store.close())
   const catalog: Catalog = openSharedCatalog(deps, Promise.resolve(store))
   const quorum = openQuorum(deps, catalog)
-  const standing = statusSourceFrom(deps, () => ({
+  const readiness = readinessSourceFrom(deps, () => ({
     // The external etcd elects its own Raft leader, so a server knows only whether etcd responds.
     state: undefined,
-    led: true,
-    silence: quorum.silence,
+    hasLeader: true,
+    msSinceQuorum: quorum.msSinceContact,
     loaded: catalog.loaded,
-    full: full.is,
+    isQuotaExhausted: quota.isExhausted,
     now: deps.clock.now(),
-    heard: [deps.nodeId],
+    reachable: [deps.nodeId],
   }))
-  return { store: 'shared', catalog, standing, begin: () => Promise.resolve(), lastContact: () => quorum.age }
+  return { store: 'shared', catalog, readiness, start: () => Promise.resolve(), lastContact: () => quorum.age }
 }
 
 function readEtcdTls(files: TlsFiles): KeyMaterial {

@@ -2,7 +2,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 
 /** An error is persistent after this many attempts in a row, or once the server has been unavailable for this long. */
-const lasting = { attempts: 3, ms: 15_000 }
+const persistentAfter = { attempts: 3, ms: 15_000 }
 /** How long a server rejects other servers after a reverted move. It doubles, because each move causes downtime. */
 const retryMs = { first: 60_000, max: 3_600_000 }
 
@@ -10,7 +10,7 @@ export interface MoveFailure {
   readonly cause: string
   readonly remedy: string
   /** Whether the agent is a single server again. Otherwise it is still trying, and serves nothing. */
-  readonly wentBack: boolean
+  readonly isReverted: boolean
 }
 
 /** Tracks the failures of the move from LMDB to etcd, across the agent's restarts within one process. */
@@ -19,7 +19,7 @@ export class MoveFailures {
   #last: MoveFailure | undefined
   #attempts = 0
   #startedAt = 0
-  #returns = 0
+  #reverts = 0
   #retryAt = 0
 
   constructor(clock: Pick<Clock, 'monotonic'>) {
@@ -37,8 +37,8 @@ export class MoveFailures {
   }
 
   /** Whether further attempts are unlikely to succeed. */
-  get isLasting(): boolean {
-    return this.#attempts >= lasting.attempts || this.#clock.monotonic() - this.#startedAt >= lasting.ms
+  get isPersistent(): boolean {
+    return this.#attempts >= persistentAfter.attempts || this.#clock.monotonic() - this.#startedAt >= persistentAfter.ms
   }
 
   started(): void {
@@ -49,14 +49,14 @@ export class MoveFailures {
   attemptFailed(error: unknown): void {
     this.#attempts++
     const remedy = `${hintOf(error)}; to serve the catalog meanwhile, restart this server without bootstrap_expect and retry_join`
-    this.#last = { cause: errorMessage(error), remedy, wentBack: false }
+    this.#last = { cause: errorMessage(error), remedy, isReverted: false }
   }
 
-  wentBack(error: unknown): MoveFailure {
-    const delay = Math.min(retryMs.first * 2 ** this.#returns++, retryMs.max)
+  reverted(error: unknown): MoveFailure {
+    const delay = Math.min(retryMs.first * 2 ** this.#reverts++, retryMs.max)
     this.#retryAt = this.#clock.monotonic() + delay
     const remedy = `${hintOf(error)}; the move is tried again after ${delay / 60_000} min, or when this server is restarted`
-    return (this.#last = { cause: errorMessage(error), remedy, wentBack: true })
+    return (this.#last = { cause: errorMessage(error), remedy, isReverted: true })
   }
 
   succeeded(): void {

@@ -19,23 +19,23 @@ import type { MoveFailures } from './move-failures.js'
 import type { RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 
-interface MoveDeps extends RoleDeps {
+interface SecondServerDeps extends RoleDeps {
   readonly catalog: Catalog
   readonly config: StartConfig
   readonly moveFailures: MoveFailures
-  readonly startAnew: () => void
+  readonly restart: () => void
 }
 
 /** Time for the response to be sent before the agent restarts. */
-const responseMs = 100
+const responseDelayMs = 100
 
 /**
  * Lets a second server join a single server: the agent restarts in place as the first member of a cluster and
  * imports its LMDB store into etcd. The decision is persisted first, so a killed agent completes the move at its next
  * start. Servers that cannot do this reject the caller with the reason.
  */
-export function acceptSecondServer(deps: MoveDeps): void {
-  const { settings, nodeId, calls, clock, startAnew } = deps
+export function acceptSecondServer(deps: SecondServerDeps): void {
+  const { settings, nodeId, rpc, clock, restart } = deps
   const log = deps.log.child('cluster')
   try {
     if (settings.engine === 'lmdb') abandonBootstrap(settings.dataDir)
@@ -48,18 +48,18 @@ export function acceptSecondServer(deps: MoveDeps): void {
     decideToBootstrap(settings.dataDir, nodeId)
     replaceFileSync(moveMarker(settings.dataDir), '')
     log.info('a second server is joining; restarting to move the catalog to etcd', { server: joiner.name })
-    clock.after(responseMs, startAnew)
+    clock.after(responseDelayMs, restart)
   }
   let moving: Promise<void> | undefined
   registerSecondServerHandler(
-    calls.server,
-    () => selfServer(settings, nodeId, calls.server),
+    rpc.server,
+    () => selfServer(settings, nodeId, rpc.server),
     joiner =>
       (moving ??= move(joiner).catch((cause: unknown) => {
         moving = undefined
         const reason = errorMessage(cause)
         const hint = cause instanceof MusterError ? (cause.hint ?? '') : ''
-        rejections.tell('warn', 'another server cannot join', reason, { server: joiner.name, reason, remedy: hint })
+        rejections.log('warn', 'another server cannot join', reason, { server: joiner.name, reason, remedy: hint })
         const message = `server ${settings.nodeName} cannot accept another server: ${reason}`
         throw new MusterError('CLUSTER_JOIN_FAILED', message, { hint, cause })
       })),
@@ -67,36 +67,41 @@ export function acceptSecondServer(deps: MoveDeps): void {
 }
 
 /** Rejects with anything that would stop the agent from serving again after the restart. */
-async function checkCanMove({ settings, config, catalog, moveFailures }: MoveDeps): Promise<void> {
-  if (settings.engine === 'external') throw cannot('it uses an external etcd', 'give all servers the same store.etcd')
-  if (settings.dev) throw cannot('it runs with -dev', 'start it with -server -bootstrap and a -data-dir')
-  if (settings.lone) throw cannot('it is not configured as a server', 'restart it with -server -bootstrap')
+async function checkCanMove({ settings, config, catalog, moveFailures }: SecondServerDeps): Promise<void> {
+  if (settings.engine === 'external')
+    throw joinError('it uses an external etcd', 'give all servers the same store.etcd')
+  if (settings.dev) throw joinError('it runs with -dev', 'start it with -server -bootstrap and a -data-dir')
+  if (settings.hasNoRole) throw joinError('it is not configured as a server', 'restart it with -server -bootstrap')
   const failure = moveFailures.blocking
-  if (failure !== undefined) throw cannot(`its move to etcd failed: ${failure.cause}`, failure.remedy)
+  if (failure !== undefined) throw joinError(`its move to etcd failed: ${failure.cause}`, failure.remedy)
   const { settings: next, diagnostics } = config.preview({ etcd: true, role: 'server' })
   if (next === undefined) {
     const { message = '', hint = '' } = diagnostics.find(({ severity }) => severity === 'error') ?? {}
-    throw cannot(`its configuration is not valid for a cluster: ${message}`, hint)
+    throw joinError(`its configuration is not valid for a cluster: ${message}`, hint)
   }
   await etcdVersion(next.etcd.program)
   const raft = hostPort(next.bindAddr, next.ports.server)
-  if (!(await isListenable(raft))) throw cannot(`its Raft address ${raft} is in use`, 'set another ports.server')
+  if (!(await isListenable(raft))) throw joinError(`its Raft address ${raft} is in use`, 'set another ports.server')
   const { size } = fs.statSync(path.join(settings.dataDir, storeFolder, 'data.mdb'))
   if (size > next.etcd.quotaBytes)
-    throw cannot(`its store of ${size} bytes exceeds store.etcd.quota`, 'raise store.etcd.quota')
+    throw joinError(`its store of ${size} bytes exceeds store.etcd.quota`, 'raise store.etcd.quota')
   for (const { key, value } of catalog.kv.below('')) {
     if (value.length < maxRequestBytes) continue
-    const found = `its key ${JSON.stringify(key)} has ${value.length} bytes`
-    throw cannot(`${found}, and etcd accepts fewer than ${maxRequestBytes}`, 'delete the key, or make it smaller')
+    const description = `its key ${JSON.stringify(key)} has ${value.length} bytes`
+    throw joinError(
+      `${description}, and etcd accepts fewer than ${maxRequestBytes}`,
+      'delete the key, or make it smaller',
+    )
   }
 }
 
-const cannot = (reason: string, hint: string): MusterError => new MusterError('CLUSTER_JOIN_FAILED', reason, { hint })
+const joinError = (reason: string, hint: string): MusterError =>
+  new MusterError('CLUSTER_JOIN_FAILED', reason, { hint })
 
 /** Logs that a configured single server could not accept a second one because the etcd program is missing. */
-export function noteMissingEtcd({ settings, log }: Pick<RoleDeps, 'settings' | 'log'>): void {
-  const { engine, lone, etcd } = settings
-  if (engine !== 'lmdb' || lone) return
+export function logIfEtcdMissing({ settings, log }: Pick<RoleDeps, 'settings' | 'log'>): void {
+  const { engine, hasNoRole, etcd } = settings
+  if (engine !== 'lmdb' || hasNoRole) return
   const folders = etcd.program.includes('/') ? ['.'] : (process.env.PATH ?? '').split(path.delimiter)
   if (folders.some(folder => fs.existsSync(path.resolve(folder, etcd.program)))) return
   log.child('cluster').info('etcd is not installed; other servers cannot join until it is', { program: etcd.program })

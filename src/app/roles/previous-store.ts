@@ -11,7 +11,7 @@ import { openLmdbStore, type Snapshot, type Store } from '../../store/index.js'
 import { storeFolder } from '../lifecycle/data-dir.js'
 import { moveMarker } from '../lifecycle/role-file.js'
 
-interface Deps {
+interface PreviousStoreDeps {
   readonly settings: Settings
   readonly nodeId: string
   readonly clock: Clock
@@ -29,12 +29,12 @@ export interface UnusedCatalog {
 /** The store that an agent has from its time as a single server, now that it has another role. */
 export class PreviousStore {
   readonly summary: CatalogSummary
-  readonly #deps: Deps
+  readonly #deps: PreviousStoreDeps
   readonly #directory: string
   readonly #contents: string
-  #isPassedOver = false
+  #isUnused = false
 
-  private constructor(deps: Deps, directory: string, summary: CatalogSummary, contents: string) {
+  private constructor(deps: PreviousStoreDeps, directory: string, summary: CatalogSummary, contents: string) {
     this.#deps = deps
     this.#directory = directory
     this.summary = summary
@@ -42,7 +42,7 @@ export class PreviousStore {
   }
 
   /** Resolves with undefined if there is no store. One that cannot be read counts as having data. */
-  static async inspect(deps: Deps): Promise<PreviousStore | undefined> {
+  static async inspect(deps: PreviousStoreDeps): Promise<PreviousStore | undefined> {
     const { settings, nodeId, clock } = deps
     const directory = path.resolve(settings.dataDir, storeFolder)
     if (settings.dataDir === '' || !fs.existsSync(directory)) return undefined
@@ -64,7 +64,7 @@ export class PreviousStore {
   /** Set while the agent uses another catalog although this store has data, until its directory is removed. */
   get unused(): UnusedCatalog | undefined {
     const directory = this.#directory
-    if (!this.#isPassedOver || this.summary.records === 0 || !fs.existsSync(directory)) return undefined
+    if (!this.#isUnused || this.summary.records === 0 || !fs.existsSync(directory)) return undefined
     const remedy =
       `to import it, move ${directory} into an empty directory DIR, run "muster agent -data-dir=DIR -http-port=18500 `
       + '-dns-port=-1", then "muster import -from=127.0.0.1:18500"; delete the directory if you do not need its data'
@@ -72,8 +72,8 @@ export class PreviousStore {
   }
 
   /** Records that the agent uses another catalog, and warns if that leaves data behind. */
-  passOver(): void {
-    this.#isPassedOver = true
+  markUnused(): void {
+    this.#isUnused = true
     const { unused } = this
     if (unused !== undefined)
       this.#deps.log.child('store').warn('the data of a single-server catalog is not in the cluster', { ...unused })

@@ -7,41 +7,41 @@ import {
   EtcdFailover,
   openFormation,
   type OpenedFormation,
-  type Quorum,
+  type QuorumMonitor,
   type ReadinessSource,
 } from '../../cluster/index.js'
 import { openEtcdProcess, isDiskLow, type EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import type { Store } from '../../store/index.js'
-import { openSharedCatalog, openQuorum, statusSourceFrom } from './shared-catalog.js'
-import { goBack, type GoBackDeps } from './back-to-single-server.js'
+import { openSharedCatalog, openQuorum, readinessSourceFrom } from './shared-catalog.js'
+import { revertToSingleServer, type RevertDeps } from './revert-to-single-server.js'
 import type { RoleDeps } from './role.js'
 import { etcdProcessProblems, quotaProblems } from '../problems/server-problems.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { selfServer } from '../cluster/self-info.js'
-import type { ServerKind } from './server-role.js'
+import type { ServerBackend } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
 
-type MoveDeps = GoBackDeps & { readonly startAnew: () => void }
+type RaftMoveDeps = RevertDeps & { readonly restart: () => void }
 
 /** A server in a cluster where each server runs its own etcd. */
-export function raftKind(deps: RoleDeps, move: MoveDeps): ServerKind {
-  const { opened } = deps
-  const full = { is: false }
+export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
+  const { closers } = deps
+  const quota = { isExhausted: false }
   const store = deferred<Store>()
   const process = openProcess(deps)
   const catalog = openSharedCatalog(deps, store.promise)
   move.moveFailures.started()
   const targets = openAutoJoin(deps, 'lan')
-  const formation: OpenedFormation = openRaftMembership(deps, process, catalog, full, targets, error => {
-    if (deps.previous === undefined) return
+  const formation: OpenedFormation = openRaftMembership(deps, process, catalog, quota, targets, error => {
+    if (deps.previousStore === undefined) return
     move.moveFailures.attemptFailed(error)
-    if (!move.moveFailures.isLasting || !goBack(move, error)) return
+    if (!move.moveFailures.isPersistent || !revertToSingleServer(move, error)) return
     // No further attempt may start while the other components close, which awaits this too.
     formation.close().catch(() => undefined)
-    move.startAnew()
+    move.restart()
   })
-  opened.add('place among the servers', () => formation.close())
-  opened.add('store', async () => {
+  closers.add('place among the servers', () => formation.close())
+  closers.add('store', async () => {
     if (formation.state.phase === 'member') await (await formation.store).close()
   })
   store.resolve(formation.store)
@@ -49,7 +49,7 @@ export function raftKind(deps: RoleDeps, move: MoveDeps): ServerKind {
     () => {
       move.moveFailures.succeeded()
       // An imported store has been moved aside by now.
-      deps.previous?.passOver()
+      deps.previousStore?.markUnused()
     },
     () => undefined,
   )
@@ -64,24 +64,24 @@ export function raftKind(deps: RoleDeps, move: MoveDeps): ServerKind {
     store: 'raft',
     catalog,
     formation,
-    standing: raftStatusSource(deps, formation, catalog, quorum, full, targets.autoJoin),
-    begin: () => formation.started,
-    lastContact: () => (formation.leader.address === '' ? (quorum.silence ?? 0) : quorum.age),
+    readiness: raftReadiness(deps, formation, catalog, quorum, quota, targets.autoJoin),
+    start: () => formation.started,
+    lastContact: () => (formation.leader.address === '' ? (quorum.msSinceContact ?? 0) : quorum.age),
   }
 }
 
 function startFailover(deps: RoleDeps, formation: OpenedFormation, process: EtcdProcess): void {
-  const { nodeId, calls, clock, log, opened } = deps
+  const { nodeId, rpc, clock, log, closers } = deps
   const failover = new EtcdFailover({
     self: nodeId,
     formation,
     process,
-    rpc: calls.client,
+    rpc: rpc.client,
     clock,
     log: log.child('cluster'),
   })
-  calls.server.divertBy(failover)
-  opened.add('failover', () => {
+  rpc.server.setFailover(failover)
+  closers.add('failover', () => {
     failover.close()
   })
 }
@@ -118,56 +118,56 @@ function openRaftMembership(
   deps: RoleDeps,
   process: EtcdProcess,
   catalog: Catalog,
-  full: { is: boolean },
+  quota: { isExhausted: boolean },
   targets: ReturnType<typeof openAutoJoin>,
   onBootstrapFailed: (error: unknown) => void,
 ): OpenedFormation {
-  const { settings, nodeId, calls, clock, log, giveUp } = deps
+  const { settings, nodeId, rpc, clock, log, onFatal } = deps
   const { cluster } = settings
   const peers = sharedPeers(deps, () => catalog)
   const formation: OpenedFormation = openFormation({
-    self: selfServer(settings, nodeId, calls.server),
+    self: selfServer(settings, nodeId, rpc.server),
     dataDir: settings.dataDir,
     expect: settings.bootstrapExpect,
     process,
-    openStore: connection => openSharedStore(deps, full, connection, peers, () => formation.isLeaving),
+    openStore: connection => openSharedStore(deps, quota, connection, peers, () => formation.isLeaving),
     startJoin: cluster.startJoin,
     retryJoin: { ...targets, interval: cluster.retryInterval, maxAttempts: cluster.retryMax },
-    onJoinExhausted: giveUp,
+    onJoinExhausted: onFatal,
     onBootstrapFailed,
     rejoinAfterLeave: cluster.rejoinAfterLeave,
     token: () => settings.acl.tokens.initialManagement || deps.tokens.agent,
-    server: calls.server,
-    client: calls.client,
-    anyone: calls.anyone,
+    server: rpc.server,
+    client: rpc.client,
+    anyAgent: rpc.anyAgent,
     clock,
     log: log.child('cluster'),
     configuration: catalogConfiguration(catalog, cluster.autopilot),
     holdTimeout: cluster.rpcHoldTimeout,
     memberStatus: id => statusOf(catalog, id),
-    ...(deps.previous && { previous: deps.previous }),
+    ...(deps.previousStore && { previous: deps.previousStore }),
   })
   return formation
 }
 
-function raftStatusSource(
+function raftReadiness(
   deps: RoleDeps,
   formation: OpenedFormation,
   catalog: Catalog,
-  quorum: Quorum,
-  full: { readonly is: boolean },
+  quorum: QuorumMonitor,
+  quota: { readonly isExhausted: boolean },
   autoJoin: AutoJoin | undefined,
 ): ReadinessSource {
-  return statusSourceFrom(deps, () => ({
+  return readinessSourceFrom(deps, () => ({
     state: formation.state,
-    led: formation.leader.address !== '',
-    silence: quorum.silence,
+    hasLeader: formation.leader.address !== '',
+    msSinceQuorum: quorum.msSinceContact,
     loaded: catalog.loaded,
-    full: full.is,
+    isQuotaExhausted: quota.isExhausted,
     isDiskFull: () => isDiskLow(deps.settings.dataDir),
     lookupFailures: autoJoin?.failures ?? [],
     now: deps.clock.now(),
-    heard: formation
+    reachable: formation
       .servers()
       .map(({ id }) => id)
       .filter(id => formation.isReachable(id)),

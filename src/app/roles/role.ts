@@ -30,8 +30,8 @@ export interface RoleDeps {
   readonly settings: Settings
   readonly nodeId: string
   /** Undefined on a single server, and on an agent that never was one. */
-  readonly previous: PreviousStore | undefined
-  readonly calls: AgentRpc
+  readonly previousStore: PreviousStore | undefined
+  readonly rpc: AgentRpc
   readonly identities: Identities
   readonly clock: Clock
   /** In [0, 1). */
@@ -42,27 +42,27 @@ export interface RoleDeps {
   readonly views: RateLimitedViews
   readonly declaredAccess: DeclaredAccessFiles
   /** ACL denials from all interfaces. */
-  readonly refusals: DenialTracker
+  readonly denials: DenialTracker
   readonly log: Logger
   readonly metrics: Metrics
   readonly problems: ProblemList
-  readonly opened: Closers
+  readonly closers: Closers
   /** Called when servers appear or recover, so that this node's entries are synced again. */
   readonly serversChanged: () => void
   /** Exits the agent with a fatal error. */
-  readonly giveUp: (error: MusterError) => void
+  readonly onFatal: (error: MusterError) => void
 }
 
 /** The agent's role in the cluster, as the rest of the daemon sees it: some kind of server, or a client agent. */
-export interface Role {
+export interface AgentRole {
   readonly catalog: Catalog
   readonly membership: Membership
-  readonly target: SyncTarget
+  readonly syncTarget: SyncTarget
   /** Whether every catalog read reflects all acknowledged writes without contacting another agent. */
   readonly alwaysCurrent: boolean
   readonly forward: Forwarding
-  readonly places?: ServerCoordinates
-  readonly others?: RemoteDatacenters
+  readonly coordinates?: ServerCoordinates
+  readonly datacenters?: RemoteDatacenters
   /** Operates on the keyrings of all agents. Absent if traffic is plaintext or the request is forwarded. */
   readonly keyrings?: KeyringOperator
   /** Source of user events; defaults to the catalog. */
@@ -70,19 +70,19 @@ export interface Role {
   /** DNS dependencies other than the catalog. */
   readonly dns: Pick<DnsServerDeps, 'queries' | 'remote' | 'views' | 'freshness' | 'access'>
   /** On a client agent, its own node and services, which DNS falls back to when it has no view of a name. */
-  readonly ownEntries?: (agent: AgentApi) => NonNullable<DnsServerDeps['own']>
+  readonly localEntries?: (agent: AgentApi) => NonNullable<DnsServerDeps['fallback']>
   /** Token permissions. Absent if ACLs are disabled or other agents resolve them. */
-  readonly rights?: TokenPermissions
+  readonly permissions?: TokenPermissions
   /** Resolves the caller of a request. Absent if ACLs are disabled. */
   readonly callers?: RpcTokenResolver
   readonly lastContact?: () => number
   /** Reports whether writes would succeed and whether member statuses are reliable. */
-  readonly standing: ReadinessSource
+  readonly readiness: ReadinessSource
   /** A single server's catalog is available immediately, so startup waits until the agent is ready. */
-  readonly alone: boolean
+  readonly isSingleServer: boolean
   /**
    * Joins the cluster.
    * @throws MusterError if that fails and the agent must exit
    */
-  begin(): Promise<void>
+  start(): Promise<void>
 }

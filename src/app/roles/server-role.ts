@@ -39,78 +39,78 @@ import { hostResponds } from '../../lib/net/host-responds.js'
 import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
 import { serverRemoteViews } from '../cluster/remote-views.js'
 import { openWan, withWan } from '../cluster/server-wan.js'
-import type { Role, RoleDeps } from './role.js'
+import type { AgentRole, RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
 import { replicationProblems } from '../problems/server-problems.js'
-import { warnOfUnappliedAcls } from '../acl/unapplied-acl-warning.js'
+import { warnAboutUnappliedAcls } from '../acl/unapplied-acl-warning.js'
 
 /** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
-export interface ServerKind {
+export interface ServerBackend {
   readonly store: 'own' | 'raft' | 'shared'
   readonly catalog: Catalog
   readonly formation?: Formation
   /** Joins the other servers. Rejects if the agent must exit. */
-  readonly begin: () => Promise<void>
+  readonly start: () => Promise<void>
   readonly leaderTasks?: readonly LeaderTask[]
   readonly lastContact?: () => number
-  readonly standing: ReadinessSource
+  readonly readiness: ReadinessSource
 }
 
 /** Opens the role of a server, which stores the catalog and serves it to client agents and other datacenters. */
-export function serverRole(deps: RoleDeps, kind: ServerKind): Role {
+export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
   const { settings } = deps
-  const { catalog } = kind
+  const { catalog } = backend
   const wan: Wan = openWan(deps, catalog, () => membership)
-  const rights = tokenPermissionsOf(deps, catalog)
-  const callers = rights && serverPermissionsOf(deps, kind, rights, wan)
+  const permissions = tokenPermissionsOf(deps, catalog)
+  const callers = permissions && serverPermissionsOf(deps, backend, permissions, wan)
   const mirror = mirrorTask({ ...deps, catalog, callers, log: deps.log.child('mirror') })
-  const membership = openClusterMembership(deps, kind, wan, mirror)
+  const membership = openClusterMembership(deps, backend, wan, mirror)
   const batch = openCoordinateBatch(deps, catalog)
   const coordinates = openCoordinates(deps, membership, update => {
     batch.add(update)
     return Promise.resolve()
   })
-  deps.calls.key.follow(() => catalog.clusterKey.get())
-  if (callers !== undefined) deps.calls.access.decideBy(callers)
+  deps.rpc.key.setSource(() => catalog.clusterKey.get())
+  if (callers !== undefined) deps.rpc.access.setResolver(callers)
   const queriesOf = queriesFor(deps, catalog, wan, callers)
   const views = serverRemoteViews(deps, wan, hubOptionsOf(catalog, callers))
-  registerHandlers(deps, kind, { membership, wan, views, queriesOf, rights: callers })
-  if (kind.store !== 'own') monitorAcls(deps, catalog)
+  registerHandlers(deps, backend, { membership, wan, views, queriesOf, permissions: callers })
+  if (backend.store !== 'own') monitorAcls(deps, catalog)
   return {
     catalog,
     membership: withWan(membership, wan),
-    standing: kind.standing,
-    target: targetOf(deps, kind, callers),
-    alwaysCurrent: kind.store === 'own',
-    alone: kind.store === 'own',
+    readiness: backend.readiness,
+    syncTarget: syncTargetOf(deps, backend, callers),
+    alwaysCurrent: backend.store === 'own',
+    isSingleServer: backend.store === 'own',
     forward: {
       datacenter: name => wan.route(name),
-      owner: node => nodeAgentUpstream(membership, deps.calls.anyone, node),
+      owner: node => nodeAgentUpstream(membership, deps.rpc.anyAgent, node),
     },
-    places: {
-      get own() {
-        return coordinates.own
+    coordinates: {
+      get local() {
+        return coordinates.local
       },
       ofDatacenters: () => wan.coordinates(),
     },
-    others: wan.remote,
+    datacenters: wan.remote,
     ...keyringsOf(deps, membership, wan),
-    ...(rights && { rights }),
+    ...(permissions && { permissions }),
     ...(callers && { callers }),
     dns: {
       ...(callers && { access: dnsPermissionsOf(deps, callers) }),
       queries: queriesOf(settings.nodeName, () => deps.tokens.dns),
       remote: datacenter => views.of(datacenter),
       views,
-      ...(kind.store !== 'own' && {
-        freshness: { barrier: () => catalog.barrier(), age: kind.lastContact ?? (() => 0) },
+      ...(backend.store !== 'own' && {
+        freshness: { barrier: () => catalog.barrier(), age: backend.lastContact ?? (() => 0) },
       }),
     },
-    ...(kind.lastContact !== undefined && { lastContact: kind.lastContact }),
-    begin: async () => {
-      await kind.begin()
-      if (kind.store === 'own') await membership.start()
+    ...(backend.lastContact !== undefined && { lastContact: backend.lastContact }),
+    start: async () => {
+      await backend.start()
+      if (backend.store === 'own') await membership.start()
       else startOnceLoaded(catalog, membership, deps)
       wan.start()
       coordinates.start()
@@ -123,13 +123,18 @@ const hubOptionsOf = (catalog: Catalog, permissions: ServerPermissions | undefin
   ...(permissions && { callerOf: (token: string) => permissions.of(token) }),
 })
 
-const serverPermissionsOf = ({ settings, clock }: RoleDeps, kind: ServerKind, own: TokenPermissions, wan: Wan) =>
-  new ServerPermissions({ settings, catalog: kind.catalog, own, callers: callersOf(kind, own), wan, clock })
+const serverPermissionsOf = (
+  { settings, clock }: RoleDeps,
+  backend: ServerBackend,
+  local: TokenPermissions,
+  wan: Wan,
+) =>
+  new ServerPermissions({ settings, catalog: backend.catalog, local, callers: callersOf(backend, local), wan, clock })
 
-const dnsPermissionsOf = ({ refusals, tokens }: RoleDeps, permissions: ServerPermissions): DnsPermissions =>
+const dnsPermissionsOf = ({ denials, tokens }: RoleDeps, permissions: ServerPermissions): DnsPermissions =>
   new DnsPermissions({
-    rights: { of: secret => permissions.now(secret) },
-    onDenied: recordDnsDenial(refusals),
+    permissions: { of: secret => permissions.ofSync(secret) },
+    onDenied: recordDnsDenial(denials),
     token: () => tokens.dns,
   })
 
@@ -137,16 +142,16 @@ const dnsPermissionsOf = ({ refusals, tokens }: RoleDeps, permissions: ServerPer
  * Returns the sync target for this server's own entries: its catalog, which authorizes them like requests. In a new
  * cluster the ACLs are initialized first, so that the configured token is valid as soon as the server is ready.
  */
-function targetOf(
-  { settings, clock, log, refusals }: RoleDeps,
-  { catalog, store }: ServerKind,
+function syncTargetOf(
+  { settings, clock, log, denials }: RoleDeps,
+  { catalog, store }: ServerBackend,
   permissions: ServerPermissions | undefined,
 ): SyncTarget {
   const target = catalogTarget(
     catalog,
     permissions && {
       callerOf: token => permissions.of(token),
-      onDenied: recordSyncDenial(refusals),
+      onDenied: recordSyncDenial(denials),
     },
   )
   if (store === 'own' || !settings.acl.enabled) return target
@@ -172,23 +177,23 @@ const queriesFor =
       nodeName,
       others: wan.remote,
       token,
-      ...(permissions && { sees: queryResultFilter({ of: secret => permissions.now(secret) }, token) }),
+      ...(permissions && { sees: queryResultFilter({ of: secret => permissions.ofSync(secret) }, token) }),
     })
 
 /**
  * Resolves tokens once the catalog is loaded. An unknown token is retried after a barrier, because another server may
  * have just created it.
  */
-const callersOf = ({ catalog, store }: ServerKind, permissions: TokenPermissions): RpcTokenResolver => {
-  const later = (secret: string): Promise<Caller> => catalog.barrier().then(() => permissions.of(secret))
+const callersOf = ({ catalog, store }: ServerBackend, permissions: TokenPermissions): RpcTokenResolver => {
+  const afterBarrier = (secret: string): Promise<Caller> => catalog.barrier().then(() => permissions.of(secret))
   return {
     of: secret => {
-      if (!catalog.loaded) return later(secret)
+      if (!catalog.loaded) return afterBarrier(secret)
       try {
         return permissions.of(secret)
       } catch (error) {
         if (store === 'own' || !(error instanceof MusterError) || error.code !== 'ACL_NOT_FOUND') throw error
-        return later(secret)
+        return afterBarrier(secret)
       }
     },
   }
@@ -196,20 +201,20 @@ const callersOf = ({ catalog, store }: ServerKind, permissions: TokenPermissions
 
 function openClusterMembership(
   deps: RoleDeps,
-  kind: ServerKind,
+  backend: ServerBackend,
   wan: Wan,
   mirror: () => { close(): void },
 ): ClusterMembership {
-  const { settings, nodeId, calls, tokens, clock, random, log, opened } = deps
+  const { settings, nodeId, rpc, tokens, clock, random, log, closers } = deps
   const membership = new ClusterMembership({
-    self: () => listedServer(selfServer(settings, nodeId, calls.server), settings),
+    self: () => listedServer(selfServer(settings, nodeId, rpc.server), settings),
     expect: settings.bootstrapExpect,
-    store: kind.store,
-    catalog: kind.catalog,
-    calls,
+    store: backend.store,
+    catalog: backend.catalog,
+    calls: rpc,
     probeKey: openProbeKey(deps),
     hostResponds,
-    ...(calls.server.ports.wan > 0 && { wan }),
+    ...(rpc.server.ports.wan > 0 && { wan }),
     encrypted: deps.identities.agent.keyring !== undefined,
     reconnectTimeout: settings.cluster.reconnectTimeout,
     holdTimeout: settings.cluster.rpcHoldTimeout,
@@ -217,40 +222,40 @@ function openClusterMembership(
     clock,
     random,
     log: log.child('cluster'),
-    ...(kind.formation !== undefined && { formation: kind.formation }),
+    ...(backend.formation !== undefined && { formation: backend.formation }),
     leaderTasks: [
       () =>
         startAclLeaderTask({
           settings,
-          catalog: kind.catalog,
+          catalog: backend.catalog,
           declared: deps.declaredAccess,
           nodeId,
           clock,
           log: log.child('acl'),
         }),
-      () => startAclReplication({ settings, catalog: kind.catalog, wan, tokens, clock, log: log.child('acl') }),
+      () => startAclReplication({ settings, catalog: backend.catalog, wan, tokens, clock, log: log.child('acl') }),
       mirror,
-      ...(kind.leaderTasks ?? []),
+      ...(backend.leaderTasks ?? []),
     ],
   })
-  opened.add('membership', () => membership.close())
+  closers.add('membership', () => membership.close())
   return membership
 }
 
 /** Returns the cluster-wide keyring operator, if this agent has a keyring. */
 function keyringsOf(
-  { settings, nodeId, calls, identities, clock }: RoleDeps,
+  { settings, nodeId, rpc, identities, clock }: RoleDeps,
   membership: ClusterMembership,
   wan: Wan,
-): Pick<Role, 'keyrings'> {
+): Pick<AgentRole, 'keyrings'> {
   const { keyring, verifyOutgoing } = identities.agent
   if (keyring === undefined) return {}
   const keyrings = new Keyrings({
-    ...calls,
+    ...rpc,
     keyring,
     verifyOutgoing,
     clock,
-    self: () => selfServer(settings, nodeId, calls.server),
+    self: () => selfServer(settings, nodeId, rpc.server),
     members: () => membership.members(),
     servers: () => membership.servers(),
     wan,
@@ -267,47 +272,47 @@ const tokenPermissionsOf = (
     ? new TokenPermissions({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })
     : undefined
 
-function monitorAcls({ settings, declaredAccess, clock, log, problems, opened }: RoleDeps, catalog: Catalog): void {
+function monitorAcls({ settings, declaredAccess, clock, log, problems, closers }: RoleDeps, catalog: Catalog): void {
   if (!settings.acl.enabled) return
   problems.add(replicationProblems(catalog, settings.primaryDatacenter))
   // Only the leader writes declared ACL objects, from its own files, which may differ from this server's.
-  const telling = warnOfUnappliedAcls({ catalog, declared: declaredAccess, clock, log: log.child('acl'), problems })
-  opened.add('look at declared access', () => {
-    telling.close()
+  const warning = warnAboutUnappliedAcls({ catalog, declared: declaredAccess, clock, log: log.child('acl'), problems })
+  closers.add('look at declared access', () => {
+    warning.close()
   })
 }
 
 /** Registers the RPC handlers for client agents and other servers. */
 function registerHandlers(
-  { settings: { autoEncrypt, datacenter }, calls: { server }, identities: { raft }, clock, refusals }: RoleDeps,
-  { catalog, standing, lastContact: age = () => 0 }: ServerKind,
+  { settings: { autoEncrypt, datacenter }, rpc: { server }, identities: { raft }, clock, denials }: RoleDeps,
+  { catalog, readiness, lastContact: age = () => 0 }: ServerBackend,
   {
     membership,
     wan,
     views,
     queriesOf,
-    rights,
+    permissions,
   }: {
     readonly membership: ClusterMembership
-    readonly rights: ServerPermissions | undefined
+    readonly permissions: ServerPermissions | undefined
     readonly wan: Wan
     readonly views: ReturnType<typeof serverRemoteViews>
     readonly queriesOf: ReturnType<typeof queriesFor>
   },
 ): void {
-  registerSyncHandlers(server, catalog, recordSyncDenial(refusals))
-  if (rights !== undefined) {
-    registerTokenHandler(server, secret => rights.describe(secret))
-    registerDenialHandlers(server, refusals, clock)
+  registerSyncHandlers(server, catalog, recordSyncDenial(denials))
+  if (permissions !== undefined) {
+    registerTokenHandler(server, secret => permissions.describe(secret))
+    registerDenialHandlers(server, denials, clock)
   }
   serveEvents(server, catalog, clock, node => {
     membership.connectionLost(node)
   })
-  server.handle(memberMethods.standing, { ...openRpc, anyServer: true }, () => standing.standing())
+  server.handle(memberMethods.readiness, { ...openRpc, anyServer: true }, () => readiness.readiness())
   registerServerTimes(server, catalog, clock)
   registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
   registerAgeHandler(server, name => (name !== '' ? views.age(name) : catalog.loaded ? age() : Infinity))
-  new ViewHub({ ...hubOptionsOf(catalog, rights), catalog, clock, age }).register(server, datacenter =>
+  new ViewHub({ ...hubOptionsOf(catalog, permissions), catalog, clock, age }).register(server, datacenter =>
     views.hub(datacenter),
   )
   registerDatacenters(server, async () => {
@@ -316,7 +321,7 @@ function registerHandlers(
   })
   if (autoEncrypt.allowTls && raft !== undefined)
     registerCertificateHandler(server, {
-      needs: asAgent.needs,
+      requires: asAgent.requires,
       key: () => raft.keys[0],
       datacenter,
       now: () => clock.now(),
@@ -351,9 +356,9 @@ function startOnceLoaded(catalog: Catalog, membership: Membership, { log, server
 }
 
 /** Batches coordinate updates from client agents and this server into catalog writes. */
-function openCoordinateBatch({ calls, clock, log, opened }: RoleDeps, catalog: Catalog) {
-  const batch = createCoordinateBatch({ catalog, server: calls.server, clock, log: log.child('coordinates') })
-  opened.add('coordinates on their way', () => {
+function openCoordinateBatch({ rpc, clock, log, closers }: RoleDeps, catalog: Catalog) {
+  const batch = createCoordinateBatch({ catalog, server: rpc.server, clock, log: log.child('coordinates') })
+  closers.add('coordinates on their way', () => {
     batch.close()
   })
   return batch

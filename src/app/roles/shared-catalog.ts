@@ -1,5 +1,11 @@
 import { Catalog } from '../../catalog/index.js'
-import { Quorum, serverReadiness, serverUnheard, type ServerFacts, type ReadinessSource } from '../../cluster/index.js'
+import {
+  QuorumMonitor,
+  serverReadiness,
+  serverLostContact,
+  type ServerReadinessInput,
+  type ReadinessSource,
+} from '../../cluster/index.js'
 import { errorMessage, type MusterError } from '../../lib/errors.js'
 import type { Store } from '../../store/index.js'
 import { DeduplicatingLog } from '../../lib/telemetry/index.js'
@@ -7,37 +13,40 @@ import { readinessProblems } from '../problems/server-problems.js'
 import type { RoleDeps } from './role.js'
 
 /** Opens the catalog of a server that shares its store with other servers. */
-export function openSharedCatalog({ settings, clock, log, opened }: RoleDeps, store: Promise<Store>): Catalog {
-  const failures = new DeduplicatingLog(log, clock)
-  const catalog = Catalog.follow({
+export function openSharedCatalog({ settings, clock, log, closers }: RoleDeps, store: Promise<Store>): Catalog {
+  const dedupLog = new DeduplicatingLog(log, clock)
+  const catalog = Catalog.openDeferred({
     store,
     clock,
     onUnreadable: logUnreadableEntry(log),
     holdTimeout: settings.cluster.rpcHoldTimeout,
     onLoadFailure: error => {
-      failures.tell('warn', 'the catalog cannot be loaded yet', errorMessage(error), { error: errorMessage(error) })
+      dedupLog.log('warn', 'the catalog cannot be loaded yet', errorMessage(error), { error: errorMessage(error) })
     },
   })
-  opened.add('catalog', () => {
+  closers.add('catalog', () => {
     catalog.close()
   })
   return catalog
 }
 
 /** Reports a server's readiness on request, and in the list of problems. */
-export function statusSourceFrom({ problems, settings }: RoleDeps, facts: () => ServerFacts): ReadinessSource {
+export function readinessSourceFrom(
+  { problems, settings }: RoleDeps,
+  facts: () => ServerReadinessInput,
+): ReadinessSource {
   problems.add(readinessProblems(facts, settings.datacenter))
   return {
-    standing: () => Promise.resolve(serverReadiness(facts())),
-    unheard: () => serverUnheard(facts()),
+    readiness: () => Promise.resolve(serverReadiness(facts())),
+    lostContact: () => serverLostContact(facts()),
   }
 }
 
 /** Starts polling whether a quorum responds. */
-export function openQuorum({ clock, opened }: RoleDeps, catalog: Catalog): Quorum {
-  const quorum = new Quorum({ ask: () => catalog.barrier({ ofMajority: true }), clock })
+export function openQuorum({ clock, closers }: RoleDeps, catalog: Catalog): QuorumMonitor {
+  const quorum = new QuorumMonitor({ probe: () => catalog.barrier({ ofMajority: true }), clock })
   quorum.start()
-  opened.add('questions to the majority', () => {
+  closers.add('questions to the majority', () => {
     quorum.close()
   })
   return quorum

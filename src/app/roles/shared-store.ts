@@ -17,8 +17,8 @@ import { selfServer } from '../cluster/self-info.js'
  * `isLeaving` is whether this server is leaving the cluster, in which case losing the store is expected.
  */
 export function openSharedStore(
-  { settings, nodeId, clock, log, metrics, giveUp }: RoleDeps,
-  full: { is: boolean },
+  { settings, nodeId, clock, log, metrics, onFatal }: RoleDeps,
+  quota: { isExhausted: boolean },
   connection: EtcdConnection,
   peers: ReadPeers,
   isLeaving: () => boolean = () => false,
@@ -32,9 +32,9 @@ export function openSharedStore(
     peers,
     clock,
     holdTimeout: milliseconds(settings.cluster.rpcHoldTimeout),
-    onIncompatible: giveUp,
+    onIncompatible: onFatal,
     report: event => {
-      if (event.kind === 'full' || event.kind === 'writable') full.is = event.kind === 'full'
+      if (event.kind === 'full' || event.kind === 'writable') quota.isExhausted = event.kind === 'full'
       if (event.kind === 'lost' && isLeaving()) storeLog.debug(event.message)
       else logStoreEvent(event, storeLog, gauge)
     },
@@ -45,10 +45,10 @@ export function openSharedStore(
  * Returns the other servers of a shared store. This server advertises its address, and so may acquire the read lease,
  * if `performance.read_lease` allows it, its cluster port is bound and all servers respect the lease.
  */
-export const sharedPeers = ({ settings, nodeId, calls }: RoleDeps, catalog: () => Catalog): ReadPeers =>
-  readPeers(calls, () =>
-    settings.cluster.readLease && calls.server.ports.lan > 0 && allRespectReadLease(catalog().members.servers())
-      ? lanAddress(selfServer(settings, nodeId, calls.server))
+export const sharedPeers = ({ settings, nodeId, rpc }: RoleDeps, catalog: () => Catalog): ReadPeers =>
+  readPeers(rpc, () =>
+    settings.cluster.readLease && rpc.server.ports.lan > 0 && allRespectReadLease(catalog().members.servers())
+      ? lanAddress(selfServer(settings, nodeId, rpc.server))
       : '',
   )
 
@@ -66,8 +66,8 @@ const levels: Readonly<Record<EtcdStoreEvent['kind'], 'debug' | 'info' | 'warn' 
 function logStoreEvent(
   { kind, message, hint }: EtcdStoreEvent,
   log: RoleDeps['log'],
-  full: { set(value: number): void },
+  fullGauge: { set(value: number): void },
 ): void {
-  if (kind === 'full' || kind === 'writable') full.set(kind === 'full' ? 1 : 0)
+  if (kind === 'full' || kind === 'writable') fullGauge.set(kind === 'full' ? 1 : 0)
   log[levels[kind]](message, hint === undefined ? {} : { remedy: hint })
 }

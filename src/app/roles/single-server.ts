@@ -8,21 +8,21 @@ import { isKnownNode, storeFolder } from '../lifecycle/data-dir.js'
 import { initializeServerAcls } from '../acl/acl-leader-task.js'
 import { logUnreadableEntry } from './shared-catalog.js'
 import type { RoleDeps } from './role.js'
-import type { ServerKind } from './server-role.js'
+import type { ServerBackend } from './server-role.js'
 
-export async function singleServerKind(
-  { settings, clock, log, opened }: Pick<RoleDeps, 'settings' | 'clock' | 'log' | 'opened'>,
+export async function singleServerBackend(
+  { settings, clock, log, closers }: Pick<RoleDeps, 'settings' | 'clock' | 'log' | 'closers'>,
   store: Store,
-): Promise<ServerKind> {
+): Promise<ServerBackend> {
   const catalog = await Catalog.open({ store, clock, onUnreadable: logUnreadableEntry(log) })
-  opened.add('catalog', () => {
+  closers.add('catalog', () => {
     catalog.close()
   })
   return {
     store: 'own',
     catalog,
-    standing: singleServerStatus(store),
-    begin: () => initializeServerAcls({ settings, catalog, clock, log }),
+    readiness: singleServerReadiness(store),
+    start: () => initializeServerAcls({ settings, catalog, clock, log }),
   }
 }
 
@@ -48,18 +48,18 @@ export function openSingleServerStore(
         keys: keys.slice(0, 20).join(', '),
       })
     },
-    report: fault => {
-      if (fault === undefined) log.info('the store accepts writes again')
-      else log.error(fault.message, fault.hint === undefined ? {} : { remedy: fault.hint })
+    report: error => {
+      if (error === undefined) log.info('the store accepts writes again')
+      else log.error(error.message, error.hint === undefined ? {} : { remedy: error.hint })
     },
   })
 }
 
 /** An in-process store is writable as long as its files are. */
-const singleServerStatus = (store: Store): ReadinessSource => ({
-  unheard: () => undefined,
-  standing: async () => {
-    const refused = (reason: string) =>
+const singleServerReadiness = (store: Store): ReadinessSource => ({
+  lostContact: () => undefined,
+  readiness: async () => {
+    const notWritable = (reason: string) =>
       ({
         writable: false,
         serving: true,
@@ -69,9 +69,9 @@ const singleServerStatus = (store: Store): ReadinessSource => ({
       }) as const
     try {
       const { writable, reason = '' } = await store.status()
-      return writable ? { writable } : refused(reason)
+      return writable ? { writable } : notWritable(reason)
     } catch (error) {
-      return refused(errorMessage(error))
+      return notWritable(errorMessage(error))
     }
   },
 })

@@ -2,7 +2,7 @@ import type { Catalog } from '../../catalog/index.js'
 import {
   asServer,
   clientTags,
-  decorated,
+  decorateMembership,
   heartbeat,
   isPermanentRejection,
   joinAddresses,
@@ -17,13 +17,13 @@ import {
 import type { Timer } from '../../lib/async/clock.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { becomeClient } from '../lifecycle/role-file.js'
+import { persistClientRole } from '../lifecycle/role-file.js'
 import type { RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 
 interface UnassignedRoleDeps extends RoleDeps {
   readonly catalog: Catalog
-  readonly startAnew: () => void
+  readonly restart: () => void
 }
 
 /** Time for the `join` response to be sent before the agent restarts. */
@@ -32,10 +32,10 @@ const responseDelayMs = 100
 const leaveTimeoutMs = 5000
 
 /** A join that waits for the restart as a client agent. */
-interface Joined {
+interface PendingJoin {
   readonly count: number
   readonly pool: ServerPool
-  readonly restart: Timer
+  readonly restartTimer: Timer
 }
 
 /**
@@ -43,17 +43,17 @@ interface Joined {
  * becomes a client agent, unless data in its catalog would be lost.
  */
 export function unassignedRoleMembership(inner: Membership, deps: UnassignedRoleDeps): Membership {
-  let joined: Joined | undefined
-  return decorated(inner, {
+  let joined: PendingJoin | undefined
+  return decorateMembership(inner, {
     join: async (addresses, wan) => {
-      const others = wan ? [] : addresses.filter(address => !isOwn(address, deps))
+      const others = wan ? [] : addresses.filter(address => !isOwnAddress(address, deps))
       if (others.length === 0) return inner.join(addresses, wan)
       joined = await becomeMember(addresses, deps)
       return joined.count
     },
     leave: async () => {
       // Between a join and the restart, the servers already count this agent as a member.
-      joined?.restart.cancel()
+      joined?.restartTimer.cancel()
       await joined?.pool
         .call(memberMethods.leave, { id: deps.nodeId }, { timeout: leaveTimeoutMs, mayRepeat: true })
         .catch((error: unknown) => {
@@ -66,46 +66,46 @@ export function unassignedRoleMembership(inner: Membership, deps: UnassignedRole
   })
 }
 
-function isOwn(address: string, { settings, calls }: UnassignedRoleDeps): boolean {
+function isOwnAddress(address: string, { settings, rpc }: UnassignedRoleDeps): boolean {
   const { advertiseAddr, bindAddr } = settings
-  return [advertiseAddr, bindAddr].some(own => address === own || address === hostPort(own, calls.server.ports.lan))
+  return [advertiseAddr, bindAddr].some(own => address === own || address === hostPort(own, rpc.server.ports.lan))
 }
 
-async function becomeMember(addresses: readonly string[], deps: UnassignedRoleDeps): Promise<Joined> {
-  const { settings, nodeId, calls, clock, log, catalog, startAnew } = deps
+async function becomeMember(addresses: readonly string[], deps: UnassignedRoleDeps): Promise<PendingJoin> {
+  const { settings, nodeId, rpc, clock, log, catalog, restart } = deps
   assertNoDataLoss(catalog, settings.nodeName)
-  if (calls.server.ports.lan === 0) {
+  if (rpc.server.ports.lan === 0) {
     throw new MusterError('CLUSTER_JOIN_FAILED', 'this agent has no cluster port: another process is using it', {
       hint: 'start it with another -bind address, or another ports.serf_lan',
     })
   }
-  const server = selfServer(settings, nodeId, calls.server)
+  const server = selfServer(settings, nodeId, rpc.server)
   const self: AgentInfo = { ...server, server: false, ports: { ...server.ports, raft: 0, wan: 0 } }
-  const greeted: string[] = []
+  const contacted: string[] = []
   const servers: ServerInfo[] = []
   const joined = await joinAddresses(addresses, {
     port: settings.ports.serfLan,
-    greet: async address => {
+    handshake: async address => {
       const {
         datacenter,
         self: other,
         servers: known,
-      } = readHelloResponse(await calls.anyone.call(address, serverMethods.hello, { from: self, known: [] }))
+      } = readHelloResponse(await rpc.anyAgent.call(address, serverMethods.hello, { from: self, known: [] }))
       if (datacenter !== settings.datacenter)
         throw new MusterError(
           'CLUSTER_WRONG_DATACENTER',
           `Member '${other.name}' part of wrong datacenter '${datacenter}'`,
         )
-      greeted.push(address)
+      contacted.push(address)
       servers.push(...known, ...asServer(other))
     },
   })
   const others = servers.filter(({ id, datacenter }) => id !== self.id && datacenter === self.datacenter)
-  const pool = new ServerPool({ agentId: self.id, initial: others, rpc: calls.client, clock })
+  const pool = new ServerPool({ agentId: self.id, initial: others, rpc: rpc.client, clock })
   await announce(self, pool, deps)
-  becomeClient(settings.dataDir, greeted)
-  log.info('join requested; restarting as a client agent', { addresses: greeted })
-  return { count: joined, pool, restart: clock.after(responseDelayMs, startAnew) }
+  persistClientRole(settings.dataDir, contacted)
+  log.info('join requested; restarting as a client agent', { addresses: contacted })
+  return { count: joined, pool, restartTimer: clock.after(responseDelayMs, restart) }
 }
 
 /**
@@ -127,15 +127,15 @@ function assertNoDataLoss(catalog: Catalog, node: string): void {
   const keys = [...catalog.kv.keysBelow('')].length
   const nodes = [...catalog.nodes.all()].filter(one => one.node.toLowerCase() !== node.toLowerCase()).length
   const queries = catalog.queries.all().length
-  const kept = [
+  const contents = [
     keys > 0 && `${keys} keys`,
     nodes > 0 && `${nodes} other nodes`,
     queries > 0 && `${queries} prepared queries`,
   ].filter(one => one !== false)
-  if (kept.length === 0) return
+  if (contents.length === 0) return
   throw new MusterError(
     'CLUSTER_JOIN_FAILED',
-    `this agent has been running as a single server and holds ${kept.join(' and ')} that would be lost`,
+    `this agent has been running as a single server and holds ${contents.join(' and ')} that would be lost`,
     {
       hint: 'save them with "muster snapshot save", then start the agent with -server=false and another -data-dir, or make it one of several servers with -server -bootstrap-expect',
     },

@@ -2,10 +2,10 @@
 import { createHash, createHmac } from 'node:crypto'
 import { tryParseObject } from '../../lib/data/plain-data.js'
 import { errorMessage } from '../../lib/errors.js'
-import { execHint, rejectCredentials, valueOr, type LookupContext } from '../provider.js'
+import { execHint, rejectCredentials, valueOr, type AddressLookupContext } from '../provider.js'
 import { requestText } from '../request.js'
 
-export interface Credentials {
+export interface AwsCredentials {
   readonly id: string
   readonly secret: string
   readonly token?: string | undefined
@@ -15,7 +15,7 @@ export interface Credentials {
 type Metadata = (path: string, advice: string) => Promise<string>
 
 /** A client of IMDSv2 for one lookup. It sends nothing until it is called. */
-export function instanceMetadata({ env, signal }: LookupContext): Metadata {
+export function instanceMetadata({ env, signal }: AddressLookupContext): Metadata {
   const base = valueOr(env.AWS_EC2_METADATA_SERVICE_ENDPOINT, 'http://169.254.169.254')
   let token: string | undefined
   return async (path, advice) => {
@@ -34,15 +34,18 @@ export function instanceMetadata({ env, signal }: LookupContext): Metadata {
 }
 
 /** Returns the keys of the environment, or else those of the instance role. These expire, so they are not cached. */
-export async function credentialsOf({ env, secrets }: LookupContext, metadata: Metadata): Promise<Credentials> {
-  const checked = (id: unknown, secret: unknown, token: unknown): Credentials | undefined => {
+export async function credentialsOf(
+  { env, secrets }: AddressLookupContext,
+  metadata: Metadata,
+): Promise<AwsCredentials> {
+  const checked = (id: unknown, secret: unknown, token: unknown): AwsCredentials | undefined => {
     if (typeof id !== 'string' || typeof secret !== 'string' || id === '' || secret === '') return undefined
     const session = typeof token === 'string' && token !== '' ? token : undefined
     for (const value of [id, secret, session ?? '']) secrets.add(value)
     return { id, secret, token: session }
   }
-  const own = checked(env.AWS_ACCESS_KEY_ID, env.AWS_SECRET_ACCESS_KEY, env.AWS_SESSION_TOKEN)
-  if (own !== undefined) return own
+  const fromEnv = checked(env.AWS_ACCESS_KEY_ID, env.AWS_SECRET_ACCESS_KEY, env.AWS_SESSION_TOKEN)
+  if (fromEnv !== undefined) return fromEnv
   rejectCredentials(env, [
     ...['AWS_PROFILE', 'AWS_SHARED_CREDENTIALS_FILE', 'AWS_WEB_IDENTITY_TOKEN_FILE'],
     ...['AWS_CONTAINER_CREDENTIALS_RELATIVE_URI', 'AWS_CONTAINER_CREDENTIALS_FULL_URI'],
@@ -61,7 +64,7 @@ interface FormPost {
   readonly body: string
   readonly region: string
   readonly service: string
-  readonly credentials: Credentials
+  readonly credentials: AwsCredentials
   readonly now: Date
 }
 

@@ -1,4 +1,4 @@
-import { invalid, execHint, type Provider } from '../provider.js'
+import { invalid, execHint, type AutoJoinProvider } from '../provider.js'
 import { allPages, requestText } from '../request.js'
 import { credentialsOf, instanceMetadata, signedHeaders } from './aws-auth.js'
 
@@ -17,7 +17,7 @@ const addressPaths = new Map([
   ['public_v6', `${instance}/networkInterfaceSet/item/ipv6AddressesSet/item/ipv6Address`],
 ])
 
-export const aws: Provider<(typeof keys)[number]> = {
+export const aws: AutoJoinProvider<(typeof keys)[number]> = {
   name: 'aws',
   keys,
   prepare(values) {
@@ -30,12 +30,12 @@ export const aws: Provider<(typeof keys)[number]> = {
     if (!/^[a-z\d-]*$/.test(values.region ?? '')) throw invalid('region must be a name such as eu-west-1')
     if (endpoint !== undefined && !(/^https?:\/\/[^?#@]+$/.test(endpoint) && URL.canParse(endpoint)))
       throw invalid('endpoint must be an http or https URL without a query or a password')
-    const given = id === undefined || secret === undefined ? undefined : { id, secret, token }
-    if (given === undefined && (id ?? secret ?? token) !== undefined)
+    const staticCredentials = id === undefined || secret === undefined ? undefined : { id, secret, token }
+    if (staticCredentials === undefined && (id ?? secret ?? token) !== undefined)
       throw invalid('credentials require both access_key_id and secret_access_key')
     return async context => {
       const metadata = instanceMetadata(context)
-      const credentials = given ?? (await credentialsOf(context, metadata))
+      const credentials = staticCredentials ?? (await credentialsOf(context, metadata))
       const region = values.region ?? (await metadata('placement/region', 'set region='))
       const url = new URL(endpoint ?? `https://ec2.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`)
       return allPages(async page => {

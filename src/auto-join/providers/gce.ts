@@ -1,12 +1,19 @@
 import { fieldsOf, objectsOf } from '../../lib/data/plain-data.js'
 import { errorMessage } from '../../lib/errors.js'
 import { compileRegex, type Regex } from '../../lib/text/regex.js'
-import { execHint, invalid, rejectCredentials, valueOr, type LookupContext, type Provider } from '../provider.js'
+import {
+  execHint,
+  invalid,
+  rejectCredentials,
+  valueOr,
+  type AddressLookupContext,
+  type AutoJoinProvider,
+} from '../provider.js'
 import { allPages, requestJson, requestText } from '../request.js'
 
 const computeApi = 'https://compute.googleapis.com/compute/v1/'
 
-export const gce: Provider<'tag_value' | 'label_key' | 'label_value' | 'project_name' | 'zone_pattern'> = {
+export const gce: AutoJoinProvider<'tag_value' | 'label_key' | 'label_value' | 'project_name' | 'zone_pattern'> = {
   name: 'gce',
   keys: ['tag_value', 'label_key', 'label_value', 'project_name', 'zone_pattern'],
   prepare({ tag_value: tag, label_key: key, label_value: value, project_name, zone_pattern = '.*' }) {
@@ -46,7 +53,7 @@ function zonePattern(source: string): Regex {
   }
 }
 
-async function fromMetadata({ env, signal, secrets }: LookupContext, project: string | undefined) {
+async function fromMetadata({ env, signal, secrets }: AddressLookupContext, project: string | undefined) {
   rejectCredentials(env, ['GOOGLE_APPLICATION_CREDENTIALS'])
   const base = `http://${valueOr(env.GCE_METADATA_HOST, 'metadata.google.internal')}/computeMetadata/v1/`
   const request = { headers: { 'metadata-flavor': 'Google' }, signal }

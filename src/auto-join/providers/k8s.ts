@@ -2,13 +2,13 @@ import { fieldsOf, objectsOf, type Fields } from '../../lib/data/plain-data.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { bracketed, hostPort } from '../../lib/net/host-port.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
-import { execHint, invalid, type Provider } from '../provider.js'
+import { execHint, invalid, type AutoJoinProvider } from '../provider.js'
 import { allPages, requestJson } from '../request.js'
 
 const serviceAccount = '/var/run/secrets/kubernetes.io/serviceaccount'
 const portAnnotation = 'consul.hashicorp.com/auto-join-port'
 
-export const k8s: Provider<'namespace' | 'label_selector' | 'field_selector' | 'host_network'> = {
+export const k8s: AutoJoinProvider<'namespace' | 'label_selector' | 'field_selector' | 'host_network'> = {
   name: 'k8s',
   keys: ['namespace', 'label_selector', 'field_selector', 'host_network'],
   prepare({ namespace = 'default', label_selector: labels = '', field_selector: fields = '', host_network = 'false' }) {
@@ -18,7 +18,7 @@ export const k8s: Provider<'namespace' | 'label_selector' | 'field_selector' | '
       const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = '443' } = env
       if (!host) throw new Error(`KUBERNETES_SERVICE_HOST is not set; outside a pod, ${execHint}`)
       // Read for each lookup, because the token rotates.
-      const [token, ca] = [mounted('token'), mounted('ca.crt')]
+      const [token, ca] = [readServiceAccountFile('token'), readServiceAccountFile('ca.crt')]
       secrets.add(token)
       const url = new URL(`https://${bracketed(host)}:${port}/api/v1/namespaces/${encodeURIComponent(namespace)}/pods`)
       let pods = 0
@@ -36,7 +36,7 @@ export const k8s: Provider<'namespace' | 'label_selector' | 'field_selector' | '
   },
 }
 
-function mounted(name: string): string {
+function readServiceAccountFile(name: string): string {
   const text = readSmallFile(`${serviceAccount}/${name}`)
   if (text !== undefined) return text.trim()
   throw new Error(`there is no ${serviceAccount}/${name}; set automountServiceAccountToken for the pod`)
@@ -47,11 +47,11 @@ export function podAddress({ metadata, spec, status }: Fields, onHost: boolean):
   const { phase, conditions, [onHost ? 'hostIP' : 'podIP']: address } = fieldsOf(status)
   const isUnready = objectsOf(conditions).some(one => one.type === 'Ready' && one.status !== 'True')
   if (phase !== 'Running' || isUnready || typeof address !== 'string') return undefined
-  const wanted = fieldsOf(fieldsOf(metadata).annotations)[portAnnotation] ?? ''
-  if (wanted === '') return address
+  const annotatedPort = fieldsOf(fieldsOf(metadata).annotations)[portAnnotation] ?? ''
+  if (annotatedPort === '') return address
   const named = objectsOf(fieldsOf(spec).containers)
     .flatMap(({ ports }) => objectsOf(ports))
-    .find(({ name }) => name === wanted)
-  const port = Number(named?.[onHost ? 'hostPort' : 'containerPort'] ?? wanted)
+    .find(({ name }) => name === annotatedPort)
+  const port = Number(named?.[onHost ? 'hostPort' : 'containerPort'] ?? annotatedPort)
   return port > 0 ? hostPort(address, port) : undefined
 }

@@ -1,8 +1,8 @@
 import { Resolver } from 'node:dns/promises'
 import { hostPort } from '../../lib/net/host-port.js'
-import { invalid, type Provider } from '../provider.js'
+import { invalid, type AutoJoinProvider } from '../provider.js'
 
-export const srv: Provider<'service' | 'domain' | 'proto'> = {
+export const srv: AutoJoinProvider<'service' | 'domain' | 'proto'> = {
   name: 'srv',
   keys: ['service', 'domain', 'proto'],
   prepare({ service, domain, proto = 'tcp' }) {

@@ -1,5 +1,5 @@
 import { readStoredRules, type DefaultPolicy } from '../../acl/policy/index.js'
-import { Catalog, type Command, type SavedEntry } from '../../catalog/index.js'
+import { Catalog, type CatalogCommand, type SavedEntry } from '../../catalog/index.js'
 import { closeBootstrap, initializeAcls } from '../../acl/store/index.js'
 import { anonymousAccessor } from '../../acl/model/access.js'
 import type { Clock } from '../../lib/async/clock.js'
@@ -27,7 +27,7 @@ const apiNames = ({ apiFields }: Pick<FieldTable<object>, 'apiFields'>): string 
   apiFields.map(({ api }) => api).join(' ')
 
 /** Fields that are imported or belong to the service mesh, by record type and path. */
-const known: Readonly<Record<string, string>> = {
+const knownFields: Readonly<Record<string, string>> = {
   'Register': `${apiNames(nodeFields)} NodeMeta SkipNodeUpdate Service Check Checks`,
   'Register.Service': `${apiNames(serviceFields)} Proxy Connect LocallyRegisteredAsSidecar`,
   'Register.Check': `${apiNames(storedCheckFields)} ExposedPort`,
@@ -43,13 +43,13 @@ const known: Readonly<Record<string, string>> = {
   'ACLBindingRule': 'ID Description AuthMethod Selector BindType BindName BindVars',
 }
 
-const knownAt = new Map(
-  Object.entries(known).map(([place, names]) => [place, new Set([...common, ...names.split(' ')])]),
+const knownFieldsByPath = new Map(
+  Object.entries(knownFields).map(([path, names]) => [path, new Set([...common, ...names.split(' ')])]),
 )
 
 /** Returns the non-empty fields of a record that are not imported because newer Consul versions added them. */
 function unknownFields(type: string, fields: Fields): readonly string[] {
-  const names = knownAt.get(type)
+  const names = knownFieldsByPath.get(type)
   if (names === undefined) return []
   return Object.entries(fields).flatMap(([name, value]) => {
     if (isEmpty(value)) return []
@@ -68,14 +68,14 @@ export interface ConsulEntries {
   readonly entries: readonly SavedEntry[]
   readonly leftOut: readonly SkippedRecords[]
   /** Whether the snapshot has ACL records. It has none if ACLs were disabled. */
-  readonly hasAccess: boolean
+  readonly hasAcls: boolean
   /** Nodes that a Consul agent managed. They are removed unless a muster agent takes them over. */
   readonly agentNodes: readonly string[]
   /** What the snapshot's ACLs protect, but the destination would serve without a token. */
   readonly exposed: readonly CopiedObject[]
 }
 
-interface Destination {
+interface RestoreDestination {
   readonly clock: Clock
   /** '' for any. */
   readonly datacenter: string
@@ -91,7 +91,7 @@ interface Destination {
  */
 export async function consulEntries(
   records: readonly ConsulRecord[],
-  { clock, datacenter, defaultPolicy }: Destination,
+  { clock, datacenter, defaultPolicy }: RestoreDestination,
 ): Promise<ConsulEntries> {
   const store = openMemoryStore({ clock })
   const catalog = await Catalog.open({ store, clock })
@@ -101,18 +101,21 @@ export async function consulEntries(
     for (const [type, { length }] of byType)
       if (!recordImporters.has(type))
         leftOut.add('record', skippedTypes.get(type) ?? unknownToThisVersion, type, length)
-    const terms = { now: clock.now(), datacenter, source: sourceOf(byType.get('Register') ?? []) }
-    for (const [type, carrier] of recordImporters)
-      await importRecords({ type, carrier, records: byType.get(type) ?? [], terms, catalog, leftOut })
-    const hasAccess = accessTypes.some(type => byType.has(type))
-    if (hasAccess) await completeAccess(catalog, byType, terms.now)
+    const context = { now: clock.now(), datacenter, source: sourceOf(byType.get('Register') ?? []) }
+    for (const [type, importer] of recordImporters)
+      await importRecords({ type, importer, records: byType.get(type) ?? [], context, catalog, leftOut })
+    const hasAcls = aclTypes.some(type => byType.has(type))
+    if (hasAcls) await completeAcls(catalog, byType, context.now)
     const agentNodes = [...catalog.nodes.all()]
       .map(({ node }) => node)
       .filter(node => catalog.checks.get(node, serfHealthCheckId) !== undefined)
-    const exposed = hasAccess
-      ? await findExposedInSnapshot(catalog, defaultPolicy, { datacenter: terms.source || datacenter, now: terms.now })
+    const exposed = hasAcls
+      ? await findExposedInSnapshot(catalog, defaultPolicy, {
+          datacenter: context.source || datacenter,
+          now: context.now,
+        })
       : []
-    return { entries: (await catalog.save()).entries, leftOut: leftOut.all, hasAccess, agentNodes, exposed }
+    return { entries: (await catalog.save()).entries, leftOut: leftOut.all, hasAcls, agentNodes, exposed }
   } finally {
     catalog.close()
     await store.close()
@@ -120,8 +123,8 @@ export async function consulEntries(
 }
 
 /** Returns notes for the operator who restores the snapshot, one per line. */
-export const restoreNotes = ({ leftOut, agentNodes, hasAccess }: ConsulEntries): readonly string[] => [
-  ...(hasAccess ? ['the tokens of this datacenter were replaced with those in the Consul snapshot'] : []),
+export const restoreNotes = ({ leftOut, agentNodes, hasAcls }: ConsulEntries): readonly string[] => [
+  ...(hasAcls ? ['the tokens of this datacenter were replaced with those in the Consul snapshot'] : []),
   ...(agentNodes.length === 0
     ? []
     : [
@@ -131,7 +134,7 @@ export const restoreNotes = ({ leftOut, agentNodes, hasAccess }: ConsulEntries):
 ]
 
 const unknownToThisVersion = 'unknown to this version of muster'
-const accessTypes = ['ACL', 'ACLToken', 'ACLPolicy', 'ACLRole', 'ACLAuthMethod', 'ACLBindingRule', 'ACLBootstrap']
+const aclTypes = ['ACL', 'ACLToken', 'ACLPolicy', 'ACLRole', 'ACLAuthMethod', 'ACLBindingRule', 'ACLBootstrap']
 
 /** Returns the datacenter of the snapshot's nodes. */
 const sourceOf = ([first]: readonly ConsulRecord[]): string =>
@@ -151,9 +154,9 @@ function readRecord(record: ConsulRecord): Fields {
 
 interface ImportJob {
   readonly type: string
-  readonly carrier: RecordImporter
+  readonly importer: RecordImporter
   readonly records: readonly ConsulRecord[]
-  readonly terms: ImportContext
+  readonly context: ImportContext
   readonly catalog: Catalog
   readonly leftOut: SkippedRecordList
 }
@@ -161,18 +164,19 @@ interface ImportJob {
 /** Objects to import per event loop turn, so the agent stays responsive. */
 const recordsPerTurn = 64
 
-async function importRecords({ type, carrier, records, terms, catalog, leftOut }: ImportJob): Promise<void> {
+async function importRecords({ type, importer, records, context, catalog, leftOut }: ImportJob): Promise<void> {
   for (const [i, record] of records.entries()) {
     if (i % recordsPerTurn === recordsPerTurn - 1) await nextTurn()
     const fields = readRecord(record)
-    const reason = tenancySkipReason(fields) ?? (await tryExecute(catalog, carrier.carry(fields, terms)))
+    const reason = tenancySkipReason(fields) ?? (await tryExecute(catalog, importer.toCommand(fields, context)))
     if (reason !== undefined) {
-      leftOut.add(carrier.what, reason, carrier.nameOf(fields))
+      leftOut.add(importer.typeName, reason, importer.nameOf(fields))
       continue
     }
-    const error = carrier.rules && rulesError(text(fields.Rules), carrier.rules)
-    if (error !== undefined) leftOut.add(`${carrier.what} rule set`, error, carrier.nameOf(fields))
-    for (const field of unknownFields(type, fields)) leftOut.add(`${carrier.what} field`, unknownToThisVersion, field)
+    const error = importer.rules && rulesError(text(fields.Rules), importer.rules)
+    if (error !== undefined) leftOut.add(`${importer.typeName} rule set`, error, importer.nameOf(fields))
+    for (const field of unknownFields(type, fields))
+      leftOut.add(`${importer.typeName} field`, unknownToThisVersion, field)
   }
 }
 
@@ -194,7 +198,7 @@ function tenancySkipReason({ Namespace, Partition, PeerName }: Fields): string |
 }
 
 /** Executes a command. Returns the reason if it was skipped or rejected. */
-async function tryExecute(catalog: Catalog, command: Command<unknown> | string): Promise<string | undefined> {
+async function tryExecute(catalog: Catalog, command: CatalogCommand<unknown> | string): Promise<string | undefined> {
   if (typeof command === 'string') return command
   try {
     await catalog.execute(command)
@@ -209,7 +213,7 @@ async function tryExecute(catalog: Catalog, command: Command<unknown> | string):
  * Creates muster's built-in ACL objects, and disables ACL bootstrap if the datacenter had tokens. Otherwise anyone
  * could bootstrap and take control from the token holders.
  */
-async function completeAccess(
+async function completeAcls(
   catalog: Catalog,
   byType: ReadonlyMap<string, readonly ConsulRecord[]>,
   now: number,

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { readStoredRules } from '../../acl/policy/index.js'
 import { replicateObjects } from '../../acl/replication/index.js'
 import { createBindingRule, putLegacyToken, setAuthMethod } from '../../acl/store/index.js'
-import { createQuery, createSession, kvCopy, register, setAutopilot, type Command } from '../../catalog/index.js'
+import { createQuery, createSession, kvCopy, register, setAutopilot, type CatalogCommand } from '../../catalog/index.js'
 import { anonymousAccessor } from '../../acl/model/access.js'
 import { milliseconds } from '../../lib/time/duration.js'
 import { number, text } from '../../lib/data/field-values.js'
@@ -34,10 +34,10 @@ export interface ImportContext {
 
 export interface RecordImporter {
   /** Human-readable name of the object type. */
-  readonly what: string
+  readonly typeName: string
   readonly nameOf: (fields: Fields) => string
   /** Returns the command that writes the object, or the reason to skip it. */
-  readonly carry: (fields: Fields, context: ImportContext) => Command<unknown> | string
+  readonly toCommand: (fields: Fields, context: ImportContext) => CatalogCommand<unknown> | string
   /** The language of the object's `Rules`, if it has any. */
   readonly rules?: 'current' | 'legacy'
 }
@@ -49,16 +49,17 @@ const isMesh = (kind: string): boolean => kind !== '' && kind !== 'typical'
 const meshUnsupported = 'service mesh data, which muster does not support'
 
 const registration: RecordImporter = {
-  what: 'registration',
+  typeName: 'registration',
   nameOf: ({ Node, Service, Check }) =>
     [Node, fieldsOf(Service).ID, fieldsOf(Check).CheckID].map(text).filter(Boolean).join('/'),
-  carry: fields => (isMesh(text(fieldsOf(fields.Service).Kind)) ? meshUnsupported : register(registrationOf(fields))),
+  toCommand: fields =>
+    isMesh(text(fieldsOf(fields.Service).Kind)) ? meshUnsupported : register(registrationOf(fields)),
 }
 
 const key: RecordImporter = {
-  what: 'key',
+  typeName: 'key',
   nameOf: ({ Key }) => keyName(Key),
-  carry: ({ Key, Value, Flags, Session, LockIndex }) => {
+  toCommand: ({ Key, Value, Flags, Session, LockIndex }) => {
     if (!Buffer.isBuffer(Key) || !isUtf8(Key)) return 'name is not valid UTF-8'
     const flags = typeof Flags === 'bigint' ? Flags : BigInt(number(Flags, 0))
     const value = Buffer.isBuffer(Value) ? Value : Buffer.alloc(0)
@@ -69,11 +70,11 @@ const key: RecordImporter = {
 const keyName = (value: unknown): string => (Buffer.isBuffer(value) ? value.toString() : '')
 
 const token: RecordImporter = {
-  what: 'token',
+  typeName: 'token',
   rules: 'legacy',
   // Use the accessor so that the secret is never printed.
   nameOf: ({ AccessorID }) => text(AccessorID),
-  carry: (fields, { now, datacenter, source }) => {
+  toCommand: (fields, { now, datacenter, source }) => {
     const read = tokenOf(fields)
     const copy = { ...read, accessor: read.accessor === '' ? randomUUID() : read.accessor }
     if (copy.secret === '') return 'without a secret'
@@ -87,7 +88,7 @@ const token: RecordImporter = {
       && !sameName(source, datacenter)
     )
       return `valid in datacenter ${source} only`
-    return replicateObjects.tokens({ wanted: [copy], surplus: [] })
+    return replicateObjects.tokens({ upserts: [copy], deletes: [] })
   },
 }
 
@@ -97,56 +98,60 @@ export const recordImporters: ReadonlyMap<string, RecordImporter> = new Map<stri
   [
     'Session',
     {
-      what: 'session',
+      typeName: 'session',
       nameOf: ({ ID }) => text(ID),
-      carry: fields => createSession(sessionOf(fields), milliseconds(0)),
+      toCommand: fields => createSession(sessionOf(fields), milliseconds(0)),
     },
   ],
   ['KVS', key],
   [
     'PreparedQuery',
-    { what: 'prepared query', nameOf: byName, carry: fields => queryProblem(fields) ?? createQuery(queryOf(fields)) },
+    {
+      typeName: 'prepared query',
+      nameOf: byName,
+      toCommand: fields => queryProblem(fields) ?? createQuery(queryOf(fields)),
+    },
   ],
   [
     'Autopilot',
-    { what: 'autopilot configuration', nameOf: () => '', carry: fields => setAutopilot(autopilotOf(fields)) },
+    { typeName: 'autopilot configuration', nameOf: () => '', toCommand: fields => setAutopilot(autopilotOf(fields)) },
   ],
   [
     'ACLPolicy',
     {
-      what: 'policy',
+      typeName: 'policy',
       rules: 'current',
       nameOf: byName,
-      carry: fields => replicateObjects.policies({ wanted: [policyOf(fields)], surplus: [] }),
+      toCommand: fields => replicateObjects.policies({ upserts: [policyOf(fields)], deletes: [] }),
     },
   ],
   [
     'ACLRole',
     {
-      what: 'role',
+      typeName: 'role',
       nameOf: byName,
-      carry: fields => replicateObjects.roles({ wanted: [roleOf(fields)], surplus: [] }),
+      toCommand: fields => replicateObjects.roles({ upserts: [roleOf(fields)], deletes: [] }),
     },
   ],
   [
     'ACLAuthMethod',
-    { what: 'auth method', nameOf: byName, carry: fields => setAuthMethod(authMethodOf(fields), randomUUID()) },
+    { typeName: 'auth method', nameOf: byName, toCommand: fields => setAuthMethod(authMethodOf(fields), randomUUID()) },
   ],
   [
     'ACLBindingRule',
     {
-      what: 'binding rule',
+      typeName: 'binding rule',
       nameOf: ({ ID }) => text(ID),
-      carry: fields => createBindingRule(bindingRuleOf(fields), assertSelector),
+      toCommand: fields => createBindingRule(bindingRuleOf(fields), assertSelector),
     },
   ],
   ['ACLToken', token],
   [
     'ACL',
     {
-      what: 'legacy token',
+      typeName: 'legacy token',
       nameOf: byName,
-      carry: (fields, { now }) =>
+      toCommand: (fields, { now }) =>
         putLegacyToken(
           { id: text(fields.ID), name: text(fields.Name), type: text(fields.Type), rules: text(fields.Rules) },
           randomUUID(),

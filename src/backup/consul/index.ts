@@ -1,6 +1,6 @@
 export { consulEntries, restoreNotes } from './consul-entries.js'
 export { SkippedRecordList, formatSkipped } from './skipped-records.js'
-export { endMirroring, mirrorConsul } from './mirror/mirror.js'
+export { stopMirroring, mirrorConsul } from './mirror/mirror.js'
 export { nameVariable, queryProblem } from './consul-objects.js'
 export { decodeRecords } from './decode-records.js'
 export { findExposure, type Exposure } from './mirror/exposure.js'

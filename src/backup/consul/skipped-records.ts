@@ -25,13 +25,13 @@ export class SkippedRecordList {
     const isNew = !this.#groups.has(`${what}\n${reason}`)
     const why = isNew && this.#groups.size >= maxGroups ? 'for other reasons' : reason
     const key = `${what}\n${why}`
-    const sort = this.#groups.get(key) ?? { what, why, count: 0, names: [], hasMore: false }
-    this.#groups.set(key, sort)
-    sort.count += count
+    const group = this.#groups.get(key) ?? { what, why, count: 0, names: [], hasMore: false }
+    this.#groups.set(key, group)
+    group.count += count
     const short = name.length > maxNameLength ? `${name.slice(0, maxNameLength)}...` : name
-    if (short === '' || sort.names.includes(short)) return
-    if (sort.names.length < maxNames) sort.names.push(short)
-    else sort.hasMore = true
+    if (short === '' || group.names.includes(short)) return
+    if (group.names.length < maxNames) group.names.push(short)
+    else group.hasMore = true
   }
 
   get all(): readonly SkippedRecords[] {
@@ -41,8 +41,8 @@ export class SkippedRecordList {
 
 /** Formats a group as `2 tokens (a, b): expired`. */
 export function formatSkipped({ what, why, count, names, hasMore }: SkippedRecords): string {
-  const shown = names.length === 0 ? '' : ` (${names.join(', ')}${hasMore ? ', ...' : ''})`
-  return `${count} ${count === 1 ? what : plural(what)}${shown}: ${why}`
+  const nameList = names.length === 0 ? '' : ` (${names.join(', ')}${hasMore ? ', ...' : ''})`
+  return `${count} ${count === 1 ? what : plural(what)}${nameList}: ${why}`
 }
 
 const plural = (what: string): string => (/[^aeiou]y$/.test(what) ? `${what.slice(0, -1)}ies` : `${what}s`)

@@ -24,14 +24,14 @@ export interface SnapshotContents {
  */
 export async function writeArchive({ meta, records }: SnapshotContents, at: number): Promise<Buffer> {
   const state = packRecords(records)
-  const about = Buffer.from(
+  const metaBytes = Buffer.from(
     JSON.stringify({ Version: formatVersion, ...meta, Size: state.length } satisfies SnapshotMeta),
   )
-  const sums = Buffer.from(`${sumLine(names.meta, about)}\n${sumLine(names.state, state)}\n`)
+  const sums = Buffer.from(`${sumLine(names.meta, metaBytes)}\n${sumLine(names.state, state)}\n`)
   return compress(
     packTar(
       [
-        { name: names.meta, data: about },
+        { name: names.meta, data: metaBytes },
         { name: names.state, data: state },
         { name: names.sums, data: sums },
       ],
@@ -42,7 +42,7 @@ export async function writeArchive({ meta, records }: SnapshotContents, at: numb
 
 export type ArchiveSource = AsyncIterable<Uint8Array> | Uint8Array
 
-export interface ReadOptions {
+export interface ArchiveReadOptions {
   /** Maximum decompressed state size in bytes. */
   readonly limit: number
   /** Called after each chunk with the total bytes decompressed. */
@@ -53,37 +53,39 @@ export interface ReadOptions {
  * Reads and verifies a whole muster or Consul archive. Returns nothing from a truncated or modified one.
  * @throws MusterError SNAPSHOT_INVALID
  */
-export async function readArchive(source: ArchiveSource, options: ReadOptions): Promise<SavedState> {
-  const own: SnapshotRecord[] = []
-  const foreign: ConsulRecord[] = []
+export async function readArchive(source: ArchiveSource, options: ArchiveReadOptions): Promise<SavedState> {
+  const musterRecords: SnapshotRecord[] = []
+  const consulRecords: ConsulRecord[] = []
   const meta = await scanArchive(source, options, {
     muster: record => {
-      own.push(record)
+      musterRecords.push(record)
     },
     consul: record => {
-      foreign.push(record)
+      consulRecords.push(record)
     },
   })
   // A Consul state without records has already been rejected.
-  return foreign.length > 0 ? { writer: 'consul', meta, records: foreign } : { writer: 'muster', meta, records: own }
+  return consulRecords.length > 0
+    ? { writer: 'consul', meta, records: consulRecords }
+    : { writer: 'muster', meta, records: musterRecords }
 }
 
 /**
  * Verifies an archive as it streams in, retaining nothing. Stops reading at the first invalid byte.
  * @throws MusterError SNAPSHOT_INVALID
  */
-export const checkArchive = (source: ArchiveSource, options: ReadOptions): Promise<SnapshotMeta> =>
+export const checkArchive = (source: ArchiveSource, options: ArchiveReadOptions): Promise<SnapshotMeta> =>
   scanArchive(source, options, { muster: () => undefined, consul: () => undefined })
 
 async function scanArchive(
   source: ArchiveSource,
-  { limit, onInflated }: ReadOptions,
+  { limit, onInflated }: ArchiveReadOptions,
   on: RecordReader,
 ): Promise<SnapshotMeta> {
   let meta: SnapshotMeta | undefined
-  const pieces = source instanceof Uint8Array ? [source] : source
+  const chunks = source instanceof Uint8Array ? [source] : source
   try {
-    await pipeline(pieces, createGunzip(), async (inflated: AsyncIterable<Buffer>) => {
+    await pipeline(chunks, createGunzip(), async (inflated: AsyncIterable<Buffer>) => {
       meta = await readFiles(new ByteReader(inflated, onInflated), limit, on)
     })
   } catch (error) {
@@ -98,22 +100,22 @@ async function scanArchive(
 /** Reads the three files in their fixed order, and fails at the first unexpected one. */
 async function readFiles(bytes: ByteReader, limit: number, on: RecordReader): Promise<SnapshotMeta | undefined> {
   if (await bytes.atEnd()) return undefined
-  const about = await stage('failed to read snapshot file', () => smallFile(bytes, names.meta))
-  const meta = await stage('failed to read snapshot metadata', () => Promise.resolve(checkedMeta(about)))
+  const metaBytes = await stage('failed to read snapshot file', () => smallFile(bytes, names.meta))
+  const meta = await stage('failed to read snapshot metadata', () => Promise.resolve(checkedMeta(metaBytes)))
   const size = await stage('failed to read snapshot file', () => fileSize(bytes, names.state, limit))
   bytes.hash = createHash('sha256')
   await stage('failed to read snapshot state', () => readRecords(bytes, size, on))
   const hash = bytes.hash.digest('hex')
   bytes.hash = undefined
   const sums = await stage('failed to read snapshot file', async () => {
-    await bytes.take(padding(size))
+    await bytes.read(padding(size))
     const data = await smallFile(bytes, names.sums)
     await readTarEnd(bytes)
     return data
   })
   const lines = new Set(sums.toString('latin1').split('\n'))
   for (const [name, line] of [
-    [names.meta, sumLine(names.meta, about)],
+    [names.meta, sumLine(names.meta, metaBytes)],
     [names.state, `${hash}  ${names.state}`],
   ] as const) {
     if (!lines.has(line)) throw invalid(`failed checking integrity of snapshot: hash check failed for "${name}"`)
@@ -122,7 +124,7 @@ async function readFiles(bytes: ByteReader, limit: number, on: RecordReader): Pr
 }
 
 async function fileSize(bytes: ByteReader, name: string, maxSize: number): Promise<number> {
-  const header = readHeader(await bytes.take(block))
+  const header = readHeader(await bytes.read(block))
   if (header?.name !== name) throw new Error(`${name} is missing`)
   if (header.size > maxSize) throw new Error(`${name} is larger than ${maxSize} bytes`)
   return header.size
@@ -133,8 +135,8 @@ const smallLimit = 64 * 1024
 
 async function smallFile(bytes: ByteReader, name: string): Promise<Buffer> {
   const size = await fileSize(bytes, name, smallLimit)
-  const data = await bytes.take(size)
-  await bytes.take(padding(size))
+  const data = await bytes.read(size)
+  await bytes.read(padding(size))
   return data
 }
 
@@ -146,12 +148,12 @@ function checkedMeta(bytes: Buffer): SnapshotMeta {
   return { Version: formatVersion, ID, Index, Term, Size, Build, Datacenter }
 }
 
-async function stage<Result>(what: string, run: () => Promise<Result>): Promise<Result> {
+async function stage<Result>(context: string, run: () => Promise<Result>): Promise<Result> {
   try {
     return await run()
   } catch (error) {
     if (error instanceof MusterError || errorCode(error)?.startsWith('Z_') === true) throw error
-    throw invalid(`${what}: ${errorMessage(error)}`)
+    throw invalid(`${context}: ${errorMessage(error)}`)
   }
 }
 

@@ -7,11 +7,11 @@ export class ByteReader {
   readonly #chunks: AsyncIterator<Buffer>
   readonly #onRead: ((bytes: number) => void) | undefined
   #chunk: Buffer = Buffer.alloc(0)
-  #read = 0
+  #bytesReceived = 0
 
   /** @param onRead called after each chunk with the total bytes received */
-  constructor(pieces: AsyncIterable<Buffer>, onRead?: (bytes: number) => void) {
-    this.#chunks = pieces[Symbol.asyncIterator]()
+  constructor(chunks: AsyncIterable<Buffer>, onRead?: (bytes: number) => void) {
+    this.#chunks = chunks[Symbol.asyncIterator]()
     this.#onRead = onRead
   }
 
@@ -20,8 +20,8 @@ export class ByteReader {
       const next = await this.#chunks.next()
       if (next.done === true) return true
       this.#chunk = next.value
-      this.#read += next.value.length
-      this.#onRead?.(this.#read)
+      this.#bytesReceived += next.value.length
+      this.#onRead?.(this.#bytesReceived)
     }
     return false
   }
@@ -30,13 +30,13 @@ export class ByteReader {
    * Reads the next `count` bytes.
    * @throws Error if the stream ends first
    */
-  async take(count: number): Promise<Buffer> {
+  async read(count: number): Promise<Buffer> {
     const parts: Buffer[] = []
-    for (let left = count; left > 0;) {
+    for (let remaining = count; remaining > 0;) {
       if (this.#chunk.length === 0 && (await this.atEnd())) throw new Error('unexpected EOF')
-      const part = this.#chunk.subarray(0, left)
+      const part = this.#chunk.subarray(0, remaining)
       this.#chunk = this.#chunk.subarray(part.length)
-      left -= part.length
+      remaining -= part.length
       parts.push(part)
     }
     // Always copy: a view would keep the whole chunk in memory.

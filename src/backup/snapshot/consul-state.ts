@@ -20,46 +20,46 @@ export async function readConsulState(
   left: number,
   on: (record: ConsulRecord) => void,
 ): Promise<void> {
-  let held = start
-  let missing = left
-  const more = async (): Promise<void> => {
-    if (missing === 0) throw new Error('unexpected EOF')
-    if (held.length > maxRecordBytes) throw new Error('a record is too large')
-    const count = Math.min(missing, Math.max(readChunkBytes, held.length))
-    held = Buffer.concat([held, await bytes.take(count)])
-    missing -= count
+  let buffered = start
+  let remaining = left
+  const readMore = async (): Promise<void> => {
+    if (remaining === 0) throw new Error('unexpected EOF')
+    if (buffered.length > maxRecordBytes) throw new Error('a record is too large')
+    const count = Math.min(remaining, Math.max(readChunkBytes, buffered.length))
+    buffered = Buffer.concat([buffered, await bytes.read(count)])
+    remaining -= count
   }
   let at = 0
   /** Returns the value at `at`, reading until it is complete. */
   const value = async (): Promise<Buffer> => {
     for (;;) {
-      const end = valueEnd(held, at)
+      const end = valueEnd(buffered, at)
       if (end !== undefined) {
-        const found = held.subarray(at, end)
+        const found = buffered.subarray(at, end)
         at = end
         return found
       }
-      held = held.subarray(at)
+      buffered = buffered.subarray(at)
       at = 0
-      await more()
+      await readMore()
     }
   }
-  if (!beginsMap(start) || !('LastIndex' in fieldsOf(readValue(await value(), binary))))
+  if (!startsWithMap(start) || !('LastIndex' in fieldsOf(readValue(await value(), binary))))
     throw new Error('its state was written by neither muster nor Consul')
   // A Consul state always has at least its index records.
   do {
-    if (at === held.length) {
-      held = Buffer.alloc(0)
+    if (at === buffered.length) {
+      buffered = Buffer.alloc(0)
       at = 0
-      await more()
+      await readMore()
     }
-    const type = (held[at++] ?? 0) & ~mayBeSkipped
+    const type = (buffered[at++] ?? 0) & ~mayBeSkipped
     on({ type, value: await value() })
-  } while (at < held.length || missing > 0)
+  } while (at < buffered.length || remaining > 0)
 }
 
 /** Whether the first value is a map. Anything else is rejected without further reading. */
-const beginsMap = ([code = 0]: Buffer): boolean => (code & 0xf0) === 0x80 || code === 0xde || code === 0xdf
+const startsWithMap = ([code = 0]: Buffer): boolean => (code & 0xf0) === 0x80 || code === 0xde || code === 0xdf
 
 /** Fields that hold bytes: KV keys and values, which need not be text, hashes and times. */
 const binary: ReadonlySet<string> = new Set(['Key', 'Value', 'Hash', 'CreateTime', 'ExpirationTime'])

@@ -4,14 +4,14 @@
  */
 
 /** A value's header. `size` counts the bytes, list items or map pairs from `start`. */
-interface Head {
+interface ValueHeader {
   readonly kind: 'scalar' | 'raw' | 'extension' | 'list' | 'map'
   readonly size: number
   readonly start: number
 }
 
 /** For codes 0xc0 to 0xdf, the number of bytes that follow: the value itself or its length field. */
-const layouts: readonly (readonly [Head['kind'], bytes: number] | undefined)[] = [
+const layouts: readonly (readonly [ValueHeader['kind'], bytes: number] | undefined)[] = [
   ...([['scalar', 0], undefined, ['scalar', 0], ['scalar', 0], ['raw', 1], ['raw', 2], ['raw', 4]] as const),
   ...([
     ['extension', 1],
@@ -54,7 +54,7 @@ const layouts: readonly (readonly [Head['kind'], bytes: number] | undefined)[] =
  * Returns undefined if the header is incomplete.
  * @throws Error for an invalid type byte
  */
-function headAt(bytes: Buffer, at: number): Head | undefined {
+function headerAt(bytes: Buffer, at: number): ValueHeader | undefined {
   const code = bytes[at]
   if (code === undefined) return undefined
   const start = at + 1
@@ -80,12 +80,12 @@ function headAt(bytes: Buffer, at: number): Head | undefined {
 export function valueEnd(bytes: Buffer, at: number): number | undefined {
   let end = at
   for (let left = 1; left > 0; left--) {
-    const head = headAt(bytes, end)
-    if (head === undefined) return undefined
-    end = head.start
-    if (head.kind === 'list') left += head.size
-    else if (head.kind === 'map') left += 2 * head.size
-    else end += head.size
+    const header = headerAt(bytes, end)
+    if (header === undefined) return undefined
+    end = header.start
+    if (header.kind === 'list') left += header.size
+    else if (header.kind === 'map') left += 2 * header.size
+    else end += header.size
     if (end > bytes.length) return undefined
   }
   return end
@@ -114,18 +114,18 @@ class ValueReader {
 
   read(depth = 0, isBinary = false): unknown {
     const code = this.#bytes[this.#at] ?? 0
-    const head = headAt(this.#bytes, this.#at)
-    if (head === undefined) throw new Error('unexpected EOF')
+    const header = headerAt(this.#bytes, this.#at)
+    if (header === undefined) throw new Error('unexpected EOF')
     if (depth > limits.depth || ++this.#values > limits.values) throw new Error('a value has too many parts')
-    this.#at = head.start
-    if (head.kind === 'list') return this.#list(head.size, depth)
-    if (head.kind === 'map') return this.#map(head.size, depth)
-    const end = head.start + head.size
+    this.#at = header.start
+    if (header.kind === 'list') return this.#list(header.size, depth)
+    if (header.kind === 'map') return this.#map(header.size, depth)
+    const end = header.start + header.size
     if (end > this.#bytes.length) throw new Error('unexpected EOF')
     this.#at = end
-    if (head.kind === 'scalar') return this.#scalar(code, head)
-    const raw = this.#bytes.subarray(head.start, end)
-    return isBinary || head.kind === 'extension' ? raw : raw.toString()
+    if (header.kind === 'scalar') return this.#scalar(code, header)
+    const raw = this.#bytes.subarray(header.start, end)
+    return isBinary || header.kind === 'extension' ? raw : raw.toString()
   }
 
   #list(size: number, depth: number): readonly unknown[] {
@@ -143,7 +143,7 @@ class ValueReader {
     return Object.fromEntries(pairs)
   }
 
-  #scalar(code: number, { start, size }: Head): unknown {
+  #scalar(code: number, { start, size }: ValueHeader): unknown {
     const bytes = this.#bytes
     if (code < 0x80) return code
     if (code >= 0xe0) return code - 0x100

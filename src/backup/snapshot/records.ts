@@ -5,13 +5,13 @@ import type { ConsulRecord, SnapshotRecord } from './types.js'
 /** Distinguishes muster's state from another program's or a corrupt one. */
 const magic = Buffer.from('MUSTER\x00\x01')
 /** Key length, value length and the two revisions. */
-const headBytes = 4 + 4 + 8 + 8
+const headerBytes = 4 + 4 + 8 + 8
 
 /** Encodes the magic bytes, then each record's lengths, revisions, key and value. Numbers are big-endian. */
 export function packRecords(records: readonly SnapshotRecord[]): Buffer {
   const keys = records.map(({ key }) => Buffer.from(key))
   const size = records.reduce(
-    (sum, { value }, i) => sum + headBytes + (keys[i]?.length ?? 0) + value.length,
+    (sum, { value }, i) => sum + headerBytes + (keys[i]?.length ?? 0) + value.length,
     magic.length,
   )
   const bytes = Buffer.allocUnsafe(size)
@@ -43,29 +43,29 @@ export interface RecordReader {
  * @throws Error if it is malformed
  */
 export async function readRecords(bytes: ByteReader, size: number, on: RecordReader): Promise<void> {
-  const start = await bytes.take(Math.min(size, magic.length))
-  if (start.equals(magic)) await readOwn(bytes, size - start.length, on.muster)
+  const start = await bytes.read(Math.min(size, magic.length))
+  if (start.equals(magic)) await readMusterState(bytes, size - start.length, on.muster)
   else await readConsulState(start, bytes, size - start.length, on.consul)
 }
 
-async function readOwn(bytes: ByteReader, size: number, on: RecordReader['muster']): Promise<void> {
-  let left = size
-  const take = (count: number): Promise<Buffer> => {
-    left -= count
-    if (left < 0) throw new Error('unexpected EOF')
-    return bytes.take(count)
+async function readMusterState(bytes: ByteReader, size: number, on: RecordReader['muster']): Promise<void> {
+  let remaining = size
+  const read = (count: number): Promise<Buffer> => {
+    remaining -= count
+    if (remaining < 0) throw new Error('unexpected EOF')
+    return bytes.read(count)
   }
-  while (left > 0) {
-    const head = await take(headBytes)
-    const [keyLength, valueLength] = [head.readUInt32BE(0), head.readUInt32BE(4)]
+  while (remaining > 0) {
+    const header = await read(headerBytes)
+    const [keyLength, valueLength] = [header.readUInt32BE(0), header.readUInt32BE(4)]
     if (keyLength === 0) throw new Error('a record has no key')
     if (keyLength > maxBytes.key || valueLength > maxBytes.value) throw new Error('a record is too large')
-    const key = (await take(keyLength)).toString()
+    const key = (await read(keyLength)).toString()
     on({
       key,
-      value: await take(valueLength),
-      created: Number(head.readBigUInt64BE(8)),
-      modified: Number(head.readBigUInt64BE(16)),
+      value: await read(valueLength),
+      created: Number(header.readBigUInt64BE(8)),
+      modified: Number(header.readBigUInt64BE(16)),
     })
   }
 }

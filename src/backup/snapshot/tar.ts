@@ -42,7 +42,7 @@ const maxEndBlocks = 128
  */
 export async function readTarEnd(bytes: ByteReader): Promise<void> {
   for (let i = 0; i === 0 || !(await bytes.atEnd()); i++) {
-    if (i === maxEndBlocks || !isZero(await bytes.take(block))) throw new Error('unexpected data after the last file')
+    if (i === maxEndBlocks || !isZero(await bytes.read(block))) throw new Error('unexpected data after the last file')
   }
 }
 

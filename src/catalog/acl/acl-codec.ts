@@ -1,5 +1,5 @@
 import {
-  accessKinds,
+  declaredAclKinds,
   bindTypes,
   type NodeIdentity,
   type ServiceIdentity,
@@ -7,7 +7,7 @@ import {
 } from '../../acl/policy/index.js'
 import { milliseconds } from '../../lib/time/duration.js'
 import { objectsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
-import type { Entry } from '../../store/index.js'
+import type { StoreEntry } from '../../store/index.js'
 import { bytes, list, number, parse, revisionsOf, text, unreadable } from '../fields.js'
 import type {
   AclOrigin,
@@ -30,7 +30,7 @@ export const encodePolicy = ({ id, name, description, rules, datacenters }: Poli
   bytes({ id, name, description, rules, datacenters })
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodePolicy(entry: Entry): Policy {
+export function decodePolicy(entry: StoreEntry): Policy {
   const fields = parse(entry)
   return {
     id: text(fields.id),
@@ -46,7 +46,7 @@ export const encodeRole = ({ id, name, description, ...grants }: RoleData): Uint
   bytes({ id, name, description, ...grantsOf(grants) })
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodeRole(entry: Entry): Role {
+export function decodeRole(entry: StoreEntry): Role {
   const fields = parse(entry)
   return {
     id: text(fields.id),
@@ -64,7 +64,7 @@ export function encodeToken(data: TokenData): Uint8Array {
 }
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodeToken(entry: Entry): Token {
+export function decodeToken(entry: StoreEntry): Token {
   const fields = parse(entry)
   const login = isObject(fields.login) ? readLogin(fields.login) : undefined
   return {
@@ -89,7 +89,7 @@ export function encodeAuthMethod(data: AuthMethodData): Uint8Array {
 }
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodeAuthMethod(entry: Entry): AuthMethod {
+export function decodeAuthMethod(entry: StoreEntry): AuthMethod {
   const fields = parse(entry)
   const locality = fields.tokenLocality
   return {
@@ -123,7 +123,7 @@ export const encodeBindingRule = (data: BindingRuleData): Uint8Array => {
 }
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodeBindingRule(entry: Entry): BindingRule {
+export function decodeBindingRule(entry: StoreEntry): BindingRule {
   const fields = parse(entry)
   const { bindType, bindName, bindVars } = isObject(fields.binding) ? fields.binding : fields
   return {
@@ -138,19 +138,19 @@ export function decodeBindingRule(entry: Entry): BindingRule {
   }
 }
 
-export const encodeAclOrigin = ({ kind, id, name, place, server }: AclOriginData): Uint8Array =>
-  bytes({ kind, id, name, place, server })
+export const encodeAclOrigin = ({ kind, id, name, location, server }: AclOriginData): Uint8Array =>
+  bytes({ kind, id, name, place: location, server })
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodeAclOrigin(entry: Entry): AclOrigin {
+export function decodeAclOrigin(entry: StoreEntry): AclOrigin {
   const fields = parse(entry)
-  const kind = accessKinds.find(known => known === fields.kind)
+  const kind = declaredAclKinds.find(known => known === fields.kind)
   if (kind === undefined) throw unreadable(entry.key, 'is about an unknown kind of object', undefined)
   return {
     kind,
     id: text(fields.id),
     name: text(fields.name),
-    place: text(fields.place),
+    location: text(fields.place),
     server: text(fields.server),
     ...revisionsOf(entry),
   }

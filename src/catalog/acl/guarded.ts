@@ -1,6 +1,6 @@
 import type { Caller } from '../../acl/model/access.js'
 import { MusterError } from '../../lib/errors.js'
-import type { CatalogReads, Command } from '../api.js'
+import type { CatalogReads, CatalogCommand } from '../api.js'
 
 /**
  * Wraps a command in a permission check that depends on the state. The check runs on the same state as the plan, and
@@ -9,16 +9,16 @@ import type { CatalogReads, Command } from '../api.js'
  */
 export const guarded = <Result>(
   caller: Caller,
-  command: Command<Result>,
+  command: CatalogCommand<Result>,
   check: (state: CatalogReads) => void,
-): Command<Result> =>
+): CatalogCommand<Result> =>
   caller.unrestricted
     ? command
     : state => {
         try {
           check(state)
         } catch (error) {
-          if (error instanceof MusterError) return { refusal: error }
+          if (error instanceof MusterError) return { rejection: error }
           throw error
         }
         return command(state)

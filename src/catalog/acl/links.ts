@@ -1,9 +1,9 @@
 /** Resolves policy or role IDs to their current names, omitting deleted ones. */
 export const linksOf = (
   ids: readonly string[],
-  there: { get(id: string): { readonly id: string; readonly name: string } | undefined },
+  table: { get(id: string): { readonly id: string; readonly name: string } | undefined },
 ): readonly { readonly id: string; readonly name: string }[] =>
   ids.flatMap(id => {
-    const found = there.get(id)
+    const found = table.get(id)
     return found === undefined ? [] : [{ id: found.id, name: found.name }]
   })

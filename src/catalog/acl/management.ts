@@ -1,11 +1,11 @@
 import { managementPolicyId, readOnlyPolicyId, type PolicyData } from './types.js'
 
-const words = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
+const namedResources = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
 
-const everywhere = (access: 'read' | 'write'): string =>
+const rulesForEverything = (access: 'read' | 'write'): string =>
   [
     ...['acl', 'keyring', 'mesh', 'operator'].map(word => `${word} = "${access}"`),
-    ...words.map(
+    ...namedResources.map(
       word =>
         `${word}_prefix "" {\n\tpolicy = "${access}"${word === 'service' ? `\n\tintentions = "${access}"` : ''}\n}`,
     ),
@@ -17,14 +17,14 @@ export const builtinPolicies: readonly PolicyData[] = [
     id: managementPolicyId,
     name: 'global-management',
     description: 'Builtin Policy that grants unlimited access',
-    rules: everywhere('write'),
+    rules: rulesForEverything('write'),
     datacenters: [],
   },
   {
     id: readOnlyPolicyId,
     name: 'builtin/global-read-only',
     description: 'Builtin Policy that grants unlimited read-only access to all components',
-    rules: everywhere('read'),
+    rules: rulesForEverything('read'),
     datacenters: [],
   },
 ]

@@ -23,18 +23,18 @@ export const permissionDenied = (reason = '', hint?: string): MusterError =>
 const maxDescriptionLength = 8192
 
 /** @throws MusterError ACL_INVALID if the name or description of a policy, role or auth method is invalid */
-export function assertNamed(what: NamedObject, name: string, description: string): void {
-  if (name === '') throw invalidAcl(`Invalid ${what}: no Name is set`)
-  if (!isAclName(what, name))
-    throw invalidAcl(`Invalid ${what}: invalid Name. Only alphanumeric characters, '-' and '_' are allowed`)
-  assertDescription(what, description)
+export function assertNamed(kind: NamedObject, name: string, description: string): void {
+  if (name === '') throw invalidAcl(`Invalid ${kind}: no Name is set`)
+  if (!isAclName(kind, name))
+    throw invalidAcl(`Invalid ${kind}: invalid Name. Only alphanumeric characters, '-' and '_' are allowed`)
+  assertDescription(kind, description)
 }
 
 /** @throws MusterError ACL_INVALID if the description is too long */
-export function assertDescription(what: string, description: string): void {
+export function assertDescription(kind: string, description: string): void {
   if (description.length > maxDescriptionLength)
     throw invalidAcl(
-      `Invalid ${what}: the Description has ${description.length} characters, at most ${maxDescriptionLength} are allowed`,
+      `Invalid ${kind}: the Description has ${description.length} characters, at most ${maxDescriptionLength} are allowed`,
     )
 }
 

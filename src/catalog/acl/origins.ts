@@ -1,6 +1,6 @@
-import type { AccessKind } from '../../acl/policy/index.js'
+import type { DeclaredAclKind } from '../../acl/policy/index.js'
 import { MusterError } from '../../lib/errors.js'
-import type { CatalogReads, Command } from '../api.js'
+import type { CatalogReads, CatalogCommand } from '../api.js'
 import { declaredKey } from '../keys.js'
 
 /**
@@ -8,26 +8,26 @@ import { declaredKey } from '../keys.js'
  * the API.
  * @param id the ID of a policy, role or binding rule, the accessor ID of a token, or the name of an auth method
  */
-export const declaredPosition = (
+export const declaredLocation = (
   { aclOrigins }: Pick<CatalogReads, 'aclOrigins'>,
-  kind: AccessKind,
+  kind: DeclaredAclKind,
   id: string,
-): string | undefined => aclOrigins.get(declaredKey({ kind, id }))?.place
+): string | undefined => aclOrigins.get(declaredKey({ kind, id }))?.location
 
 /**
  * Wraps an API write. Rejects it with ACL_DECLARED (409) if a config file declares the object, since the change would
  * be reverted.
  */
 export const unlessDeclared =
-  <Result>(kind: AccessKind, id: string, command: Command<Result>): Command<Result> =>
+  <Result>(kind: DeclaredAclKind, id: string, command: CatalogCommand<Result>): CatalogCommand<Result> =>
   state => {
-    const place = declaredPosition(state, kind, id)
-    if (place === undefined) return command(state)
+    const location = declaredLocation(state, kind, id)
+    if (location === undefined) return command(state)
     const { name = '' } = state.aclOrigins.get(declaredKey({ kind, id })) ?? {}
     return {
-      refusal: new MusterError(
+      rejection: new MusterError(
         'ACL_DECLARED',
-        `the ${kind.replace('-', ' ')} ${JSON.stringify(name)} is declared at ${place}: change it there`,
+        `the ${kind.replace('-', ' ')} ${JSON.stringify(name)} is declared at ${location}: change it there`,
         { status: 409, hint: 'the agent reloads a file as soon as it changes' },
       ),
     }

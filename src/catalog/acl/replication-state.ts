@@ -1,5 +1,5 @@
 import { fieldsOf } from '../../lib/data/plain-data.js'
-import type { Entry } from '../../store/index.js'
+import type { StoreEntry } from '../../store/index.js'
 import { bytes, number, parse, revisionsOf, text } from '../fields.js'
 import type { Revisions } from '../types.js'
 
@@ -42,7 +42,7 @@ export const encodeReplicationState = ({
 }: ReplicationStateData): Uint8Array => bytes({ source, isRunning, copiedTo, lastSuccess, lastError, reason })
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodeReplicationState(entry: Entry): ReplicationState {
+export function decodeReplicationState(entry: StoreEntry): ReplicationState {
   const fields = parse(entry)
   const { policies, roles, tokens } = fieldsOf(fields.copiedTo)
   return {

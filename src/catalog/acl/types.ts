@@ -1,5 +1,5 @@
 import type {
-  AccessKind,
+  DeclaredAclKind,
   AuthMethodType,
   BoundPattern,
   NodeIdentity,
@@ -96,12 +96,12 @@ export interface BindingRuleData extends BoundPattern {
 
 /** Records that an ACL object is declared in a config file, which makes it read-only in the API. */
 export interface AclOriginData {
-  readonly kind: AccessKind
+  readonly kind: DeclaredAclKind
   /** The object's lookup key: its ID, accessor ID or name. */
   readonly id: string
   readonly name: string
   /** Position of the declaration, such as `conf/acl.hcl:4`. */
-  readonly place: string
+  readonly location: string
   /** Node ID of the server whose files declare it. */
   readonly server: string
 }

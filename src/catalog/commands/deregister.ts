@@ -1,6 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
-import type { Command } from '../api.js'
-import { assertNodeIsOwn } from '../mirrored.js'
+import type { CatalogCommand } from '../api.js'
+import { assertNodeNotMirrored } from '../mirrored.js'
 import { drafted } from './draft.js'
 
 /** Body of `PUT /v1/catalog/deregister`. */
@@ -18,10 +18,10 @@ export const deregister = ({
   node,
   serviceId = '',
   checkId = '',
-}: DeregisterRequest): Command<{ readonly writes: number }> =>
+}: DeregisterRequest): CatalogCommand<{ readonly writes: number }> =>
   drafted(draft => {
     if (node === '') throw new MusterError('DEREGISTER_INVALID', 'Must provide node')
-    assertNodeIsOwn(draft.state, node)
+    assertNodeNotMirrored(draft.state, node)
     if (serviceId !== '') {
       const service = draft.state.services.get(node, serviceId)
       if (service !== undefined) draft.deleteService(service)

@@ -1,7 +1,7 @@
 import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { Condition, Revision } from '../../store/index.js'
-import type { Command } from '../api.js'
+import type { CatalogCommand } from '../api.js'
 import { encodeCheck, encodeNode, encodeService } from '../entry-codec.js'
 import { noValue, withoutRevisions } from '../fields.js'
 import {
@@ -15,10 +15,10 @@ import {
   servicesRange,
 } from '../keys.js'
 import { nodeNamed, nodeWithId } from '../named-node.js'
-import { followsSession } from '../sessions/session-checks.js'
+import { tracksSession } from '../sessions/session-checks.js'
 import type { SessionData } from '../sessions/types.js'
 import type { Check, CheckData, Node, NodeData, Service, ServiceData } from '../types.js'
-import { endSession } from './end-session.js'
+import { invalidateSession } from './invalidate-session.js'
 import { KeyDraft } from './kv/key-draft.js'
 import { storedCheckFields, type StoredCheck } from '../model/check-fields.js'
 import { nodeFields } from '../model/node-fields.js'
@@ -29,7 +29,7 @@ import { serviceFields } from '../model/service-fields.js'
  * change nothing. Conditions cover only what the plan relied on, so writers of different services on one node do not
  * conflict.
  */
-export class Draft extends KeyDraft {
+export class CatalogDraft extends KeyDraft {
   readonly #services = new Map<string, ServiceData>()
   readonly #checks = new Map<string, CheckData>()
   #bytes = 0
@@ -54,14 +54,14 @@ export class Draft extends KeyDraft {
     this.writes.add({ kind: 'put', key, value: encodeNode(data) })
     if (data.id === '') return
     if (existing !== undefined && sameName(existing.id, data.id)) {
-      this.aside.delete(nodeIdKey(data.id))
+      this.auxiliary.delete(nodeIdKey(data.id))
       return
     }
     // If two servers give the same ID to different nodes concurrently, both write this guard and one conflicts.
     if (existing !== undefined) this.#freeId(existing)
     const guard = nodeIdKey(data.id)
-    this.relyOnGuard(guard)
-    this.aside.set(guard, { kind: 'put', key: guard, value: noValue })
+    this.requireGuardUnchanged(guard)
+    this.auxiliary.set(guard, { kind: 'put', key: guard, value: noValue })
   }
 
   /** Requires that the node still exists at commit, even if modified. */
@@ -94,28 +94,28 @@ export class Draft extends KeyDraft {
     // Not a spread: with fields after a spread, V8 gives each check its own hidden class, which slows down every
     // reader.
     const stored: StoredCheck = Object.assign({}, data, ofService, since === undefined ? undefined : { since })
-    if (stored.status === 'critical') this.#endSessionsOf(data.node, data.id)
+    if (stored.status === 'critical') this.#invalidateSessionsOf(data.node, data.id)
     // `since` changes only with the status.
     const isSame = existing !== undefined && storedCheckFields.equal(existing, stored, ['since'])
     const written = this.#putIfChanged(key, existing, isSame, () => encodeCheck(stored))
-    if (written && owner?.asSeen !== undefined) this.when.set(owner.key, owner.asSeen)
+    if (written && owner?.condition !== undefined) this.when.set(owner.key, owner.condition)
   }
 
   /** Sets the status of the checks that track a session. */
-  reportSession(session: SessionData, status: 'passing' | 'critical'): void {
+  updateSessionChecks(session: SessionData, status: 'passing' | 'critical'): void {
     const output = `Session '${session.id}' ${status === 'passing' ? 'in force' : 'is invalid'}`
     for (const stored of this.state.checks.ofNode(session.node)) {
-      if (!followsSession(stored, session)) continue
+      if (!tracksSession(stored, session)) continue
       const key = checkKey(stored.node, stored.id)
       const { since: _since, ...check } = this.#checks.get(key) ?? withoutRevisions(stored)
-      if (this.deletes(key) || !followsSession(check, session)) continue
-      this.relyOn(stored)
+      if (this.deletes(key) || !tracksSession(check, session)) continue
+      this.requireCheckUnchanged(stored)
       this.putCheck({ ...check, status, output })
     }
   }
 
   /** Requires that the check is unmodified at commit. */
-  relyOn(check: Check): void {
+  requireCheckUnchanged(check: Check): void {
     const key = checkKey(check.node, check.id)
     this.when.set(key, { test: 'unmodified', key, modified: check.modified })
   }
@@ -136,26 +136,26 @@ export class Draft extends KeyDraft {
   deleteContents(node: string): void {
     const services = this.state.services.ofNode(node).map(({ id }) => serviceKey(node, id))
     const checks = this.state.checks.ofNode(node).map(({ id }) => checkKey(node, id))
-    for (const session of this.state.sessions.ofNode(node)) endSession(this, session)
+    for (const session of this.state.sessions.ofNode(node)) invalidateSession(this, session)
     if (this.nodeNamed(node) === undefined && services.length + checks.length === 0) return
     this.deleteRange(servicesRange(node), services)
     this.deleteRange(checksRange(node), checks)
     // Delete the coordinate even if this state shows none: another server may have just written one.
-    this.aside.set(coordinateKey(node), { kind: 'delete', key: coordinateKey(node) })
-    this.relyOnQuiet(nodeSessionsRange(node))
+    this.auxiliary.set(coordinateKey(node), { kind: 'delete', key: coordinateKey(node) })
+    this.requireNoWrites(nodeSessionsRange(node))
   }
 
   /** Deletes a service and the checks that `shouldDelete` selects (all by default). */
-  deleteService(service: Service, chosen: (check: Check) => boolean = () => true): void {
+  deleteService(service: Service, shouldDelete: (check: Check) => boolean = () => true): void {
     this.delete(serviceKey(service.node, service.id))
     // Fail if another server adds a check to the service at the same time: it would refer to a deleted service.
-    this.relyOnQuiet(checksRange(service.node))
+    this.requireNoWrites(checksRange(service.node))
     for (const check of this.state.checks.ofInstance(service.node, service.id))
-      if (chosen(check)) this.deleteCheck(check)
+      if (shouldDelete(check)) this.deleteCheck(check)
   }
 
   deleteCheck(check: Check): void {
-    this.#endSessionsOf(check.node, check.id)
+    this.#invalidateSessionsOf(check.node, check.id)
     this.delete(checkKey(check.node, check.id))
   }
 
@@ -171,7 +171,7 @@ export class Draft extends KeyDraft {
 
   #freeId({ id }: Node): void {
     const key = nodeIdKey(id)
-    if (id !== '' && this.state.guards.get(key) !== undefined) this.aside.set(key, { kind: 'delete', key })
+    if (id !== '' && this.state.guards.get(key) !== undefined) this.auxiliary.set(key, { kind: 'delete', key })
   }
 
   /** Adds the write unless the entry is unchanged. Returns whether it was added. */
@@ -194,20 +194,20 @@ export class Draft extends KeyDraft {
     return false
   }
 
-  #endSessionsOf(node: string, checkId: string): void {
-    for (const session of this.state.sessions.ofCheck(node, checkId)) endSession(this, session)
-    this.relyOnQuiet(nodeSessionsRange(node))
+  #invalidateSessionsOf(node: string, checkId: string): void {
+    for (const session of this.state.sessions.ofCheck(node, checkId)) invalidateSession(this, session)
+    this.requireNoWrites(nodeSessionsRange(node))
   }
 
   /** Returns a check's service. If this draft does not write the service, `condition` requires it to be unmodified. */
   #ownerOf(check: CheckData): {
     readonly service: ServiceData
     readonly key: string
-    readonly asSeen: Condition | undefined
+    readonly condition: Condition | undefined
   } {
     const key = serviceKey(check.node, check.serviceId)
     const drafted = this.#services.get(key)
-    if (drafted !== undefined) return { service: drafted, key, asSeen: this.unchanged.get(key) }
+    if (drafted !== undefined) return { service: drafted, key, condition: this.unchanged.get(key) }
     const existing = this.state.services.get(check.node, check.serviceId)
     if (existing === undefined) {
       throw new MusterError(
@@ -218,7 +218,7 @@ export class Draft extends KeyDraft {
         },
       )
     }
-    return { service: existing, key, asSeen: { test: 'unmodified', key, modified: existing.modified } }
+    return { service: existing, key, condition: { test: 'unmodified', key, modified: existing.modified } }
   }
 }
 
@@ -229,13 +229,13 @@ const noTags: readonly string[] = []
  * rejects the command.
  */
 export const drafted =
-  <Result>(fill: (draft: Draft) => Result): Command<Result> =>
+  <Result>(fill: (draft: CatalogDraft) => Result): CatalogCommand<Result> =>
   state => {
-    const draft = new Draft(state)
+    const draft = new CatalogDraft(state)
     try {
       return draft.plan(fill(draft))
     } catch (error) {
-      if (error instanceof MusterError) return { refusal: error }
+      if (error instanceof MusterError) return { rejection: error }
       throw error
     }
   }

@@ -1,6 +1,6 @@
 import { serfHealthCheckId } from '../model/health.js'
 import { sameData } from '../../lib/data/plain-data.js'
-import type { CatalogReads, Command } from '../api.js'
+import type { CatalogReads, CatalogCommand } from '../api.js'
 import { bytes } from '../fields.js'
 import { kvKey, mirrorKey } from '../keys.js'
 import { encodeKv } from '../kv/kv-codec.js'
@@ -11,19 +11,19 @@ import { sameContent } from './kv/kv-write.js'
 import { syncNode, type SyncProgress, type SyncRequest } from './sync-node.js'
 
 /** Sets what is mirrored. A concurrent lock acquisition on any server either commits first or is rejected. */
-export const beginMirror =
-  ({ address, prefixes }: MirrorData): Command<true> =>
+export const startMirror =
+  ({ address, prefixes }: MirrorData): CatalogCommand<true> =>
   state =>
     drafted(draft => {
       const existing = state.mirror.get()
       if (existing?.address === address && sameData(existing.prefixes, prefixes)) return true as const
-      draft.relyOnKey(mirrorKey, existing?.modified)
+      draft.requireUnchanged(mirrorKey, existing?.modified)
       draft.put(mirrorKey, bytes({ address, prefixes }))
       return true as const
     })(state)
 
 /** Whether a node belongs to this cluster: it has an agent here or was registered here. */
-export const isOwnNode = (state: CatalogReads, name: string): boolean => {
+export const isLocalNode = (state: CatalogReads, name: string): boolean => {
   if (state.members.named(name).some(member => member.state !== 'left')) return true
   const existing = state.nodes.find(name)
   return existing?.node.toLowerCase() === name.toLowerCase() && existing.origin === undefined
@@ -31,15 +31,15 @@ export const isOwnNode = (state: CatalogReads, name: string): boolean => {
 
 /** Updates a mirrored node like {@link syncNode}. Leaves nodes that belong to this cluster unchanged. */
 export const mirrorNode =
-  (request: SyncRequest): Command<SyncProgress> =>
+  (request: SyncRequest): CatalogCommand<SyncProgress> =>
   state =>
-    isOwnNode(state, request.node.node)
-      ? { when: [], then: [], result: { writes: 0, complete: true, refused: [] } }
+    isLocalNode(state, request.node.node)
+      ? { when: [], then: [], result: { writes: 0, complete: true, denials: [] } }
       : syncNode(request)(state)
 
 /** Copies keys and deletes mirrored keys that were removed at the source. Returns the number of writes. */
 export const mirrorKeys =
-  ({ put, remove }: { readonly put: readonly KvData[]; readonly remove: readonly string[] }): Command<number> =>
+  ({ put, remove }: { readonly put: readonly KvData[]; readonly remove: readonly string[] }): CatalogCommand<number> =>
   state =>
     drafted(draft => {
       for (const data of put) {
@@ -52,14 +52,14 @@ export const mirrorKeys =
     })(state)
 
 /** Converts mirrored keys to ordinary keys of this cluster, keeping their values. */
-export const ownKeys =
-  (keys: readonly string[]): Command<true> =>
+export const adoptKeys =
+  (keys: readonly string[]): CatalogCommand<true> =>
   state =>
     drafted(draft => {
       for (const key of keys) {
         const existing = state.kv.get(key)
         if (existing === undefined || !state.kv.isMirrored(key)) continue
-        draft.relyOnKey(kvKey(key), existing.modified)
+        draft.requireUnchanged(kvKey(key), existing.modified)
         draft.put(kvKey(key), encodeKv(existing))
       }
       return true as const
@@ -69,7 +69,7 @@ export const ownKeys =
  * Releases a mirrored node when mirroring stops or the node is gone at the source. Deletes it if it is gone or has an
  * agent; otherwise keeps it as if it had been registered here.
  */
-export const releaseNode = (node: string, isGone = false): Command<boolean> =>
+export const releaseNode = (node: string, isGone = false): CatalogCommand<boolean> =>
   drafted(draft => {
     const existing = draft.nodeNamed(node)
     if (existing?.origin === undefined) return false
@@ -80,7 +80,7 @@ export const releaseNode = (node: string, isGone = false): Command<boolean> =>
   })
 
 /** Stops mirroring, which allows writes and locks on the mirrored prefixes. */
-export const endMirror: Command<true> = state =>
+export const stopMirror: CatalogCommand<true> = state =>
   drafted(draft => {
     if (state.mirror.get() !== undefined) draft.delete(mirrorKey)
     return true as const

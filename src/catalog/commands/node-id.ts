@@ -6,8 +6,8 @@ export function nodeIdError(id: string): string | undefined {
   const parts = id.split('-')
   if (parts.length !== groups.length || parts.some((part, i) => part.length !== groups[i]))
     return 'uuid is improperly formatted'
-  const odd = /[^0-9a-f]/iu.exec(parts.join(''))?.[0]
-  if (odd === undefined) return undefined
-  const code = (odd.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
-  return `encoding/hex: invalid byte: U+${code} '${odd}'`
+  const invalid = /[^0-9a-f]/iu.exec(parts.join(''))?.[0]
+  if (invalid === undefined) return undefined
+  const code = (invalid.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, '0')
+  return `encoding/hex: invalid byte: U+${code} '${invalid}'`
 }

@@ -1,10 +1,10 @@
 import { MusterError } from '../../lib/errors.js'
-import type { Command } from '../api.js'
+import type { CatalogCommand } from '../api.js'
 import { entryId } from '../entry-id.js'
 import { assertId } from '../keys.js'
-import { assertNodeIsOwn } from '../mirrored.js'
+import { assertNodeNotMirrored } from '../mirrored.js'
 import type { CheckData, NodeAddresses, ServiceData, Weights } from '../types.js'
-import { drafted, type Draft } from './draft.js'
+import { drafted, type CatalogDraft } from './draft.js'
 import { nodeIdError } from './node-id.js'
 import { upsertNode } from './upsert-node.js'
 import { outputProblem, tagsProblem } from '../model/entry-limits.js'
@@ -27,12 +27,12 @@ const nanoseconds = 1e6
  * Normalizes a check definition for storage. Durations become Go duration strings (`1h0m0s`; numbers are nanoseconds).
  * Empty values (empty strings, lists and maps, zero, false, null) are dropped. Other keys are unchanged.
  */
-function normalizeDefinition(given: Definition): Definition {
+function normalizeDefinition(input: Definition): Definition {
   const definition: Record<string, unknown> = {}
-  for (const [key, value] of Object.entries(given)) {
+  for (const [key, value] of Object.entries(input)) {
     const known = durations.find(name => key === name || key === `${name}Duration`)
-    const kept = known === undefined ? value : durationText(value)
-    if (!isEmpty(kept)) definition[known ?? key] = kept
+    const normalized = known === undefined ? value : durationText(value)
+    if (!isEmpty(normalized)) definition[known ?? key] = normalized
   }
   return definition
 }
@@ -80,10 +80,10 @@ const maxStoredBytes = 32 * 1024 * 1024
  * number of writes. Errors have Consul's messages and statuses: REGISTER_INVALID for a bad request, and those of
  * {@link upsertNode} and {@link CatalogDraft.putCheck}.
  */
-export const register = (request: RegisterRequest): Command<{ readonly writes: number }> =>
+export const register = (request: RegisterRequest): CatalogCommand<{ readonly writes: number }> =>
   drafted(draft => {
     assertNode(request)
-    assertNodeIsOwn(draft.state, request.node)
+    assertNodeNotMirrored(draft.state, request.node)
     const service = request.service === undefined ? undefined : completeService(request.service)
     assertWithinLimit(tagsProblem(service?.tags))
     const node = registerNode(draft, request)
@@ -100,7 +100,7 @@ export const register = (request: RegisterRequest): Command<{ readonly writes: n
   })
 
 function registerNode(
-  draft: Draft,
+  draft: CatalogDraft,
   { node, id = '', address = '', taggedAddresses = null, meta = null, locality, skipNodeUpdate }: RegisterRequest,
 ): string {
   const existing = skipNodeUpdate === true ? draft.nodeNamed(node) : undefined
@@ -113,8 +113,8 @@ function registerNode(
 function assertNode({ node, id = '', address = '', skipNodeUpdate }: RegisterRequest): void {
   if (node === '') throw invalid('Must provide node')
   if (address === '' && skipNodeUpdate !== true) throw invalid('Must provide address if SkipNodeUpdate is not set')
-  const fault = id === '' ? undefined : nodeIdError(id)
-  if (fault !== undefined) throw invalid(`Bad node ID: ${fault}`)
+  const problem = id === '' ? undefined : nodeIdError(id)
+  if (problem !== undefined) throw invalid(`Bad node ID: ${problem}`)
 }
 
 const maxWeight = 65_535
@@ -122,39 +122,39 @@ const maxWeight = 65_535
 const anyAddress = new Set(['0.0.0.0', '::', '[::]'])
 
 /** Returns the weights, or 1 for both if either is out of range, as in Consul. */
-function usableWeights(given: Weights): Weights {
-  const { passing, warning } = given
+function usableWeights(input: Weights): Weights {
+  const { passing, warning } = input
   const usable = passing >= 1 && passing <= maxWeight && warning >= 0 && warning <= maxWeight
-  return usable ? given : { passing: 1, warning: 1 }
+  return usable ? input : { passing: 1, warning: 1 }
 }
 
 /**
  * Fills in a service's defaults: the ID from its name, and weights of 1.
  * @throws MusterError REGISTER_INVALID
  */
-export function completeService(given: RegisterService): Omit<ServiceData, 'node'> {
-  const { name = '', address = '' } = given
-  const id = entryId(given)
+export function completeService(input: RegisterService): Omit<ServiceData, 'node'> {
+  const { name = '', address = '' } = input
+  const id = entryId(input)
   if (name === '') throw invalid(id === '' ? 'Must provide service name' : 'Must provide service name with ID')
   if (anyAddress.has(address)) throw invalid('Invalid service address')
   assertId('service id', id)
   assertId('service name', name)
-  const service = serviceWithDefaults({ ...given, id })
+  const service = serviceWithDefaults({ ...input, id })
   assertWithinLimit(serviceOptionsError(service, service.port, service.socketPath))
   return { ...service, port: defaultPort(service.ports) ?? service.port, weights: usableWeights(service.weights) }
 }
 
 /** Fills in a check's defaults: the ID from its name, a critical status, and the type from its definition. */
-export function completeCheck(given: RegisterCheck, requestNode: string): CheckData {
-  const node = given.node === undefined || given.node === '' ? requestNode : given.node
-  const id = entryId(given)
+export function completeCheck(input: RegisterCheck, requestNode: string): CheckData {
+  const node = input.node === undefined || input.node === '' ? requestNode : input.node
+  const id = entryId(input)
   if (node.toLowerCase() !== requestNode.toLowerCase()) {
     throw invalid(`failed inserting check: check node "${node}" does not match node "${requestNode}"`)
   }
   if (id === '') throw invalid('failed inserting check: Must provide check id or name')
   assertId('check id', id)
-  const definition = normalizeDefinition(given.definition ?? {})
-  const check = checkFields.read({ ...given, node, id, definition })
+  const definition = normalizeDefinition(input.definition ?? {})
+  const check = checkFields.read({ ...input, node, id, definition })
   return { ...check, status: check.status || 'critical', type: check.type || checkType(definition) }
 }
 

@@ -1,14 +1,14 @@
 import { formatDuration, milliseconds, parseDuration, type Duration } from '../../lib/time/duration.js'
 import { MusterError } from '../../lib/errors.js'
-import type { Command } from '../api.js'
+import type { CatalogCommand } from '../api.js'
 import { noValue } from '../fields.js'
 import { nodeSessionKey, sessionKey } from '../keys.js'
 import { encodeSession } from '../sessions/session-codec.js'
-import { followsSession } from '../sessions/session-checks.js'
+import { tracksSession } from '../sessions/session-checks.js'
 import { uuidError } from '../uuid-error.js'
 import { checksOf, type SessionBehavior, type SessionData } from '../sessions/types.js'
 import { drafted } from './draft.js'
-import { endSession } from './end-session.js'
+import { invalidateSession } from './invalidate-session.js'
 
 /** `behavior` is the client's unvalidated value, or '' for the default. */
 export interface SessionRequest extends Omit<SessionData, 'behavior'> {
@@ -23,7 +23,7 @@ const maxTtl = milliseconds(24 * 3_600_000)
  * they track this session. Rejects with SESSION_INVALID and Consul's message.
  * @param minTtl the `session_ttl_min` setting
  */
-export const createSession = (request: SessionRequest, minTtl: Duration): Command<string> =>
+export const createSession = (request: SessionRequest, minTtl: Duration): CatalogCommand<string> =>
   drafted(draft => {
     if (request.node === '') throw invalid('Must provide Node')
     const behavior = behaviorOf(request.behavior)
@@ -34,43 +34,42 @@ export const createSession = (request: SessionRequest, minTtl: Duration): Comman
     for (const id of checksOf(request)) {
       const check = draft.state.checks.get(node.node, id)
       if (check === undefined) throw invalid(`apply failed: Missing check '${id}' registration`)
-      if (check.status === 'critical' && !followsSession(check, request))
+      if (check.status === 'critical' && !tracksSession(check, request))
         throw invalid(`apply failed: Check '${id}' is in critical state`)
-      draft.relyOn(check)
+      draft.requireCheckUnchanged(check)
     }
     const session: SessionData = { ...request, node: node.node, behavior }
     draft.put(sessionKey(session.id), encodeSession(session))
     draft.put(nodeSessionKey(node.node, session.id), noValue)
-    draft.reportSession(session, 'passing')
+    draft.updateSessionChecks(session, 'passing')
     return session.id
   })
 
 /** Invalidates a session if `shouldDestroy` returns true at planning time. Returns whether it did. */
-export const destroySession = (id: string, still: () => boolean = () => true): Command<boolean> =>
+export const destroySession = (id: string, shouldDestroy: () => boolean = () => true): CatalogCommand<boolean> =>
   drafted(draft => {
     const session = draft.state.sessions.get(id)
-    if (session === undefined || !still()) return false
-    endSession(draft, session)
+    if (session === undefined || !shouldDestroy()) return false
+    invalidateSession(draft, session)
     return true
   })
 
 /** @throws MusterError SESSION_INVALID if the ID is malformed */
 export function assertSessionId(id: string): void {
-  const fault = uuidError(id)
-  if (fault !== undefined) throw invalid(`failed session lookup: ${fault}`)
+  const problem = uuidError(id)
+  if (problem !== undefined) throw invalid(`failed session lookup: ${problem}`)
 }
 
-function behaviorOf(written: string): SessionBehavior {
-  if (written === '') return 'release'
-  if (written !== 'release' && written !== 'delete') throw invalid(`Invalid Behavior setting '${written}'`)
-  return written
+function behaviorOf(text: string): SessionBehavior {
+  if (text === '') return 'release'
+  if (text !== 'release' && text !== 'delete') throw invalid(`Invalid Behavior setting '${text}'`)
+  return text
 }
 
-function assertTtl(written: string, minTtl: Duration): void {
-  if (written === '') return
-  const ttl = parseDuration(written)
-  if (ttl === undefined)
-    throw invalid(`Session TTL '${written}' invalid: time: invalid duration ${JSON.stringify(written)}`)
+function assertTtl(text: string, minTtl: Duration): void {
+  if (text === '') return
+  const ttl = parseDuration(text)
+  if (ttl === undefined) throw invalid(`Session TTL '${text}' invalid: time: invalid duration ${JSON.stringify(text)}`)
   if (ttl === 0 || (ttl >= minTtl && ttl <= maxTtl)) return
   throw invalid(
     `Invalid Session TTL '${Math.round(ttl * 1e6)}', must be between [${formatDuration(minTtl)}=${formatDuration(maxTtl)}]`,

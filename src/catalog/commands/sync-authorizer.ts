@@ -7,7 +7,7 @@ import type { DraftReads } from './kv/key-draft.js'
 import type { RegisterRequest } from './register.js'
 
 /** An entry whose sync was denied by ACLs. */
-export interface SyncRefusal {
+export interface DeniedSyncEntry {
   readonly kind: 'node' | 'service' | 'check'
   readonly id: string
   /** Describes the token, the missing permission and a rule that would grant it. Never contains a secret. */
@@ -25,7 +25,7 @@ export interface SyncRefusal {
  * others.
  */
 export class SyncAuthorizer {
-  readonly refused: SyncRefusal[] = []
+  readonly denials: DeniedSyncEntry[] = []
   readonly #state: DraftReads
   readonly #caller: Caller
 
@@ -35,17 +35,17 @@ export class SyncAuthorizer {
   }
 
   node(node: NodeData): boolean {
-    return this.#registers('node', node.node, () => node)
+    return this.#mayRegister('node', node.node, () => node)
   }
 
   service(node: string, service: ServiceData): boolean {
-    return this.#registers('service', service.id, () => ({ node, skipNodeUpdate: true, service }))
+    return this.#mayRegister('service', service.id, () => ({ node, skipNodeUpdate: true, service }))
   }
 
   /** @param service the service being synced with the check, if any */
   check(node: string, check: CheckData, service: ServiceData | undefined): boolean {
-    if (this.#reportsHealth(node, check, service)) return true
-    return this.#registers('check', check.id, () => ({
+    if (this.#mayReportHealth(node, check, service)) return true
+    return this.#mayRegister('check', check.id, () => ({
       node,
       skipNodeUpdate: true,
       checks: [{ ...check, node }],
@@ -67,7 +67,7 @@ export class SyncAuthorizer {
    * service's token is gone. That permission can already deregister the service and its checks. A passing status is
    * accepted only for an existing check, and not together with a service definition, which may be denied.
    */
-  #reportsHealth(node: string, { id, serviceId, status }: CheckData, service: ServiceData | undefined): boolean {
+  #mayReportHealth(node: string, { id, serviceId, status }: CheckData, service: ServiceData | undefined): boolean {
     if (this.#caller.unrestricted || !this.#caller.authorizer.allows('node', 'write', node)) return false
     if (this.#state.services.get(node, serviceId) === undefined) return false
     const existing = this.#state.checks.get(node, id)
@@ -75,31 +75,31 @@ export class SyncAuthorizer {
     return status !== 'passing' || (existing !== undefined && service === undefined)
   }
 
-  #details(denied: AccessDenied, id: string): Pick<SyncRefusal, 'accessor' | 'permission' | 'denied'> {
-    const { resource, access, name = '' } = denied.lacked
-    const shown = resource === 'node' ? name : disclosableName(this.#caller, resource, { found: name, by: id })
+  #details(denied: AccessDenied, id: string): Pick<DeniedSyncEntry, 'accessor' | 'permission' | 'denied'> {
+    const { resource, access, name = '' } = denied.missing
+    const disclosed = resource === 'node' ? name : disclosableName(this.#caller, resource, { found: name, by: id })
     return {
       accessor: this.#caller.secret === '' ? '' : denied.accessor,
-      ...(shown !== undefined && { permission: `${resource}:${access} on ${JSON.stringify(shown)}` }),
+      ...(disclosed !== undefined && { permission: `${resource}:${access} on ${JSON.stringify(disclosed)}` }),
       denied,
     }
   }
 
   /** @param request called only if the caller is subject to ACLs */
-  #registers(kind: SyncRefusal['kind'], id: string, request: () => RegisterRequest): boolean {
+  #mayRegister(kind: DeniedSyncEntry['kind'], id: string, request: () => RegisterRequest): boolean {
     return this.#permits(kind, id, () => {
       authorizeRegister(this.#caller, this.#state, request())
     })
   }
 
-  #permits(kind: SyncRefusal['kind'], id: string, check: () => void): boolean {
+  #permits(kind: DeniedSyncEntry['kind'], id: string, check: () => void): boolean {
     if (this.#caller.unrestricted) return true
     try {
       check()
       return true
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
-      this.refused.push({
+      this.denials.push({
         kind,
         id,
         reason: error.hint ?? error.message,

@@ -3,12 +3,12 @@ import { MusterError } from '../../lib/errors.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { Revision } from '../../store/index.js'
-import type { CatalogWrites, Command } from '../api.js'
+import type { CatalogWrites, CatalogCommand } from '../api.js'
 import { assertId } from '../keys.js'
 import type { Check, CheckData, NodeContents, NodeData, ServiceData } from '../types.js'
-import { drafted, type Draft } from './draft.js'
+import { drafted, type CatalogDraft } from './draft.js'
 import { upsertNode } from './upsert-node.js'
-import { SyncAuthorizer, type SyncRefusal } from './sync-authorizer.js'
+import { SyncAuthorizer, type DeniedSyncEntry } from './sync-authorizer.js'
 import { storedOutput } from '../model/entry-limits.js'
 
 /**
@@ -31,14 +31,14 @@ export interface SyncTarget {
   /** Omits entries that the token cannot read. */
   read(node: string, token: string): Promise<NodeContents>
   /** Resolves when the changes are committed and visible, to the changes that were denied. */
-  write(changes: SyncRequest, token: string): Promise<readonly SyncRefusal[]>
+  write(changes: SyncRequest, token: string): Promise<readonly DeniedSyncEntry[]>
 }
 
 export interface SyncProgress {
   readonly writes: number
   /** False if a limit was reached. Repeat the request to continue. */
   readonly complete: boolean
-  readonly refused: readonly SyncRefusal[]
+  readonly denials: readonly DeniedSyncEntry[]
 }
 
 /** Limits for one sync transaction. Its last service may exceed them. */
@@ -60,18 +60,18 @@ export const syncNode = (
   request: SyncRequest,
   limits = defaultLimits,
   caller = unrestrictedCaller,
-): Command<SyncProgress> =>
+): CatalogCommand<SyncProgress> =>
   drafted(draft => {
-    const permits = new SyncAuthorizer(draft.state, caller)
-    const { refused } = permits
-    const node = ownNode(draft, request, permits)
-    if (node === undefined) return { writes: 0, complete: true, refused: withTheirNode(request, refused) }
-    for (const step of steps(draft, request, node, permits)) {
+    const authorizer = new SyncAuthorizer(draft.state, caller)
+    const { denials } = authorizer
+    const node = syncNodeEntry(draft, request, authorizer)
+    if (node === undefined) return { writes: 0, complete: true, denials: withNodeEntries(request, denials) }
+    for (const step of steps(draft, request, node, authorizer)) {
       if (draft.size >= limits.writes || draft.bytes >= limits.bytes)
-        return { writes: draft.size, complete: false, refused }
+        return { writes: draft.size, complete: false, denials }
       step()
     }
-    return { writes: draft.size, complete: true, refused }
+    return { writes: draft.size, complete: true, denials }
   })
 
 /**
@@ -86,18 +86,18 @@ export async function pushNode(
 ): Promise<{
   readonly writes: number
   readonly revision: Revision
-  readonly refused: readonly SyncRefusal[]
+  readonly denials: readonly DeniedSyncEntry[]
 }> {
   let writes = 0
-  for (let now = limits; ;) {
+  for (let currentLimits = limits; ;) {
     try {
-      const { result, revision } = await catalog.execute(syncNode(request, now, caller))
+      const { result, revision } = await catalog.execute(syncNode(request, currentLimits, caller))
       writes += result.writes
       // The last transaction covers the whole request, so it has all the denials.
-      if (result.complete) return { writes, revision, refused: result.refused }
+      if (result.complete) return { writes, revision, denials: result.denials }
     } catch (error) {
-      if (!(error instanceof MusterError) || error.code !== 'STORE_TOO_LARGE' || now.writes <= 1) throw error
-      now = { writes: Math.ceil(now.writes / 2), bytes: now.bytes / 2 }
+      if (!(error instanceof MusterError) || error.code !== 'STORE_TOO_LARGE' || currentLimits.writes <= 1) throw error
+      currentLimits = { writes: Math.ceil(currentLimits.writes / 2), bytes: currentLimits.bytes / 2 }
     }
   }
 }
@@ -106,19 +106,19 @@ export async function pushNode(
  * Writes the node entry if needed and permitted, and returns the node name to use for its entries. Returns undefined if
  * the node does not exist and the caller may not create it. A node with the same name but another ID does not count.
  */
-function ownNode(draft: Draft, request: SyncRequest, permits: SyncAuthorizer): string | undefined {
+function syncNodeEntry(draft: CatalogDraft, request: SyncRequest, authorizer: SyncAuthorizer): string | undefined {
   const { node, skipNodeUpdate = false } = request
   const existing = draft.nodeNamed(node.node)
   const isOwn = existing !== undefined && sameName(existing.id, node.id)
-  if (!(skipNodeUpdate && isOwn) && permits.node(node)) return upsertNode(draft, node)
+  if (!(skipNodeUpdate && isOwn) && authorizer.node(node)) return upsertNode(draft, node)
   if (!isOwn) return undefined
   draft.requireNode(existing.node)
   return existing.node
 }
 
 /** Extends a node's denial to all its services and checks. */
-const withTheirNode = ({ put }: SyncRequest, refused: readonly SyncRefusal[]): readonly SyncRefusal[] =>
-  refused.flatMap(ofNode => [
+const withNodeEntries = ({ put }: SyncRequest, denials: readonly DeniedSyncEntry[]): readonly DeniedSyncEntry[] =>
+  denials.flatMap(ofNode => [
     ofNode,
     ...put.services.map(({ id }) => ({ ...ofNode, kind: 'service' as const, id })),
     ...put.checks.map(({ id }) => ({ ...ofNode, kind: 'check' as const, id })),
@@ -126,32 +126,32 @@ const withTheirNode = ({ put }: SyncRequest, refused: readonly SyncRefusal[]): r
 
 /** Yields the atomic steps of a sync, in an order that is safe for readers to observe. */
 function* steps(
-  draft: Draft,
+  draft: CatalogDraft,
   { put, remove }: SyncRequest,
   node: string,
-  permits: SyncAuthorizer,
+  authorizer: SyncAuthorizer,
 ): Iterable<() => void> {
   const putChecks = (checks: readonly CheckData[] = [], service?: ServiceData): void => {
-    for (const check of checks) if (permits.check(node, check, service)) putCheck(draft, check, node)
+    for (const check of checks) if (authorizer.check(node, check, service)) putCheck(draft, check, node)
   }
-  const given = grouped(put.checks, check => check.serviceId)
+  const checksByService = grouped(put.checks, check => check.serviceId)
   const putIds = new Set(put.checks.map(check => check.id))
   const services = new Map(put.services.map(service => [service.id, service]))
-  for (const check of given.get('') ?? [])
+  for (const check of checksByService.get('') ?? [])
     yield () => {
       putChecks([check])
     }
   for (const service of services.values()) {
     yield () => {
-      const isWritten = permits.service(node, service)
+      const isWritten = authorizer.service(node, service)
       if (isWritten) putService(draft, service, node)
-      putChecks(given.get(service.id), service)
+      putChecks(checksByService.get(service.id), service)
       if (!isWritten) return
       for (const check of misnamedChecks(draft, service, node))
         if (!putIds.has(check.id)) draft.putCheck({ ...check, node })
     }
   }
-  for (const [serviceId, checks] of given) {
+  for (const [serviceId, checks] of checksByService) {
     if (serviceId !== '' && !services.has(serviceId))
       yield () => {
         putChecks(checks)
@@ -163,23 +163,23 @@ function* steps(
     yield () => {
       const service = draft.state.services.get(node, id)
       // Keep a check that this sync moves to another service.
-      if (service !== undefined && permits.removal(node, 'service', id))
+      if (service !== undefined && authorizer.removal(node, 'service', id))
         draft.deleteService(service, check => !putIds.has(check.id))
     }
   for (const id of goneChecks)
     yield () => {
       const check = draft.state.checks.get(node, id)
-      if (check !== undefined && permits.removal(node, 'check', id)) draft.deleteCheck(check)
+      if (check !== undefined && authorizer.removal(node, 'check', id)) draft.deleteCheck(check)
     }
 }
 
-function putService(draft: Draft, service: ServiceData, node: string): void {
+function putService(draft: CatalogDraft, service: ServiceData, node: string): void {
   assertId('service id', service.id)
   assertId('service name', service.name)
   draft.putService(onNode(service, node))
 }
 
-function putCheck(draft: Draft, check: CheckData, node: string): void {
+function putCheck(draft: CatalogDraft, check: CheckData, node: string): void {
   assertId('check id', check.id)
   // Truncate rather than reject: a rejection would block the rest of the node's sync.
   const output = storedOutput(check.output)
@@ -190,5 +190,5 @@ function putCheck(draft: Draft, check: CheckData, node: string): void {
 const onNode = <Entry extends ServiceData | CheckData>(entry: Entry, node: string): Entry =>
   entry.node === node ? entry : { ...entry, node }
 
-const misnamedChecks = (draft: Draft, { id, name }: ServiceData, node: string): readonly Check[] =>
+const misnamedChecks = (draft: CatalogDraft, { id, name }: ServiceData, node: string): readonly Check[] =>
   draft.state.checks.ofInstance(node, id).filter(check => check.serviceName !== name)

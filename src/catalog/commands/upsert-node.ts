@@ -2,7 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { serfHealthCheckId } from '../model/health.js'
 import { assertNodeName, checkKey } from '../keys.js'
 import type { Node, NodeData } from '../types.js'
-import type { Draft } from './draft.js'
+import type { CatalogDraft } from './draft.js'
 import { localityError } from '../model/locality.js'
 
 /**
@@ -12,42 +12,42 @@ import { localityError } from '../model/locality.js'
  * @returns the spelling of the name to use for the node's services and checks
  * @throws MusterError CATALOG_NODE_NAME_TAKEN, CATALOG_NAME_TOO_LONG, REGISTER_INVALID
  */
-export function upsertNode(draft: Draft, wanted: NodeData): string {
-  assertNodeName(wanted.node)
-  const invalid = localityError(wanted.locality)
+export function upsertNode(draft: CatalogDraft, data: NodeData): string {
+  assertNodeName(data.node)
+  const invalid = localityError(data.locality)
   if (invalid !== undefined) throw new MusterError('REGISTER_INVALID', invalid, { status: 400 })
-  const holder = draft.nodeNamed(wanted.node)
-  const known = wanted.id === '' ? undefined : draft.nodeWithId(wanted.id)
-  const renamed = known !== undefined && known.node.toLowerCase() !== wanted.node.toLowerCase()
-  if (holder !== undefined && wanted.id !== '' && holder.id.toLowerCase() !== wanted.id.toLowerCase()) {
-    assertNameIsFree(draft, wanted, holder, renamed)
+  const holder = draft.nodeNamed(data.node)
+  const known = data.id === '' ? undefined : draft.nodeWithId(data.id)
+  const renamed = known !== undefined && known.node.toLowerCase() !== data.node.toLowerCase()
+  if (holder !== undefined && data.id !== '' && holder.id.toLowerCase() !== data.id.toLowerCase()) {
+    assertNameIsFree(draft, data, holder, renamed)
   }
   if (renamed) draft.deleteNode(known)
-  const node = holder !== undefined && wanted.id === '' ? holder.node : wanted.node
+  const node = holder !== undefined && data.id === '' ? holder.node : data.node
   // These commands never leave services or checks without a node, so such leftovers come from another writer.
-  if (holder === undefined) draft.deleteContents(wanted.node)
-  draft.putNode({ ...wanted, node, id: wanted.id === '' ? (holder?.id ?? '') : wanted.id })
-  if (holder !== undefined && holder.node !== node) respell(draft, holder, node)
+  if (holder === undefined) draft.deleteContents(data.node)
+  draft.putNode({ ...data, node, id: data.id === '' ? (holder?.id ?? '') : data.id })
+  if (holder !== undefined && holder.node !== node) updateNameCase(draft, holder, node)
   return node
 }
 
-function assertNameIsFree(draft: Draft, wanted: NodeData, holder: Node, renamed: boolean): void {
+function assertNameIsFree(draft: CatalogDraft, data: NodeData, holder: Node, renamed: boolean): void {
   if (holder.id === '' && !renamed) return
   const liveness = draft.state.checks.get(holder.node, serfHealthCheckId)
   // A node without this check has no agent. It was registered externally, often with a new ID each time.
   if (liveness === undefined) {
-    draft.relyOnKey(checkKey(holder.node, serfHealthCheckId), undefined)
+    draft.requireUnchanged(checkKey(holder.node, serfHealthCheckId), undefined)
     return
   }
   if (liveness.status === 'critical') {
-    draft.relyOn(liveness)
+    draft.requireCheckUnchanged(liveness)
     return
   }
-  const place = renamed ? ` (${wanted.address})` : ''
+  const addressSuffix = renamed ? ` (${data.address})` : ''
   throw new MusterError(
     'CATALOG_NODE_NAME_TAKEN',
-    `failed inserting node: Error while renaming Node ID: "${wanted.id}"${place}: `
-      + `Node name ${wanted.node} is reserved by node ${holder.id} with name ${holder.node} (${holder.address})`,
+    `failed inserting node: Error while renaming Node ID: "${data.id}"${addressSuffix}: `
+      + `Node name ${data.node} is reserved by node ${holder.id} with name ${holder.node} (${holder.address})`,
     {
       hint: 'choose another node name, or stop the other agent: its name is free once it has left or is seen as failed',
     },
@@ -55,7 +55,7 @@ function assertNameIsFree(draft: Draft, wanted: NodeData, holder: Node, renamed:
 }
 
 /** Updates the node's services and checks after the case of its name changed. */
-function respell(draft: Draft, holder: Node, node: string): void {
+function updateNameCase(draft: CatalogDraft, holder: Node, node: string): void {
   for (const service of draft.state.services.ofNode(holder.node)) draft.putService({ ...service, node })
   for (const check of draft.state.checks.ofNode(holder.node)) draft.putCheck({ ...check, node })
 }

@@ -61,7 +61,7 @@ export class WriteSet {
     const range = this.#rangeOf(write.key)
     if (range !== undefined) {
       if (write.kind === 'delete') return
-      this.#breakUp(range)
+      this.#splitRange(range)
     }
     this.#writes.set(write.key, write)
   }
@@ -91,9 +91,9 @@ export class WriteSet {
     this.#ranges.set(range.from, { ...range, keys: [...keys] })
   }
 
-  #breakUp({ from, to, keys }: RangeDelete): void {
+  #splitRange({ from, to, keys }: RangeDelete): void {
     this.#ranges.delete(from)
-    this.#quiet.set(from, { test: 'quiet', from, to, since: this.#revision })
+    this.#quiet.set(from, { test: 'range-unmodified', from, to, since: this.#revision })
     for (const key of keys) this.#writes.set(key, { kind: 'delete', key })
   }
 

@@ -1,5 +1,5 @@
 import { isObject, type Fields } from '../../lib/data/plain-data.js'
-import { revision, type Entry } from '../../store/index.js'
+import { revision, type StoreEntry } from '../../store/index.js'
 import { bytes, number, parse, text } from '../fields.js'
 import type { Revisions } from '../types.js'
 import type { EventData, UserEvent } from './types.js'
@@ -8,7 +8,7 @@ export const encodeEvent = ({ id, name, payload, nodeFilter, serviceFilter, tagF
   bytes({ id, name, payload, nodeFilter, serviceFilter, tagFilter })
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export const decodeEvent = (entry: Entry): UserEvent => eventOf(parse(entry), entry)
+export const decodeEvent = (entry: StoreEntry): UserEvent => eventOf(parse(entry), entry)
 
 /** Decodes events from a server, skipping invalid ones. */
 export const readEvents = (value: unknown): readonly UserEvent[] =>

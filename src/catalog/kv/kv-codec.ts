@@ -1,4 +1,4 @@
-import type { Entry } from '../../store/index.js'
+import type { StoreEntry } from '../../store/index.js'
 import { asBuffer, unreadable } from '../fields.js'
 
 /*
@@ -39,7 +39,7 @@ export const isMirrored = (stored: Buffer): boolean => ((stored[0] ?? 0) & mirro
  * Validates and returns the stored bytes of a KV entry.
  * @throws MusterError CATALOG_UNREADABLE
  */
-export function assertKv({ key, value }: Entry): Buffer {
+export function assertKv({ key, value }: StoreEntry): Buffer {
   const stored = asBuffer(value)
   const form = stored[0] ?? 0xff
   const known = form <= (withFlags | mirrored) && ((form & withFlags) === 0 || stored.length >= 9)

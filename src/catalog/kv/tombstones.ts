@@ -8,7 +8,7 @@ export class Tombstones {
   readonly #limit: number
   #floor = revision(1)
   /** In deletion order. */
-  readonly #gone = new Map<string, Revision>()
+  readonly #deletions = new Map<string, Revision>()
 
   /** @param limit maximum number of tombstones */
   constructor(limit: number) {
@@ -16,42 +16,42 @@ export class Tombstones {
   }
 
   get size(): number {
-    return this.#gone.size
+    return this.#deletions.size
   }
 
   /** Sets the initial floor, since earlier deletions are unknown. */
-  begin(at: Revision): void {
+  setFloor(at: Revision): void {
     this.#floor = at
   }
 
   add(key: string, at: Revision): void {
-    this.#gone.delete(key)
-    this.#gone.set(key, at)
-    if (this.#gone.size > this.#limit) this.#dropOlderHalf()
+    this.#deletions.delete(key)
+    this.#deletions.set(key, at)
+    if (this.#deletions.size > this.#limit) this.#dropOlderHalf()
   }
 
   /** Removes the tombstone of a recreated key. */
   forget(key: string): void {
-    this.#gone.delete(key)
+    this.#deletions.delete(key)
   }
 
   /** Returns the index of a missing key. */
   of(key: string): Revision {
-    return this.#gone.get(key) ?? this.#floor
+    return this.#deletions.get(key) ?? this.#floor
   }
 
   /** Returns the revision of the latest deletion under a prefix, or the floor if that is later. */
   below(prefix: string): Revision {
     let newest = this.#floor
-    for (const [key, at] of this.#gone) if (at > newest && key.startsWith(prefix)) newest = at
+    for (const [key, at] of this.#deletions) if (at > newest && key.startsWith(prefix)) newest = at
     return newest
   }
 
   #dropOlderHalf(): void {
-    let surplus = this.#gone.size - Math.floor(this.#limit / 2)
-    for (const [key, at] of this.#gone) {
-      if (surplus-- <= 0) break
-      this.#gone.delete(key)
+    let excess = this.#deletions.size - Math.floor(this.#limit / 2)
+    for (const [key, at] of this.#deletions) {
+      if (excess-- <= 0) break
+      this.#deletions.delete(key)
       if (at > this.#floor) this.#floor = at
     }
   }

@@ -20,6 +20,6 @@ export interface LockData {
   readonly lockIndex: number
 }
 
-export interface Lock extends LockData {
+export interface KvLock extends LockData {
   readonly modified: Revision
 }

@@ -2,7 +2,7 @@ import type { AutopilotConfiguration } from '../model/autopilot.js'
 import { milliseconds } from '../../lib/time/duration.js'
 import { picked } from '../../lib/data/picked.js'
 import { isObject } from '../../lib/data/plain-data.js'
-import type { Entry, LeaseId } from '../../store/index.js'
+import type { StoreEntry, LeaseId } from '../../store/index.js'
 import { bytes, number, parse, revisionsOf, text, stringMap } from '../fields.js'
 import {
   isMemberStatus,
@@ -23,7 +23,7 @@ export const encodeMember = ({ info, tags, state, probeKey, absence }: MemberDat
  * An unknown state decodes as failed.
  * @throws MusterError CATALOG_UNREADABLE
  */
-export function decodeMember(entry: Entry): MemberRecord {
+export function decodeMember(entry: StoreEntry): MemberRecord {
   const fields = parse(entry)
   const state = text(fields.state)
   const absence = decodeAbsence(fields.absence)
@@ -48,7 +48,7 @@ export function decodeAbsence(value: unknown): Absence | undefined {
 export const encodeLeaseMark = ({ lease, ttl, holder }: LeaseMarkData): Uint8Array => bytes({ lease, ttl, holder })
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodeLeaseMark(entry: Entry): LeaseMark {
+export function decodeLeaseMark(entry: StoreEntry): LeaseMark {
   const fields = parse(entry)
   return {
     lease: text(fields.lease) as LeaseId,
@@ -66,7 +66,7 @@ const autopilotFields = [
 export const encodeAutopilot = (data: AutopilotConfiguration): Uint8Array => bytes(picked(data, autopilotFields))
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodeAutopilot(entry: Entry): AutopilotRecord {
+export function decodeAutopilot(entry: StoreEntry): AutopilotRecord {
   const fields = parse(entry)
   return {
     configuration: {
@@ -86,7 +86,7 @@ export function decodeAutopilot(entry: Entry): AutopilotRecord {
 export const encodeWanServer = (info: AgentInfo): Uint8Array => bytes(agentFields(info))
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export const decodeWanServer = (entry: Entry): WanServer => ({
+export const decodeWanServer = (entry: StoreEntry): WanServer => ({
   info: agentOf(parse(entry)),
   ...revisionsOf(entry),
 })

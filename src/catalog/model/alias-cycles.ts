@@ -3,12 +3,12 @@
  * maps each service to those it mirrors. Reports each cycle once, starting at its first member, in linear time.
  */
 export function aliasCycles(targets: ReadonlyMap<string, readonly string[]>): readonly (readonly string[])[] {
-  const circles: string[][] = []
+  const cycles: string[][] = []
   const done = new Set<string>()
   for (const start of targets.keys()) {
-    if (!done.has(start)) walk(start, targets, done, circles)
+    if (!done.has(start)) walk(start, targets, done, cycles)
   }
-  return circles
+  return cycles
 }
 
 /** Iterative depth-first search, because chains of services can be long. */
@@ -16,7 +16,7 @@ function walk(
   start: string,
   targets: ReadonlyMap<string, readonly string[]>,
   done: Set<string>,
-  circles: string[][],
+  cycles: string[][],
 ): void {
   const path = [start]
   const depthOf = new Map([[start, 0]])
@@ -35,7 +35,7 @@ function walk(
     }
     const earlier = depthOf.get(target)
     // An alias check ignores itself, so an alias of its own service is not a cycle.
-    if (earlier !== undefined && earlier < depth) circles.push(path.slice(earlier))
+    if (earlier !== undefined && earlier < depth) cycles.push(path.slice(earlier))
     if (earlier !== undefined || done.has(target) || !targets.has(target)) continue
     depthOf.set(target, path.length)
     path.push(target)
@@ -44,5 +44,5 @@ function walk(
 }
 
 /** Formats a cycle for messages. */
-export const formatCycle = (circle: readonly string[]): string =>
-  [...circle, circle[0] ?? ''].map(id => JSON.stringify(id)).join(' -> ')
+export const formatCycle = (cycle: readonly string[]): string =>
+  [...cycle, cycle[0] ?? ''].map(id => JSON.stringify(id)).join(' -> ')

@@ -72,7 +72,7 @@ export class FieldTable<Data extends object> {
     return stored
   }
 
-  /** Whether two records are equal in all fields but `except`. The order of lists matters, that of map keys does not. */
+  /** Whether two records are equal in all fields but `except`. List order matters; map key order does not. */
   equal(a: Data, b: Data, except: readonly (keyof Data)[] = []): boolean {
     return this.fields.every(
       ({ key }) => sameData((a as Fields)[key], (b as Fields)[key]) || except.includes(key as keyof Data),

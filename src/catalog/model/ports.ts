@@ -42,16 +42,16 @@ export function portsProblem(ports: readonly NamedPort[], port: number, socketPa
     : { path: ['port'], message: `port is ${port}, but the default of ports is ${preferred}`, hint: 'remove port' }
 }
 
-function portProblem(one: NamedPort, at: number, earlier: readonly NamedPort[]): PortsProblem | undefined {
-  if (one.name === '') return problem([at], `port ${one.port} has no name`, 'write name: "http"')
-  const tooLong = lengthError('the port name', one.name, maxNameBytes)
+function portProblem(entry: NamedPort, at: number, earlier: readonly NamedPort[]): PortsProblem | undefined {
+  if (entry.name === '') return problem([at], `port ${entry.port} has no name`, 'write name: "http"')
+  const tooLong = lengthError('the port name', entry.name, maxNameBytes)
   if (tooLong !== undefined) return problem([at, 'name'], tooLong, 'shorten it')
-  const name = JSON.stringify(one.name)
-  if (earlier.some(other => sameName(other.name, one.name)))
+  const name = JSON.stringify(entry.name)
+  if (earlier.some(other => sameName(other.name, entry.name)))
     return problem([at, 'name'], `two ports are named ${name}`, 'rename one of them; DNS ignores case')
-  if (one.port < 1 || one.port > 65535)
-    return problem([at, 'port'], `port ${name} is ${one.port}`, '1 to 65535 are allowed')
-  return one.default && earlier.some(other => other.default)
+  if (entry.port < 1 || entry.port > 65535)
+    return problem([at, 'port'], `port ${name} is ${entry.port}`, '1 to 65535 are allowed')
+  return entry.default && earlier.some(other => other.default)
     ? problem([at, 'default'], `port ${name} is a second default`, 'keep default: true on only one port')
     : undefined
 }

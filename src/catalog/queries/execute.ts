@@ -4,11 +4,11 @@ import { shuffled } from '../../lib/data/shuffled.js'
 import type { CatalogReads } from '../api.js'
 import { defaultPriority } from '../model/service-fields.js'
 import type { Instance, Check } from '../types.js'
-import { lookUp } from './lookup.js'
-import { nearestFirst, originNode, type Origin } from './near.js'
+import { resolveQuery } from './lookup.js'
+import { nearestFirst, originNode, type QueryOrigin } from './near.js'
 import type { PreparedQuery, ServiceQuery } from './types.js'
 
-type Texts = Readonly<Record<string, string>>
+type StringMap = Readonly<Record<string, string>>
 
 type Selection = Pick<ServiceQuery, 'onlyPassing' | 'ignoreCheckIds' | 'tags' | 'nodeMeta' | 'serviceMeta' | 'connect'>
 
@@ -30,17 +30,19 @@ export function select(instances: readonly Instance[], query: Selection): readon
 const isGood = ({ status }: Check, onlyPassing: boolean): boolean =>
   onlyPassing ? status === 'passing' : status !== 'critical'
 
-function hasAll(meta: Texts | null, wanted: Texts | null): boolean {
+function hasAll(meta: StringMap | null, required: StringMap | null): boolean {
   return (
-    wanted === null
-    || Object.entries(wanted).every(([key, value]) => meta !== null && Object.hasOwn(meta, key) && meta[key] === value)
+    required === null
+    || Object.entries(required).every(
+      ([key, value]) => meta !== null && Object.hasOwn(meta, key) && meta[key] === value,
+    )
   )
 }
 
 /** Returns a case-insensitive test that requires all plain tags and excludes those prefixed with `!`. */
-function tagTest(wanted: readonly string[]): (tags: readonly string[]) => boolean {
-  if (wanted.length === 0) return () => true
-  const lower = wanted.map(tag => tag.toLowerCase())
+function tagTest(required: readonly string[]): (tags: readonly string[]) => boolean {
+  if (required.length === 0) return () => true
+  const lower = required.map(tag => tag.toLowerCase())
   const must = lower.filter(tag => !tag.startsWith('!'))
   const mustNot = lower.filter(tag => tag.startsWith('!')).map(tag => tag.slice(1))
   return tags => {
@@ -83,7 +85,7 @@ export interface QueryRunner {
  * Options for one execution. An empty `near` uses the query's own, `limit` 0 returns all, and `connect` selects only
  * service mesh instances.
  */
-export interface QueryRun extends Origin {
+export interface QueryRun extends QueryOrigin {
   readonly near: string
   readonly limit: number
   readonly connect: boolean
@@ -110,11 +112,11 @@ export function runQuery(
   run: QueryRun,
 ): QueryOutcome | undefined | Promise<QueryOutcome> {
   const { catalog, datacenter, random, others, sees, token = () => '' } = runner
-  const query = lookUp(catalog, idOrName)
+  const query = resolveQuery(catalog, idOrName)
   if (query === undefined) return undefined
   const { service } = query
-  const wanted = run.connect ? { ...service, connect: true } : service
-  const all = selectForQuery(catalog, wanted, random)
+  const serviceQuery = run.connect ? { ...service, connect: true } : service
+  const all = selectForQuery(catalog, serviceQuery, random)
   const found = sees === undefined ? all : all.filter(one => sees(query, one))
   const origin = originNode(catalog, run.near === '' ? service.near : run.near, run)
   const sorted =
@@ -136,7 +138,7 @@ export function runQuery(
   const targets = found.length > 0 || others === undefined ? [] : failoverTargets(service, others.nearest())
   return others === undefined || targets.length === 0
     ? outcome
-    : failOver(outcome, { others, targets, sees, token: query.token || token() }, wanted, run.limit)
+    : failOver(outcome, { others, targets, sees, token: query.token || token() }, serviceQuery, run.limit)
 }
 
 /** Returns at most `limit` instances (0 for all), by priority and otherwise in their order. */

@@ -1,5 +1,5 @@
 /** The values available in `${...}` for one lookup. */
-export interface Scope {
+export interface InterpolationScope {
   /** `${name.full}`, `${name.prefix}`, `${name.suffix}`, `${agent.segment}`. */
   readonly variables: Readonly<Record<Variable, string>>
   /** `${match(N)}`: group N of the template's regular expression, 0 for the whole match, or '' if there is none. */
@@ -10,13 +10,13 @@ const variables = ['name.full', 'name.prefix', 'name.suffix', 'agent.segment'] a
 
 export type Variable = (typeof variables)[number]
 
-type Expression = (scope: Scope) => string
+type Expression = (scope: InterpolationScope) => string
 
 /** A parsed string with `${...}` placeholders. */
 export interface Interpolation {
   /** Number of placeholders. */
-  readonly places: number
-  fill(scope: Scope): string
+  readonly placeholderCount: number
+  fill(scope: InterpolationScope): string
 }
 
 /**
@@ -35,13 +35,13 @@ export function parseInterpolation(source: string): Interpolation {
       at = start + 2
       continue
     }
-    const reader = new Reader(source, start + 2)
+    const reader = new ExpressionReader(source, start + 2)
     parts.push(source.slice(at, start), reader.expression())
     at = reader.close()
   }
   parts.push(source.slice(at))
   return {
-    places: parts.filter(part => typeof part !== 'string').length,
+    placeholderCount: parts.filter(part => typeof part !== 'string').length,
     fill: scope => parts.map(part => (typeof part === 'string' ? part : part(scope))).join(''),
   }
 }
@@ -53,7 +53,7 @@ const number = /-?\d{1,9}(?![\w.])/y
 const quoted = /"(?:[^"\\]|\\["\\nt])*"/y
 const name = /[A-Za-z_][\w.-]*/y
 
-class Reader {
+class ExpressionReader {
   readonly #source: string
   #at: number
 
@@ -63,15 +63,15 @@ class Reader {
   }
 
   expression(): Expression {
-    const count = this.#take(number)
+    const count = this.#consume(number)
     if (count !== undefined) return () => String(Number(count))
-    const literal = this.#take(quoted)
+    const literal = this.#consume(quoted)
     if (literal !== undefined) {
       const value = literal.slice(1, -1).replace(/\\(.)/g, (_escape, char: string) => controls[char] ?? char)
       return () => value
     }
     const start = this.#at
-    const word = this.#take(name)
+    const word = this.#consume(name)
     if (word === undefined) throw this.#unexpected('a variable, match(N), a number or a quoted string')
     if (word === 'match') return this.#match()
     const variable = variables.find(known => known === word)
@@ -85,21 +85,21 @@ class Reader {
 
   /** Consumes the closing brace and returns the offset after it. */
   close(): number {
-    this.#take(space)
+    this.#consume(space)
     if (this.#peek() !== '}') throw this.#unexpected('"}"')
     return this.#at + 1
   }
 
   #match(): Expression {
     this.#expect('(')
-    const group = this.#take(number)
+    const group = this.#consume(number)
     if (group === undefined) throw this.#unexpected('the number of a group')
     this.#expect(')')
     return scope => scope.match(Number(group))
   }
 
   #expect(char: string): void {
-    this.#take(space)
+    this.#consume(space)
     if (this.#peek() !== char) throw this.#unexpected(`"${char}"`)
     this.#at++
   }
@@ -109,7 +109,7 @@ class Reader {
   }
 
   /** Skips whitespace and consumes a match of `pattern`. */
-  #take(pattern: RegExp): string | undefined {
+  #consume(pattern: RegExp): string | undefined {
     space.lastIndex = this.#at
     space.test(this.#source)
     this.#at = space.lastIndex
@@ -119,10 +119,10 @@ class Reader {
     return found
   }
 
-  #unexpected(wanted: string): Error {
+  #unexpected(expected: string): Error {
     const found = String.fromCodePoint(this.#source.codePointAt(this.#at) ?? 0)
     return this.#error(
-      `expected ${wanted}, ${this.#at >= this.#source.length ? 'found end of string' : `found ${JSON.stringify(found)}`}`,
+      `expected ${expected}, ${this.#at >= this.#source.length ? 'found end of string' : `found ${JSON.stringify(found)}`}`,
     )
   }
 

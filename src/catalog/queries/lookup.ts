@@ -13,8 +13,8 @@ const maxLookup = 1024
 
 /** @throws MusterError QUERY_INVALID with Consul's message if the ID is malformed */
 export function assertQueryId(text: string): void {
-  const fault = uuidError(text)
-  if (fault !== undefined) throw new MusterError('QUERY_INVALID', `failed prepared query lookup: ${fault}`)
+  const problem = uuidError(text)
+  if (problem !== undefined) throw new MusterError('QUERY_INVALID', `failed prepared query lookup: ${problem}`)
 }
 
 /**
@@ -22,7 +22,7 @@ export function assertQueryId(text: string): void {
  * rendered for the name.
  * @throws MusterError QUERY_IS_TEMPLATE for a template's ID, since rendering requires a name
  */
-export function lookUp(reads: Pick<CatalogReads, 'queries'>, idOrName: string): PreparedQuery | undefined {
+export function resolveQuery(reads: Pick<CatalogReads, 'queries'>, idOrName: string): PreparedQuery | undefined {
   if (idOrName === '' || idOrName.length > maxLookup) return undefined
   const identified = isUuid(idOrName) ? reads.queries.get(idOrName) : undefined
   if (identified !== undefined) {

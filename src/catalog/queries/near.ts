@@ -2,14 +2,18 @@ import { roundTrip, type Coordinate } from '../model/coordinate.js'
 import type { CatalogReads } from '../api.js'
 
 /** The agent and the client of a query, for `_agent` and `_ip`. */
-export interface Origin {
+export interface QueryOrigin {
   readonly agentNode: string
   /** The client's address, or '' if unknown. */
   readonly address: string
 }
 
 /** Resolves `near` to a lowercase node name, or '' if it is unset or no node has the client's address. */
-export function originNode(reads: Pick<CatalogReads, 'nodes'>, near: string, { agentNode, address }: Origin): string {
+export function originNode(
+  reads: Pick<CatalogReads, 'nodes'>,
+  near: string,
+  { agentNode, address }: QueryOrigin,
+): string {
   if (near === '_agent') return agentNode.toLowerCase()
   if (near !== '_ip') return near.toLowerCase()
   // On a dual-stack socket, IPv4 clients have IPv4-mapped IPv6 addresses.

@@ -1,5 +1,5 @@
 import { isObject } from '../../lib/data/plain-data.js'
-import type { Entry } from '../../store/index.js'
+import type { StoreEntry } from '../../store/index.js'
 import { bytes, parse, revisionsOf, text } from '../fields.js'
 import { readServiceQuery } from './service-query.js'
 import type { PreparedQuery, QueryData } from './types.js'
@@ -10,7 +10,7 @@ export function encodeQuery(data: QueryData): Uint8Array {
 }
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodeQuery(entry: Entry): PreparedQuery {
+export function decodeQuery(entry: StoreEntry): PreparedQuery {
   const fields = parse(entry)
   const template = isObject(fields.template) ? fields.template : {}
   return {

@@ -1,37 +1,40 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { maxIdBytes } from '../model/name-limits.js'
 import { compileRegex, type Regex } from '../../lib/text/regex.js'
-import { parseInterpolation, type Interpolation, type Scope } from './interpolation.js'
+import { parseInterpolation, type Interpolation, type InterpolationScope } from './interpolation.js'
 import type { PreparedQuery, QueryData, ServiceQuery } from './types.js'
 
 /** Transforms one string of a service query. `path` identifies it: `.Service`, `.Tags[0]`, `.NodeMeta[rack]`. */
-type Change = (text: string, path: string) => string
+type StringTransform = (text: string, path: string) => string
 
 /** Transforms every string in a service query except map keys. Paths use Consul's field names. */
-function mapStrings(query: ServiceQuery, change: Change): ServiceQuery {
+function mapStrings(query: ServiceQuery, transform: StringTransform): ServiceQuery {
   return {
     ...query,
-    service: change(query.service, '.Service'),
-    failover: { ...query.failover, datacenters: mapList(query.failover.datacenters, '.Failover.Datacenters', change) },
-    ignoreCheckIds: mapList(query.ignoreCheckIds, '.IgnoreCheckIDs', change),
-    near: change(query.near, '.Near'),
-    tags: mapList(query.tags, '.Tags', change),
-    nodeMeta: mapValues(query.nodeMeta, '.NodeMeta', change),
-    serviceMeta: mapValues(query.serviceMeta, '.ServiceMeta', change),
+    service: transform(query.service, '.Service'),
+    failover: {
+      ...query.failover,
+      datacenters: mapList(query.failover.datacenters, '.Failover.Datacenters', transform),
+    },
+    ignoreCheckIds: mapList(query.ignoreCheckIds, '.IgnoreCheckIDs', transform),
+    near: transform(query.near, '.Near'),
+    tags: mapList(query.tags, '.Tags', transform),
+    nodeMeta: mapValues(query.nodeMeta, '.NodeMeta', transform),
+    serviceMeta: mapValues(query.serviceMeta, '.ServiceMeta', transform),
   }
 }
 
-const mapList = (list: readonly string[] | null, path: string, change: Change): readonly string[] | null =>
-  list?.map((text, at) => change(text, `${path}[${at}]`)) ?? null
+const mapList = (list: readonly string[] | null, path: string, transform: StringTransform): readonly string[] | null =>
+  list?.map((text, at) => transform(text, `${path}[${at}]`)) ?? null
 
 function mapValues(
   map: Readonly<Record<string, string>> | null,
   path: string,
-  change: Change,
+  transform: StringTransform,
 ): Readonly<Record<string, string>> | null {
   return map === null
     ? null
-    : Object.fromEntries(Object.entries(map).map(([key, text]) => [key, change(text, `${path}[${key}]`)]))
+    : Object.fromEntries(Object.entries(map).map(([key, text]) => [key, transform(text, `${path}[${key}]`)]))
 }
 
 /** In characters. */
@@ -41,7 +44,7 @@ const maxWork = 20_000
 /** Maximum `${...}` placeholders per template. Each can expand to the length of the longest name. */
 const maxPlaceholders = 500
 
-type TemplateSource = Pick<QueryData, 'name' | 'template' | 'service'>
+type TemplateFields = Pick<QueryData, 'name' | 'template' | 'service'>
 
 export interface CompiledTemplate {
   fill(name: string): ServiceQuery
@@ -52,7 +55,7 @@ export interface CompiledTemplate {
  * @throws MusterError QUERY_TEMPLATE with Consul's message for an unknown type, an invalid regular expression or an
  * invalid `${...}`
  */
-export function compileTemplate({ name: prefix, template, service }: TemplateSource): CompiledTemplate {
+export function compileTemplate({ name: prefix, template, service }: TemplateFields): CompiledTemplate {
   if (template.type !== 'name_prefix_match')
     throw templateError(`Bad Template.Type '${template.type}'`, 'the only type is name_prefix_match')
   const texts = new Map<string, Interpolation>()
@@ -60,8 +63,9 @@ export function compileTemplate({ name: prefix, template, service }: TemplateSou
     texts.set(path, interpolation(text, path))
     return text
   })
-  const places = [...texts.values()].reduce((sum, text) => sum + text.places, 0)
-  if (places > maxPlaceholders) throw templateError(`${places} \${...} are too many, ${maxPlaceholders} are allowed`)
+  const placeholderCount = [...texts.values()].reduce((sum, text) => sum + text.placeholderCount, 0)
+  if (placeholderCount > maxPlaceholders)
+    throw templateError(`${placeholderCount} \${...} are too many, ${maxPlaceholders} are allowed`)
   const regexp = template.regexp === '' ? undefined : expression(template.regexp)
   return {
     fill: name => {
@@ -81,14 +85,14 @@ export function fillTemplate(query: PreparedQuery, name: string): PreparedQuery 
   return { ...query, service: template.fill(name) }
 }
 
-function scopeOf(name: string, prefix: string, regexp: Regex | undefined): Scope {
+function scopeOf(name: string, prefix: string, regexp: Regex | undefined): InterpolationScope {
   const groups = regexp?.captures(name)
-  const begins = name.toLowerCase().startsWith(prefix.toLowerCase())
+  const hasPrefix = name.toLowerCase().startsWith(prefix.toLowerCase())
   return {
     variables: {
       'name.full': name,
       'name.prefix': prefix,
-      'name.suffix': begins ? name.slice(prefix.length) : name,
+      'name.suffix': hasPrefix ? name.slice(prefix.length) : name,
       // Network segments are not supported.
       'agent.segment': '',
     },

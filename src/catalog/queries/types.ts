@@ -1,6 +1,6 @@
 import type { Revisions } from '../types.js'
 
-type Texts = Readonly<Record<string, string>>
+type StringMap = Readonly<Record<string, string>>
 
 /**
  * The selection criteria of a prepared query. In a template, any string may contain `${...}`. Omitted lists and maps
@@ -24,8 +24,8 @@ export interface ServiceQuery {
   readonly near: string
   /** Required tags. A `!` prefix excludes the tag instead. */
   readonly tags: readonly string[] | null
-  readonly nodeMeta: Texts | null
-  readonly serviceMeta: Texts | null
+  readonly nodeMeta: StringMap | null
+  readonly serviceMeta: StringMap | null
   /** Select only service mesh instances. There are none in muster. */
   readonly connect: boolean
 }

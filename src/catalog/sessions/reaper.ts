@@ -12,7 +12,7 @@ export interface ReaperLog {
 }
 
 export interface SessionReaperDeps {
-  readonly catalog: Pick<Catalog, 'followSessions'> & Pick<CatalogWrites, 'execute'>
+  readonly catalog: Pick<Catalog, 'watchSessions'> & Pick<CatalogWrites, 'execute'>
   readonly clock: Clock
   readonly log?: ReaperLog
 }
@@ -29,7 +29,7 @@ const retryDelay = 1000
  */
 export function startSessionReaper(deps: SessionReaperDeps): { close(): void } {
   const reaper = new SessionReaper(deps)
-  const subscription = deps.catalog.followSessions(reaper)
+  const subscription = deps.catalog.watchSessions(reaper)
   return {
     close: () => {
       subscription.close()
@@ -38,36 +38,40 @@ export function startSessionReaper(deps: SessionReaperDeps): { close(): void } {
   }
 }
 
-interface Due {
-  readonly life: number
+interface Expiry {
+  readonly lifetime: number
   at: number
   timer: Timer
 }
 
 class SessionReaper {
   readonly #deps: SessionReaperDeps
-  readonly #due = new Map<string, Due>()
+  readonly #due = new Map<string, Expiry>()
 
   constructor(deps: SessionReaperDeps) {
     this.#deps = deps
   }
 
-  appeared(session: Session): void {
+  onCreated(session: Session): void {
     const ttl = parseDuration(session.ttl) ?? 0
     if (ttl <= 0 || this.#due.has(session.id)) return
-    const life = ttl * grace
-    this.#due.set(session.id, { life, at: this.#deps.clock.monotonic() + life, timer: this.#arm(session.id, life) })
+    const lifetime = ttl * grace
+    this.#due.set(session.id, {
+      lifetime,
+      at: this.#deps.clock.monotonic() + lifetime,
+      timer: this.#arm(session.id, lifetime),
+    })
   }
 
-  gone(id: string): void {
+  onInvalidated(id: string): void {
     this.#due.get(id)?.timer.cancel()
     this.#due.delete(id)
   }
 
   /** Does not reset the timer, which checks the deadline when it fires. */
-  renewed(id: string): void {
+  onRenewed(id: string): void {
     const due = this.#due.get(id)
-    if (due !== undefined) due.at = this.#deps.clock.monotonic() + due.life
+    if (due !== undefined) due.at = this.#deps.clock.monotonic() + due.lifetime
   }
 
   close(): void {
@@ -84,9 +88,9 @@ class SessionReaper {
   async #fired(id: string): Promise<void> {
     const due = this.#due.get(id)
     if (due === undefined) return
-    const left = due.at - this.#deps.clock.monotonic()
-    if (left > 0) {
-      due.timer = this.#arm(id, left)
+    const remaining = due.at - this.#deps.clock.monotonic()
+    if (remaining > 0) {
+      due.timer = this.#arm(id, remaining)
       return
     }
     try {

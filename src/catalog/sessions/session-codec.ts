@@ -1,5 +1,5 @@
 import { milliseconds } from '../../lib/time/duration.js'
-import type { Entry } from '../../store/index.js'
+import type { StoreEntry } from '../../store/index.js'
 import { bytes, list, number, parse, revisionsOf, text } from '../fields.js'
 import type { Session, SessionData } from './types.js'
 
@@ -9,7 +9,7 @@ export function encodeSession(data: SessionData): Uint8Array {
 }
 
 /** @throws MusterError CATALOG_UNREADABLE */
-export function decodeSession(entry: Entry): Session {
+export function decodeSession(entry: StoreEntry): Session {
   const fields = parse(entry)
   return {
     id: text(fields.id),

@@ -25,9 +25,9 @@ export interface Session extends SessionData, Revisions {}
 
 /** Listens for session creation, invalidation and renewal. */
 export interface SessionListener {
-  appeared(session: Session): void
-  gone(id: string): void
-  renewed(id: string): void
+  onCreated(session: Session): void
+  onInvalidated(id: string): void
+  onRenewed(id: string): void
 }
 
 /** Returns the IDs of all checks that a session depends on. */

@@ -1,8 +1,8 @@
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { autopilotKey } from '../keys.js'
 import { decodeAutopilot } from '../members/member-codec.js'
 import type { AutopilotRecord } from '../members/types.js'
-import type { Topic, Topics, Touched } from '../topics.js'
+import type { Topic, Topics, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
@@ -29,7 +29,7 @@ export class AutopilotTable implements Table<AutopilotReads>, AutopilotReads {
     return this.#rows.get(autopilotKey)
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, () => {
       touched.add(this.#registry.tables, 'autopilot')
     })

@@ -1,9 +1,9 @@
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { Index } from '../bucket.js'
 import { decodeCheck } from '../entry-codec.js'
 import { checkKey } from '../keys.js'
 import { pair } from '../order.js'
-import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
+import type { Topic, Topics, TopicFamily, TouchedTopics } from '../topics.js'
 import type { Check } from '../types.js'
 import { RowStore } from './row-store.js'
 import type { ServiceTable } from './services.js'
@@ -78,7 +78,7 @@ export class CheckTable implements Table<CheckReads>, CheckReads {
     return this.#byState.count(status)
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, replaced => {
       const { before, after } = replaced
       this.#byNode.replace(replaced, ({ node }) => node.toLowerCase())
@@ -94,7 +94,7 @@ export class CheckTable implements Table<CheckReads>, CheckReads {
   /**
    * Looks up the service in its current state. If the same batch changes the service, that change marks its own topics.
    */
-  #touch(check: Check, touched: Touched): void {
+  #touch(check: Check, touched: TouchedTopics): void {
     const node = check.node.toLowerCase()
     touched.add(this.#services.byNodeTopics, node)
     touched.add(this.#byStateTopics, check.status)

@@ -1,4 +1,4 @@
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { clusterKeyKey } from '../keys.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
@@ -22,7 +22,7 @@ export class ClusterKeyTable implements Table<ClusterKeyReads>, ClusterKeyReads 
     return this.#rows.get(clusterKeyKey)
   }
 
-  apply(change: Change): void {
+  apply(change: StoreChange): void {
     this.#rows.apply(change, () => undefined)
   }
 }

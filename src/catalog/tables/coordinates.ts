@@ -1,8 +1,8 @@
 import { coordinateError, type Coordinate } from '../model/coordinate.js'
-import type { Change, Entry, Revision } from '../../store/index.js'
+import type { StoreChange, StoreEntry, Revision } from '../../store/index.js'
 import { bytes, number, parse, text, unreadable } from '../fields.js'
 import { coordinateKey } from '../keys.js'
-import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
+import type { Topic, Topics, TopicFamily, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
@@ -17,7 +17,7 @@ export const encodeCoordinate = (node: string, { vec, error, adjustment, height 
   bytes({ node, vec, error, adjustment, height })
 
 /** @throws MusterError CATALOG_UNREADABLE */
-function decodeCoordinate(entry: Entry): NodeCoordinate {
+function decodeCoordinate(entry: StoreEntry): NodeCoordinate {
   const fields = parse(entry)
   const coordinate = {
     vec: Array.isArray(fields.vec) ? fields.vec.map(one => number(one, Number.NaN)) : [],
@@ -25,8 +25,8 @@ function decodeCoordinate(entry: Entry): NodeCoordinate {
     adjustment: number(fields.adjustment, Number.NaN),
     height: number(fields.height, Number.NaN),
   }
-  const fault = coordinateError(coordinate)
-  if (fault !== undefined) throw unreadable(entry.key, `is not a valid coordinate: ${fault}`, undefined)
+  const error = coordinateError(coordinate)
+  if (error !== undefined) throw unreadable(entry.key, `is not a valid coordinate: ${error}`, undefined)
   return { node: text(fields.node), coordinate, created: entry.created, modified: entry.modified }
 }
 
@@ -64,7 +64,7 @@ export class CoordinateTable implements Table<CoordinateReads>, CoordinateReads 
     return this.#rows.all()
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, ({ before, after }) => {
       touched.add(this.#registry.tables, 'coordinates')
       const row = after ?? before

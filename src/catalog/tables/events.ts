@@ -1,7 +1,7 @@
-import type { Change, Revision } from '../../store/index.js'
+import type { StoreChange, Revision } from '../../store/index.js'
 import { decodeEvent } from '../events/event-codec.js'
 import type { UserEvent } from '../events/types.js'
-import type { Topic, Topics, Touched } from '../topics.js'
+import type { Topic, Topics, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
@@ -40,7 +40,7 @@ export class EventTable implements Table<EventReads>, EventReads {
     return first < 0 ? [] : all.slice(first)
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, ({ after }) => {
       if (after === undefined) return
       // The expiry of an event (no `after`) wakes no readers.

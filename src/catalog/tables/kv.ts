@@ -1,15 +1,15 @@
-import type { Change, Revision } from '../../store/index.js'
+import type { StoreChange, Revision } from '../../store/index.js'
 import { assertKv, decodeKv, isMirrored } from '../kv/kv-codec.js'
 import { PrefixSet } from '../kv/prefix-set.js'
 import { SortedKeys } from '../../lib/data/sorted-keys.js'
 import type { KvEntry } from '../kv/types.js'
 import { Tombstones } from '../kv/tombstones.js'
-import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
+import type { Topic, Topics, TopicFamily, TouchedTopics } from '../topics.js'
 import type { LockTable } from './locks.js'
 import { changedKey, type Table } from './table.js'
 
 /** Mutated in place, since a replaced row and its bytes would stay in memory until a full garbage collection. */
-interface Stored {
+interface StoredEntry {
   bytes: Buffer
   created: Revision
   modified: Revision
@@ -58,16 +58,16 @@ export class KvTable implements Table<KvReads>, KvReads {
   readonly #keyTopics: TopicFamily
   /** Topics `kv-below:<prefix>`. */
   readonly #prefixTopics: TopicFamily
-  readonly #rows = new Map<string, Stored>()
+  readonly #rows = new Map<string, StoredEntry>()
   readonly #order = new SortedKeys()
-  readonly #gone: Tombstones
+  readonly #tombstones: Tombstones
   readonly #watched = new PrefixSet()
   readonly #locks: LockTable
-  #begun = false
+  #hasLoaded = false
 
   constructor(registry: Topics, locks: LockTable, limit = tombstoneLimit) {
     this.#locks = locks
-    this.#gone = new Tombstones(limit)
+    this.#tombstones = new Tombstones(limit)
     this.#keyTopics = registry.weakFamily('kv', () => undefined)
     this.#prefixTopics = registry.weakFamily('kv-below', prefix => {
       this.#watched.delete(prefix)
@@ -102,7 +102,7 @@ export class KvTable implements Table<KvReads>, KvReads {
     return stored !== undefined && isMirrored(stored.bytes)
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     const key = changedKey(change).slice(this.prefix.length + 1)
     try {
       if (change.kind === 'delete') this.#remove(key, change.revision)
@@ -113,19 +113,19 @@ export class KvTable implements Table<KvReads>, KvReads {
     }
   }
 
-  settle(touched: Touched): void {
-    if (!this.#begun) this.#gone.begin(touched.at)
-    this.#begun = true
+  settle(touched: TouchedTopics): void {
+    if (!this.#hasLoaded) this.#tombstones.setFloor(touched.at)
+    this.#hasLoaded = true
   }
 
   /** Returns the revision of a key's last change or deletion. */
   #indexOf(key: string): Revision {
-    return this.#rows.get(key)?.modified ?? this.#gone.of(key)
+    return this.#rows.get(key)?.modified ?? this.#tombstones.of(key)
   }
 
   /** Returns the revision of the last change or deletion under a prefix. */
   #indexBelow(prefix: string): Revision {
-    let newest = this.#gone.below(prefix)
+    let newest = this.#tombstones.below(prefix)
     for (const key of this.#order.below(prefix)) {
       const { modified } = this.#rows.get(key) ?? { modified: newest }
       if (modified > newest) newest = modified
@@ -133,7 +133,7 @@ export class KvTable implements Table<KvReads>, KvReads {
     return newest
   }
 
-  #put(key: string, { entry }: Extract<Change, { kind: 'put' }>): void {
+  #put(key: string, { entry }: Extract<StoreChange, { kind: 'put' }>): void {
     let bytes: Buffer
     try {
       bytes = assertKv(entry)
@@ -145,7 +145,7 @@ export class KvTable implements Table<KvReads>, KvReads {
     const stored = this.#rows.get(key)
     if (stored === undefined) {
       this.#order.add(key)
-      this.#gone.forget(key)
+      this.#tombstones.forget(key)
       this.#rows.set(key, { bytes, created, modified })
       return
     }
@@ -156,6 +156,6 @@ export class KvTable implements Table<KvReads>, KvReads {
 
   #remove(key: string, at: Revision): void {
     if (this.#rows.delete(key)) this.#order.delete(key)
-    this.#gone.add(key, at)
+    this.#tombstones.add(key, at)
   }
 }

@@ -1,7 +1,7 @@
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { decodeLeaseMark } from '../members/member-codec.js'
 import type { LeaseMark } from '../members/types.js'
-import type { Topic, Topics, Touched } from '../topics.js'
+import type { Topic, Topics, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
@@ -36,7 +36,7 @@ export class LeaseMarkTable<Name extends readonly string[]>
     return this.#rows.get(this.#keyOf(...name))
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, ({ before, after }) => {
       if (before !== undefined && after === undefined) touched.add(this.#registry.tables, 'lease-ends')
     })

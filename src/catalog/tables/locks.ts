@@ -1,12 +1,12 @@
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { decodeLock } from '../kv/lock-codec.js'
-import type { Lock } from '../kv/types.js'
+import type { KvLock } from '../kv/types.js'
 import { compareText } from '../../lib/text/text-order.js'
 import { changedKey, type Table } from './table.js'
 
 export interface LockReads {
   /** Returns undefined if the entry was never locked. */
-  get(key: string): Lock | undefined
+  get(key: string): KvLock | undefined
   /** Returns the keys that a session has locked, sorted. */
   heldBy(session: string): readonly string[]
 }
@@ -18,17 +18,17 @@ export interface LockReads {
 export class LockTable implements Table<LockReads>, LockReads {
   readonly prefix = 'lock'
   readonly reads: LockReads = this
-  readonly #locks = new Map<string, Lock>()
+  readonly #locks = new Map<string, KvLock>()
   readonly #bySession = new Map<string, Set<string>>()
 
-  get(key: string): Lock | undefined {
+  get(key: string): KvLock | undefined {
     return this.#locks.get(key)
   }
   heldBy(session: string): readonly string[] {
     return [...(this.#bySession.get(session) ?? [])].sort(compareText)
   }
 
-  apply(change: Change): void {
+  apply(change: StoreChange): void {
     const key = changedKey(change).slice(this.prefix.length + 1)
     this.#forget(key)
     if (change.kind === 'delete') return

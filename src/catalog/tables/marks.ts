@@ -1,4 +1,4 @@
-import type { Change, Revision } from '../../store/index.js'
+import type { StoreChange, Revision } from '../../store/index.js'
 import { changedKey, type Table } from './table.js'
 
 /** Markers of one kind, by name. */
@@ -28,7 +28,7 @@ export class MarkTable implements Table<MarkReads>, MarkReads {
     return this.#marks.get(this.#keyOf(name))
   }
 
-  apply(change: Change): void {
+  apply(change: StoreChange): void {
     if (change.kind === 'delete') this.#marks.delete(changedKey(change))
     else this.#marks.set(change.entry.key, change.entry.modified)
   }

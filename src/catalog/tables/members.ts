@@ -1,10 +1,10 @@
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { Bucket, Index } from '../bucket.js'
 import { memberKey } from '../keys.js'
 import { decodeMember } from '../members/member-codec.js'
 import type { MemberRecord } from '../members/types.js'
 import { pair } from '../order.js'
-import type { Topic, Topics, Touched } from '../topics.js'
+import type { Topic, Topics, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
@@ -54,7 +54,7 @@ export class MemberTable implements Table<MemberReads>, MemberReads {
     return this.#byName.values(name.toLowerCase())
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, replaced => {
       const { before, after } = replaced
       this.#servers.replace({ before, after: after?.value.info.server === true ? after : undefined })

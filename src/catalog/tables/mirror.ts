@@ -1,7 +1,7 @@
-import type { Change, Entry, Revision } from '../../store/index.js'
+import type { StoreChange, StoreEntry, Revision } from '../../store/index.js'
 import { list, parse, text } from '../fields.js'
 import { mirrorKey } from '../keys.js'
-import type { Topic, Topics, Touched } from '../topics.js'
+import type { Topic, Topics, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
@@ -47,14 +47,14 @@ export class MirrorTable implements Table<MirrorReads>, MirrorReads {
     return this.get()?.prefixes.some(prefix => key.startsWith(prefix) || (below && prefix.startsWith(key))) ?? false
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, () => {
       touched.add(this.#registry.tables, 'mirror')
     })
   }
 }
 
-function decodeMirror(entry: Entry): MirrorRecord {
+function decodeMirror(entry: StoreEntry): MirrorRecord {
   const fields = parse(entry)
   return { address: text(fields.address), prefixes: list(fields.prefixes), modified: entry.modified }
 }

@@ -1,6 +1,6 @@
-import type { Change, Entry } from '../../store/index.js'
+import type { StoreChange, StoreEntry } from '../../store/index.js'
 import { Index } from '../bucket.js'
-import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
+import type { Topic, Topics, TopicFamily, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
@@ -21,7 +21,7 @@ export interface NamedRowsOptions<Value> {
   /** The topic of the whole table. */
   readonly topic: string
   readonly keyOf: (id: string) => string
-  readonly decode: (entry: Entry) => Value
+  readonly decode: (entry: StoreEntry) => Value
   readonly idOf: (value: Value) => string
   readonly nameOf: (value: Value) => string
 }
@@ -58,7 +58,7 @@ export class NamedRows<Value> implements Table<NamedReads<Value>>, NamedReads<Va
     return this.#byName.values(name.toLowerCase())[0]
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, replaced => {
       this.#byName.replace(replaced, value => this.#options.nameOf(value).toLowerCase())
       touched.add(this.#registry.tables, this.#options.topic)

@@ -1,12 +1,12 @@
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { canonicalAddress } from '../address.js'
-import { Index, type Row } from '../bucket.js'
+import { Index, type TableRow } from '../bucket.js'
 import { decodeNode } from '../entry-codec.js'
 import { nodeKey } from '../keys.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { compareText } from '../../lib/text/text-order.js'
 import { parentDomains } from '../parent-domains.js'
-import type { Topic, Topics, Touched } from '../topics.js'
+import type { Topic, Topics, TouchedTopics } from '../topics.js'
 import type { Node } from '../types.js'
 import { RowStore } from './row-store.js'
 import type { ServiceTable } from './services.js'
@@ -17,7 +17,7 @@ const minIdPrefix = 2
 
 const idLength = 36
 
-const looksLikeId = (text: string): boolean =>
+const isIdLike = (text: string): boolean =>
   text.length <= idLength && text.replaceAll('-', '').length >= minIdPrefix && /^[0-9a-f-]+$/i.test(text)
 
 export interface NodeReads {
@@ -75,10 +75,10 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   }
 
   find(nameOrId: string): Node | undefined {
-    return this.named(nameOrId) ?? (looksLikeId(nameOrId) ? this.#findByIdPrefix(nameOrId.toLowerCase()) : undefined)
+    return this.named(nameOrId) ?? (isIdLike(nameOrId) ? this.#findByIdPrefix(nameOrId.toLowerCase()) : undefined)
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, ({ before, after }) => {
       if (before !== undefined) this.#unindex(before)
       if (after !== undefined) this.#index(after)
@@ -94,7 +94,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
       if (name !== nameOrId.toLowerCase()) this.#watchedById.set(name, found.id.toLowerCase())
       return this.#registry.of(topics, name)
     }
-    if (!looksLikeId(nameOrId)) return this.#registry.of(topics, nameOrId.toLowerCase())
+    if (!isIdLike(nameOrId)) return this.#registry.of(topics, nameOrId.toLowerCase())
     this.#missedLengths.add(nameOrId.length)
     // Readers by ID have seen the index of the node that had the ID. Start at the last change of any node, so that the
     // index never goes backward.
@@ -113,7 +113,7 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     return this.#byId.values(id)[0]
   }
 
-  #unindex({ key, value }: Row<Node>): void {
+  #unindex({ key, value }: TableRow<Node>): void {
     this.#watchedById.delete(value.node.toLowerCase())
     this.#ids = undefined
     this.#byId.remove(value.id.toLowerCase(), key)
@@ -121,14 +121,14 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     for (const domain of parentDomains(value.node)) this.#byDomain.remove(domain, key)
   }
 
-  #index(row: Row<Node>): void {
+  #index(row: TableRow<Node>): void {
     this.#ids = undefined
     if (row.value.id !== '') this.#byId.put(row.value.id.toLowerCase(), row)
     for (const address of addressesOf(row.value)) this.#byAddress.put(address, row)
     for (const domain of parentDomains(row.value.node)) this.#byDomain.put(domain, row)
   }
 
-  #touch(before: Node | undefined, after: Node | undefined, touched: Touched): void {
+  #touch(before: Node | undefined, after: Node | undefined, touched: TouchedTopics): void {
     const name = (after ?? before)?.node.toLowerCase() ?? ''
     touched.add(this.#registry.tables, 'nodes')
     touched.add(this.#services.byNodeTopics, name)
@@ -138,13 +138,13 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
     if (before?.id !== after?.id)
       for (const node of [before, after]) this.#touchId(node?.id.toLowerCase() ?? '', touched)
     // Until a node named "db1" existed, that name resolved to the node with that ID prefix.
-    if (before === undefined && looksLikeId(name))
+    if (before === undefined && isIdLike(name))
       for (const [other, id] of this.#watchedById)
         if (id.startsWith(name)) touched.add(this.#services.byNodeTopics, other)
   }
 
   /** Marks the topics of readers waiting on an ID or prefix that matched no node or several. */
-  #touchId(id: string, touched: Touched): void {
+  #touchId(id: string, touched: TouchedTopics): void {
     for (const length of this.#missedLengths) {
       const prefix = id.slice(0, length)
       if (this.#services.byNodeTopics.find(prefix) !== undefined) touched.add(this.#services.byNodeTopics, prefix)

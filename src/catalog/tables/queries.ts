@@ -1,10 +1,10 @@
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { Index } from '../bucket.js'
 import { queryKey } from '../keys.js'
 import { parentDomains } from '../parent-domains.js'
 import { decodeQuery } from '../queries/query-codec.js'
 import { isTemplate, type PreparedQuery } from '../queries/types.js'
-import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
+import type { Topic, Topics, TopicFamily, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
@@ -68,9 +68,7 @@ export class QueryTable implements Table<QueryReads>, QueryReads {
 
   templateFor(name: string): PreparedQuery | undefined {
     const lower = name.toLowerCase()
-    this.#lengths ??= [...new Set([...this.#templates.names()].map(beginning => beginning.length))].sort(
-      (a, b) => b - a,
-    )
+    this.#lengths ??= [...new Set([...this.#templates.names()].map(prefix => prefix.length))].sort((a, b) => b - a)
     for (const length of this.#lengths) {
       const found = length > lower.length ? undefined : this.#templates.values(lower.slice(0, length))[0]
       if (found !== undefined) return found
@@ -78,7 +76,7 @@ export class QueryTable implements Table<QueryReads>, QueryReads {
     return undefined
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, ({ before, after }) => {
       this.#lengths = undefined
       if (before !== undefined) {

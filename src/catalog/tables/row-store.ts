@@ -1,14 +1,14 @@
-import type { Change, Entry } from '../../store/index.js'
-import { Bucket, type Replaced, type Row } from '../bucket.js'
+import type { StoreChange, StoreEntry } from '../../store/index.js'
+import { Bucket, type Replaced, type TableRow } from '../bucket.js'
 import { changedKey } from './table.js'
 
 /** The decoded rows of a table, by store key. */
 export class RowStore<Value> {
-  readonly #decode: (entry: Entry) => Value
+  readonly #decode: (entry: StoreEntry) => Value
   readonly #order: (value: Value) => string
   readonly #rows = new Bucket<Value>()
 
-  constructor(decode: (entry: Entry) => Value, order: (value: Value) => string) {
+  constructor(decode: (entry: StoreEntry) => Value, order: (value: Value) => string) {
     this.#decode = decode
     this.#order = order
   }
@@ -30,7 +30,7 @@ export class RowStore<Value> {
    * Applies a change and passes the old and new rows to `then`. An unreadable value is treated as a deletion, and its
    * error is rethrown.
    */
-  apply(change: Change, then: (replaced: Replaced<Value>) => void): void {
+  apply(change: StoreChange, then: (replaced: Replaced<Value>) => void): void {
     const key = changedKey(change)
     const before = this.#rows.get(key)
     if (change.kind === 'delete') {
@@ -54,7 +54,7 @@ export class RowStore<Value> {
 }
 
 /** A row that computes its sort key lazily, since most rows are never listed. */
-class StoredRow<Value> implements Row<Value> {
+class StoredRow<Value> implements TableRow<Value> {
   readonly key: string
   readonly value: Value
   readonly #orderOf: (value: Value) => string

@@ -11,16 +11,16 @@ export interface NamedTags {
  * The instance count of a name and a count per tag. With one instance, the common case, `tags` is just that instance's
  * list.
  */
-interface Use {
+interface Usage {
   instances: number
   tags: Map<string, number> | readonly string[]
 }
 
 /** Reference counts for service names and tags, to detect additions and removals without a scan. */
 export class ServiceNames {
-  readonly #uses = new Map<string, Use>()
+  readonly #uses = new Map<string, Usage>()
   /** Built lazily, since each needs a Set. */
-  readonly #shown = new Map<string, NamedTags>()
+  readonly #listed = new Map<string, NamedTags>()
   /** Names with uppercase letters, by their lowercase form. */
   readonly #mixedCase = new Map<string, readonly string[]>()
   /** Names that changed since the last {@link settle}: whether the name and each affected tag were in use then. */
@@ -29,7 +29,7 @@ export class ServiceNames {
 
   /** Returns all names in use, sorted. */
   list(): readonly NamedTags[] {
-    this.#list ??= [...this.#uses.keys()].sort(compareText).map(name => this.#show(name))
+    this.#list ??= [...this.#uses.keys()].sort(compareText).map(name => this.#namedTags(name))
     return this.#list
   }
 
@@ -81,10 +81,10 @@ export class ServiceNames {
     else this.#mixedCase.delete(lower)
   }
 
-  #show(name: string): NamedTags {
-    let shown = this.#shown.get(name)
-    if (shown === undefined) this.#shown.set(name, (shown = { name, tags: new Set(this.#tags(name)) }))
-    return shown
+  #namedTags(name: string): NamedTags {
+    let listed = this.#listed.get(name)
+    if (listed === undefined) this.#listed.set(name, (listed = { name, tags: new Set(this.#tags(name)) }))
+    return listed
   }
 
   /** Returns the sorted, unique tags, or undefined if the name is not in use. */
@@ -95,7 +95,7 @@ export class ServiceNames {
 
   #count(service: Service, by: 1 | -1): void {
     const { name } = service
-    this.#shown.delete(name)
+    this.#listed.delete(name)
     const use = this.#uses.get(name)
     if (use === undefined) {
       this.#uses.set(name, { instances: 1, tags: service.tags })

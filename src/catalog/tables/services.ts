@@ -1,11 +1,11 @@
 import { sameData } from '../../lib/data/plain-data.js'
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { canonicalAddress } from '../address.js'
 import { Index } from '../bucket.js'
 import { decodeService } from '../entry-codec.js'
 import { serviceKey } from '../keys.js'
 import { pair } from '../order.js'
-import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
+import type { Topic, Topics, TopicFamily, TouchedTopics } from '../topics.js'
 import type { Service } from '../types.js'
 import { RowStore } from './row-store.js'
 import { ServiceNames, type NamedTags } from './service-names.js'
@@ -81,18 +81,18 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   }
 
   /** Marks every instance on a node after the node or a node check changed. */
-  touchNode(node: string, touched: Touched): void {
+  touchNode(node: string, touched: TouchedTopics): void {
     touched.add(this.#registry.tables, 'instances')
     for (const service of this.#byNode.unordered(node)) this.touchHealth(service, touched)
   }
 
   /** Marks an instance whose node or checks changed. */
-  touchHealth(service: Service, touched: Touched): void {
+  touchHealth(service: Service, touched: TouchedTopics): void {
     touched.add(this.byNameTopics, service.name.toLowerCase())
     touched.instances.add(service)
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, replaced => {
       this.#byName.replace(replaced, ({ name }) => name.toLowerCase())
       this.#byNode.replace(replaced, ({ node }) => node.toLowerCase())
@@ -101,7 +101,7 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
     })
   }
 
-  #touch(before: Service | undefined, after: Service | undefined, touched: Touched): void {
+  #touch(before: Service | undefined, after: Service | undefined, touched: TouchedTopics): void {
     touched.add(this.#registry.tables, 'instances')
     const hasSameName = before?.name === after?.name
     if (before !== undefined && !(hasSameName && before.node === after?.node)) this.#touchInstance(before, touched)
@@ -111,12 +111,12 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
     this.#names.replace(before, after)
   }
 
-  #touchInstance({ name, node }: Service, touched: Touched): void {
+  #touchInstance({ name, node }: Service, touched: TouchedTopics): void {
     touched.add(this.byNameTopics, name.toLowerCase())
     touched.add(this.byNodeTopics, node.toLowerCase())
   }
 
-  settle(touched: Touched): void {
+  settle(touched: TouchedTopics): void {
     if (this.#names.settle()) touched.add(this.#registry.tables, 'services')
   }
 }

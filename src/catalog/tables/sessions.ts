@@ -1,10 +1,10 @@
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { Index } from '../bucket.js'
 import { sessionKey } from '../keys.js'
 import { pair } from '../order.js'
 import { decodeSession } from '../sessions/session-codec.js'
 import { checksOf, type Session, type SessionListener } from '../sessions/types.js'
-import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
+import type { Topic, Topics, TopicFamily, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
@@ -35,7 +35,7 @@ export class SessionTable implements Table<SessionReads>, SessionReads {
   readonly #byIdTopics: TopicFamily
   /** Topics `node-sessions:<node>`. */
   readonly #byNodeTopics: TopicFamily
-  readonly followers = new Set<SessionListener>()
+  readonly listeners = new Set<SessionListener>()
   readonly #rows = new RowStore<Session>(decodeSession, session => session.id)
   readonly #byNode = new Index<Session>()
   readonly #byCheck = new Index<Session>()
@@ -60,21 +60,21 @@ export class SessionTable implements Table<SessionReads>, SessionReads {
     return this.#byCheck.values(pair(node.toLowerCase(), check))
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, ({ before, after }) => {
       if (before !== undefined) {
         const { key, value } = before
         const node = value.node.toLowerCase()
         this.#byNode.remove(node, key)
         for (const check of checksOf(value)) this.#byCheck.remove(pair(node, check), key)
-        for (const follower of this.followers) follower.gone(value.id)
+        for (const listener of this.listeners) listener.onInvalidated(value.id)
       }
       if (after !== undefined) {
         const { value } = after
         const node = value.node.toLowerCase()
         this.#byNode.put(node, after)
         for (const check of checksOf(value)) this.#byCheck.put(pair(node, check), after)
-        for (const follower of this.followers) follower.appeared(value)
+        for (const listener of this.listeners) listener.onCreated(value)
       }
       touched.add(this.#registry.tables, 'sessions')
       for (const row of [before, after]) {

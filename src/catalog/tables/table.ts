@@ -1,5 +1,5 @@
-import type { Change } from '../../store/index.js'
-import type { Touched } from '../topics.js'
+import type { StoreChange } from '../../store/index.js'
+import type { TouchedTopics } from '../topics.js'
 
 /**
  * The in-memory form of all store keys under `<prefix>/`, with its indexes. Changes arrive one at a time in no
@@ -14,9 +14,9 @@ export interface Table<Reads> {
    * Applies one change and adds the affected topics to `touched`.
    * @throws MusterError CATALOG_UNREADABLE if the value cannot be decoded; the key is then treated as deleted
    */
-  apply(change: Change, touched: Touched): void
+  apply(change: StoreChange, touched: TouchedTopics): void
   /** Called after each batch, for topics that advance only if the batch as a whole changed their result. */
-  settle?(touched: Touched): void
+  settle?(touched: TouchedTopics): void
 }
 
-export const changedKey = (change: Change): string => (change.kind === 'put' ? change.entry.key : change.key)
+export const changedKey = (change: StoreChange): string => (change.kind === 'put' ? change.entry.key : change.key)

@@ -1,9 +1,9 @@
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { decodeToken } from '../acl/acl-codec.js'
 import type { Token } from '../acl/types.js'
 import { Bucket } from '../bucket.js'
 import { aclTokenKey } from '../keys.js'
-import type { Topic, Topics, TopicFamily, Touched } from '../topics.js'
+import type { Topic, Topics, TopicFamily, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
@@ -55,7 +55,7 @@ export class TokenTable implements Table<TokenReads>, TokenReads {
     return this.#expiring.values()
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, ({ before, after }) => {
       if (before !== undefined) {
         this.#expiring.delete(before.key)

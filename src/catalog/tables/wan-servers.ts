@@ -1,9 +1,9 @@
-import type { Change } from '../../store/index.js'
+import type { StoreChange } from '../../store/index.js'
 import { Index } from '../bucket.js'
 import { decodeWanServer } from '../members/member-codec.js'
 import type { WanServer } from '../members/types.js'
 import { pair } from '../order.js'
-import type { Topic, Topics, Touched } from '../topics.js'
+import type { Topic, Topics, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
@@ -35,7 +35,7 @@ export class WanServerTable implements Table<WanServerReads>, WanServerReads {
     return this.#byDatacenter.values(datacenter)
   }
 
-  apply(change: Change, touched: Touched): void {
+  apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, replaced => {
       this.#byDatacenter.replace(replaced, ({ info }) => info.datacenter)
       touched.add(this.#registry.tables, 'wan')

@@ -1,4 +1,4 @@
-import { denied, type AccessDenied, type ResultFilter, type Subject } from '../../acl/policy/index.js'
+import { denied, type AccessDenied, type AclFilter, type Subject } from '../../acl/policy/index.js'
 import type { Caller } from '../../acl/model/access.js'
 import type { CatalogReads } from '../api.js'
 import { nodesWritten } from '../acl/authorize-registration.js'
@@ -12,13 +12,13 @@ export function denialOf(caller: Caller, op: TxnOp, state: CatalogReads): Access
   if (caller.unrestricted) return undefined
   if (op.kind === 'kv') return kvDenial(caller, op)
   if (!isWriteOp(op)) return undefined
-  for (const [resource, about] of writtenBy(op, state)) {
-    const name = typeof about === 'string' ? about : about.found
+  for (const [resource, subject] of writtenBy(op, state)) {
+    const name = typeof subject === 'string' ? subject : subject.found
     // DNS does not distinguish case, so a write affects every spelling of a service name.
     const names = resource === 'service' ? [name, ...state.services.spellings(name)] : [name]
     const found = names.find(one => !caller.authorizer.allows(resource, 'write', one))
     if (found !== undefined)
-      return denied(caller, resource, 'write', { found, by: typeof about === 'string' ? about : about.by })
+      return denied(caller, resource, 'write', { found, by: typeof subject === 'string' ? subject : subject.by })
   }
   return undefined
 }
@@ -33,10 +33,10 @@ function kvDenial(caller: Caller, { verb, data: { key } }: KvOp): AccessDenied |
   return allowed ? undefined : denied(caller, 'key', access, key, { isPrefix })
 }
 
-type Written = readonly [resource: 'node' | 'service', about: Subject]
+type WriteTarget = readonly [resource: 'node' | 'service', subject: Subject]
 
 /** Returns the nodes and services on which a catalog write requires write permission. */
-function writtenBy(op: Exclude<TxnOp, KvOp>, state: CatalogReads): readonly Written[] {
+function writtenBy(op: Exclude<TxnOp, KvOp>, state: CatalogReads): readonly WriteTarget[] {
   switch (op.kind) {
     case 'node':
       return nodesWritten(state, op.node).map(found => ['node', { found, by: op.node.node }])
@@ -45,14 +45,14 @@ function writtenBy(op: Exclude<TxnOp, KvOp>, state: CatalogReads): readonly Writ
       const id = entryId(op.service)
       const existing = state.services.get(op.node, id)
       if (existing === undefined) return [['service', name]]
-      const replaced: Written = ['service', { found: existing.name, by: id }]
+      const replaced: WriteTarget = ['service', { found: existing.name, by: id }]
       return name === '' ? [replaced] : [['service', name], replaced]
     }
     case 'check': {
       const { node = '', serviceId = '' } = op.check
       const id = entryId(op.check)
       const existing = state.checks.get(node, id)
-      const owner = (found: string, by: string): Written =>
+      const owner = (found: string, by: string): WriteTarget =>
         found === '' ? ['node', { found: nodeNamed(state, node)?.node ?? node, by: node }] : ['service', { found, by }]
       return [
         owner(serviceId === '' ? '' : (state.services.get(node, serviceId)?.name ?? serviceId), serviceId),
@@ -63,17 +63,17 @@ function writtenBy(op: Exclude<TxnOp, KvOp>, state: CatalogReads): readonly Writ
 }
 
 /** Whether the caller may read an operation's result. */
-export function isResultVisible(result: TxnResult, aclFilter: ResultFilter): boolean {
+export function isResultVisible(result: TxnResult, aclFilter: AclFilter): boolean {
   switch (result.kind) {
     case 'kv':
-      return aclFilter.sees('key', result.entry.key)
+      return aclFilter.canRead('key', result.entry.key)
     case 'node':
-      return aclFilter.sees('node', result.entry.node)
+      return aclFilter.canRead('node', result.entry.node)
     case 'service':
-      return aclFilter.sees('service', result.entry.name)
+      return aclFilter.canRead('service', result.entry.name)
     case 'check':
       return result.entry.serviceName === ''
-        ? aclFilter.sees('node', result.entry.node)
-        : aclFilter.sees('service', result.entry.serviceName)
+        ? aclFilter.canRead('node', result.entry.node)
+        : aclFilter.canRead('service', result.entry.serviceName)
   }
 }

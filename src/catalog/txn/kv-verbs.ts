@@ -8,9 +8,9 @@ import { failure, invalidOp, quoted } from './failure.js'
 import type { KvOp, TxnResult } from './types.js'
 
 /** Computes an operation's results once its writes are readable. */
-export type After = (state: DraftReads) => readonly TxnResult[]
+export type ResultsAfterWrite = (state: DraftReads) => readonly TxnResult[]
 
-const none: After = () => []
+const none: ResultsAfterWrite = () => []
 
 const neverWritten = { value: Buffer.alloc(0), session: '', lockIndex: 0, created: revision(0), modified: revision(0) }
 
@@ -36,7 +36,7 @@ export const kvWriteVerbs: ReadonlySet<string> = new Set([
  * Adds a KV operation to a draft.
  * @throws MusterError if it fails
  */
-export function runKvOp(draft: KeyDraft, op: KvOp): After {
+export function runKvOp(draft: KeyDraft, op: KvOp): ResultsAfterWrite {
   const {
     data: { key },
   } = op
@@ -46,9 +46,9 @@ export function runKvOp(draft: KeyDraft, op: KvOp): After {
   return kvReadVerbs.has(op.verb) ? read(draft, op) : write(draft, op)
 }
 
-function write(draft: KeyDraft, { verb, data, index, session }: KvOp): After {
+function write(draft: KeyDraft, { verb, data, index, session }: KvOp): ResultsAfterWrite {
   const { key } = data
-  const written: After = state => shown(state.kv.get(key), false)
+  const written: ResultsAfterWrite = state => kvResults(state.kv.get(key), false)
   switch (verb) {
     case 'set':
       setKv(draft, data)
@@ -78,19 +78,19 @@ function write(draft: KeyDraft, { verb, data, index, session }: KvOp): After {
   }
 }
 
-function read(draft: KeyDraft, { verb, data, index, session }: KvOp): After {
+function read(draft: KeyDraft, { verb, data, index, session }: KvOp): ResultsAfterWrite {
   const { key } = data
   if (verb === 'get-tree') {
     const entries = [...draft.state.kv.below(key)]
     // Both conditions are needed: the range condition detects added and changed keys, and the per-key conditions detect
     // deletions.
-    draft.relyOnQuiet(prefixRange(kvKey(key)))
-    for (const entry of entries) draft.relyOnKey(kvKey(entry.key), entry.modified)
-    return () => entries.flatMap(entry => shown(entry, true))
+    draft.requireNoWrites(prefixRange(kvKey(key)))
+    for (const entry of entries) draft.requireUnchanged(kvKey(entry.key), entry.modified)
+    return () => entries.flatMap(entry => kvResults(entry, true))
   }
   const entry = draft.state.kv.get(key)
-  draft.relyOnKey(kvKey(key), entry?.modified)
-  if (verb === 'get-or-empty') return () => shown(entry ?? { ...data, ...neverWritten }, true)
+  draft.requireUnchanged(kvKey(key), entry?.modified)
+  if (verb === 'get-or-empty') return () => kvResults(entry ?? { ...data, ...neverWritten }, true)
   if (verb === 'check-not-exists') {
     if (entry !== undefined) throw failure(`key ${quoted(key)} exists`)
     return none
@@ -110,8 +110,8 @@ function read(draft: KeyDraft, { verb, data, index, session }: KvOp): After {
       `failed session check for key ${quoted(key)}, current session ${quoted(entry.session)} != ${quoted(session)}`,
     )
   }
-  return () => shown(entry, verb === 'get')
+  return () => kvResults(entry, verb === 'get')
 }
 
-const shown = (entry: KvEntry | undefined, withValue: boolean): readonly TxnResult[] =>
+const kvResults = (entry: KvEntry | undefined, withValue: boolean): readonly TxnResult[] =>
   entry === undefined ? [] : [{ kind: 'kv', entry, withValue }]

@@ -1,11 +1,11 @@
-import { revision, type Entry, type Revision } from '../../store/index.js'
+import { revision, type StoreEntry, type Revision } from '../../store/index.js'
 import type { PlannedWrite, RangeDelete } from '../api.js'
 import { decodeCheck, decodeNode, decodeService } from '../entry-codec.js'
 import type { DraftReads } from '../commands/kv/key-draft.js'
 import { checkKey, kvKey, lockDelayKey, lockKey, nodeKey, serviceKey, sessionKey, tableOf } from '../keys.js'
 import { assertKv, decodeKv } from '../kv/kv-codec.js'
 import { decodeLock } from '../kv/lock-codec.js'
-import type { KvEntry, Lock } from '../kv/types.js'
+import type { KvEntry, KvLock } from '../kv/types.js'
 import { nodeNamed } from '../named-node.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { compareText } from '../../lib/text/text-order.js'
@@ -29,7 +29,7 @@ export class Overlay implements DraftReads {
   readonly #checks: Layer<Check> = new Map()
   readonly #sessions: Layer<Session> = new Map()
   readonly #kv: Layer<KvEntry> = new Map()
-  readonly #locks: Layer<Lock> = new Map()
+  readonly #locks: Layer<KvLock> = new Map()
   readonly #marks: Layer<true> = new Map()
 
   readonly nodes: DraftReads['nodes'] = { find: nameOrId => this.#findNode(nameOrId) }
@@ -122,7 +122,7 @@ export class Overlay implements DraftReads {
   }
 
   /** Applies writes to the overlay. */
-  adopt(writes: readonly PlannedWrite[]): void {
+  apply(writes: readonly PlannedWrite[]): void {
     for (const write of writes.flatMap(eachKey)) {
       const { key } = write
       const entry = write.kind === 'put' ? { key, value: write.value, created: pending, modified: pending } : undefined
@@ -176,7 +176,7 @@ export class Overlay implements DraftReads {
     }
   }
 
-  #kvEntry(entry: Entry): KvEntry {
+  #kvEntry(entry: StoreEntry): KvEntry {
     const key = entry.key.slice(kvKey('').length)
     return {
       key,
@@ -201,8 +201,8 @@ function merged<Value>(
   keyOf: (value: Value) => string,
   belongs: (value: Value) => boolean,
 ): readonly Value[] {
-  const own = [...layer.values()].filter((value): value is Value & {} => value !== undefined && belongs(value))
-  return [...below.filter(value => !layer.has(keyOf(value))), ...own]
+  const written = [...layer.values()].filter((value): value is Value & {} => value !== undefined && belongs(value))
+  return [...below.filter(value => !layer.has(keyOf(value))), ...written]
 }
 
 /** Preserves the create revision of the entry being replaced. */

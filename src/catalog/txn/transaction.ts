@@ -1,11 +1,11 @@
 import { MusterError } from '../../lib/errors.js'
 import type { Condition, Revision } from '../../store/index.js'
-import type { CatalogReads, CatalogWrites, Command } from '../api.js'
-import { Draft } from '../commands/draft.js'
+import type { CatalogReads, CatalogWrites, CatalogCommand } from '../api.js'
+import { CatalogDraft } from '../commands/draft.js'
 import { WriteSet } from '../commands/write-set.js'
 import { runCheckOp, runNodeOp, runServiceOp } from './catalog-verbs.js'
 import { isInvalidOp } from './failure.js'
-import { kvWriteVerbs, runKvOp, type After } from './kv-verbs.js'
+import { kvWriteVerbs, runKvOp, type ResultsAfterWrite } from './kv-verbs.js'
 import { Overlay, pending } from './overlay.js'
 import type { TxnError, TxnOp, TxnOutcome, TxnResult } from './types.js'
 
@@ -15,7 +15,7 @@ export const isWriteOp = (op: TxnOp): boolean => (op.kind === 'kv' ? kvWriteVerb
 /** Authorizes an operation against the state that it is planned from. Returns the error if it is denied. */
 export type Authorize = (op: TxnOp, state: CatalogReads) => string | undefined
 
-const everything: Authorize = () => undefined
+const allowAll: Authorize = () => undefined
 
 /** Bounds the results of a transaction: 64 `get-tree` operations can return the whole store 64 times. */
 export interface ResultLimit {
@@ -41,7 +41,7 @@ const tooLarge = (maxBytes: number): MusterError =>
  * revision {@link pending} in the results.
  */
 const transaction =
-  (ops: readonly TxnOp[], authorize: Authorize, { maxBytes, sizeOf }: ResultLimit): Command<TxnOutcome> =>
+  (ops: readonly TxnOp[], authorize: Authorize, { maxBytes, sizeOf }: ResultLimit): CatalogCommand<TxnOutcome> =>
   state => {
     const forbidden = ops.flatMap((op, opIndex) => {
       const what = authorize(op, state)
@@ -56,27 +56,28 @@ const transaction =
     const invalid: TxnError[] = []
     let bytes = 0
     for (const [opIndex, op] of ops.entries()) {
-      const draft = new Draft(overlay)
+      const draft = new CatalogDraft(overlay)
       try {
         const after = run(draft, op)
-        const { parts } = draft
+        const { changes } = draft
         // A key that an earlier operation wrote is covered by the conditions of that operation.
-        for (const condition of parts.when) {
-          const about = condition.test === 'quiet' ? `quiet ${condition.from}` : condition.key
-          if ((condition.test === 'quiet' || !then.has(condition.key)) && !when.has(about)) when.set(about, condition)
+        for (const condition of changes.when) {
+          const conditionKey = condition.test === 'range-unmodified' ? `quiet ${condition.from}` : condition.key
+          if ((condition.test === 'range-unmodified' || !then.has(condition.key)) && !when.has(conditionKey))
+            when.set(conditionKey, condition)
         }
-        for (const write of parts.then) then.add(write)
-        overlay.adopt(parts.then)
+        for (const write of changes.then) then.add(write)
+        overlay.apply(changes.then)
         for (const result of after(overlay)) {
           bytes += sizeOf(result)
-          if (bytes > maxBytes) return { refusal: tooLarge(maxBytes) }
+          if (bytes > maxBytes) return { rejection: tooLarge(maxBytes) }
           results.push(result)
         }
       } catch (error) {
         if (!(error instanceof MusterError)) throw error
-        const told = { opIndex, what: error.message }
-        errors.push(told)
-        if (isInvalidOp(error)) invalid.push(told)
+        const txnError = { opIndex, what: error.message }
+        errors.push(txnError)
+        if (isInvalidOp(error)) invalid.push(txnError)
       }
     }
     // As in Consul, if any operation is invalid, only the invalid ones are reported.
@@ -92,11 +93,11 @@ const transaction =
 export async function runTransaction(
   catalog: CatalogWrites,
   ops: readonly TxnOp[],
-  authorize: Authorize = everything,
+  authorize: Authorize = allowAll,
   limit = unlimited,
 ): Promise<TxnOutcome> {
   const { result, revision } = await catalog.execute(transaction(ops, authorize, limit))
-  return 'errors' in result ? result : { results: result.results.map(one => settled(one, revision)) }
+  return 'errors' in result ? result : { results: result.results.map(one => withCommitRevision(one, revision)) }
 }
 
 /**
@@ -106,16 +107,16 @@ export async function runTransaction(
 export function readTransaction(
   state: CatalogReads,
   ops: readonly TxnOp[],
-  authorize: Authorize = everything,
+  authorize: Authorize = allowAll,
   limit = unlimited,
 ): TxnOutcome {
   if (ops.some(isWriteOp)) throw new TypeError('a transaction with writes must use runTransaction')
   const plan = transaction(ops, authorize, limit)(state)
-  if ('refusal' in plan) throw plan.refusal
+  if ('rejection' in plan) throw plan.rejection
   return plan.result
 }
 
-function run(draft: Draft, op: TxnOp): After {
+function run(draft: CatalogDraft, op: TxnOp): ResultsAfterWrite {
   switch (op.kind) {
     case 'kv':
       return runKvOp(draft, op)
@@ -128,7 +129,7 @@ function run(draft: Draft, op: TxnOp): After {
   }
 }
 
-function settled<Result extends TxnResult>(result: Result, revision: Revision): Result {
+function withCommitRevision<Result extends TxnResult>(result: Result, revision: Revision): Result {
   const { created, modified } = result.entry
   if (created !== pending && modified !== pending) return result
   return {

@@ -5,7 +5,7 @@ import { docker } from '../kinds/docker/schema.js'
 import { grpc } from '../kinds/grpc/schema.js'
 import { h2ping } from '../kinds/h2ping/schema.js'
 import { http } from '../kinds/http/schema.js'
-import type { Timed } from './kind.js'
+import type { PollTiming } from './kind.js'
 import { osService } from '../kinds/os-service/schema.js'
 import { script } from '../kinds/script/schema.js'
 import { tcp } from '../kinds/tcp/schema.js'
@@ -26,7 +26,7 @@ export type CheckKindOptions = ReturnType<AnyKind['options']>
 /** The name of a kind, which is the `Type` field in API responses. */
 export type KindName = CheckKindOptions['type']
 
-export type PolledOptions = Extract<CheckKindOptions, Timed>
+export type PolledOptions = Extract<CheckKindOptions, PollTiming>
 
 export type PolledName = PolledOptions['type']
 
@@ -45,5 +45,5 @@ export const startsProgram = (name: string): boolean => byName.get(name)?.starts
 export function isKindOptions(value: unknown): value is CheckKindOptions {
   if (!isObject(value) || !isString(value.type)) return false
   const kind = byName.get(value.type)
-  return kind !== undefined && hasAll(value, kind.kept)
+  return kind !== undefined && hasAll(value, kind.storedOptions)
 }

@@ -96,13 +96,13 @@ export const runKeys: CheckKeys = {
   },
 }
 
-const ofPaidEdition = {
+const enterpriseOnly = {
   'x-effect': 'none',
   'x-effect-note': 'it is a Consul Enterprise feature',
 }
 
 /** Accepted only in files. */
-export const editionKeys: CheckKeys = {
-  namespace: { value: 'text', description: 'Namespace.', default: '', schema: ofPaidEdition },
-  partition: { value: 'text', description: 'Admin partition.', default: '', schema: ofPaidEdition },
+export const enterpriseKeys: CheckKeys = {
+  namespace: { value: 'text', description: 'Namespace.', default: '', schema: enterpriseOnly },
+  partition: { value: 'text', description: 'Admin partition.', default: '', schema: enterpriseOnly },
 }

@@ -23,8 +23,8 @@ const consulTypes: readonly KindName[] = ['grpc', 'http', 'ttl', 'tcp', 'alias',
 type Ranked = CheckKind & { readonly name: KindName }
 
 const rank = (name: KindName): number => {
-  const place = consulPrecedence.indexOf(name)
-  return place < 0 ? consulPrecedence.length : place
+  const position = consulPrecedence.indexOf(name)
+  return position < 0 ? consulPrecedence.length : position
 }
 
 const byPrecedence: readonly Ranked[] = [...checkKinds].sort((a, b) => rank(a.name) - rank(b.name))
@@ -37,12 +37,12 @@ const byTarget: ReadonlyMap<string, Ranked> = new Map(
 
 /** Returns every kind that a check specifies, in Consul's order of precedence. A valid check has exactly one. */
 export function kindsOf(written: WrittenCheck): KindName[] {
-  const says: IsKeySet = key => isSet(written[key])
+  const isKeySet: IsKeySet = key => isSet(written[key])
   const kinds: KindName[] = []
   for (const key in written) {
     const kind = byTarget.get(key)
     if (kind === undefined || !isSet(written[key as keyof WrittenCheck]) || kinds.includes(kind.name)) continue
-    if (kind.isAsked?.(says) ?? true) kinds.push(kind.name)
+    if (kind.isSelected?.(isKeySet) ?? true) kinds.push(kind.name)
   }
   return kinds.length < 2 ? kinds : kinds.sort((a, b) => rank(a) - rank(b))
 }
@@ -54,8 +54,8 @@ const isSet = (value: unknown): boolean =>
  * Infers the kind of a check definition in a catalog write, or returns '' if there is none. `isFieldSet` takes the name
  * of an API field.
  */
-export const impliedType = (says: (apiName: string) => boolean): KindName | '' =>
-  byType.find(kind => matchesKind(kind, key => says(apiNames.get(key) ?? '')))?.name ?? ''
+export const impliedType = (isFieldSet: (apiName: string) => boolean): KindName | '' =>
+  byType.find(kind => matchesKind(kind, key => isFieldSet(apiNames.get(key) ?? '')))?.name ?? ''
 
-const matchesKind = (kind: CheckKind, says: IsKeySet): boolean =>
-  kind.targets.some(says) && (kind.isAsked?.(says) ?? true)
+const matchesKind = (kind: CheckKind, isKeySet: IsKeySet): boolean =>
+  kind.targets.some(isKeySet) && (kind.isSelected?.(isKeySet) ?? true)

@@ -2,7 +2,7 @@
  * The value type of a check key. `textsMap` is a map of string lists, `list` and `free` hold any values, and an
  * `object` has {@link CheckKey.fields}.
  */
-export type KeyValue =
+export type CheckKeyType =
   'text' | 'flag' | 'count' | 'duration' | 'texts' | 'textMap' | 'textsMap' | 'list' | 'free' | 'object'
 
 /**
@@ -10,7 +10,7 @@ export type KeyValue =
  * field names are derived from it.
  */
 export interface CheckKey {
-  readonly value: KeyValue
+  readonly value: CheckKeyType
   /** Shown in editors and the reference documentation. */
   readonly description: string
   readonly default?: unknown

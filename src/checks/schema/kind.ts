@@ -12,7 +12,7 @@ export interface CheckDiagnostics {
 export type IsKeySet = (key: keyof WrittenCheck) => boolean
 
 /** Timing of a polled check, in milliseconds. */
-export interface Timed {
+export interface PollTiming {
   /** At least 1000. */
   readonly interval: number
   /** Above 0. */
@@ -42,21 +42,21 @@ export interface CheckKind {
   /** Another kind whose targets it also requires. Error messages name that kind instead. */
   readonly variantOf?: string
   /** An additional condition for selecting this kind, where a target key alone is ambiguous. */
-  readonly isAsked?: (says: IsKeySet) => boolean
+  readonly isSelected?: (isKeySet: IsKeySet) => boolean
   /** Validates the kind-specific keys of a check in a file that specifies only this kind. */
-  readonly judge?: (written: WrittenCheck, findings: CheckDiagnostics) => void
+  readonly validate?: (written: WrittenCheck, diagnostics: CheckDiagnostics) => void
   /** Reports a check that has no kind but sets a key of this one. Returns false if it sets none. */
-  readonly judgeIncomplete?: (written: WrittenCheck, findings: CheckDiagnostics) => boolean
+  readonly validateIncomplete?: (written: WrittenCheck, diagnostics: CheckDiagnostics) => boolean
   /** Builds the options of a validated check, with defaults. */
   readonly options: (written: WrittenCheck) => { readonly type: string }
   /** Type checks for the options read from disk. Options that fail them come from another version. */
-  readonly kept: Readonly<Record<string, TypeCheck>>
+  readonly storedOptions: Readonly<Record<string, TypeCheck>>
 }
 
 /** A check kind, typed by its options. */
 export interface KindOf<Options extends { readonly type: string }> extends CheckKind {
   readonly name: Options['type']
-  readonly polled: Options extends Timed ? true : false
+  readonly polled: Options extends PollTiming ? true : false
   readonly options: (written: WrittenCheck) => Options
-  readonly kept: Readonly<Record<Exclude<keyof Options, 'type'>, TypeCheck>>
+  readonly storedOptions: Readonly<Record<Exclude<keyof Options, 'type'>, TypeCheck>>
 }

@@ -1,7 +1,7 @@
 import { isBoolean, isNumber, isString } from '../../lib/data/type-checks.js'
 import { durationOf } from '../../lib/time/read-duration.js'
 import type { WrittenCheck } from '../../generated/types.js'
-import type { Timed, Tls } from './kind.js'
+import type { PollTiming, Tls } from './kind.js'
 
 /** Minimum `interval`, in milliseconds. */
 export const minInterval = 1000
@@ -9,7 +9,7 @@ export const minInterval = 1000
 const defaultTimeout = 10_000
 
 /** Returns a check's interval and timeout. `fallback` is the default timeout in milliseconds. */
-export function timed(written: WrittenCheck, fallback = defaultTimeout): Timed {
+export function pollTiming(written: WrittenCheck, fallback = defaultTimeout): PollTiming {
   const timeout = durationOf(written.timeout) ?? 0
   return {
     interval: Math.max(durationOf(written.interval) ?? 0, minInterval),
@@ -17,7 +17,7 @@ export function timed(written: WrittenCheck, fallback = defaultTimeout): Timed {
   }
 }
 
-export const timedValidators = { interval: isNumber, timeout: isNumber }
+export const timingValidators = { interval: isNumber, timeout: isNumber }
 
 export const tlsOptions = (written: WrittenCheck): Tls => ({
   tlsServerName: written.tls_server_name ?? '',

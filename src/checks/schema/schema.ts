@@ -1,13 +1,13 @@
 import { checkKinds } from './all.js'
-import { editionKeys, entryKeys, runKeys } from './common-keys.js'
-import type { CheckKey, KeyValue } from './key.js'
+import { enterpriseKeys, entryKeys, runKeys } from './common-keys.js'
+import type { CheckKey, CheckKeyType } from './key.js'
 
 type JsonSchema = Readonly<Record<string, unknown>>
 
 const text = { type: 'string' }
 const texts = { type: 'array', items: text }
 
-const valueSchemas: Readonly<Record<KeyValue, JsonSchema>> = {
+const valueSchemas: Readonly<Record<CheckKeyType, JsonSchema>> = {
   text,
   flag: { type: 'boolean' },
   count: { type: 'integer' },
@@ -32,7 +32,7 @@ const duration = {
  * and `schemas/check.schema.json`. Aliases come after the canonical keys.
  */
 export function checkSchema(): JsonSchema {
-  const keys = [entryKeys, ...checkKinds.map(kind => kind.keys), runKeys, editionKeys].flatMap(table =>
+  const keys = [entryKeys, ...checkKinds.map(kind => kind.keys), runKeys, enterpriseKeys].flatMap(table =>
     Object.entries(table),
   )
   const isAlias = ([, key]: [string, CheckKey]): boolean => key.aliasOf !== undefined

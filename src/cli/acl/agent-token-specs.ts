@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import { isIdentityName } from '../../acl/model/identity-names.js'
-import { unexpected, type Client } from '../api/client.js'
+import { unexpected, type ApiClient } from '../api/client.js'
 import { putObject } from './api.js'
-import type { Links, Token } from './objects.js'
+import type { Links, ApiToken } from './objects.js'
 
 /** One of the tokens that an agent needs under a default policy of deny. */
 export interface AgentTokenSpec {
@@ -30,27 +30,29 @@ export const filesPolicy: PolicySpec = {
 }
 
 /** The node name and datacenter of the agent that `client` is connected to. */
-export async function agentIdentity(client: Client): Promise<{ readonly node: string; readonly datacenter: string }> {
+export async function agentIdentity(
+  client: ApiClient,
+): Promise<{ readonly node: string; readonly datacenter: string }> {
   const { Config } = await client.get<{ Config: { NodeName: string; Datacenter: string } }>('/v1/agent/self')
   return { node: Config.NodeName, datacenter: Config.Datacenter }
 }
 
 /** Returns the tokens that a node needs, after creating the policies that they link to. */
 export async function prepareAgentTokens(
-  client: Client,
+  client: ApiClient,
   node: string,
   datacenter: string,
 ): Promise<readonly AgentTokenSpec[]> {
-  const ownPolicy = isIdentityName(node) ? undefined : nodePolicy(node, datacenter)
+  const nodePolicySpec = isIdentityName(node) ? undefined : nodePolicy(node, datacenter)
   await ensurePolicy(client, filesPolicy)
-  if (ownPolicy) await ensurePolicy(client, ownPolicy)
+  if (nodePolicySpec) await ensurePolicy(client, nodePolicySpec)
   const describe = (purpose: string): string => `${purpose} ${node} in ${datacenter} (muster acl agent-tokens)`
   return [
     {
       kind: 'agent',
       description: describe('agent'),
-      links: ownPolicy
-        ? { Policies: [{ Name: ownPolicy.Name }] }
+      links: nodePolicySpec
+        ? { Policies: [{ Name: nodePolicySpec.Name }] }
         : { NodeIdentities: [{ NodeName: node, Datacenter: datacenter }] },
       summary: `registers the node ${node}, sees services`,
     },
@@ -69,8 +71,8 @@ export async function prepareAgentTokens(
   ]
 }
 
-export const createAgentToken = (client: Client, { description, links }: AgentTokenSpec): Promise<Token> =>
-  putObject<Token>(client, '/v1/acl/token', { Description: description, ...links })
+export const createAgentToken = (client: ApiClient, { description, links }: AgentTokenSpec): Promise<ApiToken> =>
+  putObject<ApiToken>(client, '/v1/acl/token', { Description: description, ...links })
 
 /** Returns a policy equivalent to a node identity, for a name that identities reject, such as one with dots. */
 function nodePolicy(node: string, datacenter: string): PolicySpec {
@@ -85,7 +87,7 @@ function nodePolicy(node: string, datacenter: string): PolicySpec {
 }
 
 /** An existing policy keeps its rules. */
-async function ensurePolicy(client: Client, policy: PolicySpec): Promise<void> {
+async function ensurePolicy(client: ApiClient, policy: PolicySpec): Promise<void> {
   if ((await client.request('GET', `/v1/acl/policy/name/${policy.Name}`)).status === 200) return
   const response = await client.request('PUT', '/v1/acl/policy', {}, Buffer.from(JSON.stringify(policy)))
   // A concurrent run for another agent may have created it.

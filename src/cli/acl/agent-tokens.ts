@@ -1,6 +1,6 @@
 import { errorMessage } from '../../lib/errors.js'
 import { unmarkedAgentTokens } from '../../compat/unmarked-agent-tokens.js'
-import { unexpected, type Client } from '../api/client.js'
+import { unexpected, type ApiClient } from '../api/client.js'
 import {
   agentIdentity,
   createAgentToken,
@@ -8,7 +8,7 @@ import {
   prepareAgentTokens,
   type AgentTokenSpec,
 } from './agent-token-specs.js'
-import type { Token } from './objects.js'
+import type { ApiToken } from './objects.js'
 
 /** Output lines for each token, and whether the agent received all the tokens it needs. */
 export interface ProvisionedTokens {
@@ -21,21 +21,21 @@ export interface ProvisionedTokens {
  * that an earlier run created for it.
  * @param client has a management token
  */
-export async function provisionAgentTokens(client: Client): Promise<ProvisionedTokens> {
+export async function provisionAgentTokens(client: ApiClient): Promise<ProvisionedTokens> {
   const { node, datacenter } = await agentIdentity(client)
-  const existing = await client.get<readonly Token[]>('/v1/acl/tokens')
+  const existing = await client.get<readonly ApiToken[]>('/v1/acl/tokens')
   const unmarked = await unmarkedAgentTokens(existing, node, () => client.get('/v1/catalog/datacenters'))
   const lines = [`Tokens that the agent ${node} now uses itself, after a restart too:`]
   let isComplete = true
   const warnings = new Set<string>()
-  const replaced: Token[] = []
-  for (const one of await prepareAgentTokens(client, node, datacenter)) {
-    const { line, isGiven, warning } = await provisionToken(client, one)
+  const replaced: ApiToken[] = []
+  for (const spec of await prepareAgentTokens(client, node, datacenter)) {
+    const { line, isSet, warning } = await provisionToken(client, spec)
     lines.push(line)
-    isComplete &&= isGiven
+    isComplete &&= isSet
     if (warning !== undefined) warnings.add(warning)
-    if (isGiven)
-      replaced.push(...existing.filter(token => token.Description === one.description), ...unmarked[one.kind])
+    if (isSet)
+      replaced.push(...existing.filter(token => token.Description === spec.description), ...unmarked[spec.kind])
   }
   for (const warning of warnings) lines.push(`   Warning: ${warning}`)
   for (const token of replaced) lines.push(await deleteReplaced(client, token))
@@ -43,7 +43,7 @@ export async function provisionAgentTokens(client: Client): Promise<ProvisionedT
   return { lines, isComplete }
 }
 
-async function deleteReplaced(client: Client, { AccessorID, Description }: Token): Promise<string> {
+async function deleteReplaced(client: ApiClient, { AccessorID, Description }: ApiToken): Promise<string> {
   const response = await client.request('DELETE', `/v1/acl/token/${AccessorID}`)
   return response.status === 200
     ? `   Deleted the replaced token ${AccessorID} (${Description})`
@@ -53,7 +53,7 @@ async function deleteReplaced(client: Client, { AccessorID, Description }: Token
 /** The outcome for one token: its output line and any warning from the agent. */
 interface ProvisionResult {
   readonly line: string
-  readonly isGiven: boolean
+  readonly isSet: boolean
   readonly warning?: string
 }
 
@@ -61,22 +61,22 @@ interface ProvisionResult {
  * Sets and persists an agent token. An empty secret clears it.
  * @returns the agent's warning, if any; for example, token persistence may be disabled
  */
-export async function setAgentToken(client: Client, kind: string, secret: string): Promise<string | undefined> {
+export async function setAgentToken(client: ApiClient, kind: string, secret: string): Promise<string | undefined> {
   const { headers } = await client.put(`/v1/agent/token/${kind}`, secret === '' ? {} : { keep: '' }, { Token: secret })
   const warning = headers['x-muster-warning']
   return typeof warning === 'string' ? warning : undefined
 }
 
-async function provisionToken(client: Client, spec: AgentTokenSpec): Promise<ProvisionResult> {
+async function provisionToken(client: ApiClient, spec: AgentTokenSpec): Promise<ProvisionResult> {
   const { kind, summary } = spec
   const token = await createAgentToken(client, spec)
   const line = `   ${kind.padEnd(33)} ${token.AccessorID}  ${summary}`
   try {
     const warning = await setAgentToken(client, kind, token.SecretID)
-    return { line, isGiven: true, ...(warning !== undefined && { warning }) }
+    return { line, isSet: true, ...(warning !== undefined && { warning }) }
   } catch (error) {
     // Delete the token, since its secret is never shown.
     await client.request('DELETE', `/v1/acl/token/${token.AccessorID}`)
-    return { line: `   ${kind.padEnd(33)} not set, token deleted: ${errorMessage(error)}`, isGiven: false }
+    return { line: `   ${kind.padEnd(33)} not set, token deleted: ${errorMessage(error)}`, isSet: false }
   }
 }

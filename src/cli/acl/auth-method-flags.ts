@@ -31,20 +31,20 @@ export async function authMethodFromFlags(
 ): Promise<Readonly<Record<string, unknown>>> {
   const base = flags.values.has('config') ? await configOf(flags, io) : current
   const config = { ...base, ...(await kubernetesOf(flags, io)) }
-  const given = {
+  const fields = {
     DisplayName: flagValue(flags, 'display-name'),
     Description: flagValue(flags, 'description'),
     MaxTokenTTL: flagValue(flags, 'max-token-ttl'),
     TokenLocality: flagValue(flags, 'token-locality'),
     Config: Object.keys(config).length > 0 ? config : undefined,
   }
-  return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined))
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))
 }
 
 async function configOf(flags: ParsedFlags, io: Io): Promise<Readonly<Record<string, unknown>>> {
-  const written = flagValue(flags, 'config')
-  if (written === undefined) return {}
-  const text = await readDataText(written, io)
+  const argument = flagValue(flags, 'config')
+  if (argument === undefined) return {}
+  const text = await readDataText(argument, io)
   let config: unknown
   try {
     config = parseUserJson(text, JSON.parse)

@@ -13,7 +13,7 @@ export const aclCommandError = (message: string, hint = '-h shows the options, w
  * Runs a command body and returns the exit code. On failure, prints the error after `prefix` and returns 1.
  * Usage errors are rethrown.
  */
-export async function runWithErrorPrefix(io: Io, tried: string, run: () => Promise<void>): Promise<number> {
+export async function runWithErrorPrefix(io: Io, prefix: string, run: () => Promise<void>): Promise<number> {
   try {
     await run()
     return 0
@@ -22,7 +22,7 @@ export async function runWithErrorPrefix(io: Io, tried: string, run: () => Promi
     io.err(
       error.code === 'CLI_ACL'
         ? `${error.message}\n${error.hint === undefined ? '' : `  ${error.hint}\n`}`
-        : errorLines(tried, error),
+        : errorLines(prefix, error),
     )
     return 1
   }

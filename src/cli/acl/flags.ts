@@ -25,6 +25,6 @@ export const tokenIdFlag: FlagSpec = {
 
 export const boolFlag = (name: string, help: string): FlagSpec => ({ name, type: 'bool', help })
 
-export const idFlag = (what: string): FlagSpec => stringFlag('id', 'ID', `ID of the ${what}, or a unique prefix`)
+export const idFlag = (noun: string): FlagSpec => stringFlag('id', 'ID', `ID of the ${noun}, or a unique prefix`)
 
-export const nameFlag = (what: string): FlagSpec => stringFlag('name', 'NAME', `name of the ${what}`)
+export const nameFlag = (noun: string): FlagSpec => stringFlag('name', 'NAME', `name of the ${noun}`)

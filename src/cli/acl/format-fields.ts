@@ -69,30 +69,30 @@ export const formatGoTime = (time: string): string =>
   )
 
 /** Prints objects formatted by `format` and joined with `separator`, or as JSON with the indexes first. */
-export function printObjects<Shown extends object>(
+export function printObjects<Item extends object>(
   io: Io,
   flags: ParsedFlags,
-  found: Shown | readonly Shown[],
-  show: (one: Shown, withMeta: boolean) => readonly string[],
-  between = '',
+  objects: Item | readonly Item[],
+  format: (one: Item, withMeta: boolean) => readonly string[],
+  separator = '',
 ): void {
   if (wantsJson(flags)) {
-    printJson(io, Array.isArray(found) ? found.map(indexesFirst) : indexesFirst(found), ' '.repeat(4))
+    printJson(io, Array.isArray(objects) ? objects.map(indexesFirst) : indexesFirst(objects), ' '.repeat(4))
     return
   }
-  const all: readonly Shown[] = Array.isArray(found) ? found : [found as Shown]
+  const all: readonly Item[] = Array.isArray(objects) ? objects : [objects as Item]
   io.out(
     all
       .map(one =>
-        show(one, flagIsSet(flags, 'meta'))
+        format(one, flagIsSet(flags, 'meta'))
           .map(line => `${line}\n`)
           .join(''),
       )
-      .join(between),
+      .join(separator),
   )
 }
 
-function indexesFirst(one: object): object {
-  const { CreateIndex, ModifyIndex, ...rest } = one as Partial<Meta>
-  return CreateIndex === undefined ? one : { CreateIndex, ModifyIndex, ...rest }
+function indexesFirst(item: object): object {
+  const { CreateIndex, ModifyIndex, ...rest } = item as Partial<Meta>
+  return CreateIndex === undefined ? item : { CreateIndex, ModifyIndex, ...rest }
 }

@@ -1,11 +1,11 @@
 import {
   variableName,
   type AuthMethod,
-  type BindingRule,
-  type Policy,
-  type PolicyTemplate,
-  type Role,
-  type Token,
+  type ApiBindingRule,
+  type ApiPolicy,
+  type ApiPolicyTemplate,
+  type ApiRole,
+  type ApiToken,
 } from './objects.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
 import type { Io } from '../output/io.js'
@@ -16,7 +16,7 @@ import { indented, lines, linkLines, metaPairs, printObjects, formatGoTime } fro
  */
 
 /** Formats a token, including its secret. */
-export const tokenLines = (token: Token, withMeta: boolean): readonly string[] => [
+export const tokenLines = (token: ApiToken, withMeta: boolean): readonly string[] => [
   ...lines(18, [
     ['AccessorID', token.AccessorID],
     ['SecretID', token.SecretID],
@@ -32,10 +32,10 @@ export const tokenLines = (token: Token, withMeta: boolean): readonly string[] =
   ...(token.Rules === undefined || token.Rules === '' ? [] : ['Rules:', token.Rules]),
 ]
 
-export const tokenEntry = (token: Token, withMeta: boolean): readonly string[] =>
+export const tokenEntry = (token: ApiToken, withMeta: boolean): readonly string[] =>
   tokenLines({ ...token, Legacy: token.Legacy ?? false }, withMeta)
 
-const policyLines = (policy: Policy, withMeta: boolean): readonly string[] => [
+const policyLines = (policy: ApiPolicy, withMeta: boolean): readonly string[] => [
   ...lines(14, [
     ['ID', policy.ID],
     ['Name', policy.Name],
@@ -51,11 +51,11 @@ const policyLines = (policy: Policy, withMeta: boolean): readonly string[] => [
  * Prints a policy. In JSON, `Datacenters` is null for a policy that applies to all datacenters; the API omits the
  * field.
  */
-export const printPolicy = (io: Io, flags: ParsedFlags, policy: Policy): void => {
+export const printPolicy = (io: Io, flags: ParsedFlags, policy: ApiPolicy): void => {
   printObjects(io, flags, { ...policy, Datacenters: policy.Datacenters ?? null }, policyLines)
 }
 
-export const policyEntry = (policy: Policy, withMeta: boolean): readonly string[] => [
+export const policyEntry = (policy: ApiPolicy, withMeta: boolean): readonly string[] => [
   `${policy.Name}:`,
   ...lines(14, [
     ['ID', policy.ID],
@@ -65,12 +65,12 @@ export const policyEntry = (policy: Policy, withMeta: boolean): readonly string[
   ]).map(indented),
 ]
 
-export const roleLines = (role: Role, withMeta: boolean): readonly string[] => [
+export const roleLines = (role: ApiRole, withMeta: boolean): readonly string[] => [
   ...lines(14, [['ID', role.ID], ['Name', role.Name], ['Description', role.Description], ...metaPairs(role, withMeta)]),
   ...linkLines(role),
 ]
 
-export const roleEntry = (role: Role, withMeta: boolean): readonly string[] => [
+export const roleEntry = (role: ApiRole, withMeta: boolean): readonly string[] => [
   `${role.Name}:`,
   ...[
     ...lines(14, [['ID', role.ID], ['Description', role.Description], ...metaPairs(role, withMeta)]),
@@ -82,10 +82,10 @@ export const authMethodLines = (method: AuthMethod, withMeta: boolean): readonly
   ...lines(15, [
     ['Name', method.Name],
     ['Type', method.Type],
-    ...given('DisplayName', method.DisplayName),
+    ...optionalPair('DisplayName', method.DisplayName),
     ['Description', method.Description ?? ''],
-    ...given('MaxTokenTTL', method.MaxTokenTTL),
-    ...given('TokenLocality', method.TokenLocality),
+    ...optionalPair('MaxTokenTTL', method.MaxTokenTTL),
+    ...optionalPair('TokenLocality', method.TokenLocality),
     ...metaPairs(method, withMeta),
   ]),
   'Config:',
@@ -96,34 +96,34 @@ export const authMethodEntry = (method: AuthMethod, withMeta: boolean): readonly
   `${method.Name}:`,
   ...lines(15, [
     ['Type', method.Type],
-    ...given('DisplayName', method.DisplayName),
+    ...optionalPair('DisplayName', method.DisplayName),
     ['Description', method.Description ?? ''],
     ...metaPairs(method, withMeta),
   ]).map(indented),
 ]
 
-const given = (name: string, value: string | undefined): readonly (readonly [string, string])[] =>
+const optionalPair = (name: string, value: string | undefined): readonly (readonly [string, string])[] =>
   value === undefined || value === '' ? [] : [[name, value]]
 
-const rulePairs = (rule: BindingRule, withMeta: boolean): readonly (readonly [string, string])[] => [
+const rulePairs = (rule: ApiBindingRule, withMeta: boolean): readonly (readonly [string, string])[] => [
   ['AuthMethod', rule.AuthMethod],
   ['Description', rule.Description],
   ['BindType', rule.BindType],
   ['BindName', rule.BindName],
-  ...given('BindVars', rule.BindVars && `Name=${variableName(rule.BindVars) ?? ''}`),
+  ...optionalPair('BindVars', rule.BindVars && `Name=${variableName(rule.BindVars) ?? ''}`),
   ['Selector', rule.Selector],
   ...metaPairs(rule, withMeta),
 ]
 
-export const bindingRuleLines = (rule: BindingRule, withMeta: boolean): readonly string[] =>
+export const bindingRuleLines = (rule: ApiBindingRule, withMeta: boolean): readonly string[] =>
   lines(14, [['ID', rule.ID], ...rulePairs(rule, withMeta)])
 
-export const bindingRuleEntry = (rule: BindingRule, withMeta: boolean): readonly string[] => [
+export const bindingRuleEntry = (rule: ApiBindingRule, withMeta: boolean): readonly string[] => [
   `${rule.ID}:`,
   ...lines(14, rulePairs(rule, withMeta)).map(indented),
 ]
 
-export const templateLines = (template: PolicyTemplate, withMeta: boolean): readonly string[] => [
+export const templateLines = (template: ApiPolicyTemplate, withMeta: boolean): readonly string[] => [
   ...lines(18, [
     ['Name', template.TemplateName],
     ['Description', template.Description],

@@ -4,20 +4,20 @@ import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/fl
 import { SyntaxProblemError } from '../../lib/syntax/syntax-problem.js'
 import { LineMap } from '../../lib/syntax/line-map.js'
 import { parseHclItems, type HclItem, type HclValue } from '../../lib/hcl/parser.js'
-import type { Client } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { readDataText } from '../input/data-argument.js'
 import type { Io } from '../output/io.js'
-import { fullId } from './api.js'
+import { resolveId } from './api.js'
 import { aclCommandError } from './command-errors.js'
-import type { Link, NodeIdentity, ServiceIdentity, TemplatedPolicy } from './objects.js'
+import type { ApiLink, ApiNodeIdentity, ApiServiceIdentity, ApiTemplatedPolicy } from './objects.js'
 
 /** Policies, roles and identities specified by flags. */
 export interface FlagLinks {
-  readonly Policies: readonly Link[]
-  readonly Roles: readonly Link[]
-  readonly ServiceIdentities: readonly ServiceIdentity[]
-  readonly NodeIdentities: readonly NodeIdentity[]
-  readonly TemplatedPolicies: readonly TemplatedPolicy[]
+  readonly Policies: readonly ApiLink[]
+  readonly Roles: readonly ApiLink[]
+  readonly ServiceIdentities: readonly ApiServiceIdentity[]
+  readonly NodeIdentities: readonly ApiNodeIdentity[]
+  readonly TemplatedPolicies: readonly ApiTemplatedPolicy[]
 }
 
 /** The keys of {@link FlagLinks}. */
@@ -73,10 +73,10 @@ export const roleFlags: readonly FlagSpec[] = [
 ]
 
 /** Reads the link flags. With a `prefix`, reads the prefixed variants instead, such as `append-policy-id`. */
-export async function linksFromFlags(client: Client, flags: ParsedFlags, io: Io, prefix = ''): Promise<FlagLinks> {
+export async function linksFromFlags(client: ApiClient, flags: ParsedFlags, io: Io, prefix = ''): Promise<FlagLinks> {
   const all = (name: string): readonly string[] => flags.values.get(prefix + name) ?? []
-  const links = async (kind: 'policy' | 'role'): Promise<readonly Link[]> => [
-    ...(await Promise.all(all(`${kind}-id`).map(async id => ({ ID: await fullId(client, kind, id) })))),
+  const links = async (kind: 'policy' | 'role'): Promise<readonly ApiLink[]> => [
+    ...(await Promise.all(all(`${kind}-id`).map(async id => ({ ID: await resolveId(client, kind, id) })))),
     ...all(`${kind}-name`).map(Name => ({ Name })),
   ]
   return {
@@ -90,22 +90,22 @@ export async function linksFromFlags(client: Client, flags: ParsedFlags, io: Io,
 
 export const hasNoLinks = (links: FlagLinks): boolean => linkLists.every(list => links[list].length === 0)
 
-function serviceIdentity(text: string): ServiceIdentity {
-  const read = readServiceIdentity(text)
-  if (read === undefined)
+function serviceIdentity(text: string): ApiServiceIdentity {
+  const parsed = readServiceIdentity(text)
+  if (parsed === undefined)
     throw aclCommandError(
       `Malformed -service-identity argument: ${JSON.stringify(text)}`,
       'write NAME, or NAME:DATACENTER,DATACENTER',
     )
-  const { service: ServiceName, datacenters: Datacenters } = read
+  const { service: ServiceName, datacenters: Datacenters } = parsed
   return Datacenters.length === 0 ? { ServiceName } : { ServiceName, Datacenters }
 }
 
-function nodeIdentity(text: string): NodeIdentity {
-  const read = readNodeIdentity(text)
-  if (read === undefined)
+function nodeIdentity(text: string): ApiNodeIdentity {
+  const parsed = readNodeIdentity(text)
+  if (parsed === undefined)
     throw aclCommandError(`Malformed -node-identity argument: ${JSON.stringify(text)}`, 'write NAME:DATACENTER')
-  return { NodeName: read.node, Datacenter: read.datacenter }
+  return { NodeName: parsed.node, Datacenter: parsed.datacenter }
 }
 
 /** Reads the templated policy flags with a prefix. `-var` applies to all of them. */
@@ -113,7 +113,7 @@ export async function templatedPolicies(
   flags: ParsedFlags,
   io: Io,
   prefix: string,
-): Promise<readonly TemplatedPolicy[]> {
+): Promise<readonly ApiTemplatedPolicy[]> {
   const [template, file] = [
     flagValue(flags, `${prefix}templated-policy`),
     flagValue(flags, `${prefix}templated-policy-file`),
@@ -129,7 +129,7 @@ export async function templatedPolicies(
   return template === undefined ? [] : [{ TemplateName: template, ...variablesOf(variables) }]
 }
 
-function variablesOf(texts: readonly string[]): Pick<TemplatedPolicy, 'TemplateVariables'> {
+function variablesOf(texts: readonly string[]): Pick<ApiTemplatedPolicy, 'TemplateVariables'> {
   const [first, ...more] = texts
   if (first === undefined) return {}
   const [name = '', value = ''] = first.split(':')
@@ -138,19 +138,19 @@ function variablesOf(texts: readonly string[]): Pick<TemplatedPolicy, 'TemplateV
   return { TemplateVariables: { Name: value } }
 }
 
-function fromFile(text: string, file: string): readonly TemplatedPolicy[] {
+function fromFile(text: string, file: string): readonly ApiTemplatedPolicy[] {
   let items: readonly HclItem[]
   try {
     items = parseHclItems(text, new LineMap(text))
   } catch (error) {
-    const position = error instanceof SyntaxProblemError ? `:${new LineMap(text).label(error.fault.at)}` : ''
+    const position = error instanceof SyntaxProblemError ? `:${new LineMap(text).label(error.problem.at)}` : ''
     throw aclCommandError(`${file}${position} cannot be read: ${errorMessage(error)}`)
   }
-  const form = 'write TemplatedPolicy "builtin/service" { Name = "web" }'
+  const syntaxHint = 'write TemplatedPolicy "builtin/service" { Name = "web" }'
   return items.map(({ key, labels, value }) => {
     const [label] = labels
     if (key.text !== 'TemplatedPolicy' || label === undefined || value.type !== 'object')
-      throw aclCommandError(`${file}: "${key.text}" is not a valid TemplatedPolicy block`, form)
+      throw aclCommandError(`${file}: "${key.text}" is not a valid TemplatedPolicy block`, syntaxHint)
     const field = (name: string): HclValue | undefined => value.items.find(item => item.key.text === name)?.value
     const [name, datacenters] = [field('Name'), field('Datacenters')]
     return {

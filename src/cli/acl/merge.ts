@@ -10,14 +10,14 @@ export type LinkList = keyof FlagLinks
  * Returns the links after an update: appends to the lists for which `appendsTo` is true and replaces the others. The
  * agent removes duplicates.
  */
-export const mergedLinks = (before: Links, given: FlagLinks, isKept: (list: LinkList) => boolean): Links =>
+export const mergedLinks = (before: Links, specified: FlagLinks, appendsTo: (list: LinkList) => boolean): Links =>
   Object.fromEntries(
-    linkLists.map(list => [list, isKept(list) ? [...(before[list] ?? []), ...given[list]] : given[list]]),
+    linkLists.map(list => [list, appendsTo(list) ? [...(before[list] ?? []), ...specified[list]] : specified[list]]),
   )
 
 /** Applies `-replace-templated-policy` and then `-append-templated-policy` to the links of an update. */
 export async function withTemplateUpdates(links: Links, flags: ParsedFlags, io: Io): Promise<Links> {
   const replacing = await templatedPolicies(flags, io, 'replace-')
-  const kept = replacing.length > 0 ? replacing : (links.TemplatedPolicies ?? [])
-  return { ...links, TemplatedPolicies: [...kept, ...(await templatedPolicies(flags, io, 'append-'))] }
+  const base = replacing.length > 0 ? replacing : (links.TemplatedPolicies ?? [])
+  return { ...links, TemplatedPolicies: [...base, ...(await templatedPolicies(flags, io, 'append-'))] }
 }

@@ -10,45 +10,46 @@ export interface Meta {
   readonly ModifyIndex: number
 }
 
-export interface Link {
+export interface ApiLink {
   readonly ID?: string
   readonly Name?: string
 }
 
-export interface ServiceIdentity {
+export interface ApiServiceIdentity {
   readonly ServiceName: string
   readonly Datacenters?: readonly string[]
 }
 
-export interface NodeIdentity {
+export interface ApiNodeIdentity {
   readonly NodeName: string
   readonly Datacenter: string
 }
 
 /** The spelling depends on the agent's Consul version. */
-interface Variables {
+interface ApiTemplateVariables {
   readonly Name?: string
   readonly name?: string
 }
 
-export const variableName = (variables: Variables | undefined): string | undefined => variables?.Name ?? variables?.name
+export const variableName = (variables: ApiTemplateVariables | undefined): string | undefined =>
+  variables?.Name ?? variables?.name
 
-export interface TemplatedPolicy {
+export interface ApiTemplatedPolicy {
   readonly TemplateName: string
-  readonly TemplateVariables?: Variables
+  readonly TemplateVariables?: ApiTemplateVariables
   readonly Datacenters?: readonly string[]
 }
 
 /** The sources of a token's or role's permissions. */
 export interface Links {
-  readonly Policies?: readonly Link[] | null
-  readonly Roles?: readonly Link[] | null
-  readonly ServiceIdentities?: readonly ServiceIdentity[] | null
-  readonly NodeIdentities?: readonly NodeIdentity[] | null
-  readonly TemplatedPolicies?: readonly TemplatedPolicy[] | null
+  readonly Policies?: readonly ApiLink[] | null
+  readonly Roles?: readonly ApiLink[] | null
+  readonly ServiceIdentities?: readonly ApiServiceIdentity[] | null
+  readonly NodeIdentities?: readonly ApiNodeIdentity[] | null
+  readonly TemplatedPolicies?: readonly ApiTemplatedPolicy[] | null
 }
 
-export interface Token extends Links, Meta {
+export interface ApiToken extends Links, Meta {
   readonly AccessorID: string
   readonly SecretID: string
   readonly Description: string
@@ -60,7 +61,7 @@ export interface Token extends Links, Meta {
   readonly Legacy?: boolean
 }
 
-export interface Policy extends Meta {
+export interface ApiPolicy extends Meta {
   readonly ID: string
   readonly Name: string
   readonly Description: string
@@ -68,7 +69,7 @@ export interface Policy extends Meta {
   readonly Datacenters?: readonly string[] | null
 }
 
-export interface Role extends Links, Meta {
+export interface ApiRole extends Links, Meta {
   readonly ID: string
   readonly Name: string
   readonly Description: string
@@ -84,17 +85,17 @@ export interface AuthMethod extends Meta {
   readonly Config?: Readonly<Record<string, unknown>> | null
 }
 
-export interface BindingRule extends Meta {
+export interface ApiBindingRule extends Meta {
   readonly ID: string
   readonly AuthMethod: string
   readonly Description: string
   readonly BindType: string
   readonly BindName: string
-  readonly BindVars?: Variables
+  readonly BindVars?: ApiTemplateVariables
   readonly Selector: string
 }
 
-export interface PolicyTemplate {
+export interface ApiPolicyTemplate {
   readonly TemplateName: string
   readonly Schema: string
   readonly Template: string

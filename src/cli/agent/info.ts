@@ -1,17 +1,17 @@
 import { printable } from '../../lib/text/printable.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'info [options]',
   description: 'Shows the status and statistics of the agent, by section.',
   examples: [['muster info', 'all sections']],
   flags: [formatFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const { Stats } = await client.get<{ Stats: Record<string, Record<string, string>> }>('/v1/agent/self')
     if (json) {
       printJson(io, Stats)

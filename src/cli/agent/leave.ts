@@ -2,16 +2,16 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { agentListeners, type AgentListeners } from '../api/agent-listeners.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 
 const pollMs = 100
 const probeTimeoutMs = 1000
 /** An agent of an earlier release responds before `performance.leave_drain_time`, whose default is far less. */
 const maxWaitMs = 30_000
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'leave [options]',
   description:
     'Deregisters the node with its services and checks, stops the agent, and waits until its ports are closed. Config files and API registrations are retained, and are registered again at the next start.',
@@ -19,7 +19,7 @@ export const command: Command = {
   flags: clientFlags,
   rejectsArguments: true,
   async run(flags, io) {
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const { Member: member } = await agentListeners(client)
     await client.put('/v1/agent/leave')
     const deadline = performance.now() + maxWaitMs
@@ -36,7 +36,7 @@ export const command: Command = {
 }
 
 /** A draining agent responds with 503. It closes its HTTP port first and its cluster port last. */
-async function isStopping(client: Client, member: AgentListeners['Member']): Promise<boolean> {
+async function isStopping(client: ApiClient, member: AgentListeners['Member']): Promise<boolean> {
   const response = await client
     .request('GET', '/v1/agent/ready', {}, undefined, AbortSignal.timeout(probeTimeoutMs))
     .catch(() => undefined)

@@ -1,20 +1,20 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../catalog/model/health.js'
 import { printable } from '../../lib/text/printable.js'
 
-interface Check {
+interface MaintenanceCheckRow {
   readonly CheckID: string
   readonly Node: string
   readonly ServiceID: string
   readonly Notes: string
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'maint [options]',
   description:
     'Puts the node or one of its services into maintenance mode: it stays registered but is excluded from service discovery. Without -enable or -disable, lists what is in maintenance.',
@@ -43,13 +43,15 @@ export const command: Command = {
     const json = wantsJson(flags)
     if (json && (enable || disable))
       throw new MusterError('USAGE', '-format=json is for the list: leave out -enable and -disable')
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     // As in Consul's CLI, fail if the token cannot read the agent.
     await client.get('/v1/agent/self')
     if (!enable && !disable) {
-      const found = inMaintenance(Object.values(await client.get<Record<string, Check>>('/v1/agent/checks')))
-      if (json) printJson(io, found)
-      else io.out(found.map(shown).join(''))
+      const entries = inMaintenance(
+        Object.values(await client.get<Record<string, MaintenanceCheckRow>>('/v1/agent/checks')),
+      )
+      if (json) printJson(io, entries)
+      else io.out(entries.map(formatEntry).join(''))
       return 0
     }
     const path =
@@ -63,19 +65,19 @@ export const command: Command = {
   },
 }
 
-interface Maintained {
+interface MaintenanceEntry {
   readonly Node: string
   /** '' for node maintenance. */
   readonly ServiceID: string
   readonly Reason: string
 }
 
-const inMaintenance = (checks: readonly Check[]): readonly Maintained[] =>
+const inMaintenance = (checks: readonly MaintenanceCheckRow[]): readonly MaintenanceEntry[] =>
   checks
     .filter(({ CheckID: id }) => id === nodeMaintenanceCheckId || id.startsWith(serviceMaintenancePrefix))
     .map(({ Node, ServiceID, Notes: Reason }) => ({ Node, ServiceID, Reason }))
 
-const shown = ({ Node, ServiceID, Reason }: Maintained): string =>
+const formatEntry = ({ Node, ServiceID, Reason }: MaintenanceEntry): string =>
   ServiceID === ''
     ? `Node:\n  Name:   ${printable(Node)}\n  Reason: ${printable(Reason)}\n\n`
     : `Service:\n  ID:     ${printable(ServiceID)}\n  Reason: ${printable(Reason)}\n\n`

@@ -1,9 +1,9 @@
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'monitor [options]',
   description:
     'Streams the logs of the agent at any level, regardless of the level that the agent is configured with. Exits with 0 on Ctrl-C and with 1 if the connection to the agent closes.',
@@ -18,7 +18,7 @@ export const command: Command = {
     ...clientFlags,
   ],
   async run(flags, io) {
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const query = {
       loglevel: flagValue(flags, 'log-level') ?? 'info',
       logjson: flagIsSet(flags, 'log-json') ? 'true' : undefined,

@@ -3,16 +3,16 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { flagValue } from '../../lib/process/flags.js'
 import { pause } from '../../lib/async/pause.js'
 import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { consulVersion } from '../api/consul-agent.js'
 import { waitTime } from '../input/wait-flag.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { denialWarnings, readDenials } from '../services/sync-denials.js'
 
 // Precise enough for a startup of a few hundred milliseconds, at negligible cost.
-const pauseBetweenTries = 25
+const pollMs = 25
 
 /** The messages for an agent that has reached a level, and for one that has not. */
 const levels: ReadonlyMap<string, { readonly yes: string; readonly no: string }> = new Map([
@@ -21,7 +21,7 @@ const levels: ReadonlyMap<string, { readonly yes: string; readonly no: string }>
   ['writable', { yes: 'is ready', no: 'is not ready' }],
 ])
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'ready [options]',
   description:
     'Checks whether the agent is ready, meaning that a registration made now would be served. If it is not, prints the reason and what to do.',
@@ -50,24 +50,24 @@ export const command: Command = {
   async run(flags, io) {
     const wait = waitTime(flags) ?? 0
     const level = flagValue(flags, 'level') ?? 'writable'
-    const words = levels.get(level)
-    if (words === undefined)
+    const messages = levels.get(level)
+    if (messages === undefined)
       throw new MusterError('USAGE', `-level: "${level}" is not a valid readiness level`, {
         hint: `use one of: ${[...levels.keys()].join(', ')}`,
       })
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const quiet = flagValue(flags, 'quiet') === 'true'
-    const until = performance.now() + wait
+    const deadline = performance.now() + wait
     let response = await checkReady(client, level)
-    while (response !== 'ready' && performance.now() < until && !io.interrupted.aborted) {
-      await pause(commandClock, pauseBetweenTries, io.interrupted)
+    while (response !== 'ready' && performance.now() < deadline && !io.interrupted.aborted) {
+      await pause(commandClock, pollMs, io.interrupted)
       response = await checkReady(client, level)
     }
     const isReady = response === 'ready'
     if (json) printJson(io, { Ready: isReady, Reason: isReady ? '' : response })
-    else if (!quiet && isReady) io.out(`The agent ${words.yes}.\n`)
-    else if (!quiet) io.err(`The agent ${words.no}: ${response}\n`)
+    else if (!quiet && isReady) io.out(`The agent ${messages.yes}.\n`)
+    else if (!quiet) io.err(`The agent ${messages.no}: ${response}\n`)
     // A denial concerns single entries and does not change readiness.
     const denials = isReady && !quiet && level === 'writable' ? await readDenials(client).catch(() => []) : []
     if (denials.length > 0) io.err(denialWarnings(denials))
@@ -76,7 +76,7 @@ export const command: Command = {
 }
 
 /** Returns `ready`, or the reason why the agent is not. */
-async function checkReady(client: Client, level: string): Promise<string> {
+async function checkReady(client: ApiClient, level: string): Promise<string> {
   try {
     const { status, body } = await client.request('GET', '/v1/agent/ready', { level })
     if (status === 200) return 'ready'
@@ -88,7 +88,7 @@ async function checkReady(client: Client, level: string): Promise<string> {
 }
 
 /** Consul agents have no readiness endpoint. One that responds has started, and one that has a leader is writable. */
-async function checkConsulReady(client: Client, level: string): Promise<string> {
+async function checkConsulReady(client: ApiClient, level: string): Promise<string> {
   if (level !== 'writable' || (await client.get<string>('/v1/status/leader')) !== '') return 'ready'
   return 'it is a Consul agent without a known leader'
 }

@@ -1,7 +1,7 @@
 import { agentFlags } from '../../config/index.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'agent [options]',
   description:
     'Runs an agent. The agent reads its configuration directories, runs the checks, registers the services in the catalog and serves them over DNS and HTTP. File changes take effect immediately. SIGHUP reloads; SIGINT and SIGTERM stop it.',

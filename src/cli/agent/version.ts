@@ -1,9 +1,9 @@
 import { buildDate, consulVersionNames } from '../../consul-version.js'
 import { consulCompatibility, version } from '../../version.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'version [options]',
   description: 'Shows the muster version and the Consul API versions that it supports.',
   examples: [['muster version -format=json', 'for scripts']],

@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import type { Client } from './client.js'
+import type { ApiClient } from './client.js'
 
 /** The part of `/v1/agent/self` that lists an agent's listen addresses. */
 export interface AgentListeners {
@@ -8,7 +8,7 @@ export interface AgentListeners {
 }
 
 /** Where the agent listens; empty if it cannot be reached or the token lacks `agent:read`. */
-export async function agentListeners(client: Client): Promise<AgentListeners> {
+export async function agentListeners(client: ApiClient): Promise<AgentListeners> {
   try {
     return await client.get<AgentListeners>('/v1/agent/self')
   } catch (error) {

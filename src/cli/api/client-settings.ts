@@ -123,9 +123,9 @@ function variableValue(env: Io['env'], name: string): string | undefined {
 }
 
 /** Parses a boolean variable. An invalid value prints a warning and counts as false, as in Consul's CLI. */
-function boolVariable(io: Io, name: string, usual: boolean): boolean {
+function boolVariable(io: Io, name: string, defaultValue: boolean): boolean {
   const text = variableValue(io.env, name)
-  if (text === undefined) return usual
+  if (text === undefined) return defaultValue
   const value = parseBool(text)
   if (value === undefined)
     io.err(`Warning: CONSUL_${name} (or MUSTER_${name}) is "${text}", which counts as false: write true or false\n`)
@@ -185,21 +185,26 @@ const fileFlags: Readonly<Record<keyof typeof tlsFileErrorCodes, string>> = {
  * @throws MusterError CLI_SETTINGS naming the flag for the invalid file
  */
 async function keyMaterial(
-  named: { readonly [File in keyof TlsFiles]: string | undefined },
+  files: { readonly [File in keyof TlsFiles]: string | undefined },
   cwd: string,
 ): Promise<KeyMaterial> {
-  if ((named.certFile === undefined) !== (named.keyFile === undefined)) {
+  if ((files.certFile === undefined) !== (files.keyFile === undefined)) {
     throw new MusterError('CLI_SETTINGS', 'both client cert and client key must be provided', {
       hint: 'set both -client-cert and -client-key (or CONSUL_CLIENT_CERT and CONSUL_CLIENT_KEY)',
     })
   }
-  if (Object.values(named).every(file => file === undefined)) return { ca: undefined, pair: undefined }
+  if (Object.values(files).every(file => file === undefined)) return { ca: undefined, pair: undefined }
   // Imported lazily because most commands use plaintext HTTP.
   const { readTlsFiles } = await import('../../lib/tls/index.js')
-  const at = (file: string | undefined): string => (file === undefined ? '' : path.resolve(cwd, file))
-  const { caFile, caPath, certFile, keyFile } = named
+  const resolvePath = (file: string | undefined): string => (file === undefined ? '' : path.resolve(cwd, file))
+  const { caFile, caPath, certFile, keyFile } = files
   try {
-    return readTlsFiles({ caFile: at(caFile), caPath: at(caPath), certFile: at(certFile), keyFile: at(keyFile) })
+    return readTlsFiles({
+      caFile: resolvePath(caFile),
+      caPath: resolvePath(caPath),
+      certFile: resolvePath(certFile),
+      keyFile: resolvePath(keyFile),
+    })
   } catch (cause) {
     if (!(cause instanceof MusterError)) throw cause
     const flag = fileFlags[cause.code as keyof typeof tlsFileErrorCodes]

@@ -16,25 +16,25 @@ export interface AgentResponse {
 }
 
 /** Query parameters. Undefined values are omitted. */
-export type Query = Readonly<Record<string, string | readonly string[] | undefined>>
+export type ApiQuery = Readonly<Record<string, string | readonly string[] | undefined>>
 
 const plainAgent = new KeepAliveAgent()
 
-export class Client {
+export class ApiClient {
   readonly #settings: ClientSettings
   /** Reports a hint that explains why a result is empty. */
   readonly #reportHint: (hint: string) => void
   readonly #reportedHints = new Set<string>()
   readonly #secureAgent = new KeepAliveAgent()
 
-  constructor(settings: ClientSettings, tell: (hint: string) => void) {
+  constructor(settings: ClientSettings, reportHint: (hint: string) => void) {
     this.#settings = settings
-    this.#reportHint = tell
+    this.#reportHint = reportHint
   }
 
   /** Creates a client from the flags, the environment and the settings file. */
-  static async connect(flags: ParsedFlags, io: Io): Promise<Client> {
-    return new Client(await clientSettings(flags, io), hint => {
+  static async connect(flags: ParsedFlags, io: Io): Promise<ApiClient> {
+    return new ApiClient(await clientSettings(flags, io), hint => {
       io.err(`Nothing is shown: ${hint}\n`)
     })
   }
@@ -43,8 +43,8 @@ export class Client {
     return this.#settings.token !== ''
   }
 
-  holding(token: string): Client {
-    return new Client({ ...this.#settings, token }, this.#reportHint)
+  withToken(token: string): ApiClient {
+    return new ApiClient({ ...this.#settings, token }, this.#reportHint)
   }
 
   /** The datacenter to query. '' means the agent's. */
@@ -62,12 +62,12 @@ export class Client {
    * GETs JSON.
    * @throws MusterError CLI_ANSWER for any status but 200, CLI_UNREACHABLE if there is no response
    */
-  async get<Body>(path: string, query: Query = {}, signal?: AbortSignal): Promise<Body> {
+  async get<Body>(path: string, query: ApiQuery = {}, signal?: AbortSignal): Promise<Body> {
     return JSON.parse((await this.#expect('GET', path, query, undefined, signal)).body) as Body
   }
 
   /** PUTs a body (JSON unless it is undefined). @throws as {@link ApiClient.get}. */
-  async put(path: string, query: Query = {}, body?: unknown): Promise<AgentResponse> {
+  async put(path: string, query: ApiQuery = {}, body?: unknown): Promise<AgentResponse> {
     return this.#expect('PUT', path, query, body === undefined ? undefined : JSON.stringify(body))
   }
 
@@ -78,7 +78,7 @@ export class Client {
   async request(
     method: string,
     path: string,
-    query: Query = {},
+    query: ApiQuery = {},
     body?: string | Buffer,
     signal?: AbortSignal,
   ): Promise<AgentResponse> {
@@ -99,7 +99,7 @@ export class Client {
    */
   async download(
     path: string,
-    query: Query = {},
+    query: ApiQuery = {},
   ): Promise<{ readonly headers: http.IncomingHttpHeaders; readonly bytes: Buffer }> {
     const response = await this.#send('GET', path, query)
     const bytes = await readResponseBody(response)
@@ -109,7 +109,7 @@ export class Client {
   }
 
   /** Streams a GET's body as text to `onData` until it ends or `signal` aborts. @throws as {@link ApiClient.get}. */
-  async stream(path: string, query: Query, on: (text: string) => void, signal: AbortSignal): Promise<void> {
+  async stream(path: string, query: ApiQuery, onData: (text: string) => void, signal: AbortSignal): Promise<void> {
     const response = await this.#send('GET', path, query, undefined, signal)
     response.setEncoding('utf8')
     if (response.statusCode !== 200) {
@@ -118,7 +118,7 @@ export class Client {
       throw unexpected({ status: response.statusCode ?? 0, headers: response.headers, body: text })
     }
     try {
-      for await (const chunk of response) on(chunk as string)
+      for await (const chunk of response) onData(chunk as string)
     } catch (error) {
       if (!signal.aborted)
         throw new MusterError('CLI_UNREACHABLE', `lost the connection to the agent: ${errorMessage(error)}`, {
@@ -130,7 +130,7 @@ export class Client {
   async #expect(
     method: string,
     path: string,
-    query: Query,
+    query: ApiQuery,
     body?: string,
     signal?: AbortSignal,
   ): Promise<AgentResponse> {
@@ -148,7 +148,7 @@ export class Client {
   async #send(
     method: string,
     path: string,
-    query: Query,
+    query: ApiQuery,
     body?: string | Buffer,
     signal?: AbortSignal,
   ): Promise<http.IncomingMessage> {
@@ -165,8 +165,8 @@ export class Client {
         ...(body !== undefined && { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body) }),
       },
     }
-    const place = target.kind === 'unix' ? { socketPath: target.path } : { host: target.host, port: target.port }
-    const request = dialRequest({ ...place, tls: secure ? await dialTls(tls) : undefined }, options)
+    const address = target.kind === 'unix' ? { socketPath: target.path } : { host: target.host, port: target.port }
+    const request = dialRequest({ ...address, tls: secure ? await dialTls(tls) : undefined }, options)
     return new Promise((resolve, reject) => {
       request.once('response', resolve)
       request.once('error', error => {
@@ -176,7 +176,7 @@ export class Client {
     })
   }
 
-  #search(query: Query): string {
+  #search(query: ApiQuery): string {
     const { datacenter, stale, namespace, partition } = this.#settings
     const parameters = new URLSearchParams()
     // `consistent` takes precedence over -stale.
@@ -196,23 +196,25 @@ export class Client {
 
   #unreachable(error: Error): MusterError {
     const { target, tls } = this.#settings
-    const where = target.kind === 'unix' ? target.path : `${target.host}:${target.port}`
+    const endpoint = target.kind === 'unix' ? target.path : `${target.host}:${target.port}`
     const explained =
       target.kind === 'tcp' && target.tls
-        ? explainTls(error, where, { authority: tls.ca !== undefined, certificate: tls.pair !== undefined })
+        ? explainTls(error, endpoint, { hasCa: tls.ca !== undefined, hasCertificate: tls.pair !== undefined })
         : undefined
     if (explained !== undefined) {
       const { message, hint } = explained
       return new MusterError('CLI_UNREACHABLE', message, { cause: error, hint })
     }
-    const refused = ['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '')
-    const hasUsualPort = target.kind === 'tcp' && [80, 443].includes(target.port)
+    const isNotListening = ['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '')
+    const hasDefaultPort = target.kind === 'tcp' && [80, 443].includes(target.port)
     return new MusterError(
       'CLI_UNREACHABLE',
-      refused ? `no agent answers at ${where}` : `the agent at ${where} cannot be reached: ${error.message}`,
+      isNotListening
+        ? `no agent answers at ${endpoint}`
+        : `the agent at ${endpoint} cannot be reached: ${error.message}`,
       {
         cause: error,
-        hint: hasUsualPort
+        hint: hasDefaultPort
           ? 'the default port is 80, or 443 with https://; agents listen on 8500 by default'
           : 'start one with "muster agent -dev", or set the address with -http-addr or MUSTER_HTTP_ADDR',
       },

@@ -1,15 +1,15 @@
 import { MusterError } from '../../lib/errors.js'
-import type { Client } from './client.js'
+import type { ApiClient } from './client.js'
 
 /** The part of `/v1/agent/self` that distinguishes Consul from muster. */
-interface Self {
+interface AgentSelfVersion {
   readonly Config?: { readonly Version?: string; readonly MusterVersion?: string }
 }
 
 /** Returns the version of a Consul agent, or undefined for a muster agent or one that reports no version. */
-export async function consulVersion(client: Client): Promise<string | undefined> {
+export async function consulVersion(client: ApiClient): Promise<string | undefined> {
   try {
-    const { Config } = await client.get<Self>('/v1/agent/self')
+    const { Config } = await client.get<AgentSelfVersion>('/v1/agent/self')
     return Config?.MusterVersion === undefined ? Config?.Version : undefined
   } catch (error) {
     if (error instanceof MusterError || error instanceof SyntaxError) return undefined
@@ -21,13 +21,13 @@ export async function consulVersion(client: Client): Promise<string | undefined>
  * GETs JSON from a muster-only endpoint.
  * @throws MusterError CLI_CONSUL if the agent is Consul; otherwise as {@link ApiClient.get}
  */
-export async function getMusterOnly<Body>(client: Client, path: string, what: string): Promise<Body> {
+export async function getMusterOnly<Body>(client: ApiClient, path: string, feature: string): Promise<Body> {
   try {
     return await client.get<Body>(path)
   } catch (error) {
     const version = error instanceof MusterError && error.status === 404 ? await consulVersion(client) : undefined
     if (version === undefined) throw error
-    throw new MusterError('CLI_CONSUL', `the agent is Consul ${version}, which has no ${what}`, {
+    throw new MusterError('CLI_CONSUL', `the agent is Consul ${version}, which has no ${feature}`, {
       cause: error,
       hint: 'set -http-addr to the address of a muster agent',
     })

@@ -1,7 +1,7 @@
 import { limitedSignal } from '../../lib/async/limited-signal.js'
 import { MusterError } from '../../lib/errors.js'
 import { formatDuration, milliseconds, parseDuration } from '../../lib/time/duration.js'
-import type { AgentResponse, Client } from './client.js'
+import type { AgentResponse, ApiClient } from './client.js'
 
 /** In milliseconds: the longest `wait` of a blocking query, the time allowed beyond it, and that of other requests. */
 const defaultLimits = { wait: 45_000, slack: 10_000, immediate: 30_000 }
@@ -12,7 +12,7 @@ const defaultLimits = { wait: 45_000, slack: 10_000, immediate: 30_000 }
  * @throws MusterError CLI_UNREACHABLE
  */
 export async function watchRequest(
-  client: Pick<Client, 'request'>,
+  client: Pick<ApiClient, 'request'>,
   target: string,
   signal: AbortSignal,
   limits = defaultLimits,

@@ -1,7 +1,7 @@
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { pairs } from '../input/pairs.js'
 import { table } from '../output/table.js'
@@ -18,11 +18,11 @@ interface Node {
 }
 
 /** A service instance has its node's metadata in `NodeMeta`. */
-interface Instance extends Node {
+interface CatalogInstanceRow extends Node {
   readonly NodeMeta: Node['Meta']
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'catalog nodes [options]',
   description: 'Lists the nodes in the catalog.',
   examples: [
@@ -53,7 +53,7 @@ export const command: Command = {
   ],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const query = {
       'filter': flagValue(flags, 'filter'),
       'near': flagValue(flags, 'near'),
@@ -63,7 +63,7 @@ export const command: Command = {
     const nodes =
       service === undefined
         ? await client.get<Node[]>('/v1/catalog/nodes', query)
-        : distinct(await client.get<Instance[]>(`/v1/catalog/service/${encodeURIComponent(service)}`, query))
+        : distinct(await client.get<CatalogInstanceRow[]>(`/v1/catalog/service/${encodeURIComponent(service)}`, query))
     if (json) printJson(io, nodes)
     else if (nodes.length === 0) io.err('No nodes match the given query - try expanding your search.\n')
     else io.out(table(flagIsSet(flags, 'detailed') ? detailed(nodes) : standard(nodes)))
@@ -72,7 +72,7 @@ export const command: Command = {
 }
 
 /** Returns one row per node, even if it runs several instances. */
-const distinct = (instances: readonly Instance[]): Node[] => [
+const distinct = (instances: readonly CatalogInstanceRow[]): Node[] => [
   ...new Map(instances.map(instance => [instance.Node, { ...instance, Meta: instance.NodeMeta }])).values(),
 ]
 

@@ -1,12 +1,12 @@
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { pairs } from '../input/pairs.js'
 import { table } from '../output/table.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'catalog services [options]',
   description: 'Lists the names of all services in the catalog.',
   examples: [
@@ -30,7 +30,7 @@ export const command: Command = {
   ],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const node = flagValue(flags, 'node')
     const meta = Object.entries(pairs(flags, 'node-meta')).map(([key, value]) => `${key}:${value}`)
     const services =
@@ -48,7 +48,7 @@ export const command: Command = {
   },
 }
 
-async function ofNode(client: Client, node: string): Promise<Record<string, string[]>> {
+async function ofNode(client: ApiClient, node: string): Promise<Record<string, string[]>> {
   const found = await client.get<{ Services: Record<string, { Service: string; Tags: string[] }> } | null>(
     `/v1/catalog/node/${encodeURIComponent(node)}`,
   )

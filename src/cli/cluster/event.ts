@@ -1,11 +1,11 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagValue } from '../../lib/process/flags.js'
-import { Client, unexpected } from '../api/client.js'
+import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'event [options] [PAYLOAD]',
   description:
     'Fires an event to all agents in the datacenter, or to those that match the filters. "muster watch -type=event" and configured watches receive it.',
@@ -45,7 +45,7 @@ export const command: Command = {
         hint: 'add -service=REGEXP',
       })
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     // As in Consul's CLI, fail before firing the event if the token cannot read the agent.
     await client.get('/v1/agent/self')
     const response = await client.request('PUT', `/v1/event/fire/${encodeURIComponent(name)}`, filters, payload)

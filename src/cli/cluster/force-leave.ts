@@ -1,10 +1,10 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet } from '../../lib/process/flags.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'force-leave [options] NODE',
   description:
     'Removes a failed member from the cluster. Its node and services are removed from the catalog immediately. A member that is still alive rejoins automatically.',
@@ -21,7 +21,7 @@ export const command: Command = {
     const [node, ...others] = flags.positional
     if (node === undefined || others.length > 0)
       throw new MusterError('USAGE', 'A single node name must be specified to force leave.')
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     await client.put(`/v1/agent/force-leave/${encodeURIComponent(node)}`, {
       prune: flagIsSet(flags, 'prune') ? '1' : undefined,
       wan: flagIsSet(flags, 'wan') ? '1' : undefined,

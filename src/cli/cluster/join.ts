@@ -1,11 +1,11 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet } from '../../lib/process/flags.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { errorLines } from '../output/error-lines.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'join [options] ADDRESS...',
   description:
     'Joins the agent to the cluster of the agents at these addresses (host or host:port). Succeeds if at least one of them responds.',
@@ -16,7 +16,7 @@ export const command: Command = {
   flags: [{ name: 'wan', type: 'bool', help: 'join servers of another datacenter, at their WAN port' }, ...clientFlags],
   async run(flags, io) {
     if (flags.positional.length === 0) throw new MusterError('USAGE', 'At least one address to join must be specified.')
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     let joined = 0
     for (const address of flags.positional) {
       try {

@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto'
 import { MusterError } from '../../lib/errors.js'
 import { flagValue } from '../../lib/process/flags.js'
 import { readEncryptionKey } from '../../lib/tls/index.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { readDataText } from '../input/data-argument.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'keygen [-join KEY]',
   description:
     'Prints a new random 32-byte key in base64 for the "encrypt" setting. Agents with the same key encrypt their traffic and reject all other peers. With -join, prints the join key derived from a key: an agent that has it as "encrypt" can only be a client agent.',

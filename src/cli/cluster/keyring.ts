@@ -1,11 +1,11 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import { Client, unexpected, type Query } from '../api/client.js'
+import { ApiClient, unexpected, type ApiQuery } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
-interface Pool {
+interface KeyringPoolRow {
   readonly WAN: boolean
   readonly Datacenter: string
   readonly Keys: Readonly<Record<string, number>>
@@ -20,7 +20,7 @@ const changes = [
   ['remove', 'DELETE', 'Removing gossip encryption key...'],
 ] as const
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'keyring [options]',
   description:
     'Shows and changes the keys that agents use to authenticate to each other and encrypt traffic. To rotate a key, install a new one, use it, and remove the old one. Do not replace a stolen key this way: anyone who has it would receive the new key.',
@@ -55,10 +55,10 @@ export const command: Command = {
     const query = parameters(flags, listing)
     const json = wantsJson(flags)
     if (json && !listing) throw new MusterError('USAGE', '-format=json is for -list and -list-primary only')
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     if (change === undefined) {
       if (!json) io.out('==> Gathering installed encryption keys...\n\n')
-      const pools = (await client.get<Pool[]>('/v1/operator/keyring', query)).map(pool =>
+      const pools = (await client.get<KeyringPoolRow[]>('/v1/operator/keyring', query)).map(pool =>
         flagIsSet(flags, 'list-primary') ? { ...pool, Keys: pool.PrimaryKeys ?? {} } : pool,
       )
       if (json) printJson(io, pools)
@@ -78,7 +78,7 @@ export const command: Command = {
   },
 }
 
-function parameters(flags: ParsedFlags, listing: boolean): Query {
+function parameters(flags: ParsedFlags, listing: boolean): ApiQuery {
   const relay = Number(flagValue(flags, 'relay-factor') ?? '0')
   if (relay < 0 || relay > 5) throw new MusterError('USAGE', `-relay-factor must be 0 to 5, found ${relay}`)
   const local = flagIsSet(flags, 'local-only')
@@ -86,7 +86,7 @@ function parameters(flags: ParsedFlags, listing: boolean): Query {
   return { 'relay-factor': relay === 0 ? undefined : String(relay), 'local-only': local ? 'true' : undefined }
 }
 
-const poolText = ({ WAN, Datacenter, NumNodes, Keys }: Pool): string =>
+const poolText = ({ WAN, Datacenter, NumNodes, Keys }: KeyringPoolRow): string =>
   `${WAN ? 'WAN' : `${Datacenter} (LAN)`}:\n${Object.entries(Keys)
     .map(([key, count]) => `  ${key} [${count}/${NumNodes}]\n`)
     .join('')}`

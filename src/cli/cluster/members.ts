@@ -2,13 +2,13 @@ import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { addTo } from '../../lib/data/grouped.js'
 import { buildOf } from '../../version.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
 
-interface Member {
+interface MemberRow {
   readonly Name: string
   readonly Addr: string
   readonly Port: number
@@ -25,7 +25,7 @@ interface Member {
 
 const statusNames = ['none', 'alive', 'leaving', 'left', 'failed']
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'members [options]',
   description: 'Lists the members of the cluster that the agent belongs to.',
   exits: [
@@ -62,26 +62,26 @@ export const command: Command = {
     const json = wantsJson(flags)
     const status = pattern(flagValue(flags, 'status') ?? '.*')
     const wan = flagIsSet(flags, 'wan')
-    const client = await Client.connect(flags, io)
-    const all = await client.get<Member[]>('/v1/agent/members', {
+    const client = await ApiClient.connect(flags, io)
+    const all = await client.get<MemberRow[]>('/v1/agent/members', {
       ...(wan ? { wan: '1' } : { segment: flagValue(flags, 'segment') ?? '_all' }),
       filter: flagValue(flags, 'filter'),
     })
-    const shown = all
+    const matching = all
       .filter(member => status.test(statusNames[member.Status] ?? 'none'))
       .sort((a, b) => compare(segment(a), segment(b)) || compare(a.Name, b.Name))
-    if (json) printJson(io, shown)
-    if (shown.length === 0) return 2
-    const rows = flagIsSet(flags, 'detailed') ? detailed(shown) : standard(shown)
-    if (!json) io.out(table(rows) + shown.map(absenceNote).join('') + unheard(shown))
+    if (json) printJson(io, matching)
+    if (matching.length === 0) return 2
+    const rows = flagIsSet(flags, 'detailed') ? detailed(matching) : standard(matching)
+    if (!json) io.out(table(rows) + matching.map(absenceNote).join('') + unknownStatusNote(matching))
     return 0
   },
 }
 
 /** Returns a note about members with unknown status. Without a leader, the agent shows their last known status. */
-export function unheard(members: readonly Pick<Member, 'Name' | 'UnheardSince'>[]): string {
+export function unknownStatusNote(members: readonly Pick<MemberRow, 'Name' | 'UnheardSince'>[]): string {
   const bySince = new Map<string, string[]>()
-  for (const { Name, UnheardSince } of members) if (UnheardSince !== undefined) addTo(bySince, UnheardSince, Name)
+  for (const { Name, UnheardSince: since } of members) if (since !== undefined) addTo(bySince, since, Name)
   return [...bySince]
     .map(
       ([since, names]) =>
@@ -90,10 +90,10 @@ export function unheard(members: readonly Pick<Member, 'Name' | 'UnheardSince'>[
     .join('')
 }
 
-function absenceNote({ Name, Absence }: Member): string {
+function absenceNote({ Name, Absence }: MemberRow): string {
   if (Absence === undefined) return ''
-  const what = Absence.Reason === 'restarting' ? 'restarting' : 'not in contact with a server'
-  return `${Name}: ${what} since ${Absence.Since}; the results of its checks are frozen\n`
+  const state = Absence.Reason === 'restarting' ? 'restarting' : 'not in contact with a server'
+  return `${Name}: ${state} since ${Absence.Since}; the results of its checks are frozen\n`
 }
 
 function pattern(text: string): RegExp {
@@ -106,12 +106,12 @@ function pattern(text: string): RegExp {
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
-const segment = ({ Tags }: Member): string =>
+const segment = ({ Tags }: MemberRow): string =>
   Tags.role === 'consul' ? '<all>' : Tags.segment === undefined || Tags.segment === '' ? '<default>' : Tags.segment
 
-const address = ({ Addr, Port }: Member): string => `${Addr.includes(':') ? `[${Addr}]` : Addr}:${Port}`
+const address = ({ Addr, Port }: MemberRow): string => `${Addr.includes(':') ? `[${Addr}]` : Addr}:${Port}`
 
-const standard = (members: readonly Member[]): string[][] => [
+const standard = (members: readonly MemberRow[]): string[][] => [
   ['Node', 'Address', 'Status', 'Type', 'Build', 'Protocol', 'DC', 'Segment'],
   ...members.map(member => [
     member.Name,
@@ -125,7 +125,7 @@ const standard = (members: readonly Member[]): string[][] => [
   ]),
 ]
 
-const detailed = (members: readonly Member[]): string[][] => [
+const detailed = (members: readonly MemberRow[]): string[][] => [
   ['Node', 'Address', 'Status', 'Tags'],
   ...members.map(member => [
     member.Name,

@@ -2,12 +2,12 @@ import { roundTrip, type Coordinate } from '../../catalog/model/coordinate.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
-interface Entry {
+interface CoordinateRow {
   readonly Node: string
   readonly Coord: {
     readonly Vec: readonly number[]
@@ -17,11 +17,11 @@ interface Entry {
   }
 }
 
-interface Self {
+interface AgentSelfName {
   readonly Config: { readonly NodeName: string; readonly Datacenter: string }
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'rtt [options] NODE1 [NODE2]',
   description:
     'Estimates the round-trip time between two nodes from their network coordinates. NODE2 defaults to the node of the agent. With -wan, specify servers as NODE.DATACENTER.',
@@ -47,8 +47,8 @@ export const command: Command = {
     }
     const wan = flagIsSet(flags, 'wan')
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
-    const other = second ?? (await ownName(client, wan))
+    const client = await ApiClient.connect(flags, io)
+    const other = second ?? (await agentName(client, wan))
     const find = await (wan ? serverCoordinates(client, [first, other]) : nodeCoordinates(client))
     const [from, to] = [requireCoordinate(find, first), requireCoordinate(find, other)]
     const milliseconds = (roundTrip(from, to) * 1000).toFixed(3)
@@ -59,21 +59,21 @@ export const command: Command = {
   },
 }
 
-type Find = (name: string) => Coordinate | undefined
+type CoordinateLookup = (name: string) => Coordinate | undefined
 
-async function ownName(client: Client, wan: boolean): Promise<string> {
+async function agentName(client: ApiClient, wan: boolean): Promise<string> {
   const {
     Config: { NodeName: name, Datacenter: datacenter },
-  } = await client.get<Self>('/v1/agent/self')
+  } = await client.get<AgentSelfName>('/v1/agent/self')
   return wan ? `${name}.${datacenter}` : name
 }
 
-async function nodeCoordinates(client: Client): Promise<Find> {
-  const entries = await client.get<readonly Entry[]>('/v1/coordinate/nodes')
+async function nodeCoordinates(client: ApiClient): Promise<CoordinateLookup> {
+  const entries = await client.get<readonly CoordinateRow[]>('/v1/coordinate/nodes')
   return name => coordinateOf(entries.find(({ Node }) => sameName(Node, name)))
 }
 
-async function serverCoordinates(client: Client, names: readonly string[]): Promise<Find> {
+async function serverCoordinates(client: ApiClient, names: readonly string[]): Promise<CoordinateLookup> {
   for (const name of names) {
     if (!/^.+\..+$/.test(name))
       throw new MusterError('USAGE', `-wan: "${name}" is not a valid server name`, {
@@ -81,7 +81,7 @@ async function serverCoordinates(client: Client, names: readonly string[]): Prom
       })
   }
   const datacenters =
-    await client.get<readonly { readonly Datacenter: string; readonly Coordinates: readonly Entry[] }[]>(
+    await client.get<readonly { readonly Datacenter: string; readonly Coordinates: readonly CoordinateRow[] }[]>(
       '/v1/coordinate/datacenters',
     )
   return name =>
@@ -92,7 +92,7 @@ async function serverCoordinates(client: Client, names: readonly string[]): Prom
     )
 }
 
-function requireCoordinate(find: Find, name: string): Coordinate {
+function requireCoordinate(find: CoordinateLookup, name: string): Coordinate {
   const coordinate = find(name)
   if (coordinate === undefined) {
     throw new MusterError('CLI_NO_COORDINATE', `Could not find a coordinate for node "${name}"`, {
@@ -102,7 +102,7 @@ function requireCoordinate(find: Find, name: string): Coordinate {
   return coordinate
 }
 
-const coordinateOf = (entry: Entry | undefined): Coordinate | undefined =>
+const coordinateOf = (entry: CoordinateRow | undefined): Coordinate | undefined =>
   entry && {
     vec: entry.Coord.Vec,
     error: entry.Coord.Error,

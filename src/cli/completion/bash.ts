@@ -2,7 +2,7 @@ import { leadingWords, type CompletionPoint } from './candidates.js'
 
 /** Returns the bash completion script. Falls back to file names where there are no candidates. */
 export const bashScript = (
-  places: readonly CompletionPoint[],
+  points: readonly CompletionPoint[],
 ): string => `# Completion of muster for bash 4.3 or newer. In ~/.bashrc:  source <(muster completion bash)
 _muster() {
   local line=\${COMP_LINE:0:COMP_POINT} place='' candidates='' word
@@ -12,19 +12,19 @@ _muster() {
   local current=\${given[-1]}
   for word in "\${given[@]:1:\${#given[@]}-2}"; do
     case "$place$word" in
-      ${leadingWords(places).map(quoted).join('|')}) place+="$word " ;;
+      ${leadingWords(points).map(quoted).join('|')}) place+="$word " ;;
       *) break ;;
     esac
   done
   if [[ $current == -*=* ]]; then
     case "$place\${current%%=*}" in
-${valueLines(places)}
+${valueLines(points)}
     esac
     # What stands before the equals sign is a word of its own for bash.
     current=\${current#*=}
   else
     case "$place" in
-${places.map(placeLine).join('\n')}
+${points.map(caseLine).join('\n')}
     esac
   fi
   COMPREPLY=($(compgen -W "$candidates" -- "$current"))
@@ -33,7 +33,7 @@ ${places.map(placeLine).join('\n')}
 complete -o bashdefault -o default -F _muster muster
 `
 
-const placeLine = ({ after, words, options }: CompletionPoint): string => {
+const caseLine = ({ after, words, options }: CompletionPoint): string => {
   const all = [
     ...words.map(({ word }) => word),
     ...options.map(({ word, takesValue }) => (takesValue ? `${word}=` : word)),
@@ -41,8 +41,8 @@ const placeLine = ({ after, words, options }: CompletionPoint): string => {
   return `      ${quoted(after)}) candidates='${all.join(' ')}' ;;`
 }
 
-const valueLines = (places: readonly CompletionPoint[]): string =>
-  places
+const valueLines = (points: readonly CompletionPoint[]): string =>
+  points
     .flatMap(({ after, options }) =>
       options
         .filter(({ values }) => values.length > 0)

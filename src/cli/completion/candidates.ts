@@ -1,13 +1,13 @@
 import type { FlagSpec } from '../../lib/process/flags.js'
 import type { CommandEntry } from '../command.js'
 
-export interface Candidate {
+export interface CompletionCandidate {
   readonly word: string
   readonly help: string
 }
 
 /** An option. `values` lists its allowed values if they can be enumerated. */
-export interface CandidateOption extends Candidate {
+export interface CandidateOption extends CompletionCandidate {
   readonly takesValue: boolean
   readonly values: readonly string[]
 }
@@ -16,36 +16,36 @@ export interface CandidateOption extends Candidate {
 export interface CompletionPoint {
   /** The preceding words, each followed by a space: `kv get `. '' directly after `muster`. */
   readonly after: string
-  readonly words: readonly Candidate[]
+  readonly words: readonly CompletionCandidate[]
   readonly options: readonly CandidateOption[]
 }
 
 export async function completionPoints(commands: readonly CommandEntry[]): Promise<readonly CompletionPoint[]> {
-  const places = new Map<string, { words: Candidate[]; options: readonly CandidateOption[] }>()
-  const at = (after: string): { words: Candidate[]; options: readonly CandidateOption[] } => {
-    const place = places.get(after) ?? { words: [], options: [] }
-    places.set(after, place)
-    return place
+  const points = new Map<string, { words: CompletionCandidate[]; options: readonly CandidateOption[] }>()
+  const at = (after: string): { words: CompletionCandidate[]; options: readonly CandidateOption[] } => {
+    const point = points.get(after) ?? { words: [], options: [] }
+    points.set(after, point)
+    return point
   }
   for (const entry of commands) {
-    const { name, summary, isOfGroup } = entry
+    const { name, summary, isGroupDefault } = entry
     const parts = name.split(' ')
     for (const [i, word] of parts.entries()) {
       const { words } = at(parts.slice(0, i).map(withSpace).join(''))
-      const isWhole = i === parts.length - 1
-      if (isWhole || !words.some(known => known.word === word))
-        words.push({ word, help: isWhole ? summary : `Subcommands of ${word}` })
+      const isLast = i === parts.length - 1
+      if (isLast || !words.some(known => known.word === word))
+        words.push({ word, help: isLast ? summary : `Subcommands of ${word}` })
     }
     const options = (await entry.load()).command.flags.map(optionOf)
     at(withSpace(name)).options = options
-    if (isOfGroup === true) at(withSpace(parts[0] ?? '')).options = options
+    if (isGroupDefault === true) at(withSpace(parts[0] ?? '')).options = options
   }
-  return [...places].map(([after, place]) => ({ after, ...place }))
+  return [...points].map(([after, point]) => ({ after, ...point }))
 }
 
 /** Returns the word sequences that lead to another completion point, such as `kv` and `kv get`. */
-export const leadingWords = (places: readonly CompletionPoint[]): readonly string[] =>
-  places.map(({ after }) => after.trimEnd()).filter(words => words !== '')
+export const leadingWords = (points: readonly CompletionPoint[]): readonly string[] =>
+  points.map(({ after }) => after.trimEnd()).filter(words => words !== '')
 
 const withSpace = (word: string): string => `${word} `
 

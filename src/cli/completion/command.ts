@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import type { Command, CommandEntry } from '../command.js'
+import type { CliCommand, CommandEntry } from '../command.js'
 import { bashScript } from './bash.js'
 import { fishScript } from './fish.js'
 import { completionPoints } from './candidates.js'
@@ -15,7 +15,7 @@ const scripts = new Map([
  * Creates `muster completion`. The command list is a parameter because it includes this command, so importing it would
  * be circular.
  */
-export const completionOf = (commands: readonly CommandEntry[]): Command => ({
+export const completionCommand = (commands: readonly CommandEntry[]): CliCommand => ({
   usage: 'completion bash|zsh|fish',
   description:
     'Prints a shell script that completes commands, options and their values. The Debian package includes these scripts.',

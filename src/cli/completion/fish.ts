@@ -1,14 +1,14 @@
-import { leadingWords, type Candidate, type CompletionPoint } from './candidates.js'
+import { leadingWords, type CompletionCandidate, type CompletionPoint } from './candidates.js'
 
 /** Returns the fish completion script. Falls back to file names where there are no candidates. */
 export const fishScript = (
-  places: readonly CompletionPoint[],
+  points: readonly CompletionPoint[],
 ): string => `# Completion of muster for fish. In ~/.config/fish/config.fish:  muster completion fish | source
 function __muster_candidates
     set -l place ''
     for word in (commandline -opc)[2..]
         switch "$place$word"
-            case ${leadingWords(places).map(quoted).join(' ')}
+            case ${leadingWords(points).map(quoted).join(' ')}
                 set place "$place$word "
             case '*'
                 break
@@ -18,14 +18,14 @@ function __muster_candidates
     if string match -qr '^-[^=]*=' -- $current
         set -l option (string replace -r '=.*' '' -- $current)
         switch "$place$option"
-${valueLines(places)}
+${valueLines(points)}
             case '*'
                 printf "$option=%s\\n" (__fish_complete_path (string replace -r '^[^=]*=' '' -- $current))
         end
         return
     end
     switch "$place"
-${places.map(placeLine).join('\n')}
+${points.map(caseLine).join('\n')}
         case '*'
             __fish_complete_path $current
     end
@@ -33,8 +33,8 @@ end
 complete -c muster -f -a '(__muster_candidates)'
 `
 
-const placeLine = ({ after, words, options }: CompletionPoint): string => {
-  const all: readonly Candidate[] = [
+const caseLine = ({ after, words, options }: CompletionPoint): string => {
+  const all: readonly CompletionCandidate[] = [
     ...words,
     ...options.map(({ word, help, takesValue }) => ({ word: takesValue ? `${word}=` : word, help })),
   ]
@@ -43,8 +43,8 @@ const placeLine = ({ after, words, options }: CompletionPoint): string => {
   return `        case ${quoted(after)}\n            printf '%s\\n' ${lines}${files}`
 }
 
-const valueLines = (places: readonly CompletionPoint[]): string =>
-  places
+const valueLines = (points: readonly CompletionPoint[]): string =>
+  points
     .flatMap(({ after, options }) =>
       options
         .filter(({ values }) => values.length > 0)

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { MusterError } from '../../lib/errors.js'
-import type { Command, CommandEntry, Task } from '../command.js'
+import type { CliCommand, CommandEntry, HelpSection } from '../command.js'
 import { version } from '../../version.js'
 import { flagUsage } from '../output/flag-usage.js'
 import { similarNames } from '../output/similar-names.js'
@@ -13,7 +13,7 @@ interface ManPage {
 }
 
 /** Generates `muster(1)` with the command list, and one page per command with its `-h` content. */
-async function manPages(tasks: readonly Task[]): Promise<readonly ManPage[]> {
+async function manPages(tasks: readonly HelpSection[]): Promise<readonly ManPage[]> {
   const commands = tasks.flatMap(task => task.commands)
   const pages = commands.map(async entry => page(pageName(entry), commandPage(entry, (await entry.load()).command)))
   return [page('muster', overviewPage(tasks)), ...(await Promise.all(pages))]
@@ -26,7 +26,7 @@ const page = (name: string, parts: readonly string[]): ManPage => ({
   text: [`.TH ${name.toUpperCase()} 1 "" "muster ${version}"`, ...parts, ''].join('\n'),
 })
 
-function overviewPage(tasks: readonly Task[]): readonly string[] {
+function overviewPage(tasks: readonly HelpSection[]): readonly string[] {
   return [
     ...section('NAME', 'muster \\- service discovery from files'),
     ...section('SYNOPSIS', '.B muster', '.I COMMAND', '[options]'),
@@ -43,7 +43,7 @@ function overviewPage(tasks: readonly Task[]): readonly string[] {
         ...commands.flatMap(({ name, summary }) => commandItem(name, summary)),
       ]),
       '.SS Similar names',
-      ...similarNames.flatMap(([name, question]) => commandItem(name, question)),
+      ...similarNames.flatMap(([name, purpose]) => commandItem(name, purpose)),
     ),
   ]
 }
@@ -56,7 +56,7 @@ const commandItem = (name: string, text: string): readonly string[] => [
 
 const commandPage = (
   entry: CommandEntry,
-  { usage, description, examples, exits, flags }: Command,
+  { usage, description, examples, exits, flags }: CliCommand,
 ): readonly string[] => [
   ...section('NAME', `${escaped(pageName(entry))} \\- ${escaped(entry.summary)}`),
   ...section('SYNOPSIS', `.B muster ${escaped(usage)}`),
@@ -85,7 +85,7 @@ const escaped = (text: string): string =>
  * Creates `muster man`. The command list is a parameter because it includes this command, so importing it would be
  * circular.
  */
-export const manOf = (tasks: readonly Task[]): Command => ({
+export const manCommand = (tasks: readonly HelpSection[]): CliCommand => ({
   usage: 'man FOLDER',
   description:
     'Writes man pages to a directory: muster.1 and one page for each command, with the same content as -h. The Debian package includes these pages.',
@@ -96,11 +96,11 @@ export const manOf = (tasks: readonly Task[]): Command => ({
       throw new MusterError('USAGE', 'exactly one FOLDER argument is required', {
         hint: 'the folder is created if it does not exist',
       })
-    const place = path.resolve(io.cwd, folder)
-    fs.mkdirSync(place, { recursive: true })
+    const directory = path.resolve(io.cwd, folder)
+    fs.mkdirSync(directory, { recursive: true })
     const pages = await manPages(tasks)
-    for (const { file, text } of pages) fs.writeFileSync(path.join(place, file), text)
-    io.out(`Wrote ${pages.length} pages to ${place}.\n`)
+    for (const { file, text } of pages) fs.writeFileSync(path.join(directory, file), text)
+    io.out(`Wrote ${pages.length} pages to ${directory}.\n`)
     return 0
   },
 })

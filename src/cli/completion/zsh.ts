@@ -1,14 +1,14 @@
-import { leadingWords, type Candidate, type CompletionPoint } from './candidates.js'
+import { leadingWords, type CompletionCandidate, type CompletionPoint } from './candidates.js'
 
 /** Returns the zsh completion script. It can be sourced or installed as `_muster` in an fpath directory. */
-export const zshScript = (places: readonly CompletionPoint[]): string => `#compdef muster
+export const zshScript = (points: readonly CompletionPoint[]): string => `#compdef muster
 # Completion of muster for zsh. In ~/.zshrc, after compinit:  source <(muster completion zsh)
 _muster() {
   local place='' word
   local -a candidates options valued
   for word in "\${(@)words[2,CURRENT-1]}"; do
     case "$place$word" in
-      (${leadingWords(places).map(quoted).join('|')}) place+="$word " ;;
+      (${leadingWords(points).map(quoted).join('|')}) place+="$word " ;;
       (*) break ;;
     esac
   done
@@ -16,13 +16,13 @@ _muster() {
     word="$place\${words[CURRENT]%%=*}"
     compset -P '*='
     case "$word" in
-${valueLines(places)}
+${valueLines(points)}
       (*) _files ;;
     esac
     return
   fi
   case "$place" in
-${places.map(placeLines).join('\n')}
+${points.map(caseLines).join('\n')}
   esac
   (( $#candidates )) && _describe command candidates
   if [[ $words[CURRENT] == -* ]]; then
@@ -35,7 +35,7 @@ ${places.map(placeLines).join('\n')}
 if [[ $funcstack[1] == _muster ]]; then _muster "$@"; else compdef _muster muster; fi
 `
 
-const placeLines = ({ after, words, options }: CompletionPoint): string => {
+const caseLines = ({ after, words, options }: CompletionPoint): string => {
   const withValue = options.filter(({ takesValue }) => takesValue).map(({ word, help }) => ({ word: `${word}=`, help }))
   return `      (${quoted(after)})
         candidates=(${described(words)})
@@ -43,11 +43,11 @@ const placeLines = ({ after, words, options }: CompletionPoint): string => {
         valued=(${described(withValue)}) ;;`
 }
 
-const described = (candidates: readonly Candidate[]): string =>
+const described = (candidates: readonly CompletionCandidate[]): string =>
   candidates.map(({ word, help }) => quoted(`${word}:${help}`)).join(' ')
 
-const valueLines = (places: readonly CompletionPoint[]): string =>
-  places
+const valueLines = (points: readonly CompletionPoint[]): string =>
+  points
     .flatMap(({ after, options }) =>
       options
         .filter(({ values }) => values.length > 0)

@@ -27,24 +27,24 @@ interface AgentFiles extends Pick<Validation, 'files' | 'templates' | 'settings'
  */
 export function unreadableByAgent(
   { paths, files, templates, settings }: AgentFiles,
-  given: string | undefined,
+  requestedUser: string | undefined,
 ): Diagnostic[] {
   const isPackaged = paths.some(one => `${path.resolve(one)}/`.startsWith(`${packaged.configDir}/`))
-  const known = given ?? (isPackaged ? packaged.user : undefined)
-  const user = known ?? ownerOf(settings?.dataDir ?? '')
+  const knownUser = requestedUser ?? (isPackaged ? packaged.user : undefined)
+  const user = knownUser ?? ownerOf(settings?.dataDir ?? '')
   const sources = templates.map(({ definition }) => definition.source)
   const all = [...new Set([...paths, ...files, ...sources, ...(settings === undefined ? [] : tlsFilesOf(settings))])]
-  const found = user === undefined ? undefined : asUser(user, () => all.filter(isDenied))
-  if (found === undefined && given !== undefined)
-    throw new MusterError('USAGE', `-user: cannot check files as "${given}"`, {
+  const checked = user === undefined ? undefined : asUser(user, () => all.filter(isDenied))
+  if (checked === undefined && requestedUser !== undefined)
+    throw new MusterError('USAGE', `-user: cannot check files as "${requestedUser}"`, {
       hint: 'run this command as root, with the name of an existing user',
     })
-  return (found?.result ?? []).map(file => ({
-    severity: known === undefined ? 'warning' : 'error',
+  return (checked?.result ?? []).map(file => ({
+    severity: knownUser === undefined ? 'warning' : 'error',
     code: 'unreadable',
     at: { file, line: 1, column: 1 },
-    message: `the agent's user "${found?.name}" cannot read ${file}`,
-    hint: `make it and its directories readable, for example with "chmod g+r FILE", and "chgrp ${found?.gid} FILE" if it has another group`,
+    message: `the agent's user "${checked?.name}" cannot read ${file}`,
+    hint: `make it and its directories readable, for example with "chmod g+r FILE", and "chgrp ${checked?.gid} FILE" if it has another group`,
   }))
 }
 
@@ -82,7 +82,7 @@ function asUser<Result>(
   run: () => Result,
 ): { readonly name: string; readonly gid: number; readonly result: Result } | undefined {
   if (process.geteuid?.() !== 0) return undefined
-  const [ownGroup, ownGroups] = [process.getegid?.() ?? 0, process.getgroups?.() ?? []]
+  const [originalGid, originalGroups] = [process.getegid?.() ?? 0, process.getgroups?.() ?? []]
   let hasGroups = false
   try {
     process.seteuid?.(user)
@@ -97,7 +97,7 @@ function asUser<Result>(
     return undefined
   } finally {
     process.seteuid?.(0)
-    process.setegid?.(ownGroup)
-    if (hasGroups) process.setgroups?.(ownGroups)
+    process.setegid?.(originalGid)
+    if (hasGroups) process.setgroups?.(originalGroups)
   }
 }

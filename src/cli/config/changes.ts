@@ -54,7 +54,7 @@ export function changeLines(report: ChangeReport, color: boolean): string {
 
 /** A setting has no origin if no file sets it: it is back at its default, or derived from another one. */
 function restartLine({ Key, Running, Written, Origin }: RestartRow): string {
-  const [running, written] = [Running, Written].map(value => shown(orNone(value)))
+  const [running, written] = [Running, Written].map(value => formatValue(orNone(value)))
   const text = `${Key} needs a restart: running ${running}`
   return printable(Origin === '' ? `${text}, new ${written}` : `${Origin} ${text}, file ${written}`)
 }
@@ -65,4 +65,4 @@ export function changeSummary({ Changes }: ChangeReport): string {
   return `${count('add')} added, ${count('change')} changed, ${count('remove')} removed`
 }
 
-const shown = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value))
+const formatValue = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value))

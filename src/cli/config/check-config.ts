@@ -9,13 +9,13 @@ import {
   type ClassifiedKey,
   type KeyStatus,
 } from '../../config/index.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
 import { count } from '../../lib/text/count.js'
 import { expansionOf } from './expansion.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'check-config [options] PATH...',
   description:
     'Reports how muster handles each key in Consul configuration files: which keys must change, which have no effect and why, and which work unchanged. '
@@ -35,33 +35,34 @@ export const command: Command = {
     if (paths.length === 0) throw new MusterError('USAGE', 'Must specify at least one config file or directory')
     const { keys, others, files } = classifyKeys(paths, expansionOf(flags, io))
     if (wantsJson(flags)) {
-      const shown = keys.map(({ key, fate, notes, at }) => ({
+      const rows = keys.map(({ key, status, notes, at }) => ({
         Key: key,
         File: at.file,
         Line: at.line,
         Column: at.column,
-        Fate: fate,
+        Fate: status,
         Notes: notes.map(diagnosticText),
       }))
-      printJson(io, { Keys: shown, Others: others.map(diagnosticFields) })
+      printJson(io, { Keys: rows, Others: others.map(diagnosticFields) })
     } else {
-      for (const fate of fates)
+      for (const status of statuses)
         io.out(
           section(
-            fate,
-            keys.filter(key => key.fate === fate),
+            status,
+            keys.filter(key => key.status === status),
           ),
         )
       if (others.length > 0) io.out(`Other diagnostics:\n${others.map(one => `  ${diagnosticLine(one)}\n`).join('')}\n`)
       io.out(`${count(keys.length, 'key')} in ${count(files.length, 'file')}\n`)
     }
-    const isRefused = keys.some(({ fate }) => fate === 'refused') || others.some(({ severity }) => severity === 'error')
-    return Promise.resolve(isRefused ? 1 : 0)
+    const isRejected =
+      keys.some(({ status }) => status === 'refused') || others.some(({ severity }) => severity === 'error')
+    return Promise.resolve(isRejected ? 1 : 0)
   },
 }
 
 /** Keys that need action come first. */
-const fates = ['refused', 'respelled', 'idle', 'kept'] as const
+const statuses = ['refused', 'respelled', 'idle', 'kept'] as const
 
 const headings: Readonly<Record<KeyStatus, string>> = {
   refused: 'Must be fixed before an agent can start:',
@@ -71,24 +72,24 @@ const headings: Readonly<Record<KeyStatus, string>> = {
 }
 
 /** Extra notes for keys that work unchanged. */
-const advice: Readonly<Record<string, string>> = {
+const extraNotes: Readonly<Record<string, string>> = {
   data_dir: "choose another folder: muster does not read Consul's data, and Consul needs it for a rollback",
 }
 
 /** Formats one section. A key with the same note in several files is listed once. */
-function section(fate: KeyStatus, keys: readonly ClassifiedKey[]): string {
+function section(status: KeyStatus, keys: readonly ClassifiedKey[]): string {
   if (keys.length === 0) return ''
   const rows = [...grouped(keys, one => `${one.key}\n${noteOf(one)}`).values()].map(([first, ...more]) => {
     if (first === undefined) return []
     const { at, key } = first
-    const place = `${at.file}:${at.line}:${at.column}${more.length === 0 ? '' : ` and ${more.length} more`}`
-    return [`  ${key}`, place, noteOf(first)].filter(cell => cell !== '')
+    const location = `${at.file}:${at.line}:${at.column}${more.length === 0 ? '' : ` and ${more.length} more`}`
+    return [`  ${key}`, location, noteOf(first)].filter(cell => cell !== '')
   })
-  return `${headings[fate]}\n${table(rows)}\n`
+  return `${headings[status]}\n${table(rows)}\n`
 }
 
 /** Returns the notes for a key, without the text that the heading already states. */
 const noteOf = ({ key, notes }: ClassifiedKey): string =>
-  [...notes.map(note => diagnosticText(note).replace(idle, '')), advice[key] ?? ''].filter(Boolean).join('. ')
+  [...notes.map(note => diagnosticText(note).replace(idle, '')), extraNotes[key] ?? ''].filter(Boolean).join('. ')
 
 const idle = /^"[^"]*" has no effect in this version(: )?/

@@ -13,7 +13,7 @@ import { MusterError } from '../../lib/errors.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import { count } from '../../lib/text/count.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { workingDirectory, type Io } from '../output/io.js'
 import { statusLayout, table } from '../output/table.js'
@@ -24,7 +24,7 @@ const concurrency = 32
 const statuses = ['passing', 'warning', 'critical'] as const
 const maxReasonLength = 200
 
-interface Result {
+interface CheckRunRow {
   readonly CheckID: string
   readonly Name: string
   readonly ServiceID: string
@@ -38,7 +38,7 @@ interface Result {
   readonly Output: string
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'check [options] PATH...',
   description:
     'Runs the checks in configuration files or directories once, without an agent, and prints the status, time and reason of each. Script checks run too, as the current user. TTL and alias checks are skipped, and the checks in tags_from_checks do not affect the exit code.',
@@ -71,8 +71,8 @@ export const command: Command = {
     const results = await mapConcurrently(
       checksIn(declared),
       concurrency,
-      async ({ check, origin, tag }): Promise<Result> => {
-        const began = performance.now()
+      async ({ check, origin, tag }): Promise<CheckRunRow> => {
+        const startedAt = performance.now()
         const result = await run(check)
         return {
           CheckID: secrets.mask(check.id),
@@ -82,7 +82,7 @@ export const command: Command = {
           Type: check.kind.type,
           Origin: `${origin.file}:${origin.line}`,
           Status: result?.status ?? 'skipped',
-          Took: Math.round(performance.now() - began),
+          Took: Math.round(performance.now() - startedAt),
           Output: secrets.mask(result?.output ?? `${check.kind.type} checks need an agent`),
         }
       },
@@ -107,7 +107,7 @@ function checksIn({ services, checks }: Declared): readonly { check: CheckDefini
   ]
 }
 
-function print(results: readonly Result[], io: Io): void {
+function print(results: readonly CheckRunRow[], io: Io): void {
   if (results.length === 0) {
     io.err('The files declare no checks.\n')
     return
@@ -125,8 +125,8 @@ function print(results: readonly Result[], io: Io): void {
   io.out(table([['Status', 'Service', 'Check', 'Time', 'Reason'], ...rows], statusLayout(io, 0)))
   const counted = results.filter(({ Tag }) => Tag === undefined)
   const totals = [...statuses, 'skipped'].flatMap(status => {
-    const found = counted.filter(({ Status }) => Status === status).length
-    return found === 0 ? [] : `${found} ${status}`
+    const total = counted.filter(({ Status }) => Status === status).length
+    return total === 0 ? [] : `${total} ${status}`
   })
   const tags = results.length - counted.length
   io.out(`${[...totals, ...(tags === 0 ? [] : [`${count(tags, 'tag check')} not counted`])].join(', ')}\n`)

@@ -2,9 +2,9 @@ import { fromAnyRelease } from '../../compat/lower-case-reports.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, type FlagSpec } from '../../lib/process/flags.js'
 import { changeLines, changeSummary, type ChangeReport } from './changes.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { getMusterOnly } from '../api/consul-agent.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
@@ -15,19 +15,19 @@ const expandFlag: FlagSpec = {
   help: 'fail unless the agent replaces references such as ${NAME}, which it does with its own environment',
 }
 
-interface TemplatePreview {
+interface TemplatePreviewRow {
   readonly Destination: string
   readonly Diff: string
   readonly Error: string
   readonly Warning: string
 }
 
-interface PlanReport extends ChangeReport {
+interface ReloadPlanResponse extends ChangeReport {
   /** Absent in the response of an earlier release. */
-  readonly Templates?: readonly TemplatePreview[]
+  readonly Templates?: readonly TemplatePreviewRow[]
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'plan [options]',
   description:
     'Shows what a reload would change, without applying it: + added, ~ changed, - removed, each with the file and line that declares it. For a template, also shows the diff of its output.',
@@ -43,8 +43,8 @@ export const command: Command = {
   flags: [formatFlag, expandFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
-    const report = fromAnyRelease(await getMusterOnly<PlanReport>(client, '/v1/agent/plan', 'reload plan'))
+    const client = await ApiClient.connect(flags, io)
+    const report = fromAnyRelease(await getMusterOnly<ReloadPlanResponse>(client, '/v1/agent/plan', 'reload plan'))
     if (flagIsSet(flags, expandFlag.name) && report.ExpandsEnv !== true)
       throw new MusterError(
         'CLI_NOT_EXPANDED',
@@ -69,7 +69,7 @@ export const command: Command = {
 const isEmpty = ({ Changes, Settings, NeedsRestart }: ChangeReport): boolean =>
   Changes.length === 0 && Settings.length === 0 && NeedsRestart.length === 0
 
-function previewLines({ Destination, Diff, Error, Warning }: TemplatePreview): string {
+function previewLines({ Destination, Diff, Error, Warning }: TemplatePreviewRow): string {
   if (Error + Warning !== '') return `\n${Destination} would not be written: ${Error}${Warning}\n\n`
   return Diff === '' ? '' : `\n--- ${Destination}\n+++ ${Destination}\n${Diff}\n`
 }

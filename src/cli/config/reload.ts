@@ -1,13 +1,13 @@
 import { fromAnyRelease } from '../../compat/lower-case-reports.js'
 import { MusterError } from '../../lib/errors.js'
 import { changeLines, changeSummary, type ChangeReport } from './changes.js'
-import { Client, unexpected } from '../api/client.js'
+import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { denialWarnings, readDenials } from '../services/sync-denials.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'reload [options]',
   description:
     'Reloads the configuration files of the agent, waits for the result and shows the changes, or the errors with their positions. A file with errors never removes anything from the running configuration.',
@@ -21,7 +21,7 @@ export const command: Command = {
   flags: [formatFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const response = await client.request('PUT', '/v1/agent/reload', { format: 'json' })
     const { status, body } = response
     // Consul agents return an empty body.

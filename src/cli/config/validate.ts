@@ -12,7 +12,7 @@ import {
   type ReportFormat,
   type Validation,
 } from '../../config/index.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
 import { unreadableByAgent, userFlag } from './agent-user.js'
 import { expansionOf } from './expansion.js'
@@ -21,7 +21,7 @@ import { count } from '../../lib/text/count.js'
 /** Maximum bytes read from stdin, the same as for a file. Guards against an endless stream. */
 const stdinLimit = 16 * 1024 * 1024
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'validate [options] PATH...',
   description:
     'Validates configuration files or directories as an agent does at startup. Reports all diagnostics in one pass, each with its file, line and column. Needs no agent, network or data directory.',
@@ -55,9 +55,9 @@ export const command: Command = {
     { name: 'stdin', type: 'bool', help: 'read standard input; same as the argument -' },
   ],
   async run(flags, io) {
-    const form = flagValue(flags, 'format') ?? 'text'
-    if (!isReportFormat(form))
-      throw new MusterError('USAGE', `-format: "${form}" is not known`, {
+    const reportFormat = flagValue(flags, 'format') ?? 'text'
+    if (!isReportFormat(reportFormat))
+      throw new MusterError('USAGE', `-format: "${reportFormat}" is not known`, {
         hint: `${Object.keys(reporters).join(', ')} are allowed`,
       })
     const format = flagValue(flags, 'config-format')
@@ -65,8 +65,8 @@ export const command: Command = {
       throw new MusterError('USAGE', `-config-format: "${format}" is not known`, { hint: 'json and hcl are allowed' })
     const { validation, stdin } = await validateInput(flags, io, format)
     const { files, templates } = validation
-    const read = { ...validation, paths: flags.positional }
-    const denied = stdin === undefined ? unreadableByAgent(read, flagValue(flags, userFlag.name)) : []
+    const agentFiles = { ...validation, paths: flags.positional }
+    const denied = stdin === undefined ? unreadableByAgent(agentFiles, flagValue(flags, userFlag.name)) : []
     const diagnostics = [...validation.diagnostics, ...denied, ...(await compileAll(templates))]
     const valid =
       diagnostics.every(({ severity }) => severity !== 'error')
@@ -74,13 +74,13 @@ export const command: Command = {
     const sourceOf = (file: string): string | undefined => (file === stdinName ? stdin : tryReadFile(file))
     // Machine-readable formats always print a complete document. Text is omitted if there are no diagnostics, or with
     // -quiet if the files are valid.
-    const silent = form === 'text' && (diagnostics.length === 0 || (valid && flagIsSet(flags, 'quiet')))
+    const silent = reportFormat === 'text' && (diagnostics.length === 0 || (valid && flagIsSet(flags, 'quiet')))
     if (!silent) {
-      const text = report(form, { diagnostics, files, sourceOf })
-      if (form === 'text') io.err(text)
+      const text = report(reportFormat, { diagnostics, files, sourceOf })
+      if (reportFormat === 'text') io.err(text)
       else io.out(text)
     }
-    if (form === 'text' && valid && !flagIsSet(flags, 'quiet')) {
+    if (reportFormat === 'text' && valid && !flagIsSet(flags, 'quiet')) {
       io.out(
         `Configuration is valid! ${count(files.length, 'file')}, ${count(validation.services, 'service')}, ${count(validation.checks, 'check')}${templates.length === 0 ? '' : `, ${count(templates.length, 'template')}`}.\n`,
       )

@@ -1,7 +1,7 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { limitedSignal } from '../../lib/async/limited-signal.js'
 import type { TarFile } from '../../backup/snapshot/index.js'
-import { unexpected, type Client } from '../api/client.js'
+import { unexpected, type ApiClient } from '../api/client.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 
@@ -18,21 +18,21 @@ const kinds = [
  * profile that fails for another reason is reported with `warn` and skipped.
  */
 async function profiles(
-  client: Client,
+  client: ApiClient,
   ms: number,
   warn: (text: string) => void,
   signal: AbortSignal,
 ): Promise<readonly TarFile[] | undefined> {
   const seconds = Math.min(Math.floor(ms / 1000), maxSeconds)
   if (seconds < 1) return []
-  let none = false
-  const taken = await Promise.all(
+  let isDisabled = false
+  const captured = await Promise.all(
     kinds.map(async ([path, name]): Promise<readonly TarFile[]> => {
       try {
         const response = await client.request('GET', path, { seconds: String(seconds) }, undefined, signal)
         if (response.status === 200) return [{ name, data: Buffer.from(response.body) }]
         if (response.status !== 404) throw unexpected(response)
-        none = true
+        isDisabled = true
       } catch (error) {
         if (!(error instanceof MusterError)) throw error
         if (!signal.aborted) warn(`${name}: ${errorMessage(error)}`)
@@ -40,16 +40,16 @@ async function profiles(
       return []
     }),
   )
-  if (none) warn('pprof: skipped; profiling requires "enable_debug": true on the agent')
-  return none ? undefined : taken.flat()
+  if (isDisabled) warn('pprof: skipped; profiling requires "enable_debug": true on the agent')
+  return isDisabled ? undefined : captured.flat()
 }
 
 export const targets = ['metrics', 'logs', 'pprof', 'host', 'agent', 'cluster'] as const
-export type Target = (typeof targets)[number]
+export type CaptureTarget = (typeof targets)[number]
 
 /** Durations are in milliseconds. */
 export interface CapturePlan {
-  readonly targets: readonly Target[]
+  readonly targets: readonly CaptureTarget[]
   readonly duration: number
   readonly interval: number
 }
@@ -58,7 +58,7 @@ export interface CapturePlan {
 const maxLog = 64 * 1024 * 1024
 
 /** Data that is captured once: target, API path, and file name in the bundle. */
-const once: readonly (readonly [Target, string, string])[] = [
+const staticFiles: readonly (readonly [CaptureTarget, string, string])[] = [
   ['agent', '/v1/agent/self', 'agent.json'],
   ['agent', '/v1/agent/config', 'config.json'],
   ['host', '/v1/agent/host', 'host.json'],
@@ -71,9 +71,9 @@ const once: readonly (readonly [Target, string, string])[] = [
  * `signal` is aborted. A part that fails is reported with `warn` and skipped.
  */
 export async function capture(
-  client: Client,
+  client: ApiClient,
   plan: CapturePlan,
-  tell: { say(text: string): void; warn(text: string): void },
+  reporter: { info(text: string): void; warn(text: string): void },
   signal: AbortSignal,
 ): Promise<readonly TarFile[]> {
   const files: TarFile[] = []
@@ -85,31 +85,31 @@ export async function capture(
     } catch (error) {
       if (signal.aborted) return
       if (!(error instanceof MusterError)) throw error
-      tell.warn(`${name}: ${errorMessage(error)}`)
+      reporter.warn(`${name}: ${errorMessage(error)}`)
     }
   }
-  for (const [target, path, name] of once) if (plan.targets.includes(target)) await get(path, name)
-  const { signal: over, release } = limitedSignal(signal, plan.duration)
-  const end = performance.now() + plan.duration
-  let profiled = plan.targets.includes('pprof')
-  const logs = plan.targets.includes('logs') ? logOf(client, over, tell) : undefined
-  for (let i = 0; !over.aborted; i++) {
+  for (const [target, path, name] of staticFiles) if (plan.targets.includes(target)) await get(path, name)
+  const { signal: finished, release } = limitedSignal(signal, plan.duration)
+  const deadline = performance.now() + plan.duration
+  let isProfiling = plan.targets.includes('pprof')
+  const logs = plan.targets.includes('logs') ? logOf(client, finished, reporter) : undefined
+  for (let i = 0; !finished.aborted; i++) {
     const at = String(Math.floor(Date.now() / 1000))
-    tell.say(`==> Beginning capture interval ${at} (${i})`)
+    reporter.info(`==> Beginning capture interval ${at} (${i})`)
     if (plan.targets.includes('metrics')) await get('/v1/agent/metrics', `${at}/metrics.json`)
-    if (!profiled && !plan.targets.some(target => target === 'metrics' || target === 'logs')) break
-    const next = pause(commandClock, plan.interval, over)
-    if (profiled) {
-      const taken = await profiles(
+    if (!isProfiling && !plan.targets.some(target => target === 'metrics' || target === 'logs')) break
+    const next = pause(commandClock, plan.interval, finished)
+    if (isProfiling) {
+      const captured = await profiles(
         client,
-        Math.min(plan.interval, end - performance.now()),
+        Math.min(plan.interval, deadline - performance.now()),
         text => {
-          tell.warn(text)
+          reporter.warn(text)
         },
         signal,
       )
-      profiled = taken !== undefined
-      for (const { name, data } of taken ?? []) files.push({ name: `${at}/${name}`, data })
+      isProfiling = captured !== undefined
+      for (const { name, data } of captured ?? []) files.push({ name: `${at}/${name}`, data })
     }
     await next
   }
@@ -118,7 +118,11 @@ export async function capture(
   return files
 }
 
-async function logOf(client: Client, over: AbortSignal, tell: { warn(text: string): void }): Promise<Buffer> {
+async function logOf(
+  client: ApiClient,
+  finished: AbortSignal,
+  reporter: { warn(text: string): void },
+): Promise<Buffer> {
   const chunks: Buffer[] = []
   let size = 0
   try {
@@ -131,13 +135,13 @@ async function logOf(client: Client, over: AbortSignal, tell: { warn(text: strin
         const chunk = Buffer.from(text).subarray(0, room)
         chunks.push(chunk)
         size += chunk.length
-        if (size >= maxLog) tell.warn(`consul.log: cut at ${maxLog} bytes`)
+        if (size >= maxLog) reporter.warn(`consul.log: cut at ${maxLog} bytes`)
       },
-      over,
+      finished,
     )
   } catch (error) {
     if (!(error instanceof MusterError)) throw error
-    if (!over.aborted) tell.warn(`consul.log: ${errorMessage(error)}`)
+    if (!finished.aborted) reporter.warn(`consul.log: ${errorMessage(error)}`)
   }
   return Buffer.concat(chunks)
 }

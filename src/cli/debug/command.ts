@@ -6,12 +6,12 @@ import { formatDuration, parseDuration, type Duration } from '../../lib/time/dur
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { packTar, type TarFile } from '../../backup/snapshot/index.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
-import { capture, targets, type Target } from './capture.js'
+import type { CliCommand } from '../command.js'
+import { capture, targets, type CaptureTarget } from './capture.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'debug [options]',
   description:
     'Captures the state, members, metrics and logs of a running agent for troubleshooting. The capture contains no KV values, tokens or passwords.',
@@ -51,16 +51,16 @@ export const command: Command = {
   rejectsArguments: 'specify the output name with -output',
   async run(flags, io) {
     const plan = {
-      targets: chosen(flags),
-      duration: atLeast(flags, 'duration', '2m', 10_000),
-      interval: atLeast(flags, 'interval', '30s', 5000),
+      targets: selectedTargets(flags),
+      duration: durationFlag(flags, 'duration', '2m', 10_000),
+      interval: durationFlag(flags, 'interval', '30s', 5000),
     }
     const archive = flagValue(flags, 'archive') === undefined || flagIsSet(flags, 'archive')
     const name = flagValue(flags, 'output') ?? `consul-debug-${Math.floor(Date.now() / 1000)}`
     const output = path.resolve(io.cwd, archive ? `${name}.tar.gz` : name)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const { Config } = await client.get<{ Config: { MusterVersion?: string; Version: string } }>('/v1/agent/self')
-    const about = {
+    const metadata = {
       AgentVersion: Config.MusterVersion ?? Config.Version,
       Interval: formatDuration(plan.interval),
       Duration: formatDuration(plan.duration),
@@ -71,9 +71,9 @@ export const command: Command = {
       io.out(
         [
           '==> Starting debugger and capturing static information...',
-          `     Agent Version: '${about.AgentVersion}'`,
-          `          Interval: '${about.Interval}'`,
-          `          Duration: '${about.Duration}'`,
+          `     Agent Version: '${metadata.AgentVersion}'`,
+          `          Interval: '${metadata.Interval}'`,
+          `          Duration: '${metadata.Duration}'`,
           `            Output: '${path.basename(output)}'`,
           `           Capture: '${plan.targets.join(', ')}'`,
           '',
@@ -83,7 +83,7 @@ export const command: Command = {
         client,
         plan,
         {
-          say: text => {
+          info: text => {
             io.out(`${text}\n`)
           },
           warn: text => {
@@ -93,7 +93,7 @@ export const command: Command = {
         io.interrupted,
       )
       await write(output, archive, [
-        { name: 'index.json', data: Buffer.from(JSON.stringify(about, null, 2)) },
+        { name: 'index.json', data: Buffer.from(JSON.stringify(metadata, null, 2)) },
         ...files,
       ])
     } catch (error) {
@@ -105,20 +105,20 @@ export const command: Command = {
   },
 }
 
-function chosen(flags: ParsedFlags): readonly Target[] {
+function selectedTargets(flags: ParsedFlags): readonly CaptureTarget[] {
   const words = (flags.values.get('capture') ?? []).flatMap(text => text.split(',')).map(word => word.trim())
-  const wrong = words.find(word => !targets.some(target => target === word))
-  if (wrong !== undefined)
-    throw new MusterError('USAGE', `-capture: "${wrong}" is not known`, { hint: `${targets.join(', ')} are` })
+  const invalid = words.find(word => !targets.some(target => target === word))
+  if (invalid !== undefined)
+    throw new MusterError('USAGE', `-capture: "${invalid}" is not known`, { hint: `${targets.join(', ')} are` })
   return words.length === 0 ? targets : targets.filter(target => words.includes(target))
 }
 
-function atLeast(flags: ParsedFlags, name: string, otherwise: string, min: number): Duration {
-  const text = flagValue(flags, name) ?? otherwise
-  const read = parseDuration(text)
-  if (read === undefined || read < min)
+function durationFlag(flags: ParsedFlags, name: string, defaultValue: string, min: number): Duration {
+  const text = flagValue(flags, name) ?? defaultValue
+  const duration = parseDuration(text)
+  if (duration === undefined || duration < min)
     throw new MusterError('USAGE', `-${name}: "${text}" is not a duration of ${min / 1000}s or more`)
-  return read
+  return duration
 }
 
 /**

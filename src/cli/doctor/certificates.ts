@@ -27,11 +27,11 @@ function examineCas({ caFile, caPath }: Pick<TlsFiles, 'caFile' | 'caPath'>): re
       readTlsFiles(files),
       files,
     )(Date.now()).map(({ code, cause, remedy }) => ({
-      ...{ topic, found: cause, remedy },
+      ...{ topic, message: cause, remedy },
       state: code === 'certificate-expired' ? 'bad' : 'warning',
     }))
   } catch (error) {
-    return [{ topic, state: 'warning', found: errorMessage(error) }]
+    return [{ topic, state: 'warning', message: errorMessage(error) }]
   }
 }
 
@@ -39,14 +39,15 @@ function examine(files: TlsFiles): DoctorResult {
   const topic = 'certificates'
   try {
     const { pair } = readTlsFiles(files)
-    if (pair === undefined) return { topic, state: 'bad', found: `there is no key_file for ${files.certFile}` }
+    if (pair === undefined) return { topic, state: 'bad', message: `there is no key_file for ${files.certFile}` }
     const days = Math.floor((Date.parse(new X509Certificate(pair.cert).validTo) - Date.now()) / day)
-    if (days >= expiryWarningDays) return { topic, state: 'good', found: `${files.certFile} is valid for ${days} days` }
-    const found = days < 0 ? `${files.certFile} has expired` : `${files.certFile} expires in ${days} days`
+    if (days >= expiryWarningDays)
+      return { topic, state: 'good', message: `${files.certFile} is valid for ${days} days` }
+    const message = days < 0 ? `${files.certFile} has expired` : `${files.certFile} expires in ${days} days`
     const remedy = 'replace the file; the next connection uses the new certificate'
-    return { topic, state: days < 0 ? 'bad' : 'warning', found, remedy }
+    return { topic, state: days < 0 ? 'bad' : 'warning', message, remedy }
   } catch (error) {
     const remedy = error instanceof MusterError ? error.hint : undefined
-    return { topic, state: 'bad', found: errorMessage(error), ...(remedy !== undefined && { remedy }) }
+    return { topic, state: 'bad', message: errorMessage(error), ...(remedy !== undefined && { remedy }) }
   }
 }

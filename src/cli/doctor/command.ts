@@ -4,15 +4,15 @@ import { expandEnvFlag } from '../../config/index.js'
 import { flagValue } from '../../lib/process/flags.js'
 import { packaged, userFlag } from '../config/agent-user.js'
 import { expansionOf } from '../config/expansion.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { probeAgent, examineAgent } from './agent.js'
 import { examineCertificates } from './certificates.js'
 import { examineConfiguration } from './configuration.js'
 import { examineEtcd } from './etcd.js'
 import { examineClock, examineDisk, examineFileLimits } from './machine.js'
-import { examineNames } from './dns.js'
+import { examineDns } from './dns.js'
 import { examinePorts } from './ports.js'
 import { examineProblems } from './problems.js'
 import type { Examination, DoctorResult } from './types.js'
@@ -23,7 +23,7 @@ import { styled, type Style } from '../output/style.js'
 
 const examinations: readonly Examination[] = [
   examinePorts,
-  examineNames,
+  examineDns,
   examineEtcd,
   examineCertificates,
   examineDisk,
@@ -32,7 +32,7 @@ const examinations: readonly Examination[] = [
   examineTemplateUnits,
 ]
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'doctor [options] [PATH...]',
   description:
     'Lists the current problems of the agent. Also checks, with or without an agent, the configuration files, the ports, DNS forwarding, etcd, certificates, disk, limits, the clock and the muster-template units. Suggests a fix for each and changes nothing. Reads the files in /etc/muster unless you specify other paths.',
@@ -48,7 +48,7 @@ export const command: Command = {
   flags: [formatFlag, expandEnvFlag, userFlag, ...clientFlags],
   async run(flags, io) {
     const asJson = wantsJson(flags)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const paths =
       flags.positional.length > 0 ? flags.positional : fs.existsSync(packaged.configDir) ? [packaged.configDir] : []
     const { settings, findings: inFiles } = examineConfiguration(
@@ -58,19 +58,19 @@ export const command: Command = {
     )
     const agent = await probeAgent(client)
     const findings = [...inFiles, ...(agent.finding === undefined ? [] : [agent.finding])]
-    const context = { client, answers: agent.answers }
+    const context = { client, isReachable: agent.isReachable }
     findings.push(...(await examineAgent(context)), ...(await examineProblems(context)))
-    const reported = new Set(findings.map(({ found }) => found))
+    const reported = new Set(findings.map(({ message }) => message))
     if (settings !== undefined)
       for (const examine of examinations)
-        findings.push(...(await examine({ ...context, settings })).filter(({ found }) => !reported.has(found)))
+        findings.push(...(await examine({ ...context, settings })).filter(({ message }) => !reported.has(message)))
     if (asJson)
       printJson(
         io,
-        findings.map(({ topic, state, found, remedy = '', code }) => ({
+        findings.map(({ topic, state, message, remedy = '', code }) => ({
           Topic: topic,
           State: state,
-          Found: found,
+          Found: message,
           Remedy: remedy,
           ...(code !== undefined && { Code: code }),
         })),
@@ -86,9 +86,9 @@ const marks: Readonly<Record<DoctorResult['state'], readonly [word: string, styl
   bad: ['bad', 'red'],
 }
 
-function lines({ topic, state, found, remedy, code }: DoctorResult, { color }: Io): string {
+function lines({ topic, state, message, remedy, code }: DoctorResult, { color }: Io): string {
   const [word, style] = marks[state]
   const mark = word.padEnd('warning'.length)
-  const first = `${color ? styled(style, mark) : mark}  ${topic}: ${found}${code === undefined ? '' : ` [${code}]`}\n`
+  const first = `${color ? styled(style, mark) : mark}  ${topic}: ${message}${code === undefined ? '' : ` [${code}]`}\n`
   return remedy === undefined ? first : `${first}${' '.repeat(mark.length + 2)}${remedy}\n`
 }

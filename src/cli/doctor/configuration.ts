@@ -27,7 +27,7 @@ export function examineConfiguration(
   const finding: DoctorResult = {
     topic: 'configuration',
     state: errors > 0 ? 'bad' : warnings > 0 ? 'warning' : 'good',
-    found: diagnostics.length === 0 ? where : `${errors} errors and ${warnings} warnings in ${where}`,
+    message: diagnostics.length === 0 ? where : `${errors} errors and ${warnings} warnings in ${where}`,
     ...(diagnostics.length > 0 && {
       remedy: `"muster validate ${options.expandFrom ? '-config-expand-env ' : ''}${paths.join(' ')}" shows each with its position`,
     }),
@@ -36,7 +36,7 @@ export function examineConfiguration(
   const unreadable = unreadableByAgent(read, user).map(({ severity, message, hint = '' }): DoctorResult => ({
     topic: 'configuration',
     state: severity === 'error' ? 'bad' : 'warning',
-    found: message,
+    message,
     remedy: hint,
   }))
   return { settings, findings: [finding, ...unreadable] }

@@ -9,8 +9,8 @@ import type { DoctorResult, DoctorContext } from './types.js'
 const timeout = 3000
 
 /** Checks that the agent answers DNS queries and that the system resolver forwards to it. */
-export async function examineNames(patient: DoctorContext): Promise<readonly DoctorResult[]> {
-  const listener = patient.answers ? await dnsListener(patient) : undefined
+export async function examineDns(context: DoctorContext): Promise<readonly DoctorResult[]> {
+  const listener = context.isReachable ? await dnsListener(context) : undefined
   if (listener === undefined) return []
   const { host, port, domain } = listener
   const name = `consul.service.${domain}`
@@ -23,18 +23,18 @@ export async function examineNames(patient: DoctorContext): Promise<readonly Doc
       {
         topic: 'names',
         state: 'bad',
-        found: `the agent does not answer for ${name} at ${at}: ${direct}`,
+        message: `the agent does not answer for ${name} at ${at}: ${direct}`,
         remedy: `ask it yourself: dig @${host} -p ${port} ${name}; the agent's log says what is wrong`,
       },
     ]
   const forwarded = await tryResolve(new Resolver({ timeout, tries: 1 }), name)
   return [
     forwarded === 'answered'
-      ? { topic: 'names', state: 'good', found: `programs on this machine can resolve names in .${domain}` }
+      ? { topic: 'names', state: 'good', message: `programs on this machine can resolve names in .${domain}` }
       : {
           topic: 'names',
           state: 'warning',
-          found: `programs on this machine cannot resolve ${name}: ${forwarded}`,
+          message: `programs on this machine cannot resolve ${name}: ${forwarded}`,
           remedy: `configure the name server in /etc/resolv.conf to forward .${domain} to ${at}; see docs/finding-services.md`,
         },
   ]
@@ -44,8 +44,8 @@ export async function examineNames(patient: DoctorContext): Promise<readonly Doc
 async function dnsListener({ client, settings }: DoctorContext): Promise<(HostPort & { domain: string }) | undefined> {
   const { DNSAddrs: reported, DNSDomain: domain = settings.domain } = (await agentListeners(client)).DebugConfig ?? {}
   // Without agent:read, use the address in the config files, or the agent's HTTP host if they have only 127.0.0.1.
-  const written = settings.addresses.dns.find(one => one !== '127.0.0.1') ?? client.host
-  const [first = ''] = reported ?? [hostPort(written, settings.ports.dns)]
+  const configured = settings.addresses.dns.find(one => one !== '127.0.0.1') ?? client.host
+  const [first = ''] = reported ?? [hostPort(configured, settings.ports.dns)]
   const listener = parseHostPort(first.replace(/^\w+:\/\//, ''), 0)
   if (listener === undefined) return undefined
   const { address } = await lookup(client.host)

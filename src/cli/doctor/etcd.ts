@@ -7,9 +7,9 @@ export async function examineEtcd({ settings }: DoctorContext): Promise<readonly
   if (settings.engine !== 'etcd') return []
   const { program } = settings.etcd
   try {
-    return [{ topic: 'etcd', state: 'good', found: `${program} is version ${await etcdVersion(program)}` }]
+    return [{ topic: 'etcd', state: 'good', message: `${program} is version ${await etcdVersion(program)}` }]
   } catch (error) {
     const remedy = error instanceof MusterError ? error.hint : undefined
-    return [{ topic: 'etcd', state: 'bad', found: errorMessage(error), ...(remedy !== undefined && { remedy }) }]
+    return [{ topic: 'etcd', state: 'bad', message: errorMessage(error), ...(remedy !== undefined && { remedy }) }]
   }
 }

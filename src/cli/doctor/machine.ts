@@ -20,13 +20,13 @@ export async function examineClock(): Promise<readonly DoctorResult[]> {
   const { output } = await runProcess(['timedatectl', 'show', '--property=NTPSynchronized', '--value'], limits)
   switch (output.text().trim()) {
     case 'yes':
-      return [{ topic: 'clock', state: 'good', found: 'synchronized with time servers' }]
+      return [{ topic: 'clock', state: 'good', message: 'synchronized with time servers' }]
     case 'no':
       return [
         {
           topic: 'clock',
           state: 'warning',
-          found: 'not synchronized with a time server; certificates and token expiry depend on it',
+          message: 'not synchronized with a time server; certificates and token expiry depend on it',
           remedy: 'install and start systemd-timesyncd, chrony or ntpsec',
         },
       ]
@@ -41,19 +41,19 @@ export function examineDisk({ settings: { dataDir } }: DoctorContext): readonly 
   try {
     const { bavail, bsize } = fs.statfsSync(nearestFolder(path.resolve(dataDir)))
     const free = bavail * bsize
-    const found = `${(free / 1e9).toFixed(1)} GB are free for ${dataDir}`
+    const message = `${(free / 1e9).toFixed(1)} GB are free for ${dataDir}`
     return [
       free > minFreeBytes
-        ? { topic: 'disk', state: 'good', found }
+        ? { topic: 'disk', state: 'good', message }
         : {
             topic: 'disk',
             state: 'warning',
-            found,
+            message,
             remedy: 'free up space or move data_dir: registrations and writes fail on a full disk',
           },
     ]
   } catch (error) {
-    return [{ topic: 'disk', state: 'bad', found: `cannot inspect data_dir: ${errorMessage(error)}` }]
+    return [{ topic: 'disk', state: 'bad', message: `cannot inspect data_dir: ${errorMessage(error)}` }]
   }
 }
 
@@ -67,15 +67,15 @@ export function examineFileLimits(): readonly DoctorResult[] {
     return Number.isNaN(limit) ? [] : [{ pid, limit, open: openFiles(pid) }]
   })
   if (agents.length === 0) return []
-  const few = agents.filter(({ limit, open }) => limit < minFileLimit || open > limit * 0.8)
-  if (few.length === 0)
+  const low = agents.filter(({ limit, open }) => limit < minFileLimit || open > limit * 0.8)
+  if (low.length === 0)
     return [
-      { topic: 'files', state: 'good', found: 'the open file limit is sufficient for the agents on this machine' },
+      { topic: 'files', state: 'good', message: 'the open file limit is sufficient for the agents on this machine' },
     ]
-  return few.map(({ pid, limit, open }) => ({
+  return low.map(({ pid, limit, open }) => ({
     topic: 'files',
     state: 'warning',
-    found: `the agent with process id ${pid} may open ${limit} files and has ${open} open`,
+    message: `the agent with process id ${pid} may open ${limit} files and has ${open} open`,
     remedy: 'raise LimitNOFILE with "systemctl edit muster", or use "ulimit -n" if the agent is started manually',
   }))
 }

@@ -15,8 +15,8 @@ interface Port {
 }
 
 /** Checks that the configured ports can be bound. Skipped if an agent is running, since it holds them. */
-export async function examinePorts({ settings, answers }: DoctorContext): Promise<readonly DoctorResult[]> {
-  if (answers) return []
+export async function examinePorts({ settings, isReachable }: DoctorContext): Promise<readonly DoctorResult[]> {
+  if (isReachable) return []
   const findings: DoctorResult[] = []
   for (const { key, addressKeys, hosts, number, isUdp } of portsOf(settings))
     for (const host of hosts) {
@@ -25,11 +25,11 @@ export async function examinePorts({ settings, answers }: DoctorContext): Promis
         findings.push({
           topic: 'ports',
           state: 'bad',
-          found: errorMessage(error),
+          message: errorMessage(error),
           remedy: listenErrorHint(error, { host, addressKeys, portKey: key }),
         })
     }
-  return findings.length > 0 ? findings : [{ topic: 'ports', state: 'good', found: 'the configured ports are free' }]
+  return findings.length > 0 ? findings : [{ topic: 'ports', state: 'good', message: 'the configured ports are free' }]
 }
 
 function portsOf({ addresses, ports, cluster, bindAddr, engine }: Settings): readonly Port[] {

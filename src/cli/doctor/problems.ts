@@ -6,7 +6,7 @@ import type { AgentContext, DoctorResult } from './types.js'
 import { examineAgentUnit } from './units.js'
 
 /** An entry of `/v1/agent/problems`. */
-interface Problem {
+interface ProblemRow {
   readonly Code: string
   readonly Severity: string
   readonly Subject: string
@@ -25,7 +25,7 @@ const topics: Readonly<Record<string, string>> = {
 
 /** Reports the agent's own list of problems. */
 export async function examineProblems(context: AgentContext): Promise<readonly DoctorResult[]> {
-  if (!context.answers) return []
+  if (!context.isReachable) return []
   const { status, body } = await context.client.request('GET', '/v1/agent/problems')
   const problems = status === 200 ? tryParseJson(body) : undefined
   const sources = await examineSources(context)
@@ -36,13 +36,19 @@ export async function examineProblems(context: AgentContext): Promise<readonly D
   }
   return [
     ...sources.filter(({ state }) => state === 'good'),
-    ...(problems as readonly Problem[]).map(({ Code: code, Severity, Subject, Cause, Remedy }): DoctorResult => {
+    ...(problems as readonly ProblemRow[]).map(({ Code: code, Severity, Subject, Cause, Remedy }): DoctorResult => {
       const [word = ''] = code.split('-')
-      const found = printable(
+      const message = printable(
         Cause.includes(` ${Subject} `) || Cause.startsWith(Subject) ? Cause : `${Subject}: ${Cause}`,
       )
       const state = Severity === 'error' ? 'bad' : 'warning'
-      return { topic: topics[word] ?? printable(word), state, found, remedy: printable(Remedy), code: printable(code) }
+      return {
+        topic: topics[word] ?? printable(word),
+        state,
+        message,
+        remedy: printable(Remedy),
+        code: printable(code),
+      }
     }),
   ].sort((a, b) => a.topic.localeCompare(b.topic))
 }

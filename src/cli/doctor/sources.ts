@@ -4,7 +4,7 @@ import { printable } from '../../lib/text/printable.js'
 import type { AgentContext, DoctorResult } from './types.js'
 
 /** An entry of `/v1/agent/sources`. */
-interface Source {
+interface SourceStatusRow {
   readonly Name: string
   readonly Endpoint: string
   readonly Error?: string
@@ -14,28 +14,34 @@ interface Source {
 }
 
 /** Reports whether the agent reaches its container engine, and the containers that it cannot register. */
-export async function examineSources({ client, answers }: AgentContext): Promise<readonly DoctorResult[]> {
-  if (!answers) return []
+export async function examineSources({ client, isReachable }: AgentContext): Promise<readonly DoctorResult[]> {
+  if (!isReachable) return []
   const { status, body } = await client.request('GET', '/v1/agent/sources')
   const sources = status === 200 ? tryParseJson(body) : undefined
   if (!Array.isArray(sources)) return []
-  return (sources as readonly Source[]).flatMap(source => [
+  return (sources as readonly SourceStatusRow[]).flatMap(source => [
     engineResult(source),
     ...source.Diagnostics.map(({ Origin, Severity, Text }): DoctorResult => ({
       topic: source.Name,
       state: Severity === 'error' ? 'bad' : 'warning',
-      found: printable(`${Origin}: ${Text}`),
+      message: printable(`${Origin}: ${Text}`),
     })),
   ])
 }
 
-function engineResult({ Name: topic, Endpoint, Error: error, UnreachableSince = '', Services }: Source): DoctorResult {
+function engineResult({
+  Name: topic,
+  Endpoint,
+  Error: error,
+  UnreachableSince = '',
+  Services,
+}: SourceStatusRow): DoctorResult {
   const services = count(Services, 'service')
-  if (error === undefined) return { topic, state: 'good', found: `${services} from the engine at ${Endpoint}` }
+  if (error === undefined) return { topic, state: 'good', message: `${services} from the engine at ${Endpoint}` }
   return {
     topic,
     state: 'bad',
-    found: printable(
+    message: printable(
       `the engine at ${Endpoint} is unreachable since ${UnreachableSince}, leaving ${services} as last seen: ${error}`,
     ),
     remedy: error.includes('permission denied')

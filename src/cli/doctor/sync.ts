@@ -4,20 +4,20 @@ import type { DoctorResult, AgentContext } from './types.js'
 const unchecked: DoctorResult = {
   topic: 'sync',
   state: 'warning',
-  found: 'this token cannot see the problems of the agent, nor whether the servers deny its services',
+  message: 'this token cannot see the problems of the agent, nor whether the servers deny its services',
   remedy: 'pass a token that may read the agent, its node and its services, with -token-file',
 }
 
 /** Reports the entries that the agent may not write to the catalog. */
-export async function examineSync({ client, answers }: AgentContext): Promise<readonly DoctorResult[]> {
-  if (!answers) return []
+export async function examineSync({ client, isReachable }: AgentContext): Promise<readonly DoctorResult[]> {
+  if (!isReachable) return []
   const denials = distinctDenials(await readDenials(client))
   if (denials.length === 0 && (await client.request('GET', '/v1/agent/self')).status === 403) return [unchecked]
   return denials.map(denial => ({
     topic: 'sync',
     // The servers register a member's node themselves, so only its metadata is missing.
     state: denial.Kind === 'node' ? 'warning' : 'bad',
-    found: denialText(denial),
+    message: denialText(denial),
     remedy: denial.Fix,
   }))
 }

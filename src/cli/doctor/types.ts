@@ -1,20 +1,20 @@
 import type { Settings } from '../../config/index.js'
-import type { Client } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 
 /** The result of one examination, with a suggested fix. */
 export interface DoctorResult {
   /** For example `ports` or `disk`. */
   readonly topic: string
   readonly state: 'good' | 'warning' | 'bad'
-  readonly found: string
+  readonly message: string
   readonly remedy?: string
   /** Set for an entry of the agent's list of problems. */
   readonly code?: string
 }
 
 export interface AgentContext {
-  readonly client: Client
-  readonly answers: boolean
+  readonly client: ApiClient
+  readonly isReachable: boolean
 }
 
 export interface DoctorContext extends AgentContext {
@@ -23,4 +23,4 @@ export interface DoctorContext extends AgentContext {
 }
 
 /** Checks one aspect without changing anything. Omits what cannot be observed from this machine. */
-export type Examination = (patient: DoctorContext) => Promise<readonly DoctorResult[]> | readonly DoctorResult[]
+export type Examination = (context: DoctorContext) => Promise<readonly DoctorResult[]> | readonly DoctorResult[]

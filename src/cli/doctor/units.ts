@@ -27,12 +27,13 @@ export function unitResult(topic: string, properties: string): DoctorResult | un
   )
   if (id === undefined || state === 'inactive') return undefined
   const remedy = `"journalctl -u ${id}" has the cause`
-  if (state !== 'active' && state !== 'reloading') return { topic, state: 'bad', found: `${id} is not running`, remedy }
+  if (state !== 'active' && state !== 'reloading')
+    return { topic, state: 'bad', message: `${id} is not running`, remedy }
   const problems = /^Problems: ([^.]*)/.exec(status)?.[1]
-  if (problems === undefined) return { topic, state: 'good', found: `${id} is running` }
+  if (problems === undefined) return { topic, state: 'good', message: `${id} is running` }
   const codes = problems.split(/[ ,]+/)
   const isError = Object.entries(problemSeverities).some(
     ([code, severity]) => severity === 'error' && codes.includes(code),
   )
-  return { topic, state: isError ? 'bad' : 'warning', found: `${id} reports ${problems}`, remedy }
+  return { topic, state: isError ? 'bad' : 'warning', message: `${id} reports ${problems}`, remedy }
 }

@@ -2,11 +2,11 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { limitedSignal } from '../../lib/async/limited-signal.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { readDataText } from '../input/data-argument.js'
-import { announceJob, Reports, writeJob, type Job, type Receivers, type Report } from './job.js'
+import { announceJob, ExecReportReader, writeJob, type ExecJobSpec, type NodeFilter, type ExecReport } from './job.js'
 import type { Io } from '../output/io.js'
 import { kvPath } from '../kv/keys.js'
 import { createSession } from '../lock/session.js'
@@ -14,7 +14,7 @@ import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { printable } from '../../lib/text/printable.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'exec [options] COMMAND... | -',
   description:
     'Runs a command on the nodes whose agents set "disable_remote_exec": false, and prints its output. With -, runs the script from stdin.',
@@ -59,27 +59,27 @@ export const command: Command = {
   runsProgram: true,
   async run(flags, io) {
     const prefix = (flagValue(flags, 'prefix') ?? '_rexec').replace(/^\/+|\/+$/g, '')
-    const to = receivers(flags)
+    const filter = nodeFilter(flags)
     const wait = duration(flags, 'wait', '2s')
     const replication = duration(flags, 'wait-repl', '200ms')
     const job = await jobOf(flags, io, wait)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const session = await createSession(client, 'Remote Exec via muster exec', 'delete', io.interrupted)
-    const say = (line: string): void => {
+    const logVerbose = (line: string): void => {
       if (flagIsSet(flags, 'verbose')) io.out(`${line}\n`)
     }
     const startedAt = performance.now()
     try {
-      say(`Created remote execution session: ${session.id}`)
-      const place = { prefix, session: session.id }
-      await writeJob(client, place, job)
-      say('Uploaded remote execution spec')
+      logVerbose(`Created remote execution session: ${session.id}`)
+      const location = { prefix, session: session.id }
+      await writeJob(client, location, job)
+      logVerbose('Uploaded remote execution spec')
       await pause(commandClock, replication, io.interrupted)
       // The event has not been sent yet, so nothing runs.
       if (io.interrupted.aborted) return 1
-      say(`Fired remote execution event: ${await announceJob(client, place, to)}`)
-      const code = await printReports(new Reports(client, place), wait, { io, say })
-      say(`Completed in ${((performance.now() - startedAt) / 1000).toFixed(2)} seconds`)
+      logVerbose(`Fired remote execution event: ${await announceJob(client, location, filter)}`)
+      const code = await printReports(new ExecReportReader(client, location), wait, { io, logVerbose })
+      logVerbose(`Completed in ${((performance.now() - startedAt) / 1000).toFixed(2)} seconds`)
       return code
     } finally {
       await session.close().catch((error: unknown) => {
@@ -92,34 +92,35 @@ export const command: Command = {
   },
 }
 
-function receivers(flags: ParsedFlags): Receivers {
-  const to = {
+function nodeFilter(flags: ParsedFlags): NodeFilter {
+  const filter = {
     node: flagValue(flags, 'node') ?? '',
     service: flagValue(flags, 'service') ?? '',
     tag: flagValue(flags, 'tag') ?? '',
   }
-  if (to.tag !== '' && to.service === '')
+  if (filter.tag !== '' && filter.service === '')
     throw new MusterError('USAGE', 'Cannot provide tag filter without service filter.')
-  for (const [name, pattern] of Object.entries(to)) {
+  for (const [name, pattern] of Object.entries(filter)) {
     try {
       new RegExp(pattern)
     } catch {
       throw new MusterError('USAGE', `-${name}: "${pattern}" is not a regular expression`)
     }
   }
-  return to
+  return filter
 }
 
-function duration(flags: ParsedFlags, name: string, otherwise: string): number {
-  const given = flagValue(flags, name) ?? otherwise
-  const read = parseDuration(given)
-  if (read === undefined || read <= 0) throw new MusterError('USAGE', `-${name}: "${given}" is not a duration above 0`)
-  return read
+function duration(flags: ParsedFlags, name: string, defaultValue: string): number {
+  const text = flagValue(flags, name) ?? defaultValue
+  const parsed = parseDuration(text)
+  if (parsed === undefined || parsed <= 0)
+    throw new MusterError('USAGE', `-${name}: "${text}" is not a duration above 0`)
+  return parsed
 }
 
 const nanoseconds = 1e6
 
-async function jobOf(flags: ParsedFlags, io: Io, wait: number): Promise<Job> {
+async function jobOf(flags: ParsedFlags, io: Io, wait: number): Promise<ExecJobSpec> {
   const words = flags.positional
   if (words.length === 0) throw new MusterError('USAGE', 'Must specify a command to execute')
   const shell = flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell')
@@ -135,22 +136,22 @@ async function jobOf(flags: ParsedFlags, io: Io, wait: number): Promise<Job> {
 
 interface ExecOutput {
   readonly io: Io
-  readonly say: (line: string) => void
+  readonly logVerbose: (line: string) => void
 }
 
 /** Prints reports until none arrives for `wait`, or for twice as long while an acknowledged job is still running. */
-async function printReports(reports: Reports, wait: number, { io, say }: ExecOutput): Promise<number> {
+async function printReports(reports: ExecReportReader, wait: number, { io, logVerbose }: ExecOutput): Promise<number> {
   const acknowledged = new Set<string>()
   const exits = new Map<string, number>()
-  const tell = (report: Report): void => {
+  const printReport = (report: ExecReport): void => {
     const node = printable(report.node)
     if (report.kind === 'ack') {
       acknowledged.add(report.node)
-      say(`==> ${node}: acknowledged`)
+      logVerbose(`==> ${node}: acknowledged`)
     } else if (report.kind === 'exit') {
       exits.set(report.node, report.code)
       io.out(`==> ${node}: finished with exit code ${report.code}\n`)
-    } else if (report.text === '') say(`==> ${node}: heartbeat received`)
+    } else if (report.text === '') logVerbose(`==> ${node}: heartbeat received`)
     else
       io.out(
         report.text
@@ -159,15 +160,18 @@ async function printReports(reports: Reports, wait: number, { io, say }: ExecOut
           .join(''),
       )
   }
-  let heard = performance.now()
+  let lastReportAt = performance.now()
   for (;;) {
     const waitMs = acknowledged.size > exits.size ? 2 * wait : wait
-    const { signal: silence, release } = limitedSignal(io.interrupted, Math.max(0, heard + waitMs - performance.now()))
+    const { signal: silence, release } = limitedSignal(
+      io.interrupted,
+      Math.max(0, lastReportAt + waitMs - performance.now()),
+    )
     try {
-      const fresh = await reports.next(silence)
+      const received = await reports.next(silence)
       // A blocking query that times out does not count as a sign of life.
-      if (fresh.length > 0) heard = performance.now()
-      fresh.forEach(tell)
+      if (received.length > 0) lastReportAt = performance.now()
+      received.forEach(printReport)
     } catch (error) {
       if (silence.aborted) break
       throw error

@@ -1,12 +1,12 @@
 import { MusterError } from '../../lib/errors.js'
 import { jobEvent, type JobLocation } from '../../consumers/model/exec-job.js'
-import { unexpected, type Client } from '../api/client.js'
+import { unexpected, type ApiClient } from '../api/client.js'
 import { kvQuery, kvWrite } from '../kv/keys.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 
 /** A remote exec job. Agents read it from the KV store. The field names are Consul's. */
-export interface Job {
+export interface ExecJobSpec {
   readonly Command: string
   /** A base64-encoded script, or null for a command. */
   readonly Script: string | null
@@ -17,14 +17,14 @@ export interface Job {
 }
 
 /** Regular expressions that select the agents to run the job. '' matches all. */
-export interface Receivers {
+export interface NodeFilter {
   readonly node: string
   readonly service: string
   readonly tag: string
 }
 
 /** A job status update written by an agent. */
-export type Report =
+export type ExecReport =
   | { readonly kind: 'ack'; readonly node: string }
   /** Empty output is a heartbeat. */
   | { readonly kind: 'output'; readonly node: string; readonly text: string }
@@ -34,7 +34,7 @@ export type Report =
  * Writes the job for agents to read when they receive the event.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
-export async function writeJob(client: Client, { prefix, session }: JobLocation, job: Job): Promise<void> {
+export async function writeJob(client: ApiClient, { prefix, session }: JobLocation, job: ExecJobSpec): Promise<void> {
   if (
     !(await kvWrite(client, 'PUT', `${prefix}/${session}/job`, { acquire: session }, Buffer.from(JSON.stringify(job))))
   ) {
@@ -46,8 +46,12 @@ export async function writeJob(client: Client, { prefix, session }: JobLocation,
  * Fires the event that points agents to the job, and returns the event ID.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
-export async function announceJob(client: Client, { prefix, session }: JobLocation, to: Receivers): Promise<string> {
-  const query = Object.fromEntries(Object.entries(to).filter(([, pattern]) => pattern !== ''))
+export async function announceJob(
+  client: ApiClient,
+  { prefix, session }: JobLocation,
+  filter: NodeFilter,
+): Promise<string> {
+  const query = Object.fromEntries(Object.entries(filter).filter(([, pattern]) => pattern !== ''))
   const response = await client.request(
     'PUT',
     `/v1/event/fire/${jobEvent}`,
@@ -59,20 +63,20 @@ export async function announceJob(client: Client, { prefix, session }: JobLocati
 }
 
 /** Reads the agents' reports for a job, returning each once. */
-export class Reports {
-  readonly #client: Client
+export class ExecReportReader {
+  readonly #client: ApiClient
   readonly #prefix: string
   readonly #seen = new Set<string>()
   readonly #pacer = new PollPacer(commandClock)
   #index = ''
 
-  constructor(client: Client, { prefix, session }: JobLocation) {
+  constructor(client: ApiClient, { prefix, session }: JobLocation) {
     this.#client = client
     this.#prefix = `${prefix}/${session}/`
   }
 
   /** Blocks for new reports and returns them, with exit codes last. Rejects if `signal` is aborted. */
-  async next(signal: AbortSignal): Promise<readonly Report[]> {
+  async next(signal: AbortSignal): Promise<readonly ExecReport[]> {
     await this.#pacer.next(this.#index, signal)
     const { pairs, index } = await kvQuery(
       this.#client,
@@ -89,10 +93,10 @@ export class Reports {
 }
 
 /** Parses `<node>/ack`, `<node>/out/00000` and `<node>/exit`, and ignores other keys. */
-function reportIn(key: string, value: Buffer): readonly Report[] {
-  const [node = '', what = '', chunk] = key.split('/')
-  if (what === 'ack') return [{ kind: 'ack', node }]
-  if (what === 'out' && chunk !== undefined) return [{ kind: 'output', node, text: value.toString('utf8') }]
+function reportIn(key: string, value: Buffer): readonly ExecReport[] {
+  const [node = '', kind = '', chunk] = key.split('/')
+  if (kind === 'ack') return [{ kind: 'ack', node }]
+  if (kind === 'out' && chunk !== undefined) return [{ kind: 'output', node, text: value.toString('utf8') }]
   const code = Number(value.toString('utf8'))
-  return what === 'exit' && Number.isInteger(code) ? [{ kind: 'exit', node, code }] : []
+  return kind === 'exit' && Number.isInteger(code) ? [{ kind: 'exit', node, code }] : []
 }

@@ -3,16 +3,16 @@ import { MusterError } from '../../lib/errors.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import { printable } from '../../lib/text/printable.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
 import { age } from '../services/check-lines.js'
-import { explain, summary, type Explanation, type InstanceExplanation } from './explanation.js'
+import { explain, summary, type DnsExplanation, type InstanceExplanation } from './explanation.js'
 import { collectFacts, type TagCheckRow } from './facts.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'explain [options] NAME',
   description:
     'Explains why a name is or is not in the DNS answers of the agent. NAME is a service, `TAG.SERVICE`, or any DNS name. For each instance, shows where it is declared, whether it is synced, its checks with their last change, maintenance, priority, the ACL decision for the DNS token, and the names that resolve to it.',
@@ -35,7 +35,7 @@ export const command: Command = {
       throw new MusterError('USAGE', 'exactly one service name or DNS name is required', {
         hint: 'e.g. muster explain web',
       })
-    const facts = await collectFacts(await Client.connect(flags, io), name)
+    const facts = await collectFacts(await ApiClient.connect(flags, io), name)
     const explanation = explain(facts)
     if (json) printJson(io, explanation)
     else io.out(text(summary(facts), explanation, Date.now()))
@@ -46,13 +46,13 @@ export const command: Command = {
 
 const lines = (all: readonly string[]): string => all.map(line => `${printable(line)}\n`).join('')
 
-function text(verdict: string, explanation: Explanation, now: number): string {
+function text(verdict: string, explanation: DnsExplanation, now: number): string {
   const { Instances, Notes } = explanation
   const head = lines([verdict, ...Notes.map(note => `Note: ${note}`)])
   return [head, ...Instances.map(one => instanceText(one, explanation, now))].join('\n')
 }
 
-function instanceText(instance: InstanceExplanation, { DNSToken = '' }: Explanation, now: number): string {
+function instanceText(instance: InstanceExplanation, { DNSToken = '' }: DnsExplanation, now: number): string {
   const { ID, Node, Address, Port, Origin, OriginUnknown, Synced, SyncProblem = '', Maintenance, ACL } = instance
   const result = ({ Status, StatusSince, Output }: TagCheckRow): string =>
     `${Status}${StatusSince === undefined ? '' : ` for ${age(StatusSince, now)}`}${Output === '' ? '' : `: ${firstLine(Output)}`}`

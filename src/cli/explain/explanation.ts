@@ -38,7 +38,7 @@ export interface InstanceExplanation {
   readonly Names: readonly DnsName[]
 }
 
-export interface Explanation {
+export interface DnsExplanation {
   readonly Service: string
   readonly Name: string
   /** null if unknown. */
@@ -49,7 +49,7 @@ export interface Explanation {
   readonly Notes: readonly string[]
 }
 
-export function explain(facts: Facts): Explanation {
+export function explain(facts: Facts): DnsExplanation {
   const { verdict, instances, dns } = facts
   const names = namesByInstance(facts)
   return {
@@ -82,11 +82,11 @@ export function explain(facts: Facts): Explanation {
   }
 }
 
-const isAnswered = ({ types = [] }: InstanceFacts): boolean => types.length > 0
+const isInDns = ({ types = [] }: InstanceFacts): boolean => types.length > 0
 
 /** The DNS server's verdict decides `InDNS`. The other facts only supply the reasons. */
 function instanceVerdict(instance: InstanceFacts, facts: Facts): Pick<InstanceExplanation, 'InDNS' | 'Reasons'> {
-  if (isAnswered(instance)) return { InDNS: true, Reasons: [] }
+  if (isInDns(instance)) return { InDNS: true, Reasons: [] }
   const { InDNS, Kind, Cause } = facts.verdict
   if (instance.types !== undefined)
     return { InDNS: false, Reasons: ['its address is neither an IP address nor a host name that DNS can return'] }
@@ -119,7 +119,7 @@ const causes = {
 }
 
 /** Why a name without instances is not in DNS, by kind of name. */
-const absences: Readonly<Record<string, (facts: Facts) => string>> = {
+const absenceReasons: Readonly<Record<string, (facts: Facts) => string>> = {
   service: ({ service, verdict: { Datacenter } }) =>
     Datacenter === ''
       ? `neither the catalog nor this agent has a service "${service}"`
@@ -143,10 +143,10 @@ export function summary(facts: Facts): string {
   } = facts
   const head = `${Name} ${InDNS === null ? 'may be' : InDNS ? 'is' : 'is not'} in DNS`
   if (Cause !== '') return `${head}${InDNS === null ? ' (unknown)' : ''}: ${causes[Cause]}`
-  if (instances.length > 0 && instances.some(isAnswered) === InDNS)
-    return `${head}: ${instances.filter(isAnswered).length} of ${count(instances.length, 'instance')}`
+  if (instances.length > 0 && instances.some(isInDns) === InDNS)
+    return `${head}: ${instances.filter(isInDns).length} of ${count(instances.length, 'instance')}`
   if (InDNS === true || (Kind === 'service' && !facts.isComplete && facts.verdict.Datacenter === '')) return head
-  return `${head}: ${absences[Kind]?.(facts) ?? 'DNS has no name of this form'}`
+  return `${head}: ${absenceReasons[Kind]?.(facts) ?? 'DNS has no name of this form'}`
 }
 
 /** Data of a lower age gets no note, since that is normal between two heartbeats. */
@@ -171,17 +171,17 @@ function verdictNotes({ verdict: { AgeSeconds, InDNS, Instances }, isComplete }:
 function namesByInstance({ verdict, instances, service }: Facts): ReadonlyMap<InstanceFacts, readonly DnsName[]> {
   const { Name: requested, Domain } = verdict
   const isPlain = requested === `${service.toLowerCase()}.service.${Domain}`
-  const names = new Map(instances.filter(isAnswered).map(one => [one, isPlain ? longerNames(one.service, Domain) : []]))
+  const names = new Map(instances.filter(isInDns).map(one => [one, isPlain ? longerNames(one.service, Domain) : []]))
   // Each name selects its own instances, and so has its own best priority.
   const best = new Map<string, number>()
-  for (const [{ service }, own] of names)
-    for (const one of own) best.set(one, Math.min(best.get(one) ?? Infinity, priorityOf(service)))
+  for (const [{ service }, longer] of names)
+    for (const one of longer) best.set(one, Math.min(best.get(one) ?? Infinity, priorityOf(service)))
   return new Map(
-    [...names].map(([one, own]) => [
+    [...names].map(([one, longer]) => [
       one,
       [
         { Name: requested, InAddressAnswers: one.types?.some(type => type !== 'SRV') === true },
-        ...own.map(Name => ({ Name, InAddressAnswers: best.get(Name) === priorityOf(one.service) })),
+        ...longer.map(Name => ({ Name, InAddressAnswers: best.get(Name) === priorityOf(one.service) })),
       ],
     ]),
   )
@@ -201,10 +201,10 @@ function reasonsAgainst(instance: InstanceFacts, { dns, verdict, isComplete }: F
   const { service, isInCatalog, checks } = instance
   const failing = checks.flatMap(check => {
     if (isMaintenance(check)) return maintenanceText(check)
-    const what = `the ${check.ServiceID === '' ? "node's " : ''}check ${check.CheckID} is ${check.Status}`
-    if (check.Status === 'critical') return what
+    const text = `the ${check.ServiceID === '' ? "node's " : ''}check ${check.CheckID} is ${check.Status}`
+    if (check.Status === 'critical') return text
     return check.Status !== 'passing' && verdict.Kind !== 'query' && dns?.OnlyPassing === true
-      ? `${what}, and dns_config.only_passing is set`
+      ? `${text}, and dns_config.only_passing is set`
       : []
   })
   return [

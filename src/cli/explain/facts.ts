@@ -5,7 +5,7 @@ import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { sameName } from '../../lib/text/same-name.js'
-import { unexpected, type Client, type Query } from '../api/client.js'
+import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 import type { CheckRow } from '../services/check-lines.js'
 import { readDenials, type Denial } from '../services/sync-denials.js'
 import type { DnsVerdict, SelectedInstance } from './verdict.js'
@@ -75,20 +75,20 @@ export interface Facts {
   readonly notes: readonly string[]
 }
 
-interface HealthRow {
+interface HealthServiceRow {
   readonly Node: { readonly Node: string; readonly Address: string }
   readonly Service: ServiceRow
   readonly Checks: readonly CheckRow[]
 }
 
 /** Returns undefined if the agent rejects the request. */
-const optional = <Body>(client: Client, path: string, query: Query = {}): Promise<Body | undefined> =>
+const optional = <Body>(client: ApiClient, path: string, query: ApiQuery = {}): Promise<Body | undefined> =>
   client.get<Body>(path, query).catch((error: unknown) => {
     if (error instanceof MusterError && error.code === 'CLI_ANSWER') return undefined
     throw error
   })
 
-async function readVerdict(client: Client, name: string): Promise<DnsVerdict> {
+async function readVerdict(client: ApiClient, name: string): Promise<DnsVerdict> {
   const response = await client.request('GET', '/v1/agent/dns/verdict', { name })
   if (response.status === 404) return verdictOfOlderAgent(client, name)
   if (response.status !== 200) throw unexpected(response)
@@ -96,7 +96,7 @@ async function readVerdict(client: Client, name: string): Promise<DnsVerdict> {
 }
 
 /** Returns the service behind a name; '' if there is none, or the token may not read the prepared query. */
-async function serviceOf(client: Client, { Kind, Subject, Instances }: DnsVerdict): Promise<string> {
+async function serviceOf(client: ApiClient, { Kind, Subject, Instances }: DnsVerdict): Promise<string> {
   if (Kind !== 'query') return Kind === 'service' ? Subject : ''
   if (Instances[0] !== undefined) return Instances[0].Service
   const path = `/v1/query/${encodeURIComponent(Subject.replace(/^_(.+)\._[^.]+$/, '$1'))}/explain`
@@ -104,15 +104,15 @@ async function serviceOf(client: Client, { Kind, Subject, Instances }: DnsVerdic
   return found?.Query.Service.Service ?? ''
 }
 
-interface Listing {
-  readonly rows: readonly HealthRow[]
+interface HealthListing {
+  readonly rows: readonly HealthServiceRow[]
   readonly isPartial: boolean
   /** Why the catalog could not be read. */
   readonly error?: string
 }
 
 /** Reads stale data, as DNS does. DNS may have data even when this fails. */
-async function readHealth(client: Client, service: string, dc: string): Promise<Listing> {
+async function readHealth(client: ApiClient, service: string, dc: string): Promise<HealthListing> {
   if (service === '') return { rows: [], isPartial: false }
   const path = `/v1/health/service/${encodeURIComponent(service)}`
   const response = await client.request('GET', path, { stale: '', ...(dc !== '' && { dc }) })
@@ -120,19 +120,22 @@ async function readHealth(client: Client, service: string, dc: string): Promise<
   if (status !== 200) return { rows: [], isPartial: false, error: unexpected(response).message }
   // A request without a token gets only the hint.
   const isPartial = 'x-consul-results-filtered-by-acls' in headers || 'x-muster-hint' in headers
-  return { rows: JSON.parse(body) as readonly HealthRow[], isPartial }
+  return { rows: JSON.parse(body) as readonly HealthServiceRow[], isPartial }
 }
 
 /** @throws MusterError if the agent is unreachable or rejects the token */
-export async function collectFacts(client: Client, typed: string): Promise<Facts> {
-  const verdict = await readVerdict(client, typed)
+export async function collectFacts(client: ApiClient, input: string): Promise<Facts> {
+  const verdict = await readVerdict(client, input)
   const found = await serviceOf(client, verdict)
-  const service = sameName(found, typed) ? typed : found
+  const service = sameName(found, input) ? input : found
   const { Datacenter: dc, Name } = verdict
   // A service may have a name that DNS reads differently, such as `a.b`.
-  const literal = service !== typed && Name === `${typed.toLowerCase()}.service.${verdict.Domain}` ? typed : ''
-  const [listing, misread] = await Promise.all([readHealth(client, service, dc), readHealth(client, literal, '')])
-  const health = [...listing.rows, ...misread.rows]
+  const literal = service !== input && Name === `${input.toLowerCase()}.service.${verdict.Domain}` ? input : ''
+  const [listing, literalListing] = await Promise.all([
+    readHealth(client, service, dc),
+    readHealth(client, literal, ''),
+  ])
+  const health = [...listing.rows, ...literalListing.rows]
   const { instances, dns } = await describeInstances(client, verdict, [service, literal], health)
   const isPartial = listing.isPartial || verdict.Cause === 'permission'
   const isAbsent = instances.length === 0 && verdict.Kind === 'service' && verdict.Cause === '' && dc === ''
@@ -152,10 +155,10 @@ export async function collectFacts(client: Client, typed: string): Promise<Facts
 
 /** Joins the instances in the catalog, in DNS and on this agent. */
 async function describeInstances(
-  client: Client,
+  client: ApiClient,
   { Datacenter, Instances: selected }: DnsVerdict,
   serviceNames: readonly string[],
-  health: readonly HealthRow[],
+  health: readonly HealthServiceRow[],
 ): Promise<Pick<Facts, 'instances' | 'dns'>> {
   const isLocal = Datacenter === ''
   const [services = {}, checks = {}, denials] = await Promise.all([
@@ -163,17 +166,20 @@ async function describeInstances(
     optional<Record<string, CheckRow>>(client, '/v1/agent/checks'),
     readDenials(client),
   ])
-  const own = Object.values(services).filter(({ Service }) => serviceNames.some(name => sameName(Service, name)))
+  const localServices = Object.values(services).filter(({ Service }) =>
+    serviceNames.some(name => sameName(Service, name)),
+  )
   const localChecks = Object.values(checks)
   const { status, body } = await client.request('GET', '/v1/agent/dns', {
-    services: [...new Set([...own, ...health.map(one => one.Service)].map(one => one.Service))],
+    services: [...new Set([...localServices, ...health.map(one => one.Service)].map(one => one.Service))],
     nodes: [...new Set(health.map(({ Node }) => Node.Node))],
   })
   const dns = status === 200 ? (JSON.parse(body) as DnsFacts) : undefined
   // An agent without that route also ignores `?node=`, and would describe its own service.
-  const mayLookUp = status !== 404 && isLocal
+  const canQueryOwners = status !== 404 && isLocal
   const self = dns?.Node ?? localChecks[0]?.Node
-  const ownOf = (node: string, id: string) => (sameName(node, self ?? '') ? own.find(({ ID }) => ID === id) : undefined)
+  const localServiceOf = (node: string, id: string) =>
+    sameName(node, self ?? '') ? localServices.find(({ ID }) => ID === id) : undefined
   const denialOf = (id: string) =>
     denials.find(({ Kind, ID }) => (Kind === 'check' ? checks[ID]?.ServiceID : Kind === 'service' && ID) === id)
   const checksOf = (id: string) => localChecks.filter(({ ServiceID }) => ServiceID === '' || ServiceID === id)
@@ -187,16 +193,18 @@ async function describeInstances(
     } = row
     const types = pending.get(`${node}\0${service.ID}`)?.Types
     pending.delete(`${node}\0${service.ID}`)
-    const local = ownOf(node, service.ID)
+    const local = localServiceOf(node, service.ID)
     const declared =
-      local ?? (!mayLookUp || ++lookups > maxRemoteLookups ? 'not looked up' : await declaredOn(client, row))
+      local ?? (!canQueryOwners || ++lookups > maxRemoteLookups ? 'not looked up' : await declaredOn(client, row))
     const denial = local && denialOf(local.ID)
     return { node, nodeAddress, service, isInCatalog: true, declared, checks: Checks, denial, types }
   })
-  const onlyInDns = [...pending.values()].map(one => factsFromDns(one, ownOf(one.Node, one.ID), checksOf(one.ID)))
+  const onlyInDns = [...pending.values()].map(one =>
+    factsFromDns(one, localServiceOf(one.Node, one.ID), checksOf(one.ID)),
+  )
   const known = [...listed, ...onlyInDns]
   const found = new Set(known.filter(({ node }) => sameName(node, self ?? node)).map(({ service }) => service.ID))
-  const unlisted = own
+  const unlisted = localServices
     .filter(({ ID }) => !found.has(ID))
     .map(service => ({
       ...{ node: self ?? '', nodeAddress: '', service, isInCatalog: false, declared: service },
@@ -208,22 +216,25 @@ async function describeInstances(
 /** Describes an instance that only DNS has, as in an outage. `local` and `checks` apply if it is on this agent. */
 const factsFromDns = (
   { Node: node, Types: types, ...row }: SelectedInstance,
-  own: ServiceRow | undefined,
+  local: ServiceRow | undefined,
   checks: readonly CheckRow[],
 ): InstanceFacts => ({
-  ...{ node, nodeAddress: row.Address, service: own ?? { ...row, Tags: null }, checks: own ? checks : [] },
+  ...{ node, nodeAddress: row.Address, service: local ?? { ...row, Tags: null }, checks: local ? checks : [] },
   ...{ isInCatalog: true, declared: 'not looked up', denial: undefined, types },
 })
 
-const isSilent = ({ Checks }: HealthRow): boolean =>
+const isSilent = ({ Checks }: HealthServiceRow): boolean =>
   Checks.some(({ CheckID, Output }) => CheckID === serfHealthCheckId && Output === silentAgentOutput)
 
-const silentNotes = (health: readonly HealthRow[]): readonly string[] =>
+const silentNotes = (health: readonly HealthServiceRow[]): readonly string[] =>
   [...new Set(health.filter(isSilent).map(({ Node }) => Node.Node))].map(
     node => `the agent of ${node} is not in contact with a server, so the results of its checks are frozen`,
   )
 
-async function declaredOn(client: Client, { Node, Service, Checks }: HealthRow): Promise<ServiceRow | string> {
+async function declaredOn(
+  client: ApiClient,
+  { Node, Service, Checks }: HealthServiceRow,
+): Promise<ServiceRow | string> {
   if (!Checks.some(({ CheckID }) => CheckID === serfHealthCheckId))
     return 'no agent declares it; it was written to the catalog directly'
   const path = `/v1/agent/service/${encodeURIComponent(Service.ID)}`
@@ -235,18 +246,18 @@ async function declaredOn(client: Client, { Node, Service, Checks }: HealthRow):
   }
 }
 
-interface Problem {
+interface DiagnosticSummary {
   readonly Severity: string
   readonly Text: string
   readonly Origin?: string
 }
 
 /** Suggests a similar name, and lists the errors that stop this agent's files and containers from being registered. */
-async function absenceNotes(client: Client, name: string): Promise<readonly string[]> {
+async function absenceNotes(client: ApiClient, name: string): Promise<readonly string[]> {
   const [catalog, config, sources] = await Promise.all([
     optional<object>(client, '/v1/catalog/services', { stale: '' }),
-    optional<{ LastReload?: { Diagnostics: readonly Problem[] } }>(client, '/v1/agent/config'),
-    optional<readonly { Error?: string; Diagnostics: readonly Problem[] }[]>(client, '/v1/agent/sources'),
+    optional<{ LastReload?: { Diagnostics: readonly DiagnosticSummary[] } }>(client, '/v1/agent/config'),
+    optional<readonly { Error?: string; Diagnostics: readonly DiagnosticSummary[] }[]>(client, '/v1/agent/sources'),
   ])
   const similar = nearest(name, Object.keys(catalog ?? {}))
   const errors = [...(config?.LastReload?.Diagnostics ?? []), ...(sources ?? []).flatMap(one => one.Diagnostics)]

@@ -4,7 +4,7 @@ import { nameVariable, tokenSecrets } from '../../backup/consul/index.js'
 import { text } from '../../lib/data/field-values.js'
 import { MusterError } from '../../lib/errors.js'
 import { fieldsOf, isObject, objectsOf, sameData, type Fields } from '../../lib/data/plain-data.js'
-import type { Client } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { contentOf, without } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
 
@@ -13,7 +13,7 @@ import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
  * secret.
  */
 
-const rows = async (client: Client, path: string): Promise<readonly Fields[]> =>
+const rows = async (client: ApiClient, path: string): Promise<readonly Fields[]> =>
   (await client.get<readonly Fields[] | null>(path)) ?? []
 
 /** Whether a policy is built into every cluster. */
@@ -56,22 +56,22 @@ const rewrittenRules = (rules: string): string | undefined =>
 
 const policies: ImportKind = {
   title: 'policies',
-  read: async ({ client, leftOut }) => {
+  read: async ({ client, skipped }) => {
     const listed = (await rows(client, '/v1/acl/policies')).filter(policy => !isBuiltin(policy))
     const items: ImportItem[] = []
     for (const { ID } of listed) {
       const policy = await client.get<Fields>(`/v1/acl/policy/${text(ID)}`)
       const Rules = rewrittenRules(text(policy.Rules))
       if (Rules !== undefined)
-        leftOut.add('policy text', 'its effective rules are copied, without repeats and comments', text(policy.Name))
+        skipped.add('policy text', 'its effective rules are copied, without repeats and comments', text(policy.Name))
       const content = contentOf({ ...without(policy, 'ID'), ...(Rules !== undefined && { Rules }) })
       items.push({ name: text(policy.Name), id: text(ID), content })
     }
     return items
   },
-  write: async (client, wanted, existing) => {
-    if (existing === undefined) await client.put('/v1/acl/policy', {}, wanted.content)
-    else await client.put(`/v1/acl/policy/${existing.id}`, {}, withId(existing.id, wanted))
+  write: async (client, desired, existing) => {
+    if (existing === undefined) await client.put('/v1/acl/policy', {}, desired.content)
+    else await client.put(`/v1/acl/policy/${existing.id}`, {}, withId(existing.id, desired))
   },
 }
 
@@ -83,9 +83,9 @@ const roles: ImportKind = {
       id: text(role.ID),
       content: linked(without(role, 'ID')),
     })),
-  write: async (client, wanted, existing) => {
-    if (existing === undefined) await client.put('/v1/acl/role', {}, wanted.content)
-    else await client.put(`/v1/acl/role/${existing.id}`, {}, withId(existing.id, wanted))
+  write: async (client, desired, existing) => {
+    if (existing === undefined) await client.put('/v1/acl/role', {}, desired.content)
+    else await client.put(`/v1/acl/role/${existing.id}`, {}, withId(existing.id, desired))
   },
 }
 
@@ -118,9 +118,9 @@ const bindingRules: ImportKind = {
       id: text(rule.ID),
       content: contentOf({ ...without(rule, 'ID'), BindVars: { Name: nameVariable(rule.BindVars) } }),
     })),
-  write: async (client, wanted, existing) => {
-    if (existing === undefined) await client.put('/v1/acl/binding-rule', {}, wanted.content)
-    else await client.put(`/v1/acl/binding-rule/${existing.id}`, {}, withId(existing.id, wanted))
+  write: async (client, desired, existing) => {
+    if (existing === undefined) await client.put('/v1/acl/binding-rule', {}, desired.content)
+    else await client.put(`/v1/acl/binding-rule/${existing.id}`, {}, withId(existing.id, desired))
   },
 }
 
@@ -133,14 +133,14 @@ function skipReason({ AuthMethod, ExpirationTime, Rules, Legacy }: Fields, now: 
   return undefined
 }
 
-async function readTokens({ client, leftOut, now }: ImportReadContext): Promise<readonly ImportItem[]> {
+async function readTokens({ client, skipped, now }: ImportReadContext): Promise<readonly ImportItem[]> {
   const items: ImportItem[] = []
   for (const { AccessorID } of await rows(client, '/v1/acl/tokens')) {
     const accessor = text(AccessorID)
     const token = await client.get<Fields>(`/v1/acl/token/${accessor}`)
     const reason = skipReason(token, now)
     if (reason !== undefined) {
-      leftOut.add('token', reason, accessor)
+      skipped.add('token', reason, accessor)
       continue
     }
     if (text(token.SecretID) === '' || token.SecretID === '<hidden>') throw hiddenSecrets()
@@ -170,16 +170,16 @@ const tokens: ImportKind = {
   read: readTokens,
   reveals: () => [tokenSecrets],
   // Two clusters with the same initial management secret each chose an accessor for it.
-  isEquivalent: ({ content: wanted }, { content: present }) =>
-    wanted.SecretID !== undefined
-    && wanted.SecretID === present.SecretID
-    && ((isManagement(wanted) && isManagement(present))
-      || sameData(without(wanted, 'AccessorID', 'Description'), without(present, 'AccessorID', 'Description'))),
+  isEquivalent: ({ content: desired }, { content: present }) =>
+    desired.SecretID !== undefined
+    && desired.SecretID === present.SecretID
+    && ((isManagement(desired) && isManagement(present))
+      || sameData(without(desired, 'AccessorID', 'Description'), without(present, 'AccessorID', 'Description'))),
   write: async (client, { name, content }, existing) => {
     // The expiration time cannot be updated, and clusters store it with different precision, so omit it.
-    const isKept = existing?.content.ExpirationTime === content.ExpirationTime
-    const wanted = isKept ? without(content, 'ExpirationTime') : content
-    await client.put(existing === undefined ? '/v1/acl/token' : `/v1/acl/token/${name}`, {}, wanted)
+    const isUnchanged = existing?.content.ExpirationTime === content.ExpirationTime
+    const desired = isUnchanged ? without(content, 'ExpirationTime') : content
+    await client.put(existing === undefined ? '/v1/acl/token' : `/v1/acl/token/${name}`, {}, desired)
   },
 }
 
@@ -187,7 +187,7 @@ const tokens: ImportKind = {
 export const accessKinds: readonly ImportKind[] = [policies, roles, authMethods, bindingRules, tokens]
 
 /** Whether the client's token can read everything. */
-export async function canReadAll(client: Client): Promise<boolean> {
+export async function canReadAll(client: ApiClient): Promise<boolean> {
   const response = await client.request('GET', '/v1/acl/token/self')
   // 401 means that ACLs are disabled.
   if (response.status !== 200) return response.status === 401

@@ -4,12 +4,12 @@ import { text } from '../../lib/data/field-values.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { serfHealthCheckId } from '../../catalog/model/health.js'
 import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
-import { unexpected, type Client } from '../api/client.js'
+import { unexpected, type ApiClient } from '../api/client.js'
 import { contentOf, without } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
 
 /** An external node (one without an agent) with its services and checks. */
-interface Registered {
+interface ExternalNode {
   readonly node: Fields
   readonly services: readonly Fields[]
   readonly checks: readonly Fields[]
@@ -18,23 +18,25 @@ interface Registered {
 /** Regular services have no kind or the kind `typical`. */
 const isMesh = ({ Kind: kind }: Fields): boolean => !['', 'typical'].includes(text(kind))
 
-async function readNodes({ client, leftOut }: ImportReadContext): Promise<readonly ImportItem[]> {
+async function readNodes({ client, skipped }: ImportReadContext): Promise<readonly ImportItem[]> {
   const checks = grouped(await client.get<readonly Fields[]>('/v1/health/state/any'), ({ Node }) => text(Node))
-  const held: ImportItem[] = []
+  const items: ImportItem[] = []
   for (const { Node } of await client.get<readonly Fields[]>('/v1/catalog/nodes')) {
     const name = text(Node)
-    const own = checks.get(name) ?? []
-    if (own.some(({ CheckID }) => CheckID === serfHealthCheckId)) {
-      leftOut.add('node', 'managed by an agent, which registers it and its services: run muster there', name)
+    const nodeChecks = checks.get(name) ?? []
+    if (nodeChecks.some(({ CheckID }) => CheckID === serfHealthCheckId)) {
+      skipped.add('node', 'managed by an agent, which registers it and its services: run muster there', name)
       continue
     }
     const found = fieldsOf(await client.get(`/v1/catalog/node/${encodeURIComponent(name)}`))
     const services = Object.values(fieldsOf(found.Services)).map(fieldsOf)
     for (const service of services.filter(isMesh))
-      leftOut.add('service', 'service mesh data, which muster does not support', text(service.ID))
-    held.push(nodeItem({ node: fieldsOf(found.Node), services: services.filter(one => !isMesh(one)), checks: own }))
+      skipped.add('service', 'service mesh data, which muster does not support', text(service.ID))
+    items.push(
+      nodeItem({ node: fieldsOf(found.Node), services: services.filter(one => !isMesh(one)), checks: nodeChecks }),
+    )
   }
-  return held
+  return items
 }
 
 /** Sessions are not copied, so a session check is critical until the destination has its own session. */
@@ -42,7 +44,7 @@ const withoutSession = (check: Fields): Fields =>
   check.Type === 'session' ? { ...check, Status: 'critical', Output: '' } : check
 
 /** Keys the node's services and checks by ID so that their order does not affect comparison. */
-function nodeItem({ node, services, checks }: Registered): ImportItem {
+function nodeItem({ node, services, checks }: ExternalNode): ImportItem {
   const ids = new Set(['', ...services.map(({ ID }) => text(ID))])
   const name = text(node.Node)
   return {
@@ -64,25 +66,25 @@ function nodeItem({ node, services, checks }: Registered): ImportItem {
 }
 
 async function writeNode(
-  client: Client,
+  client: ApiClient,
   { name, content }: ImportItem,
-  standing: ImportItem | undefined,
+  existing: ImportItem | undefined,
 ): Promise<void> {
-  if (standing === undefined && (await hasAgent(client, name)))
+  if (existing === undefined && (await hasAgent(client, name)))
     throw new MusterError(
       'CLI_ANSWER',
       'an agent with this name runs in the destination cluster and manages the node itself',
     )
   const { Meta: meta, ...node } = fieldsOf(content.node)
-  const about = { ...node, NodeMeta: meta }
-  await client.put('/v1/catalog/register', {}, about)
+  const nodeFields = { ...node, NodeMeta: meta }
+  await client.put('/v1/catalog/register', {}, nodeFields)
   for (const service of Object.values(fieldsOf(content.services)))
-    await client.put('/v1/catalog/register', {}, { ...about, Service: service })
+    await client.put('/v1/catalog/register', {}, { ...nodeFields, Service: service })
   const checks = Object.values(fieldsOf(content.checks))
-  if (checks.length > 0) await client.put('/v1/catalog/register', {}, { ...about, Checks: checks })
+  if (checks.length > 0) await client.put('/v1/catalog/register', {}, { ...nodeFields, Checks: checks })
 }
 
-async function hasAgent(client: Client, node: string): Promise<boolean> {
+async function hasAgent(client: ApiClient, node: string): Promise<boolean> {
   const checks = await client.get<readonly Fields[]>(`/v1/health/node/${encodeURIComponent(node)}`)
   return checks.some(({ CheckID }) => CheckID === serfHealthCheckId)
 }
@@ -104,28 +106,28 @@ export const nodes: ImportKind = {
 /** Prepared queries. Those bound to a session are skipped because the session does not exist in the destination. */
 export const queries: ImportKind = {
   title: 'prepared queries',
-  read: async ({ client, leftOut }) =>
+  read: async ({ client, skipped }) =>
     (await client.get<readonly Fields[]>('/v1/query')).flatMap(query => {
       const [name, isTemplate] = [text(query.Name), text(fieldsOf(query.Template).Type) !== '']
       const problem = text(query.Session) === '' ? queryProblem(query) : 'bound to a session'
       if (problem !== undefined) {
-        leftOut.add('prepared query', problem, name)
+        skipped.add('prepared query', problem, name)
         return []
       }
       const content = contentOf(without(query, 'ID'))
-      if (query.Token === '<hidden>') leftOut.add('token of a prepared query', 'not visible to the -from token', name)
+      if (query.Token === '<hidden>') skipped.add('token of a prepared query', 'not visible to the -from token', name)
       return name === '' && !isTemplate
         ? []
         : [{ name, id: text(query.ID), content: query.Token === '<hidden>' ? without(content, 'Token') : content }]
     }),
   reveals: ({ name, content }) => [{ resource: 'query', name }, ...(text(content.Token) === '' ? [] : [tokenSecrets])],
-  write: async (client, { content }, standing) => {
-    if (standing !== undefined) await client.put(`/v1/query/${standing.id}`, {}, content)
+  write: async (client, { content }, existing) => {
+    if (existing !== undefined) await client.put(`/v1/query/${existing.id}`, {}, content)
     else await post(client, '/v1/query', content)
   },
 }
 
-async function post(client: Client, path: string, body: Fields): Promise<void> {
+async function post(client: ApiClient, path: string, body: Fields): Promise<void> {
   const response = await client.request('POST', path, {}, JSON.stringify(body))
   if (response.status !== 200) throw unexpected(response)
 }
@@ -137,16 +139,16 @@ const configKinds = [
 ]
 
 /** Reports service mesh objects, none of which are copied. Clusters without a mesh lack these endpoints. */
-export async function reportMesh({ client, leftOut }: ImportReadContext): Promise<void> {
+export async function reportMesh({ client, skipped }: ImportReadContext): Promise<void> {
   const reason = 'service mesh data, which muster does not support'
   const read = async (path: string): Promise<readonly Fields[]> => {
     const { status, body } = await client.request('GET', path)
-    if (status === 403) leftOut.add('list of the service mesh', 'the -from token cannot read it', path)
+    if (status === 403) skipped.add('list of the service mesh', 'the -from token cannot read it', path)
     return status === 200 && body.startsWith('[') ? (JSON.parse(body) as readonly Fields[]) : []
   }
   for (const { SourceName, DestinationName, Action } of await read('/v1/connect/intentions'))
-    leftOut.add('intention', reason, `${text(SourceName)} -> ${text(DestinationName)} ${text(Action)}`.trim())
+    skipped.add('intention', reason, `${text(SourceName)} -> ${text(DestinationName)} ${text(Action)}`.trim())
   for (const kind of configKinds)
     for (const { Name } of await read(`/v1/config/${kind}`))
-      leftOut.add('config entry', reason, `${kind}/${text(Name)}`)
+      skipped.add('config entry', reason, `${kind}/${text(Name)}`)
 }

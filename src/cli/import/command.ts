@@ -1,14 +1,14 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { formatSkipped } from '../../backup/consul/index.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
-import { importAll, type Outcome, type Report } from './import.js'
+import { importAll, type ImportOutcome, type ImportReport } from './import.js'
 import type { Io } from '../output/io.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'import -from=ADDRESS [options]',
   description:
     'Copies data from a Consul or muster cluster to this one: keys with their flags, external nodes with their services and checks, prepared '
@@ -38,16 +38,16 @@ export const command: Command = {
   ],
   rejectsArguments: true,
   async run(flags, io) {
-    const isTrial = flagIsSet(flags, 'plan')
+    const isDryRun = flagIsSet(flags, 'plan')
     const json = wantsJson(flags)
     const report = await importAll(
-      { from: await Client.connect(flagsOfSource(flags), io), to: await Client.connect(flags, io) },
-      { isTrial, allowUnprotected: flagIsSet(flags, 'allow-unprotected') },
+      { from: await ApiClient.connect(flagsOfSource(flags), io), to: await ApiClient.connect(flags, io) },
+      { isDryRun, allowUnprotected: flagIsSet(flags, 'allow-unprotected') },
     )
     if (json) printJson(io, reportJson(report))
-    else for (const outcome of report.outcomes) io.out(summary(outcome, isTrial))
+    else for (const outcome of report.outcomes) io.out(summary(outcome, isDryRun))
     printProblems(report, io)
-    return report.faults.length === 0 ? 0 : 1
+    return report.failures.length === 0 ? 0 : 1
   },
 }
 
@@ -70,30 +70,30 @@ function flagsOfSource(flags: ParsedFlags): ParsedFlags {
 /** Maximum number of names listed for each kind. */
 const maxNames = 20
 
-const reportJson = ({ outcomes, leftOut, faults, mayMiss }: Report): object => ({
+const reportJson = ({ outcomes, skipped, failures, mayBeIncomplete }: ImportReport): object => ({
   Kinds: outcomes.map(({ title, added, changed, same }) => ({
     Kind: title,
     Added: added,
     Replaced: changed,
     Same: same,
   })),
-  LeftOut: leftOut.all.map(({ what, why, count, names }) => ({ What: what, Why: why, Count: count, Names: names })),
-  Errors: faults.map(({ title, name, message }) => ({ Kind: title, Name: name, Error: message })),
-  MayMiss: mayMiss,
+  LeftOut: skipped.all.map(({ what, why, count, names }) => ({ What: what, Why: why, Count: count, Names: names })),
+  Errors: failures.map(({ title, name, message }) => ({ Kind: title, Name: name, Error: message })),
+  MayMiss: mayBeIncomplete,
 })
 
-function printProblems({ leftOut, faults, mayMiss }: Report, io: Io): void {
-  if (mayMiss)
+function printProblems({ skipped, failures, mayBeIncomplete }: ImportReport, io: Io): void {
+  if (mayBeIncomplete)
     io.err(
       '  note: the token for -from lacks the global-management policy; entries that it cannot read are not copied\n',
     )
-  for (const one of leftOut.all) io.err(`  left out: ${formatSkipped(one)}\n`)
-  for (const { title, name, message } of faults) io.err(`Error: ${title}: ${name}: ${message}\n`)
+  for (const one of skipped.all) io.err(`  left out: ${formatSkipped(one)}\n`)
+  for (const { title, name, message } of failures) io.err(`Error: ${title}: ${name}: ${message}\n`)
 }
 
-function summary({ title, added, changed, same }: Outcome, isTrial: boolean): string {
-  const line = `${title}: ${added.length} ${isTrial ? 'to add' : 'added'}, ${changed.length} ${isTrial ? 'to replace' : 'replaced'}, ${same} the same\n`
-  if (!isTrial) return line
+function summary({ title, added, changed, same }: ImportOutcome, isDryRun: boolean): string {
+  const line = `${title}: ${added.length} ${isDryRun ? 'to add' : 'added'}, ${changed.length} ${isDryRun ? 'to replace' : 'replaced'}, ${same} the same\n`
+  if (!isDryRun) return line
   const names = [...added.map(name => `  + ${name}\n`), ...changed.map(name => `  ~ ${name}\n`)]
   const more = names.length > maxNames ? `  and ${names.length - maxNames} more\n` : ''
   return line + names.slice(0, maxNames).join('') + more

@@ -1,6 +1,6 @@
 import { isObject, type Fields } from '../../lib/data/plain-data.js'
 
-const own: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'Origin'])
+const clusterSpecificFields: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'Origin'])
 
 /**
  * Normalizes an object for comparison across clusters. Drops indexes and empty values, which different versions omit or
@@ -9,12 +9,12 @@ const own: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 
 export const contentOf = (fields: Fields): Fields =>
   Object.fromEntries(
     Object.entries(fields).flatMap(([name, value]) => {
-      const kept = own.has(name) ? undefined : shortened(value)
-      return kept === undefined ? [] : [[name, kept]]
+      const normalized = clusterSpecificFields.has(name) ? undefined : withoutEmpty(value)
+      return normalized === undefined ? [] : [[name, normalized]]
     }),
   )
 
-function shortened(value: unknown): unknown {
+function withoutEmpty(value: unknown): unknown {
   if (value === null || value === '' || value === 0 || value === false) return undefined
   if (Array.isArray(value))
     return value.length === 0 ? undefined : value.map((item: unknown) => (isObject(item) ? contentOf(item) : item))

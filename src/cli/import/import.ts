@@ -1,7 +1,7 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { SkippedRecordList, type CopiedObject } from '../../backup/consul/index.js'
-import type { Client } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { accessKinds, canReadAll } from './acl.js'
 import { nodes, queries, reportMesh } from './catalog.js'
 import { ImportProtection } from './protection.js'
@@ -10,20 +10,20 @@ import { compareKeys, writeKeys } from './keys.js'
 
 interface ImportOptions {
   /** Compare only. */
-  readonly isTrial: boolean
+  readonly isDryRun: boolean
   /** Copy protected data even if the destination serves it without a token. */
   readonly allowUnprotected: boolean
 }
 
-interface Step {
+interface ImportStep {
   readonly kind: ImportKind
   readonly added: readonly ImportItem[]
-  readonly changed: readonly { readonly wanted: ImportItem; readonly standing: ImportItem }[]
+  readonly changed: readonly { readonly desired: ImportItem; readonly existing: ImportItem }[]
   readonly same: number
 }
 
 /** The actual or planned result for one kind. */
-export interface Outcome {
+export interface ImportOutcome {
   readonly title: string
   readonly added: readonly string[]
   readonly changed: readonly string[]
@@ -36,12 +36,12 @@ export interface WriteFailure {
   readonly message: string
 }
 
-export interface Report {
-  readonly outcomes: readonly Outcome[]
-  readonly leftOut: SkippedRecordList
-  readonly faults: readonly WriteFailure[]
+export interface ImportReport {
+  readonly outcomes: readonly ImportOutcome[]
+  readonly skipped: SkippedRecordList
+  readonly failures: readonly WriteFailure[]
   /** The source token may not be able to read everything. */
-  readonly mayMiss: boolean
+  readonly mayBeIncomplete: boolean
 }
 
 /**
@@ -49,55 +49,61 @@ export interface Report {
  * writes only what changed. Everything except KV keys is read and compared before the first write.
  * @throws MusterError CLI_ANSWER if a read fails, CLI_UNREACHABLE, IMPORT_UNPROTECTED
  */
-export async function importAll(sides: ClusterPair, { isTrial, allowUnprotected }: ImportOptions): Promise<Report> {
-  const leftOut = new SkippedRecordList()
+export async function importAll(
+  clusters: ClusterPair,
+  { isDryRun, allowUnprotected }: ImportOptions,
+): Promise<ImportReport> {
+  const skipped = new SkippedRecordList()
   const now = Date.now()
-  const mayMiss = !(await canReadAll(sides.from))
-  const steps: Step[] = []
+  const mayBeIncomplete = !(await canReadAll(clusters.from))
+  const steps: ImportStep[] = []
   const revealed: (readonly CopiedObject[])[] = []
-  const access = await sharedAccess(sides, leftOut)
+  const access = await importableAclKinds(clusters, skipped)
   for (const kind of [...access, nodes, queries]) {
-    const wanted = await read('-from', kind, () => kind.read({ client: sides.from, leftOut, now }))
+    const desired = await read('-from', kind, () => kind.read({ client: clusters.from, skipped, now }))
     const present = await read('here', kind, () =>
-      kind.read({ client: sides.to, leftOut: new SkippedRecordList(), now }),
+      kind.read({ client: clusters.to, skipped: new SkippedRecordList(), now }),
     )
-    steps.push(compare(kind, wanted, present))
-    revealed.push(wanted.flatMap(item => kind.reveals?.(item) ?? []))
+    steps.push(compare(kind, desired, present))
+    revealed.push(desired.flatMap(item => kind.reveals?.(item) ?? []))
   }
-  await reportMesh({ client: sides.from, leftOut, now })
-  const faults: WriteFailure[] = []
-  const isOpen = allowUnprotected || (await hasNoAcls(sides.from))
-  const protection = isOpen ? undefined : await ImportProtection.open(sides, revealed.flat())
+  await reportMesh({ client: clusters.from, skipped, now })
+  const failures: WriteFailure[] = []
+  const skipsProtection = allowUnprotected || (await hasNoAcls(clusters.from))
+  const protection = skipsProtection ? undefined : await ImportProtection.open(clusters, revealed.flat())
   await protection?.beforeWrites(access.length > 0)
-  if (!isTrial)
+  if (!isDryRun)
     for (const step of steps) {
-      await write(sides.to, step, faults)
+      await write(clusters.to, step, failures)
       if (step.kind === access.at(-1)) await protection?.afterAcls()
     }
-  const keys = await importKeys(sides, isTrial, leftOut, faults)
-  const refused = new Set(faults.map(({ title, name }) => `${title}\n${name}`))
+  const keys = await importKeys(clusters, isDryRun, skipped, failures)
+  const failed = new Set(failures.map(({ title, name }) => `${title}\n${name}`))
   const outcomes = [...steps.map(outcomeOf), keys].map(({ title, added, changed, same }) => {
-    const isDone = (name: string): boolean => !refused.has(`${title}\n${name}`)
+    const isDone = (name: string): boolean => !failed.has(`${title}\n${name}`)
     return { title, added: added.filter(isDone), changed: changed.filter(isDone), same }
   })
-  return { outcomes, leftOut, faults, mayMiss }
+  return { outcomes, skipped, failures, mayBeIncomplete }
 }
 
-const hasNoAcls = async (client: Client): Promise<boolean> =>
+const hasNoAcls = async (client: ApiClient): Promise<boolean> =>
   (await client.request('GET', '/v1/acl/policies')).status === 401
 
 /** Returns the ACL kinds if both clusters have ACLs enabled. If only the source does, reports them as skipped. */
-async function sharedAccess({ from, to }: ClusterPair, leftOut: SkippedRecordList): Promise<readonly ImportKind[]> {
+async function importableAclKinds(
+  { from, to }: ClusterPair,
+  skipped: SkippedRecordList,
+): Promise<readonly ImportKind[]> {
   if (await hasNoAcls(from)) return []
   if (!(await hasNoAcls(to))) return accessKinds
-  leftOut.add(
+  skipped.add(
     'list of policies, roles, tokens and auth methods',
     'ACLs are disabled in the destination: set acl.enabled and import again',
   )
   return []
 }
 
-async function read<Found>(where: string, { title }: ImportKind, run: () => Promise<Found>): Promise<Found> {
+async function read<Result>(where: string, { title }: ImportKind, run: () => Promise<Result>): Promise<Result> {
   try {
     return await run()
   } catch (cause) {
@@ -109,60 +115,62 @@ async function read<Found>(where: string, { title }: ImportKind, run: () => Prom
   }
 }
 
-function compare(kind: ImportKind, wanted: readonly ImportItem[], present: readonly ImportItem[]): Step {
-  const standing = new Map(present.map(held => [held.name, held]))
+function compare(kind: ImportKind, desired: readonly ImportItem[], present: readonly ImportItem[]): ImportStep {
+  const existing = new Map(present.map(item => [item.name, item]))
   const { isEquivalent } = kind
-  const added = wanted.filter(
-    held => !standing.has(held.name) && (isEquivalent === undefined || !present.some(one => isEquivalent(held, one))),
+  const added = desired.filter(
+    item => !existing.has(item.name) && (isEquivalent === undefined || !present.some(one => isEquivalent(item, one))),
   )
-  const changed = wanted.flatMap(held => {
-    const there = standing.get(held.name)
-    return there === undefined || sameData(there.content, held.content) ? [] : [{ wanted: held, standing: there }]
+  const changed = desired.flatMap(item => {
+    const current = existing.get(item.name)
+    return current === undefined || sameData(current.content, item.content)
+      ? []
+      : [{ desired: item, existing: current }]
   })
-  return { kind, added, changed, same: wanted.length - added.length - changed.length }
+  return { kind, added, changed, same: desired.length - added.length - changed.length }
 }
 
-const outcomeOf = ({ kind: { title }, added, changed, same }: Step): Outcome => ({
+const outcomeOf = ({ kind: { title }, added, changed, same }: ImportStep): ImportOutcome => ({
   title,
   added: added.map(({ name }) => name),
-  changed: changed.map(({ wanted: { name } }) => name),
+  changed: changed.map(({ desired: { name } }) => name),
   same,
 })
 
-async function write(to: Client, { kind, added, changed }: Step, faults: WriteFailure[]): Promise<void> {
-  const steps = [...added.map(wanted => ({ wanted, standing: undefined })), ...changed]
-  for (const { wanted, standing } of steps) {
+async function write(to: ApiClient, { kind, added, changed }: ImportStep, failures: WriteFailure[]): Promise<void> {
+  const steps = [...added.map(desired => ({ desired, existing: undefined })), ...changed]
+  for (const { desired, existing } of steps) {
     try {
-      await kind.write(to, wanted, standing)
+      await kind.write(to, desired, existing)
     } catch (error) {
       if (!(error instanceof MusterError) || error.code === 'CLI_UNREACHABLE') throw error
       const hint = error.hint === undefined ? '' : `; ${error.hint}`
-      faults.push({ title: kind.title, name: wanted.name, message: error.message + hint })
+      failures.push({ title: kind.title, name: desired.name, message: error.message + hint })
     }
   }
 }
 
 async function importKeys(
   { from, to }: ClusterPair,
-  isTrial: boolean,
-  leftOut: SkippedRecordList,
-  faults: WriteFailure[],
-): Promise<Outcome> {
+  isDryRun: boolean,
+  skipped: SkippedRecordList,
+  failures: WriteFailure[],
+): Promise<ImportOutcome> {
   const [added, changed]: [string[], string[]] = [[], []]
   let same = 0
-  for await (const found of compareKeys(from, to)) {
-    const wanted = [...found.added, ...found.changed]
-    for (const { key, session } of wanted)
+  for await (const difference of compareKeys(from, to)) {
+    const desired = [...difference.added, ...difference.changed]
+    for (const { key, session } of desired)
       if (session !== '')
-        leftOut.add('lock', 'held by a session in the source: the key is copied without the lock', key)
-    if (!isTrial)
-      await writeKeys(to, wanted, (name, error) => {
+        skipped.add('lock', 'held by a session in the source: the key is copied without the lock', key)
+    if (!isDryRun)
+      await writeKeys(to, desired, (name, error) => {
         if (error instanceof MusterError && error.code === 'CLI_UNREACHABLE') throw error
-        faults.push({ title: 'keys', name, message: errorMessage(error) })
+        failures.push({ title: 'keys', name, message: errorMessage(error) })
       })
-    added.push(...found.added.map(({ key }) => key))
-    changed.push(...found.changed.map(({ key }) => key))
-    same += found.same
+    added.push(...difference.added.map(({ key }) => key))
+    changed.push(...difference.changed.map(({ key }) => key))
+    same += difference.same
   }
   return { title: 'keys', added, changed, same }
 }

@@ -1,5 +1,5 @@
 import { kvPairs, kvWrite, type KvPair } from '../kv/keys.js'
-import { unexpected, type Client, type Query } from '../api/client.js'
+import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 
 /** The differences between two clusters for one group of keys. */
 export interface KeyDifference {
@@ -9,7 +9,7 @@ export interface KeyDifference {
 }
 
 /** @throws MusterError CLI_ANSWER, CLI_UNREACHABLE */
-export async function keyNames(client: Client, query: Query): Promise<readonly string[]> {
+export async function keyNames(client: ApiClient, query: ApiQuery): Promise<readonly string[]> {
   const response = await client.request('GET', '/v1/kv/', { keys: '', ...query })
   // 404: there are no keys.
   if (response.status === 404) return []
@@ -21,29 +21,29 @@ export async function keyNames(client: Client, query: Query): Promise<readonly s
  * Compares the KV stores of two clusters one top-level folder at a time, to limit memory use.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
-export async function* compareKeys(from: Client, to: Client): AsyncGenerator<KeyDifference> {
+export async function* compareKeys(from: ApiClient, to: ApiClient): AsyncGenerator<KeyDifference> {
   const names = await keyNames(from, { separator: '/' })
   const folders = names.filter(name => name.endsWith('/'))
   for (const folder of folders)
     yield difference(await kvPairs(from, folder, { recurse: '' }), await kvPairs(to, folder, { recurse: '' }))
   const single = names.filter(name => !name.endsWith('/'))
   for (let at = 0; at < single.length; at += concurrency) {
-    const some = single.slice(at, at + concurrency)
+    const batch = single.slice(at, at + concurrency)
     const both = await Promise.all(
-      [from, to].map(async side => (await Promise.all(some.map(name => kvPairs(side, name, {})))).flat()),
+      [from, to].map(async side => (await Promise.all(batch.map(name => kvPairs(side, name, {})))).flat()),
     )
     yield difference(both[0] ?? [], both[1] ?? [])
   }
 }
 
-function difference(wanted: readonly KvPair[], present: readonly KvPair[]): KeyDifference {
-  const standing = new Map(present.map(pair => [pair.key, pair]))
-  const added = wanted.filter(({ key }) => !standing.has(key))
-  const changed = wanted.filter(({ key, value, flags }) => {
-    const there = standing.get(key)
-    return there !== undefined && !(there.flags === flags && there.value.equals(value))
+function difference(desired: readonly KvPair[], present: readonly KvPair[]): KeyDifference {
+  const byKey = new Map(present.map(pair => [pair.key, pair]))
+  const added = desired.filter(({ key }) => !byKey.has(key))
+  const changed = desired.filter(({ key, value, flags }) => {
+    const existing = byKey.get(key)
+    return existing !== undefined && !(existing.flags === flags && existing.value.equals(value))
   })
-  return { added, changed, same: wanted.length - added.length - changed.length }
+  return { added, changed, same: desired.length - added.length - changed.length }
 }
 
 /** Number of keys read or written concurrently. */
@@ -54,17 +54,17 @@ const concurrency = 32
  * @param onError called for each write that fails
  */
 export async function writeKeys(
-  to: Client,
+  to: ApiClient,
   pairs: readonly KvPair[],
-  onFault: (key: string, error: unknown) => void,
+  onError: (key: string, error: unknown) => void,
 ): Promise<void> {
-  const left = [...pairs].reverse()
+  const pending = [...pairs].reverse()
   const work = async (): Promise<void> => {
-    for (let pair = left.pop(); pair !== undefined; pair = left.pop()) {
+    for (let pair = pending.pop(); pair !== undefined; pair = pending.pop()) {
       try {
         await kvWrite(to, 'PUT', pair.key, { flags: String(pair.flags) }, pair.value)
       } catch (error) {
-        onFault(pair.key, error)
+        onError(pair.key, error)
       }
     }
   }

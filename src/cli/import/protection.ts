@@ -9,31 +9,31 @@ import {
   type PublicFilter,
 } from '../../backup/consul/index.js'
 import { MusterError } from '../../lib/errors.js'
-import type { Client } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { keyNames } from './keys.js'
 import type { ClusterPair } from './types.js'
 
-const publicFilter = (side: 'source' | 'destination', client: Client): PublicFilter =>
-  publicAt(side, (path, body) => client.holding('').request('POST', path, {}, body))
+const publicFilter = (side: 'source' | 'destination', client: ApiClient): PublicFilter =>
+  publicAt(side, (path, body) => client.withToken('').request('POST', path, {}, body))
 
 /** Consul before 1.9 does not report its default policy, and counts as denying. */
-const allowsByDefault = async (client: Client): Promise<boolean> =>
+const allowsByDefault = async (client: ApiClient): Promise<boolean> =>
   (await client.request('GET', '/v1/status/leader')).headers['x-consul-default-acl-policy'] === 'allow'
 
 /** Stops an import whose destination would serve data to anyone that the source serves only with a token. */
 export class ImportProtection {
-  readonly #sides: ClusterPair
+  readonly #clusters: ClusterPair
   readonly #objects: readonly CopiedObject[]
 
-  private constructor(sides: ClusterPair, objects: readonly CopiedObject[]) {
-    this.#sides = sides
+  private constructor(clusters: ClusterPair, objects: readonly CopiedObject[]) {
+    this.#clusters = clusters
     this.#objects = objects
   }
 
   /** @param objects what is copied, apart from keys */
-  static async open(sides: ClusterPair, objects: readonly CopiedObject[]): Promise<ImportProtection> {
-    const keys = (await keyNames(sides.from, {})).map((name): CopiedObject => ({ resource: 'key', name }))
-    return new ImportProtection(sides, [...keys, ...objects])
+  static async open(clusters: ClusterPair, objects: readonly CopiedObject[]): Promise<ImportProtection> {
+    const keys = (await keyNames(clusters.from, {})).map((name): CopiedObject => ({ resource: 'key', name }))
+    return new ImportProtection(clusters, [...keys, ...objects])
   }
 
   /**
@@ -41,7 +41,7 @@ export class ImportProtection {
    * @throws MusterError IMPORT_UNPROTECTED
    */
   async beforeWrites(copiesAcls: boolean): Promise<void> {
-    const { from, to } = this.#sides
+    const { from, to } = this.#clusters
     const outcome = 'nothing was written'
     const destination = publicFilter('destination', to)
     if (!copiesAcls || !(await allowsByDefault(to))) return this.#assert(this.#objects, destination, outcome)
@@ -57,11 +57,11 @@ export class ImportProtection {
 
   /** @throws MusterError IMPORT_UNPROTECTED */
   afterAcls(): Promise<void> {
-    return this.#assert(this.#objects, publicFilter('destination', this.#sides.to), 'only ACL objects were written')
+    return this.#assert(this.#objects, publicFilter('destination', this.#clusters.to), 'only ACL objects were written')
   }
 
   async #assert(objects: readonly CopiedObject[], destination: PublicFilter, outcome: string): Promise<void> {
-    const exposed = await findExposed(objects, publicFilter('source', this.#sides.from), destination)
+    const exposed = await findExposed(objects, publicFilter('source', this.#clusters.from), destination)
     if (exposed.length === 0) return
     throw new MusterError(
       'IMPORT_UNPROTECTED',

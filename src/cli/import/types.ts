@@ -1,9 +1,9 @@
-import type { Client } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import type { CopiedObject, SkippedRecordList } from '../../backup/consul/index.js'
 
 export interface ClusterPair {
-  readonly from: Client
-  readonly to: Client
+  readonly from: ApiClient
+  readonly to: ApiClient
 }
 
 /** An object in a form that can be written to another cluster. */
@@ -17,8 +17,8 @@ export interface ImportItem {
 }
 
 export interface ImportReadContext {
-  readonly client: Client
-  readonly leftOut: SkippedRecordList
+  readonly client: ApiClient
+  readonly skipped: SkippedRecordList
   /** Wall-clock milliseconds. */
   readonly now: number
 }
@@ -28,14 +28,14 @@ export interface ImportKind {
   /** Plural name, used as a heading. */
   readonly title: string
   /** @throws MusterError CLI_ANSWER with the HTTP status */
-  readonly read: (reading: ImportReadContext) => Promise<readonly ImportItem[]>
+  readonly read: (context: ImportReadContext) => Promise<readonly ImportItem[]>
   /** The resources that reading the item exposes, for comparing their ACL protection in both clusters. */
   readonly reveals?: (item: ImportItem) => readonly CopiedObject[]
   /** Whether an object with another name already serves as the desired one. */
-  readonly isEquivalent?: (wanted: ImportItem, present: ImportItem) => boolean
+  readonly isEquivalent?: (desired: ImportItem, present: ImportItem) => boolean
   /**
    * Creates the object, or replaces `existing` if given.
    * @throws MusterError CLI_ANSWER
    */
-  readonly write: (client: Client, wanted: ImportItem, standing: ImportItem | undefined) => Promise<void>
+  readonly write: (client: ApiClient, desired: ImportItem, existing: ImportItem | undefined) => Promise<void>
 }

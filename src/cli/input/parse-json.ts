@@ -11,10 +11,10 @@ export function parseUserJson(text: string, parse: (text: string) => unknown = p
   try {
     return parse(text)
   } catch (cause) {
-    const fault = findJsonSyntaxError(text, { ...jsonBody, holder: 'input' })
-    if (fault === undefined) throw cause
-    if (fault === 'empty') throw new SyntaxError('the input is empty', { cause })
-    const { line, column } = new LineMap(text).place(fault.at)
-    throw new SyntaxError(`line ${line}, column ${column}: ${fault.message}`, { cause })
+    const syntaxError = findJsonSyntaxError(text, { ...jsonBody, inputName: 'input' })
+    if (syntaxError === undefined) throw cause
+    if (syntaxError === 'empty') throw new SyntaxError('the input is empty', { cause })
+    const { line, column } = new LineMap(text).position(syntaxError.at)
+    throw new SyntaxError(`line ${line}, column ${column}: ${syntaxError.message}`, { cause })
   }
 }

@@ -1,10 +1,10 @@
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { keyArgument, kvWrite } from './keys.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'kv delete [options] KEY_OR_PREFIX',
   description: 'Deletes a key, or with -recurse all keys with a prefix. Succeeds even if the key does not exist.',
   examples: [
@@ -22,12 +22,12 @@ export const command: Command = {
   ],
   async run(flags, io) {
     const key = keyArgument(flags.positional[0])
-    const fault = validateUsage(flags, key)
-    if (fault !== undefined) {
-      io.err(`${fault}\n`)
+    const usageError = validateUsage(flags, key)
+    if (usageError !== undefined) {
+      io.err(`${usageError}\n`)
       return 1
     }
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     if (flagIsSet(flags, 'recurse')) {
       await kvWrite(client, 'DELETE', key, { recurse: '' })
       io.out(`Success! Deleted keys with prefix: ${key}\n`)

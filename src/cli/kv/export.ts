@@ -1,9 +1,9 @@
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { keyArgument, kvPairs } from './keys.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'kv export [options] [PREFIX]',
   description:
     'Prints keys with their flags and base64-encoded values as JSON, for "muster kv import". Locks are not exported.',
@@ -17,7 +17,7 @@ export const command: Command = {
       io.err(`Error! Too many arguments (expected 1, got ${flags.positional.length})\n`)
       return 1
     }
-    const pairs = await kvPairs(await Client.connect(flags, io), keyArgument(flags.positional[0]), { recurse: '' })
+    const pairs = await kvPairs(await ApiClient.connect(flags, io), keyArgument(flags.positional[0]), { recurse: '' })
     // Build the JSON by hand because flags can exceed the range of a JavaScript number.
     const entries = pairs.map(
       ({ key, flags: number, value }) =>

@@ -1,12 +1,12 @@
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
-import { Client, unexpected } from '../api/client.js'
+import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { keyArgument, kvPairs, kvPath, type KvPair } from './keys.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'kv get [options] KEY_OR_PREFIX',
   description: 'Prints the raw value of a key followed by a newline, or all keys with a prefix.',
   examples: [
@@ -33,18 +33,18 @@ export const command: Command = {
   ],
   async run(flags, io) {
     const key = keyArgument(flags.positional[0])
-    const fault =
+    const usageError =
       flags.positional.length > 1
         ? `Too many arguments (expected 1, got ${flags.positional.length})`
         : key === '' && !flagIsSet(flags, 'keys') && !flagIsSet(flags, 'recurse')
           ? 'Missing KEY argument'
           : undefined
-    if (fault !== undefined) {
-      io.err(`Error! ${fault}\n`)
+    if (usageError !== undefined) {
+      io.err(`Error! ${usageError}\n`)
       return 1
     }
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     if (flagIsSet(flags, 'keys')) {
       const names = await namesBelow(client, key, flagValue(flags, 'separator') ?? '/')
       if (json) printJson(io, names)
@@ -87,7 +87,7 @@ const pairJson = (pair: KvPair): object => ({
   ModifyIndex: pair.modifyIndex,
 })
 
-async function namesBelow(client: Client, prefix: string, separator: string): Promise<readonly string[]> {
+async function namesBelow(client: ApiClient, prefix: string, separator: string): Promise<readonly string[]> {
   const response = await client.request('GET', kvPath(prefix), { keys: '', separator })
   const { status, body } = response
   if (status !== 200 && status !== 404) throw unexpected(response)
@@ -104,7 +104,7 @@ function details({ key, flags, lockIndex, session, createIndex, modifyIndex }: K
     ['ModifyIndex', modifyIndex],
     ['Session', session === '' ? '-' : session],
   ] as const
-  return `${lines.map(([name, shown]) => `${name.padEnd(width)}${shown}\n`).join('')}${'Value'.padEnd(width)}`
+  return `${lines.map(([name, text]) => `${name.padEnd(width)}${text}\n`).join('')}${'Value'.padEnd(width)}`
 }
 
 const width = 17

@@ -3,21 +3,21 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { flagValue } from '../../lib/process/flags.js'
 import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
 import { printable } from '../../lib/text/printable.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { unwrapBase64, readDataText } from '../input/data-argument.js'
 import type { Io } from '../output/io.js'
 import { keyArgument, kvWrite } from './keys.js'
 import { parseUserJson } from '../input/parse-json.js'
 
-interface Exported {
+interface ExportedKey {
   readonly key: string
   readonly flags: bigint
   readonly value: Buffer
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'kv import [options] DATA',
   description:
     'Imports the output of "muster kv export". DATA is @FILE, - for stdin, or the JSON itself. All input is parsed before the first key is written.',
@@ -47,7 +47,7 @@ export const command: Command = {
     }
     const entries = readEntries(await readDataText(argument, io), io)
     const prefix = keyArgument(flagValue(flags, 'prefix')).replace(/\/$/, '')
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     for (const { key, flags: number, value } of entries) {
       const target = prefix === '' ? key : `${prefix}/${keyArgument(key)}`
       await write(client, target, number, value)
@@ -58,7 +58,7 @@ export const command: Command = {
 }
 
 /** @throws MusterError CLI_ANSWER, CLI_UNREACHABLE; the preceding keys remain written */
-async function write(client: Client, key: string, flags: bigint, value: Buffer): Promise<void> {
+async function write(client: ApiClient, key: string, flags: bigint, value: Buffer): Promise<void> {
   try {
     await kvWrite(client, 'PUT', key, { flags: String(flags) }, value)
   } catch (cause) {
@@ -71,16 +71,16 @@ async function write(client: Client, key: string, flags: bigint, value: Buffer):
 }
 
 /** @throws MusterError CLI_DATA naming the invalid entry */
-function readEntries(source: string, io: Io): readonly Exported[] {
-  let read: unknown
+function readEntries(source: string, io: Io): readonly ExportedKey[] {
+  let parsed: unknown
   try {
-    read = parseUserJson(source)
+    parsed = parseUserJson(source)
   } catch (cause) {
     throw invalidData(errorMessage(cause), cause)
   }
-  if (!Array.isArray(read)) throw invalidData('a list of entries was expected')
+  if (!Array.isArray(parsed)) throw invalidData('a list of entries was expected')
   const ignored = new Set<string>()
-  const entries = read.map((entry: unknown, i) => {
+  const entries = parsed.map((entry: unknown, i) => {
     const { key, flags, value, ...others } = fields(entry)
     const number = readUint64(flags ?? 0)
     if (typeof key !== 'string' || key === '') throw invalidData(`entry ${i} has no key`)

@@ -1,5 +1,5 @@
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
-import { unexpected, type Client, type Query } from '../api/client.js'
+import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 
 export interface KvPair {
   readonly key: string
@@ -31,7 +31,7 @@ export const kvPath = (key: string): string =>
  * Returns the matching entries, or none for a 404.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
-export async function kvPairs(client: Client, key: string, query: Query): Promise<readonly KvPair[]> {
+export async function kvPairs(client: ApiClient, key: string, query: ApiQuery): Promise<readonly KvPair[]> {
   return (await kvQuery(client, key, query)).pairs
 }
 
@@ -40,9 +40,9 @@ export async function kvPairs(client: Client, key: string, query: Query): Promis
  * @throws as {@link kvPairs}
  */
 export async function kvQuery(
-  client: Client,
+  client: ApiClient,
   key: string,
-  query: Query,
+  query: ApiQuery,
   signal?: AbortSignal,
 ): Promise<{ readonly pairs: readonly KvPair[]; readonly index: string }> {
   const response = await client.request('GET', kvPath(key), query, undefined, signal)
@@ -52,14 +52,14 @@ export async function kvQuery(
   if (status !== 200) throw unexpected(response)
   return {
     index,
-    pairs: (parseExactly(body) as readonly KvPairJson[]).map(shown => ({
-      key: shown.Key,
-      value: Buffer.from(shown.Value ?? '', 'base64'),
-      flags: readUint64(shown.Flags) ?? 0n,
-      lockIndex: shown.LockIndex,
-      session: shown.Session ?? '',
-      createIndex: shown.CreateIndex,
-      modifyIndex: shown.ModifyIndex,
+    pairs: (parseExactly(body) as readonly KvPairJson[]).map(row => ({
+      key: row.Key,
+      value: Buffer.from(row.Value ?? '', 'base64'),
+      flags: readUint64(row.Flags) ?? 0n,
+      lockIndex: row.LockIndex,
+      session: row.Session ?? '',
+      createIndex: row.CreateIndex,
+      modifyIndex: row.ModifyIndex,
     })),
   }
 }
@@ -69,10 +69,10 @@ export async function kvQuery(
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
 export async function kvWrite(
-  client: Client,
+  client: ApiClient,
   method: 'PUT' | 'DELETE',
   key: string,
-  query: Query,
+  query: ApiQuery,
   body?: Buffer,
   signal?: AbortSignal,
 ): Promise<boolean> {

@@ -1,11 +1,11 @@
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import { Client, type Query } from '../api/client.js'
+import { ApiClient, type ApiQuery } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { unwrapBase64, readData, readDataText } from '../input/data-argument.js'
 import { keyArgument, kvWrite } from './keys.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'kv put [options] KEY [DATA]',
   description:
     'Writes a key. DATA is the value itself, @FILE to read a file, or - to read stdin. Without DATA the value is empty.',
@@ -35,9 +35,9 @@ export const command: Command = {
   async run(flags, io) {
     const [name, argument = ''] = flags.positional
     const key = keyArgument(name)
-    const fault = validateUsage(flags, key)
-    if (fault !== undefined) {
-      io.err(`Error! ${fault}\n`)
+    const usageError = validateUsage(flags, key)
+    if (usageError !== undefined) {
+      io.err(`Error! ${usageError}\n`)
       return 1
     }
     const data = flagIsSet(flags, 'base64')
@@ -47,7 +47,7 @@ export const command: Command = {
       io.err('Error! Cannot base 64 decode data\n')
       return 1
     }
-    if (await kvWrite(await Client.connect(flags, io), 'PUT', key, query(flags), data)) {
+    if (await kvWrite(await ApiClient.connect(flags, io), 'PUT', key, query(flags), data)) {
       io.out(
         flagIsSet(flags, 'acquire')
           ? `Success! Lock acquired on: ${key}\n`
@@ -63,10 +63,10 @@ export const command: Command = {
 }
 
 function validateUsage(flags: ParsedFlags, key: string): string | undefined {
-  const how = ['acquire', 'cas', 'release'].filter(name => flagIsSet(flags, name))
+  const modes = ['acquire', 'cas', 'release'].filter(name => flagIsSet(flags, name))
   if (key === '') return 'Missing KEY argument'
   if (flags.positional.length > 2) return `Too many arguments (expected 1 or 2, got ${flags.positional.length})`
-  if (how.length > 1) return `Cannot specify both -${how[0]} and -${how[1]}`
+  if (modes.length > 1) return `Cannot specify both -${modes[0]} and -${modes[1]}`
   for (const name of ['flags', 'modify-index'])
     if (!/^\d+$/.test(flagValue(flags, name) ?? '0')) return `-${name} must be a whole number`
   const locks = flagIsSet(flags, 'acquire') || flagIsSet(flags, 'release')
@@ -75,7 +75,7 @@ function validateUsage(flags: ParsedFlags, key: string): string | undefined {
     : undefined
 }
 
-function query(flags: ParsedFlags): Query {
+function query(flags: ParsedFlags): ApiQuery {
   const session = flagValue(flags, 'session')
   return {
     flags: flagValue(flags, 'flags'),

@@ -3,15 +3,15 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { failureOf, startChild } from '../child.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
 import { untilLost } from './monitor.js'
 import { Mutex } from './mutex.js'
 import { Semaphore } from './semaphore.js'
 import { createSession, type LockSession } from './session.js'
-import type { Lock } from './types.js'
+import type { DistributedLock } from './types.js'
 
 /**
  * Signals that abort the wait for the lock. While the child runs they are forwarded to it, and it decides what SIGHUP
@@ -25,7 +25,7 @@ const maxTimer = 2 ** 31 - 1
 /** Minimum timeout in milliseconds. A shorter timeout means "try once", which still takes several requests. */
 const minTimeout = 1000
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'lock [options] PREFIX PROGRAM...',
   description:
     'Runs a program while holding a lock at PREFIX/.lock in the KV store, so that only one machine (or -n machines) runs it at a time. If the lock is lost, the program receives SIGTERM. Signals sent to the command are forwarded to the program. If it has not exited 5 s after SIGTERM, SIGINT or SIGQUIT, it and its child processes receive SIGKILL and the lock is released. The locks are compatible with those of the Consul tools.',
@@ -68,8 +68,8 @@ export const command: Command = {
   ],
   runsProgram: true,
   async run(flags, io) {
-    const [path, ...words] = flags.positional
-    if (path === undefined || words.length === 0)
+    const [path, ...argv] = flags.positional
+    if (path === undefined || argv.length === 0)
       throw new MusterError('USAGE', 'Key prefix and child command must be specified')
     const prefix = cleanPrefix(path)
     const limit = Number(flagValue(flags, 'n') ?? '1')
@@ -79,19 +79,19 @@ export const command: Command = {
     if (prefix === '' && limit > 1) throw new MusterError('USAGE', 'The key prefix must not be empty with -n')
     const retries = Number(flagValue(flags, 'monitor-retry') ?? '3')
     if (retries < 0) throw new MusterError('USAGE', `Number for 'monitor-retry' must be >= 0, found ${retries}`)
-    const client = await Client.connect(flags, io)
-    const given = flagValue(flags, 'name') ?? ''
-    const name = given === '' ? `Consul lock for '${words.join(' ')}' at '${prefix}'` : given
+    const client = await ApiClient.connect(flags, io)
+    const nameFlag = flagValue(flags, 'name') ?? ''
+    const name = nameFlag === '' ? `Consul lock for '${argv.join(' ')}' at '${prefix}'` : nameFlag
     const waiting = waitSignal(flags)
     let session: LockSession | undefined
     try {
       session = await createSession(client, name, limit === 1 ? 'release' : 'delete', waiting.signal)
       const lock =
         limit === 1 ? new Mutex(client, prefix, session.id) : new Semaphore(client, prefix, session.id, limit)
-      return await runHolding(lock, session, words, { flags, io, waiting, limit, prefix, retries })
+      return await runHolding(lock, session, argv, { flags, io, waiting, limit, prefix, retries })
     } catch (error) {
       if (session !== undefined || !waiting.signal.aborted) throw error
-      return notHeld(io)
+      return reportNotAcquired(io)
     } finally {
       await session?.close().catch((error: unknown) => {
         io.err(`failed to destroy the session, which will expire: ${errorMessage(error)}\n`)
@@ -102,13 +102,13 @@ export const command: Command = {
 }
 
 /** Normalizes the prefix as Consul's tools do, so that both use the same keys: `a//b/` and `a/x/../b` become `a/b`. */
-const cleanPrefix = (given: string): string => posix.normalize(`/${given}`).replace(/^\/+|\/+$/g, '')
+const cleanPrefix = (prefix: string): string => posix.normalize(`/${prefix}`).replace(/^\/+|\/+$/g, '')
 
 interface LockWait {
   /** Aborted on timeout or on a termination signal. */
   readonly signal: AbortSignal
   /** Call it once the lock is held. */
-  held(): void
+  cancelTimeout(): void
   /** Restores default signal handling when the command finishes. */
   release(): void
 }
@@ -135,22 +135,22 @@ function waitSignal(flags: ParsedFlags): LockWait {
     timeout === undefined || timeout === 0
       ? undefined
       : setTimeout(stop, Math.min(Math.max(timeout, minTimeout), maxTimer))
-  const held = (): void => {
+  const cancelTimeout = (): void => {
     clearTimeout(timer)
   }
   const release = (): void => {
-    held()
+    cancelTimeout()
     for (const signal of stopSignals) process.off(signal, stop)
   }
-  return { signal: stopped.signal, held, release }
+  return { signal: stopped.signal, cancelTimeout, release }
 }
 
-function notHeld(io: Io): number {
+function reportNotAcquired(io: Io): number {
   io.err('Shutdown triggered or timeout during lock acquisition\n')
   return 1
 }
 
-interface Run {
+interface LockRunOptions {
   readonly flags: ParsedFlags
   readonly io: Io
   readonly waiting: LockWait
@@ -161,38 +161,38 @@ interface Run {
 }
 
 async function runHolding(
-  lock: Lock,
+  lock: DistributedLock,
   session: LockSession,
-  words: readonly string[],
-  { flags, io, waiting, limit, prefix, retries }: Run,
+  argv: readonly string[],
+  { flags, io, waiting, limit, prefix, retries }: LockRunOptions,
 ): Promise<number> {
-  const say = (text: string): void => {
+  const logVerbose = (text: string): void => {
     if (flagIsSet(flags, 'verbose')) io.out(`${text}\n`)
   }
-  say(
+  logVerbose(
     limit === 1 ? `Setting up lock at path: ${lock.key}` : `Setting up semaphore (limit ${limit}) at prefix: ${prefix}`,
   )
-  say('Attempting lock acquisition')
-  const enough = AbortSignal.any([waiting.signal, session.lost])
-  const taken = await acquired(lock, enough)
+  logVerbose('Attempting lock acquisition')
+  const cancelled = AbortSignal.any([waiting.signal, session.lost])
+  const isAcquired = await tryAcquire(lock, cancelled)
   // The lock may be acquired just after a termination signal. Do not start the child, since it would miss that signal.
-  if (!taken || enough.aborted) {
-    if (taken) await lock.release()
-    await cleanUp(lock, say)
-    return notHeld(io)
+  if (!isAcquired || cancelled.aborted) {
+    if (isAcquired) await lock.release()
+    await cleanUp(lock, logVerbose)
+    return reportNotAcquired(io)
   }
-  waiting.held()
+  waiting.cancelTimeout()
   const finished = new AbortController()
   const lost = untilLost(lock, retries, AbortSignal.any([finished.signal, session.lost])).then(
     result => result || session.lost.aborted,
   )
-  say('Starting handler')
-  const child = startChild(words, {
+  logVerbose('Starting handler')
+  const child = startChild(argv, {
     shell: flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell'),
     inheritInput: flagIsSet(flags, 'pass-stdin'),
     env: { ...io.env, CONSUL_LOCK_HELD: 'true' },
   })
-  const first = await Promise.race([child.ended, lost.then(() => 'lost' as const)])
+  const first = await Promise.race([child.exited, lost.then(() => 'lost' as const)])
   if (first === 'lost') {
     io.err('Lock lost, killing child\n')
     await child.stop()
@@ -201,14 +201,14 @@ async function runHolding(
   finished.abort()
   const failure = failureOf(first)
   if (failure !== undefined) io.err(`Error running handler: ${failure}\n`)
-  say('Child terminated, releasing lock')
+  logVerbose('Child terminated, releasing lock')
   await lock.release()
-  await cleanUp(lock, say)
+  await cleanUp(lock, logVerbose)
   // A child that was signaled to stop does not count as failed, whatever its exit status.
-  return failure !== undefined && !child.wasTold() && flagIsSet(flags, 'child-exit-code') ? 2 : 0
+  return failure !== undefined && !child.wasTerminated() && flagIsSet(flags, 'child-exit-code') ? 2 : 0
 }
 
-async function acquired(lock: Lock, signal: AbortSignal): Promise<boolean> {
+async function tryAcquire(lock: DistributedLock, signal: AbortSignal): Promise<boolean> {
   try {
     return await lock.acquire(signal)
   } catch (error) {
@@ -217,6 +217,6 @@ async function acquired(lock: Lock, signal: AbortSignal): Promise<boolean> {
   }
 }
 
-async function cleanUp(lock: Lock, say: (text: string) => void): Promise<void> {
-  say((await lock.cleanup()) ? 'Cleanup succeeded' : 'Cleanup aborted, lock in use')
+async function cleanUp(lock: DistributedLock, logVerbose: (text: string) => void): Promise<void> {
+  logVerbose((await lock.cleanup()) ? 'Cleanup succeeded' : 'Cleanup aborted, lock in use')
 }

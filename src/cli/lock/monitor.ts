@@ -3,22 +3,22 @@ import { MusterError } from '../../lib/errors.js'
 import { limitedSignal } from '../../lib/async/limited-signal.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
-import { responseTimeout, blockingWait, type Lock } from './types.js'
+import { responseTimeout, blockingWait, type DistributedLock } from './types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 
 /** All values are in milliseconds. */
 export interface MonitorTimes {
-  readonly pause: number
+  readonly retryDelay: number
   /** Timeout for a non-blocking query. */
-  readonly answer: number
+  readonly requestTimeout: number
   /** Timeout for a blocking query. Servers add up to 1/16 of the wait time as jitter. */
-  readonly change: number
+  readonly blockingTimeout: number
 }
 
 const defaultTimes: MonitorTimes = {
-  pause: 1000,
-  answer: responseTimeout,
-  change: Math.ceil(((parseDuration(blockingWait) ?? 0) * 17) / 16) + responseTimeout,
+  retryDelay: 1000,
+  requestTimeout: responseTimeout,
+  blockingTimeout: Math.ceil(((parseDuration(blockingWait) ?? 0) * 17) / 16) + responseTimeout,
 }
 
 /**
@@ -26,7 +26,7 @@ const defaultTimes: MonitorTimes = {
  * false if `signal` is aborted.
  */
 export async function untilLost(
-  lock: Pick<Lock, 'isHeld'>,
+  lock: Pick<DistributedLock, 'isHeld'>,
   retries: number,
   signal: AbortSignal,
   times: MonitorTimes = defaultTimes,
@@ -36,17 +36,17 @@ export async function untilLost(
   const pacer = new PollPacer(commandClock)
   while (!signal.aborted) {
     await pacer.next(index, signal)
-    const limited = limitedSignal(signal, index === '' ? times.answer : times.change)
+    const limited = limitedSignal(signal, index === '' ? times.requestTimeout : times.blockingTimeout)
     try {
-      const now = await lock.isHeld(index, limited.signal).finally(limited.release)
-      if (!now.held) return true
-      index = now.index
+      const state = await lock.isHeld(index, limited.signal).finally(limited.release)
+      if (!state.held) return true
+      index = state.index
       failures = 0
     } catch (error) {
       if (signal.aborted) return false
       if (!(error instanceof MusterError) || ++failures > retries) return true
       index = ''
-      await pause(commandClock, times.pause, signal)
+      await pause(commandClock, times.retryDelay, signal)
     }
   }
   return false

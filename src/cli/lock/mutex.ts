@@ -1,21 +1,21 @@
 import { MusterError } from '../../lib/errors.js'
-import type { Client } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { kvQuery, kvWrite, type KvPair } from '../kv/keys.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
-import { delayedRetry, responseDeadline, blockingWait, type Lock } from './types.js'
+import { lockRetryMs, responseDeadline, blockingWait, type DistributedLock } from './types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 
 /** The KV flags value that identifies a lock key to all Consul tools. */
 const lockFlags = 3304740253564472344n
 
 /** An exclusive lock: the holder's session acquires the key. */
-export class Mutex implements Lock {
+export class Mutex implements DistributedLock {
   readonly key: string
-  readonly #client: Client
+  readonly #client: ApiClient
   readonly #session: string
 
-  constructor(client: Client, prefix: string, session: string) {
+  constructor(client: ApiClient, prefix: string, session: string) {
     this.#client = client
     this.key = prefix === '' ? '.lock' : `${prefix}/.lock`
     this.#session = session
@@ -26,11 +26,11 @@ export class Mutex implements Lock {
     const pacer = new PollPacer(commandClock)
     while (!signal.aborted) {
       await pacer.next(index, signal)
-      const { pair, now } = await this.#read(index, signal)
+      const { pair, lastIndex } = await this.#read(index, signal)
       this.#assertLockKey(pair)
       if (pair?.session === this.#session) return true
       if (pair !== undefined && pair.session !== '') {
-        index = now
+        index = lastIndex
         continue
       }
       if (
@@ -45,14 +45,14 @@ export class Mutex implements Lock {
       )
         return true
       index = ''
-      await pause(commandClock, delayedRetry, signal)
+      await pause(commandClock, lockRetryMs, signal)
     }
     return false
   }
 
   async isHeld(index: string, signal: AbortSignal): Promise<{ held: boolean; index: string }> {
-    const { pair, now } = await this.#read(index, signal)
-    return { held: pair?.session === this.#session, index: now }
+    const { pair, lastIndex } = await this.#read(index, signal)
+    return { held: pair?.session === this.#session, index: lastIndex }
   }
 
   async release(): Promise<void> {
@@ -75,10 +75,10 @@ export class Mutex implements Lock {
   }
 
   /** Reads the key. With an `index`, blocks until it changes. */
-  async #read(index: string, signal: AbortSignal): Promise<{ pair: KvPair | undefined; now: string }> {
+  async #read(index: string, signal: AbortSignal): Promise<{ pair: KvPair | undefined; lastIndex: string }> {
     const parameters = { consistent: '', ...(index !== '' && { index, wait: blockingWait }) }
-    const { pairs, index: now } = await kvQuery(this.#client, this.key, parameters, signal)
-    return { pair: pairs[0], now }
+    const { pairs, index: lastIndex } = await kvQuery(this.#client, this.key, parameters, signal)
+    return { pair: pairs[0], lastIndex }
   }
 
   #assertLockKey(pair: KvPair | undefined): void {

@@ -1,9 +1,9 @@
 import { MusterError } from '../../lib/errors.js'
-import type { Client } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 import { kvQuery, kvWrite, type KvPair } from '../kv/keys.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
-import { delayedRetry, responseDeadline, blockingWait, type Lock } from './types.js'
+import { lockRetryMs, responseDeadline, blockingWait, type DistributedLock } from './types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 
 /** The KV flags value that identifies semaphore keys to all Consul tools. */
@@ -17,9 +17,9 @@ interface Slots {
 
 interface SemaphoreState {
   readonly index: string
-  readonly places: Slots
+  readonly slots: Slots
   /** ModifyIndex of the coordination key, or 0 if it does not exist. */
-  readonly modified: number
+  readonly modifyIndex: number
   /** Sessions that hold or wait for a slot, each with its own key. */
   readonly contenders: ReadonlySet<string>
 }
@@ -28,14 +28,14 @@ interface SemaphoreState {
  * A lock with several holders. Each contender has its own key under the prefix, and a coordination key lists the
  * holders.
  */
-export class Semaphore implements Lock {
+export class Semaphore implements DistributedLock {
   readonly key: string
-  readonly #client: Client
+  readonly #client: ApiClient
   readonly #prefix: string
   readonly #session: string
   readonly #limit: number
 
-  constructor(client: Client, prefix: string, session: string, limit: number) {
+  constructor(client: ApiClient, prefix: string, session: string, limit: number) {
     this.#client = client
     this.#prefix = prefix
     this.key = `${prefix}/.lock`
@@ -48,67 +48,67 @@ export class Semaphore implements Lock {
       !(await kvWrite(
         this.#client,
         'PUT',
-        this.#own,
+        this.#contenderKey,
         { acquire: this.#session, flags: String(semaphoreFlags) },
         undefined,
         responseDeadline(),
       ))
     ) {
-      throw new MusterError('LOCK_FAILED', `the key ${this.#own} could not be taken for the session`)
+      throw new MusterError('LOCK_FAILED', `the key ${this.#contenderKey} could not be taken for the session`)
     }
     let index = ''
     const pacer = new PollPacer(commandClock)
     while (!signal.aborted) {
       await pacer.next(index, signal)
-      const seen = await this.#read(index, signal)
-      const holders = liveHolders(seen)
+      const state = await this.#read(index, signal)
+      const holders = liveHolders(state)
       if (holders.includes(this.#session)) return true
       if (holders.length >= this.#limit) {
-        index = seen.index
+        index = state.index
         continue
       }
-      if (await this.#write([...holders, this.#session], seen.modified)) return true
+      if (await this.#write([...holders, this.#session], state.modifyIndex)) return true
       index = ''
-      await pause(commandClock, delayedRetry / 10, signal)
+      await pause(commandClock, lockRetryMs / 10, signal)
     }
     return false
   }
 
   async isHeld(index: string, signal: AbortSignal): Promise<{ held: boolean; index: string }> {
-    const seen = await this.#read(index, signal)
-    return { held: liveHolders(seen).includes(this.#session), index: seen.index }
+    const state = await this.#read(index, signal)
+    return { held: liveHolders(state).includes(this.#session), index: state.index }
   }
 
   async release(): Promise<void> {
     for (;;) {
-      const seen = await this.#read('', responseDeadline())
-      const holders = liveHolders(seen)
+      const state = await this.#read('', responseDeadline())
+      const holders = liveHolders(state)
       if (
         !holders.includes(this.#session)
         || (await this.#write(
           holders.filter(id => id !== this.#session),
-          seen.modified,
+          state.modifyIndex,
         ))
       )
         break
-      await pause(commandClock, delayedRetry / 10)
+      await pause(commandClock, lockRetryMs / 10)
     }
-    await kvWrite(this.#client, 'DELETE', this.#own, {}, undefined, responseDeadline())
+    await kvWrite(this.#client, 'DELETE', this.#contenderKey, {}, undefined, responseDeadline())
   }
 
   async cleanup(): Promise<boolean> {
-    const seen = await this.#read('', responseDeadline())
-    if (seen.modified === 0) return true
-    if (liveHolders(seen).length > 0) return false
-    return kvWrite(this.#client, 'DELETE', this.key, { cas: String(seen.modified) }, undefined, responseDeadline())
+    const state = await this.#read('', responseDeadline())
+    if (state.modifyIndex === 0) return true
+    if (liveHolders(state).length > 0) return false
+    return kvWrite(this.#client, 'DELETE', this.key, { cas: String(state.modifyIndex) }, undefined, responseDeadline())
   }
 
-  get #own(): string {
+  get #contenderKey(): string {
     return `${this.#prefix}/${this.#session}`
   }
 
   async #read(index: string, signal: AbortSignal): Promise<SemaphoreState> {
-    const { pairs, index: now } = await kvQuery(
+    const { pairs, index: lastIndex } = await kvQuery(
       this.#client,
       `${this.#prefix}/`,
       {
@@ -121,10 +121,10 @@ export class Semaphore implements Lock {
     const pair = pairs.find(({ key }) => key === this.key)
     // Any key that a session holds under the prefix proves that it is alive, since not every client uses its own key.
     const contenders = new Set(pairs.filter(({ session }) => session !== '').map(({ session }) => session))
-    return { index: now, places: this.#slots(pair), modified: pair?.modifyIndex ?? 0, contenders }
+    return { index: lastIndex, slots: this.#readSlots(pair), modifyIndex: pair?.modifyIndex ?? 0, contenders }
   }
 
-  #slots(pair: KvPair | undefined): Slots {
+  #readSlots(pair: KvPair | undefined): Slots {
     if (pair === undefined) return { Limit: this.#limit, Holders: {} }
     if (pair.flags !== semaphoreFlags) {
       throw new MusterError('LOCK_FOREIGN', `Existing key does not match semaphore use: ${this.key}`, {
@@ -132,44 +132,44 @@ export class Semaphore implements Lock {
       })
     }
     if (pair.value.length === 0) return { Limit: this.#limit, Holders: {} }
-    const places = parseSlots(pair.value)
-    if (places === undefined)
+    const slots = parseSlots(pair.value)
+    if (slots === undefined)
       throw new MusterError('LOCK_FOREIGN', `${this.key} does not contain valid semaphore data`, {
         hint: 'choose another prefix, or delete that key',
       })
-    if (places.Limit !== this.#limit) {
-      throw new MusterError('LOCK_LIMIT', `Semaphore limit conflict (lock: ${places.Limit}, local: ${this.#limit})`, {
-        hint: `use -n=${places.Limit}, or choose another prefix`,
+    if (slots.Limit !== this.#limit) {
+      throw new MusterError('LOCK_LIMIT', `Semaphore limit conflict (lock: ${slots.Limit}, local: ${this.#limit})`, {
+        hint: `use -n=${slots.Limit}, or choose another prefix`,
       })
     }
-    return places
+    return slots
   }
 
-  #write(holders: readonly string[], modified: number): Promise<boolean> {
-    const places: Slots = { Limit: this.#limit, Holders: Object.fromEntries(holders.map(id => [id, true])) }
+  #write(holders: readonly string[], modifyIndex: number): Promise<boolean> {
+    const slots: Slots = { Limit: this.#limit, Holders: Object.fromEntries(holders.map(id => [id, true])) }
     return kvWrite(
       this.#client,
       'PUT',
       this.key,
-      { cas: String(modified), flags: String(semaphoreFlags) },
-      Buffer.from(JSON.stringify(places)),
+      { cas: String(modifyIndex), flags: String(semaphoreFlags) },
+      Buffer.from(JSON.stringify(slots)),
       responseDeadline(),
     )
   }
 }
 
 /** Returns the holders whose sessions are alive. A contender key disappears with its session. */
-const liveHolders = ({ places, contenders }: SemaphoreState): string[] =>
-  Object.keys(places.Holders).filter(id => contenders.has(id))
+const liveHolders = ({ slots, contenders }: SemaphoreState): string[] =>
+  Object.keys(slots.Holders).filter(id => contenders.has(id))
 
 function parseSlots(value: Buffer): Slots | undefined {
   try {
-    const places: unknown = JSON.parse(value.toString('utf8'))
-    if (typeof places !== 'object' || places === null || !('Limit' in places) || typeof places.Limit !== 'number')
+    const slots: unknown = JSON.parse(value.toString('utf8'))
+    if (typeof slots !== 'object' || slots === null || !('Limit' in slots) || typeof slots.Limit !== 'number')
       return undefined
-    const holders = 'Holders' in places ? places.Holders : {}
+    const holders = 'Holders' in slots ? slots.Holders : {}
     if (typeof holders !== 'object') return undefined
-    return { Limit: places.Limit, Holders: Object.fromEntries(Object.keys(holders ?? {}).map(id => [id, true])) }
+    return { Limit: slots.Limit, Holders: Object.fromEntries(Object.keys(holders ?? {}).map(id => [id, true])) }
   } catch {
     return undefined
   }

@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { unexpected, type Client } from '../api/client.js'
+import { unexpected, type ApiClient } from '../api/client.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { sameName } from '../../lib/text/same-name.js'
@@ -22,13 +22,13 @@ export interface LockSession {
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE (also if `signal` is aborted), CLI_NO_SERVER
  */
 export async function createSession(
-  client: Client,
+  client: ApiClient,
   name: string,
   behavior: 'release' | 'delete',
-  enough: AbortSignal,
+  signal: AbortSignal,
 ): Promise<LockSession> {
-  const wanted = { Name: name, TTL: `${ttl}s`, Behavior: behavior, ...(await remoteNodeBinding(client, enough)) }
-  const response = await client.request('PUT', '/v1/session/create', {}, JSON.stringify(wanted), enough)
+  const body = { Name: name, TTL: `${ttl}s`, Behavior: behavior, ...(await remoteNodeBinding(client, signal)) }
+  const response = await client.request('PUT', '/v1/session/create', {}, JSON.stringify(body), signal)
   if (response.status !== 200) throw unexpected(response)
   const { ID: id } = JSON.parse(response.body) as { ID: string }
   const lost = new AbortController()
@@ -51,21 +51,21 @@ export async function createSession(
  * server there, without node checks, because renewals already show that the holder is alive.
  */
 async function remoteNodeBinding(
-  client: Client,
-  enough: AbortSignal,
+  client: ApiClient,
+  signal: AbortSignal,
 ): Promise<{ readonly Node?: string; readonly NodeChecks?: readonly string[] }> {
   const { datacenter } = client
   if (datacenter === '') return {}
   const { Config } = await client.get<{ readonly Config: { readonly Datacenter: string } }>(
     '/v1/agent/self',
     {},
-    enough,
+    signal,
   )
   if (sameName(datacenter, Config.Datacenter)) return {}
   const [server] = await client.get<readonly { readonly Node: { readonly Node: string } }[]>(
     '/v1/health/service/consul',
     { passing: '' },
-    enough,
+    signal,
   )
   if (server === undefined) {
     throw new MusterError('CLI_NO_SERVER', `no server of datacenter "${datacenter}" is healthy`, {
@@ -76,7 +76,7 @@ async function remoteNodeBinding(
 }
 
 /** Retries a failed renewal every second. The session survives if one succeeds within the TTL. */
-async function renew(client: Client, id: string, lost: AbortController, closing: AbortSignal): Promise<void> {
+async function renew(client: ApiClient, id: string, lost: AbortController, closing: AbortSignal): Promise<void> {
   for (let wait = ttl * 500; ;) {
     await pause(commandClock, wait, closing)
     if (closing.aborted) return

@@ -1,5 +1,5 @@
 /** A mutex or semaphore in the KV store, in the format that Consul's tools use. */
-export interface Lock {
+export interface DistributedLock {
   /** The key whose session holds the lock. */
   readonly key: string
   /**
@@ -26,4 +26,4 @@ export const responseTimeout = 10_000
 export const responseDeadline = (): AbortSignal => AbortSignal.timeout(responseTimeout)
 
 /** Delay before retrying a lock that is free but cannot be acquired because of the lock delay. */
-export const delayedRetry = 1000
+export const lockRetryMs = 1000

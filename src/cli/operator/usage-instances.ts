@@ -1,12 +1,12 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
 
-interface Counts {
+interface UsageCounts {
   readonly Nodes: number
   readonly Services: number
   readonly ServiceInstances: number
@@ -14,7 +14,7 @@ interface Counts {
   readonly ConnectServiceInstances: Readonly<Record<string, number>>
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'operator usage instances [options]',
   description: 'Counts the nodes, the services and their instances in the catalog.',
   examples: [
@@ -32,8 +32,8 @@ export const command: Command = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const columns = Object.entries(columnsOf(flags))
-    const client = await Client.connect(flags, io)
-    const { Usage: usage } = await client.get<{ readonly Usage: Readonly<Record<string, Counts>> }>(
+    const client = await ApiClient.connect(flags, io)
+    const { Usage: usage } = await client.get<{ readonly Usage: Readonly<Record<string, UsageCounts>> }>(
       '/v1/operator/usage',
       {
         global: flagIsSet(flags, 'all-datacenters') ? 'true' : undefined,
@@ -49,7 +49,7 @@ export const command: Command = {
   },
 }
 
-function columnsOf(flags: ParsedFlags): Readonly<Record<string, (counts: Counts) => number>> {
+function columnsOf(flags: ParsedFlags): Readonly<Record<string, (counts: UsageCounts) => number>> {
   const [billable, connect] = [flagIsSet(flags, 'billable'), flagIsSet(flags, 'connect')]
   if (billable && connect) throw new MusterError('USAGE', 'Cannot specify both -billable and -connect flags')
   if (billable) return { 'Billable service instances': counts => counts.BillableServiceInstances }

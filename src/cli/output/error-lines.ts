@@ -1,7 +1,7 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
 
 /** Formats an error: one line with the attempted action and the message, then the hint, if any. */
-export function errorLines(tried: string, error: unknown): string {
+export function errorLines(prefix: string, error: unknown): string {
   const hint = error instanceof MusterError && error.hint !== undefined ? `  ${error.hint}\n` : ''
-  return `${tried}: ${errorMessage(error)}\n${hint}`
+  return `${prefix}: ${errorMessage(error)}\n${hint}`
 }

@@ -1,4 +1,4 @@
-import type { Command, CommandEntry } from '../command.js'
+import type { CliCommand, CommandEntry } from '../command.js'
 import { commands, tasks } from '../commands.js'
 import { flagUsage } from './flag-usage.js'
 import { similarNames } from './similar-names.js'
@@ -24,7 +24,7 @@ export function groupHelp(group: string): string {
   return `Usage: muster ${group} COMMAND [options]\n\nCommands:\n${summaries(members)}`
 }
 
-export function commandHelp(command: Command): string {
+export function commandHelp(command: CliCommand): string {
   const parts = [`Usage: muster ${command.usage}\n`, `${command.description}\n`]
   if (command.examples.length > 0) {
     parts.push(`Examples:\n${indent(table(command.examples.map(([line, meaning]) => [line, meaning])))}`)

@@ -5,10 +5,11 @@ const codes = { green: 32, yellow: 33, red: 31, dim: 90 } as const
 export type Style = keyof typeof codes
 
 /** Placeholder for ESC until the text is written. It is random so that user input cannot inject colors. */
-const ownEscape = `\u0000${Math.random()}`
+const escapePlaceholder = `\u0000${Math.random()}`
 
 /** Marks a string with a style, which {@link renderText} converts to terminal colors. */
-export const styled = (style: Style, text: string): string => `${ownEscape}[${codes[style]}m${text}${ownEscape}[0m`
+export const styled = (style: Style, text: string): string =>
+  `${escapePlaceholder}[${codes[style]}m${text}${escapePlaceholder}[0m`
 
 /** Prepares text for output: escapes control characters, except those added by {@link styled}. */
-export const renderText = (text: string): string => text.split(ownEscape).map(printableLines).join('\u001b')
+export const renderText = (text: string): string => text.split(escapePlaceholder).map(printableLines).join('\u001b')

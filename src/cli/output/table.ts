@@ -14,9 +14,9 @@ export interface TableLayout {
 }
 
 /** Minimum column widths. In a narrower terminal, lines wrap instead of being truncated further. */
-const narrowest = { last: 24, other: 8 }
+const minWidths = { last: 24, other: 8 }
 const gap = '  '
-const mark = '…'
+const ellipsis = '…'
 
 /**
  * Formats left-aligned columns separated by two spaces, with a newline after each row. Control characters are escaped
@@ -32,10 +32,10 @@ export function table(rows: readonly (readonly string[])[], { width, style }: Ta
           .map((cell, x) => {
             const last = x === row.length - 1
             const max = widths[x] ?? 0
-            const text = last && width === undefined ? cell : cut(cell, max)
-            const look = style?.(y, x, cell)
+            const text = last && width === undefined ? cell : truncate(cell, max)
+            const cellStyle = style?.(y, x, cell)
             return (
-              (look === undefined || text === '' ? text : styled(look, text))
+              (cellStyle === undefined || text === '' ? text : styled(cellStyle, text))
               + (last ? '' : ' '.repeat(max - text.length))
             )
           })
@@ -64,18 +64,18 @@ function fitted(natural: readonly number[], width: number | undefined): readonly
     widths[column] = (widths[column] ?? 0) - by
     excess -= by
   }
-  shrink(last, narrowest.last)
+  shrink(last, minWidths.last)
   while (excess > 0) {
     const others = widths.slice(0, last)
     const [widest = 0, next = 0] = others.toSorted((a, b) => b - a)
-    if (widest <= narrowest.other) break
+    if (widest <= minWidths.other) break
     // Shrink to the width of the next widest column, or by one if they are equal.
-    shrink(others.indexOf(widest), Math.max(narrowest.other, Math.min(widest - 1, next)))
+    shrink(others.indexOf(widest), Math.max(minWidths.other, Math.min(widest - 1, next)))
   }
   return widths
 }
 
-const cut = (text: string, max: number): string => (text.length <= max ? text : text.slice(0, max - 1) + mark)
+const truncate = (text: string, max: number): string => (text.length <= max ? text : text.slice(0, max - 1) + ellipsis)
 
 const statusStyles: ReadonlyMap<string, Style> = new Map([
   ['passing', 'green'],

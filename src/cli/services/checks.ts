@@ -3,16 +3,16 @@ import { MusterError } from '../../lib/errors.js'
 import { isCheckStatus } from '../../catalog/model/health.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { age, checkText, type CheckRow } from './check-lines.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { statusLayout, table } from '../output/table.js'
 
 const severity: readonly string[] = ['critical', 'warning', 'passing']
 const statusColumn = 3
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'checks [options]',
   description:
     'Lists the checks in the catalog, worst first: node, service, status, time since the last status change, and the first line of output.',
@@ -42,7 +42,7 @@ export const command: Command = {
       throw new MusterError('USAGE', `-state: "${state}" is not a valid check status`, {
         hint: 'write any, passing, warning or critical',
       })
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const checks = (
       await client.get<readonly CheckRow[]>(`/v1/health/state/${state}`, { filter: flagValue(flags, 'filter') })
     ).toSorted(worstFirst)

@@ -2,9 +2,9 @@ import { expandEnvFlag } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagValue } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
 import { servicesInFiles } from './service-files.js'
 
@@ -21,7 +21,7 @@ interface Node {
 interface Services {
   readonly Services: readonly { readonly ID: string; readonly Service: string }[] | null
 }
-interface Check {
+interface NodeCheckRow {
   readonly CheckID: string
   readonly Status: string
 }
@@ -33,7 +33,7 @@ const concurrency = 16
  * Returns the nodes that have a service with this ID. Queries every node because IDs are unique only per node.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
-async function serviceOwners(client: Client, id: string): Promise<readonly ServiceOwner[]> {
+async function serviceOwners(client: ApiClient, id: string): Promise<readonly ServiceOwner[]> {
   const nodes = (await client.get<Node[]>('/v1/catalog/nodes')).map(({ Node }) => Node)
   const owners: ServiceOwner[] = []
   const work = async (): Promise<void> => {
@@ -46,20 +46,20 @@ async function serviceOwners(client: Client, id: string): Promise<readonly Servi
   return owners.sort((a, b) => (a.node < b.node ? -1 : 1))
 }
 
-async function serviceOn(client: Client, node: string, id: string): Promise<string | undefined> {
+async function serviceOn(client: ApiClient, node: string, id: string): Promise<string | undefined> {
   const found = await client.get<Services | null>(`/v1/catalog/node-services/${encodeURIComponent(node)}`, {
     filter: `ID == ${JSON.stringify(id)}`,
   })
   return found?.Services?.find(({ ID }) => ID === id)?.Service
 }
 
-async function agentOf(client: Client, node: string): Promise<ServiceOwner['agent']> {
-  const checks = await client.get<Check[]>(`/v1/health/node/${encodeURIComponent(node)}`)
+async function agentOf(client: ApiClient, node: string): Promise<ServiceOwner['agent']> {
+  const checks = await client.get<NodeCheckRow[]>(`/v1/health/node/${encodeURIComponent(node)}`)
   const liveness = checks.find(({ CheckID }) => CheckID === 'serfHealth')
   return liveness === undefined ? 'none' : liveness.Status === 'critical' ? 'failed' : 'live'
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'services deregister [options] [FILE...]',
   description:
     'Deregisters services by ID or from definition files. Looks on the agent first, then on the only other node that has the service. A service declared in a configuration file of its agent returns on the next reload; remove the file instead.',
@@ -87,7 +87,7 @@ export const command: Command = {
       throw new MusterError('USAGE', 'Service deregistration requires at least one argument or flags.')
     if (id !== '' && flags.positional.length > 0) throw new MusterError('USAGE', 'Cannot specify both -id and files')
     const ids = id !== '' ? [id] : (await servicesInFiles(flags, io)).map(service => service.id)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const services = await client.get<Record<string, unknown>>('/v1/agent/services')
     let code = 0
     for (const one of ids) {
@@ -102,7 +102,7 @@ export const command: Command = {
 }
 
 /** Deregisters through the agent on `node`, or through the target agent if `node` is undefined. */
-async function deregister(client: Client, io: Io, id: string, node: string | undefined): Promise<true> {
+async function deregister(client: ApiClient, io: Io, id: string, node: string | undefined): Promise<true> {
   const { headers } = await client.put(`/v1/agent/service/deregister/${encodeURIComponent(id)}`, { node })
   io.out(`Deregistered service: ${id}\n`)
   if (node !== undefined) io.err(`  it belonged to node ${node}\n`)
@@ -115,14 +115,19 @@ async function deregister(client: Client, io: Io, id: string, node: string | und
  * Finds the node that has the service and deregisters it there. Returns false if several nodes have it or the node's
  * agent has failed.
  */
-async function deregisterOnOwner(client: Client, io: Io, id: string, wanted: string | undefined): Promise<boolean> {
+async function deregisterOnOwner(
+  client: ApiClient,
+  io: Io,
+  id: string,
+  nodeName: string | undefined,
+): Promise<boolean> {
   const all = await serviceOwners(client, id)
-  const owners = wanted === undefined ? all : all.filter(({ node }) => sameName(node, wanted))
+  const owners = nodeName === undefined ? all : all.filter(({ node }) => sameName(node, nodeName))
   const [owner] = owners
   if (owner === undefined) {
     // Deregistering twice succeeds, as in Consul.
     await deregister(client, io, id, undefined)
-    io.err(`  note: ${wanted === undefined ? 'no node' : `node ${wanted}`} has a service "${id}"\n`)
+    io.err(`  note: ${nodeName === undefined ? 'no node' : `node ${nodeName}`} has a service "${id}"\n`)
     return true
   }
   if (owners.length > 1) {
@@ -144,10 +149,10 @@ async function deregisterOnOwner(client: Client, io: Io, id: string, wanted: str
   return true
 }
 
-const words: Readonly<Record<ServiceOwner['agent'], string>> = {
+const agentNotes: Readonly<Record<ServiceOwner['agent'], string>> = {
   live: '',
   failed: ' (its agent does not answer)',
   none: ' (registered in the catalog, without an agent)',
 }
 
-const line = ({ node, service, agent }: ServiceOwner): string => `  ${node}: service ${service}${words[agent]}\n`
+const line = ({ node, service, agent }: ServiceOwner): string => `  ${node}: service ${service}${agentNotes[agent]}\n`

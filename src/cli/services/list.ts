@@ -1,9 +1,9 @@
 import { flagValue } from '../../lib/process/flags.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import { checkText, isMaintenance, type CheckRow } from './check-lines.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { denialWarnings, readDenials, type Denial } from './sync-denials.js'
 import { statusLayout, table } from '../output/table.js'
@@ -20,7 +20,7 @@ interface Service {
 const severity: readonly string[] = ['passing', 'warning', 'critical']
 const statusColumn = 3
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'services list [options]',
   description:
     'Lists the services of the agent: what they are, how their checks stand, and who declared them (a file at a line, or the API). The status is "denied" when the agent may not write the service to the catalog.',
@@ -40,7 +40,7 @@ export const command: Command = {
   ],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const [services, checks, denials] = await Promise.all([
       client.get<Record<string, Service>>('/v1/agent/services', { filter: flagValue(flags, 'filter') }),
       client.get<Record<string, CheckRow>>('/v1/agent/checks'),
@@ -96,15 +96,15 @@ export function serviceStatusOf(
   id: string,
   checks: readonly CheckRow[],
 ): { readonly Status: string; readonly Reason: string } {
-  const own = checks.filter(check => check.ServiceID === id || check.ServiceID === '')
+  const relevant = checks.filter(check => check.ServiceID === id || check.ServiceID === '')
   const rank = (check: CheckRow): number => severity.indexOf(check.Status) + (isMaintenance(check) ? 0.5 : 0)
-  const [worst] = own.toSorted((a, b) => rank(b) - rank(a) || (a.CheckID < b.CheckID ? -1 : 1))
+  const [worst] = relevant.toSorted((a, b) => rank(b) - rank(a) || (a.CheckID < b.CheckID ? -1 : 1))
   if (worst === undefined || rank(worst) <= 0) return { Status: 'passing', Reason: '' }
   if (isMaintenance(worst))
     return {
       Status: worst.Status,
       Reason: `${worst.ServiceID === '' ? 'node maintenance' : 'maintenance'}: ${firstLine(checkText(worst))}`,
     }
-  const said = firstLine(checkText(worst))
-  return { Status: worst.Status, Reason: said === '' ? worst.Name : `${worst.Name}: ${said}` }
+  const output = firstLine(checkText(worst))
+  return { Status: worst.Status, Reason: output === '' ? worst.Name : `${worst.Name}: ${output}` }
 }

@@ -1,13 +1,13 @@
 import { expandEnvFlag } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { pairs } from '../input/pairs.js'
 import { servicesInFiles, toApi } from './service-files.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'services register [options] [FILE...]',
   description:
     'Registers services with the agent through its API, from files or from flags. They persist across agent restarts until they are deregistered.',
@@ -42,7 +42,7 @@ export const command: Command = {
       io.err('note: muster services register ignores -name when files are given\n')
     const bodies =
       flags.positional.length > 0 ? (await servicesInFiles(flags, io)).map(toApi) : [fromFlags(name, flags)]
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     for (const body of bodies) {
       await client.put('/v1/agent/service/register', {}, body)
       io.out(`Registered service: ${body.Name}\n`)

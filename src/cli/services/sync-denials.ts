@@ -1,5 +1,5 @@
 import { fieldsOf } from '../../lib/data/plain-data.js'
-import type { Client } from '../api/client.js'
+import type { ApiClient } from '../api/client.js'
 
 /** An entry of `/v1/agent/sync`. */
 export interface Denial {
@@ -15,7 +15,7 @@ export interface Denial {
 const maxPrinted = 20
 
 /** The agent's sync denials that the token may read. Empty for an agent without the endpoint. */
-export async function readDenials(client: Client): Promise<readonly Denial[]> {
+export async function readDenials(client: ApiClient): Promise<readonly Denial[]> {
   const { status, body } = await client.request('GET', '/v1/agent/sync')
   if (status !== 200 || !body.startsWith('{')) return []
   const { Denied } = fieldsOf(JSON.parse(body))

@@ -1,9 +1,9 @@
 import { decodeRecords } from '../../backup/consul/index.js'
 import { jsonText } from '../../lib/json/write.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { fileArgument, readFile, readSnapshot } from './snapshot-file.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'snapshot decode FILE',
   description:
     'Prints each record of a muster or Consul snapshot as one line of JSON, with binary values in base64. The output includes token secrets, and the fields of the records may change between releases. Needs no agent.',

@@ -2,12 +2,12 @@ import { commandClock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { countKv, countRecords, type ConsulRecord, type SavedState } from '../../backup/snapshot/index.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { fileArgument, readFile, readSnapshot } from './snapshot-file.js'
 import { table } from '../output/table.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'snapshot inspect [options] FILE',
   description:
     'Verifies a snapshot file and shows its metadata and contents. For a Consul snapshot, also shows what muster does not restore. Needs no agent.',
@@ -30,7 +30,7 @@ export const command: Command = {
       throw new MusterError('USAGE', `-kvdepth: "${flagValue(flags, 'kvdepth') ?? ''}" is not a positive integer`)
     const saved = await readSnapshot(await readFile(file))
     const keys = flagIsSet(flags, 'kvdetails') ? countKv(saved, depth, flagValue(flags, 'kvfilter') ?? '') : undefined
-    const notRestored = saved.writer === 'consul' ? await leftOutOf(saved.records) : undefined
+    const notRestored = saved.writer === 'consul' ? await skippedRecordsOf(saved.records) : undefined
     if (json) printJson(io, summaryJson(saved, keys, notRestored), ' '.repeat(3))
     else io.out(pretty(saved, keys, notRestored))
     return 0
@@ -40,17 +40,17 @@ export const command: Command = {
 /**
  * Lists what restoring a Consul archive would skip. The module is imported lazily because only such archives need it.
  */
-async function leftOutOf(records: readonly ConsulRecord[]): Promise<readonly string[]> {
+async function skippedRecordsOf(records: readonly ConsulRecord[]): Promise<readonly string[]> {
   const { consulEntries, formatSkipped: leftOutLine } = await import('../../backup/consul/index.js')
   const { leftOut } = await consulEntries(records, { clock: commandClock, datacenter: '' })
   return leftOut.map(leftOutLine)
 }
 
-type Keys = ReturnType<typeof countKv> | undefined
+type KvTotals = ReturnType<typeof countKv> | undefined
 
 const total = (sums: readonly { readonly size: number }[]): number => sums.reduce((sum, { size }) => sum + size, 0)
 
-function pretty(saved: SavedState, keys: Keys, notRestored: readonly string[] = []): string {
+function pretty(saved: SavedState, keys: KvTotals, notRestored: readonly string[] = []): string {
   const { meta } = saved
   const types = countRecords(saved)
   const parts = [
@@ -91,7 +91,7 @@ function pretty(saved: SavedState, keys: Keys, notRestored: readonly string[] = 
   return parts.join('\n')
 }
 
-function summaryJson(saved: SavedState, keys: Keys, notRestored: readonly string[] | undefined): object {
+function summaryJson(saved: SavedState, keys: KvTotals, notRestored: readonly string[] | undefined): object {
   const { meta } = saved
   const types = countRecords(saved)
   return {

@@ -1,10 +1,10 @@
 import { flagIsSet } from '../../lib/process/flags.js'
-import { Client, unexpected } from '../api/client.js'
+import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { fileArgument, readFile, readSnapshot } from './snapshot-file.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'snapshot restore [options] FILE',
   description:
     'Replaces the catalog, keys, sessions and prepared queries with the contents of FILE. Writes made since the snapshot are lost. A damaged file is '
@@ -28,7 +28,7 @@ export const command: Command = {
     const bytes = await readFile(file)
     await readSnapshot(bytes)
     const query = flagIsSet(flags, 'allow-unprotected') ? { 'allow-unprotected': '' } : {}
-    const response = await (await Client.connect(flags, io)).request('PUT', '/v1/snapshot', query, bytes)
+    const response = await (await ApiClient.connect(flags, io)).request('PUT', '/v1/snapshot', query, bytes)
     if (response.status !== 200) throw unexpected(response)
     io.out('Restored snapshot\n')
     const notes = response.headers['x-muster-warning']

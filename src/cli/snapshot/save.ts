@@ -4,12 +4,12 @@ import { flagValue } from '../../lib/process/flags.js'
 import { replaceVerified } from '../../lib/fs/durable-files.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { SnapshotMeta } from '../../backup/snapshot/index.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { fileArgument, verifySnapshot } from './snapshot-file.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'snapshot save [options] FILE',
   description:
     'Saves a point-in-time snapshot of the catalog, keys, sessions and prepared queries to FILE. The file appears under its name only after it is written '
@@ -29,10 +29,10 @@ export const command: Command = {
     ...serverFlags,
   ],
   async run(flags, io) {
-    const given = fileArgument(flags, io)
-    const client = await Client.connect(flags, io)
+    const argument = fileArgument(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const parts = flagValue(flags, 'append-filename') ?? ''
-    const file = parts === '' ? given : await withParts(client, given, parts.split(','))
+    const file = parts === '' ? argument : await withParts(client, argument, parts.split(','))
     const { bytes } = await client.download('/v1/snapshot')
     const { Index: index, Build: build } = await saveVerified(file, bytes)
     io.out(`Saved and verified snapshot to index ${index}\n`)
@@ -42,13 +42,13 @@ export const command: Command = {
   },
 }
 
-interface Self {
+interface AgentSelfStatus {
   readonly Config: { readonly Version: string; readonly Datacenter: string; readonly NodeName: string }
   readonly Stats: { readonly consul?: { readonly leader?: string } }
 }
 
 /** The parts in the order in which they are appended. */
-const nameParts: Readonly<Record<string, (self: Self) => string>> = {
+const nameParts: Readonly<Record<string, (self: AgentSelfStatus) => string>> = {
   version: ({ Config }) => Config.Version,
   dc: ({ Config }) => Config.Datacenter,
   node: ({ Config }) => Config.NodeName,
@@ -56,13 +56,13 @@ const nameParts: Readonly<Record<string, (self: Self) => string>> = {
 }
 
 /** Returns the file's path with facts about the agent before the extension. */
-async function withParts(client: Client, file: string, wanted: readonly string[]): Promise<string> {
-  const unknown = wanted.find(part => !Object.hasOwn(nameParts, part))
+async function withParts(client: ApiClient, file: string, requested: readonly string[]): Promise<string> {
+  const unknown = requested.find(part => !Object.hasOwn(nameParts, part))
   if (unknown !== undefined)
     throw new MusterError('USAGE', `-append-filename: "${unknown}" is not one of ${Object.keys(nameParts).join(', ')}`)
-  const self = await client.get<Self>('/v1/agent/self')
+  const self = await client.get<AgentSelfStatus>('/v1/agent/self')
   const values = Object.entries(nameParts).flatMap(([part, read]) =>
-    wanted.includes(part) ? [read(self).replaceAll('/', '_')] : [],
+    requested.includes(part) ? [read(self).replaceAll('/', '_')] : [],
   )
   const { dir, name, ext } = path.parse(file)
   return path.join(dir, [name, ...values].join('-') + ext)

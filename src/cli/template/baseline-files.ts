@@ -38,8 +38,8 @@ export function baselineFiles(usesAcls: () => boolean, log: Logger): BaselineSto
       attempt(destination, file => stored.set(destination, readSmallFile(file)))
       return stored.get(destination)
     },
-    set(destination, given) {
-      const text = usesAcls() ? given : undefined
+    set(destination, baseline) {
+      const text = usesAcls() ? baseline : undefined
       if (text === stored.get(destination)) return
       stored.set(destination, text)
       attempt(destination, file => {

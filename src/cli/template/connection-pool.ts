@@ -1,5 +1,5 @@
 import PQueue from 'p-queue'
-import type { ApiResponse, TemplateApi } from '../../consumers/template/index.js'
+import type { TemplateApiResponse, TemplateApi } from '../../consumers/template/index.js'
 import { liveQuery } from '../../consumers/watch/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
@@ -43,7 +43,7 @@ export class ConnectionPool {
       // Queries other than those for services get no hint from the summary, so some connections are left to them.
       if (this.#blocking < (service === undefined ? maxBlocking : maxBlocking / 2))
         return this.#block(target, token, signal)
-      await this.#waitForTurn(service, token, signal)
+      await this.#waitForNextPoll(service, token, signal)
       query.delete('index')
       query.delete('wait')
     }
@@ -54,7 +54,7 @@ export class ConnectionPool {
     this.#closing.abort()
   }
 
-  async #block(target: string, token: string, signal: AbortSignal): Promise<ApiResponse> {
+  async #block(target: string, token: string, signal: AbortSignal): Promise<TemplateApiResponse> {
     this.#blocking++
     try {
       return await this.#api(target, token, signal)
@@ -63,7 +63,7 @@ export class ConnectionPool {
     }
   }
 
-  async #waitForTurn(service: string | undefined, token: string, signal: AbortSignal): Promise<void> {
+  async #waitForNextPoll(service: string | undefined, token: string, signal: AbortSignal): Promise<void> {
     const waiting = new AbortController()
     const wake = (): void => {
       waiting.abort()
@@ -86,11 +86,11 @@ export class ConnectionPool {
     if (known !== undefined) return known
     const summary = new Summary()
     this.#summaries.set(token, summary)
-    void this.#follow(summary, token)
+    void this.#watchSummary(summary, token)
     return summary
   }
 
-  async #follow(summary: Summary, token: string): Promise<void> {
+  async #watchSummary(summary: Summary, token: string): Promise<void> {
     const { signal } = this.#closing
     let index = ''
     const source = {

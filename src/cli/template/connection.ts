@@ -1,14 +1,14 @@
 import { listsInstances } from '../../consumers/model/templates.js'
-import type { ApiResponse, TemplateApi } from '../../consumers/template/index.js'
+import type { TemplateApiResponse, TemplateApi } from '../../consumers/template/index.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { clientSettings, type ClientSettings } from '../api/client-settings.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { watchRequest } from '../api/watch-request.js'
 import type { Io } from '../output/io.js'
 
-export interface Connection {
-  readonly client: Client
+export interface AgentConnection {
+  readonly client: ApiClient
   /** The variables that point a command at the same agent. */
   readonly env: Io['env']
 }
@@ -17,7 +17,7 @@ export interface Connection {
  * Resolves the connection as other commands do, from consul-template's flags.
  * @throws MusterError CLI_SETTINGS
  */
-export async function connectionOf(flags: ParsedFlags, io: Io): Promise<Connection> {
+export async function connectionOf(flags: ParsedFlags, io: Io): Promise<AgentConnection> {
   const value = (name: string): string | undefined => flagValue(flags, `consul-${name}`)
   const files = {
     CACERT: value('ssl-ca-cert'),
@@ -26,7 +26,7 @@ export async function connectionOf(flags: ParsedFlags, io: Io): Promise<Connecti
     CLIENT_KEY: value('ssl-key') ?? value('ssl-cert'),
   }
   const hasToken = (value('token') ?? value('token-file')) !== undefined
-  const given = Object.entries({
+  const overrides = Object.entries({
     ...files,
     HTTP_ADDR: value('addr'),
     HTTP_AUTH: value('auth'),
@@ -37,7 +37,7 @@ export async function connectionOf(flags: ParsedFlags, io: Io): Promise<Connecti
     TLS_SERVER_NAME: value('ssl-server-name'),
   })
   const env: Record<string, string> = {}
-  for (const [name, text] of given)
+  for (const [name, text] of overrides)
     for (const key of [`CONSUL_${name}`, `MUSTER_${name}`]) {
       // An inherited variable is overridden, because it would take precedence.
       const isNeeded = key in io.env || (key.startsWith('CONSUL_') && text !== '')
@@ -51,7 +51,7 @@ export async function connectionOf(flags: ParsedFlags, io: Io): Promise<Connecti
   )
   const settings = await clientSettings({ values, positional: [] }, { ...io, env: all })
   const address = [all.MUSTER_HTTP_ADDR, all.CONSUL_HTTP_ADDR].find(isNonEmpty) ?? addressOf(settings)
-  return { client: new Client(settings, () => undefined), env: { ...env, CONSUL_HTTP_ADDR: address } }
+  return { client: new ApiClient(settings, () => undefined), env: { ...env, CONSUL_HTTP_ADDR: address } }
 }
 
 function addressOf({ target }: ClientSettings): string {
@@ -60,12 +60,12 @@ function addressOf({ target }: ClientSettings): string {
 }
 
 export async function get(
-  client: Client,
+  client: ApiClient,
   ...[target, token, signal]: Parameters<TemplateApi>
-): Promise<ApiResponse & { readonly usesAcls: boolean }> {
-  const caller = token === '' ? client : client.holding(token)
+): Promise<TemplateApiResponse & { readonly usesAcls: boolean }> {
+  const tokenClient = token === '' ? client : client.withToken(token)
   const settled = listsInstances(target) ? `${target.includes('?') ? '&' : '?'}settled` : ''
-  const { status, body, headers } = await watchRequest(caller, target + settled, signal)
+  const { status, body, headers } = await watchRequest(tokenClient, target + settled, signal)
   const header = (name: string): string => String(headers[name] ?? '')
   return {
     status,
@@ -73,6 +73,6 @@ export async function get(
     index: header('x-consul-index'),
     hint: header('x-muster-hint'),
     isFiltered: header('x-consul-results-filtered-by-acls') === 'true',
-    usesAcls: caller.hasToken || header('x-consul-default-acl-policy') === 'deny',
+    usesAcls: tokenClient.hasToken || header('x-consul-default-acl-policy') === 'deny',
   }
 }

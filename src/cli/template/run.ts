@@ -3,15 +3,15 @@ import { diagnosticLine } from '../../config/index.js'
 import { templateDiagnostics } from '../../consumers/template/index.js'
 import { flagIsSet } from '../../lib/process/flags.js'
 import { version } from '../../version.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
 import { connectionOf } from './connection.js'
 import { templateFlags } from './flags.js'
 import { ProcessFiles } from './process-files.js'
-import { Runner } from './runner.js'
+import { TemplateCommandRunner } from './runner.js'
 import { readSettings, type TemplateSettings } from './settings.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'template [options]',
   description:
     'Renders templates in the language of consul-template and keeps the files current, against any muster or Consul agent. '
@@ -32,19 +32,19 @@ export const command: Command = {
   ],
   flags: templateFlags,
   rejectsArguments: 'quote the command of -exec; "muster template status" shows the templates of an agent',
-  async run(given, io) {
-    if (flagIsSet(given, 'version')) {
+  async run(cliFlags, io) {
+    if (flagIsSet(cliFlags, 'version')) {
       io.out(`muster v${version}\n`)
       return 0
     }
-    const settings = readSettings(given, io)
+    const settings = readSettings(cliFlags, io)
     if (flagIsSet(settings.flags, 'parse-only')) return parseOnly(settings, io)
     const connection = await connectionOf(settings.flags, io)
     const files = new ProcessFiles(io)
     try {
       files.update(settings.log, settings.pidFile)
-      const reread = (previous: TemplateSettings): TemplateSettings => readSettings(given, io, previous)
-      return await new Runner(settings, connection, { io, files, reread }).run()
+      const reread = (previous: TemplateSettings): TemplateSettings => readSettings(cliFlags, io, previous)
+      return await new TemplateCommandRunner(settings, connection, { io, files, reread }).run()
     } finally {
       await files.close()
     }

@@ -2,14 +2,14 @@ import type { TemplateStatus } from '../../consumers/model/templates.js'
 import { commandEnv, Templates } from '../../consumers/template/index.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { deferred } from '../../lib/async/deferred.js'
-import { untilEnded } from '../../lib/async/end-signal.js'
+import { untilAborted } from '../../lib/async/light-signal.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { errorMessage } from '../../lib/errors.js'
 import { ServiceManager } from '../../lib/process/service-manager.js'
 import type { Io } from '../output/io.js'
 import { baselineFile, baselineFiles } from './baseline-files.js'
 import { ConnectionPool } from './connection-pool.js'
-import { connectionOf, get, type Connection } from './connection.js'
+import { connectionOf, get, type AgentConnection } from './connection.js'
 import type { ProcessFiles } from './process-files.js'
 import type { TemplateSettings } from './settings.js'
 import { forwardedSignals, Supervisor } from './supervisor.js'
@@ -27,7 +27,7 @@ const isFinished = ({ state, isTransient, isCommandPending, lastCommand, lastRen
   && (!isCommandPending || (lastCommand?.failure ?? '') !== '')
 
 /** One run of `muster template`: its templates, its child process and its signals. */
-export class Runner {
+export class TemplateCommandRunner {
   readonly #deps: RunnerDeps
   readonly #once: boolean
   readonly #env: NodeJS.ProcessEnv
@@ -37,7 +37,7 @@ export class Runner {
   readonly #serviceManager: ServiceManager
   readonly #exit = deferred<number>()
   #settings: TemplateSettings
-  #connection: Connection
+  #connection: AgentConnection
   #usesAcls = false
   /** The templates that must finish before the child starts and readiness is reported; undefined once all have. */
   #unfinished: Set<string> | undefined
@@ -46,7 +46,7 @@ export class Runner {
   #hasReloadFailed = false
   #isStopping = false
 
-  constructor(settings: TemplateSettings, connection: Connection, deps: RunnerDeps) {
+  constructor(settings: TemplateSettings, connection: AgentConnection, deps: RunnerDeps) {
     const { io, files } = deps
     const { once, dry } = settings
     const { log } = files
@@ -86,7 +86,7 @@ export class Runner {
     this.#serviceManager.showProblems(this.#deps.files.log, () => this.#problems())
     this.#apply()
     // Wait one event loop turn, so that the listener that knows the actual signal runs first.
-    void untilEnded(this.#deps.io.interrupted)
+    void untilAborted(this.#deps.io.interrupted)
       .then(nextTurn)
       .then(() => {
         this.#onSignal('SIGINT')
@@ -120,8 +120,8 @@ export class Runner {
 
   #apply(): void {
     const { templates, signals, exec } = this.#settings
-    const own = [signals.kill, this.#once ? 'none' : signals.reload].filter(signal => signal !== 'none')
-    this.#listenTo([...own, 'SIGINT', 'SIGTERM', ...(exec === undefined ? [] : forwardedSignals)])
+    const controlSignals = [signals.kill, this.#once ? 'none' : signals.reload].filter(signal => signal !== 'none')
+    this.#listenTo([...controlSignals, 'SIGINT', 'SIGTERM', ...(exec === undefined ? [] : forwardedSignals)])
     this.#unfinished = new Set(templates.keys())
     this.#templates.update(templates)
     for (const destination of templates.keys()) this.#onStatus(destination)

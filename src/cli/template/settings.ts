@@ -37,8 +37,8 @@ export interface TemplateSettings {
  * @param previous the settings in use, whose files must not be skipped when they break
  * @throws MusterError USAGE or CLI_SETTINGS
  */
-export function readSettings(given: ParsedFlags, io: Io, previous?: TemplateSettings): TemplateSettings {
-  const files = readTemplateFiles(given.values.get('config') ?? [], {
+export function readSettings(cliFlags: ParsedFlags, io: Io, previous?: TemplateSettings): TemplateSettings {
+  const files = readTemplateFiles(cliFlags.values.get('config') ?? [], {
     required: previous?.files ?? [],
     inline: io.env.CT_LOCAL_CONFIG ?? '',
     validate: settingProblem,
@@ -46,12 +46,13 @@ export function readSettings(given: ParsedFlags, io: Io, previous?: TemplateSett
   for (const diagnostic of files.diagnostics) io.err(`${diagnosticLine(diagnostic)}\n`)
   if (files.diagnostics.some(({ severity }) => severity === 'error'))
     throw new MusterError('CLI_SETTINGS', 'the configuration has errors')
-  for (const { name, help } of ineffectiveFlags) if (given.values.has(name)) io.err(`Warning: -${name} has ${help}\n`)
-  const flags = merged(files.settings, given, io)
+  for (const { name, help } of ineffectiveFlags)
+    if (cliFlags.values.has(name)) io.err(`Warning: -${name} has ${help}\n`)
+  const flags = merged(files.settings, cliFlags, io)
   const dry = flagIsSet(flags, 'dry')
   const exec = execSettings(flags)
   const templates = new Map<string, DeclaredTemplate>()
-  const fromFlags = (given.values.get('template') ?? []).map(text =>
+  const fromFlags = (cliFlags.values.get('template') ?? []).map(text =>
     templateOf(text, dry || flagIsSet(flags, 'parse-only')),
   )
   for (const declared of [...files.templates, ...fromFlags]) {
@@ -69,7 +70,7 @@ export function readSettings(given: ParsedFlags, io: Io, previous?: TemplateSett
   }
 }
 
-type Setting = TemplateFiles['settings'][number]
+type TemplateFileSetting = TemplateFiles['settings'][number]
 
 const otherSpellings: Readonly<Record<string, string>> = {
   'consul': 'consul.address',
@@ -78,12 +79,13 @@ const otherSpellings: Readonly<Record<string, string>> = {
   'exec.env.whitelist': 'exec.env.allowlist',
   'exec.env.blacklist': 'exec.env.denylist',
 }
-const keyOf = ({ key }: Setting): string => (Object.hasOwn(otherSpellings, key) ? otherSpellings[key] : key) ?? key
-const flagOf = (setting: Setting) => templateFlags.find(({ key }) => key === keyOf(setting))
+const keyOf = ({ key }: TemplateFileSetting): string =>
+  (Object.hasOwn(otherSpellings, key) ? otherSpellings[key] : key) ?? key
+const flagOf = (setting: TemplateFileSetting) => templateFlags.find(({ key }) => key === keyOf(setting))
 const partKeys = /^(?:wait\.(?:enabled|min|max)|consul\.auth\.(?:enabled|username|password))$/
 
 /** Returns the values of the flag for a setting. @throws MusterError USAGE */
-function valuesOf(setting: Setting): readonly string[] {
+function valuesOf(setting: TemplateFileSetting): readonly string[] {
   const { value, key } = setting
   const flag = flagOf(setting)
   const isList = flag?.repeatable === true
@@ -103,7 +105,7 @@ function valuesOf(setting: Setting): readonly string[] {
 }
 
 /** Converts the settings to flags. A later value replaces an earlier one, except that lists add up. */
-function merged(settings: readonly Setting[], given: ParsedFlags, { env }: Io): ParsedFlags {
+function merged(settings: readonly TemplateFileSetting[], cliFlags: ParsedFlags, { env }: Io): ParsedFlags {
   const values = new Map<string, readonly string[]>()
   const set = (name: string, list: readonly string[]): void => {
     const adds = templateFlags.some(flag => flag.name === name && flag.repeatable === true)
@@ -118,13 +120,13 @@ function merged(settings: readonly Setting[], given: ParsedFlags, { env }: Io): 
   }
   combine('wait', 'wait', 'min', 'max')
   combine('consul-auth', 'consul.auth', 'username', 'password')
-  for (const [name, list] of given.values) set(name, list)
+  for (const [name, list] of cliFlags.values) set(name, list)
   const level = [env.CT_LOG, env.CONSUL_TEMPLATE_LOG, env.CONSUL_TEMPLATE_LOG_LEVEL].find(isNonEmpty)
   if (level !== undefined && values.get('log-level')?.[0] === undefined) set('log-level', [level.trim()])
   return { values, positional: [] }
 }
 
-function settingProblem(setting: Setting): Diagnostic | undefined {
+function settingProblem(setting: TemplateFileSetting): Diagnostic | undefined {
   const { key } = setting
   if (flagOf(setting) !== undefined || partKeys.test(keyOf(setting))) {
     try {

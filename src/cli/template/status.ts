@@ -1,7 +1,7 @@
 import { clientFlags } from '../api/client-settings.js'
-import { Client } from '../api/client.js'
+import { ApiClient } from '../api/client.js'
 import { getMusterOnly } from '../api/consul-agent.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
 /** An entry of `/v1/agent/templates`. */
@@ -21,7 +21,7 @@ interface TemplateRow {
   readonly Redacted: boolean
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'template status [options]',
   description:
     "Shows each of the agent's templates: its last render, its last error, the output of its command, and the keys that it waits for.",
@@ -38,7 +38,7 @@ export const command: Command = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const rows = await getMusterOnly<readonly TemplateRow[]>(
-      await Client.connect(flags, io),
+      await ApiClient.connect(flags, io),
       '/v1/agent/templates',
       'templates',
     )

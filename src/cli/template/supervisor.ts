@@ -25,8 +25,8 @@ export class Supervisor {
   readonly #log: Logger
   readonly #exited = deferred<number>()
   readonly #stopping = new AbortController()
-  #wanted: ChildSpec | undefined
-  #running: { readonly child: Child; readonly spec: ChildSpec; isEnding: boolean } | undefined
+  #desired: ChildSpec | undefined
+  #running: { readonly child: Child; readonly spec: ChildSpec; isTerminating: boolean } | undefined
   #firstStartAt = Infinity
   #isStale = false
   #work = Promise.resolve()
@@ -43,14 +43,14 @@ export class Supervisor {
 
   /** Starts, replaces or stops the child. An equal spec leaves it alone. */
   update(spec: ChildSpec | undefined): void {
-    this.#wanted = spec
+    this.#desired = spec
     this.#work = this.#work.then(() => this.#converge())
   }
 
   /** Reloads the child, unless it first started after that monotonic time. */
   changed(writtenAt: number): void {
     this.#isStale ||= writtenAt > this.#firstStartAt
-    this.update(this.#wanted)
+    this.update(this.#desired)
   }
 
   forward(signal: NodeJS.Signals): void {
@@ -63,14 +63,14 @@ export class Supervisor {
    */
   async stop(fallback: NodeJS.Signals): Promise<number | undefined> {
     this.#stopping.abort()
-    const end = await this.#end(fallback)
+    const exit = await this.#terminate(fallback)
     await this.#work
-    return end?.type === 'exit' ? end.code : undefined
+    return exit?.type === 'exit' ? exit.code : undefined
   }
 
   async #converge(): Promise<void> {
     const { signal } = this.#stopping
-    const isSame = (): boolean => isDeepStrictEqual(this.#running?.spec, this.#wanted)
+    const isSame = (): boolean => isDeepStrictEqual(this.#running?.spec, this.#desired)
     if (isSame() && !this.#isStale) return
     const running = this.#running
     if (running !== undefined) {
@@ -83,43 +83,43 @@ export class Supervisor {
         if (reloadSignal !== 'none') running.child.signal(reloadSignal)
         return
       }
-      await this.#end('SIGINT')
+      await this.#terminate('SIGINT')
     }
-    if (!signal.aborted && this.#wanted !== undefined) this.#start(this.#wanted)
+    if (!signal.aborted && this.#desired !== undefined) this.#start(this.#desired)
   }
 
   #start(spec: ChildSpec): void {
     const { command, killTimeout, reloadSignal } = spec.exec
     const script = command.length === 1 && /\S\s+\S/.test(command[0] ?? '') ? command[0] : undefined
-    const words = script === undefined ? command : ['/bin/sh', '-c', shielded(script, reloadSignal)]
+    const argv = script === undefined ? command : ['/bin/sh', '-c', shieldFromSignals(script, reloadSignal)]
     this.#isStale = false
     this.#firstStartAt = Math.min(this.#firstStartAt, this.#clock.monotonic())
     this.#log.info('starting the child process')
-    const child = startChild(words, {
+    const child = startChild(argv, {
       ...{ shell: false, env: spec.env, inheritInput: true, grace: killTimeout },
       supervision: script === undefined ? 'process' : 'group',
     })
-    const running = (this.#running = { child, spec, isEnding: false })
-    void child.ended.then(end => {
+    const running = (this.#running = { child, spec, isTerminating: false })
+    void child.exited.then(exit => {
       this.#running = undefined
-      if (running.isEnding) return
+      if (running.isTerminating) return
       this.#stopping.abort()
-      const error = failureOf(end)
+      const error = failureOf(exit)
       if (error !== undefined) this.#log.error('the child process failed', { error })
-      this.#exited.resolve(exitCodeOf(end))
+      this.#exited.resolve(exitCodeOf(exit))
     })
   }
 
-  async #end(fallback: NodeJS.Signals): Promise<ChildExit | undefined> {
+  async #terminate(fallback: NodeJS.Signals): Promise<ChildExit | undefined> {
     const running = this.#running
     if (running === undefined) return undefined
     const { killSignal = fallback } = running.spec.exec
-    if (!running.isEnding) void running.child.stop(killSignal === 'none' ? 0 : killSignal)
-    running.isEnding = true
-    const end = await running.child.ended
-    if (end.type === 'signal' && end.signal === 'SIGKILL' && killSignal !== 'SIGKILL')
+    if (!running.isTerminating) void running.child.stop(killSignal === 'none' ? 0 : killSignal)
+    running.isTerminating = true
+    const exit = await running.child.exited
+    if (exit.type === 'signal' && exit.signal === 'SIGKILL' && killSignal !== 'SIGKILL')
       this.#log.warn('the child process did not exit within kill_timeout, and was killed')
-    return end
+    return exit
   }
 }
 
@@ -129,7 +129,7 @@ const shellWords = /^(?:\w+=.*|[.:!{]|cd|command|eval|exec|exit|export|read|set|
  * Prevents a signal that is meant for the program from killing the shell. A simple command replaces the shell with
  * `exec`; for any other script, the shell traps the signals that do not request termination.
  */
-function shielded(script: string, reloadSignal: ExecSettings['reloadSignal']): string {
+function shieldFromSignals(script: string, reloadSignal: ExecSettings['reloadSignal']): string {
   const line = script.trim()
   const unquoted = line.replace(/\\.|'[^']*'|"(?:\\.|[^"\\])*"/gs, '_').replace(/[<>]&/g, '>')
   if (!/[;&|()\n#]/.test(unquoted) && !shellWords.test(unquoted.split(/\s/, 1)[0] ?? '')) return `exec ${line}`
@@ -139,7 +139,7 @@ function shielded(script: string, reloadSignal: ExecSettings['reloadSignal']): s
 }
 
 /** Follows the convention of shells. */
-function exitCodeOf(end: ChildExit): number {
-  if (end.type === 'exit') return end.code
-  return end.type === 'no-start' ? 127 : 128 + os.constants.signals[end.signal as NodeJS.Signals]
+function exitCodeOf(exit: ChildExit): number {
+  if (exit.type === 'exit') return exit.code
+  return exit.type === 'no-start' ? 127 : 128 + os.constants.signals[exit.signal as NodeJS.Signals]
 }

@@ -20,9 +20,9 @@ function signalOf(flags: ParsedFlags, name: string): Signal | undefined {
   throw new MusterError('USAGE', `-${name}: "${text}" is not a signal`, { hint: 'write e.g. SIGUSR2' })
 }
 
-function durationOf(flags: ParsedFlags, name: string, usual: number): number {
+function durationOf(flags: ParsedFlags, name: string, defaultValue: number): number {
   const text = flagValue(flags, name)
-  const value = text === undefined ? usual : (parseDuration(text) ?? -1)
+  const value = text === undefined ? defaultValue : (parseDuration(text) ?? -1)
   if (value >= 0) return Math.min(value, longestTimerMs)
   throw new MusterError('USAGE', `-${name}: "${text ?? ''}" is not a duration`, { hint: 'write e.g. 10s' })
 }
@@ -31,9 +31,9 @@ const longestTimerMs = 2 ** 31 - 1
 
 /** The signals that reload and stop `muster template` itself. */
 export function signalsOf(flags: ParsedFlags, hasChild: boolean): { readonly reload: Signal; readonly kill: Signal } {
-  const catchable = (name: string, usual: Signal): Signal => {
+  const catchable = (name: string, defaultValue: Signal): Signal => {
     // An empty name frees the signal for a child.
-    const signal = flagValue(flags, name) === '' && !hasChild ? usual : (signalOf(flags, name) ?? usual)
+    const signal = flagValue(flags, name) === '' && !hasChild ? defaultValue : (signalOf(flags, name) ?? defaultValue)
     return signal === 'SIGKILL' || signal === 'SIGSTOP' ? 'none' : signal
   }
   const [reload, kill] = [catchable('reload-signal', 'SIGHUP'), catchable('kill-signal', 'SIGINT')]

@@ -1,12 +1,12 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { createCertificate } from '../../lib/tls/index.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { daysFlag, domainFlag, newFileKey, randomSerial, assertPairAbsent, savePair, validity } from './files.js'
 
 const defaultDays = 1825
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'tls ca create [options]',
   description:
     'Creates a certificate authority (CA): a public certificate, and a private key that signs certificates for agents and users. Writes both to the current directory.',
@@ -36,8 +36,8 @@ export const command: Command = {
   run(flags, io) {
     const domain = flagValue(flags, 'domain') ?? 'consul'
     const constrained = flagIsSet(flags, 'name-constraint')
-    const further = flags.values.get('additional-name-constraint') ?? []
-    if (further.length > 0 && !constrained)
+    const extraDomains = flags.values.get('additional-name-constraint') ?? []
+    if (extraDomains.length > 0 && !constrained)
       throw new MusterError('USAGE', '-additional-name-constraint needs -name-constraint')
     const name = `${domain}-agent-ca`
     assertPairAbsent(name, io)
@@ -45,13 +45,13 @@ export const command: Command = {
     const key = newFileKey()
     const cluster = flagValue(flags, 'cluster-id')
     const certificate = createCertificate({
-      kind: 'authority',
+      kind: 'ca',
       key,
       serial,
       commonName: flagValue(flags, 'common-name') ?? `Consul Agent CA ${BigInt(`0x${serial.toString('hex')}`)}`,
       ...validity(flags, defaultDays),
       ...(cluster !== undefined && { names: { uri: [`spiffe://${cluster}.${domain}`] } }),
-      ...(constrained && { permittedDomains: [...further, domain, 'localhost'] }),
+      ...(constrained && { permittedDomains: [...extraDomains, domain, 'localhost'] }),
     })
     savePair({ name, certificate, key }, io)
     return Promise.resolve(0)

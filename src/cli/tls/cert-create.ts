@@ -2,15 +2,15 @@ import { isIP } from 'node:net'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { createCertificate, readIssuer, type Issuer } from '../../lib/tls/index.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
 import { daysFlag, domainFlag, freeName, newFileKey, randomSerial, readText, savePair, validity } from './files.js'
 
 const defaultDays = 365
 const kinds = ['server', 'client', 'cli'] as const
-type Kind = (typeof kinds)[number]
+type CertificateRole = (typeof kinds)[number]
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'tls cert create (-server | -client | -cli) [options]',
   description:
     'Creates a certificate and key for a server, a client agent or the CLI, signed by the CA from "muster tls ca create". Writes both to the current directory.',
@@ -64,7 +64,7 @@ export const command: Command = {
 
 const serverWarning = `==> WARNING: anyone with a server certificate can impersonate a server and receive all data,\n    including tokens and keys. Keep it on that server and protect it like the CA key.\n`
 
-function kindOf(flags: ParsedFlags): Kind {
+function kindOf(flags: ParsedFlags): CertificateRole {
   const [kind, second] = kinds.filter(name => flagIsSet(flags, name))
   if (kind === undefined || second !== undefined)
     throw new MusterError('USAGE', 'Please provide either -server, -client, or -cli')
@@ -77,20 +77,20 @@ function kindOf(flags: ParsedFlags): Kind {
  * Returns a certificate's names and key usages, matching Consul's. Agents connect to each other, so theirs allow both
  * server and client authentication.
  */
-function namesFor(kind: Kind, zone: string, flags: ParsedFlags) {
+function namesFor(kind: CertificateRole, zone: string, flags: ParsedFlags) {
   const commonName = `${kind}.${zone}`
   // Consul ignores additional names for CLI certificates and sets no extended key usage on them.
   if (kind === 'cli') return { commonName, names: { dns: [commonName, 'localhost'] } }
-  const given = (name: string): readonly string[] => flags.values.get(name) ?? []
-  const addresses = given('additional-ipaddress')
-  const wrong = addresses.find(address => isIP(address) === 0 || address.includes('%'))
-  if (wrong !== undefined)
-    throw new MusterError('USAGE', `-additional-ipaddress must be an IP address, found "${wrong}"`)
+  const valuesOf = (name: string): readonly string[] => flags.values.get(name) ?? []
+  const addresses = valuesOf('additional-ipaddress')
+  const invalid = addresses.find(address => isIP(address) === 0 || address.includes('%'))
+  if (invalid !== undefined)
+    throw new MusterError('USAGE', `-additional-ipaddress must be an IP address, found "${invalid}"`)
   const node = flagValue(flags, 'node')
-  const own = node === undefined ? [commonName] : [`${node}.${commonName}`, commonName]
+  const baseNames = node === undefined ? [commonName] : [`${node}.${commonName}`, commonName]
   return {
     commonName,
-    names: { dns: [...given('additional-dnsname'), ...own, 'localhost'], ip: [...addresses, '127.0.0.1'] },
+    names: { dns: [...valuesOf('additional-dnsname'), ...baseNames, 'localhost'], ip: [...addresses, '127.0.0.1'] },
     purposes: ['server', 'client'] as const,
   }
 }

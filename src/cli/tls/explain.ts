@@ -2,8 +2,8 @@ import { errorCode } from '../../lib/errors.js'
 import { certificateError } from '../../lib/net/certificates/certificate-errors.js'
 
 export interface ClientTlsSetup {
-  readonly authority: boolean
-  readonly certificate: boolean
+  readonly hasCa: boolean
+  readonly hasCertificate: boolean
 }
 
 export interface TlsExplanation {
@@ -12,71 +12,74 @@ export interface TlsExplanation {
 }
 
 /** Handshake alerts, matched by their OpenSSL messages, and their explanations. */
-const alerts: readonly (readonly [words: RegExp, explain: (at: string, shown: ClientTlsSetup) => TlsExplanation])[] = [
+const alerts: readonly (readonly [
+  pattern: RegExp,
+  explain: (address: string, setup: ClientTlsSetup) => TlsExplanation,
+])[] = [
   [
     /alert certificate required|alert handshake failure/,
-    (at, { certificate }) =>
-      certificate
-        ? { message: `the agent at ${at} rejected the client certificate`, hint: accepted }
+    (address, { hasCertificate }) =>
+      hasCertificate
+        ? { message: `the agent at ${address} rejected the client certificate`, hint: clientCertHint }
         : {
-            message: `the agent at ${at} requires a client certificate`,
+            message: `the agent at ${address} requires a client certificate`,
             hint: 'specify one with -client-cert and -client-key; "muster tls cert create -cli" creates them',
           },
   ],
   [
     /alert (bad certificate|unknown ca|certificate (unknown|expired)|unsupported certificate)/,
-    at => ({ message: `the agent at ${at} rejected the client certificate`, hint: accepted }),
+    address => ({ message: `the agent at ${address} rejected the client certificate`, hint: clientCertHint }),
   ],
   [
     /alert protocol version|unsupported protocol/,
-    at => ({
-      message: `the agent at ${at} supports no TLS version in common with this client`,
+    address => ({
+      message: `the agent at ${address} supports no TLS version in common with this client`,
       hint: 'check its "tls_min_version" setting',
     }),
   ],
   [
     /wrong version number|packet length too long|http request/,
-    at => ({
-      message: `the server at ${at} does not speak TLS`,
+    address => ({
+      message: `the server at ${address} does not speak TLS`,
       hint: 'write http:// instead of https://, and unset CONSUL_HTTP_SSL',
     }),
   ],
 ]
 
-const accepted =
+const clientCertHint =
   'use -client-cert and -client-key with a valid certificate signed by a CA in the "ca_file" of the agent'
 
 /** Explains a failed TLS connection. Returns undefined if TLS is not the cause. */
-export function explainTls(error: Error, at: string, shown: ClientTlsSetup): TlsExplanation | undefined {
+export function explainTls(error: Error, address: string, setup: ClientTlsSetup): TlsExplanation | undefined {
   const code = errorCode(error) ?? ''
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return wrongName(error, at)
-  const fault = certificateError(code)
-  if (fault !== undefined) {
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return wrongName(error, address)
+  const reason = certificateError(code)
+  if (reason !== undefined) {
     return {
-      message: `the certificate of the agent at ${at} is not trusted: ${fault}`,
+      message: `the certificate of the agent at ${address} is not trusted: ${reason}`,
       hint: /EXPIRED|NOT_YET_VALID/.test(code)
         ? 'renew the "cert_file" of the agent, or correct the clocks'
-        : shown.authority
+        : setup.hasCa
           ? 'the CA in -ca-file or -ca-path did not sign it: specify the CA that did'
           : 'specify the CA that signed it with -ca-file (MUSTER_CACERT, CONSUL_CACERT)',
     }
   }
-  const refused = alerts.find(([words]) => words.test(error.message))
-  if (refused !== undefined) return refused[1](at, shown)
+  const alert = alerts.find(([pattern]) => pattern.test(error.message))
+  if (alert !== undefined) return alert[1](address, setup)
   // Node.js closes the connection without an alert if it does not trust the client certificate.
-  if (code === 'ECONNRESET' && shown.certificate)
+  if (code === 'ECONNRESET' && setup.hasCertificate)
     return {
-      message: `the agent at ${at} closed the connection after receiving the client certificate`,
-      hint: accepted,
+      message: `the agent at ${address} closed the connection after receiving the client certificate`,
+      hint: clientCertHint,
     }
   return undefined
 }
 
-function wrongName(error: Error, at: string): TlsExplanation {
+function wrongName(error: Error, address: string): TlsExplanation {
   const names = namesIn(error)
   const [first = 'NAME'] = names
   return {
-    message: `the certificate of the agent at ${at} is for other names: ${names.join(', ')}`,
+    message: `the certificate of the agent at ${address} is for other names: ${names.join(', ')}`,
     hint: `connect using one of them, or set the expected name: -tls-server-name=${first}`,
   }
 }

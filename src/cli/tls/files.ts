@@ -10,18 +10,21 @@ import type { Io } from '../output/io.js'
 /** In milliseconds. */
 const day = 86_400_000
 
-export const daysFlag = (usual: number): FlagSpec => ({
+export const daysFlag = (defaultDays: number): FlagSpec => ({
   name: 'days',
   type: 'int',
-  help: `validity period in days (default ${usual})`,
+  help: `validity period in days (default ${defaultDays})`,
 })
 
 /**
  * Returns a validity period of -days, starting at the current time.
  * @throws MusterError USAGE if it is less than one day
  */
-export function validity(flags: ParsedFlags, usual: number): { readonly notBefore: number; readonly notAfter: number } {
-  const days = Number(flagValue(flags, 'days') ?? usual)
+export function validity(
+  flags: ParsedFlags,
+  defaultDays: number,
+): { readonly notBefore: number; readonly notAfter: number } {
+  const days = Number(flagValue(flags, 'days') ?? defaultDays)
   if (days < 1) throw new MusterError('USAGE', `-days must be at least 1, found ${days}`)
   const notBefore = Date.now()
   return { notBefore, notAfter: notBefore + days * day }
@@ -53,9 +56,11 @@ export interface NamedPair {
 
 /** @throws MusterError CLI_FILE if either file already exists */
 export function assertPairAbsent(name: string, io: Io): void {
-  const there = filesOf(name).find(file => existsSync(path.resolve(io.cwd, file)))
-  if (there !== undefined)
-    throw new MusterError('CLI_FILE', `${there} already exists.`, { hint: 'move it away, or work in another folder' })
+  const existing = filesOf(name).find(file => existsSync(path.resolve(io.cwd, file)))
+  if (existing !== undefined)
+    throw new MusterError('CLI_FILE', `${existing} already exists.`, {
+      hint: 'move it away, or work in another folder',
+    })
 }
 
 /** Returns the first numbered name whose files do not exist. */
@@ -85,12 +90,12 @@ function save(file: string, content: string | Buffer, mode: number, io: Io): voi
 }
 
 /** @throws MusterError CLI_FILE whose message starts with `errorPrefix` */
-export function readText(file: string, what: string, io: Io): string {
+export function readText(file: string, errorPrefix: string, io: Io): string {
   try {
     return decodeText(readFileSync(path.resolve(io.cwd, file)), file)
   } catch (cause) {
     const reason = errorCode(cause) === 'ENOENT' ? `open ${file}: no such file or directory` : errorMessage(cause)
-    throw new MusterError('CLI_FILE', `${what}: ${reason}`, {
+    throw new MusterError('CLI_FILE', `${errorPrefix}: ${reason}`, {
       cause,
       hint: 'create a CA with "muster tls ca create", or specify its files with -ca and -key',
     })

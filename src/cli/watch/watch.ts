@@ -12,10 +12,10 @@ import {
   type WatchSource,
 } from '../../consumers/watch/index.js'
 import { failureOf, startChild } from '../child.js'
-import { Client, unexpected } from '../api/client.js'
+import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import { watchRequest } from '../api/watch-request.js'
-import type { Command } from '../command.js'
+import type { CliCommand } from '../command.js'
 import { printJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
 import { commandClock } from '../../lib/async/clock.js'
@@ -23,7 +23,7 @@ import { commandClock } from '../../lib/async/clock.js'
 /** String flags that map directly to keys of a watch definition. */
 const stringFlags = ['type', 'key', 'prefix', 'service', 'state', 'name', 'filter'] as const
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'watch [options] [PROGRAM...]',
   description:
     'Prints the watched data as JSON and exits. With a program, runs it on every change, with the JSON as one line on stdin and CONSUL_INDEX in its environment.',
@@ -79,14 +79,14 @@ export const command: Command = {
   runsProgram: true,
   async run(flags, io) {
     const query = queryOf(flags)
-    return watch(await Client.connect(flags, io), query, flags, io)
+    return watch(await ApiClient.connect(flags, io), query, flags, io)
   },
 }
 
 function queryOf(flags: ParsedFlags): WatchQuery {
-  const given = flagValue(flags, 'passingonly') ?? 'false'
-  const passing = parseBool(given)
-  if (passing === undefined) throw new MusterError('USAGE', `-passingonly: "${given}" is neither true nor false`)
+  const passingFlag = flagValue(flags, 'passingonly') ?? 'false'
+  const passing = parseBool(passingFlag)
+  if (passing === undefined) throw new MusterError('USAGE', `-passingonly: "${passingFlag}" is neither true nor false`)
   const tags = flags.values.get('tag')
   const { service, name, ...others } = Object.fromEntries(
     stringFlags.flatMap(key => (flagValue(flags, key) === undefined ? [] : [[key, flagValue(flags, key)]])),
@@ -109,8 +109,8 @@ function queryOf(flags: ParsedFlags): WatchQuery {
   }
 }
 
-async function watch(client: Client, query: WatchQuery, flags: ParsedFlags, io: Io): Promise<number> {
-  const words = flags.positional
+async function watch(client: ApiClient, query: WatchQuery, flags: ParsedFlags, io: Io): Promise<number> {
+  const argv = flags.positional
   const shell = flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell')
   let hasResponded = false
   const live = liveQuery(query, {
@@ -123,17 +123,17 @@ async function watch(client: Client, query: WatchQuery, flags: ParsedFlags, io: 
       io.err(`watch: ${errorMessage(error)}\n`)
     },
   })
-  for await (const { data: shown, index } of handlerInputs(query, live.results(io.interrupted))) {
-    if (words.length === 0) {
-      printJson(io, shown, ' '.repeat(4))
+  for await (const { data, index } of handlerInputs(query, live.results(io.interrupted))) {
+    if (argv.length === 0) {
+      printJson(io, data, ' '.repeat(4))
       return 0
     }
-    const input = await openInput(`${jsonText(shown)}\n`)
+    const input = await openInput(`${jsonText(data)}\n`)
     // The handler would miss a signal that has arrived meanwhile.
     if (io.interrupted.aborted) return 0
-    const child = startChild(words, { shell, env: { ...io.env, CONSUL_INDEX: index }, input })
-    const failure = failureOf(await child.ended)
-    if (io.interrupted.aborted || child.wasTold()) return 0
+    const child = startChild(argv, { shell, env: { ...io.env, CONSUL_INDEX: index }, input })
+    const failure = failureOf(await child.exited)
+    if (io.interrupted.aborted || child.wasTerminated()) return 0
     if (failure !== undefined) {
       io.err(`Error executing handler: ${failure}\n`)
       return 1
@@ -142,7 +142,7 @@ async function watch(client: Client, query: WatchQuery, flags: ParsedFlags, io: 
   return 0
 }
 
-const sourceOf = (client: Client, query: WatchQuery): WatchSource => ({
+const sourceOf = (client: ApiClient, query: WatchQuery): WatchSource => ({
   get: async (target, signal) => {
     const response = await watchRequest(client, target, signal)
     if (!isResult(query, response.status)) throw unexpected(response)

@@ -8,7 +8,7 @@ import { registerServerHandlers } from './member-rpcs.js'
 import { MemberStore } from './raft/member-store.js'
 import type { FormationOptions } from './options.js'
 import { raftStats } from './raft/raft-stats.js'
-import { Runner, type Effects } from './state-machine/runner.js'
+import { FormationRunner, type Effects } from './state-machine/runner.js'
 import { clusterOf, reportedPhase } from './state-machine/state.js'
 import type { Formation, FormationState } from './types.js'
 import { jobEffects } from './state-machine/jobs.js'
@@ -26,28 +26,28 @@ export class EtcdFormation implements OpenedFormation {
   readonly started: Promise<void>
   readonly #expect: number
   readonly #deps: FormationDeps
-  readonly #waiting: PendingCalls = { start: deferred(), leave: undefined, close: undefined }
-  readonly #runner: Runner
+  readonly #pendingCalls: PendingCalls = { start: deferred(), leave: undefined, close: undefined }
+  readonly #runner: FormationRunner
 
   constructor(options: FormationOptions) {
     this.#expect = options.expect
-    const parts = (this.#deps = createFormationDeps(options, () => {
-      if (this.#cluster !== undefined) void parts.leaderTasks.tend(parts.life.member)
+    const deps = (this.#deps = createFormationDeps(options, () => {
+      if (this.#cluster !== undefined) void deps.leaderTasks.tick(deps.context.member)
     }))
-    const { life } = parts
+    const { context } = deps
     this.#registerHandlers(options)
     options.process.onState(state => {
-      if (state === 'removed' || state === 'running') life.member.soon()
+      if (state === 'removed' || state === 'running') context.member.expectChange()
     })
-    const store = new MemberStore(life.openStore, life.log)
+    const store = new MemberStore(context.openStore, context.log)
     this.store = store.promise
-    this.#runner = new Runner(
+    this.#runner = new FormationRunner(
       formationEffects({
-        ...parts,
+        ...deps,
         store,
-        waiting: this.#waiting,
-        tell: event => {
-          this.#runner.tell(event)
+        pendingCalls: this.#pendingCalls,
+        dispatch: event => {
+          this.#runner.dispatch(event)
         },
       }),
     )
@@ -71,19 +71,19 @@ export class EtcdFormation implements OpenedFormation {
     return this.#deps.raft
   }
   get leader(): { readonly address: string; readonly self: boolean } {
-    return this.#deps.life.member.leader
+    return this.#deps.context.member.leader
   }
   get size(): number | undefined {
-    return this.#deps.life.member.status?.size
+    return this.#deps.context.member.status?.size
   }
   servers(): readonly ServerInfo[] {
-    return this.#deps.life.contacts.list()
+    return this.#deps.context.knownServers.list()
   }
   isReachable(id: string): boolean {
-    return this.#deps.life.contacts.isReachable(id)
+    return this.#deps.context.knownServers.isReachable(id)
   }
   peers(): readonly string[] {
-    return this.#deps.life.member.peers()
+    return this.#deps.context.member.peers()
   }
   join(addresses: readonly string[]): Promise<number> {
     return this.#deps.group.join(addresses)
@@ -92,24 +92,24 @@ export class EtcdFormation implements OpenedFormation {
     return this.#deps.raft.remove(nodeId)
   }
   stats(): Promise<Readonly<Record<string, string>>> {
-    return Promise.resolve(raftStats(this.#deps.life.member))
+    return Promise.resolve(raftStats(this.#deps.context.member))
   }
 
   async leave(): Promise<void> {
-    this.#waiting.leave ??= deferred()
-    const { promise } = this.#waiting.leave
-    this.#runner.tell({ type: 'leave' })
+    this.#pendingCalls.leave ??= deferred()
+    const { promise } = this.#pendingCalls.leave
+    this.#runner.dispatch({ type: 'leave' })
     try {
       await promise
     } finally {
-      this.#waiting.leave = undefined
+      this.#pendingCalls.leave = undefined
     }
   }
 
   async close(): Promise<void> {
-    this.#waiting.close ??= deferred()
-    this.#runner.tell({ type: 'close' })
-    await this.#waiting.close.promise
+    this.#pendingCalls.close ??= deferred()
+    this.#runner.dispatch({ type: 'close' })
+    await this.#pendingCalls.close.promise
   }
 
   get #cluster(): string | undefined {
@@ -121,39 +121,39 @@ export class EtcdFormation implements OpenedFormation {
     await Promise.resolve()
     const joined = this.#deps.group.joinAtStart()
     joined.catch(() => undefined)
-    void this.#deps.group.lookUpWhile(() => this.leader.address === '' && !this.isLeaving)
-    await this.#waiting.start.promise
+    void this.#deps.group.rejoinWhile(() => this.leader.address === '' && !this.isLeaving)
+    await this.#pendingCalls.start.promise
     await joined
   }
 
   #registerHandlers({ process: { admin }, client: rpc, log }: FormationOptions): void {
-    const { group, life, search, raft } = this.#deps
+    const { group, context, search, raft } = this.#deps
     registerServerHandlers(group, {
-      life,
-      admission: new Admission({ admin, contacts: life.contacts, rpc, log }),
+      context,
+      admission: new Admission({ admin, knownServers: context.knownServers, rpc, log }),
       operator: raft,
       cluster: () => this.#cluster,
-      founding: () => search.founding,
-      keep: founding => {
-        search.keep(founding)
+      bootstrapState: () => search.state,
+      updateBootstrapState: bootstrapState => {
+        search.update(bootstrapState)
       },
       reportConflict: error => {
         search.reportConflict(error)
       },
-      entering: () => {
+      joinToken: () => {
         const { state } = this.#runner
-        return state.phase === 'entering' ? state.token : undefined
+        return state.phase === 'joining' ? state.token : undefined
       },
       position: () => {
         const { state } = this.#runner
         return state.phase === 'recovering' ? state.position : undefined
       },
-      mayPromise: () => this.#runner.state.phase === 'searching' && life.record.facts.removed !== true,
+      mayVote: () => this.#runner.state.phase === 'searching' && context.record.data.removed !== true,
     })
   }
 }
 
 function formationEffects(deps: EffectDeps): Effects {
-  const stop = { begun: Promise.resolve() }
+  const stop = { promise: Promise.resolve() }
   return { steps: stepEffects(deps, stop), jobs: jobEffects(deps, stop) }
 }

@@ -31,17 +31,17 @@ export interface FormationFiles {
 
 /** Returns file access for a directory, which is created on the first write. */
 export function directoryFiles(directory: string): FormationFiles {
-  const where = (name: string): string => path.join(directory, name)
+  const pathOf = (name: string): string => path.join(directory, name)
   return {
-    path: where,
-    read: name => readSmallFile(where(name)),
+    path: pathOf,
+    read: name => readSmallFile(pathOf(name)),
     replace: (name, text) => {
-      mkdirSync(path.dirname(where(name)), { recursive: true })
-      replaceFileSync(where(name), text)
+      mkdirSync(path.dirname(pathOf(name)), { recursive: true })
+      replaceFileSync(pathOf(name), text)
     },
     remove: name => {
-      removeFileSync(where(name))
+      removeFileSync(pathOf(name))
     },
-    moveAside: (name, to) => moveAsideSync(where(name), where(to)),
+    moveAside: (name, to) => moveAsideSync(pathOf(name), pathOf(to)),
   }
 }

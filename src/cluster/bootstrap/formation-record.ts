@@ -6,7 +6,7 @@ import { maxServers, readServer } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'
 
 /** The formation state that a server persists across restarts and crashes. */
-export interface FormationFacts {
+export interface FormationData {
   /** The cluster that the server belongs to, or did when it last ran. Undefined before joining and after leaving. */
   readonly cluster?: string
   /** Peer URL that the cluster knows this server by. */
@@ -24,16 +24,16 @@ export interface FormationFacts {
 }
 
 /** A partial update. A field set to undefined is deleted. */
-export type RecordChange = { readonly [Name in keyof FormationFacts]?: FormationFacts[Name] | undefined }
+export type RecordChange = { readonly [Name in keyof FormationData]?: FormationData[Name] | undefined }
 
 /** Relative to the data directory. */
 const recordFile = 'servers.json'
 
 /** Returns the cluster in which the server is a voter, or was when it last ran. */
-export const votedIn = ({ cluster, entering, left }: FormationFacts): string | undefined =>
+export const voterClusterOf = ({ cluster, entering, left }: FormationData): string | undefined =>
   entering === true || left === true ? undefined : cluster
 
-const nothing: FormationFacts = { founding: {}, known: [] }
+const emptyData: FormationData = { founding: {}, known: [] }
 
 /**
  * Manages `<data-dir>/servers.json`. {@link FormationRecord.set} durably rewrites the whole file before it returns, if
@@ -41,28 +41,28 @@ const nothing: FormationFacts = { founding: {}, known: [] }
  */
 export class FormationRecord {
   readonly #files: FormationFiles
-  #facts: FormationFacts
-  #written: string
+  #data: FormationData
+  #writtenText: string
 
-  private constructor(files: FormationFiles, facts: FormationFacts, written: string) {
+  private constructor(files: FormationFiles, data: FormationData, written: string) {
     this.#files = files
-    this.#facts = facts
-    this.#written = written
+    this.#data = data
+    this.#writtenText = written
   }
 
   /** @throws MusterError CLUSTER_RECORD if the file cannot be read, since bootstrap votes must not be lost silently */
   static open(files: FormationFiles): FormationRecord {
     try {
       const text = files.read(recordFile)
-      if (text === undefined) return new FormationRecord(files, nothing, '')
-      return new FormationRecord(files, readFacts(JSON.parse(text)), text)
+      if (text === undefined) return new FormationRecord(files, emptyData, '')
+      return new FormationRecord(files, readData(JSON.parse(text)), text)
     } catch (error) {
-      throw unreadable(files.path(recordFile), error)
+      throw unreadableError(files.path(recordFile), error)
     }
   }
 
-  get facts(): FormationFacts {
-    return this.#facts
+  get data(): FormationData {
+    return this.#data
   }
 
   /**
@@ -71,39 +71,39 @@ export class FormationRecord {
    */
   set(change: RecordChange): void {
     const merged = Object.fromEntries(
-      Object.entries({ ...this.#facts, ...change }).filter(([, value]) => value !== undefined),
-    ) as unknown as FormationFacts
+      Object.entries({ ...this.#data, ...change }).filter(([, value]) => value !== undefined),
+    ) as unknown as FormationData
     const text = `${JSON.stringify({ version: 1, ...merged }, undefined, 2)}\n`
-    if (text !== this.#written) {
+    if (text !== this.#writtenText) {
       this.#files.replace(recordFile, text)
-      this.#written = text
+      this.#writtenText = text
     }
-    this.#facts = merged
+    this.#data = merged
   }
 }
 
-function readFacts(value: unknown): FormationFacts {
-  const read = new MessageReader(value, 'it')
-  if (read.number('version') !== 1) throw new MusterError('CLUSTER_RECORD', 'it was written by a newer version')
-  const cluster = read.optionalText('cluster')
-  const peerUrl = read.optionalText('peerUrl')
-  const founding = read.object('founding')
-  const promise = founding.has('promise') ? founding.object('promise') : undefined
+function readData(value: unknown): FormationData {
+  const reader = new MessageReader(value, 'it')
+  if (reader.number('version') !== 1) throw new MusterError('CLUSTER_RECORD', 'it was written by a newer version')
+  const cluster = reader.optionalText('cluster')
+  const peerUrl = reader.optionalText('peerUrl')
+  const bootstrap = reader.object('founding')
+  const promise = bootstrap.has('promise') ? bootstrap.object('promise') : undefined
   return {
     ...(cluster !== undefined && { cluster }),
     ...(peerUrl !== undefined && { peerUrl }),
     founding: {
       ...(promise !== undefined && { promise: { to: promise.text('to'), token: promise.text('token') } }),
-      ...(founding.has('decided') && { decided: true as const }),
+      ...(bootstrap.has('decided') && { decided: true as const }),
     },
-    ...(read.has('entering') && { entering: true as const }),
-    ...(read.has('removed') && { removed: true as const }),
-    ...(read.has('left') && { left: true as const }),
-    known: read.list('known', maxServers, readServer),
+    ...(reader.has('entering') && { entering: true as const }),
+    ...(reader.has('removed') && { removed: true as const }),
+    ...(reader.has('left') && { left: true as const }),
+    known: reader.list('known', maxServers, readServer),
   }
 }
 
-const unreadable = (path: string, cause: unknown): MusterError =>
+const unreadableError = (path: string, cause: unknown): MusterError =>
   new MusterError('CLUSTER_RECORD', `cannot read ${path}: ${errorMessage(cause)}`, {
     hint: 'the file holds the known servers and the bootstrap vote of this server; if it cannot be recovered, delete it and join again',
     cause,

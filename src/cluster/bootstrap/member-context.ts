@@ -20,7 +20,7 @@ export interface MemberContext {
   readonly admin: EtcdAdmin
   /** The cached Raft state of the local etcd. */
   readonly member: LocalEtcdMember
-  readonly contacts: KnownLanServers
+  readonly knownServers: KnownLanServers
   readonly record: FormationRecord
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
@@ -37,27 +37,30 @@ export interface MemberContext {
 }
 
 /** Whether the server has single-server data that would be lost if it did not bootstrap the cluster. */
-export const carriesData = ({ previous }: { readonly previous?: PreviousCatalog | undefined }): boolean =>
+export const hasCatalogToImport = ({ previous }: { readonly previous?: PreviousCatalog | undefined }): boolean =>
   (previous?.summary.records ?? 0) > 0
 
 /** Polls the local etcd until `condition` is true. Returns false on abort or after `ms`. */
-export async function watchUntil(
+export async function pollUntil(
   { member, clock, signal }: Pick<MemberContext, 'member' | 'clock' | 'signal'>,
-  holds: () => boolean,
+  condition: () => boolean,
   ms = Infinity,
 ): Promise<boolean> {
-  const end = clock.monotonic() + ms
+  const deadline = clock.monotonic() + ms
   while (!signal.aborted) {
-    await member.look()
-    if (holds()) return true
-    if (clock.monotonic() >= end) return false
+    await member.poll()
+    if (condition()) return true
+    if (clock.monotonic() >= deadline) return false
     await pause(clock, 50, signal)
   }
   return false
 }
 
 /** Stops the local etcd, if it is running, and moves its data aside. */
-export async function startOver({ process, member }: Pick<MemberContext, 'process' | 'member'>): Promise<void> {
+export async function stopAndDiscardData({
+  process,
+  member,
+}: Pick<MemberContext, 'process' | 'member'>): Promise<void> {
   member.stop()
   await process.stop()
   if (process.hasData) process.discard()

@@ -7,112 +7,112 @@ import type { ServerGroup } from './discovery/server-group.js'
 import type { MemberContext } from './member-context.js'
 import { methods, readServer, type ServerRaftStatus } from '../server-messages.js'
 import type { RaftOperator } from './raft/raft-operator.js'
-import type { Position } from './recovery/position.js'
+import type { RaftPosition } from './recovery/position.js'
 import { readSecurity } from './encryption/security-messages.js'
 import { MessageReader, type RpcRequirements } from '../rpc/index.js'
-import { amongServers, openToServers } from '../rpc-requirements.js'
+import { serversOnly, openToServers } from '../rpc-requirements.js'
 import type { ServerInfo } from '../types.js'
 import { unknownPeer } from './raft/unknown-peer.js'
 import { isOlderMinor } from '../../store/etcd/supervisor/index.js'
 
 /** Dependencies of the handlers for server-to-server RPCs. */
 export interface MemberRpcDeps {
-  readonly life: MemberContext
+  readonly context: MemberContext
   readonly admission: Admission
   readonly operator: RaftOperator
   /** The cluster in which this server is a voter. */
   readonly cluster: () => string | undefined
-  readonly founding: () => BootstrapState
+  readonly bootstrapState: () => BootstrapState
   /** Persists a changed bootstrap vote before it returns. */
-  readonly keep: (founding: BootstrapState) => void
+  readonly updateBootstrapState: (bootstrapState: BootstrapState) => void
   /** Reports an etcd version conflict with the server that would bootstrap the cluster. */
   readonly reportConflict: (error: MusterError) => void
   /** Whether this server may cast a bootstrap vote. */
-  readonly mayPromise: () => boolean
+  readonly mayVote: () => boolean
   /** The token of the join attempt in progress. */
-  readonly entering: () => string | undefined
+  readonly joinToken: () => string | undefined
   /** This server's Raft position during `raft/peers.json` recovery. */
-  readonly position: () => Position | undefined
+  readonly position: () => RaftPosition | undefined
 }
 
 /** Registers the RPCs that servers use during and after cluster formation. */
-export function registerServerHandlers(group: ServerGroup, calls: MemberRpcDeps): void {
-  registerBootstrapHandlers(group, calls)
-  registerJoinHandlers(group, calls)
-  registerMemberHandlers(group, calls)
+export function registerServerHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
+  registerBootstrapHandlers(group, deps)
+  registerJoinHandlers(group, deps)
+  registerMemberHandlers(group, deps)
 }
 
-function registerBootstrapHandlers(group: ServerGroup, calls: MemberRpcDeps): void {
-  const { life, founding, keep, mayPromise, reportConflict, cluster, position } = calls
-  group.handle(methods.promise, openToServers, async body => {
-    const asked = new MessageReader(body, 'a bootstrap vote request')
-    const version = await life.process.programVersion()
-    const formed = cluster()
-    if (formed !== undefined) return { cluster: formed }
-    if (!mayPromise()) return { promised: false, to: '' }
-    const from = asked.text('from')
+function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
+  const { context, bootstrapState, updateBootstrapState, mayVote, reportConflict, cluster, position } = deps
+  group.handle(methods.requestVote, openToServers, async body => {
+    const request = new MessageReader(body, 'a bootstrap vote request')
+    const version = await context.process.programVersion()
+    const clusterId = cluster()
+    if (clusterId !== undefined) return { cluster: clusterId }
+    if (!mayVote()) return { promised: false, to: '' }
+    const from = request.text('from')
     const conflict = versionConflict(
-      { name: `server ${life.self.name}`, version },
-      { name: `server ${life.contacts.get(from)?.name ?? from}`, version: asked.optionalText('etcd') },
+      { name: `server ${context.self.name}`, version },
+      { name: `server ${context.knownServers.get(from)?.name ?? from}`, version: request.optionalText('etcd') },
     )
     if (conflict !== undefined) {
       reportConflict(conflict)
       throw conflict
     }
-    const { founding: after, answer } = handleVoteRequest(
-      founding(),
-      { id: from, carries: asked.flag('carries') },
-      asked.text('token'),
+    const { state: nextState, response } = handleVoteRequest(
+      bootstrapState(),
+      { id: from, hasCatalog: request.flag('carries') },
+      request.text('token'),
     )
-    keep(after)
-    return answer
+    updateBootstrapState(nextState)
+    return response
   })
-  group.handle(methods.meant, openToServers, body =>
+  group.handle(methods.verifyVote, openToServers, body =>
     Promise.resolve({
-      meant: isVoteValid(founding(), new MessageReader(body, 'a bootstrap vote query').text('token')),
+      meant: isVoteValid(bootstrapState(), new MessageReader(body, 'a bootstrap vote query').text('token')),
     }),
   )
   group.handle(methods.recovery, openToServers, () => {
-    const own = position()
-    return own === undefined
+    const localPosition = position()
+    return localPosition === undefined
       ? Promise.reject(
           new MusterError('CLUSTER_NOT_RECOVERING', 'this server is not recovering from raft/peers.json', {
             status: 409,
           }),
         )
-      : Promise.resolve(own)
+      : Promise.resolve(localPosition)
   })
 }
 
-function registerJoinHandlers(group: ServerGroup, { life, admission, cluster, entering }: MemberRpcDeps): void {
-  group.handle(methods.enter, joinRequirements, async (body, caller) => {
-    const asked = new MessageReader(body, 'a join request')
-    const formed = cluster()
-    if (formed === undefined) return { wait: `server ${life.self.name} is not part of the cluster yet` }
+function registerJoinHandlers(group: ServerGroup, { context, admission, cluster, joinToken }: MemberRpcDeps): void {
+  group.handle(methods.joinRaft, joinRequirements, async (body, caller) => {
+    const request = new MessageReader(body, 'a join request')
+    const clusterId = cluster()
+    if (clusterId === undefined) return { wait: `server ${context.self.name} is not part of the cluster yet` }
     const server = readServer((body as { readonly server: unknown }).server)
-    checkDatacenter(server, life.self)
-    const token = asked.text('token')
-    if (!caller.isServer() && !(await admission.isKnown(server, token))) checkMayJoin(await caller.who(), server)
+    checkDatacenter(server, context.self)
+    const token = request.text('token')
+    if (!caller.isServer() && !(await admission.isKnown(server, token))) checkMayJoin(await caller.authorize(), server)
     const conflict = versionConflict(
-      { name: `server ${server.name}`, version: asked.optionalText('etcd') },
-      { name: 'the cluster', version: await life.process.clusterVersion() },
+      { name: `server ${server.name}`, version: request.optionalText('etcd') },
+      { name: 'the cluster', version: await context.process.clusterVersion() },
     )
     if (conflict !== undefined) throw conflict
-    life.contacts.welcome(server)
-    life.member.soon()
-    return admission.enter({ server, peerUrl: asked.text('peerUrl'), token }, formed)
+    context.knownServers.add(server)
+    context.member.expectChange()
+    return admission.admit({ server, peerUrl: request.text('peerUrl'), token }, clusterId)
   })
-  group.handle(methods.entering, openToServers, body =>
-    Promise.resolve({ entering: entering() === new MessageReader(body, 'a join status query').text('token') }),
+  group.handle(methods.joinStatus, openToServers, body =>
+    Promise.resolve({ entering: joinToken() === new MessageReader(body, 'a join status query').text('token') }),
   )
-  group.handle(methods.readdress, amongServers, async body => {
-    const asked = new MessageReader(body, 'a change of address')
-    requireLeader(life)
-    const members = await life.admin.members(true)
-    const member = members.find(({ name }) => name === asked.text('id'))
-    if (member === undefined) throw unknownPeer(`id "${asked.text('id')}"`)
-    await life.admin.update(member.id, [asked.text('peerUrl')])
-    life.member.soon()
+  group.handle(methods.updateAddress, serversOnly, async body => {
+    const request = new MessageReader(body, 'a change of address')
+    requireLeader(context)
+    const members = await context.admin.members(true)
+    const member = members.find(({ name }) => name === request.text('id'))
+    if (member === undefined) throw unknownPeer(`id "${request.text('id')}"`)
+    await context.admin.update(member.id, [request.text('peerUrl')])
+    context.member.expectChange()
     return {}
   })
 }
@@ -123,8 +123,8 @@ function registerJoinHandlers(group: ServerGroup, { life, admission, cluster, en
  */
 export const joinRequirements: RpcRequirements = {
   from: 'servers',
-  needs: { decidedInside: 'a server that is known may, at the address where it is known; others need acl:write' },
-  shows: 'nothing secret',
+  requires: { decidedInside: 'a server that is known may, at the address where it is known; others need acl:write' },
+  filtersBy: 'nothing secret',
 }
 
 /** @throws MusterError CLUSTER_WRONG_DATACENTER */
@@ -140,31 +140,31 @@ export const checkMayJoin = (caller: Caller, { name }: ServerInfo): void => {
   })
 }
 
-function registerMemberHandlers(group: ServerGroup, { life, operator, cluster }: MemberRpcDeps): void {
-  group.handle(methods.status, openToServers, async () => localServerStatus(life))
+function registerMemberHandlers(group: ServerGroup, { context, operator, cluster }: MemberRpcDeps): void {
+  group.handle(methods.status, openToServers, async () => localServerStatus(context))
   group.handle(methods.members, openToServers, async () => {
-    requireLeader(life)
-    const members = await life.admin.members(true)
+    requireLeader(context)
+    const members = await context.admin.members(true)
     return { cluster: cluster() ?? '', members: members.map(({ id }) => id), linearizable: true }
   })
-  group.handle(methods.remove, amongServers, async body => {
+  group.handle(methods.remove, serversOnly, async body => {
     if (!(await operator.remove(new MessageReader(body, 'a removal').text('id'))))
       throw new MusterError('CLUSTER_UNKNOWN_PEER', 'the server is not a Raft member')
-    await life.member.look()
+    await context.member.poll()
     return {}
   })
-  group.handle(methods.moveLeader, amongServers, async body => {
+  group.handle(methods.moveLeader, serversOnly, async body => {
     await operator.moveLeader(new MessageReader(body, 'a hand-over').text('to'))
     return {}
   })
-  group.handle(methods.health, amongServers, () => operator.ownHealth())
-  group.handle(methods.security, amongServers, () => {
-    const { now, wanted } = life.process.security
+  group.handle(methods.health, serversOnly, () => operator.healthAsLeader())
+  group.handle(methods.security, serversOnly, () => {
+    const { now, wanted } = context.process.security
     return Promise.resolve({ now, wanted })
   })
-  group.handle(methods.secure, amongServers, async body => {
-    await life.process.secure(readSecurity(body))
-    life.member.soon()
+  group.handle(methods.setSecurity, serversOnly, async body => {
+    await context.process.secure(readSecurity(body))
+    context.member.expectChange()
     return {}
   })
 }
@@ -193,13 +193,13 @@ function requireLeader({ member }: MemberContext): void {
 }
 
 /** A server or cluster and its etcd version. The version is undefined if an earlier muster release did not send it. */
-interface Runs {
+interface EtcdVersionOwner {
   readonly name: string
   readonly version: string | undefined
 }
 
 /** etcd admits no member that is older than its cluster. Returns the ETCD_VERSION error for such a pair. */
-function versionConflict(joining: Runs, cluster: Runs): MusterError | undefined {
+function versionConflict(joining: EtcdVersionOwner, cluster: EtcdVersionOwner): MusterError | undefined {
   if (!isOlderMinor(joining.version ?? '', cluster.version ?? '')) return undefined
   return new MusterError(
     'ETCD_VERSION',

@@ -43,7 +43,7 @@ export interface FormationOptions {
   readonly server: Pick<RpcServer, 'handle'>
   readonly client: Pick<RpcClient, 'call'>
   /** An RPC client that can also reach client agents, to join through them. Defaults to `client`. */
-  readonly anyone?: Pick<RpcClient, 'call'>
+  readonly anyAgent?: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly log: Logger
   readonly configuration: ConfigurationStore

@@ -15,20 +15,11 @@ import { hostPort } from '../../lib/net/host-port.js'
 import { lanAddress } from '../addresses.js'
 import { joinAddresses, retryJoin } from '../join.js'
 import { methods, readHello, readHelloResponse, type HelloResponse } from '../server-messages.js'
-import type {
-  AgentInfo,
-  ClusterOperator,
-  ClusterReadiness,
-  Member,
-  Membership,
-  ServerInfo,
-  ReadinessSource,
-  RestartPlan,
-  LostContact,
-} from '../types.js'
-import { Heartbeats } from './heartbeats.js'
-import { MemberList } from './member-list.js'
+import type { AgentInfo, ClusterOperator, ClusterReadiness, Member, Membership, ServerInfo, ReadinessSource, RestartPlan, LostContact } from '../types.js'
+import { HeartbeatSender } from './heartbeats.js'
+import { MemberListCache } from './member-list.js'
 import type { ServerPool } from './server-pool.js'
+import { asServer } from '../member-entries.js'
 
 export interface ClientMembershipOptions {
   /** This agent's advertised identity. A function because ports are known only after binding. */
@@ -37,7 +28,7 @@ export interface ClientMembershipOptions {
   /** The secret that this agent shares with the servers to authenticate probes. */
   readonly probeKey: string
   /** RPC client for any agent, server or client. */
-  readonly anyone: Pick<RpcClient, 'call'>
+  readonly anyAgent: Pick<RpcClient, 'call'>
   /** Receives handshakes from agents that join through this one. The handler is registered in the constructor. */
   readonly server: RpcServer
   /** Default cluster port for addresses without one. */
@@ -51,11 +42,11 @@ export interface ClientMembershipOptions {
   /** 0 means unlimited. */
   readonly retryMax: number
   /** Called when a heartbeat succeeds for the first time or after failures. */
-  readonly onServers: () => void
+  readonly onConnected: () => void
   /** Called when a server has removed this agent at its request. */
   readonly onLeft?: () => void
   /** Called when `retry_join` runs out of attempts. The agent exits with this error. */
-  readonly onAbandoned: (error: MusterError) => void
+  readonly onJoinExhausted: (error: MusterError) => void
   readonly clock: Clock
   /** Returns a number in [0, 1). */
   readonly random: () => number
@@ -68,11 +59,11 @@ const missesBeforeSearch = 4
 const statusTimeoutMs = 2000
 const handshakeAccess: RpcRequirements = {
   from: 'agents',
-  needs: {
+  requires: {
     decidedInside:
       'anyone who can reach the port may send a handshake; the servers it names are accepted only with permission',
   },
-  shows: 'nothing secret',
+  filtersBy: 'nothing secret',
 }
 const joinHint = 'check that a server is running and reachable, or join one with "muster join ADDRESS"'
 /** Timeout in ms for a graceful leave. After it the agent exits anyway, and servers mark it as failed. */
@@ -87,46 +78,48 @@ const restartTimeoutMs = 2000
 export class ClientMembership implements Membership, ReadinessSource {
   readonly operator: ClusterOperator | undefined = undefined
   readonly #options: ClientMembershipOptions
-  readonly #heartbeats: Heartbeats
-  readonly #list: MemberList
+  readonly #heartbeats: HeartbeatSender
+  readonly #list: MemberListCache
   readonly #closing = closingController()
   #leader = ''
   #peers: readonly string[] = []
   #datacenters: readonly string[] = []
   #searching = false
   #isLeaving = false
-  readonly #ignored: DeduplicatingLog
+  readonly #ignoredServersLog: DeduplicatingLog
 
   constructor(options: ClientMembershipOptions) {
     this.#options = options
-    const { pool, self, probeKey, anyone, server, clock, random, log } = options
-    this.#ignored = new DeduplicatingLog(log, clock)
+    const { pool, self, probeKey, anyAgent, server, clock, random, log } = options
+    this.#ignoredServersLog = new DeduplicatingLog(log, clock)
     const tags = (): Readonly<Record<string, string>> => clientTags(self())
-    this.#list = new MemberList(pool, clock, () => ({ ...memberOf(self()), tags: tags() }))
-    this.#heartbeats = new Heartbeats({
+    this.#list = new MemberListCache(pool, clock, () => ({ ...memberOf(self()), tags: tags() }))
+    this.#heartbeats = new HeartbeatSender({
       pool,
       message: () => ({ info: self(), tags: tags(), probeKey }),
       clock,
       random,
       log,
-      answered: (response, appeared) => {
+      onResponse: (response, reconnected) => {
         this.#leader = response.leader
         this.#peers = response.peers
         this.#datacenters = response.datacenters
-        this.#list.changed(response.membersRevision)
-        if (appeared) options.onServers()
+        this.#list.setLatestRevision(response.membersRevision)
+        if (reconnected) options.onConnected()
       },
-      missed: times => {
+      onFailure: failures => {
         this.#leader = ''
-        if (times >= missesBeforeSearch) void this.#search()
+        if (failures >= missesBeforeSearch) void this.#searchForServers()
       },
     })
     pool.onFailure(() => {
-      this.#heartbeats.reassure()
+      this.#heartbeats.sendAfterDisconnect()
     })
-    server.handle(methods.hello, handshakeAccess, (body, { who }) => Promise.resolve(this.#handleHandshake(body, who)))
+    server.handle(methods.hello, handshakeAccess, (body, { authorize }) =>
+      Promise.resolve(this.#handleHandshake(body, authorize)),
+    )
     registerProbeHandler(server, probeKey, () => this.#isLeaving)
-    registerWitnessHandler(server, { probeKey, members: () => this.members(), rpc: anyone })
+    registerWitnessHandler(server, { probeKey, members: () => this.members(), rpc: anyAgent })
   }
 
   members(): readonly Member[] {
@@ -149,12 +142,12 @@ export class ClientMembership implements Membership, ReadinessSource {
   }
 
   /** Returns the cluster status from the server that would receive this agent's writes. */
-  async standing(): Promise<ClusterReadiness> {
+  async readiness(): Promise<ClusterReadiness> {
     const { pool, self } = this.#options
-    const since = this.#heartbeats.lastAnswer
+    const since = this.#heartbeats.lastResponseAt
     try {
       const readiness = readServerReadiness(
-        await pool.call(memberMethods.standing, {}, { timeout: statusTimeoutMs, mayRepeat: true }),
+        await pool.call(memberMethods.readiness, {}, { timeout: statusTimeoutMs, mayRepeat: true }),
       )
       const { failure } = this.#heartbeats
       if (!readiness.writable || failure?.isDenied !== true) return readiness
@@ -175,14 +168,14 @@ export class ClientMembership implements Membership, ReadinessSource {
     }
   }
 
-  unheard(): LostContact | undefined {
+  lostContact(): LostContact | undefined {
     if (this.connected) return undefined
-    const since = this.#heartbeats.lastAnswer
-    return { ...(since !== undefined && { since }), heard: [this.#options.self().id] }
+    const since = this.#heartbeats.lastResponseAt
+    return { ...(since !== undefined && { since }), reachable: [this.#options.self().id] }
   }
 
   problems(): readonly Problem[] {
-    const { failure, lastAnswer: since } = this.#heartbeats
+    const { failure, lastResponseAt: since } = this.#heartbeats
     if (failure === undefined) return []
     const reasons = [failure.reason, ...(this.#options.autoJoin?.failures ?? [])]
     const cause = `no server accepts the heartbeats of this agent: ${reasons.join('; ')}`
@@ -213,14 +206,14 @@ export class ClientMembership implements Membership, ReadinessSource {
       })
     const joined = await this.#handshakeAll(addresses)
     // Send a heartbeat now: operators check the list of members after a join.
-    await this.#heartbeats.now()
+    await this.#heartbeats.sendNow()
     return joined
   }
 
   async forceLeave(name: string, prune: boolean, token: string): Promise<void> {
     const options = { timeout: 10_000, mayRepeat: true, token }
     await this.#options.pool.call(memberMethods.forceLeave, { name, prune }, options)
-    this.#list.stale()
+    this.#list.invalidate()
   }
 
   /**
@@ -261,35 +254,35 @@ export class ClientMembership implements Membership, ReadinessSource {
   }
 
   #handshakeAll(addresses: readonly string[]): Promise<number> {
-    return joinAddresses(addresses, { port: this.#options.port, greet: address => this.#handshake(address) })
+    return joinAddresses(addresses, { port: this.#options.port, handshake: address => this.#handshake(address) })
   }
 
   async #handshake(address: string): Promise<void> {
-    const { anyone, pool, self } = this.#options
-    const mine = self()
+    const { anyAgent, pool, self } = this.#options
+    const local = self()
     const response = readHelloResponse(
-      await anyone.call(address, methods.hello, { from: mine, known: pool.servers() }, { timeout: 5000 }),
+      await anyAgent.call(address, methods.hello, { from: local, known: pool.servers() }, { timeout: 5000 }),
     )
-    if (response.datacenter !== mine.datacenter) throw wrongDatacenter(response.self)
+    if (response.datacenter !== local.datacenter) throw wrongDatacenter(response.self)
     pool.add(
-      [...response.servers, ...asServer(response.self)].filter(({ datacenter }) => datacenter === mine.datacenter),
+      [...response.servers, ...asServer(response.self)].filter(({ datacenter }) => datacenter === local.datacenter),
     )
   }
 
   /** Handles the handshake of an agent that joins through this one. */
-  #handleHandshake(body: unknown, who: RpcCaller['who']): HelloResponse {
+  #handleHandshake(body: unknown, authorize: RpcCaller['authorize']): HelloResponse {
     const { pool, self } = this.#options
-    const mine = self()
+    const local = self()
     const { from, known } = readHello(body)
-    if (from !== undefined && from.datacenter !== mine.datacenter) throw wrongDatacenter(from)
-    const told = [...known, ...(from === undefined ? [] : asServer(from))].filter(
-      ({ datacenter }) => datacenter === mine.datacenter,
+    if (from !== undefined && from.datacenter !== local.datacenter) throw wrongDatacenter(from)
+    const announced = [...known, ...(from === undefined ? [] : asServer(from))].filter(
+      ({ datacenter }) => datacenter === local.datacenter,
     )
     const before = new Set(pool.servers().map(server => `${server.id} ${lanAddress(server)}`))
-    const news = told.filter(server => !before.has(`${server.id} ${lanAddress(server)}`))
-    if (news.length > 0) this.#addServersIfTrusted(news, who)
+    const newServers = announced.filter(server => !before.has(`${server.id} ${lanAddress(server)}`))
+    if (newServers.length > 0) this.#addServersIfTrusted(newServers, authorize)
     this.#heartbeats.sendSoon()
-    return { self: mine, datacenter: mine.datacenter, expect: 0, carries: false, servers: pool.servers() }
+    return { self: local, datacenter: local.datacenter, expect: 0, carries: false, servers: pool.servers() }
   }
 
   /**
@@ -297,39 +290,39 @@ export class ClientMembership implements Membership, ReadinessSource {
    * this requires the same permission as a join. An agent with no known or configured servers cannot resolve a token
    * and accepts them unchecked.
    */
-  #addServersIfTrusted(servers: readonly ServerInfo[], who: RpcCaller['who']): void {
+  #addServersIfTrusted(servers: readonly ServerInfo[], authorize: RpcCaller['authorize']): void {
     const { pool, self, startJoin, retryJoin: configured, autoJoin } = this.#options
-    const learn = (): void => {
+    const addServers = (): void => {
       pool.add(servers)
       this.#heartbeats.sendSoon()
     }
     const ignore = (error: unknown): void => {
       const [why, addresses] = [errorMessage(error), servers.slice(0, 3).map(lanAddress).join(', ')]
-      this.#ignored.tell('warn', 'ignoring servers named by another agent', why, {
+      this.#ignoredServersLog.log('warn', 'ignoring servers named by another agent', why, {
         servers: addresses,
         error: why,
         hint: 'if they belong to this cluster, run on this agent: muster join ADDRESS',
       })
     }
-    const judge = (caller: Caller): void => {
+    const addIfAllowed = (caller: Caller): void => {
       checkPermission(caller, 'agent', 'write', self().name)
-      learn()
+      addServers()
     }
     if (pool.servers().length + startJoin.length + configured.length === 0 && autoJoin === undefined) {
-      learn()
+      addServers()
       return
     }
     try {
-      const caller = who()
-      if (caller instanceof Promise) caller.then(judge).catch(ignore)
-      else judge(caller)
+      const caller = authorize()
+      if (caller instanceof Promise) caller.then(addIfAllowed).catch(ignore)
+      else addIfAllowed(caller)
     } catch (error) {
       ignore(error)
     }
   }
 
   async #retryJoin(): Promise<void> {
-    const { retryJoin: addresses, autoJoin, retryInterval, retryMax, clock, log, onAbandoned } = this.#options
+    const { retryJoin: addresses, autoJoin, retryInterval, retryMax, clock, log, onJoinExhausted } = this.#options
     if (addresses.length === 0 && autoJoin === undefined) return
     const failures = new DeduplicatingLog(log, clock)
     try {
@@ -339,8 +332,8 @@ export class ClientMembership implements Membership, ReadinessSource {
         {
           clock,
           signal: this.#closing.signal,
-          failed: (error, attempt) => {
-            failures.tell('warn', 'retry_join failed; retrying', errorMessage(error), {
+          onFailure: (error, attempt) => {
+            failures.log('warn', 'retry_join failed; retrying', errorMessage(error), {
               attempt,
               error: errorMessage(error),
             })
@@ -349,7 +342,7 @@ export class ClientMembership implements Membership, ReadinessSource {
       )
       if (joined > 0) log.info('joined', { agents: joined })
     } catch (error) {
-      onAbandoned(
+      onJoinExhausted(
         error instanceof MusterError
           ? error
           : new MusterError('CLUSTER_JOIN_EXHAUSTED', errorMessage(error), { cause: error }),
@@ -361,7 +354,7 @@ export class ClientMembership implements Membership, ReadinessSource {
    * Queries the last known members, the configured addresses and auto-join for servers, which may have changed
    * addresses while they were unreachable.
    */
-  async #search(): Promise<void> {
+  async #searchForServers(): Promise<void> {
     this.#options.autoJoin?.rejoin(found => this.join(found, false))
     if (this.#searching) return
     this.#searching = true
@@ -380,9 +373,6 @@ export class ClientMembership implements Membership, ReadinessSource {
     }
   }
 }
-
-/** Returns a list containing the agent if it is a server, otherwise an empty list. */
-export const asServer = (agent: AgentInfo): readonly ServerInfo[] => (agent.server ? [{ ...agent, server: true }] : [])
 
 const wrongDatacenter = (other: AgentInfo): MusterError =>
   new MusterError('CLUSTER_WRONG_DATACENTER', `Member '${other.name}' part of wrong datacenter '${other.datacenter}'`, {

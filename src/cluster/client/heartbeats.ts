@@ -11,7 +11,7 @@ import type { ServerPool } from './server-pool.js'
 
 const tokensHint = 'or create this agent\'s token file with "muster acl agent-tokens -node=NAME"'
 
-export interface HeartbeatsOptions {
+export interface HeartbeatSenderOptions {
   readonly pool: ServerPool
   readonly message: () => Heartbeat
   readonly clock: Clock
@@ -19,9 +19,9 @@ export interface HeartbeatsOptions {
   readonly random: () => number
   readonly log: Logger
   /** Called for each response. `reconnected` is true for the first one and after a failure. */
-  readonly answered: (response: HeartbeatResponse, appeared: boolean) => void
+  readonly onResponse: (response: HeartbeatResponse, reconnected: boolean) => void
   /** Called after each failure with the number of consecutive failures. */
-  readonly missed: (times: number) => void
+  readonly onFailure: (failures: number) => void
 }
 
 /** Heartbeat timeout in ms. The interval is a third of the shortest lease, which leaves time for two more attempts. */
@@ -33,25 +33,25 @@ const retryMs = { min: 250, max: 3000 }
  * Sends periodic heartbeats to a server. The first one also makes this agent a member and registers its node in the
  * catalog.
  */
-export class Heartbeats {
-  readonly #options: HeartbeatsOptions
+export class HeartbeatSender {
+  readonly #options: HeartbeatSenderOptions
   #timer: Timer | undefined
   #misses = 0
-  #lastFailure: Heartbeats['failure']
+  #lastFailure: HeartbeatSender['failure']
   #responses = 0
   #lastResponseAt: number | undefined
-  readonly #failures: DeduplicatingLog
+  readonly #failureLog: DeduplicatingLog
   #membersRevision = 0
   #stopped = false
-  #beating: Promise<void> = Promise.resolve()
+  #pendingBeat: Promise<void> = Promise.resolve()
 
-  constructor(options: HeartbeatsOptions) {
+  constructor(options: HeartbeatSenderOptions) {
     this.#options = options
-    this.#failures = new DeduplicatingLog(options.log, options.clock)
+    this.#failureLog = new DeduplicatingLog(options.log, options.clock)
   }
 
   /** Wall-clock time of the last response in ms, or undefined if there was none since startup. */
-  get lastAnswer(): number | undefined {
+  get lastResponseAt(): number | undefined {
     return this.#lastResponseAt
   }
 
@@ -85,7 +85,7 @@ export class Heartbeats {
    * Sends an early heartbeat after losing a server or the connection to it, which the server may have used to track
    * this agent's liveness. Jittered over one second, because a server that exits affects thousands of agents.
    */
-  reassure(): void {
+  sendAfterDisconnect(): void {
     if (this.#responses > 0) this.#schedule(this.#options.random() * 1000)
   }
 
@@ -93,10 +93,10 @@ export class Heartbeats {
    * Sends a heartbeat immediately unless connected, for a caller that waits for this agent to become a member. Resolves
    * when it has succeeded or failed.
    */
-  async now(): Promise<void> {
+  async sendNow(): Promise<void> {
     if (this.connected || this.#stopped) return
     this.#timer?.cancel()
-    await (this.#beating = this.#beating.then(async () => {
+    await (this.#pendingBeat = this.#pendingBeat.then(async () => {
       if (!this.connected && !this.#stopped) await this.#beat()
     }))
   }
@@ -105,45 +105,45 @@ export class Heartbeats {
   async stop(): Promise<void> {
     this.#stopped = true
     this.#timer?.cancel()
-    await this.#beating
+    await this.#pendingBeat
   }
 
   async #beat(): Promise<unknown> {
-    const { pool, message, answered, random } = this.#options
+    const { pool, message, onResponse, random } = this.#options
     let failure: unknown
     try {
       const response = await heartbeat(pool, message(), this.#membersRevision)
-      const appeared = this.#misses > 0 || this.#responses === 0
+      const reconnected = this.#misses > 0 || this.#responses === 0
       this.#misses = 0
       this.#responses++
       this.#lastResponseAt = this.#options.clock.now()
-      this.#failures.over()
+      this.#failureLog.reset()
       this.#membersRevision = response.membersRevision
       pool.replace(response.servers)
-      if (!this.#stopped) answered(response, appeared)
+      if (!this.#stopped) onResponse(response, reconnected)
       this.#schedule(Math.max(100, response.dueIn ?? jittered(response.every, heartbeatJitter, random())))
     } catch (error) {
       failure = error
-      this.#failed(error)
+      this.#handleFailure(error)
     }
     return failure
   }
 
-  #failed(error: unknown): void {
-    const { missed, random } = this.#options
+  #handleFailure(error: unknown): void {
+    const { onFailure, random } = this.#options
     this.#misses++
     const text = errorMessage(error)
-    const { status, hint: given } = error instanceof MusterError ? error : {}
+    const { status, hint: errorHint } = error instanceof MusterError ? error : {}
     const isDenied = status === 403
     // The hint of an ACL denial names the rule that the agent token lacks.
-    const hint = isDenied ? [given, tokensHint].filter(Boolean).join('; ') : given
+    const hint = isDenied ? [errorHint, tokensHint].filter(Boolean).join('; ') : errorHint
     this.#lastFailure = { reason: text, hint, isDenied }
-    this.#failures.tell('warn', 'no server accepted the heartbeat of this agent', text, {
+    this.#failureLog.log('warn', 'no server accepted the heartbeat of this agent', text, {
       error: text,
       ...(hint !== undefined && { hint }),
     })
     if (this.#stopped) return
-    missed(this.#misses)
+    onFailure(this.#misses)
     this.#schedule(jittered(retryDelay(retryMs, this.#misses + 1), 0.25, random()))
   }
 
@@ -151,7 +151,7 @@ export class Heartbeats {
     this.#timer?.cancel()
     if (this.#stopped) return
     this.#timer = this.#options.clock.after(ms, () => {
-      this.#beating = this.#beating.then(async () => {
+      this.#pendingBeat = this.#pendingBeat.then(async () => {
         if (!this.#stopped) await this.#beat()
       })
     })

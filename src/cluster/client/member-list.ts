@@ -18,14 +18,14 @@ const maxMembers = 65_536
  * Caches the member list from a server and refetches it when a heartbeat reports a change. Contains only this agent
  * until the first fetch.
  */
-export class MemberList {
+export class MemberListCache {
   readonly #pool: ServerPool
   readonly #clock: Clock
   readonly #self: () => Member
   #members: readonly Member[] | undefined
   #revision = -1
-  #wanted = 0
-  #fetched = -Infinity
+  #latestRevision = 0
+  #fetchedAt = -Infinity
   #timer: Timer | undefined
   #fetching = false
   #closed = false
@@ -41,13 +41,13 @@ export class MemberList {
   }
 
   /** Records the member list revision from a heartbeat response. */
-  changed(revision: number): void {
-    this.#wanted = revision
+  setLatestRevision(revision: number): void {
+    this.#latestRevision = revision
     this.#scheduleFetch()
   }
 
   /** Forces a refetch after a change made through this agent. */
-  stale(): void {
+  invalidate(): void {
     this.#revision = -1
     this.#scheduleFetch()
   }
@@ -58,9 +58,9 @@ export class MemberList {
   }
 
   #scheduleFetch(): void {
-    if (this.#closed || this.#fetching || this.#timer !== undefined || this.#revision === this.#wanted) return
+    if (this.#closed || this.#fetching || this.#timer !== undefined || this.#revision === this.#latestRevision) return
     const wait =
-      this.#fetched
+      this.#fetchedAt
       + Math.min(fetchIntervalMs.max, fetchIntervalMs.perMember * this.members.length)
       - this.#clock.monotonic()
     this.#timer = this.#clock.after(Math.max(0, wait), () => {
@@ -71,7 +71,7 @@ export class MemberList {
 
   async #fetch(): Promise<void> {
     this.#fetching = true
-    this.#fetched = this.#clock.monotonic()
+    this.#fetchedAt = this.#clock.monotonic()
     try {
       const response = new MessageReader(
         await this.#pool.call(memberMethods.list, { node: this.#self().name }, { mayRepeat: true }),
@@ -90,15 +90,15 @@ export class MemberList {
 
 /** @throws MusterError CLUSTER_MESSAGE */
 function readMember(value: unknown): Member {
-  const one = new MessageReader(value, 'a member')
-  const status = one.text('status')
+  const reader = new MessageReader(value, 'a member')
+  const status = reader.text('status')
   const { tags, absence: encoded } = fieldsOf(value)
   const absence = decodeAbsence(encoded)
   return {
-    name: one.text('name'),
-    id: one.text('id'),
-    address: one.text('address'),
-    port: one.number('port'),
+    name: reader.text('name'),
+    id: reader.text('id'),
+    address: reader.text('address'),
+    port: reader.number('port'),
     status: isMemberStatus(status) ? status : 'alive',
     tags: Object.fromEntries(Object.entries(fieldsOf(tags)).map(([name, text]) => [name, String(text)])),
     ...(absence && { absence }),

@@ -2,7 +2,7 @@ import type { preparedQueries, Instance } from '../../catalog/index.js'
 import type { Caller } from '../../acl/model/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
-import { keepNewest } from '../../lib/data/keep-newest.js'
+import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
 import type { Duration } from '../../lib/time/duration.js'
 import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
@@ -14,13 +14,13 @@ const method = 'query/resolve'
 const maxInstances = 4096
 
 type LocalQueries = ReturnType<typeof preparedQueries>
-type Resolved = Awaited<ReturnType<LocalQueries['resolve']>>
-type Client = Parameters<LocalQueries['resolve']>[1]
+type QueryResolution = Awaited<ReturnType<LocalQueries['resolve']>>
+type QueryClient = Parameters<LocalQueries['resolve']>[1]
 
 const queryAccess: RpcRequirements = {
   from: 'agents',
-  needs: { decidedInside: 'results are filtered by the token of the caller or of the query' },
-  shows: ['node', 'service'],
+  requires: { decidedInside: 'results are filtered by the token of the caller or of the query' },
+  filtersBy: ['node', 'service'],
   anyServer: true,
 }
 
@@ -32,10 +32,10 @@ export function registerQueryHandler(
   server: Pick<RpcServer, 'handle'>,
   queriesOf: (nodeName: string, caller: Caller) => LocalQueries,
 ): void {
-  server.handle(method, queryAccess, async (body, { who }) => {
+  server.handle(method, queryAccess, async (body, { authorize }) => {
     const request = new MessageReader(body, 'a prepared query request')
     const client = request.object('client')
-    const found = await queriesOf(request.text('agent'), await who()).resolve(request.text('name'), {
+    const found = await queriesOf(request.text('agent'), await authorize()).resolve(request.text('name'), {
       address: client.text('address'),
       subnet: client.optionalText('subnet'),
     })
@@ -57,7 +57,7 @@ const maxCached = 256
 /** A lookup waits this long for a server if it has a recent result, in ms. Servers are known to be down by then. */
 const cachedAfterMs = { wait: 1000, recent: 60_000 }
 
-interface RemoteQueriesDeps {
+interface ClientQueriesDeps {
   readonly pool: Pick<ServerPool, 'call' | 'isDown'>
   readonly nodeName: string
   /** Returns the token to run the queries with. */
@@ -71,17 +71,21 @@ interface RemoteQueriesDeps {
  * Resolves prepared queries for a client agent's DNS server, with one RPC per lookup. If no server responds, it returns
  * the last result if that is at most `maxAge` ms old, and rejects otherwise.
  */
-export function remoteQueries(deps: RemoteQueriesDeps): {
-  resolve(nameOrId: string, client: Client, maxAge: number): Promise<Resolved>
+export function remoteQueries(deps: ClientQueriesDeps): {
+  resolve(nameOrId: string, client: QueryClient, maxAge: number): Promise<QueryResolution>
 } {
   const { pool, token, mayUseCache, clock } = deps
-  const cache = new Map<string, { readonly result: Resolved; readonly at: number }>()
-  const fetchAndCache = async (key: string, name: string, client: Client): Promise<{ readonly result: Resolved }> => {
+  const cache = new Map<string, { readonly result: QueryResolution; readonly at: number }>()
+  const fetchAndCache = async (
+    key: string,
+    name: string,
+    client: QueryClient,
+  ): Promise<{ readonly result: QueryResolution }> => {
     try {
       const fetched = { result: await fetchResult(deps, name, client), at: clock.monotonic() }
       cache.delete(key)
       if (fetched.result !== undefined) cache.set(key, fetched)
-      keepNewest(cache, maxCached)
+      evictOldest(cache, maxCached)
       return fetched
     } catch (error) {
       if (errorCode(error)?.startsWith('ACL_') === true) cache.clear()
@@ -107,10 +111,10 @@ export function remoteQueries(deps: RemoteQueriesDeps): {
 }
 
 async function fetchResult(
-  { pool, nodeName, token }: RemoteQueriesDeps,
+  { pool, nodeName, token }: ClientQueriesDeps,
   name: string,
-  client: Client,
-): Promise<Resolved> {
+  client: QueryClient,
+): Promise<QueryResolution> {
   const response = new MessageReader(
     await pool.call(method, { name, agent: nodeName, client }, { timeout: 2000, mayRepeat: true, token: token() }),
     'a prepared query result',

@@ -1,7 +1,7 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import { isUnreachable, wasNotSent, type CallOptions, type RpcClient } from '../rpc/index.js'
+import { isUnreachable, wasNotSent, type RpcCallOptions, type RpcClient } from '../rpc/index.js'
 import { lanAddress } from '../addresses.js'
 import type { ServerInfo } from '../types.js'
 import { leaseTtl } from '../membership/leases/lease-ttl.js'
@@ -30,7 +30,7 @@ interface PoolEntry {
   readonly info: ServerInfo
   readonly address: string
   readonly rank: number
-  failed: number
+  failedAt: number
 }
 
 /**
@@ -78,9 +78,9 @@ export class ServerPool {
   /** Recently failed servers come last. */
   #ranked(): readonly string[] {
     const now = this.#options.clock.monotonic()
-    const late = ({ failed }: PoolEntry): number => (now - failed < failedPenaltyMs ? failed : -Infinity)
+    const penalty = ({ failedAt }: PoolEntry): number => (now - failedAt < failedPenaltyMs ? failedAt : -Infinity)
     return [...this.#known.values()]
-      .sort((a, b) => compare(late(a), late(b)) || a.rank - b.rank)
+      .sort((a, b) => compare(penalty(a), penalty(b)) || a.rank - b.rank)
       .map(({ address }) => address)
   }
 
@@ -94,18 +94,18 @@ export class ServerPool {
   }
 
   failed(address: string): void {
-    for (const one of this.#known.values()) if (one.address === address) one.failed = this.#options.clock.monotonic()
+    for (const one of this.#known.values()) if (one.address === address) one.failedAt = this.#options.clock.monotonic()
     this.#monitor?.observe(address, false)
     this.#onFailure()
   }
 
   /** Sets the callback for when a server is unreachable or disconnects before responding. */
-  onFailure(on: () => void): void {
-    this.#onFailure = on
+  onFailure(listener: () => void): void {
+    this.#onFailure = listener
   }
 
-  worked(address: string): void {
-    for (const one of this.#known.values()) if (one.address === address) one.failed = -Infinity
+  succeeded(address: string): void {
+    for (const one of this.#known.values()) if (one.address === address) one.failedAt = -Infinity
     this.#monitor?.observe(address, true)
   }
 
@@ -121,28 +121,28 @@ export class ServerPool {
       mayRepeat = false,
       token = this.#options.token?.() ?? '',
       ...options
-    }: CallOptions & { readonly mayRepeat?: boolean } = {},
+    }: RpcCallOptions & { readonly mayRepeat?: boolean } = {},
   ): Promise<unknown> {
-    let last: unknown = new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', { status: 500 })
+    let lastError: unknown = new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', { status: 500 })
     for (const address of this.addresses()) {
       try {
         const response = await this.#options.rpc.call(address, method, body, { ...options, token })
-        this.worked(address)
+        this.succeeded(address)
         return response
       } catch (error) {
         if (!isUnreachable(error)) throw error
         this.failed(address)
-        last = error
+        lastError = error
         if (!mayRepeat && !wasNotSent(error)) break
       }
     }
-    throw last
+    throw lastError
   }
 
   #set(known: Map<string, PoolEntry>): void {
     for (const [id, one] of known) {
       const before = this.#known.get(id)
-      if (before?.address === one.address) one.failed = before.failed
+      if (before?.address === one.address) one.failedAt = before.failedAt
     }
     const text = (from: Map<string, PoolEntry>): string => JSON.stringify([...from.values()].map(({ info }) => info))
     const same = text(this.#known) === text(known)
@@ -155,7 +155,7 @@ export class ServerPool {
     return new Map(
       sorted.map(info => [
         info.id,
-        { info, address: lanAddress(info), rank: hash(`${this.#options.agentId} ${info.id}`), failed: -Infinity },
+        { info, address: lanAddress(info), rank: hash(`${this.#options.agentId} ${info.id}`), failedAt: -Infinity },
       ]),
     )
   }

@@ -7,7 +7,7 @@ import type {
   NodeData,
   Service,
   ServiceData,
-  SyncRefusal,
+  DeniedSyncEntry,
   SyncRequest,
 } from '../../catalog/index.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
@@ -65,8 +65,8 @@ export function readRemoteNode(body: unknown): NodeContents {
  * Parses the rejected entries in a `sync/write` response.
  * @throws MusterError CLUSTER_MESSAGE
  */
-export const readSyncRejections = (body: unknown): readonly SyncRefusal[] =>
-  new MessageReader(body, 'a sync result').list('refused', maxEntries, item => item as SyncRefusal)
+export const readSyncRejections = (body: unknown): readonly DeniedSyncEntry[] =>
+  new MessageReader(body, 'a sync result').list('refused', maxEntries, item => item as DeniedSyncEntry)
 
 function readNode(value: unknown): NodeData {
   // Only a mirror sets the origin.

@@ -6,7 +6,7 @@ import {
   type CatalogWrites,
   type CheckData,
   type ServiceData,
-  type SyncRefusal,
+  type DeniedSyncEntry,
   type SyncRequest,
   type SyncTarget,
 } from '../../catalog/index.js'
@@ -27,14 +27,14 @@ export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
       readRemoteNode(await pool.call(syncMethods.read, { node }, { timeout: timeoutMs, mayRepeat: true, token })),
     write: async (changes, token) => {
       // Write batches sequentially: each acknowledged batch is in the catalog even if a later one fails.
-      const refused: SyncRefusal[] = []
+      const rejected: DeniedSyncEntry[] = []
       for (const batch of batches(changes, batchSize))
-        refused.push(
+        rejected.push(
           ...readSyncRejections(
             await pool.call(syncMethods.write, batch, { timeout: timeoutMs, mayRepeat: true, token }),
           ),
         )
-      return refused
+      return rejected
     },
   }
 }
@@ -68,25 +68,25 @@ class SyncBatch {
  * Splits changes into batches of about `size` entries. A service stays with its checks, node checks come first and
  * removals last, so that no reader sees a service without its checks.
  */
-function* batches({ put, remove, ...ofNode }: SyncRequest, size: number): Iterable<SyncRequest> {
-  const nothing = { services: [], checks: [] }
-  let portion = new SyncBatch()
+function* batches({ put, remove, ...nodeFields }: SyncRequest, size: number): Iterable<SyncRequest> {
+  const empty = { services: [], checks: [] }
+  let current = new SyncBatch()
   for (const [service, checks] of groupByService(put)) {
-    if (portion.weight >= size) {
-      yield { ...ofNode, put: portion.put, remove: nothing }
-      portion = new SyncBatch()
+    if (current.weight >= size) {
+      yield { ...nodeFields, put: current.put, remove: empty }
+      current = new SyncBatch()
     }
-    portion.add(service, checks)
+    current.add(service, checks)
   }
-  const gone = [...remove.services.map(id => ({ service: id })), ...remove.checks.map(id => ({ check: id }))]
-  for (let at = 0; at === 0 || at < gone.length; at += size) {
-    const some = gone.slice(at, at + size)
+  const removals = [...remove.services.map(id => ({ service: id })), ...remove.checks.map(id => ({ check: id }))]
+  for (let at = 0; at === 0 || at < removals.length; at += size) {
+    const chunk = removals.slice(at, at + size)
     yield {
-      ...ofNode,
-      put: at === 0 ? portion.put : nothing,
+      ...nodeFields,
+      put: at === 0 ? current.put : empty,
       remove: {
-        services: some.flatMap(one => ('service' in one ? [one.service] : [])),
-        checks: some.flatMap(one => ('check' in one ? [one.check] : [])),
+        services: chunk.flatMap(one => ('service' in one ? [one.service] : [])),
+        checks: chunk.flatMap(one => ('check' in one ? [one.check] : [])),
       },
     }
   }
@@ -99,20 +99,20 @@ function* groupByService({
   services,
   checks,
 }: SyncRequest['put']): Iterable<readonly [ServiceData | undefined, readonly CheckData[]]> {
-  const given = grouped(checks, check => check.serviceId)
-  yield [undefined, given.get('') ?? []]
-  given.delete('')
+  const checksByService = grouped(checks, check => check.serviceId)
+  yield [undefined, checksByService.get('') ?? []]
+  checksByService.delete('')
   for (const service of services) {
-    yield [service, given.get(service.id) ?? []]
-    given.delete(service.id)
+    yield [service, checksByService.get(service.id) ?? []]
+    checksByService.delete(service.id)
   }
-  for (const group of given.values()) yield [undefined, group]
+  for (const group of checksByService.values()) yield [undefined, group]
 }
 
 const readAccess: RpcRequirements = {
   from: 'agents',
-  needs: { decidedInside: 'results are filtered by the permissions of the caller' },
-  shows: ['node', 'service'],
+  requires: { decidedInside: 'results are filtered by the permissions of the caller' },
+  filtersBy: ['node', 'service'],
   anyServer: true,
 }
 
@@ -120,27 +120,27 @@ const readAccess: RpcRequirements = {
 export function registerSyncHandlers(
   server: Pick<RpcServer, 'handle'>,
   catalog: CatalogReads & CatalogWrites,
-  onDenied?: (denied: NonNullable<SyncRefusal['denied']>) => void,
+  onDenied?: (denied: NonNullable<DeniedSyncEntry['denied']>) => void,
 ): void {
-  server.handle(syncMethods.read, readAccess, async (body, { who }) => {
+  server.handle(syncMethods.read, readAccess, async (body, { authorize }) => {
     const node = new MessageReader(body, 'a node request').text('node')
     await catalog.barrier()
-    const { node: found = null, ...contents } = nodeContents(catalog, node, await who())
+    const { node: found = null, ...contents } = nodeContents(catalog, node, await authorize())
     return { ...contents, node: found }
   })
   server.handle(
     syncMethods.write,
     {
       from: 'agents',
-      needs: { decidedInside: 'the permission that registers each entry over HTTP; node:write also reports health' },
-      shows: 'nothing secret',
+      requires: { decidedInside: 'the permission that registers each entry over HTTP; node:write also reports health' },
+      filtersBy: 'nothing secret',
       bodyLimit: writeLimit,
       anyServer: true,
     },
-    async (body, { who }) => {
-      const { writes, revision, refused } = await pushNode(catalog, readChanges(body), undefined, await who())
-      for (const { denied } of refused) if (denied !== undefined) onDenied?.(denied)
-      return { writes, revision, refused: refused.map(({ denied: _denied, ...refusal }) => refusal) }
+    async (body, { authorize }) => {
+      const { writes, revision, denials } = await pushNode(catalog, readChanges(body), undefined, await authorize())
+      for (const { denied } of denials) if (denied !== undefined) onDenied?.(denied)
+      return { writes, revision, refused: denials.map(({ denied: _denied, ...rejection }) => rejection) }
     },
   )
 }

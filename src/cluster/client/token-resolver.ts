@@ -3,7 +3,7 @@ import type { Caller } from '../../acl/model/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { MusterError } from '../../lib/errors.js'
-import { keepNewest } from '../../lib/data/keep-newest.js'
+import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
@@ -21,8 +21,8 @@ export interface DescribedToken {
 const method = 'acl/token'
 const tokenAccess: RpcRequirements = {
   from: 'agents',
-  needs: { decidedInside: 'any token may query its own permissions' },
-  shows: 'nothing secret',
+  requires: { decidedInside: 'any token may query its own permissions' },
+  filtersBy: 'nothing secret',
   anyServer: true,
 }
 /** More policy parts than any token has. */
@@ -30,7 +30,7 @@ const maxParts = 10_000
 
 /** Registers the RPC that returns the calling token's permissions to client agents. */
 export function registerTokenHandler(server: RpcServer, describe: (secret: string) => unknown): void {
-  server.handle(method, tokenAccess, async (_body, { who }) => describe((await who()).secret))
+  server.handle(method, tokenAccess, async (_body, { authorize }) => describe((await authorize()).secret))
 }
 
 export interface RemoteTokenResolverDeps {
@@ -48,7 +48,7 @@ interface CachedToken {
   /** A server's last verdict: the caller with its description, or the error for an unknown token. */
   readonly verdict: { readonly caller: Caller; readonly described: DescribedToken } | MusterError | undefined
   /** When the verdict is no longer fresh, and when it is next looked up, in monotonic ms. */
-  readonly until: number
+  readonly expiresAt: number
   readonly refreshAt: number
   /** Whether the down policy applies, because no server has responded in time since the verdict expired. */
   readonly isDown: boolean
@@ -63,9 +63,9 @@ const notFoundTtlMs = 1000
 /** Delay between lookups of a token while no server responds, in ms. */
 const retryMs = 1000
 /** A token in use is refreshed in the background after this share of its TTL. */
-const refreshShare = 3 / 4
+const refreshFraction = 3 / 4
 /** How long requests wait for a lookup if the down policy can decide without it, in ms from the start of the lookup. */
-const patienceMs = 500
+const maxWaitMs = 500
 
 /**
  * Resolves tokens through the servers and caches the results. Concurrent lookups of a token share one RPC. Once the
@@ -98,19 +98,19 @@ export class RemoteTokenResolver {
     const now = clock.monotonic()
     const cached = this.#cache.get(secret)
     if (cached !== undefined && now < cached.refreshAt) return this.#callerOf(secret, cached)
-    const { startedAt, done } = this.#lookUp(secret)
-    if (cached !== undefined && now < cached.until) return this.#callerOf(secret, cached)
-    const patience = startedAt + this.#patience(cached) - clock.monotonic()
-    if (patience <= 0) return this.#giveUp(secret, cached)
-    if (patience === Infinity) return done.then(() => this.known(secret))
-    return waitAtMost(clock, patience, done).then(() => this.#giveUp(secret, cached))
+    const { startedAt, done } = this.#startLookup(secret)
+    if (cached !== undefined && now < cached.expiresAt) return this.#callerOf(secret, cached)
+    const waitMs = startedAt + this.#maxWait(cached) - clock.monotonic()
+    if (waitMs <= 0) return this.#applyDownPolicy(secret, cached)
+    if (waitMs === Infinity) return done.then(() => this.known(secret))
+    return waitAtMost(clock, waitMs, done).then(() => this.#applyDownPolicy(secret, cached))
   }
 
   /**
    * Ensures that {@link RemoteTokenResolver.known} has a result, which may be "not found". Returns undefined if it
    * already has one.
    */
-  lookUp(secret: string): Promise<void> | undefined {
+  prefetch(secret: string): Promise<void> | undefined {
     const settled = (): void => undefined
     try {
       const found = this.of(secret)
@@ -145,7 +145,7 @@ export class RemoteTokenResolver {
 
   /** Adds a verdict from before a restart. It counts only while no server responds. */
   restore(secret: string, described: DescribedToken): void {
-    this.#store(secret, { verdict: this.#verdictOf(secret, described), until: 0, refreshAt: 0, isDown: false })
+    this.#store(secret, { verdict: this.#verdictOf(secret, described), expiresAt: 0, refreshAt: 0, isDown: false })
   }
 
   /** Returns the secret of a cached token by its accessor, or undefined if it is not cached. */
@@ -162,23 +162,23 @@ export class RemoteTokenResolver {
 
   /** Like {@link refresh}, in the background. Calls during one lookup share it. */
   refreshSoon(secret: string): void {
-    this.#lookUp(secret)
+    this.#startLookup(secret)
   }
 
   /** Returns how long a request waits for a lookup, in ms. */
-  #patience(cached: CachedToken | undefined): number {
+  #maxWait(cached: CachedToken | undefined): number {
     const { pool, downPolicy } = this.#deps
-    if (pool.isDown === true) return cached === undefined ? patienceMs : 0
+    if (pool.isDown === true) return cached === undefined ? maxWaitMs : 0
     const verdict = cached?.verdict
     const isValid = verdict !== undefined && !(verdict instanceof MusterError) && !this.#hasExpired(verdict.described)
     if (isValid && downPolicy === 'async-cache') return 0
-    return cached?.isDown === true || (isValid && this.extendsCache) ? patienceMs : Infinity
+    return cached?.isDown === true || (isValid && this.extendsCache) ? maxWaitMs : Infinity
   }
 
   /** Applies the down policy, unless the lookup has replaced the entry `before` in the meantime. */
-  #giveUp(secret: string, before: CachedToken | undefined): Caller {
+  #applyDownPolicy(secret: string, before: CachedToken | undefined): Caller {
     if (this.#cache.get(secret) === before && before?.isDown !== true)
-      this.#store(secret, { verdict: before?.verdict, until: 0, refreshAt: 0, isDown: true })
+      this.#store(secret, { verdict: before?.verdict, expiresAt: 0, refreshAt: 0, isDown: true })
     return this.known(secret)
   }
 
@@ -203,7 +203,7 @@ export class RemoteTokenResolver {
     return this.#deps.clock.now() >= expires
   }
 
-  #lookUp(secret: string): { readonly startedAt: number; readonly done: Promise<void> } {
+  #startLookup(secret: string): { readonly startedAt: number; readonly done: Promise<void> } {
     const lookup = this.#inFlight.get(secret) ?? {
       startedAt: this.#deps.clock.monotonic(),
       done: this.#fetch(secret).finally(() => this.#inFlight.delete(secret)),
@@ -215,25 +215,33 @@ export class RemoteTokenResolver {
   /** Fetches a token from a server and caches the outcome. Never rejects. */
   async #fetch(secret: string): Promise<void> {
     const { pool, ttl, clock } = this.#deps
-    const fresh = (verdict: CachedToken['verdict'], ms: number, share: number): CachedToken => {
+    const fresh = (verdict: CachedToken['verdict'], ms: number, fraction: number): CachedToken => {
       const now = clock.monotonic()
-      return { verdict, until: now + ms, refreshAt: now + ms * share, isDown: false }
+      return { verdict, expiresAt: now + ms, refreshAt: now + ms * fraction, isDown: false }
     }
     try {
-      const described = readDescribed(
+      const described = readDescribedToken(
         await pool.call(method, {}, { timeout: timeoutMs, mayRepeat: true, token: secret }),
       )
-      const left = Math.min(ttl, (described.expires ?? Infinity) - clock.now())
-      this.#store(secret, fresh(this.#verdictOf(secret, described), left, left < ttl ? 1 : refreshShare))
+      const remainingMs = Math.min(ttl, (described.expires ?? Infinity) - clock.now())
+      this.#store(
+        secret,
+        fresh(this.#verdictOf(secret, described), remainingMs, remainingMs < ttl ? 1 : refreshFraction),
+      )
     } catch (error) {
       if (error instanceof MusterError && isAclError(error)) {
         this.#store(secret, fresh(error, Math.min(ttl, notFoundTtlMs), 1))
         return
       }
-      const { verdict, until = 0 } = this.#cache.get(secret) ?? {}
+      const { verdict, expiresAt = 0 } = this.#cache.get(secret) ?? {}
       const now = clock.monotonic()
-      const isDown = now >= until
-      this.#store(secret, { verdict, until, refreshAt: Math.min(now + retryMs, isDown ? Infinity : until), isDown })
+      const isDown = now >= expiresAt
+      this.#store(secret, {
+        verdict,
+        expiresAt,
+        refreshAt: Math.min(now + retryMs, isDown ? Infinity : expiresAt),
+        isDown,
+      })
     }
   }
 
@@ -247,7 +255,7 @@ export class RemoteTokenResolver {
   #store(secret: string, cached: CachedToken): void {
     this.#cache.delete(secret)
     this.#cache.set(secret, cached)
-    keepNewest(this.#cache, maxTokens)
+    evictOldest(this.#cache, maxTokens)
   }
 }
 
@@ -255,7 +263,7 @@ export class RemoteTokenResolver {
 const isAclError = ({ code }: MusterError): boolean => code.startsWith('ACL_')
 
 /** @throws MusterError CLUSTER_MESSAGE */
-export function readDescribed(body: unknown): DescribedToken {
+export function readDescribedToken(body: unknown): DescribedToken {
   const response = new MessageReader(body, 'a token description')
   return {
     accessor: response.optionalText('accessor'),

@@ -6,7 +6,7 @@ import { isUnreachable, type RequestRoute, type RpcClient } from '../rpc/index.j
  * Agents that can serve an API request. Addresses are the `ip:port` of their LAN or WAN ports, in order of preference,
  * and are read again for each request.
  */
-export interface Candidates {
+export interface UpstreamCandidates {
   addresses(): readonly string[]
   /** Called when an agent is unreachable. */
   failed?(address: string): void
@@ -27,7 +27,7 @@ const acceptedAfterMs = { up: 500, unknown: 10_000 }
  * Yields the best candidate that has not been tried. A blocking query may outlast a restart of each of them, so after a
  * long wait all others count as untried again.
  */
-function* attempts(candidates: Candidates, clock: Clock): Iterable<string> {
+function* attempts(candidates: UpstreamCandidates, clock: Clock): Iterable<string> {
   let tried: readonly string[] = []
   for (let count = 0; count < maxTries; count++) {
     const address = candidates.addresses().find(one => !tried.includes(one))
@@ -40,7 +40,7 @@ function* attempts(candidates: Candidates, clock: Clock): Iterable<string> {
 }
 
 /** Forwards requests to the first reachable candidate. */
-export function upstreams(rpc: RpcClient, candidates: Candidates, clock: Clock = systemClock): RequestRoute {
+export function upstreams(rpc: RpcClient, candidates: UpstreamCandidates, clock: Clock = systemClock): RequestRoute {
   return {
     proxy: async (request, response, options) => {
       for (const address of attempts(candidates, clock)) {
@@ -49,10 +49,10 @@ export function upstreams(rpc: RpcClient, candidates: Candidates, clock: Clock =
       }
       return false
     },
-    ask: async (request, signal) => {
+    request: async (request, signal) => {
       for (const address of attempts(candidates, clock)) {
         try {
-          return await rpc.ask(address, request, signal)
+          return await rpc.request(address, request, signal)
         } catch (error) {
           if (!isUnreachable(error)) throw error
           if (signal.aborted) throw new MusterError('CLUSTER_ABORTED', 'the request was aborted', { cause: error })

@@ -32,20 +32,20 @@ export interface CoordinateBatch {
  * As in Consul, at most five writes of 128 coordinates every 5 s. Excess updates are dropped until the agent's next
  * report.
  */
-const period = 5000
+const periodMs = 5000
 const perWrite = 128
-const maxWaiting = 5 * perWrite
+const maxPending = 5 * perWrite
 
 /** Collects reported coordinates and writes them in batches, to keep the load on the store low. */
 export function createCoordinateBatch({ catalog, server, clock, log }: CoordinateBatchOptions): CoordinateBatch {
-  let waiting = new Map<string, CoordinateUpdate>()
+  let pending = new Map<string, CoordinateUpdate>()
   let timer: Timer | undefined
   let dropped = 0
   let closed = false
 
   const write = async (): Promise<void> => {
-    const updates = [...waiting.values()]
-    waiting = new Map()
+    const updates = [...pending.values()]
+    pending = new Map()
     if (dropped > 0) log.warn('too many coordinate updates; dropped some', { dropped })
     dropped = 0
     try {
@@ -56,34 +56,34 @@ export function createCoordinateBatch({ catalog, server, clock, log }: Coordinat
     }
   }
   const schedule = (): void => {
-    timer ??= clock.after(period, () => {
+    timer ??= clock.after(periodMs, () => {
       void write().finally(() => {
         timer = undefined
-        if (waiting.size > 0 && !closed) schedule()
+        if (pending.size > 0 && !closed) schedule()
       })
     })
   }
   const add = (update: CoordinateUpdate): void => {
     if (closed) return
     const name = update.node.toLowerCase()
-    if (waiting.size >= maxWaiting && !waiting.has(name)) {
+    if (pending.size >= maxPending && !pending.has(name)) {
       dropped++
       return
     }
-    waiting.set(name, update)
+    pending.set(name, update)
     schedule()
   }
   server.handle(
     updateMethod,
     {
       from: 'agents',
-      needs: { decidedInside: 'node:write, by the name of the node as it is registered' },
-      shows: 'nothing secret',
+      requires: { decidedInside: 'node:write, by the name of the node as it is registered' },
+      filtersBy: 'nothing secret',
       bodyLimit: 16 * 1024,
     },
-    async (body, { who }) => {
+    async (body, { authorize }) => {
       const update = readUpdate(body)
-      authorizeNodeWrite(await who(), catalog, update.node)
+      authorizeNodeWrite(await authorize(), catalog, update.node)
       add(update)
       return undefined
     },

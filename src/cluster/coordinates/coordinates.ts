@@ -19,15 +19,15 @@ const noiseFloor = 50e-6
  * Whether a coordinate differs from the last reported one by more than measurement noise: 2% of its magnitude, and at
  * least 50 µs.
  */
-export function movedEnough(told: Coordinate, now: Coordinate): boolean {
-  const way =
-    rawRoundTrip(told, now)
-    - told.height
-    - now.height
-    + Math.abs(told.height - now.height)
-    + Math.abs(told.adjustment - now.adjustment)
-  const size = Math.hypot(...told.vec) + told.height
-  return way > Math.max(noiseFloor, size / 50) || Math.abs(told.error - now.error) > 0.05
+export function movedEnough(reported: Coordinate, current: Coordinate): boolean {
+  const distance =
+    rawRoundTrip(reported, current)
+    - reported.height
+    - current.height
+    + Math.abs(reported.height - current.height)
+    + Math.abs(reported.adjustment - current.adjustment)
+  const magnitude = Math.hypot(...reported.vec) + reported.height
+  return distance > Math.max(noiseFloor, magnitude / 50) || Math.abs(reported.error - current.error) > 0.05
 }
 
 export interface CoordinatesOptions {
@@ -51,7 +51,7 @@ export interface CoordinatesOptions {
 /** Maintains this agent's network coordinate within its datacenter. */
 export interface Coordinates {
   /** Undefined if coordinates are disabled. */
-  readonly own: Coordinate | undefined
+  readonly local: Coordinate | undefined
   start(): void
   close(): void
 }
@@ -62,7 +62,7 @@ const pingMethod = 'coordinate/ping'
 /**
  * Times are in milliseconds. The first measurements are frequent so that a new agent has a coordinate within a minute.
  */
-const pace = { first: 1000, firstMeasures: 30, usual: 5000, timeout: 3000 }
+const measureTiming = { first: 1000, firstMeasures: 30, usual: 5000, timeout: 3000 }
 /** Above this many members, measurements become less frequent. */
 const largeClusterSize = 128
 /** As in Consul, the whole cluster sends this many coordinates per second, and each agent at most one every 15 s. */
@@ -76,10 +76,10 @@ export const createCoordinates = (options: CoordinatesOptions): Coordinates => n
 class CoordinateTracker implements Coordinates {
   readonly #options: CoordinatesOptions
   readonly #estimator: CoordinateEstimator
-  readonly #neighbours: Neighbors<Member>
+  readonly #neighbors: Neighbors<Member>
   readonly #closed = closingController()
   #timers: { measure?: Timer; report?: Timer } = {}
-  #measures = 0
+  #measurements = 0
   /** Member count at the last measurement. Cached because listing members is slow while thousands are joining. */
   #members = 1
   #sent: { readonly coordinate: Coordinate; readonly at: number } | undefined
@@ -88,26 +88,26 @@ class CoordinateTracker implements Coordinates {
     const { random, server } = options
     this.#options = options
     this.#estimator = new CoordinateEstimator(random)
-    this.#neighbours = new Neighbors({
-      maxNeighbours: 8,
-      turnsPerChange: 40,
+    this.#neighbors = new Neighbors({
+      maxNeighbors: 8,
+      roundsPerRotation: 40,
       random,
-      lost: id => {
+      onRemoved: id => {
         this.#estimator.forget(id)
       },
     })
     // No permission is needed: anyone who can reach this agent can already measure the round trip.
-    server.handle(pingMethod, { ...openRpc, bodyLimit: 1024 }, () => Promise.resolve(this.own ?? null))
+    server.handle(pingMethod, { ...openRpc, bodyLimit: 1024 }, () => Promise.resolve(this.local ?? null))
   }
 
-  get own(): Coordinate | undefined {
+  get local(): Coordinate | undefined {
     return this.#options.enabled ? this.#estimator.coordinate : undefined
   }
 
   start(): void {
     if (!this.#options.enabled) return
-    this.#measureLater()
-    this.#reportLater()
+    this.#scheduleMeasurement()
+    this.#scheduleReport()
   }
 
   close(): void {
@@ -116,14 +116,14 @@ class CoordinateTracker implements Coordinates {
     this.#timers.report?.cancel()
   }
 
-  #measureLater(): void {
+  #scheduleMeasurement(): void {
     if (this.#closed.signal.aborted) return
     const { clock, random } = this.#options
-    const usual = pace.usual * Math.max(1, 1 + Math.log2(Math.max(1, this.#members) / largeClusterSize))
-    const delay = this.#measures < pace.firstMeasures ? pace.first : usual
+    const usual = measureTiming.usual * Math.max(1, 1 + Math.log2(Math.max(1, this.#members) / largeClusterSize))
+    const delay = this.#measurements < measureTiming.firstMeasures ? measureTiming.first : usual
     this.#timers.measure = clock.after(jittered(delay, 0.25, random()), () => {
       void this.#measure().finally(() => {
-        this.#measureLater()
+        this.#scheduleMeasurement()
       })
     })
   }
@@ -132,11 +132,11 @@ class CoordinateTracker implements Coordinates {
     const { client, clock, id, log, members } = this.#options
     const all = members()
     this.#members = all.length
-    const peer = this.#neighbours.next(all.filter(one => one.id !== id && one.status === 'alive' && one.port > 0))
+    const peer = this.#neighbors.next(all.filter(one => one.id !== id && one.status === 'alive' && one.port > 0))
     if (peer === undefined) return
     const ping = (): Promise<unknown> =>
       client.call(hostPort(peer.address, peer.port), pingMethod, undefined, {
-        timeout: pace.timeout,
+        timeout: measureTiming.timeout,
         signal: this.#closed.signal,
       })
     try {
@@ -144,23 +144,23 @@ class CoordinateTracker implements Coordinates {
       await ping()
       const before = clock.monotonic()
       const response = await ping()
-      const took = clock.monotonic() - before
+      const elapsedMs = clock.monotonic() - before
       const other = readCoordinate(response)
       if (other === undefined) return
-      this.#measures++
-      this.#estimator.measured(peer.id, took / 1000, other)
+      this.#measurements++
+      this.#estimator.observe(peer.id, elapsedMs / 1000, other)
     } catch (error) {
       log.debug('failed to measure round-trip time', { peer: peer.name, error: errorMessage(error) })
     }
   }
 
-  #reportLater(): void {
+  #scheduleReport(): void {
     if (this.#closed.signal.aborted) return
     const { clock, members, random } = this.#options
     const interval = Math.max(report.minMs, (members().length / report.perSecond) * 1000)
     this.#timers.report = clock.after(interval * (1 + random()), () => {
       void this.#report().finally(() => {
-        this.#reportLater()
+        this.#scheduleReport()
       })
     })
   }

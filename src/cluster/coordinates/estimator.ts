@@ -1,5 +1,5 @@
 import type { Coordinate } from '../../catalog/model/coordinate.js'
-import { isRoundTrip, moved, startPlacement } from './vivaldi.js'
+import { isRoundTrip, applyMeasurement, initialVivaldiState } from './vivaldi.js'
 
 /** Number of samples per peer in the median filter, which discards a single outlier. */
 const filterSize = 3
@@ -8,7 +8,7 @@ const filterSize = 3
 export class CoordinateEstimator {
   readonly #random: () => number
   readonly #recent = new Map<string, readonly number[]>()
-  #placement = startPlacement
+  #state = initialVivaldiState
 
   /** @param random returns a value in [0, 1) */
   constructor(random: () => number) {
@@ -16,17 +16,17 @@ export class CoordinateEstimator {
   }
 
   get coordinate(): Coordinate {
-    return this.#placement.coordinate
+    return this.#state.coordinate
   }
 
   /** Records a round-trip time in seconds to a peer whose coordinate is `other`. Ignores invalid measurements. */
-  measured(peer: string, roundTrip: number, other: Coordinate): void {
+  observe(peer: string, roundTrip: number, other: Coordinate): void {
     if (!isRoundTrip(roundTrip)) return
     const recent = [...(this.#recent.get(peer) ?? []), roundTrip].slice(-filterSize)
-    const next = moved(this.#placement, other, median(recent), this.#random)
+    const next = applyMeasurement(this.#state, other, median(recent), this.#random)
     if (next === undefined) return
     this.#recent.set(peer, recent)
-    this.#placement = next
+    this.#state = next
   }
 
   /** Returns the recent median round-trip time to a peer in seconds, or undefined if there are no samples. */

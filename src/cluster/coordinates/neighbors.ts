@@ -1,4 +1,4 @@
-interface Candidate {
+interface NeighborCandidate {
   readonly id: string
 }
 
@@ -6,48 +6,48 @@ interface Candidate {
  * Selects the peers to measure. A small set is measured repeatedly so that outliers have little weight, and one is
  * replaced periodically to cover the whole cluster.
  */
-export class Neighbors<Peer extends Candidate> {
-  readonly #maxNeighbours: number
-  readonly #turnsPerChange: number
+export class Neighbors<Peer extends NeighborCandidate> {
+  readonly #maxNeighbors: number
+  readonly #roundsPerRotation: number
   readonly #random: () => number
-  readonly #lost: (id: string) => void
+  readonly #onRemoved: (id: string) => void
   #ids: string[] = []
-  #turn = 0
+  #round = 0
 
   /** @param onRemoved called for each peer that is removed from the set */
   constructor({
-    maxNeighbours,
-    turnsPerChange,
+    maxNeighbors,
+    roundsPerRotation,
     random,
-    lost,
+    onRemoved,
   }: {
-    readonly maxNeighbours: number
-    readonly turnsPerChange: number
+    readonly maxNeighbors: number
+    readonly roundsPerRotation: number
     readonly random: () => number
-    readonly lost: (id: string) => void
+    readonly onRemoved: (id: string) => void
   }) {
-    this.#maxNeighbours = maxNeighbours
-    this.#turnsPerChange = turnsPerChange
+    this.#maxNeighbors = maxNeighbors
+    this.#roundsPerRotation = roundsPerRotation
     this.#random = random
-    this.#lost = lost
+    this.#onRemoved = onRemoved
   }
 
   /** Returns the next peer to measure, or undefined if there are no candidates. */
   next(candidates: readonly Peer[]): Peer | undefined {
     const missing = new Set(this.#ids)
     const others = candidates.filter(({ id }) => !missing.delete(id))
-    for (const id of missing) this.#lost(id)
+    for (const id of missing) this.#onRemoved(id)
     this.#ids = this.#ids.filter(id => !missing.has(id))
-    this.#turn++
-    if (others.length > 0 && this.#ids.length >= this.#maxNeighbours && this.#turn % this.#turnsPerChange === 0) {
-      const gone = this.#ids.shift()
-      if (gone !== undefined) this.#lost(gone)
+    this.#round++
+    if (others.length > 0 && this.#ids.length >= this.#maxNeighbors && this.#round % this.#roundsPerRotation === 0) {
+      const removed = this.#ids.shift()
+      if (removed !== undefined) this.#onRemoved(removed)
     }
-    while (this.#ids.length < this.#maxNeighbours && others.length > 0) {
+    while (this.#ids.length < this.#maxNeighbors && others.length > 0) {
       const [chosen] = others.splice(Math.floor(this.#random() * others.length), 1)
       if (chosen !== undefined) this.#ids.push(chosen.id)
     }
-    const id = this.#ids[this.#turn % Math.max(1, this.#ids.length)]
+    const id = this.#ids[this.#round % Math.max(1, this.#ids.length)]
     return candidates.find(one => one.id === id)
   }
 }

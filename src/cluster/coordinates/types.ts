@@ -7,7 +7,7 @@ export interface DatacenterCoordinates {
 
 export interface ServerCoordinates {
   /** This agent's LAN coordinate. Undefined if coordinates are disabled. */
-  readonly own: Coordinate | undefined
+  readonly local: Coordinate | undefined
   /** Returns the servers of all datacenters, nearest datacenter first. */
   ofDatacenters(): readonly DatacenterCoordinates[]
 }

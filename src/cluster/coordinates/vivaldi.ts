@@ -11,12 +11,12 @@ import {
 /**
  * A node's coordinate and its recent estimation errors in seconds, oldest first, from which the adjustment is computed.
  */
-export interface Placement {
+export interface VivaldiState {
   readonly coordinate: Coordinate
-  readonly residues: readonly number[]
+  readonly residuals: readonly number[]
 }
 
-export const startPlacement: Placement = { coordinate: startCoordinate, residues: [] }
+export const initialVivaldiState: VivaldiState = { coordinate: startCoordinate, residuals: [] }
 
 /**
  * How quickly the error and the coordinate adapt to measurements: c_e and c_c in the Vivaldi paper, with Serf's values.
@@ -30,7 +30,7 @@ const gravity = 150
 /** Longer round trips do not reflect network distance. */
 const maxRoundTripSeconds = 10
 /** Differences below this many seconds are ignored. */
-const tiny = 1e-6
+const zeroThreshold = 1e-6
 
 /** Whether the value is a valid round-trip time. */
 export const isRoundTrip = (seconds: number): boolean =>
@@ -42,58 +42,65 @@ export const isRoundTrip = (seconds: number): boolean =>
  * negative, above 10 s, or a bad coordinate.
  * @param random returns a value in [0, 1); chooses the direction if both coordinates coincide
  */
-export function moved(
-  placement: Placement,
+export function applyMeasurement(
+  state: VivaldiState,
   other: Coordinate,
   roundTrip: number,
   random: () => number,
-): Placement | undefined {
+): VivaldiState | undefined {
   if (!isRoundTrip(roundTrip) || coordinateError(other) !== undefined) return undefined
-  const measured = Math.max(roundTrip, tiny)
-  const pulled = withForce(placement.coordinate, other, measured, random)
-  const residues = [...placement.residues, measured - rawRoundTrip(pulled, other)].slice(-window)
-  const adjustment = residues.reduce((sum, one) => sum + one, 0) / (2 * window)
-  const coordinate = towardsOrigin({ ...pulled, adjustment }, random)
+  const measured = Math.max(roundTrip, zeroThreshold)
+  const pulled = updateVivaldi(state.coordinate, other, measured, random)
+  const residuals = [...state.residuals, measured - rawRoundTrip(pulled, other)].slice(-window)
+  const adjustment = residuals.reduce((sum, one) => sum + one, 0) / (2 * window)
+  const coordinate = applyGravity({ ...pulled, adjustment }, random)
   // Malicious peers can cause invalid values. Reset to the origin instead of keeping them.
-  return coordinateError(coordinate) === undefined ? { coordinate, residues } : startPlacement
+  return coordinateError(coordinate) === undefined ? { coordinate, residuals } : initialVivaldiState
 }
 
-function withForce(own: Coordinate, other: Coordinate, measured: number, random: () => number): Coordinate {
-  const estimate = rawRoundTrip(own, other)
-  const trust = own.error / Math.max(own.error + other.error, tiny)
-  const wrongness = Math.abs(estimate - measured) / measured
-  const error = Math.min(errorGain * trust * wrongness + own.error * (1 - errorGain * trust), maxCoordinateError)
-  return pushed({ ...own, error }, other, forceGain * trust * (measured - estimate), random)
+function updateVivaldi(local: Coordinate, other: Coordinate, measured: number, random: () => number): Coordinate {
+  const estimate = rawRoundTrip(local, other)
+  const weight = local.error / Math.max(local.error + other.error, zeroThreshold)
+  const relativeError = Math.abs(estimate - measured) / measured
+  const error = Math.min(
+    errorGain * weight * relativeError + local.error * (1 - errorGain * weight),
+    maxCoordinateError,
+  )
+  return applyForce({ ...local, error }, other, forceGain * weight * (measured - estimate), random)
 }
 
-function towardsOrigin(own: Coordinate, random: () => number): Coordinate {
-  const distance = rawRoundTrip(own, startCoordinate)
-  return pushed(own, startCoordinate, -((distance / gravity) ** 2), random)
+function applyGravity(local: Coordinate, random: () => number): Coordinate {
+  const distance = rawRoundTrip(local, startCoordinate)
+  return applyForce(local, startCoordinate, -((distance / gravity) ** 2), random)
 }
 
 /**
  * Moves a coordinate `force` seconds away from `from` (toward it if negative) and adjusts its height proportionally.
  */
-function pushed(own: Coordinate, from: Coordinate, force: number, random: () => number): Coordinate {
-  const { direction, distance } = away(own.vec, from.vec, random)
-  const vec = own.vec.map((one, i) => one + (direction[i] ?? 0) * force)
+function applyForce(local: Coordinate, from: Coordinate, force: number, random: () => number): Coordinate {
+  const { direction, distance } = unitVector(local.vec, from.vec, random)
+  const vec = local.vec.map((one, i) => one + (direction[i] ?? 0) * force)
   const height =
-    distance > tiny
-      ? Math.max(((own.height + from.height) * force) / distance + own.height, minCoordinateHeight)
-      : own.height
-  return { ...own, vec, height }
+    distance > zeroThreshold
+      ? Math.max(((local.height + from.height) * force) / distance + local.height, minCoordinateHeight)
+      : local.height
+  return { ...local, vec, height }
 }
 
 /** Returns the unit vector from `b` to `a` (random if they coincide) and their distance. */
-function away(
+function unitVector(
   a: readonly number[],
   b: readonly number[],
   random: () => number,
 ): { readonly direction: readonly number[]; readonly distance: number } {
   const difference = a.map((one, i) => one - (b[i] ?? 0))
   const distance = Math.hypot(...difference)
-  if (distance > tiny) return { direction: difference.map(one => one / distance), distance }
-  const any = Array.from({ length: dimensions }, () => random() - 0.5)
-  const length = Math.hypot(...any)
-  return { direction: length > tiny ? any.map(one => one / length) : any.map((_, i) => (i === 0 ? 1 : 0)), distance: 0 }
+  if (distance > zeroThreshold) return { direction: difference.map(one => one / distance), distance }
+  const randomVector = Array.from({ length: dimensions }, () => random() - 0.5)
+  const length = Math.hypot(...randomVector)
+  return {
+    direction:
+      length > zeroThreshold ? randomVector.map(one => one / length) : randomVector.map((_, i) => (i === 0 ? 1 : 0)),
+    distance: 0,
+  }
 }

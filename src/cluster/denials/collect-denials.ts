@@ -7,13 +7,13 @@ import { readDenialsByToken, denialMethods } from './denial-messages.js'
 
 /** ACL denials on all agents of a datacenter in the last hour. */
 export interface CollectedDenials {
-  readonly refused: DenialsByAccessor
+  readonly denials: DenialsByAccessor
   /** Names of the servers that did not respond. */
-  readonly unanswered: readonly string[]
+  readonly unresponsive: readonly string[]
 }
 
 export interface CollectDenialsDeps {
-  readonly own: Pick<DenialTracker, 'recent'>
+  readonly local: Pick<DenialTracker, 'recent'>
   /**
    * All servers of the datacenter, including this one, from the records they wrote themselves: any agent can claim to
    * be a server.
@@ -32,11 +32,11 @@ const timeoutMs = 2000
  * @param accessor the token to query, or undefined for all tokens
  */
 export async function collectDenials(
-  { own, servers, id, rpc, clock }: CollectDenialsDeps,
+  { local, servers, id, rpc, clock }: CollectDenialsDeps,
   accessor: string | undefined,
 ): Promise<CollectedDenials> {
-  const unanswered: string[] = []
-  const ask = async ({ info, state }: Pick<MemberRecord, 'info' | 'state'>): Promise<DenialsByAccessor> => {
+  const unresponsive: string[] = []
+  const fetchDenials = async ({ info, state }: Pick<MemberRecord, 'info' | 'state'>): Promise<DenialsByAccessor> => {
     try {
       if (state !== 'failed') {
         const body = accessor === undefined ? {} : { accessor }
@@ -46,14 +46,14 @@ export async function collectDenials(
     } catch {
       // The caller does not need the cause: it affects every request to that server.
     }
-    unanswered.push(info.name)
+    unresponsive.push(info.name)
     return new Map()
   }
   const others = servers().filter(({ info, state }) => info.id !== id && state !== 'left')
-  const lists = await Promise.all(others.map(ask))
-  const refused = mergeDenials([own.recent(), ...lists], () => clock.now())
+  const lists = await Promise.all(others.map(fetchDenials))
+  const denials = mergeDenials([local.recent(), ...lists], () => clock.now())
   return {
-    refused: accessor === undefined ? refused : new Map([...refused].filter(([holder]) => holder === accessor)),
-    unanswered: unanswered.sort(),
+    denials: accessor === undefined ? denials : new Map([...denials].filter(([holder]) => holder === accessor)),
+    unresponsive: unresponsive.sort(),
   }
 }

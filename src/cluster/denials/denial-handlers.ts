@@ -9,28 +9,28 @@ import { readDenials, denialMethods, encodeDenials } from './denial-messages.js'
  */
 const reportAccess: RpcRequirements = {
   from: 'agents',
-  needs: { decidedInside: 'only denials of the calling token are accepted' },
-  shows: 'nothing secret',
+  requires: { decidedInside: 'only denials of the calling token are accepted' },
+  filtersBy: 'nothing secret',
 }
 const listAccess: RpcRequirements = {
   from: 'servers',
-  needs: { resource: 'acl', access: 'read' },
-  shows: 'nothing secret',
+  requires: { resource: 'acl', access: 'read' },
+  filtersBy: 'nothing secret',
 }
 
 /** Registers the RPCs that receive denials from client agents and list them for other servers. */
 export function registerDenialHandlers(server: RpcServer, denials: DenialTracker, clock: Clock): void {
-  server.handle(denialMethods.report, reportAccess, async (body, { who }) => {
-    const { token } = await who()
-    const refused = readDenials(body, clock.now())
-    if (token !== undefined) denials.learn(token.accessor, refused)
+  server.handle(denialMethods.report, reportAccess, async (body, { authorize }) => {
+    const { token } = await authorize()
+    const reported = readDenials(body, clock.now())
+    if (token !== undefined) denials.addReported(token.accessor, reported)
     return {}
   })
   server.handle(denialMethods.list, listAccess, body => {
-    const { accessor: wanted } = fieldsOf(body)
+    const { accessor: requested } = fieldsOf(body)
     const holders = [...denials.recent()]
-      .filter(([accessor]) => wanted === undefined || accessor === wanted)
-      .map(([accessor, refused]) => ({ accessor, refused: encodeDenials(refused, clock.now()) }))
+      .filter(([accessor]) => requested === undefined || accessor === requested)
+      .map(([accessor, records]) => ({ accessor, refused: encodeDenials(records, clock.now()) }))
     return Promise.resolve({ holders })
   })
 }

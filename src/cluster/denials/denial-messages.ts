@@ -18,14 +18,14 @@ const maxHolders = 1000
 const maxCount = 1e9
 
 /** Wire format of a denial. `ago` is its age in ms, because clocks differ between agents. */
-type WireDenial = Omit<DenialRecord['lacked'], 'name'> & {
+type WireDenial = Omit<DenialRecord['permission'], 'name'> & {
   readonly name?: string
   readonly count: number
   readonly ago: number
 }
 
-export const encodeDenials = (refused: readonly DenialRecord[], now: number): readonly WireDenial[] =>
-  refused.map(({ lacked: { name, ...lacked }, count, last }) => ({
+export const encodeDenials = (denials: readonly DenialRecord[], now: number): readonly WireDenial[] =>
+  denials.map(({ permission: { name, ...lacked }, count, last }) => ({
     ...lacked,
     ...(name !== undefined && { name }),
     count,
@@ -69,24 +69,24 @@ const resources: Readonly<Record<Resource, true>> = {
 const accesses: Readonly<Record<Access, true>> = { read: true, list: true, write: true }
 
 function readDenial(value: unknown, now: number): DenialRecord {
-  const shape = new MessageReader(value, 'a refusal')
+  const reader = new MessageReader(value, 'a refusal')
   const { resource, access, name } = fieldsOf(value)
   if (!isOneOf(resources, resource) || !isOneOf(accesses, access))
     throw malformed('has an unknown resource or access level')
   if (name !== undefined && (typeof name !== 'string' || name.length > maxNameLength))
     throw malformed('has an invalid name')
   return {
-    lacked: { resource, access, name, isPrefix: shape.flag('isPrefix') },
-    count: Math.min(maxCount, Math.max(1, Math.floor(shape.number('count')))),
-    last: now - Math.max(0, shape.number('ago')),
+    permission: { resource, access, name, isPrefix: reader.flag('isPrefix') },
+    count: Math.min(maxCount, Math.max(1, Math.floor(reader.number('count')))),
+    last: now - Math.max(0, reader.number('ago')),
   }
 }
 
 const isOneOf = <Word extends string>(words: Readonly<Record<Word, true>>, value: unknown): value is Word =>
   typeof value === 'string' && Object.hasOwn(words, value)
 
-const malformed = (how: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', `a refusal ${how}`, {
+const malformed = (problem: string): MusterError =>
+  new MusterError('CLUSTER_MESSAGE', `a refusal ${problem}`, {
     status: 400,
     hint: 'the other agent may be running a different version',
   })

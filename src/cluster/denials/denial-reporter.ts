@@ -26,21 +26,21 @@ const quietPauses = 10
  */
 export class DenialReporter {
   readonly #deps: DenialReporterDeps
-  #waiting: DenialHistory
+  #queued: DenialHistory
   #timer: Timer | undefined
   /** Reports since the last backoff reset, and the monotonic time at which the latest was due. */
   #reports = 0
-  #last = -Infinity
+  #lastDueAt = -Infinity
   #closed = false
 
   constructor(deps: DenialReporterDeps) {
     this.#deps = deps
-    this.#waiting = this.#empty()
+    this.#queued = this.#empty()
   }
 
   /** Queues a denial for the next report. */
   readonly add = (accessor: string, denial: DenialRecord): void => {
-    this.#waiting.add(accessor, denial)
+    this.#queued.add(accessor, denial)
     this.#schedule()
   }
 
@@ -56,14 +56,14 @@ export class DenialReporter {
   #schedule(): void {
     if (this.#timer !== undefined || this.#closed) return
     const { clock } = this.#deps
-    const quiet = clock.monotonic() - this.#last
+    const quiet = clock.monotonic() - this.#lastDueAt
     this.#reports = quiet > quietPauses * retryDelay(pauseMs, this.#reports) ? 1 : this.#reports + 1
     const pause = retryDelay(pauseMs, this.#reports)
-    this.#last = clock.monotonic() + pause
+    this.#lastDueAt = clock.monotonic() + pause
     this.#timer = clock.after(pause, () => {
       void this.#report().then(() => {
         this.#timer = undefined
-        if (this.#waiting.recent().size > 0) this.#schedule()
+        if (this.#queued.recent().size > 0) this.#schedule()
       })
     })
   }
@@ -71,20 +71,20 @@ export class DenialReporter {
   /** Sends the queued denials. They stay queued if no server is reachable. */
   async #report(): Promise<void> {
     const { pool, secretOf, clock } = this.#deps
-    const waiting = this.#waiting.recent()
-    this.#waiting = this.#empty()
-    let isReached = true
-    for (const [accessor, refused] of waiting) {
+    const queued = this.#queued.recent()
+    this.#queued = this.#empty()
+    let isReachable = true
+    for (const [accessor, denials] of queued) {
       const token = secretOf(accessor)
       if (token === undefined) continue
       try {
-        const body = { refused: encodeDenials(refused, clock.now()) }
-        if (isReached) await pool.call(denialMethods.report, body, { token })
+        const body = { refused: encodeDenials(denials, clock.now()) }
+        if (isReachable) await pool.call(denialMethods.report, body, { token })
       } catch (error) {
         // Do not retry a report that a server rejected.
-        if (isUnreachable(error)) isReached = false
+        if (isUnreachable(error)) isReachable = false
       }
-      if (!isReached) for (const denial of refused) this.#waiting.add(accessor, denial)
+      if (!isReachable) for (const denial of denials) this.#queued.add(accessor, denial)
     }
   }
 }

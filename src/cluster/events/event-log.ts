@@ -1,11 +1,11 @@
 import type { UserEvent } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import type { EndSignal } from '../../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 import { acceptsEvent } from './filters.js'
 
 /** Delivers each event fired in the datacenter after subscription, once. */
 export interface EventFeed {
-  follow(on: (event: UserEvent) => void): { close(): void }
+  subscribe(listener: (event: UserEvent) => void): { close(): void }
 }
 
 export interface EventLogDeps {
@@ -33,7 +33,7 @@ export class EventLog {
 
   constructor({ feed, node, services, clock, internal }: EventLogDeps) {
     this.#clock = clock
-    this.#subscription = feed.follow(event => {
+    this.#subscription = feed.subscribe(event => {
       if (!acceptsEvent(event, node(), services())) return
       if (event.name.startsWith('_')) {
         internal?.(event)
@@ -59,13 +59,13 @@ export class EventLog {
   }
 
   /** Returns the list once its index differs from `index`, `ms` has elapsed or `signal` is aborted. */
-  async wait(name: string, index: bigint, ms: number, signal: EndSignal): Promise<readonly UserEvent[]> {
-    const until = this.#clock.monotonic() + ms
+  async wait(name: string, index: bigint, ms: number, signal: AbortSignalLike): Promise<readonly UserEvent[]> {
+    const deadline = this.#clock.monotonic() + ms
     for (;;) {
       const events = this.list(name)
-      const left = until - this.#clock.monotonic()
-      if (EventLog.index(events) !== index || left <= 0 || signal.aborted) return events
-      await this.#next(left, signal)
+      const remainingMs = deadline - this.#clock.monotonic()
+      if (EventLog.index(events) !== index || remainingMs <= 0 || signal.aborted) return events
+      await this.#next(remainingMs, signal)
     }
   }
 
@@ -74,7 +74,7 @@ export class EventLog {
     for (const listener of [...this.#listeners]) listener()
   }
 
-  #next(ms: number, signal: EndSignal): Promise<void> {
+  #next(ms: number, signal: AbortSignalLike): Promise<void> {
     return new Promise(resolve => {
       const done = (): void => {
         this.#listeners.delete(done)

@@ -1,8 +1,8 @@
-import { ResultFilter, unfiltered } from '../../acl/policy/index.js'
+import { AclFilter, unfiltered } from '../../acl/policy/index.js'
 import { readEvents, type CatalogReads, type UserEvent } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { errorMessage } from '../../lib/errors.js'
-import { keepNewest } from '../../lib/data/keep-newest.js'
+import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { pause } from '../../lib/async/pause.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
@@ -18,19 +18,19 @@ const sinceMethod = 'event/since'
 /** The long-poll duration, the retry delay added per failure, and the maximum retry delay. */
 const timingMs = { poll: 55_000, retry: 1000, maxRetry: 10_000 }
 /** Number of event IDs retained to detect duplicates. */
-const remembered = 2048
+const maxSeenIds = 2048
 
-type Reads = Pick<CatalogReads, 'loaded' | 'revision' | 'events' | 'topics' | 'wait'>
+type EventCatalog = Pick<CatalogReads, 'loaded' | 'revision' | 'events' | 'topics' | 'wait'>
 
 /** The event feed of a server, read from its catalog. */
-export const catalogFeed = (catalog: Reads, clock: Clock): EventFeed => ({
-  follow: on => untilClosed(closed => watchCatalog(catalog, clock, on, closed)),
+export const catalogFeed = (catalog: EventCatalog, clock: Clock): EventFeed => ({
+  subscribe: listener => untilClosed(closed => watchCatalog(catalog, clock, listener, closed)),
 })
 
 async function watchCatalog(
-  catalog: Reads,
+  catalog: EventCatalog,
   clock: Clock,
-  on: (event: UserEvent) => void,
+  listener: (event: UserEvent) => void,
   closed: AbortSignal,
 ): Promise<void> {
   while (!catalog.loaded && !closed.aborted) {
@@ -44,14 +44,14 @@ async function watchCatalog(
     if (isAborted(closed)) return
     const events = catalog.events.since(since)
     since = catalog.revision
-    for (const event of events) on(event)
+    for (const event of events) listener(event)
   }
 }
 
 // A function, since the compiler would assume that `aborted` stays false across the await.
 const isAborted = (signal: AbortSignal): boolean => signal.aborted
 
-const shownEvents = ['event'] as const
+const eventResources = ['event'] as const
 
 /**
  * Registers the RPC that serves events to client agents.
@@ -59,21 +59,23 @@ const shownEvents = ['event'] as const
  */
 export function serveEvents(
   server: RpcServer,
-  catalog: Reads & Pick<CatalogReads, 'members'>,
+  catalog: EventCatalog & Pick<CatalogReads, 'members'>,
   clock: Clock,
-  lost: (node: string) => void,
+  onDisconnect: (node: string) => void,
 ): void {
   server.handle(
     sinceMethod,
     {
       from: 'agents',
-      needs: { decidedInside: 'the agent of a node gets all events, as Consul tells them, others those they may read' },
-      shows: shownEvents,
+      requires: {
+        decidedInside: 'the agent of a node gets all events, as Consul tells them, others those they may read',
+      },
+      filtersBy: eventResources,
       bodyLimit: 1024,
       anyServer: true,
     },
-    async (body, { aborted, who }) => {
-      await who()
+    async (body, { aborted, authorize }) => {
+      await authorize()
       const { since, node } = fieldsOf(body)
       // On the first request, return only the revision to start from. Do the same if the agent's revision is ahead of
       // this store, which must then be a new one.
@@ -82,12 +84,12 @@ export function serveEvents(
       const from = revision(since)
       const pollMs = delayToSlot(timingMs.poll, clock.monotonic(), catalog.members.count)
       await catalog.wait(catalog.events.topics.all(), from, pollMs, aborted)
-      const caller = await who()
-      const asking = typeof node === 'string' ? node : ''
-      const isAgent = caller.authorizer.allows('node', 'write', asking)
-      if (aborted.aborted && isAgent) lost(asking)
-      const aclFilter = isAgent ? unfiltered : ResultFilter.of(caller, shownEvents)
-      const events = aclFilter.of(catalog.events.since(from), ({ name }) => aclFilter.sees('event', name))
+      const caller = await authorize()
+      const nodeName = typeof node === 'string' ? node : ''
+      const isAgent = caller.authorizer.allows('node', 'write', nodeName)
+      if (aborted.aborted && isAgent) onDisconnect(nodeName)
+      const aclFilter = isAgent ? unfiltered : AclFilter.of(caller, eventResources)
+      const events = aclFilter.of(catalog.events.since(from), ({ name }) => aclFilter.canRead('event', name))
       return { revision: catalog.revision, events }
     },
   )
@@ -98,7 +100,7 @@ export interface ServerFeedDeps {
   readonly call: (
     method: string,
     body: unknown,
-    options: { readonly timeout: number; readonly signal: AbortSignal; readonly isStanding: true },
+    options: { readonly timeout: number; readonly signal: AbortSignal; readonly isContinuous: true },
   ) => Promise<unknown>
   readonly node: string
   readonly clock: Clock
@@ -110,12 +112,12 @@ export interface ServerFeedDeps {
  * later.
  */
 export const serverFeed = (deps: ServerFeedDeps): EventFeed => ({
-  follow: on => untilClosed(closed => pollServer(deps, on, closed)),
+  subscribe: listener => untilClosed(closed => pollServer(deps, listener, closed)),
 })
 
 async function pollServer(
   { call, node, clock, log }: ServerFeedDeps,
-  on: (event: UserEvent) => void,
+  listener: (event: UserEvent) => void,
   closed: AbortSignal,
 ): Promise<void> {
   const seen = new Set<string>()
@@ -123,7 +125,7 @@ async function pollServer(
   let failures = 0
   while (!closed.aborted) {
     try {
-      const options = { timeout: timingMs.poll + 10_000, signal: closed, isStanding: true } as const
+      const options = { timeout: timingMs.poll + 10_000, signal: closed, isContinuous: true } as const
       const response = await call(sinceMethod, { since, node }, options)
       const { revision: at, events } = fieldsOf(response)
       if (typeof at !== 'number') throw new Error('the server returned an invalid response to the event poll')
@@ -134,9 +136,9 @@ async function pollServer(
       for (const event of readEvents(events))
         if (!seen.has(event.id)) {
           seen.add(event.id)
-          on(event)
+          listener(event)
         }
-      keepNewest(seen, remembered)
+      evictOldest(seen, maxSeenIds)
     } catch (error) {
       if (isAborted(closed)) return
       failures++

@@ -9,7 +9,7 @@ const maxEventBytes = 512
  * Maximum filter cost of one event per agent, in {@link Regex.cost} units. Allows any ordinary expression over
  * thousands of tags, which takes tens of milliseconds.
  */
-const maxWork = 200_000
+const maxCost = 200_000
 
 export interface EventRequest {
   readonly name: string
@@ -33,7 +33,7 @@ export function newEvent({ name, payload, nodeFilter, serviceFilter, tagFilter }
       `user event exceeds configured limit of ${maxEventBytes} bytes before encoding`,
       `the event has ${size} bytes including its filters`,
     )
-  for (const [what, expression] of [
+  for (const [kind, expression] of [
     ['node', nodeFilter],
     ['service', serviceFilter],
     ['tag', tagFilter],
@@ -41,7 +41,7 @@ export function newEvent({ name, payload, nodeFilter, serviceFilter, tagFilter }
     try {
       compileRegex(expression)
     } catch (error) {
-      throw invalid(`Invalid ${what} filter: ${errorMessage(error)}`)
+      throw invalid(`Invalid ${kind} filter: ${errorMessage(error)}`)
     }
   }
   return { id: randomUUID(), name, payload: payload.toString('base64'), nodeFilter, serviceFilter, tagFilter }
@@ -53,10 +53,10 @@ export function acceptsEvent(
   node: string,
   services: Iterable<{ readonly id: string; readonly tags: readonly string[] }>,
 ): boolean {
-  let work = 0
-  const spend = (some: number): void => {
-    work += some
-    if (work > maxWork) throw new Error('the filters cost too much')
+  let totalCost = 0
+  const spend = (cost: number): void => {
+    totalCost += cost
+    if (totalCost > maxCost) throw new Error('the filters cost too much')
   }
   const test = (expression: string): ((text: string) => boolean) => {
     if (expression === '') return () => true

@@ -1,9 +1,9 @@
 import type { RpcServer } from '../rpc/index.js'
 import type { Keyring } from '../../lib/tls/index.js'
-import { keyringMethods, keyringRequirements, readChange, type HeldKeys, type KeyChange } from './keyring-messages.js'
+import { keyringMethods, keyringRequirements, readChange, type AgentKeys, type KeyChange } from './keyring-messages.js'
 
 /** Returns an agent's keys as they are reported to a server. */
-export const heldKeys = ({ keys }: Keyring): HeldKeys => keys.map(({ id, text }) => ({ id, text }))
+export const listKeys = ({ keys }: Keyring): AgentKeys => keys.map(({ id, text }) => ({ id, text }))
 
 /**
  * Applies a change to this agent's keyring.
@@ -16,10 +16,10 @@ export function changeKeyring(keyring: Keyring, change: KeyChange): void {
 
 /** Registers the RPCs that let servers list and change this agent's keys. */
 export function registerKeyringHandlers(server: Pick<RpcServer, 'handle'>, keyring: Keyring): void {
-  server.handle(keyringMethods.list, keyringRequirements, () => Promise.resolve({ keys: heldKeys(keyring) }))
+  server.handle(keyringMethods.list, keyringRequirements, () => Promise.resolve({ keys: listKeys(keyring) }))
   server.handle(keyringMethods.change, keyringRequirements, body => {
     changeKeyring(keyring, readChange(body))
-    return Promise.resolve({ keys: heldKeys(keyring) })
+    return Promise.resolve({ keys: listKeys(keyring) })
   })
 }
 
@@ -27,10 +27,10 @@ export function registerKeyringHandlers(server: Pick<RpcServer, 'handle'>, keyri
  * Registers the keyring RPCs for an agent that has no keys and gets its certificates from servers.
  * @param onChange called when the other agents change their keys
  */
-export function registerKeylessHandlers(server: Pick<RpcServer, 'handle'>, changed: () => void): void {
+export function registerKeylessHandlers(server: Pick<RpcServer, 'handle'>, onChange: () => void): void {
   server.handle(keyringMethods.list, keyringRequirements, () => Promise.resolve({ keys: [] }))
   server.handle(keyringMethods.change, keyringRequirements, () => {
-    changed()
+    onChange()
     return Promise.resolve({ keys: [] })
   })
 }

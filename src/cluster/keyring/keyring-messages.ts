@@ -16,8 +16,8 @@ export const keyringMethods = {
  */
 export const keyringRequirements = {
   from: 'proven servers',
-  needs: 'nothing',
-  shows: 'nothing secret',
+  requires: 'nothing',
+  filtersBy: 'nothing secret',
   bodyLimit: 4096,
 } as const satisfies RpcRequirements
 
@@ -26,10 +26,10 @@ export type KeyChange =
   { readonly change: 'install'; readonly key: string } | { readonly change: 'use' | 'remove'; readonly id: string }
 
 /** An agent's keys, with the primary key first. */
-export type HeldKeys = readonly { readonly id: string; readonly text: string }[]
+export type AgentKeys = readonly { readonly id: string; readonly text: string }[]
 
 export type AgentKeyringResponse = { readonly name: string; readonly server: boolean } & (
-  { readonly keys: HeldKeys } | { readonly error: string }
+  { readonly keys: AgentKeys } | { readonly error: string }
 )
 
 export interface DatacenterKeyringResponse {
@@ -42,17 +42,17 @@ const max = { keys: 64, agents: 100_000 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readChange(body: unknown): KeyChange {
-  const shape = new MessageReader(body, 'a keyring change')
-  const change = shape.text('change')
-  if (change === 'install') return { change, key: shape.text('key') }
-  if (change === 'use' || change === 'remove') return { change, id: shape.text('id') }
+  const reader = new MessageReader(body, 'a keyring change')
+  const change = reader.text('change')
+  if (change === 'install') return { change, key: reader.text('key') }
+  if (change === 'use' || change === 'remove') return { change, id: reader.text('id') }
   throw new MusterError('CLUSTER_MESSAGE', `a keyring change: unknown operation ${JSON.stringify(change)}`, {
     status: 400,
   })
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
-export const readHeldKeys = (body: unknown): HeldKeys =>
+export const readAgentKeys = (body: unknown): AgentKeys =>
   new MessageReader(body, 'the keys of an agent').list('keys', max.keys, item => {
     const key = new MessageReader(item, 'a key')
     return { id: key.text('id'), text: key.text('text') }
@@ -60,15 +60,15 @@ export const readHeldKeys = (body: unknown): HeldKeys =>
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readDatacenterResponse(body: unknown): DatacenterKeyringResponse {
-  const shape = new MessageReader(body, 'the keys of a datacenter')
+  const reader = new MessageReader(body, 'the keys of a datacenter')
   return {
-    datacenter: shape.text('datacenter'),
-    agents: shape.list('agents', max.agents, item => {
+    datacenter: reader.text('datacenter'),
+    agents: reader.list('agents', max.agents, item => {
       const agent = new MessageReader(item, 'an agent with keys')
       const [name, server] = [agent.text('name'), agent.flag('server')]
       return agent.has('error')
         ? { name, server, error: agent.text('error') }
-        : { name, server, keys: readHeldKeys(item) }
+        : { name, server, keys: readAgentKeys(item) }
     }),
   }
 }

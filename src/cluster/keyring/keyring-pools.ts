@@ -1,6 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
 import { keyringChangeError } from '../../lib/tls/index.js'
-import type { AgentKeyringResponse, DatacenterKeyringResponse, HeldKeys, KeyChange } from './keyring-messages.js'
+import type { AgentKeyringResponse, DatacenterKeyringResponse, AgentKeys, KeyChange } from './keyring-messages.js'
 
 /**
  * The keys of one pool, as Consul reports them. A pool is all agents in a datacenter, or the servers of all
@@ -16,38 +16,38 @@ export interface KeyringPool {
   readonly agents: number
 }
 
-interface Pool {
+interface AgentPool {
   readonly wan: boolean
   readonly datacenter: string
   readonly agents: readonly AgentKeyringResponse[]
 }
 
 /** Returns the WAN pool, unless `localOnly`, followed by the datacenter pools with the local one first. */
-export function poolsOf(answers: readonly DatacenterKeyringResponse[], localOnly: boolean): readonly Pool[] {
-  const local = answers.map(response => ({ wan: false, ...response }))
+export function poolsOf(responses: readonly DatacenterKeyringResponse[], localOnly: boolean): readonly AgentPool[] {
+  const local = responses.map(response => ({ wan: false, ...response }))
   if (localOnly) return local
-  const agents = answers.flatMap(({ datacenter, agents }) =>
+  const agents = responses.flatMap(({ datacenter, agents }) =>
     agents.filter(({ server }) => server).map(agent => ({ ...agent, name: `${agent.name}.${datacenter}` })),
   )
-  return [{ wan: true, datacenter: answers[0]?.datacenter ?? '', agents }, ...local]
+  return [{ wan: true, datacenter: responses[0]?.datacenter ?? '', agents }, ...local]
 }
 
 /** Counts the agents that have each key. Agents that did not respond count toward the total only. */
-export function summarizePools(pools: readonly Pool[]): readonly KeyringPool[] {
-  const texts = keysById(pools.flatMap(({ agents }) => agents.flatMap(heldBy)))
-  const counted = (keys: HeldKeys): Readonly<Record<string, number>> => {
+export function summarizePools(pools: readonly AgentPool[]): readonly KeyringPool[] {
+  const texts = keysById(pools.flatMap(({ agents }) => agents.flatMap(keysOf)))
+  const countKeys = (keys: AgentKeys): Readonly<Record<string, number>> => {
     const counts: Record<string, number> = {}
     for (const { id, text } of keys) {
-      const shown = texts.get(id) ?? text
-      counts[shown] = (counts[shown] ?? 0) + 1
+      const label = texts.get(id) ?? text
+      counts[label] = (counts[label] ?? 0) + 1
     }
     return counts
   }
   return pools.map(({ wan, datacenter, agents }) => ({
     wan,
     datacenter,
-    keys: counted(agents.flatMap(heldBy)),
-    primaryKeys: counted(agents.flatMap(agent => heldBy(agent).slice(0, 1))),
+    keys: countKeys(agents.flatMap(keysOf)),
+    primaryKeys: countKeys(agents.flatMap(agent => keysOf(agent).slice(0, 1))),
     agents: agents.length,
   }))
 }
@@ -56,12 +56,12 @@ export function summarizePools(pools: readonly Pool[]): readonly KeyringPool[] {
  * Throws if any agent would reject the change. Ignores agents that did not respond, since they may be gone permanently.
  * @throws MusterError KEYRING_FAILED
  */
-export function assertPossible(
-  answers: readonly DatacenterKeyringResponse[],
+export function assertChangeAllowed(
+  responses: readonly DatacenterKeyringResponse[],
   { change, id }: Extract<KeyChange, { readonly id: string }>,
 ): void {
-  assertDone(
-    answers.map(({ datacenter, agents }) => ({
+  assertNoFailures(
+    responses.map(({ datacenter, agents }) => ({
       datacenter,
       agents: agents.map((agent): AgentKeyringResponse => {
         if ('error' in agent) return { ...agent, keys: [] }
@@ -76,28 +76,28 @@ export function assertPossible(
  * Throws if any agent reported a failure, using Consul's wording.
  * @throws MusterError KEYRING_FAILED
  */
-export function assertDone(answers: readonly DatacenterKeyringResponse[]): void {
-  const faults = poolsOf(answers, false).flatMap(({ wan, datacenter, agents }) => {
+export function assertNoFailures(responses: readonly DatacenterKeyringResponse[]): void {
+  const failures = poolsOf(responses, false).flatMap(({ wan, datacenter, agents }) => {
     const failed = agents.flatMap(agent => ('error' in agent ? [`${agent.name}: ${agent.error}`] : []))
     if (failed.length === 0) return []
     const pool = wan ? 'WAN' : `${datacenter} (LAN)`
     return [`${pool} error: ${failed.length}/${agents.length} nodes reported failure`, ...failed]
   })
-  if (faults.length > 0) throw keyringFailed(faults)
+  if (failures.length > 0) throw keyringFailed(failures)
 }
 
 /** Combines several failures in Consul's multi-error format. */
-export const keyringFailed = (faults: readonly string[]): MusterError =>
+export const keyringFailed = (failures: readonly string[]): MusterError =>
   new MusterError(
     'KEYRING_FAILED',
-    `${faults.length} error${faults.length === 1 ? '' : 's'} occurred:\n${faults.map(fault => `\t* ${fault}\n`).join('')}\n`,
+    `${failures.length} error${failures.length === 1 ? '' : 's'} occurred:\n${failures.map(failure => `\t* ${failure}\n`).join('')}\n`,
     { hint: 'muster keyring -list shows how many agents have each key; it is safe to repeat the change' },
   )
 
-const heldBy = (agent: AgentKeyringResponse): HeldKeys => ('keys' in agent ? agent.keys : [])
+const keysOf = (agent: AgentKeyringResponse): AgentKeys => ('keys' in agent ? agent.keys : [])
 
 /** Maps key IDs to keys. A client agent's join key is shown as the key that it was derived from. */
-function keysById(keys: HeldKeys): ReadonlyMap<string, string> {
+function keysById(keys: AgentKeys): ReadonlyMap<string, string> {
   const texts = new Map<string, string>()
   for (const { id, text } of keys) if (!texts.has(id) || !text.startsWith('join')) texts.set(id, text)
   return texts

@@ -7,20 +7,20 @@ import { readEncryptionKey, type Keyring } from '../../lib/tls/index.js'
 import type { Member, ServerInfo } from '../types.js'
 import { wanAddress } from '../wan/known-servers.js'
 import type { Wan } from '../wan/types.js'
-import { changeKeyring, heldKeys } from './keyring-handlers.js'
+import { changeKeyring, listKeys } from './keyring-handlers.js'
 import {
   keyringMethods,
   keyringRequirements,
   readChange,
   readDatacenterResponse,
-  readHeldKeys,
+  readAgentKeys,
   type AgentKeyringResponse,
   type DatacenterKeyringResponse,
   type KeyChange,
 } from './keyring-messages.js'
 import {
-  assertDone,
-  assertPossible,
+  assertNoFailures,
+  assertChangeAllowed,
   keyringFailed,
   poolsOf,
   summarizePools,
@@ -43,7 +43,7 @@ export interface KeyringsDeps {
   readonly client: Pick<RpcClient, 'call'>
   /** Reaches only servers in other datacenters. */
   readonly remote: Pick<RpcClient, 'call'>
-  readonly anyone: Pick<RpcClient, 'call'>
+  readonly anyAgent: Pick<RpcClient, 'call'>
   readonly clock: Clock
 }
 
@@ -51,7 +51,7 @@ export interface KeyringsDeps {
  * The number of agents queried concurrently, and the timeouts in milliseconds for an agent and for a datacenter, whose
  * servers may first have to restart etcd.
  */
-const max = { atOnce: 64, agent: 5000, datacenter: 240_000 }
+const max = { concurrency: 64, agent: 5000, datacenter: 240_000 }
 
 export type KeyringOperator = Pick<Keyrings, 'list' | 'change'>
 
@@ -63,7 +63,7 @@ export class Keyrings {
   constructor(deps: KeyringsDeps) {
     this.#deps = deps
     deps.server.handle(keyringMethods.datacenter, { ...keyringRequirements, wan: true }, body =>
-      this.#ownDatacenter(body === null ? undefined : readChange(body)),
+      this.#applyLocally(body === null ? undefined : readChange(body)),
     )
   }
 
@@ -85,8 +85,8 @@ export class Keyrings {
   async change(kind: KeyChange['change'], text: string): Promise<void> {
     this.#assertEncrypted()
     const change = this.#changeOf(kind, text)
-    if (change.change !== 'install') assertPossible(await this.#broadcast(undefined, false), change)
-    assertDone(await this.#broadcast(change, false))
+    if (change.change !== 'install') assertChangeAllowed(await this.#broadcast(undefined, false), change)
+    assertNoFailures(await this.#broadcast(change, false))
   }
 
   #changeOf(change: KeyChange['change'], text: string): KeyChange {
@@ -114,12 +114,12 @@ export class Keyrings {
 
   #broadcast(change: KeyChange | undefined, localOnly: boolean): Promise<readonly DatacenterKeyringResponse[]> {
     const [, ...others] = localOnly ? [] : this.#deps.wan.datacenters()
-    return Promise.all([this.#ownDatacenter(change), ...others.map(name => this.#otherDatacenter(name, change))])
+    return Promise.all([this.#applyLocally(change), ...others.map(name => this.#applyInDatacenter(name, change))])
   }
 
-  async #otherDatacenter(datacenter: string, change: KeyChange | undefined): Promise<DatacenterKeyringResponse> {
+  async #applyInDatacenter(datacenter: string, change: KeyChange | undefined): Promise<DatacenterKeyringResponse> {
     const { remote, wan } = this.#deps
-    let last: unknown = new MusterError('CLUSTER_NO_SERVERS', 'no known servers in this datacenter')
+    let lastError: unknown = new MusterError('CLUSTER_NO_SERVERS', 'no known servers in this datacenter')
     for (const server of wan.servers(datacenter)) {
       try {
         const options = { timeout: max.datacenter }
@@ -127,60 +127,60 @@ export class Keyrings {
           await remote.call(wanAddress(server), keyringMethods.datacenter, change ?? null, options),
         )
       } catch (error) {
-        last = error
+        lastError = error
         if (!isUnreachable(error)) break
       }
     }
-    return { datacenter, agents: [{ name: datacenter, server: true, error: errorMessage(last) }] }
+    return { datacenter, agents: [{ name: datacenter, server: true, error: errorMessage(lastError) }] }
   }
 
-  async #ownDatacenter(change: KeyChange | undefined): Promise<DatacenterKeyringResponse> {
+  async #applyLocally(change: KeyChange | undefined): Promise<DatacenterKeyringResponse> {
     const { self, servers } = this.#deps
     const { datacenter } = self()
     try {
       if (change?.change === 'remove')
-        await waitUntilRaftDropsKey(change.id, { ...this.#deps, servers: () => this.#livingServers() })
+        await waitUntilRaftDropsKey(change.id, { ...this.#deps, servers: () => this.#liveServers() })
     } catch (error) {
       return { datacenter, agents: [{ name: datacenter, server: true, error: errorMessage(error) }] }
     }
     const ids = new Set(servers().map(({ id }) => id))
-    const queue = new PQueue({ concurrency: max.atOnce })
+    const queue = new PQueue({ concurrency: max.concurrency })
     const agents = await queue.addAll(
-      this.#living().map(member => () => this.#agent(member, ids.has(member.id), change)),
+      this.#liveMembers().map(member => () => this.#applyToAgent(member, ids.has(member.id), change)),
     )
     // Omit agents that get their certificates from servers, since they have no keys.
     return { datacenter, agents: agents.filter(one => 'error' in one || one.keys.length > 0) }
   }
 
-  #living(): readonly Member[] {
+  #liveMembers(): readonly Member[] {
     return this.#deps.members().filter(({ status }) => status === 'alive' || status === 'leaving')
   }
 
-  #livingServers(): readonly ServerInfo[] {
-    const living = new Set(this.#living().map(({ id }) => id))
-    return this.#deps.servers().filter(({ id }) => living.has(id))
+  #liveServers(): readonly ServerInfo[] {
+    const liveIds = new Set(this.#liveMembers().map(({ id }) => id))
+    return this.#deps.servers().filter(({ id }) => liveIds.has(id))
   }
 
-  async #agent(
+  async #applyToAgent(
     { id, name, address, port }: Member,
     server: boolean,
     change: KeyChange | undefined,
   ): Promise<AgentKeyringResponse> {
-    const { keyring, self, client, anyone } = this.#deps
+    const { keyring, self, client, anyAgent } = this.#deps
     try {
       if (id === self().id) {
         if (change !== undefined) changeKeyring(keyring, change)
-        return { name, server, keys: heldKeys(keyring) }
+        return { name, server, keys: listKeys(keyring) }
       }
       const method = change === undefined ? keyringMethods.list : keyringMethods.change
       // Only authenticated servers receive the full key. Client agents get the join key.
-      const response = await (server ? client : anyone).call(
+      const response = await (server ? client : anyAgent).call(
         hostPort(address, port),
         method,
         server ? change : forClients(change),
         { timeout: max.agent },
       )
-      return { name, server, keys: readHeldKeys(response) }
+      return { name, server, keys: readAgentKeys(response) }
     } catch (error) {
       return { name, server, error: errorMessage(error) }
     }

@@ -15,7 +15,7 @@ interface RaftKeysDeps {
 }
 
 /** The time allowed for a rolling restart of etcd on all servers, the poll interval, and the RPC timeout. */
-const timingMs = { change: 180_000, look: 500, call: 5000 }
+const timingMs = { change: 180_000, poll: 500, call: 5000 }
 
 /**
  * Waits until no etcd in the datacenter authenticates with a key. A server that lost the key sooner could not
@@ -29,12 +29,12 @@ export async function waitUntilRaftDropsKey(id: string, deps: RaftKeysDeps): Pro
   while (!(await isKeyUnused(id, deps))) {
     if (clock.monotonic() - startedAt > timingMs.change)
       throw new MusterError('KEYRING_RAFT', 'its servers have not switched to the primary key yet')
-    await pause(clock, timingMs.look)
+    await pause(clock, timingMs.poll)
   }
 }
 
 async function isKeyUnused(key: string, { servers, client }: RaftKeysDeps): Promise<boolean> {
-  const proofs = await Promise.all(
+  const keysInUse = await Promise.all(
     servers().map(server =>
       client.call(lanAddress(server), methods.security, {}, { timeout: timingMs.call }).then(
         response => readServerSecurity(response).now.proves,
@@ -43,5 +43,5 @@ async function isKeyUnused(key: string, { servers, client }: RaftKeysDeps): Prom
       ),
     ),
   )
-  return !proofs.includes(key)
+  return !keysInUse.includes(key)
 }

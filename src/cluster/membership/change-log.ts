@@ -30,7 +30,7 @@ export interface LeaderChange {
 }
 
 /** Leader poll interval in milliseconds. */
-const interval = 1000
+const pollIntervalMs = 1000
 /**
  * Debounce time for member changes, in milliseconds. It grows with the cluster because each poll compares the full
  * member lists.
@@ -122,9 +122,9 @@ async function run({ self, membership, catalog, clock, log }: ChangeLogDeps, sig
     logLeaderChange(leaderChange(leader, nextLeader, nextMembers), log)
     members = nextMembers
     leader = nextLeader
-    if (catalog.loaded) await catalog.wait(topic, at, interval, signal)
+    if (catalog.loaded) await catalog.wait(topic, at, pollIntervalMs, signal)
     // Also pause, because waits return immediately on a closed catalog.
-    await pause(clock, catalog.loaded ? debounceDelay(members.length) : interval, signal)
+    await pause(clock, catalog.loaded ? debounceDelay(members.length) : pollIntervalMs, signal)
   }
 }
 

@@ -19,14 +19,14 @@ import type { Finding } from './probes/suspects.js'
 import { registerMembershipHandlers } from './rpc-handlers.js'
 import { catalogConfiguration } from './autopilot-configuration.js'
 import { LeaseElection, singleServerElection, raftElection, type Election } from './election.js'
-import { Heartbeats } from './leases/heartbeats.js'
+import { HeartbeatProcessor } from './leases/heartbeats.js'
 import { joinMembers, singleServerJoinError, sharedStoreJoinError } from './lan-join.js'
 import { livenessTask } from './liveness-task.js'
 import { NoRaftOperator } from './no-raft-operator.js'
 import { byName, preferredRecord, lanMember, wanMember } from '../member-entries.js'
 import { serverTags } from '../member-tags.js'
 import { membershipStats } from './membership-stats.js'
-import { OwnHeartbeat } from './leases/own-heartbeat.js'
+import { LocalHeartbeat } from './leases/local-heartbeat.js'
 import { forgetAfter, reconcileTask } from './reconcile-task.js'
 import { RefutedLeaves } from './refuted-leaves.js'
 import { renewAtLeader } from './leases/renewals.js'
@@ -42,13 +42,13 @@ export class ClusterMembership implements Membership {
   readonly #catalog: Catalog
   readonly #election: Election
   readonly #leaderTasks: LeaderTasks
-  readonly #heartbeats: Heartbeats
-  readonly #own: OwnHeartbeat
+  readonly #heartbeats: HeartbeatProcessor
+  readonly #localHeartbeat: LocalHeartbeat
   readonly #refuted: RefutedLeaves
   /** When this server started accepting heartbeats, in monotonic milliseconds. */
-  #began = 0
+  #startedAt = 0
   #status: Extract<MemberStatus, 'alive' | 'leaving' | 'left'> = 'alive'
-  #listed: { readonly at: unknown; readonly status: MemberStatus; readonly members: readonly Member[] } | undefined
+  #cachedList: { readonly at: unknown; readonly status: MemberStatus; readonly members: readonly Member[] } | undefined
 
   constructor(options: MembershipOptions) {
     const { catalog, clock, random, log, reconnectTimeout, formation } = options
@@ -58,17 +58,22 @@ export class ClusterMembership implements Membership {
     this.#election = electionOf(options)
     const countsAsAlive = (id: string): boolean =>
       options.store === 'own' && id === options.self().id && this.#status === 'alive'
-    this.#heartbeats = new Heartbeats({ catalog, countsAsAlive, holder: options.self().id, clock, random, log })
-    this.#own = new OwnHeartbeat({ beat: () => this.#heartbeats.beat(this.#heartbeat()), clock, random, log })
-    const parts = { catalog, countsAsAlive, reconnectTimeout, respondingSince: () => this.#began, clock, log }
+    this.#heartbeats = new HeartbeatProcessor({ catalog, countsAsAlive, holder: options.self().id, clock, random, log })
+    this.#localHeartbeat = new LocalHeartbeat({
+      beat: () => this.#heartbeats.beat(this.#heartbeat()),
+      clock,
+      random,
+      log,
+    })
+    const deps = { catalog, countsAsAlive, reconnectTimeout, respondingSince: () => this.#startedAt, clock, log }
     this.#leaderTasks = new LeaderTasks({
       election: this.#election,
       ready: () => catalog.loaded,
       clock,
       log,
       leaderTasks: [
-        livenessTask({ ...parts, investigate: this.#openInvestigator() }),
-        reconcileTask(parts),
+        livenessTask({ ...deps, investigate: this.#openInvestigator() }),
+        reconcileTask(deps),
         () => startSessionReaper({ catalog, clock, log }),
         () => startTokenReaper({ catalog, clock, log }),
         ...(options.leaderTasks ?? []),
@@ -85,11 +90,11 @@ export class ClusterMembership implements Membership {
       })
     catalog.forwardRenewals(id =>
       renewAtLeader(id, {
-        here: () => this.#leaderTasks.active,
-        renewed: session => {
+        isLeader: () => this.#leaderTasks.active,
+        renewLocally: session => {
           catalog.sessionRenewed(session)
         },
-        steward: () => this.#election.address(),
+        leaderAddress: () => this.#election.address(),
         client: options.calls?.client,
         holdTimeout: options.holdTimeout,
         clock,
@@ -109,7 +114,7 @@ export class ClusterMembership implements Membership {
   }
 
   members(): readonly Member[] {
-    return this.#refuted.show(this.#current())
+    return this.#refuted.apply(this.#current())
   }
 
   wanMembers(): readonly Member[] {
@@ -162,10 +167,10 @@ export class ClusterMembership implements Membership {
     if (formation !== undefined) return formation.join(addresses)
     return joinMembers(addresses, {
       self: self(),
-      client: calls?.anyone ?? calls?.client,
+      client: calls?.anyAgent ?? calls?.client,
       isMember: id => this.#catalog.members.get(id) !== undefined,
       acceptsServers: store === 'own',
-      refusal: store === 'own' ? singleServerJoinError() : sharedStoreJoinError(),
+      rejection: store === 'own' ? singleServerJoinError() : sharedStoreJoinError(),
     })
   }
 
@@ -192,12 +197,12 @@ export class ClusterMembership implements Membership {
   }
 
   async start(): Promise<void> {
-    this.#began = this.#options.clock.monotonic()
+    this.#startedAt = this.#options.clock.monotonic()
     if (this.#options.store === 'own') {
       await this.#removePreviousIds()
-      await this.#heartbeats.arrive(this.#heartbeat())
+      await this.#heartbeats.registerWithoutLease(this.#heartbeat())
     } else {
-      this.#own.start()
+      this.#localHeartbeat.start()
     }
     this.#election.start()
     this.#leaderTasks.start()
@@ -206,7 +211,7 @@ export class ClusterMembership implements Membership {
   async leave(): Promise<void> {
     const { formation, self } = this.#options
     this.#status = 'leaving'
-    await this.#own.close()
+    await this.#localHeartbeat.close()
     this.#leaderTasks.close()
     if (this.#catalog.loaded || formation === undefined) {
       await this.#catalog.execute(memberLeft(self().id, forgetAfter))
@@ -218,7 +223,7 @@ export class ClusterMembership implements Membership {
 
   async announceRestart({ grace }: RestartPlan): Promise<void> {
     if (this.#options.store === 'own' || !this.#catalog.loaded) return
-    await this.#own.close()
+    await this.#localHeartbeat.close()
     await this.#restart(this.#options.self().id, { grace, leaves: false })
   }
 
@@ -226,17 +231,17 @@ export class ClusterMembership implements Membership {
     this.#leaderTasks.close()
     this.#heartbeats.close()
     this.#catalog.forwardRenewals(undefined)
-    await Promise.all([this.#own.close(), this.#election.close()])
+    await Promise.all([this.#localHeartbeat.close(), this.#election.close()])
   }
 
   #openInvestigator(): (members: readonly MemberRecord[]) => Promise<readonly Finding[]> {
     const { calls, self, catalog, hostResponds, clock } = this.#options
     if (calls === undefined) return members => Promise.resolve(members.map(() => 'dead'))
-    const { server, client, anyone = client } = calls
+    const { server, client, anyAgent = client } = calls
     const otherServers = (): readonly ServerInfo[] =>
       this.#serverRecords().flatMap(({ info, status }) => (status === 'alive' && info.id !== self().id ? info : []))
     const { agents } = this.#heartbeats
-    const investigator = new Investigator({ catalog, agents, otherServers, client, anyone, hostResponds, clock })
+    const investigator = new Investigator({ catalog, agents, otherServers, client, anyAgent, hostResponds, clock })
     investigator.register(server)
     return members => investigator.investigate(members)
   }
@@ -258,7 +263,7 @@ export class ClusterMembership implements Membership {
       isTaskLeader: () => this.#leaderTasks.active,
       hasLeft: () => this.#status === 'left',
       self,
-      leave: id => this.#leaveOther(id),
+      leave: id => this.#removeMember(id),
       restart: (id, plan) => this.#restart(id, plan),
       hello: formation === undefined,
       log,
@@ -278,13 +283,13 @@ export class ClusterMembership implements Membership {
       self: { ...self(), address: wanAddress, ports: { ...ports, lan: ports.wan } },
       client: undefined,
       isMember: () => false,
-      refusal: new MusterError('CLUSTER_JOIN_FAILED', 'this agent is not part of a WAN pool', {
+      rejection: new MusterError('CLUSTER_JOIN_FAILED', 'this agent is not part of a WAN pool', {
         hint: 'the WAN port (ports.serf_wan) is disabled',
       }),
     })
   }
 
-  async #leaveOther(id: string): Promise<void> {
+  async #removeMember(id: string): Promise<void> {
     if (id === this.#options.self().id)
       throw new MusterError('CLUSTER_UNKNOWN_MEMBER', 'a server cannot be made to leave by another agent', {
         status: 400,
@@ -295,13 +300,13 @@ export class ClusterMembership implements Membership {
   /** This server counts as alive regardless of the catalog, because it is serving this request. */
   #list(records: readonly MemberRecord[]): readonly Member[] {
     const self = this.#heartbeat()
-    const shown = records.filter(
+    const visible = records.filter(
       ({ info, state }) =>
         info.id !== self.info.id
         && (state !== 'left' || preferredRecord(this.#catalog.members.named(info.name))?.info.id === info.id),
     )
     return [
-      ...shown.map(({ info, tags, state, absence }) => ({
+      ...visible.map(({ info, tags, state, absence }) => ({
         ...lanMember(info, tags, state),
         ...(absence && { absence }),
       })),
@@ -320,9 +325,9 @@ export class ClusterMembership implements Membership {
   #current(): readonly Member[] {
     if (!this.#catalog.loaded) return this.#membersBeforeCatalog()
     const at = this.#catalog.members.all()
-    if (this.#listed?.at !== at || this.#listed.status !== this.#status)
-      this.#listed = { at, status: this.#status, members: this.#list(at) }
-    return this.#listed.members
+    if (this.#cachedList?.at !== at || this.#cachedList.status !== this.#status)
+      this.#cachedList = { at, status: this.#status, members: this.#list(at) }
+    return this.#cachedList.members
   }
 
   #membersBeforeCatalog(): readonly Member[] {
@@ -358,10 +363,10 @@ export class ClusterMembership implements Membership {
   async #removePreviousIds(): Promise<void> {
     const { self, log } = this.#options
     const { id: now } = self()
-    const warn = (node: string, former: string): void => {
+    const warn = (node: string, previousId: string): void => {
       log.warn('the node ID has changed; removing the catalog entries of this server under its previous ID', {
         node,
-        former,
+        former: previousId,
         now,
       })
     }

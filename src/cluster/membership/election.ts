@@ -17,7 +17,7 @@ import { PollPacer } from '../../lib/async/poll-pacer.js'
 export interface Election {
   readonly self: boolean
   /** Whether the result can never change. */
-  readonly settled: boolean
+  readonly isFinal: boolean
   /** Returns the elected server's cluster address, or '' if there is none. */
   address(): string
   /** Returns the leader's Raft address, or '' if there is none. */
@@ -29,7 +29,7 @@ export interface Election {
 /** A single server is always the leader. */
 export const singleServerElection = (self: () => ServerInfo): Election => ({
   self: true,
-  settled: true,
+  isFinal: true,
   address: () => lanAddress(self()),
   leader: () => raftAddress(self()),
   start: () => undefined,
@@ -41,27 +41,27 @@ export const singleServerElection = (self: () => ServerInfo): Election => ({
  * with the lowest node ID takes over the leader tasks.
  */
 export function raftElection(formation: Formation, catalog: CatalogReads, self: () => ServerInfo): Election {
-  const acting = (): ServerInfo | undefined => {
-    const { address, self: leads } = formation.leader
+  const effectiveLeader = (): ServerInfo | undefined => {
+    const { address, self: isLeader } = formation.leader
     if (address === '') return undefined
-    if (leads) return self()
-    const leading = formation.servers().find(server => raftAddress(server) === address)
-    const lives = ({ id }: { readonly id: string }): boolean => catalog.aliveMarks.get(id) !== undefined
-    if (!catalog.loaded || (leading !== undefined && lives(leading))) return leading
+    if (isLeader) return self()
+    const raftLeader = formation.servers().find(server => raftAddress(server) === address)
+    const isAlive = ({ id }: { readonly id: string }): boolean => catalog.aliveMarks.get(id) !== undefined
+    if (!catalog.loaded || (raftLeader !== undefined && isAlive(raftLeader))) return raftLeader
     return (
       formation
         .servers()
-        .filter(lives)
-        .sort((a, b) => compareText(a.id, b.id))[0] ?? leading
+        .filter(isAlive)
+        .sort((a, b) => compareText(a.id, b.id))[0] ?? raftLeader
     )
   }
   return {
     get self() {
-      return acting()?.id === self().id
+      return effectiveLeader()?.id === self().id
     },
-    settled: false,
+    isFinal: false,
     address: () => {
-      const server = acting()
+      const server = effectiveLeader()
       return server === undefined ? '' : lanAddress(server)
     },
     leader: () => formation.leader.address,
@@ -82,12 +82,12 @@ export interface LeaseElectionDeps {
 
 /** An election in a shared store. The first server to write a leased key is the leader until its lease expires. */
 export class LeaseElection implements Election {
-  readonly settled = false
+  readonly isFinal = false
   readonly #deps: LeaseElectionDeps
   readonly #closed = closingController()
   #lease: LeaseId | undefined
   /** The earliest time that the lease can expire, in monotonic milliseconds. */
-  #until = 0
+  #expiresAt = 0
   #running: Promise<void> = Promise.resolve()
 
   constructor(deps: LeaseElectionDeps) {
@@ -95,7 +95,7 @@ export class LeaseElection implements Election {
   }
 
   get self(): boolean {
-    return this.#lease !== undefined && this.#deps.clock.monotonic() < this.#until
+    return this.#lease !== undefined && this.#deps.clock.monotonic() < this.#expiresAt
   }
 
   address(): string {
@@ -157,7 +157,7 @@ export class LeaseElection implements Election {
     const { catalog, clock, self } = this.#deps
     if (!catalog.loaded) await catalog.barrier()
     if (catalog.steward.get() !== undefined) return
-    const asked = clock.monotonic()
+    const requestedAt = clock.monotonic()
     const lease = await catalog.lease(term)
     const { result } = await catalog.execute(becomeLeader({ lease, ttl: term, holder: self().id }))
     if (!result) {
@@ -165,13 +165,13 @@ export class LeaseElection implements Election {
       return
     }
     this.#lease = lease
-    this.#until = asked + term
+    this.#expiresAt = requestedAt + term
   }
 
   async #renew(lease: LeaseId): Promise<void> {
     const { catalog, clock } = this.#deps
-    const asked = clock.monotonic()
-    if (await catalog.keepAlive(lease, term)) this.#until = asked + term
+    const requestedAt = clock.monotonic()
+    if (await catalog.keepAlive(lease, term)) this.#expiresAt = requestedAt + term
     else this.#lease = undefined
   }
 }

@@ -12,7 +12,7 @@ export interface LanJoinDeps {
   readonly client: RpcClient | undefined
   /** Whether a server that has no cluster yet can join. */
   readonly acceptsServers?: boolean
-  readonly refusal: MusterError
+  readonly rejection: MusterError
 }
 
 /**
@@ -21,14 +21,14 @@ export interface LanJoinDeps {
  */
 export function joinMembers(
   addresses: readonly string[],
-  { self, isMember, client, refusal, acceptsServers = false }: LanJoinDeps,
+  { self, isMember, client, rejection, acceptsServers = false }: LanJoinDeps,
 ): Promise<number> {
-  const own = hostPort(self.address, self.ports.lan)
+  const localAddress = hostPort(self.address, self.ports.lan)
   return joinAddresses(addresses, {
     port: self.ports.lan,
-    greet: async address => {
-      if (address === own) return
-      if (client === undefined) throw refusal
+    handshake: async address => {
+      if (address === localAddress) return
+      if (client === undefined) throw rejection
       const response = readHelloResponse(await client.call(address, methods.hello, { from: self, known: [] }))
       if (response.datacenter !== self.datacenter) {
         throw new MusterError(
@@ -38,10 +38,10 @@ export function joinMembers(
         )
       }
       // A server without a cluster requests to join after the handshake.
-      const isFree = response.self.server
+      const hasNoCluster = response.self.server
         ? acceptsServers && response.cluster === undefined
         : response.servers.every(({ id }) => id === self.id)
-      if (response.self.id !== self.id && !isFree && !isMember(response.self.id)) throw refusal
+      if (response.self.id !== self.id && !hasNoCluster && !isMember(response.self.id)) throw rejection
     },
   })
 }

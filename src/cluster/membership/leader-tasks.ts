@@ -17,18 +17,18 @@ export class LeaderTasks {
   #timer: Timer | undefined
 
   /** @param deps `ready` returns whether the catalog is loaded */
-  constructor(parts: {
+  constructor(deps: {
     readonly election: Election
     readonly leaderTasks: readonly LeaderTask[]
     readonly ready: () => boolean
     readonly clock: Clock
     readonly log: Logger
   }) {
-    this.#election = parts.election
-    this.#ready = parts.ready
-    this.#tasks = parts.leaderTasks
-    this.#clock = parts.clock
-    this.#log = parts.log
+    this.#election = deps.election
+    this.#ready = deps.ready
+    this.#tasks = deps.leaderTasks
+    this.#clock = deps.clock
+    this.#log = deps.log
   }
 
   get active(): boolean {
@@ -47,19 +47,19 @@ export class LeaderTasks {
   #poll(): void {
     if (this.#election.self && this.#active === undefined && this.#ready()) {
       this.#log.info('cluster leadership acquired')
-      this.#active = this.#tasks.map(begin => begin())
+      this.#active = this.#tasks.map(start => start())
     } else if (!this.#election.self && this.#active !== undefined) {
       this.#log.info('cluster leadership lost')
       this.#stopTasks()
     }
-    if (this.#active !== undefined && this.#election.settled) return
+    if (this.#active !== undefined && this.#election.isFinal) return
     this.#timer = this.#clock.after(interval, () => {
       this.#poll()
     })
   }
 
   #stopTasks(): void {
-    for (const duty of this.#active ?? []) duty.close()
+    for (const task of this.#active ?? []) task.close()
     this.#active = undefined
   }
 }

@@ -35,11 +35,11 @@ export interface LivenessDeps {
  * Number of members updated per transaction. A failed rack takes only a few transactions, and a conflicting one is
  * quick to retry.
  */
-const batch = 32
+const batchSize = 32
 /** Milliseconds between two passes while there are suspects. Members that go silent together share one. */
-const tick = 100
+const tickMs = 100
 /** Interval of the full scan of all members, in milliseconds. */
-const sweep = 5000
+const scanIntervalMs = 5000
 /** Maximum members under investigation at a time, which bounds the probes when a whole rack fails. */
 const maxInvestigated = 256
 /** An investigation that takes longer, in milliseconds, timed out because this server stalled. */
@@ -62,7 +62,7 @@ class Liveness {
   /** The live members that had no marker at the last scan, including those that are restarting. */
   #lapsed: readonly string[] = []
   readonly #suspects = new Map<string, Suspect>()
-  #investigated = 0
+  #investigationsInFlight = 0
 
   constructor(deps: LivenessDeps, signal: AbortSignal) {
     this.#deps = deps
@@ -78,12 +78,12 @@ class Liveness {
     await pause(clock, Math.max(0, ready - clock.monotonic()), signal)
     let scanned = { index: topic.index, at: -Infinity }
     while (!signal.aborted) {
-      const isScanDue = scanned.index !== topic.index || clock.monotonic() - scanned.at >= sweep
+      const isScanDue = scanned.index !== topic.index || clock.monotonic() - scanned.at >= scanIntervalMs
       if (isScanDue) scanned = { index: topic.index, at: clock.monotonic() }
       await this.#pass(isScanDue)
       // Also because waits return immediately on a closed catalog.
-      await pause(clock, tick, signal)
-      if (this.#lapsed.length === 0) await catalog.wait(topic, scanned.index, sweep, signal)
+      await pause(clock, tickMs, signal)
+      if (this.#lapsed.length === 0) await catalog.wait(topic, scanned.index, scanIntervalMs, signal)
     }
   }
 
@@ -97,7 +97,7 @@ class Liveness {
       if (withScan) await this.#reap()
     } catch (error) {
       if (this.#signal.aborted) return
-      this.#log.tell('warn', 'failed to update failed or departed members; retrying', errorMessage(error), {
+      this.#log.log('warn', 'failed to update failed or departed members; retrying', errorMessage(error), {
         error: errorMessage(error),
       })
       // Findings from before an outage of the store do not apply to the time after it.
@@ -128,8 +128,8 @@ class Liveness {
     const now = this.#deps.clock.monotonic()
     const dueAt = ({ info }: MemberRecord): number => this.#suspects.get(info.id)?.dueAt ?? Infinity
     const due = suspects.filter(one => dueAt(one) <= now).sort((a, b) => dueAt(a) - dueAt(b))
-    for (const some of chunks(due.slice(0, maxInvestigated - this.#investigated), maxProbed))
-      void this.#investigate(some)
+    for (const chunk of chunks(due.slice(0, maxInvestigated - this.#investigationsInFlight), maxProbed))
+      void this.#investigate(chunk)
   }
 
   async #investigate(members: readonly MemberRecord[]): Promise<void> {
@@ -140,9 +140,9 @@ class Liveness {
       this.#suspects.set(id, suspect)
       return { id, suspect }
     })
-    this.#investigated += members.length
+    this.#investigationsInFlight += members.length
     const findings = await investigate(members)
-    this.#investigated -= members.length
+    this.#investigationsInFlight -= members.length
     const hasStalled = clock.monotonic() - startedAt > maxInvestigationMs
     for (const [at, { id, suspect }] of pending.entries()) {
       const finding = findings[at]
@@ -152,7 +152,7 @@ class Liveness {
       else this.#suspects.set(id, withFinding(suspect, finding, startedAt, leaseTtl(catalog.members.count)))
     }
     if (findings.includes('cut off') && !hasStalled)
-      this.#log.tell('warn', 'the servers reach no client agent; holding back their failures for up to a minute', '', {
+      this.#log.log('warn', 'the servers reach no client agent; holding back their failures for up to a minute', '', {
         remedy: 'check the network between the servers and the client agents',
       })
   }
@@ -166,13 +166,13 @@ class Liveness {
       const decided = suspect && verdict(suspect, absence, now)
       if (decided !== undefined) ids[decided].push(info.id)
     }
-    for (const some of chunks(ids.failed, batch)) {
+    for (const chunk of chunks(ids.failed, batchSize)) {
       if (this.#signal.aborted) return
-      for (const node of (await catalog.execute(membersFailed(some, reconnectTimeout, now.unix))).result)
+      for (const node of (await catalog.execute(membersFailed(chunk, reconnectTimeout, now.unix))).result)
         log.debug('a member has failed: its agent is not live or cannot be reached', { node })
     }
-    for (const some of chunks(ids.silent, batch)) {
-      const { result: nodes } = await catalog.execute(membersSilent(some, now.unix))
+    for (const chunk of chunks(ids.silent, batchSize)) {
+      const { result: nodes } = await catalog.execute(membersSilent(chunk, now.unix))
       if (nodes.length > 0)
         log.warn('members send no heartbeats but may be alive; the results of their checks are frozen', {
           nodes: nodes.join(', '),
@@ -190,10 +190,10 @@ class Liveness {
 
   async #reap(): Promise<void> {
     const { catalog, log } = this.#deps
-    const over = catalog.members
+    const reapable = catalog.members
       .all()
       .filter(({ info, state }) => (state === 'failed' || state === 'left') && !catalog.reapMarks.has(info.id))
-    for (const { info, state } of over) {
+    for (const { info, state } of reapable) {
       if (this.#signal.aborted) return
       if ((await catalog.execute(reapMember(info.id))).result)
         log.debug('reaped a member', { node: info.name, id: info.id, since: state })

@@ -15,7 +15,7 @@ const maxTagLength = 512
  * @throws MusterError CLUSTER_MESSAGE; CLUSTER_DATACENTER for an agent in another datacenter
  */
 export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
-  const shape = new MessageReader(body, 'a heartbeat')
+  const reader = new MessageReader(body, 'a heartbeat')
   const { info, tags } = body as { readonly info: unknown; readonly tags: unknown }
   const agent = readAgent(info)
   if (!isUuid(agent.id)) throw invalidMessage(`a heartbeat: ${JSON.stringify(agent.id)} is not a valid node ID`)
@@ -32,8 +32,8 @@ export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
   }
   return {
     info: agent,
-    tags: shape.has('tags') ? readTags(tags) : {},
-    ...(shape.has('probeKey') && { probeKey: shape.text('probeKey') }),
+    tags: reader.has('tags') ? readTags(tags) : {},
+    ...(reader.has('probeKey') && { probeKey: reader.text('probeKey') }),
   }
 }
 
@@ -52,8 +52,8 @@ export function readId(body: unknown): string {
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readForceLeave(body: unknown): { readonly name: string; readonly prune: boolean } {
-  const shape = new MessageReader(body, 'a message about a member')
-  return { name: shape.text('name'), prune: shape.flag('prune') }
+  const reader = new MessageReader(body, 'a message about a member')
+  return { name: reader.text('name'), prune: reader.flag('prune') }
 }
 
 /**
@@ -61,8 +61,8 @@ export function readForceLeave(body: unknown): { readonly name: string; readonly
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readRestart(body: unknown): RestartPlan {
-  const shape = new MessageReader(body, 'a restart announcement')
-  return { grace: shape.number('grace'), leaves: shape.flag('leaves') }
+  const reader = new MessageReader(body, 'a restart announcement')
+  return { grace: reader.number('grace'), leaves: reader.flag('leaves') }
 }
 
 function readTags(value: unknown): Readonly<Record<string, string>> {
@@ -81,5 +81,8 @@ function readTags(value: unknown): Readonly<Record<string, string>> {
   )
 }
 
-const invalidMessage = (what: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', what, { status: 400, hint: 'the other agent may be running a different version' })
+const invalidMessage = (message: string): MusterError =>
+  new MusterError('CLUSTER_MESSAGE', message, {
+    status: 400,
+    hint: 'the other agent may be running a different version',
+  })

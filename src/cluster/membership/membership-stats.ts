@@ -45,10 +45,10 @@ export async function membershipStats({
   encrypted,
 }: MembershipStatsDeps): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>> {
   const leader = membership.leader()
-  const leads = leader !== '' && leader === raftAddress(self)
+  const isLeader = leader !== '' && leader === raftAddress(self)
   const revision = String(catalog.revision)
   const raft = {
-    state: leads ? 'Leader' : 'Follower',
+    state: isLeader ? 'Leader' : 'Follower',
     applied_index: revision,
     commit_index: revision,
     last_log_index: revision,
@@ -66,7 +66,7 @@ export async function membershipStats({
       server: 'true',
       bootstrap: String(expect === 1),
       known_datacenters: String(membership.datacenters().length),
-      leader: String(leads),
+      leader: String(isLeader),
       leader_addr: leader,
     },
     raft: { ...raft, ...(await formation?.stats()) },

@@ -44,14 +44,14 @@ export class NoRaftOperator implements ClusterOperator {
 
   removePeer(by: { readonly id: string } | { readonly address: string }): Promise<void> {
     const known = this.#servers().some(server => ('id' in by ? server.id === by.id : server.address === by.address))
-    const what = 'id' in by ? `id "${by.id}"` : `address "${by.address}"`
+    const description = 'id' in by ? `id "${by.id}"` : `address "${by.address}"`
     return Promise.reject(
       known
-        ? new MusterError('CLUSTER_NO_RAFT', `${what} cannot be removed: this server does not run Raft`, {
+        ? new MusterError('CLUSTER_NO_RAFT', `${description} cannot be removed: this server does not run Raft`, {
             status: 409,
             hint: 'let the server leave instead',
           })
-        : unknownPeer(what),
+        : unknownPeer(description),
     )
   }
 

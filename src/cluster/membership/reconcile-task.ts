@@ -4,7 +4,7 @@ import {
   membersFailed,
   removeNode,
   type Catalog,
-  type Command,
+  type CatalogCommand,
   type MemberRecord,
 } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
@@ -52,10 +52,10 @@ async function run(deps: ReconcileDeps, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
     try {
       await reconcile(deps, signal)
-      failures.over()
+      failures.reset()
     } catch (error) {
       if (!signal.aborted)
-        failures.tell(
+        failures.log(
           'warn',
           'failed to reconcile members with the catalog; retrying in a minute',
           errorMessage(error),
@@ -91,14 +91,14 @@ export async function reconcile(deps: ReconcileDeps, signal: AbortSignal): Promi
       .filter(({ state }) => state !== 'left')
       .map(({ info }) => info.name.toLowerCase()),
   )
-  const strangers = [...catalog.nodes.all()].filter(
+  const nonMembers = [...catalog.nodes.all()].filter(
     ({ node, origin }) =>
       !names.has(node.toLowerCase())
       // The agents of a mirrored Consul cluster are members of that cluster.
       && (origin === undefined || catalog.mirror.get() === undefined)
       && catalog.checks.get(node, serfHealthCheckId) !== undefined,
   )
-  for (const { node, id } of strangers) {
+  for (const { node, id } of nonMembers) {
     if (signal.aborted) return
     if (catalog.members.named(node).some(({ state }) => state !== 'left')) continue
     log.warn('removing a node that has a liveness check but is not a member', { node })
@@ -124,7 +124,7 @@ async function reconcileMember(
       })
       // The member may be leaving or restarting. A marker can outlast a short grace, so only one that is still there
       // a whole interval later shows that the agent is back, at an older server that does not end the absence.
-      const command: Command<boolean> = current => {
+      const command: CatalogCommand<boolean> = current => {
         const { state: now, absence } = current.members.get(info.id) ?? {}
         const isRestarting = absence?.reason === 'restarting' && clock.now() < absence.until + interval
         return now === 'alive' && !isRestarting ? alive(current) : { when: [], then: [], result: false }

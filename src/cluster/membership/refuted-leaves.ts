@@ -2,7 +2,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import type { Member } from '../types.js'
 
 /** Milliseconds that Consul agents take to spread the refutation of a forced leave. */
-const refutedWithin = 500
+const refutationMs = 500
 
 /**
  * Tracks live client agents that were the target of a force-leave. They do not leave, but tools wait to see the request
@@ -11,7 +11,7 @@ const refutedWithin = 500
 export class RefutedLeaves {
   readonly #clock: Clock
   /** Expiry time by node ID, in monotonic milliseconds. */
-  readonly #shown = new Map<string, number>()
+  readonly #expiresAt = new Map<string, number>()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -19,16 +19,16 @@ export class RefutedLeaves {
 
   /** Records a force-leave of a live member. */
   add(id: string): void {
-    this.#shown.set(id, this.#clock.monotonic() + refutedWithin)
+    this.#expiresAt.set(id, this.#clock.monotonic() + refutationMs)
   }
 
   /** Returns the members with the temporary `leaving` status applied. */
-  show(members: readonly Member[]): readonly Member[] {
-    if (this.#shown.size === 0) return members
+  apply(members: readonly Member[]): readonly Member[] {
+    if (this.#expiresAt.size === 0) return members
     const now = this.#clock.monotonic()
-    for (const [id, until] of this.#shown) if (until <= now) this.#shown.delete(id)
+    for (const [id, until] of this.#expiresAt) if (until <= now) this.#expiresAt.delete(id)
     return members.map(member =>
-      member.status === 'alive' && this.#shown.has(member.id) ? { ...member, status: 'leaving' } : member,
+      member.status === 'alive' && this.#expiresAt.has(member.id) ? { ...member, status: 'leaving' } : member,
     )
   }
 }

@@ -3,20 +3,20 @@ import type { Catalog } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcCaller, RpcRequirements, RpcServer } from '../rpc/index.js'
-import { amongServers, asAgent, openRpc } from '../rpc-requirements.js'
+import { serversOnly, asAgent, openRpc } from '../rpc-requirements.js'
 import { methods, maxServers, readHello, type HelloResponse } from '../server-messages.js'
 import type { Member, Membership, RestartPlan, ServerInfo } from '../types.js'
-import type { Heartbeats } from './leases/heartbeats.js'
+import type { HeartbeatProcessor } from './leases/heartbeats.js'
 import { heartbeatInterval } from './leases/lease-ttl.js'
 import { readForceLeave, readHeartbeat, readId, readRestart } from './membership-messages.js'
 import { notLeaderError } from './leases/renewals.js'
-import { memberMethods, type HeartbeatResponse, type MemberList } from './types.js'
+import { memberMethods, type HeartbeatResponse, type MemberListResponse } from './types.js'
 
 export interface MembershipRpcDeps {
   readonly membership: Pick<Membership, 'servers' | 'leader' | 'peers' | 'datacenters' | 'forceLeave'>
   /** The member list for client agents, which cache it until the members change. */
   readonly members: () => readonly Member[]
-  readonly heartbeats: Heartbeats
+  readonly heartbeats: HeartbeatProcessor
   readonly catalog: Catalog
   readonly isTaskLeader: () => boolean
   /** Whether this server has left the cluster. It keeps serving RPCs for a while afterward. */
@@ -30,17 +30,17 @@ export interface MembershipRpcDeps {
 }
 
 /** For RPCs about a member. The caller needs write permission on the member's node. */
-const aboutMember: RpcRequirements = {
+const memberAccess: RpcRequirements = {
   from: 'agents',
-  needs: { decidedInside: 'needs permission on the node of the member that the message names by ID' },
-  shows: 'nothing secret',
+  requires: { decidedInside: 'needs permission on the node of the member that the message names by ID' },
+  filtersBy: 'nothing secret',
   anyServer: true,
 }
 
-const byOperators: RpcRequirements = {
+const operatorAccess: RpcRequirements = {
   from: 'agents',
-  needs: { resource: 'operator', access: 'write' },
-  shows: 'nothing secret',
+  requires: { resource: 'operator', access: 'write' },
+  filtersBy: 'nothing secret',
 }
 
 export function registerMembershipHandlers(server: RpcServer, deps: MembershipRpcDeps): void {
@@ -49,14 +49,14 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
   const nodeOf = (id: string): string => catalog.members.get(id)?.info.name ?? ''
   // After leaving, this server's member list is stale and its updates reach nobody, so the caller must use another
   // server.
-  const mustBePresent = (): void => {
+  const assertNotLeft = (): void => {
     if (hasLeft()) throw new MusterError('CLUSTER_UNREACHABLE', 'this server has left the cluster', { status: 503 })
   }
-  server.handle(memberMethods.heartbeat, aboutMember, async (body, { who }): Promise<HeartbeatResponse> => {
-    mustBePresent()
+  server.handle(memberMethods.heartbeat, memberAccess, async (body, { authorize }): Promise<HeartbeatResponse> => {
+    assertNotLeft()
     const beat = readHeartbeat(body, self().datacenter)
     const { id, name } = beat.info
-    const caller = await who()
+    const caller = await authorize()
     // A renamed member replaces its previous node, so the caller needs permission on both names.
     for (const node of new Set([name, nodeOf(id) || name])) checkPermission(caller, 'node', 'write', node)
     const ttl = await heartbeats.beat(beat)
@@ -71,25 +71,25 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
       membersRevision: revision(),
     }
   })
-  server.handle(memberMethods.list, asAgent, (): Promise<MemberList> => {
-    mustBePresent()
+  server.handle(memberMethods.list, asAgent, (): Promise<MemberListResponse> => {
+    assertNotLeft()
     return Promise.resolve({ revision: revision(), members: members() })
   })
-  const authorizedId = async (body: unknown, { who }: RpcCaller): Promise<string> => {
-    mustBePresent()
+  const authorizedId = async (body: unknown, { authorize }: RpcCaller): Promise<string> => {
+    assertNotLeft()
     const id = readId(body)
     // The member may have joined through another server a moment ago.
     if (nodeOf(id) === '') await catalog.barrier()
-    checkPermission(await who(), 'node', 'write', nodeOf(id))
+    checkPermission(await authorize(), 'node', 'write', nodeOf(id))
     return id
   }
-  server.handle(memberMethods.leave, aboutMember, async (body, caller) => {
+  server.handle(memberMethods.leave, memberAccess, async (body, caller) => {
     const id = await authorizedId(body, caller)
     log.debug('a member is leaving', { id })
     await leave(id)
     return {}
   })
-  server.handle(memberMethods.restart, aboutMember, async (body, caller) => {
+  server.handle(memberMethods.restart, memberAccess, async (body, caller) => {
     await restart(await authorizedId(body, caller), readRestart(body))
     return {}
   })
@@ -98,12 +98,12 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
 
 function registerServerHandlers(server: RpcServer, deps: MembershipRpcDeps): void {
   const { membership, catalog, isTaskLeader, self, hello } = deps
-  server.handle(memberMethods.forceLeave, byOperators, async body => {
+  server.handle(memberMethods.forceLeave, operatorAccess, async body => {
     const { name, prune } = readForceLeave(body)
     await membership.forceLeave(name, prune, '')
     return {}
   })
-  server.handle(memberMethods.renewSession, amongServers, body => {
+  server.handle(memberMethods.renewSession, serversOnly, body => {
     const id = readId(body)
     if (!isTaskLeader()) return Promise.reject(notLeaderError())
     catalog.sessionRenewed(id)

@@ -8,16 +8,16 @@ import type { ClusterReadiness, LostContact } from '../types.js'
  */
 const maxSilenceMs = 4000
 
-export interface ServerFacts {
+export interface ServerReadinessInput {
   /** The formation state, or undefined with an external etcd. */
   readonly state: FormationState | undefined
   /** Whether it knows a leader. */
-  readonly led: boolean
+  readonly hasLeader: boolean
   /** Milliseconds since a majority last responded, or undefined if none has since startup. */
-  readonly silence: number | undefined
+  readonly msSinceQuorum: number | undefined
   readonly loaded: boolean
   /** Whether etcd rejects writes because its space quota is exhausted. */
-  readonly full: boolean
+  readonly isQuotaExhausted: boolean
   /** Whether the disk of this server's own etcd is full. Called only while there is no leader. */
   readonly isDiskFull?: () => boolean
   /** The auto-join errors of `retry_join`. They appear only in the problem list, since the readiness is public. */
@@ -25,78 +25,87 @@ export interface ServerFacts {
   /** Wall-clock milliseconds. */
   readonly now: number
   /** IDs of the agents that responded directly in the last few seconds. */
-  readonly heard: readonly string[]
+  readonly reachable: readonly string[]
 }
 
 /** Returns whether a server can serve writes and, if not, the reason and what to do. */
-export function serverReadiness(facts: ServerFacts): ClusterReadiness {
-  const { state, loaded, full, heard, silence, now } = facts
-  const at = {
+export function serverReadiness(input: ServerReadinessInput): ClusterReadiness {
+  const { state, loaded, isQuotaExhausted, reachable, msSinceQuorum, now } = input
+  const notWritable = {
     writable: false,
     serving: loaded,
-    heard,
-    ...(silence !== undefined && { since: now - silence }),
+    heard: reachable,
+    ...(msSinceQuorum !== undefined && { since: now - msSinceQuorum }),
   } as const
   if (state?.phase === 'waiting' && state.conflict !== undefined)
-    return { ...at, reason: `the cluster has not formed: ${state.conflict.message}`, hint: state.conflict.hint ?? '' }
+    return {
+      ...notWritable,
+      reason: `the cluster has not formed: ${state.conflict.message}`,
+      hint: state.conflict.hint ?? '',
+    }
   if (state?.phase === 'waiting') {
     return {
-      ...at,
+      ...notWritable,
       reason: `the cluster has not formed: ${state.known.length} of the ${state.expect} servers that bootstrap_expect waits for are known`,
       hint: 'start the other servers and point each at one of them with -retry-join or "muster join"',
     }
   }
   if (state?.phase === 'forming' || state?.phase === 'entering')
     return {
-      ...at,
+      ...notWritable,
       reason: 'this server is becoming part of the cluster',
       hint: 'wait for it to finish; check its log for the cause of a delay',
     }
   if (state?.phase === 'left')
     return {
-      ...at,
+      ...notWritable,
       reason: 'this server has left the cluster',
       hint: 'start it with -rejoin to make it a member again',
     }
-  if (!seesQuorum(facts) && facts.isDiskFull?.() === true)
+  if (!hasQuorum(input) && input.isDiskFull?.() === true)
     return {
-      ...at,
+      ...notWritable,
       reason: 'there is no leader: the disk of the data directory is full, so etcd cannot run',
       hint: 'free space on that disk; etcd restarts automatically',
     }
-  if (!seesQuorum(facts)) {
-    const last =
-      silence === undefined
-        ? 'has not answered since the start of this agent'
-        : `was last heard ${timeOf(now - silence)}`
-    const majority = state === undefined ? 'the etcd' : 'a majority of the servers'
+  if (!hasQuorum(input)) {
     return {
-      ...at,
-      reason: `there is no leader: ${majority} ${last}`,
+      ...notWritable,
+      reason: `there is no leader: ${silenceText(input)}`,
       hint:
         state === undefined
           ? 'check that store.etcd.endpoints are reachable and have a leader'
           : 'start the servers that are down, or check their disks and the network between them: "muster operator raft list-peers -stale" lists them',
     }
   }
-  if (!loaded) return { ...at, reason: 'the catalog is being loaded', hint: 'wait for it' }
-  if (full)
+  if (!loaded) return { ...notWritable, reason: 'the catalog is being loaded', hint: 'wait for it' }
+  if (isQuotaExhausted)
     return {
-      ...at,
+      ...notWritable,
       reason: 'etcd rejects writes because its space quota is exhausted',
       hint: 'delete keys or raise store.etcd.quota; the log shows what the agent is doing about it',
     }
   return { writable: true }
 }
 
-/** Returns when contact with the majority was lost, or undefined while there is contact. */
-export function serverUnheard(facts: ServerFacts): LostContact | undefined {
-  const { state, silence, now, heard } = facts
-  if ((state !== undefined && state.phase !== 'member') || seesQuorum(facts)) return undefined
-  return { ...(silence !== undefined && { since: now - silence }), heard }
+function silenceText({ state, msSinceQuorum, now }: ServerReadinessInput): string {
+    const last =
+      msSinceQuorum === undefined
+        ? 'has not answered since the start of this agent'
+        : `was last heard ${timeOf(now - msSinceQuorum)}`
+    const majority = state === undefined ? 'the etcd' : 'a majority of the servers'
+  return `${majority} ${last}`
 }
 
-const seesQuorum = ({ led, silence }: ServerFacts): boolean => led && silence !== undefined && silence < maxSilenceMs
+/** Returns when contact with the majority was lost, or undefined while there is contact. */
+export function serverLostContact(input: ServerReadinessInput): LostContact | undefined {
+  const { state, msSinceQuorum, now, reachable } = input
+  if ((state !== undefined && state.phase !== 'member') || hasQuorum(input)) return undefined
+  return { ...(msSinceQuorum !== undefined && { since: now - msSinceQuorum }), reachable }
+}
+
+const hasQuorum = ({ hasLeader, msSinceQuorum }: ServerReadinessInput): boolean =>
+  hasLeader && msSinceQuorum !== undefined && msSinceQuorum < maxSilenceMs
 
 const timeOf = (ms: number): string => new Date(ms).toISOString()
 
@@ -105,14 +114,14 @@ const timeOf = (ms: number): string => new Date(ms).toISOString()
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readServerReadiness(body: unknown): ClusterReadiness {
-  const read = new MessageReader(body, 'the readiness of a server')
-  if (read.flag('writable')) return { writable: true }
+  const reader = new MessageReader(body, 'the readiness of a server')
+  if (reader.flag('writable')) return { writable: true }
   return {
     writable: false,
-    serving: read.flag('serving'),
-    reason: read.text('reason'),
-    hint: read.text('hint'),
-    heard: read.list('heard', 64, String),
-    ...(read.has('since') && { since: read.number('since') }),
+    serving: reader.flag('serving'),
+    reason: reader.text('reason'),
+    hint: reader.text('hint'),
+    heard: reader.list('heard', 64, String),
+    ...(reader.has('since') && { since: reader.number('since') }),
   }
 }

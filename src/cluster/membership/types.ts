@@ -7,7 +7,7 @@ import type { Formation } from '../bootstrap/types.js'
 import type { AgentInfo, AutopilotConfiguration, Member, ServerInfo } from '../types.js'
 
 /** The part of the WAN that membership exposes. */
-export interface WanPart {
+export interface WanMembership {
   /** Returns the servers of all datacenters, named `node.datacenter`. */
   members(): readonly Member[]
   /** Returns the datacenters, this one first. */
@@ -31,13 +31,13 @@ export interface MembershipOptions {
   readonly catalog: Catalog
   /** Required with `raft`. */
   readonly formation?: Formation
-  readonly wan?: WanPart
+  readonly wan?: WanMembership
   /** Incoming and outgoing RPCs. Without them there are no client agents. */
   readonly calls?: {
     readonly server: RpcServer
     readonly client: RpcClient
     /** An RPC client that can also reach client agents. Defaults to `client`. */
-    readonly anyone?: RpcClient
+    readonly anyAgent?: RpcClient
   }
   /** The secret with which this server responds to probes. */
   readonly probeKey: string
@@ -83,7 +83,7 @@ export interface HeartbeatResponse {
   readonly membersRevision: number
 }
 
-export interface MemberList {
+export interface MemberListResponse {
   readonly revision: number
   readonly members: readonly Member[]
 }
@@ -95,5 +95,5 @@ export const memberMethods = {
   restart: 'member/restart',
   forceLeave: 'member/force-leave',
   renewSession: 'session/renew',
-  standing: 'member/standing',
+  readiness: 'member/standing',
 } as const

@@ -18,7 +18,7 @@ const maxBytes = { key: 100, certificate: 4096 }
 
 export interface CertificateIssuerDeps {
   /** Access requirements for getting a certificate. */
-  readonly needs: RpcRequirements['needs']
+  readonly requires: RpcRequirements['requires']
   /** Returns the primary encryption key. */
   readonly key: () => EncryptionKey
   readonly datacenter: string
@@ -31,18 +31,23 @@ export interface CertificateIssuerDeps {
  */
 export function registerCertificateHandler(
   server: Pick<RpcServer, 'handle'>,
-  { needs, key, datacenter, now }: CertificateIssuerDeps,
+  { requires, key, datacenter, now }: CertificateIssuerDeps,
 ): void {
-  server.handle(method, { from: 'anyone', needs, shows: 'nothing secret' }, body => {
-    const asked = new MessageReader(body, 'the request for a certificate')
+  server.handle(method, { from: 'anyone', requires, filtersBy: 'nothing secret' }, body => {
+    const request = new MessageReader(body, 'the request for a certificate')
     const names = {
-      node: asked.text('node'),
-      nodeId: asked.text('nodeId'),
+      node: request.text('node'),
+      nodeId: request.text('nodeId'),
       datacenter,
-      addresses: asked.list('addresses', 8, one => String(one)).filter(one => isIP(one) > 0 && !one.includes('%')),
+      addresses: request.list('addresses', 8, one => String(one)).filter(one => isIP(one) > 0 && !one.includes('%')),
     }
     const { servers, members } = key()
-    const certificate = signAgentCertificate(members.issuer, names, publicKey(asked.bytes('key', maxBytes.key)), now())
+    const certificate = signAgentCertificate(
+      members.issuer,
+      names,
+      publicKey(request.bytes('key', maxBytes.key)),
+      now(),
+    )
     const response = { certificate, servers: servers.certificate, members: members.certificate }
     return Promise.resolve(Object.fromEntries(Object.entries(response).map(([name, pem]) => [name, encoded(pem)])))
   })
@@ -59,8 +64,8 @@ export async function fetchCertificate(
   { node, nodeId, addresses }: Omit<AgentNames, 'datacenter'>,
   token: string,
 ): Promise<IssuedCertificate> {
-  const own = newKey('ed25519')
-  const key = createPublicKey(own).export({ type: 'spki', format: 'der' }).toString('base64')
+  const privateKey = newKey('ed25519')
+  const key = createPublicKey(privateKey).export({ type: 'spki', format: 'der' }).toString('base64')
   const response = new MessageReader(
     await client.call(address, method, { node, nodeId, addresses, key }, { token }),
     address,
@@ -68,7 +73,7 @@ export async function fetchCertificate(
   const read = (name: string): string => new X509Certificate(response.bytes(name, maxBytes.certificate)).toString()
   return {
     cert: read('certificate'),
-    key: own.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
     servers: read('servers'),
     members: read('members'),
   }

@@ -20,10 +20,10 @@ export const maxBatchSize = 64
 
 const lineBreak = 0x0a
 /** Maximum bytes for a part's header line and for one response; far above legitimate sizes. */
-const max = { line: 1024 * 1024, answer: 1024 * 1024 }
+const max = { line: 1024 * 1024, response: 1024 * 1024 }
 
-const malformed = (what: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', `${what} cannot be read`, {
+const malformed = (subject: string): MusterError =>
+  new MusterError('CLUSTER_MESSAGE', `${subject} cannot be read`, {
     status: 400,
     hint: 'the other agent may be running a different version',
   })
@@ -45,28 +45,30 @@ export const encodeBatch = (requests: readonly BatchedRequest[]): string =>
 export function decodeBatch(batch: unknown, methods: readonly string[]): readonly BatchedRequest[] {
   if (!Array.isArray(batch) || batch.length > maxBatchSize) throw malformed('the batch')
   return batch.map((one: unknown) => {
-    const [target, headers, given = 'GET', body = ''] = Array.isArray(one) ? (one as readonly unknown[]) : []
-    const method = methods.find(allowed => allowed === given)
+    const [target, headers, requestedMethod = 'GET', body = ''] = Array.isArray(one) ? (one as readonly unknown[]) : []
+    const method = methods.find(allowed => allowed === requestedMethod)
     if (typeof target !== 'string' || !isStringArray(headers) || method === undefined || typeof body !== 'string')
       throw malformed('a request in the batch')
-    return { target, headers, method, body: body === '' ? nothing : Buffer.from(body, 'base64') }
+    return { target, headers, method, body: body === '' ? emptyBuffer : Buffer.from(body, 'base64') }
   })
 }
 
-export function encodePart(answers: ReadonlyMap<number, CompleteResponse | undefined>): Buffer {
-  const heads = Array.from(answers, ([at, answer]) =>
-    answer === undefined ? { at } : { at, status: answer.status, headers: answer.headers, length: answer.bytes.length },
+export function encodePart(responses: ReadonlyMap<number, CompleteResponse | undefined>): Buffer {
+  const heads = Array.from(responses, ([at, response]) =>
+    response === undefined
+      ? { at }
+      : { at, status: response.status, headers: response.headers, length: response.bytes.length },
   )
-  const bodies = Array.from(answers.values(), response => response?.bytes ?? nothing)
+  const bodies = Array.from(responses.values(), response => response?.bytes ?? emptyBuffer)
   return Buffer.concat([Buffer.from(`${JSON.stringify(heads)}\n`), ...bodies])
 }
 
-const nothing = Buffer.alloc(0)
+const emptyBuffer = Buffer.alloc(0)
 
-interface Head {
+interface BatchResponseHead {
   readonly at: number
   /** Undefined if the request must be resent separately. */
-  readonly given: Pick<CompleteResponse, 'status' | 'headers'> | undefined
+  readonly response: Pick<CompleteResponse, 'status' | 'headers'> | undefined
   readonly length: number
 }
 
@@ -77,8 +79,8 @@ export class PartReader {
   /** Bytes needed before parsing can continue. */
   #needed = 1
 
-  constructor(take: BatchResponseHandler) {
-    this.#onResponse = take
+  constructor(onResponse: BatchResponseHandler) {
+    this.#onResponse = onResponse
   }
 
   /** @throws MusterError CLUSTER_MESSAGE, or whatever the response handler throws */
@@ -105,10 +107,10 @@ export class PartReader {
     this.#needed = bytes.length < length ? length : 1
     if (bytes.length < length) return 0
     let from = end + 1
-    for (const { at, given, length: size } of heads) {
+    for (const { at, response, length: size } of heads) {
       this.#onResponse(
         at,
-        given && { status: given.status, headers: given.headers, bytes: bytes.subarray(from, from + size) },
+        response && { status: response.status, headers: response.headers, bytes: bytes.subarray(from, from + size) },
       )
       from += size
     }
@@ -117,17 +119,17 @@ export class PartReader {
 }
 
 const isLength = (value: unknown): value is number =>
-  typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max.answer
+  typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= max.response
 
-function parseHeads(line: string): readonly Head[] {
+function parseHeads(line: string): readonly BatchResponseHead[] {
   const heads = JSON.parse(line) as unknown
   if (!Array.isArray(heads)) throw malformed('the batch response')
   return heads.map((head: unknown) => {
     const { at, status, headers, length } = fieldsOf(head)
     if (typeof at !== 'number') throw malformed('an entry in the batch response')
-    if (status === undefined) return { at, given: undefined, length: 0 }
+    if (status === undefined) return { at, response: undefined, length: 0 }
     if (typeof status !== 'number' || !isStringArray(headers) || !isLength(length))
       throw malformed('an entry in the batch response')
-    return { at, given: { status, headers }, length }
+    return { at, response: { status, headers }, length }
   })
 }

@@ -4,9 +4,9 @@ import { listenErrorHint } from '../../lib/net/listen-hint.js'
 import type { RpcPort } from './types.js'
 
 /** Returns the error for a cluster port that cannot be opened, with a hint that names the relevant config keys. */
-export function cannotListen(which: RpcPort, bind: string, port: number, cause: unknown): MusterError {
+export function cannotListen(portName: RpcPort, bind: string, port: number, cause: unknown): MusterError {
   const [addressKeys, portKey, name] =
-    which === 'lan'
+    portName === 'lan'
       ? [
           'bind_addr (-bind) or serf_lan (-serf-lan-bind)',
           'ports.serf_lan (-serf-lan-port)',

@@ -4,11 +4,11 @@ import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { RequestBatcher } from './request-batcher.js'
 import { laneOf, Pools, type RequestKind, type PoolsDeps } from './pools.js'
-import type { Exchange, InFlightRequest } from './request-handler.js'
+import type { ResponseListener, InFlightRequest } from './request-handler.js'
 import { checkProtocol, decodeError, headers, methodPath, protocolRange } from './protocol.js'
 import { proxy } from './proxy.js'
 import { readLines } from './read-lines.js'
-import type { InternalResponse, CallOptions, InternalRequest, ProxyOptions, RpcClient } from './types.js'
+import type { InternalResponse, RpcCallOptions, InternalRequest, ProxyOptions, RpcClient } from './types.js'
 import { unreachable } from './unreachable.js'
 
 export interface RpcClientOptions extends PoolsDeps {
@@ -28,13 +28,13 @@ const maxResponseBytes = 64 * 1024 * 1024
 /** Creates an RPC client that connects to other agents on demand. */
 export const createRpcClient = (options: RpcClientOptions): RpcClient => new PooledRpcClient(options)
 
-interface OutgoingRequest {
+interface BufferedRequest {
   readonly address: string
   readonly method: 'GET' | 'POST' | 'PUT'
   readonly path: string
   readonly body?: string | Buffer | undefined
   readonly headers?: readonly string[]
-  readonly errand: RequestKind
+  readonly kind: RequestKind
   readonly reserve?: InternalRequest['reserve']
   /** Milliseconds; 0 means no timeout. */
   readonly timeout: number
@@ -54,19 +54,19 @@ class PooledRpcClient implements RpcClient {
   readonly #clock: Clock
   readonly #prove: RpcClientOptions['prove']
 
-  constructor({ prove, ...parts }: RpcClientOptions) {
-    this.#clock = parts.clock
+  constructor({ prove, ...deps }: RpcClientOptions) {
+    this.#clock = deps.clock
     this.#prove = prove
-    this.#pools = new Pools(parts)
-    this.#reads = new RequestBatcher(this.#pools, parts.clock, 'reads')
-    this.#writes = new RequestBatcher(this.#pools, parts.clock, 'writes')
+    this.#pools = new Pools(deps)
+    this.#reads = new RequestBatcher(this.#pools, deps.clock, 'reads')
+    this.#writes = new RequestBatcher(this.#pools, deps.clock, 'writes')
   }
 
   async call(
     address: string,
     method: string,
     body: unknown,
-    { signal, timeout = defaultTimeout, token = '', isStanding = false }: CallOptions = {},
+    { signal, timeout = defaultTimeout, token = '', isContinuous = false }: RpcCallOptions = {},
   ): Promise<unknown> {
     const response = await this.#request({
       address,
@@ -74,7 +74,7 @@ class PooledRpcClient implements RpcClient {
       path: methodPath + method,
       body: body === undefined ? '' : JSON.stringify(body),
       headers: ['content-type', 'application/json', ...this.#credentials(method, body, token)],
-      errand: isStanding ? 'standing' : timeout === 0 || timeout > longTimeoutThresholdMs ? 'long' : 'short',
+      kind: isContinuous ? 'continuous' : timeout === 0 || timeout > longTimeoutThresholdMs ? 'long' : 'short',
       timeout,
       signal,
     })
@@ -89,14 +89,20 @@ class PooledRpcClient implements RpcClient {
     response: ServerResponse,
     options: ProxyOptions = {},
   ): Promise<boolean> {
-    const alone = (): Promise<boolean> => proxy(this.#pools, address, request, response, options)
-    if (options.mayBatch !== true) return alone()
-    return (request.method === 'GET' ? this.#reads : this.#writes).send(address, request, response, options, alone)
+    const sendUnbatched = (): Promise<boolean> => proxy(this.#pools, address, request, response, options)
+    if (options.mayBatch !== true) return sendUnbatched()
+    return (request.method === 'GET' ? this.#reads : this.#writes).send(
+      address,
+      request,
+      response,
+      options,
+      sendUnbatched,
+    )
   }
 
-  async ask(
+  async request(
     address: string,
-    { method, target, body, headers: given = [], reserve }: InternalRequest,
+    { method, target, body, headers: extraHeaders = [], reserve }: InternalRequest,
     signal: AbortSignal,
   ): Promise<InternalResponse> {
     const response = await this.#request({
@@ -104,8 +110,8 @@ class PooledRpcClient implements RpcClient {
       method,
       path: target,
       body,
-      headers: [headers.hops, '1', ...given],
-      errand: laneOf(target),
+      headers: [headers.hops, '1', ...extraHeaders],
+      kind: laneOf(target),
       reserve,
       timeout: 0,
       signal,
@@ -166,40 +172,40 @@ class PooledRpcClient implements RpcClient {
     ]
   }
 
-  #request(asked: OutgoingRequest): Promise<BufferedResponse> {
-    const { address, method, path, body, headers: more = [], errand, timeout, signal } = asked
+  #request(request: BufferedRequest): Promise<BufferedResponse> {
+    const { address, method, path, body, headers: extraHeaders = [], kind, timeout, signal } = request
     return new Promise((resolve, reject) => {
-      let underWay: InFlightRequest | undefined
-      let over = false
+      let inFlight: InFlightRequest | undefined
+      let isSettled = false
       const finish = (settle: () => void): void => {
-        if (over) return
-        over = true
+        if (isSettled) return
+        isSettled = true
         timer?.cancel()
-        signal?.removeEventListener('abort', leave)
+        signal?.removeEventListener('abort', onAbort)
         settle()
       }
       const stop = (error: Error): void => {
         finish(() => {
           reject(error)
         })
-        underWay?.cut()
+        inFlight?.cancel()
       }
-      const leave = (): void => {
+      const onAbort = (): void => {
         stop(new MusterError('CLUSTER_ABORTED', 'the RPC was canceled'))
       }
       const timer =
         timeout === 0
           ? undefined
           : this.#clock.after(timeout, () => {
-              this.#pools.doubt(address)
-              stop(unreachable(address, underWay?.started === true, new Error(`no answer within ${timeout} ms`)))
+              this.#pools.reportTimeout(address)
+              stop(unreachable(address, inFlight?.started === true, new Error(`no answer within ${timeout} ms`)))
             })
       if (signal?.aborted === true) {
-        leave()
+        onAbort()
         return
       }
-      signal?.addEventListener('abort', leave)
-      const exchange = new ResponseCollector(
+      signal?.addEventListener('abort', onAbort)
+      const collector = new ResponseCollector(
         response => {
           finish(() => {
             resolve(response)
@@ -208,18 +214,18 @@ class PooledRpcClient implements RpcClient {
         (error, wasSent) => {
           stop(isTooLarge(error) ? error : unreachable(address, wasSent, error))
         },
-        asked.reserve,
+        request.reserve,
       )
       void this.#pools
         .send(
           address,
-          errand,
-          { method, path, headers: [headers.protocol, protocolRange, ...more], body: body ?? null },
-          exchange,
+          kind,
+          { method, path, headers: [headers.protocol, protocolRange, ...extraHeaders], body: body ?? null },
+          collector,
         )
         .then(started => {
-          underWay = started
-          if (over) started.cut()
+          inFlight = started
+          if (isSettled) started.cancel()
         })
     })
   }
@@ -227,7 +233,7 @@ class PooledRpcClient implements RpcClient {
 
 const isTooLarge = (error: Error): boolean => error instanceof MusterError && error.code.endsWith('_TOO_LARGE')
 
-class ResponseCollector implements Exchange {
+class ResponseCollector implements ResponseListener {
   readonly #done: (response: BufferedResponse) => void
   readonly #failed: (error: Error, sent: boolean) => void
   readonly #reserve: InternalRequest['reserve']

@@ -7,7 +7,7 @@ export class ConnectionLimit {
   readonly #perClient: () => number
   readonly #counts = new Map<string, number>()
   /** Connections rejected since startup. */
-  refused = 0
+  rejected = 0
 
   /**
    * @param allowed undefined allows all addresses
@@ -23,7 +23,7 @@ export class ConnectionLimit {
     const count = this.#counts.get(address) ?? 0
     const max = this.#perClient()
     if (this.#allowed?.has(address) === false || (max > 0 && count >= max)) {
-      this.refused++
+      this.rejected++
       socket.on('error', () => {
         socket.destroy()
       })
@@ -32,8 +32,8 @@ export class ConnectionLimit {
     }
     this.#counts.set(address, count + 1)
     socket.once('close', () => {
-      const left = (this.#counts.get(address) ?? 1) - 1
-      if (left > 0) this.#counts.set(address, left)
+      const remaining = (this.#counts.get(address) ?? 1) - 1
+      if (remaining > 0) this.#counts.set(address, remaining)
       else this.#counts.delete(address)
     })
   }

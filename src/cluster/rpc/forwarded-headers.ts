@@ -40,27 +40,27 @@ function connectionOptions(raw: readonly string[]): Set<string> {
  * receiver would merge them
  */
 export function endToEnd(raw: readonly string[], replaced: readonly string[] = []): string[] {
-  const gone = connectionOptions(raw)
-  for (let i = 0; i < replaced.length; i += 2) gone.add((replaced[i] ?? '').toLowerCase())
-  const kept: string[] = []
+  const dropped = connectionOptions(raw)
+  for (let i = 0; i < replaced.length; i += 2) dropped.add((replaced[i] ?? '').toLowerCase())
+  const forwarded: string[] = []
   for (let i = 0; i < raw.length; i += 2) {
     const name = raw[i] ?? ''
     const lower = name.toLowerCase()
-    if (!hopByHopHeaders.has(lower) && !protocolHeaders.has(lower) && !gone.has(lower))
-      kept.push(name, raw[i + 1] ?? '')
+    if (!hopByHopHeaders.has(lower) && !protocolHeaders.has(lower) && !dropped.has(lower))
+      forwarded.push(name, raw[i + 1] ?? '')
   }
-  return kept
+  return forwarded
 }
 
 /**
  * Like {@link forwardedHeaders}, for a batched request: names are unique and lowercase, and transport headers
  * are omitted.
  */
-export function batchedHeaders(request: IncomingMessage, own: readonly string[]): string[] {
+export function batchedHeaders(request: IncomingMessage, added: readonly string[]): string[] {
   const flat: string[] = []
   for (const [name, value = ''] of Object.entries(request.headers))
     if (name !== forwardedFor) flat.push(name, typeof value === 'string' ? value : value.join(', '))
-  return [...endToEnd(flat, own), forwardedFor, forwardedForChain(request), ...own]
+  return [...endToEnd(flat, added), forwardedFor, forwardedForChain(request), ...added]
 }
 
 const forwardedFor = 'x-forwarded-for'
@@ -72,14 +72,14 @@ const hopsOf = (request: IncomingMessage): number => Number(request.headers[head
  * Returns the headers to forward. Adds the client's address to X-Forwarded-For and increments the hop count.
  * @param added a flat list of headers that this agent adds, replacing the client's
  */
-export function forwardedHeaders(request: IncomingMessage, own: readonly string[]): string[] {
-  const kept = endToEnd(request.rawHeaders, own)
+export function forwardedHeaders(request: IncomingMessage, added: readonly string[]): string[] {
+  const forwarded = endToEnd(request.rawHeaders, added)
   const chain = forwardedForChain(request)
   const plain: string[] = []
-  for (let i = 0; i < kept.length; i += 2)
-    if (kept[i]?.toLowerCase() !== forwardedFor) plain.push(kept[i] ?? '', kept[i + 1] ?? '')
+  for (let i = 0; i < forwarded.length; i += 2)
+    if (forwarded[i]?.toLowerCase() !== forwardedFor) plain.push(forwarded[i] ?? '', forwarded[i + 1] ?? '')
   if (chain !== '') plain.push('X-Forwarded-For', chain)
-  plain.push(headers.protocol, protocolRange, headers.hops, String(hopsOf(request) + 1), ...own)
+  plain.push(headers.protocol, protocolRange, headers.hops, String(hopsOf(request) + 1), ...added)
   return plain
 }
 

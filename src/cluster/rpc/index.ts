@@ -3,7 +3,7 @@ export type {
   ApiListener,
   BatchHandler,
   RpcAuthorizer,
-  CallOptions,
+  RpcCallOptions,
   RpcRequirements,
   Failover,
   BatchSource,

@@ -8,13 +8,13 @@ import { isPrintable, printable } from '../../lib/text/printable.js'
  */
 export class MessageReader {
   readonly #fields: Readonly<Record<string, unknown>>
-  readonly #what: string
+  readonly #subject: string
 
   /** @throws MusterError CLUSTER_MESSAGE if `value` is not an object */
-  constructor(value: unknown, what: string) {
-    if (!isObject(value)) throw malformed(what, 'is not an object')
+  constructor(value: unknown, subject: string) {
+    if (!isObject(value)) throw malformed(subject, 'is not an object')
     this.#fields = value
-    this.#what = what
+    this.#subject = subject
   }
 
   /**
@@ -23,10 +23,10 @@ export class MessageReader {
    */
   text(name: string): string {
     const value = this.#fields[name]
-    if (typeof value !== 'string' || value.length > 512) throw malformed(this.#what, `has no string '${name}'`)
+    if (typeof value !== 'string' || value.length > 512) throw malformed(this.#subject, `has no string '${name}'`)
     if (!isPrintable(value))
       throw malformed(
-        this.#what,
+        this.#subject,
         `has control characters in '${name}': ${printable(JSON.stringify(value.slice(0, 100)))}`,
       )
     return value
@@ -36,7 +36,7 @@ export class MessageReader {
   bytes(name: string, max: number): Buffer {
     const value = this.#fields[name]
     if (typeof value !== 'string' || value.length > (max * 4) / 3 + 4)
-      throw malformed(this.#what, `has no base64 of at most ${max} bytes in '${name}'`)
+      throw malformed(this.#subject, `has no base64 of at most ${max} bytes in '${name}'`)
     return Buffer.from(value, 'base64')
   }
 
@@ -46,13 +46,13 @@ export class MessageReader {
 
   number(name: string): number {
     const value = this.#fields[name]
-    if (typeof value !== 'number' || !Number.isFinite(value)) throw malformed(this.#what, `has no number '${name}'`)
+    if (typeof value !== 'number' || !Number.isFinite(value)) throw malformed(this.#subject, `has no number '${name}'`)
     return value
   }
 
   flag(name: string): boolean {
     const value = this.#fields[name]
-    if (typeof value !== 'boolean') throw malformed(this.#what, `has no boolean '${name}'`)
+    if (typeof value !== 'boolean') throw malformed(this.#subject, `has no boolean '${name}'`)
     return value
   }
 
@@ -61,20 +61,20 @@ export class MessageReader {
   }
 
   object(name: string): MessageReader {
-    return new MessageReader(this.#fields[name], `${this.#what}.${name}`)
+    return new MessageReader(this.#fields[name], `${this.#subject}.${name}`)
   }
 
   /** Maps the first `maxItems` items of a list. A missing list is empty. */
   list<Item>(name: string, maxItems: number, read: (item: unknown) => Item): readonly Item[] {
     const value = this.#fields[name]
     if (value === undefined) return []
-    if (!Array.isArray(value)) throw malformed(this.#what, `has no list '${name}'`)
+    if (!Array.isArray(value)) throw malformed(this.#subject, `has no list '${name}'`)
     return value.slice(0, maxItems).map(read)
   }
 }
 
-const malformed = (what: string, how: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', `${what} ${how}`, {
+const malformed = (subject: string, problem: string): MusterError =>
+  new MusterError('CLUSTER_MESSAGE', `${subject} ${problem}`, {
     status: 400,
     hint: 'the other agent may be running a different version',
   })

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
-import { TlsAcceptor, type AgentIdentity, type Peer, type Trusted } from '../../lib/tls/index.js'
+import { TlsAcceptor, type AgentIdentity, type TlsPeer, type Trusted } from '../../lib/tls/index.js'
 
 export interface PeerAcceptorDeps {
   readonly identity: AgentIdentity
@@ -14,9 +14,9 @@ export interface PeerAcceptorDeps {
   /** Runs first for each connection and resets it if it exceeds the limit. */
   readonly admit: (socket: Socket) => void
   /** Called for each connection that fails authentication. */
-  readonly refused: (reason: MusterError, caller: string) => void
+  readonly onRejected: (reason: MusterError, caller: string) => void
   /** Called with an exception that a listener of a TLS connection threw. */
-  readonly threw: (error: string) => void
+  readonly onException: (error: string) => void
   readonly clock: Clock
 }
 
@@ -33,7 +33,7 @@ export const removedKeyGraceMs = 10_000
 export class PeerAcceptor {
   readonly #deps: PeerAcceptorDeps
   /** The peer of each connection, and the local key that the connection uses. */
-  readonly #peers = new Map<Socket, { readonly peer: Peer; readonly own: string | undefined }>()
+  readonly #peers = new Map<Socket, { readonly peer: TlsPeer; readonly localKey: string | undefined }>()
   readonly #tlsAcceptor: TlsAcceptor
   /** All connections, including those still in the handshake. */
   readonly #open = new Set<Socket>()
@@ -42,7 +42,7 @@ export class PeerAcceptor {
   /** Takes over connection handling for a server that is not listening yet. */
   constructor(server: Server, deps: PeerAcceptorDeps) {
     this.#deps = deps
-    const { identity, trusted, handshakeMs, admit, refused, clock } = deps
+    const { identity, trusted, handshakeMs, admit, onRejected, clock } = deps
     // Give the server's own listener, which parses requests, the accepted sockets instead of the raw ones.
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')
@@ -56,15 +56,15 @@ export class PeerAcceptor {
         },
       },
       handshakeMs,
-      threw: deps.threw,
-      enter: socket => {
+      onException: deps.onException,
+      onConnection: socket => {
         this.#acceptTls(socket)
       },
-      clearText: socket => {
+      onPlaintext: socket => {
         this.#acceptPlaintext(socket)
       },
-      failed: (reason, caller) => {
-        refused(new MusterError('PEER_HANDSHAKE', `the handshake failed: ${reason}`), caller)
+      onHandshakeError: (reason, caller) => {
+        onRejected(new MusterError('PEER_HANDSHAKE', `the handshake failed: ${reason}`), caller)
       },
     })
     identity.keyring?.onChange(change => {
@@ -78,12 +78,12 @@ export class PeerAcceptor {
       if (socket.destroyed) return
       this.#open.add(socket)
       socket.once('close', () => this.#open.delete(socket))
-      this.#tlsAcceptor.take(socket)
+      this.#tlsAcceptor.accept(socket)
     })
   }
 
   /** Returns the connection's peer; undefined if it presented no credentials or uses plaintext. */
-  peerOf(socket: Socket): Peer | undefined {
+  peerOf(socket: Socket): TlsPeer | undefined {
     return this.#peers.get(socket)?.peer
   }
 
@@ -92,29 +92,29 @@ export class PeerAcceptor {
     this.#tlsAcceptor.close()
   }
 
-  cut(): void {
+  destroyAll(): void {
     for (const socket of this.#open) socket.destroy()
   }
 
   /** Closes connections that use a removed key, so their peers must authenticate again. */
   #closeUntrusted(): void {
-    const taken = this.#deps.identity.keyring?.keys.map(({ id }) => id) ?? []
-    const isGone = (key = ''): boolean => key !== '' && !taken.includes(key)
+    const keyIds = this.#deps.identity.keyring?.keys.map(({ id }) => id) ?? []
+    const isRemoved = (key = ''): boolean => key !== '' && !keyIds.includes(key)
     // A peer with a file-based certificate has no key.
-    for (const [socket, { peer, own }] of this.#peers)
-      if (peer.key !== '' && (isGone(peer.key) || isGone(own))) socket.destroy()
+    for (const [socket, { peer, localKey }] of this.#peers)
+      if (peer.key !== '' && (isRemoved(peer.key) || isRemoved(localKey))) socket.destroy()
   }
 
   #acceptTls(socket: TLSSocket): void {
-    const { identity, trusted, refused } = this.#deps
+    const { identity, trusted, onRejected } = this.#deps
     try {
       const peer = identity.peerOf(socket, trusted, 'caller')
       if (peer !== undefined) {
-        this.#peers.set(socket, { peer, own: identity.keyring?.keys[0].id })
+        this.#peers.set(socket, { peer, localKey: identity.keyring?.keys[0].id })
         socket.once('close', () => this.#peers.delete(socket))
       }
     } catch (error) {
-      if (error instanceof MusterError) refused(error, socket.remoteAddress ?? '')
+      if (error instanceof MusterError) onRejected(error, socket.remoteAddress ?? '')
       socket.destroy()
       return
     }
@@ -122,14 +122,14 @@ export class PeerAcceptor {
   }
 
   #acceptPlaintext(socket: Socket): void {
-    const { identity, refused } = this.#deps
+    const { identity, onRejected } = this.#deps
     if (!identity.verifyIncoming) {
       this.#serve(socket)
       return
     }
     const hint =
       'if it is an agent of this cluster, configure it with the same "encrypt" key, or with certificates and "verify_outgoing"'
-    refused(new MusterError('PEER_CLEAR_TEXT', 'it does not encrypt', { hint }), socket.remoteAddress ?? '')
+    onRejected(new MusterError('PEER_CLEAR_TEXT', 'it does not encrypt', { hint }), socket.remoteAddress ?? '')
     socket.destroy()
   }
 }

@@ -1,12 +1,12 @@
 import { MusterError } from '../../lib/errors.js'
-import type { Peer } from '../../lib/tls/index.js'
+import type { TlsPeer } from '../../lib/tls/index.js'
 import type { RpcRequirements } from './types.js'
 
 /**
  * Whether this peer may call the method.
  * @param peer undefined if the caller presented no credentials
  */
-export function peerMayCall(peer: Peer | undefined, { from }: RpcRequirements): boolean {
+export function peerMayCall(peer: TlsPeer | undefined, { from }: RpcRequirements): boolean {
   if (from === 'proven servers') return peer?.kind === 'server' && peer.proven
   return from !== 'servers' || peer === undefined || peer.kind === 'server'
 }

@@ -5,8 +5,8 @@ import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { removedKeyGraceMs } from './peer-acceptor.js'
 import { headers, pingPath, protocolRange } from './protocol.js'
-import { Handler, type Exchange, type InFlightRequest } from './request-handler.js'
-import { secureConnector, type Secured } from './secure-connector.js'
+import { UndiciHandler, type ResponseListener, type InFlightRequest } from './request-handler.js'
+import { secureConnector, type RpcSecurity } from './secure-connector.js'
 
 /**
  * Short, long and blocking requests use separate connections, so a thousand blocking queries delay neither heartbeats
@@ -20,55 +20,55 @@ export const laneOf = (target: string): Lane => (/[?&]index=/.test(target) ? 'wa
  * The expected duration of a request. `continuous` is a long request that the caller always has in flight, so a new one
  * does not trigger an early liveness ping.
  */
-export type RequestKind = Lane | 'standing'
+export type RequestKind = Lane | 'continuous'
 
 /** `borrowed` is the number of short-lane connections that long requests may borrow. */
-const max = { addresses: 4096, connections: { short: 16, long: 512, waiting: 1024 }, guests: 8, underWay: 4096 }
+const max = { addresses: 4096, connections: { short: 16, long: 512, waiting: 1024 }, borrowed: 8, inFlight: 4096 }
 /** Milliseconds. An address is dropped if it does not respond to a ping within `ping`. */
 const timingMs = { connect: 3000, idle: 30_000, ping: 4000, forget: 120_000 }
 /** Bounds on how long an address may be silent before it is pinged, in milliseconds. */
-const quietMs = { min: 3000, max: 15_000 }
+const silenceMs = { min: 3000, max: 15_000 }
 
 /**
  * Returns the allowed silence in milliseconds, given how long the newest long request has waited. Old requests are
  * probably long polls, such as for events; thousands of agents hold them at every server and must not all ping it every
  * few seconds.
  */
-const quietAfter = (waited: number): number => Math.min(quietMs.max, Math.max(quietMs.min, waited / 2))
+const allowedSilence = (waited: number): number => Math.min(silenceMs.max, Math.max(silenceMs.min, waited / 2))
 
 interface Connections {
   readonly pool: Pool
   open: number
-  underWay: number
+  inFlight: number
 }
 
-interface Peer {
+interface PeerConnections {
   readonly lanes: Map<Lane, Connections>
   /** Pools created with previous keys. They get no new requests. */
   readonly retired: Set<Pool>
   /** Long requests that borrowed a short-lane connection. */
-  guests: number
-  underWay: number
-  heard: number
-  used: number
+  borrowed: number
+  inFlight: number
+  lastContactAt: number
+  lastUsedAt: number
   /** Long requests in flight, excluding `continuous` ones, and when the newest was sent. */
   waiting: number
   waitingSince: number
   pinging: boolean
   /** Blocking queries and continuous requests in flight. They change nothing, so they can be repeated elsewhere. */
-  readonly longPolls: Set<Handler>
+  readonly longPolls: Set<UndiciHandler>
 }
 
-type Connect = NonNullable<Pool.Options['connect']>
+type PoolConnector = NonNullable<Pool.Options['connect']>
 
 export interface PoolsDeps {
   readonly clock: Clock
   /** Absent for plaintext. */
-  readonly secured?: Secured | undefined
+  readonly secured?: RpcSecurity | undefined
 }
 
 /** The body is not read until there is a connection. */
-export interface OutgoingRequest {
+export interface PoolRequest {
   readonly method: string
   readonly path: string
   readonly headers: readonly string[]
@@ -81,8 +81,8 @@ export interface OutgoingRequest {
  */
 export class Pools {
   readonly #clock: Clock
-  readonly #connect: Connect
-  readonly #peers = new Map<string, Peer>()
+  readonly #connect: PoolConnector
+  readonly #peers = new Map<string, PeerConnections>()
   #undici: Promise<typeof HttpClient> | undefined
   #timer: Timer | undefined
   #closed = false
@@ -105,35 +105,35 @@ export class Pools {
   /** Sends one request. If the pool is full or closed, the request fails as not sent. */
   async send(
     address: string,
-    errand: RequestKind,
-    request: OutgoingRequest,
-    exchange: Exchange,
+    kind: RequestKind,
+    request: PoolRequest,
+    listener: ResponseListener,
   ): Promise<InFlightRequest> {
-    const lane = errand === 'standing' ? 'long' : errand
-    const handler = new Handler(exchange, () => {
-      this.#heard(address)
+    const lane = kind === 'continuous' ? 'long' : kind
+    const handler = new UndiciHandler(listener, () => {
+      this.#recordContact(address)
     })
     try {
-      const { Pool } = await this.#library()
+      const { Pool } = await this.#loadUndici()
       const peer = this.#peer(address)
       if (this.#closed) throw new MusterError('CLUSTER_CLOSED', 'the agent is closing')
-      if (peer.underWay >= max.underWay)
-        throw new MusterError('CLUSTER_BUSY', `${peer.underWay} requests to ${address} are already in flight`)
-      peer.used = this.#clock.monotonic()
-      const waits = errand === 'long' || errand === 'waiting'
-      if (waits) peer.waitingSince = peer.used
-      if (peer.underWay === 0) peer.heard = peer.used
-      const given = laneFor(peer, lane)
-      const connections = this.#connections(Pool, peer, address, given)
-      const uncount = count(peer, connections, given === lane ? 0 : 1, waits ? 1 : 0)
-      if (errand === 'standing' || (errand === 'waiting' && request.method === 'GET')) peer.longPolls.add(handler)
-      handler.settled = () => {
-        uncount()
+      if (peer.inFlight >= max.inFlight)
+        throw new MusterError('CLUSTER_BUSY', `${peer.inFlight} requests to ${address} are already in flight`)
+      peer.lastUsedAt = this.#clock.monotonic()
+      const waits = kind === 'long' || kind === 'waiting'
+      if (waits) peer.waitingSince = peer.lastUsedAt
+      if (peer.inFlight === 0) peer.lastContactAt = peer.lastUsedAt
+      const actualLane = laneFor(peer, lane)
+      const connections = this.#connections(Pool, peer, address, actualLane)
+      const release = trackInFlight(peer, connections, actualLane === lane ? 0 : 1, waits ? 1 : 0)
+      if (kind === 'continuous' || (kind === 'waiting' && request.method === 'GET')) peer.longPolls.add(handler)
+      handler.onSettled = () => {
+        release()
         peer.longPolls.delete(handler)
       }
       // undici accepts async iterables as bodies, but its types do not say so.
       connections.pool.dispatch(request as Dispatcher.DispatchOptions, handler)
-      this.#watch()
+      this.#scheduleCheck()
     } catch (error) {
       handler.fail(error instanceof Error ? error : new Error(String(error)))
     }
@@ -141,9 +141,9 @@ export class Pools {
   }
 
   /** Reports a request timeout, so the address is pinged soon if other requests are pending. */
-  doubt(address: string): void {
+  reportTimeout(address: string): void {
     const peer = this.#peers.get(address)
-    if (peer !== undefined) peer.heard = Number.NEGATIVE_INFINITY
+    if (peer !== undefined) peer.lastContactAt = Number.NEGATIVE_INFINITY
   }
 
   longPolls(): readonly string[] {
@@ -187,7 +187,7 @@ export class Pools {
     for (const { retired } of this.#peers.values()) destroy(retired, reason)
   }
 
-  #connections(pools: typeof HttpClient.Pool, peer: Peer, address: string, lane: Lane): Connections {
+  #connections(pools: typeof HttpClient.Pool, peer: PeerConnections, address: string, lane: Lane): Connections {
     const known = peer.lanes.get(lane)
     if (known !== undefined) return known
     const opened = openPool(pools, address, lane, this.#connect)
@@ -199,25 +199,25 @@ export class Pools {
    * Loads undici on first use, since a single server never needs it. Retries after a failed load, such as when file
    * descriptors run out.
    */
-  #library(): Promise<typeof HttpClient> {
+  #loadUndici(): Promise<typeof HttpClient> {
     return (this.#undici ??= import('../../lib/http/http-client.js').catch((error: unknown) => {
       this.#undici = undefined
       throw error
     }))
   }
 
-  #peer(address: string): Peer {
+  #peer(address: string): PeerConnections {
     const known = this.#peers.get(address)
     if (known !== undefined) return known
     if (this.#peers.size >= max.addresses)
       throw new MusterError('CLUSTER_BUSY', `connections to ${max.addresses} addresses are open`)
-    const peer: Peer = {
+    const peer: PeerConnections = {
       lanes: new Map(),
       retired: new Set(),
-      guests: 0,
-      underWay: 0,
-      heard: 0,
-      used: 0,
+      borrowed: 0,
+      inFlight: 0,
+      lastContactAt: 0,
+      lastUsedAt: 0,
       waiting: 0,
       waitingSince: 0,
       pinging: false,
@@ -227,40 +227,40 @@ export class Pools {
     return peer
   }
 
-  #heard(address: string): void {
+  #recordContact(address: string): void {
     const peer = this.#peers.get(address)
-    if (peer !== undefined) peer.heard = this.#clock.monotonic()
+    if (peer !== undefined) peer.lastContactAt = this.#clock.monotonic()
   }
 
-  #watch(): void {
+  #scheduleCheck(): void {
     if (this.#timer !== undefined || this.#closed) return
     this.#timer = this.#clock.after(1000, () => {
       this.#timer = undefined
       this.#checkPeers()
-      if (this.#peers.size > 0) this.#watch()
+      if (this.#peers.size > 0) this.#scheduleCheck()
     })
   }
 
   #checkPeers(): void {
     const now = this.#clock.monotonic()
     for (const [address, peer] of this.#peers) {
-      const quiet = peer.waiting > 0 ? quietAfter(now - peer.waitingSince) : quietMs.max
-      if (peer.underWay > 0 && !peer.pinging && now - peer.heard >= quiet) void this.#ping(address, peer)
-      if (peer.underWay === 0 && now - peer.used >= timingMs.forget) this.drop(address)
+      const allowedMs = peer.waiting > 0 ? allowedSilence(now - peer.waitingSince) : silenceMs.max
+      if (peer.inFlight > 0 && !peer.pinging && now - peer.lastContactAt >= allowedMs) void this.#ping(address, peer)
+      if (peer.inFlight === 0 && now - peer.lastUsedAt >= timingMs.forget) this.drop(address)
     }
   }
 
-  async #ping(address: string, peer: Peer): Promise<void> {
+  async #ping(address: string, peer: PeerConnections): Promise<void> {
     peer.pinging = true
     let timer: Timer | undefined
     try {
-      const { pool } = this.#connections((await this.#library()).Pool, peer, address, 'short')
+      const { pool } = this.#connections((await this.#loadUndici()).Pool, peer, address, 'short')
       await new Promise<void>((end, failed) => {
         timer = this.#clock.after(timingMs.ping, failed)
         const ping = { method: 'GET', path: pingPath, headers: [headers.protocol, protocolRange] }
-        pool.dispatch(ping, new Handler({ data: ignore, end, failed }, ignore))
+        pool.dispatch(ping, new UndiciHandler({ data: ignore, end, failed }, ignore))
       })
-      peer.heard = this.#clock.monotonic()
+      peer.lastContactAt = this.#clock.monotonic()
     } catch {
       if (this.#peers.get(address) === peer) this.drop(address)
     } finally {
@@ -272,7 +272,7 @@ export class Pools {
 
 const ignore = (): void => undefined
 
-function openPool(Pool: typeof HttpClient.Pool, address: string, lane: Lane, connect: Connect): Connections {
+function openPool(Pool: typeof HttpClient.Pool, address: string, lane: Lane, connect: PoolConnector): Connections {
   const pool = new Pool(`http://${address}`, {
     connections: max.connections[lane],
     pipelining: 1,
@@ -282,7 +282,7 @@ function openPool(Pool: typeof HttpClient.Pool, address: string, lane: Lane, con
     bodyTimeout: 0,
     connect,
   })
-  const connections: Connections = { pool, open: 0, underWay: 0 }
+  const connections: Connections = { pool, open: 0, inFlight: 0 }
   pool.on('connect', () => connections.open++)
   pool.on('disconnect', () => connections.open--)
   return connections
@@ -292,29 +292,29 @@ function openPool(Pool: typeof HttpClient.Pool, address: string, lane: Lane, con
  * Selects the lane to use. If the long lane has no idle connection, a long request borrows a short-lane one, which
  * heartbeats hold open, rather than wait for a new one.
  */
-function laneFor({ lanes, guests }: Peer, lane: Lane): Lane {
+function laneFor({ lanes, borrowed }: PeerConnections, lane: Lane): Lane {
   const isReady = (one: Lane): boolean => {
-    const { open, underWay } = lanes.get(one) ?? { open: 0, underWay: 0 }
-    return open > underWay
+    const { open, inFlight } = lanes.get(one) ?? { open: 0, inFlight: 0 }
+    return open > inFlight
   }
-  return lane === 'long' && guests < max.guests && !isReady('long') && isReady('short') ? 'short' : lane
+  return lane === 'long' && borrowed < max.borrowed && !isReady('long') && isReady('short') ? 'short' : lane
 }
 
 /** Counts a request as in flight until the returned function is called. */
-function count(peer: Peer, connections: Connections, guests: 0 | 1, waiting: 0 | 1): () => void {
-  peer.underWay++
-  peer.guests += guests
+function trackInFlight(peer: PeerConnections, connections: Connections, borrowed: 0 | 1, waiting: 0 | 1): () => void {
+  peer.inFlight++
+  peer.borrowed += borrowed
   peer.waiting += waiting
-  connections.underWay++
+  connections.inFlight++
   return () => {
-    peer.underWay--
-    peer.guests -= guests
+    peer.inFlight--
+    peer.borrowed -= borrowed
     peer.waiting -= waiting
-    connections.underWay--
+    connections.inFlight--
   }
 }
 
-const poolsOf = ({ lanes, retired }: Peer): readonly Pool[] => [
+const poolsOf = ({ lanes, retired }: PeerConnections): readonly Pool[] => [
   ...[...lanes.values()].map(({ pool }) => pool),
   ...retired,
 ]

@@ -3,7 +3,7 @@ import type { Dispatcher } from 'undici'
 import { endInOneWrite, maxSingleWriteBytes } from '../../lib/http/end-in-one-write.js'
 import { endToEnd, forwardedHeaders } from './forwarded-headers.js'
 import { laneOf, type Pools } from './pools.js'
-import type { Exchange, InFlightRequest } from './request-handler.js'
+import type { ResponseListener, InFlightRequest } from './request-handler.js'
 import { headers as names } from './protocol.js'
 import type { ProxyOptions } from './types.js'
 import { endAfterUpload, isUploading } from '../../lib/http/end-after-upload.js'
@@ -22,24 +22,24 @@ export function proxy(
 ): Promise<boolean> {
   return new Promise(resolve => {
     const body = options.body === undefined && hasBody(request) ? bodyOf(request) : undefined
-    let underWay: InFlightRequest | undefined
-    let gone = false
-    const leave = (): void => {
-      gone = true
-      underWay?.cut()
+    let inFlight: InFlightRequest | undefined
+    let clientGone = false
+    const onClientClose = (): void => {
+      clientGone = true
+      inFlight?.cancel()
       resolve(true)
     }
     const settle = (value: boolean): void => {
-      response.off('close', leave)
+      response.off('close', onClientClose)
       resolve(value)
     }
     if (response.destroyed) {
       resolve(true)
       return
     }
-    response.once('close', leave)
-    const exchange = new Relay(response, options, (outcome, error) => {
-      if (outcome === 'ended' || (outcome === 'refused' && body?.isLost !== true)) {
+    response.once('close', onClientClose)
+    const relay = new Relay(response, options, (outcome, error) => {
+      if (outcome === 'ended' || (outcome === 'redirected' && body?.isTooLargeToReplay !== true)) {
         settle(outcome === 'ended')
         return
       }
@@ -63,11 +63,11 @@ export function proxy(
           headers: forwardedHeaders(request, options.requestHeaders ?? []),
           body: body?.read() ?? options.body ?? null,
         },
-        exchange,
+        relay,
       )
       .then(sent => {
-        underWay = sent
-        if (gone) sent.cut()
+        inFlight = sent
+        if (clientGone) sent.cancel()
       })
   })
 }
@@ -79,12 +79,12 @@ const hasBody = (request: IncomingMessage): boolean =>
 const maxReplayBytes = 1024 * 1024
 
 /** Request bodies that have been partly sent. */
-const startedBodies = new WeakMap<IncomingMessage, Body>()
+const startedBodies = new WeakMap<IncomingMessage, ReplayableBody>()
 
-const bodyOf = (request: IncomingMessage): Body => startedBodies.get(request) ?? new Body(request)
+const bodyOf = (request: IncomingMessage): ReplayableBody => startedBodies.get(request) ?? new ReplayableBody(request)
 
 /** A replayable request body that is not read until there is a connection. */
-class Body {
+class ReplayableBody {
   readonly #request: IncomingMessage
   readonly #buffered: Buffer[] = []
   #size = 0
@@ -95,7 +95,7 @@ class Body {
   }
 
   /** Whether the body is too large to replay. */
-  get isLost(): boolean {
+  get isTooLargeToReplay(): boolean {
     return this.#size > maxReplayBytes
   }
 
@@ -106,7 +106,7 @@ class Body {
     if (this.#request.readableEnded) return
     for await (const chunk of this.#request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       this.#size += chunk.length
-      if (this.isLost) this.#buffered.length = 0
+      if (this.isTooLargeToReplay) this.#buffered.length = 0
       else this.#buffered.push(chunk)
       yield chunk
     }
@@ -114,19 +114,19 @@ class Body {
 }
 
 /** `redirected` means that the agent is shutting down and did not process the request. */
-type Done = (outcome: 'ended' | 'failed' | 'refused', failure?: { readonly sent: boolean }) => void
+type RelayCallback = (outcome: 'ended' | 'failed' | 'redirected', failure?: { readonly sent: boolean }) => void
 
 /** Relays the response to the client, with backpressure. */
-class Relay implements Exchange {
+class Relay implements ResponseListener {
   readonly #response: ServerResponse
   readonly #options: ProxyOptions
-  readonly #done: Done
-  #isRefused = false
+  readonly #done: RelayCallback
+  #isRedirected = false
   /** Body length; undefined if it is unknown or some of the body was already written. */
   #size: number | undefined
-  #whole: Buffer | undefined
+  #singleChunk: Buffer | undefined
 
-  constructor(response: ServerResponse, options: ProxyOptions, done: Done) {
+  constructor(response: ServerResponse, options: ProxyOptions, done: RelayCallback) {
     this.#response = response
     this.#options = options
     this.#done = done
@@ -134,7 +134,7 @@ class Relay implements Exchange {
 
   head(status: number, rawHeaders: readonly string[]): void {
     if (status === 503 && rawHeaders.some((name, i) => i % 2 === 0 && name.toLowerCase() === names.elsewhere)) {
-      this.#isRefused = true
+      this.#isRedirected = true
       return
     }
     const headers = [...(this.#options.responseHeaders ?? []), ...endToEnd(rawHeaders)]
@@ -147,7 +147,7 @@ class Relay implements Exchange {
 
   data(chunk: Buffer, control: Dispatcher.DispatchController): void {
     if (chunk.length === this.#size && chunk.length <= maxSingleWriteBytes) {
-      this.#whole = chunk
+      this.#singleChunk = chunk
       return
     }
     this.#size = undefined
@@ -159,15 +159,15 @@ class Relay implements Exchange {
   }
 
   end(): void {
-    if (this.#isRefused) {
-      this.#done('refused')
+    if (this.#isRedirected) {
+      this.#done('redirected')
       return
     }
     if (isUploading(this.#response)) {
-      if (this.#whole !== undefined) this.#response.write(this.#whole)
+      if (this.#singleChunk !== undefined) this.#response.write(this.#singleChunk)
       endAfterUpload(this.#response)
-    } else if (this.#whole === undefined) this.#response.end()
-    else endInOneWrite(this.#response, this.#whole)
+    } else if (this.#singleChunk === undefined) this.#response.end()
+    else endInOneWrite(this.#response, this.#singleChunk)
     this.#done('ended')
   }
 

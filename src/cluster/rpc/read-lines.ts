@@ -1,6 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
-import type { OutgoingRequest, Pools } from './pools.js'
-import type { Exchange, InFlightRequest } from './request-handler.js'
+import type { PoolRequest, Pools } from './pools.js'
+import type { ResponseListener, InFlightRequest } from './request-handler.js'
 import { decodeError, headers } from './protocol.js'
 import { unreachable } from './unreachable.js'
 
@@ -11,61 +11,61 @@ const maxLineLength = 64 * 1024 * 1024
 export function readLines(
   pools: Pools,
   address: string,
-  request: OutgoingRequest,
-  on: (value: unknown) => void,
+  request: PoolRequest,
+  onValue: (value: unknown) => void,
   signal: AbortSignal,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    let underWay: InFlightRequest | undefined
-    let over = false
+    let inFlight: InFlightRequest | undefined
+    let isSettled = false
     const finish = (error?: Error): void => {
-      if (over) return
-      over = true
-      signal.removeEventListener('abort', leave)
-      underWay?.cut()
+      if (isSettled) return
+      isSettled = true
+      signal.removeEventListener('abort', onAbort)
+      inFlight?.cancel()
       if (error === undefined) resolve()
       else reject(error)
     }
-    const leave = (): void => {
+    const onAbort = (): void => {
       finish(new MusterError('CLUSTER_ABORTED', 'the RPC was canceled'))
     }
     if (signal.aborted) {
-      leave()
+      onAbort()
       return
     }
-    signal.addEventListener('abort', leave)
+    signal.addEventListener('abort', onAbort)
     void pools
       .send(
         address,
         'long',
         request,
-        new Lines(
+        new LineReader(
           address,
           value => {
-            if (!over) on(value)
+            if (!isSettled) onValue(value)
           },
           finish,
         ),
       )
       .then(started => {
-        underWay = started
-        if (over) started.cut()
+        inFlight = started
+        if (isSettled) started.cancel()
       })
   })
 }
 
-class Lines implements Exchange {
+class LineReader implements ResponseListener {
   readonly #address: string
-  readonly #on: (value: unknown) => void
+  readonly #onValue: (value: unknown) => void
   readonly #finish: (error?: Error) => void
   readonly #decoder = new TextDecoder()
-  #rest = ''
+  #buffer = ''
   #status = 0
-  #fault: Error | undefined
+  #error: Error | undefined
 
-  constructor(address: string, on: (value: unknown) => void, finish: (error?: Error) => void) {
+  constructor(address: string, onValue: (value: unknown) => void, finish: (error?: Error) => void) {
     this.#address = address
-    this.#on = on
+    this.#onValue = onValue
     this.#finish = finish
   }
 
@@ -81,36 +81,37 @@ class Lines implements Exchange {
   }
 
   data(chunk: Buffer): void {
-    this.#rest += this.#decoder.decode(chunk, { stream: true })
+    this.#buffer += this.#decoder.decode(chunk, { stream: true })
     if (this.#status >= 300) return
-    if (this.#rest.length > maxLineLength) {
+    if (this.#buffer.length > maxLineLength) {
       this.#finish(new MusterError('CLUSTER_TOO_LARGE', `a response line is longer than ${maxLineLength} characters`))
       return
     }
-    const end = this.#rest.lastIndexOf('\n')
+    const end = this.#buffer.lastIndexOf('\n')
     if (end < 0) return
-    const lines = this.#rest.slice(0, end).split('\n')
-    this.#rest = this.#rest.slice(end + 1)
+    const lines = this.#buffer.slice(0, end).split('\n')
+    this.#buffer = this.#buffer.slice(end + 1)
     try {
-      for (const line of lines) this.#take(line)
+      for (const line of lines) this.#parseLine(line)
     } catch (error) {
       this.#finish(new MusterError('CLUSTER_INTERNAL', `what ${this.#address} sent cannot be used`, { cause: error }))
     }
   }
 
   end(): void {
-    if (this.#status >= 300) this.#finish(decodeError(this.#status, this.#rest))
-    else if (this.#rest !== '') this.#finish(unreachable(this.#address, true, new Error('the response was truncated')))
-    else this.#finish(this.#fault)
+    if (this.#status >= 300) this.#finish(decodeError(this.#status, this.#buffer))
+    else if (this.#buffer !== '')
+      this.#finish(unreachable(this.#address, true, new Error('the response was truncated')))
+    else this.#finish(this.#error)
   }
 
   failed(error: Error, sent: boolean): void {
     this.#finish(unreachable(this.#address, sent, error))
   }
 
-  #take(line: string): void {
+  #parseLine(line: string): void {
     if (line === '') return
-    if (line.startsWith('!')) this.#fault = decodeError(500, line.slice(1))
-    else this.#on(JSON.parse(line))
+    if (line.startsWith('!')) this.#error = decodeError(500, line.slice(1))
+    else this.#onValue(JSON.parse(line))
   }
 }

@@ -3,11 +3,11 @@ import type { Clock } from '../../lib/async/clock.js'
 import { declaredContentLength } from '../../lib/http/buffered-body.js'
 import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
 import { MusterError } from '../../lib/errors.js'
-import { keepNewest } from '../../lib/data/keep-newest.js'
+import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { batchedHeaders } from './forwarded-headers.js'
 import { encodeBatch, maxBatchSize, PartReader } from './batch-format.js'
 import type { Pools } from './pools.js'
-import type { Exchange, InFlightRequest } from './request-handler.js'
+import type { ResponseListener, InFlightRequest } from './request-handler.js'
 import { batchPaths, headers, protocolRange } from './protocol.js'
 import { respondConnectionLost } from './proxy.js'
 import type { BatchedRequest, ProxyOptions, CompleteResponse } from './types.js'
@@ -18,17 +18,17 @@ const maxLength = 4096
 const unbatchableLimits = { entries: 1024, ms: 10_000 }
 
 /** `unreachable`: it is safe to try another agent. `unbatched`: the request must be forwarded separately. */
-type Outcome = 'answered' | 'unreachable' | 'alone'
+type BatchOutcome = 'responded' | 'unreachable' | 'unbatched'
 
-interface Queued {
+interface QueuedRequest {
   readonly target: string
   readonly request: IncomingMessage
   readonly response: ServerResponse
   readonly options: ProxyOptions
-  readonly settle: (outcome: Outcome) => void
+  readonly settle: (outcome: BatchOutcome) => void
 }
 
-type Member = Omit<Queued, 'request'> & BatchedRequest
+type BatchEntry = Omit<QueuedRequest, 'request'> & BatchedRequest
 
 /**
  * Forwards all reads, or all writes, of one event loop turn in a single request per agent. Under load this takes a
@@ -39,7 +39,7 @@ export class RequestBatcher {
   readonly #pools: Pools
   readonly #clock: Clock
   readonly #kind: keyof typeof batchPaths
-  readonly #waiting = new Map<string, Queued[]>()
+  readonly #queues = new Map<string, QueuedRequest[]>()
   /** Targets and addresses whose requests go separately, and until when. */
   readonly #unbatchable = new Map<string, number>()
 
@@ -59,35 +59,40 @@ export class RequestBatcher {
     request: IncomingMessage,
     response: ServerResponse,
     options: ProxyOptions,
-    alone: () => Promise<boolean>,
+    sendUnbatched: () => Promise<boolean>,
   ): Promise<boolean> {
     const { target = request.url ?? '/' } = options
-    if (this.#isUnbatchable(target) || this.#isUnbatchable(address)) return await alone()
-    const outcome = await new Promise<Outcome>(settle => {
+    if (this.#isUnbatchable(target) || this.#isUnbatchable(address)) return await sendUnbatched()
+    const outcome = await new Promise<BatchOutcome>(settle => {
       this.#enqueue(address, { target, request, response, options, settle })
     })
-    return outcome === 'alone' ? await alone() : outcome === 'answered'
+    return outcome === 'unbatched' ? await sendUnbatched() : outcome === 'responded'
   }
 
-  #enqueue(address: string, one: Queued): void {
-    const waiting = this.#waiting.get(address)
-    if (waiting !== undefined) waiting.push(one)
-    else if (this.#waiting.set(address, [one]).size === 1) setImmediate(this.#sendAll)
+  #enqueue(address: string, one: QueuedRequest): void {
+    const queue = this.#queues.get(address)
+    if (queue !== undefined) queue.push(one)
+    else if (this.#queues.set(address, [one]).size === 1) setImmediate(this.#sendAll)
   }
 
   readonly #sendAll = (): void => {
-    const all = [...this.#waiting]
-    this.#waiting.clear()
-    for (const [address, waiting] of all) {
-      const members: Member[] = []
-      for (const one of waiting) {
+    const all = [...this.#queues]
+    this.#queues.clear()
+    for (const [address, queue] of all) {
+      const entries: BatchEntry[] = []
+      for (const one of queue) {
         // A batch of one costs more than a plain request.
-        const member = waiting.length === 1 ? undefined : memberOf(one)
-        if (member === undefined) one.settle('alone')
-        else members.push(member)
+        const entry = queue.length === 1 ? undefined : toBatchEntry(one)
+        if (entry === undefined) one.settle('unbatched')
+        else entries.push(entry)
       }
-      for (let from = 0; from < members.length; from += maxBatchSize)
-        void new Batch(this.#kind, address, members.slice(from, from + maxBatchSize), this.#remember).begin(this.#pools)
+      for (let from = 0; from < entries.length; from += maxBatchSize)
+        void new InFlightBatch(
+          this.#kind,
+          address,
+          entries.slice(from, from + maxBatchSize),
+          this.#markUnbatchable,
+        ).start(this.#pools)
     }
   }
 
@@ -96,17 +101,17 @@ export class RequestBatcher {
     return until !== undefined && this.#clock.monotonic() < until
   }
 
-  readonly #remember = (key: string): void => {
+  readonly #markUnbatchable = (key: string): void => {
     this.#unbatchable.delete(key)
     this.#unbatchable.set(key, this.#clock.monotonic() + unbatchableLimits.ms)
-    keepNewest(this.#unbatchable, unbatchableLimits.entries)
+    evictOldest(this.#unbatchable, unbatchableLimits.entries)
   }
 }
 
 /** Returns undefined for a request that is too large, whose body is still arriving, or whose client has left. */
-function memberOf({ target, request, response, options, settle }: Queued): Member | undefined {
+function toBatchEntry({ target, request, response, options, settle }: QueuedRequest): BatchEntry | undefined {
   const { method = 'GET' } = request
-  const { body = nothing, requestHeaders = [] } = options
+  const { body = emptyBuffer, requestHeaders = [] } = options
   const isComplete =
     request.headers['transfer-encoding'] === undefined && declaredContentLength(request) === body.length
   if (!isComplete || body.length > (method === 'GET' ? 0 : maxLength) || response.destroyed) return undefined
@@ -115,39 +120,39 @@ function memberOf({ target, request, response, options, settle }: Queued): Membe
   return length > maxLength ? undefined : { target, response, options, settle, method, headers, body }
 }
 
-const nothing = Buffer.alloc(0)
+const emptyBuffer = Buffer.alloc(0)
 
 /** One batch in flight. A write is sent again only if the other agent reports that it has not run it. */
-class Batch implements Exchange {
+class InFlightBatch implements ResponseListener {
   readonly #kind: keyof typeof batchPaths
   readonly #address: string
   /** Indexed by position in the request; undefined once settled. */
-  readonly #members: (Member | undefined)[]
+  readonly #entries: (BatchEntry | undefined)[]
   readonly #parts = new PartReader((at, response) => {
     this.#onResponse(at, response)
   })
   readonly #onUnbatchable: (targetOrAddress: string) => void
   #status = 0
-  #isRefused = false
+  #isRedirected = false
   #openClients: number
   #request: InFlightRequest | undefined
 
   constructor(
     kind: keyof typeof batchPaths,
     address: string,
-    members: readonly Member[],
+    entries: readonly BatchEntry[],
     onUnbatchable: (targetOrAddress: string) => void,
   ) {
     this.#kind = kind
     this.#address = address
-    this.#members = [...members]
-    this.#openClients = members.length
+    this.#entries = [...entries]
+    this.#openClients = entries.length
     this.#onUnbatchable = onUnbatchable
   }
 
-  async begin(pools: Pools): Promise<void> {
-    const members = this.#members.filter(member => member !== undefined)
-    for (const { response } of members)
+  async start(pools: Pools): Promise<void> {
+    const entries = this.#entries.filter(entry => entry !== undefined)
+    for (const { response } of entries)
       response.once('close', () => {
         this.#openClients--
         if (this.#openClients === 0) this.#abandon()
@@ -156,7 +161,7 @@ class Batch implements Exchange {
       method: 'POST',
       path: batchPaths[this.#kind],
       headers: [headers.protocol, protocolRange],
-      body: encodeBatch(members),
+      body: encodeBatch(entries),
     }
     this.#request = await pools.send(this.#address, 'long', request, this)
     if (this.#openClients === 0) this.#abandon()
@@ -164,7 +169,7 @@ class Batch implements Exchange {
 
   head(status: number, rawHeaders: readonly string[]): void {
     this.#status = status
-    this.#isRefused = rawHeaders.some((name, i) => i % 2 === 0 && name.toLowerCase() === headers.elsewhere)
+    this.#isRedirected = rawHeaders.some((name, i) => i % 2 === 0 && name.toLowerCase() === headers.elsewhere)
   }
 
   data(chunk: Buffer): void {
@@ -172,46 +177,50 @@ class Batch implements Exchange {
   }
 
   end(): void {
-    if (this.#isRefused) this.#settleRest(() => 'unreachable')
-    else if (this.#status === 200) this.#settleRest(member => this.#unknown(member, 'alone'))
+    if (this.#isRedirected) this.#settleRest(() => 'unreachable')
+    else if (this.#status === 200) this.#settleRest(entry => this.#handleUnknownOutcome(entry, 'unbatched'))
     else {
       // The agent has run none of it. An earlier release has no batches of writes.
       this.#onUnbatchable(this.#address)
-      this.#settleRest(() => 'alone')
+      this.#settleRest(() => 'unbatched')
     }
   }
 
   failed(_error: Error, sent: boolean): void {
-    this.#settleRest(member => (sent ? this.#unknown(member, 'unreachable') : 'unreachable'))
+    this.#settleRest(entry => (sent ? this.#handleUnknownOutcome(entry, 'unreachable') : 'unreachable'))
   }
 
   /** Handles a request that may have run: a read is repeated, and the client of a write gets an error. */
-  #unknown({ response }: Member, retry: Outcome): Outcome {
+  #handleUnknownOutcome({ response }: BatchEntry, retry: BatchOutcome): BatchOutcome {
     if (this.#kind === 'reads') return retry
     respondConnectionLost(response, this.#address)
-    return 'answered'
+    return 'responded'
   }
 
   #onResponse(at: number, response: CompleteResponse | undefined): void {
-    const member = this.#members[at]
-    if (member === undefined)
+    const entry = this.#entries[at]
+    if (entry === undefined)
       throw new MusterError('CLUSTER_MESSAGE', 'the batch response has an entry that matches no request')
-    this.#members[at] = undefined
+    this.#entries[at] = undefined
     const outcome =
-      response === undefined ? 'alone' : write(member, response) ? 'answered' : this.#unknown(member, 'alone')
-    if (outcome === 'alone') this.#onUnbatchable(member.target)
-    member.settle(outcome)
+      response === undefined
+        ? 'unbatched'
+        : write(entry, response)
+          ? 'responded'
+          : this.#handleUnknownOutcome(entry, 'unbatched')
+    if (outcome === 'unbatched') this.#onUnbatchable(entry.target)
+    entry.settle(outcome)
   }
 
   /** Called once all clients have finished or disconnected. */
   #abandon(): void {
-    if (this.#members.every(member => member === undefined)) return
-    this.#settleRest(() => 'answered')
-    this.#request?.cut()
+    if (this.#entries.every(entry => entry === undefined)) return
+    this.#settleRest(() => 'responded')
+    this.#request?.cancel()
   }
 
-  #settleRest(outcomeOf: (member: Member) => Outcome): void {
-    for (const member of this.#members.splice(0)) member?.settle(outcomeOf(member))
+  #settleRest(outcomeOf: (entry: BatchEntry) => BatchOutcome): void {
+    for (const entry of this.#entries.splice(0)) entry?.settle(outcomeOf(entry))
   }
 }
 
@@ -219,12 +228,15 @@ class Batch implements Exchange {
  * Writes a response to its client. Returns false without writing if it is not valid HTTP, since the client would hang
  * or mistake the excess for its next response.
  */
-function write({ response, options }: Member, { status, headers: own, bytes }: CompleteResponse): boolean {
+function write(
+  { response, options }: BatchEntry,
+  { status, headers: responseHeaders, bytes }: CompleteResponse,
+): boolean {
   if (response.destroyed) return true
-  const length = own.findIndex((name, i) => i % 2 === 0 && name.toLowerCase() === 'content-length')
-  if (status < 200 || (length >= 0 && own[length + 1] !== String(bytes.length))) return false
+  const length = responseHeaders.findIndex((name, i) => i % 2 === 0 && name.toLowerCase() === 'content-length')
+  if (status < 200 || (length >= 0 && responseHeaders[length + 1] !== String(bytes.length))) return false
   try {
-    response.writeHead(status, [...(options.responseHeaders ?? []), ...own])
+    response.writeHead(status, [...(options.responseHeaders ?? []), ...responseHeaders])
   } catch {
     return false
   }

@@ -5,7 +5,7 @@ import { MusterError } from '../../lib/errors.js'
  * Progress callbacks for a request. In `failed`, `sent` means that the request may have been sent, so its outcome is
  * unknown.
  */
-export interface Exchange {
+export interface ResponseListener {
   head?(status: number, rawHeaders: readonly string[], control: Dispatcher.DispatchController): void
   data(chunk: Buffer, control: Dispatcher.DispatchController): void
   end(): void
@@ -14,69 +14,69 @@ export interface Exchange {
 
 /** A pending request; `cancel` aborts it without notifying its listener. */
 export interface InFlightRequest {
-  cut(): void
+  cancel(): void
   /** Whether the request has been assigned a connection. */
   readonly started: boolean
 }
 
 /** Adapts a {@link ResponseListener} to undici's handler interface. */
-export class Handler implements Dispatcher.DispatchHandler, InFlightRequest {
-  readonly #exchange: Exchange
-  readonly #heard: () => void
+export class UndiciHandler implements Dispatcher.DispatchHandler, InFlightRequest {
+  readonly #listener: ResponseListener
+  readonly #onActivity: () => void
   /** Called when the request finishes. */
-  settled: () => void = () => undefined
+  onSettled: () => void = () => undefined
   #control: Dispatcher.DispatchController | undefined
-  #over = false
-  #cut = false
+  #isFinished = false
+  #isCanceled = false
 
   get started(): boolean {
     return this.#control !== undefined
   }
 
-  constructor(exchange: Exchange, heard: () => void) {
-    this.#exchange = exchange
-    this.#heard = heard
+  constructor(listener: ResponseListener, onActivity: () => void) {
+    this.#listener = listener
+    this.#onActivity = onActivity
   }
 
-  cut(): void {
-    if (this.#over) return
-    this.#cut = true
+  cancel(): void {
+    if (this.#isFinished) return
+    this.#isCanceled = true
     this.#control?.abort(new MusterError('CLUSTER_ABORTED', 'the caller went away'))
   }
 
   /** Aborts the request, and reports the error to its listener. */
   interrupt(error: Error): void {
     this.fail(error)
-    this.#cut = true
+    this.#isCanceled = true
     this.#control?.abort(error)
   }
 
   fail(error: Error): void {
-    if (this.#over) return
+    if (this.#isFinished) return
     this.#finish()
-    if (!this.#cut) this.#exchange.failed(error, this.#control !== undefined)
+    if (!this.#isCanceled) this.#listener.failed(error, this.#control !== undefined)
   }
 
   onRequestStart(control: Dispatcher.DispatchController): void {
     this.#control = control
-    if (this.#cut) control.abort(new MusterError('CLUSTER_ABORTED', 'the caller went away'))
+    if (this.#isCanceled) control.abort(new MusterError('CLUSTER_ABORTED', 'the caller went away'))
   }
 
   onResponseStart(control: Dispatcher.DispatchController, status: number): void {
     if (status < 200) return
-    this.#heard()
-    if (!this.#cut) this.#exchange.head?.(status, rawOf(control.rawHeaders), control)
+    this.#onActivity()
+    if (!this.#isCanceled) this.#listener.head?.(status, rawOf(control.rawHeaders), control)
   }
 
   onResponseData(control: Dispatcher.DispatchController, chunk: Buffer): void {
-    this.#heard()
-    if (!this.#cut) this.#exchange.data(chunk, control)
+    this.#onActivity()
+    if (!this.#isCanceled) this.#listener.data(chunk, control)
   }
 
   onResponseEnd(): void {
-    if (this.#over) return
+    if (this.#isFinished) return
     this.#finish()
-    if (!this.#cut) this.#exchange.end()
+    if (!this.#isCanceled) this.#listener.end()
   }
 
   onResponseError(_control: Dispatcher.DispatchController, error: Error): void {
@@ -84,8 +84,8 @@ export class Handler implements Dispatcher.DispatchHandler, InFlightRequest {
   }
 
   #finish(): void {
-    this.#over = true
-    this.settled()
+    this.#isFinished = true
+    this.onSettled()
   }
 }
 

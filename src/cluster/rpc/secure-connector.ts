@@ -8,12 +8,12 @@ import { hostPort, type HostPort } from '../../lib/net/host-port.js'
 import type { AgentIdentity, Trusted } from '../../lib/tls/index.js'
 
 /** This agent's identity and the peers it accepts, so that requests for servers reach only servers. */
-export interface Secured {
+export interface RpcSecurity {
   readonly identity: AgentIdentity
   readonly trusted: Trusted
 }
 
-interface SecureConnectorDeps extends Secured {
+interface SecureConnectorDeps extends RpcSecurity {
   /** TCP connect timeout in milliseconds. */
   readonly timeout: number
   readonly clock: Clock
@@ -45,18 +45,18 @@ function open(
   to: HostPort,
   callback: buildConnector.Callback,
 ): void {
-  let over = false
+  let isSettled = false
   let socket: TLSSocket | undefined
   const fail = (error: Error): void => {
     timer.cancel()
     if (socket?.writableEnded !== true) hangUp()
-    if (over) return
-    over = true
+    if (isSettled) return
+    isSettled = true
     callback(error, null)
   }
-  const failAfter = (ms: number, what: string): Timer =>
+  const failAfter = (ms: number, step: string): Timer =>
     clock.after(ms, () => {
-      fail(new MusterError('CLUSTER_TIMEOUT', `no ${what} within ${ms} ms`))
+      fail(new MusterError('CLUSTER_TIMEOUT', `no ${step} within ${ms} ms`))
     })
   const verify = (secure: TLSSocket): void => {
     try {
@@ -68,8 +68,8 @@ function open(
       return
     }
     timer.cancel()
-    if (over) return
-    over = true
+    if (isSettled) return
+    isSettled = true
     callback(null, secure)
   }
   let timer = failAfter(timeout, 'connection')
@@ -94,8 +94,8 @@ function open(
 const tlsOptions = (identity: AgentIdentity, trusted: Trusted): DialTls => ({
   secureContext: identity.context(trusted),
   // Without SNI, the peer presents the certificate that it derives from the key.
-  serverName: identity.callsFor,
-  sendsName: identity.callsFor !== undefined,
+  serverName: identity.serverName,
+  sendsName: identity.serverName !== undefined,
   // `peerOf` verifies the peer instead, because it can report why verification failed.
   rejectUnauthorized: false,
   // An agent may be reachable at addresses that it does not know about.
@@ -112,8 +112,8 @@ const isNoTls = ({ code = '', message }: NodeJS.ErrnoException): boolean =>
   /^ERR_SSL_(?:WRONG_VERSION_NUMBER|.*_ALERT_HANDSHAKE_FAILURE)$/.test(code)
   || (code === 'ECONNRESET' && message.includes('before secure TLS'))
 
-const noTls = (cause: Error, { callsFor }: AgentIdentity): MusterError =>
-  callsFor === undefined
+const noTls = (cause: Error, { serverName }: AgentIdentity): MusterError =>
+  serverName === undefined
     ? new MusterError('PEER_CLEAR_TEXT', 'it ended the handshake: it may have no encryption key', {
         cause,
         hint: 'configure it with the same "encrypt" key as this agent; until all agents have the key, set encrypt_verify_incoming and encrypt_verify_outgoing to false',

@@ -32,15 +32,15 @@ export async function serveBatch(
   const writer = new BatchWriter(response, batch.length)
   const source = { port, address: request.socket.remoteAddress, response }
   const serve = async (one: BatchedRequest, at: number): Promise<void> => {
-    let found: CompleteResponse | undefined
+    let completed: CompleteResponse | undefined
     try {
       const result = handler(one, source)
-      found = result instanceof Promise ? await result : result
+      completed = result instanceof Promise ? await result : result
     } catch {
       // The error recurs when a read is resent separately, and is reported then. A write must not run twice.
-      found = isRead ? undefined : unknownOutcome
+      completed = isRead ? undefined : unknownOutcome
     }
-    writer.add(at, isRead && (found?.bytes.length ?? 0) > maxBatchedResponseBytes ? undefined : found)
+    writer.add(at, isRead && (completed?.bytes.length ?? 0) > maxBatchedResponseBytes ? undefined : completed)
   }
   for (const [at, one] of batch.entries()) void serve(one, at)
 }
@@ -49,19 +49,19 @@ export async function serveBatch(
 class BatchWriter {
   readonly #response: ServerResponse
   #ready = new Map<number, CompleteResponse | undefined>()
-  #missing: number
+  #pending: number
   #isScheduled = false
 
   constructor(response: ServerResponse, count: number) {
     this.#response = response
-    this.#missing = count
+    this.#pending = count
     if (count === 0) response.end()
   }
 
   add(at: number, response: CompleteResponse | undefined): void {
     this.#ready.set(at, response)
-    this.#missing--
-    if (this.#missing === 0) this.#write()
+    this.#pending--
+    if (this.#pending === 0) this.#write()
     else if (!this.#isScheduled) {
       this.#isScheduled = true
       setImmediate(() => {
@@ -75,7 +75,7 @@ class BatchWriter {
     const part = encodePart(this.#ready)
     this.#ready = new Map()
     if (this.#response.destroyed) return
-    if (this.#missing > 0) {
+    if (this.#pending > 0) {
       this.#response.write(part)
       return
     }

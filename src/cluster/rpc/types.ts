@@ -1,16 +1,16 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Caller, Needs, Shows } from '../../acl/model/access.js'
-import type { EndSignal } from '../../lib/async/end-signal.js'
+import type { Caller, Requirements, ResultFilter } from '../../acl/model/access.js'
+import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 
 export interface RpcCaller {
   readonly address: string
-  readonly aborted: EndSignal
+  readonly aborted: AbortSignalLike
   /**
    * Resolves and authorizes the caller. Call it again after a blocking wait, since the token may have been revoked or
    * restricted.
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
    */
-  readonly who: () => Caller | Promise<Caller>
+  readonly authorize: () => Caller | Promise<Caller>
   /** True if the caller is a server of this cluster, or if servers cannot prove their identity yet. */
   readonly isServer: () => boolean
   /** Whether the caller authenticated as a client agent, which overrides any claim to be a server. */
@@ -30,8 +30,8 @@ export interface RpcCaller {
  */
 export interface RpcRequirements {
   readonly from: 'proven servers' | 'servers' | 'agents' | 'anyone'
-  readonly needs: Needs<unknown> | 'server'
-  readonly shows: Shows
+  readonly requires: Requirements<unknown> | 'server'
+  readonly filtersBy: ResultFilter
   readonly wan?: boolean
   readonly bodyLimit?: number
   /** The call needs the store, and its callers try the next server: it is rejected during a {@link Failover}. */
@@ -59,7 +59,7 @@ export interface IncomingCall {
 /** Identifies callers. All RPC authorization goes through it. */
 export interface RpcAuthorizer {
   /** @throws MusterError ACL_NOT_FOUND for an unknown token, ACL_DENIED for insufficient permissions */
-  admit(call: IncomingCall, requirements: Pick<RpcRequirements, 'needs' | 'shows'>): Caller | Promise<Caller>
+  admit(call: IncomingCall, requirements: Pick<RpcRequirements, 'requires' | 'filtersBy'>): Caller | Promise<Caller>
   /** See {@link RpcCaller.isServer}. */
   isServer(call: IncomingCall): boolean
 }
@@ -134,7 +134,7 @@ export interface RpcServer {
    */
   serveApi(listener: ApiListener, batchHandler?: BatchHandler): void
   /** Rejects forwarded requests and `anyServer` calls while the failover is active. */
-  divertBy(failover: Failover): void
+  setFailover(failover: Failover): void
   /**
    * Stops accepting API requests before shutdown, so that senders try another agent. Resolves when in-flight writes
    * finish or time out.
@@ -156,11 +156,11 @@ export interface RpcServer {
  * `timeout` is in milliseconds and defaults to 5000. `token` identifies the caller and is never logged. `isContinuous`
  * marks a long poll that is repeated for the life of the agent.
  */
-export interface CallOptions {
+export interface RpcCallOptions {
   readonly token?: string
   readonly signal?: AbortSignal
   readonly timeout?: number
-  readonly isStanding?: boolean
+  readonly isContinuous?: boolean
 }
 
 /**
@@ -213,7 +213,7 @@ export interface RequestRoute {
   /**
    * Sends this agent's own request. Resolves to undefined if no agent is reachable; rejects when `signal` is aborted.
    */
-  ask(request: InternalRequest, signal: AbortSignal): Promise<InternalResponse | undefined>
+  request(request: InternalRequest, signal: AbortSignal): Promise<InternalResponse | undefined>
 }
 
 /** Pooled connections to other agents' cluster ports. Addresses are `ip:port`, IPv6 in brackets. */
@@ -222,14 +222,14 @@ export interface RpcClient {
    * Rejects with the peer's error, or with CLUSTER_UNREACHABLE if there is no response. That error's `cause` indicates
    * whether the RPC may have run.
    */
-  call(address: string, method: string, body: unknown, options?: CallOptions): Promise<unknown>
+  call(address: string, method: string, body: unknown, options?: RpcCallOptions): Promise<unknown>
   /**
    * Forwards an HTTP API request and streams the response back, unbuffered in both directions. A client disconnect
    * cancels it. Resolves to false, with nothing written and the body untouched, if the agent is unreachable.
    */
   proxy(address: string, request: IncomingMessage, response: ServerResponse, options?: ProxyOptions): Promise<boolean>
   /** Sends an API request to another agent. */
-  ask(address: string, request: InternalRequest, signal: AbortSignal): Promise<InternalResponse>
+  request(address: string, request: InternalRequest, signal: AbortSignal): Promise<InternalResponse>
   /**
    * Calls a streaming method and passes each JSON value to `on`. Resolves when the peer ends the stream. Rejects as
    * {@link call} does, with CLUSTER_UNREACHABLE if the stream breaks, or with CLUSTER_ABORTED when `signal` is aborted.

@@ -7,10 +7,10 @@ import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 export function unreachable(address: string, sent: boolean, reason: unknown): MusterError {
   const known = reason instanceof MusterError ? reason : undefined
   const hungUp = sent && errorCode(reason) === 'UND_ERR_SOCKET'
-  const why = hungUp ? 'it closed the connection' : (known?.message ?? errorCode(reason) ?? errorMessage(reason))
+  const detail = hungUp ? 'it closed the connection' : (known?.message ?? errorCode(reason) ?? errorMessage(reason))
   return new MusterError(
     'CLUSTER_UNREACHABLE',
-    sent ? `${address} did not answer: ${why}` : `cannot reach ${address}: ${why}`,
+    sent ? `${address} did not answer: ${detail}` : `cannot reach ${address}: ${detail}`,
     {
       hint:
         known?.hint

@@ -15,7 +15,7 @@ export async function writeLines(
   body: unknown,
   caller: RpcCaller,
 ): Promise<void> {
-  const beat = setInterval(() => {
+  const keepaliveTimer = setInterval(() => {
     if (response.headersSent && !response.writableNeedDrain) response.write('\n')
   }, keepaliveMs)
   try {
@@ -33,13 +33,13 @@ export async function writeLines(
             resolve()
             return
           }
-          const end = (): void => {
-            response.off('drain', end)
-            caller.aborted.removeEventListener('abort', end)
+          const done = (): void => {
+            response.off('drain', done)
+            caller.aborted.removeEventListener('abort', done)
             resolve()
           }
-          response.once('drain', end)
-          caller.aborted.addEventListener('abort', end)
+          response.once('drain', done)
+          caller.aborted.addEventListener('abort', done)
         }),
     })
     if (!response.headersSent) response.writeHead(200, { 'content-type': 'application/x-ndjson' })
@@ -48,6 +48,6 @@ export async function writeLines(
     if (!response.headersSent) throw error
     response.end(`!${encodeError(error).json}\n`)
   } finally {
-    clearInterval(beat)
+    clearInterval(keepaliveTimer)
   }
 }

@@ -13,15 +13,18 @@ const waitMs = 600_000
  * Stores the WAN directory in the catalog.
  * @param recordTtl TTL of a record: an unresponsive server is forgotten after this time
  */
-export function catalogDirectory(catalog: CatalogReads & Pick<CatalogWrites, 'execute'>, life: Duration): WanDirectory {
-  const ttl = milliseconds(Math.max(life, 60_000))
+export function catalogDirectory(
+  catalog: CatalogReads & Pick<CatalogWrites, 'execute'>,
+  recordTtl: Duration,
+): WanDirectory {
+  const ttl = milliseconds(Math.max(recordTtl, 60_000))
   return {
     servers: () =>
       catalog.wanServers
         .all()
         .filter(({ info }) => info.server)
         .map(({ info }) => serverOf(info)),
-    follow: on => untilClosed(closed => watchDirectory(catalog, on, closed)),
+    watch: listener => untilClosed(closed => watchDirectory(catalog, listener, closed)),
     put: async server => {
       await catalog.execute(putWanServer(server, { ttl }))
     },
@@ -45,14 +48,14 @@ function serverOf(info: Omit<ServerInfo, 'server'> & { readonly server: boolean 
   return server
 }
 
-async function watchDirectory(catalog: CatalogReads, on: () => void, closed: AbortSignal): Promise<void> {
+async function watchDirectory(catalog: CatalogReads, listener: () => void, closed: AbortSignal): Promise<void> {
   const topic = catalog.wanServers.topics.all()
   for (let seen = topic.index; !closed.aborted;) {
-    const moved = await catalog.wait(topic, seen, waitMs, closed)
+    const hasChanged = await catalog.wait(topic, seen, waitMs, closed)
     if (closed.aborted) return
-    if (moved) {
+    if (hasChanged) {
       seen = topic.index
-      on()
+      listener()
     } else {
       // Waits return immediately on a closed catalog.
       await pause(systemClock, 1000, closed)

@@ -25,9 +25,9 @@ interface DirectorySyncDeps {
 /** Synchronizes the known servers of other datacenters with their records in the store. */
 export class DirectorySync {
   readonly #deps: DirectorySyncDeps
-  readonly #waiting = new Map<string, () => Promise<void>>()
+  readonly #pendingWrites = new Map<string, () => Promise<void>>()
   /** When each record was last seen or written, for scheduling renewals. */
-  readonly #fresh = new Map<string, number>()
+  readonly #refreshedAt = new Map<string, number>()
   #recorded: ReadonlyMap<string, ServerInfo> | undefined
   #subscription: { close(): void } | undefined
   #timer: Timer | undefined
@@ -40,7 +40,7 @@ export class DirectorySync {
 
   start(): void {
     this.#read()
-    this.#subscription = this.#deps.directory.follow(() => {
+    this.#subscription = this.#deps.directory.watch(() => {
       this.#read()
     })
   }
@@ -51,7 +51,7 @@ export class DirectorySync {
     this.#timer?.cancel()
   }
 
-  keep(server: ServerInfo): void {
+  persist(server: ServerInfo): void {
     if (this.#deps.isForeign(server)) this.#write(server.id, () => this.#deps.directory.put(server))
   }
 
@@ -64,10 +64,10 @@ export class DirectorySync {
     const { clock, directory, known, random, renewEvery } = this.#deps
     const now = clock.monotonic()
     for (const { info, status } of known.all()) {
-      const since = this.#fresh.get(info.id)
+      const since = this.#refreshedAt.get(info.id)
       if (status !== 'alive' || since === undefined || now - since < renewEvery) continue
       // Jitter, so that one server of the datacenter renews the record and the others see the result.
-      this.#fresh.set(info.id, now - (renewEvery * random()) / 2)
+      this.#refreshedAt.set(info.id, now - (renewEvery * random()) / 2)
       this.#write(info.id, () => directory.renew(info))
     }
   }
@@ -87,15 +87,15 @@ export class DirectorySync {
     )
     for (const server of recorded.values()) {
       // At startup the age of the records is unknown.
-      if (this.#recorded === undefined) this.#fresh.set(server.id, now - renewEvery * random())
-      else if (this.#recorded.get(server.id) !== server) this.#fresh.set(server.id, now)
+      if (this.#recorded === undefined) this.#refreshedAt.set(server.id, now - renewEvery * random())
+      else if (this.#recorded.get(server.id) !== server) this.#refreshedAt.set(server.id, now)
       known.learn(server, 'store', now)
     }
     for (const id of this.#recorded?.keys() ?? []) {
       if (recorded.has(id)) continue
-      this.#fresh.delete(id)
-      const gone = known.get(id)
-      if (gone !== undefined) void this.#onRecordRemoved(gone)
+      this.#refreshedAt.delete(id)
+      const removed = known.get(id)
+      if (removed !== undefined) void this.#onRecordRemoved(removed)
     }
     this.#recorded = recorded
   }
@@ -104,33 +104,33 @@ export class DirectorySync {
     const { clock, confirm, known } = this.#deps
     if (server.status === 'failed') known.forget(server.info.id)
     if (server.status !== 'alive') return
-    if (await confirm(server)) this.keep(server.info)
+    if (await confirm(server)) this.persist(server.info)
     else known.mark(server, 'left', clock.monotonic())
   }
 
   #write(id: string, write: () => Promise<void>): void {
-    this.#waiting.set(id, write)
-    if (!this.#writing && this.#timer === undefined) void this.#work()
+    this.#pendingWrites.set(id, write)
+    if (!this.#writing && this.#timer === undefined) void this.#flush()
   }
 
-  async #work(): Promise<void> {
+  async #flush(): Promise<void> {
     const { clock, log } = this.#deps
     this.#writing = true
     try {
-      for (const [id, write] of this.#waiting) {
+      for (const [id, write] of this.#pendingWrites) {
         if (this.#closed) return
         await write()
-        if (this.#waiting.get(id) === write) this.#waiting.delete(id)
+        if (this.#pendingWrites.get(id) === write) this.#pendingWrites.delete(id)
       }
     } catch (error) {
       log.debug('failed to persist the servers of other datacenters', { error: errorMessage(error) })
     } finally {
       this.#writing = false
     }
-    if (this.#waiting.size === 0 || this.#closed) return
+    if (this.#pendingWrites.size === 0 || this.#closed) return
     this.#timer = clock.after(retryMs, () => {
       this.#timer = undefined
-      void this.#work()
+      void this.#flush()
     })
   }
 }

@@ -57,8 +57,10 @@ export class WanDiscovery {
   }
 
   async #exchangeWith(datacenter: string): Promise<void> {
-    const living = this.#deps.known.of(datacenter).filter(({ status, misses }) => status === 'alive' && misses === 0)
-    const one = living[Math.floor(this.#deps.options.random() * living.length)]
+    const liveServers = this.#deps.known
+      .of(datacenter)
+      .filter(({ status, misses }) => status === 'alive' && misses === 0)
+    const one = liveServers[Math.floor(this.#deps.options.random() * liveServers.length)]
     if (one === undefined) {
       this.#deps.rejoin()
       return
@@ -102,9 +104,9 @@ export class WanDiscovery {
       return response
     }
     this.#verify(self)
-    if (!this.#deps.known.of(self.datacenter).some(({ status }) => status === 'alive')) this.#untrusted.tell(self)
-    const sees = ({ name }: ServerInfo): boolean => caller?.authorizer.allows('node', 'read', name) === true
-    return { ...response, servers: response.servers.filter(sees) }
+    if (!this.#deps.known.of(self.datacenter).some(({ status }) => status === 'alive')) this.#untrusted.warn(self)
+    const canRead = ({ name }: ServerInfo): boolean => caller?.authorizer.allows('node', 'read', name) === true
+    return { ...response, servers: response.servers.filter(canRead) }
   }
 
   /**
@@ -130,7 +132,7 @@ export class WanDiscovery {
     if (known === undefined || known.status === 'left') return
     if (isTrusted(caller)) this.markLeft(known)
     // A server that is leaving confirms it in its response. The first ping may have been in flight already.
-    else for (let i = 0; i < 2 && known.status === 'alive'; i++) await this.#deps.pings.ask(known)
+    else for (let i = 0; i < 2 && known.status === 'alive'; i++) await this.#deps.pings.pingNow(known)
   }
 
   markLeft(server: KnownServer): void {
@@ -145,7 +147,7 @@ export class WanDiscovery {
     const { isForeign, known, pings } = this.#deps
     const server = known.get(claimed.id)
     if (server?.status === 'alive') return
-    if (server !== undefined) pings.soon(server)
+    if (server !== undefined) pings.pingSoon(server)
     if (isForeign(claimed) && known.of(claimed.datacenter).length > 0)
       this.#outdated.add(claimed.datacenter.toLowerCase())
   }
@@ -156,7 +158,7 @@ export class WanDiscovery {
 
   /** @throws MusterError CLUSTER_WRONG_DATACENTER for a server of another datacenter with the same name as this one */
   #assertNoNameClash(other: ServerInfo): void {
-    if (this.#deps.isForeign(other) || this.#isOwn(other.id)) return
+    if (this.#deps.isForeign(other) || this.#isLocal(other.id)) return
     throw new MusterError(
       'CLUSTER_WRONG_DATACENTER',
       `server '${other.name}' belongs to a different datacenter that is also named '${other.datacenter}'`,
@@ -167,7 +169,7 @@ export class WanDiscovery {
     )
   }
 
-  #isOwn(id: string): boolean {
+  #isLocal(id: string): boolean {
     return id === this.#deps.options.self().id || this.#deps.options.lanServers().some(one => one.id === id)
   }
 
@@ -175,15 +177,15 @@ export class WanDiscovery {
   learnFromSelf(info: ServerInfo): void {
     const { clock, log, self } = this.#deps.options
     if (info.id === self().id || this.#deps.isLeaving() || info.ports.wan <= 0) return
-    if (!this.#deps.isForeign(info) && !this.#isOwn(info.id)) return
-    const news = this.#deps.known.learn(info, 'self', clock.monotonic())
-    if (news === 'refused') log.warn('ignoring a WAN server: too many servers', { server: wanName(info) })
-    if (news === 'new' || news === 'changed') {
-      log.info(news === 'new' ? 'WAN server joined' : 'WAN server recovered or moved', {
+    if (!this.#deps.isForeign(info) && !this.#isLocal(info.id)) return
+    const result = this.#deps.known.learn(info, 'self', clock.monotonic())
+    if (result === 'rejected') log.warn('ignoring a WAN server: too many servers', { server: wanName(info) })
+    if (result === 'new' || result === 'changed') {
+      log.info(result === 'new' ? 'WAN server joined' : 'WAN server recovered or moved', {
         server: wanName(info),
         address: wanAddress(info),
       })
-      this.#deps.directory.keep(info)
+      this.#deps.directory.persist(info)
     }
   }
 
@@ -192,8 +194,8 @@ export class WanDiscovery {
     const now = this.#deps.options.clock.monotonic()
     for (const info of servers) {
       if (info.ports.wan <= 0 || !this.#deps.isForeign(info)) continue
-      const news = this.#deps.known.learn(info, 'other', now)
-      if (news === 'new' || news === 'changed') this.#deps.directory.keep(info)
+      const result = this.#deps.known.learn(info, 'other', now)
+      if (result === 'new' || result === 'changed') this.#deps.directory.persist(info)
     }
   }
 }

@@ -15,7 +15,7 @@ export interface KnownServer {
   /** When the next ping is due. */
   due: number
   /** When it last responded; undefined if it never has. */
-  heard: number | undefined
+  lastContactAt: number | undefined
   coordinate: Coordinate | undefined
 }
 
@@ -24,13 +24,13 @@ export const wanAddress = ({ wanAddress: address, ports }: ServerInfo): string =
 export const wanName = ({ name, datacenter }: ServerInfo): string => `${name}.${datacenter}`
 
 /** The source of an update about a server: the server itself, another server, or the store. */
-export type UpdateSource = 'self' | 'other' | 'store'
+export type WanUpdateSource = 'self' | 'other' | 'store'
 
 /**
  * The effect of an update. `new`: previously unknown. `changed`: a different name or address, or alive again.
  * `rejected`: the list is full.
  */
-export type Learned = 'new' | 'changed' | 'same' | 'refused'
+export type LearnResult = 'new' | 'changed' | 'same' | 'rejected'
 
 /** The servers of all datacenters except this server, by node ID. */
 export class KnownServers {
@@ -54,8 +54,8 @@ export class KnownServers {
   /** Whether a responding server has this one's name. A reinstalled server has a new ID. */
   isReplaced({ id, name, datacenter }: ServerInfo): boolean {
     return this.of(datacenter).some(
-      ({ info, status, heard }) =>
-        info.id !== id && sameName(info.name, name) && status === 'alive' && heard !== undefined,
+      ({ info, status, lastContactAt }) =>
+        info.id !== id && sameName(info.name, name) && status === 'alive' && lastContactAt !== undefined,
     )
   }
 
@@ -64,16 +64,16 @@ export class KnownServers {
    * apply only while it is not alive, so that stale data never moves a live server. Only the server itself can rejoin
    * after leaving.
    */
-  learn(info: ServerInfo, from: UpdateSource, now: number): Learned {
+  learn(info: ServerInfo, from: WanUpdateSource, now: number): LearnResult {
     const known = this.#servers.get(info.id)
     if (known === undefined) return from !== 'self' && this.isReplaced(info) ? 'same' : this.#add(info, now)
     const differs = !sameServer(known.info, info)
     if (from === 'self') {
-      const back = known.status !== 'alive'
+      const isBack = known.status !== 'alive'
       known.info = info
       known.misses = 0
-      if (back) Object.assign(known, { status: 'alive', since: now, due: now })
-      return differs || back ? 'changed' : 'same'
+      if (isBack) Object.assign(known, { status: 'alive', since: now, due: now })
+      return differs || isBack ? 'changed' : 'same'
     }
     if (!differs || known.status === 'alive') return 'same'
     known.info = info
@@ -87,15 +87,15 @@ export class KnownServers {
     server.since = now
   }
 
-  #add(info: ServerInfo, now: number): Learned {
-    if (this.#servers.size >= maxServers) return 'refused'
+  #add(info: ServerInfo, now: number): LearnResult {
+    if (this.#servers.size >= maxServers) return 'rejected'
     this.#servers.set(info.id, {
       info,
       status: 'alive',
       since: now,
       misses: 0,
       due: now,
-      heard: undefined,
+      lastContactAt: undefined,
       coordinate: undefined,
     })
     return 'new'

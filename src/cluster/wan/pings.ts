@@ -12,13 +12,13 @@ import { methods, readPong } from './wan-messages.js'
 export interface PingsDeps {
   readonly self: () => ServerInfo
   readonly known: KnownServers
-  readonly place: CoordinateEstimator
+  readonly estimator: CoordinateEstimator
   readonly client: RpcClient
   readonly token: () => string
   /** Called with the description that a server gives of itself. */
-  readonly heard: (info: ServerInfo) => void
+  readonly onSelfReport: (info: ServerInfo) => void
   /** Called when a server responds that it is leaving. */
-  readonly left: (server: KnownServer) => void
+  readonly onLeft: (server: KnownServer) => void
   readonly clock: Clock
   readonly random: () => number
   readonly log: Logger
@@ -53,19 +53,19 @@ export class Pings {
   }
 
   /** Pings a server immediately. Resolves when the ping succeeds or fails. */
-  ask(server: KnownServer): Promise<void> {
+  pingNow(server: KnownServer): Promise<void> {
     const { id } = server.info
-    const asked =
+    const pending =
       this.#inFlight.get(id)
       ?? this.#ping(server).finally(() => {
         this.#inFlight.delete(id)
       })
-    this.#inFlight.set(id, asked)
-    return asked
+    this.#inFlight.set(id, pending)
+    return pending
   }
 
   /** Pings a server at the next tick, even one that has left. Cheap enough to call for every request. */
-  soon(server: KnownServer): void {
+  pingSoon(server: KnownServer): void {
     this.#requested.add(server)
   }
 
@@ -80,15 +80,15 @@ export class Pings {
     const { clock, known } = this.#deps
     const now = clock.monotonic()
     for (const server of known.all())
-      if (this.#requested.has(server) || (server.status !== 'left' && server.due <= now)) void this.ask(server)
+      if (this.#requested.has(server) || (server.status !== 'left' && server.due <= now)) void this.pingNow(server)
     this.#requested.clear()
   }
 
   async #ping(server: KnownServer): Promise<void> {
-    const { client, clock, heard, known, left, log, place, self, token } = this.#deps
+    const { client, clock, onSelfReport, known, onLeft, log, estimator, self, token } = this.#deps
     const { info } = server
-    const before = clock.monotonic()
-    const warm = server.heard !== undefined && before - server.heard < warmConnectionMs
+    const startedAt = clock.monotonic()
+    const warm = server.lastContactAt !== undefined && startedAt - server.lastContactAt < warmConnectionMs
     try {
       const response = await client.call(
         wanAddress(info),
@@ -97,16 +97,18 @@ export class Pings {
         { timeout: timingMs.timeout, signal: this.#closed.signal, token: token() },
       )
       const now = clock.monotonic()
-      const { self: who, coordinate } = readPong(response)
-      heard(who)
-      if (who.id !== info.id) throw new Error(`the address now belongs to ${wanName(who)}`)
+      const { self: responder, coordinate } = readPong(response)
+      onSelfReport(responder)
+      if (responder.id !== info.id) throw new Error(`the address now belongs to ${wanName(responder)}`)
       server.coordinate = coordinate ?? server.coordinate
-      if (warm && coordinate !== undefined) place.measured(info.id, (now - before) / 1000, coordinate)
-      Object.assign(server, { misses: 0, heard: now, due: now + this.#interval() })
+      if (warm && coordinate !== undefined) estimator.observe(info.id, (now - startedAt) / 1000, coordinate)
+      server.misses = 0
+      server.lastContactAt = now
+      server.due = now + this.#interval()
     } catch (error) {
       if (this.#closed.signal.aborted || server.status === 'left') return
       if (errorCode(error) === 'CLUSTER_LEAVING') {
-        left(server)
+        onLeft(server)
         return
       }
       server.misses++

@@ -1,4 +1,4 @@
-import { ResultFilter } from '../../acl/policy/index.js'
+import { AclFilter } from '../../acl/policy/index.js'
 import {
   readInstances,
   limited,
@@ -16,7 +16,7 @@ import { isUnreachable, type RpcClient, type RpcServer } from '../rpc/index.js'
 import { methods } from './wan-messages.js'
 import type { Routes } from './routes.js'
 
-interface RemoteQueriesDeps {
+interface WanQueriesDeps {
   readonly server: RpcServer
   readonly client: RpcClient
   readonly routes: Routes
@@ -43,22 +43,22 @@ export function remoteQueries({
   clock,
   random,
   log,
-}: RemoteQueriesDeps): RemoteDatacenters {
+}: WanQueriesDeps): RemoteDatacenters {
   server.handle(
     methods.query,
     {
       from: 'servers',
-      needs: { decidedInside: 'results are filtered by the permissions of the caller' },
-      shows: queryResources,
+      requires: { decidedInside: 'results are filtered by the permissions of the caller' },
+      filtersBy: queryResources,
       wan: true,
       bodyLimit: queryLimit,
     },
-    async (body, { who }) => {
+    async (body, { authorize }) => {
       const { query, limit } = fieldsOf(body)
-      const wanted = readServiceQuery(query)
+      const serviceQuery = readServiceQuery(query)
       await catalog.barrier()
-      const aclFilter = ResultFilter.of(await who(), queryResources)
-      const found = aclFilter.of(selectForQuery(catalog, wanted, random), ({ node, service }) =>
+      const aclFilter = AclFilter.of(await authorize(), queryResources)
+      const found = aclFilter.of(selectForQuery(catalog, serviceQuery, random), ({ node, service }) =>
         aclFilter.canReadInstance(node.node, service.name),
       )
       return limited(found, typeof limit === 'number' ? limit : 0)
@@ -82,7 +82,7 @@ export function remoteQueries({
           return undefined
         }
       }
-      const found = await routes.first(datacenter, send, true)
+      const found = await routes.tryServers(datacenter, send, true)
       if (found === undefined && failure !== undefined)
         log.warn('failed to run a prepared query in another datacenter', { datacenter, error: errorMessage(failure) })
       return found

@@ -25,7 +25,7 @@ const monitorMs = 1000
 interface RoutesDeps {
   readonly known: KnownServers
   readonly client: RpcClient
-  readonly pings: Pick<Pings, 'ask' | 'soon'>
+  readonly pings: Pick<Pings, 'pingNow' | 'pingSoon'>
   readonly clock: Clock
   readonly random: () => number
   readonly log: Logger
@@ -49,8 +49,8 @@ export class Routes {
 
   /** Returns a datacenter's servers in order of preference: live ones first, without those that left. */
   servers(datacenter: string): readonly KnownServer[] {
-    const [first] = this.#monitors.get(datacenter.toLowerCase())?.addresses() ?? []
-    const isFirst = ({ info }: KnownServer): number => Number(wanAddress(info) === first)
+    const [preferred] = this.#monitors.get(datacenter.toLowerCase())?.addresses() ?? []
+    const isFirst = ({ info }: KnownServer): number => Number(wanAddress(info) === preferred)
     return this.#ranked(datacenter).toSorted((a, b) => isFirst(b) - isFirst(a))
   }
 
@@ -77,9 +77,9 @@ export class Routes {
       return candidates
     }
     const ranks = this.#ranks(datacenter.toLowerCase(), candidates)
-    const problem = ({ status, misses }: KnownServer): number => (status === 'failed' ? 2 : Math.min(1, misses))
+    const penalty = ({ status, misses }: KnownServer): number => (status === 'failed' ? 2 : Math.min(1, misses))
     const rank = ({ info }: KnownServer): number => ranks.get(info.id) ?? 0
-    return [...candidates].sort((a, b) => problem(a) - problem(b) || rank(a) - rank(b))
+    return [...candidates].sort((a, b) => penalty(a) - penalty(b) || rank(a) - rank(b))
   }
 
   /** See {@link Wan.route}. */
@@ -91,12 +91,12 @@ export class Routes {
       proxy: async (request, response, options) => {
         for (const server of this.#candidates(datacenter)) {
           if (await client.proxy(wanAddress(server.info), request, response, options)) return true
-          void pings.ask(server)
+          void pings.pingNow(server)
         }
         return false
       },
-      ask: (request, signal) =>
-        this.first(datacenter, address => client.ask(address, request, signal), isQuickRead(request)),
+      request: (request, signal) =>
+        this.tryServers(datacenter, address => client.request(address, request, signal), isQuickRead(request)),
     }
   }
 
@@ -105,7 +105,7 @@ export class Routes {
    * server is reachable. With `mayHedge`, a slow server does not delay the next one.
    * @throws any other error from `send`
    */
-  first<Result>(
+  tryServers<Result>(
     datacenter: string,
     send: (address: string) => Promise<Result | undefined>,
     mayHedge: boolean,
@@ -120,7 +120,7 @@ export class Routes {
           server: wanName(server.info),
           error: errorMessage(error),
         })
-        void pings.ask(server)
+        void pings.pingNow(server)
         return undefined
       }
     }
@@ -132,7 +132,7 @@ export class Routes {
     for (const server of this.servers(datacenter).slice(0, maxTries)) {
       if (server.status === 'alive') yield server
       // The request needs this server, so find out soon whether it is back.
-      else this.#deps.pings.soon(server)
+      else this.#deps.pings.pingSoon(server)
     }
   }
 

@@ -12,20 +12,20 @@ import { wanAddress, wanName } from './known-servers.js'
  */
 export const wanAccess = {
   from: 'servers',
-  needs: { decidedInside: 'server information is accepted only from callers with acl or operator write permission' },
-  shows: 'nothing secret',
+  requires: { decidedInside: 'server information is accepted only from callers with acl or operator write permission' },
+  filtersBy: 'nothing secret',
   wan: true,
   bodyLimit: 16 * 1024,
 } as const satisfies RpcRequirements
 
 /** Resolves the caller of an RPC. Returns undefined if its token is unknown in this datacenter. */
 export async function resolveWanCaller({
-  who,
+  authorize,
 }: {
-  readonly who: () => Caller | Promise<Caller>
+  readonly authorize: () => Caller | Promise<Caller>
 }): Promise<Caller | undefined> {
   try {
-    return await who()
+    return await authorize()
   } catch (error) {
     if (error instanceof MusterError) return undefined
     throw error
@@ -41,14 +41,14 @@ export const isTrusted = (caller: Caller | undefined): boolean =>
   && (caller.unrestricted || caller.authorizer.allows('acl', 'write') || caller.authorizer.allows('operator', 'write'))
 
 export class UntrustedServerLog {
-  readonly #repeats: DeduplicatingLog
+  readonly #log: DeduplicatingLog
 
   constructor(log: Logger, clock: Clock) {
-    this.#repeats = new DeduplicatingLog(log, clock)
+    this.#log = new DeduplicatingLog(log, clock)
   }
 
-  tell(info: ServerInfo): void {
-    this.#repeats.tell('warn', 'ignoring an untrusted server from another datacenter', wanName(info), {
+  warn(info: ServerInfo): void {
+    this.#log.log('warn', 'ignoring an untrusted server from another datacenter', wanName(info), {
       server: wanName(info),
       address: wanAddress(info),
       hint: 'its replication or agent token needs acl = "write" here; or join it from here: muster join -wan',

@@ -13,7 +13,7 @@ import type { Member, MemberStatus, ServerInfo } from '../types.js'
 export interface WanDirectory {
   servers(): readonly ServerInfo[]
   /** Calls `listener` after each change, until closed. */
-  follow(on: () => void): { close(): void }
+  watch(listener: () => void): { close(): void }
   put(server: ServerInfo): Promise<void>
   /** Renews an unchanged record: records that are not renewed expire. */
   renew(server: ServerInfo): Promise<void>
@@ -44,7 +44,7 @@ export interface WanOptions {
    * Called when `retry_join_wan` runs out of attempts, so that the agent can exit as Consul does. If omitted, the
    * failure is only logged.
    */
-  readonly gaveUp?: (error: MusterError) => void
+  readonly onJoinExhausted?: (error: MusterError) => void
   /** How long servers that failed or left stay listed (`reconnect_timeout_wan`). */
   readonly reconnectTimeout: Duration
   /** Resolves a host name. Defaults to the system resolver. */
@@ -66,7 +66,7 @@ export interface Wan {
   /** All datacenters: this one first, then by distance. */
   datacenters(): readonly string[]
   coordinates(): readonly DatacenterCoordinates[]
-  readonly own: Coordinate
+  readonly localCoordinate: Coordinate
   /**
    * Resolves to the number of addresses (`host[:port]`) that responded. If none did, rejects with CLUSTER_JOIN_FAILED,
    * listing each failure.

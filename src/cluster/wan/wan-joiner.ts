@@ -7,10 +7,10 @@ import type { WanOptions } from './types.js'
 interface WanJoinerDeps {
   readonly options: Pick<
     WanOptions,
-    'self' | 'resolve' | 'startJoin' | 'retryJoin' | 'autoJoin' | 'retryInterval' | 'retryMax' | 'gaveUp'
+    'self' | 'resolve' | 'startJoin' | 'retryJoin' | 'autoJoin' | 'retryInterval' | 'retryMax' | 'onJoinExhausted'
   >
   /** Performs a handshake with one address. Rejects if no joinable server responds there. */
-  readonly greet: (address: string) => Promise<void>
+  readonly handshake: (address: string) => Promise<void>
   readonly clock: Clock
   readonly log: Logger
 }
@@ -49,7 +49,7 @@ export class WanJoiner {
   /** Tries `retry_join_wan` once more, since its addresses may now lead to other servers. */
   rejoin(): void {
     const { log, options } = this.#deps
-    this.lookUpAgain()
+    this.repeatAutoJoin()
     if (options.retryJoin.length === 0) return
     this.join(options.retryJoin).catch((error: unknown) => {
       log.debug('failed to rejoin other datacenters', { error: errorMessage(error) })
@@ -57,7 +57,7 @@ export class WanJoiner {
   }
 
   /** Repeats the lookups of `retry_join_wan`, if there are any and they are due. */
-  lookUpAgain(): void {
+  repeatAutoJoin(): void {
     this.#deps.options.autoJoin?.rejoin(addresses => this.join(addresses))
   }
 
@@ -69,11 +69,11 @@ export class WanJoiner {
   /** See {@link Wan.join}. */
   join(addresses: readonly string[]): Promise<number> {
     const {
-      greet,
+      handshake,
       options: { self, resolve },
     } = this.#deps
     // As on the LAN, the default port is this server's own.
-    return joinAddresses(addresses, { port: self().ports.wan, greet, ...(resolve !== undefined && { resolve }) })
+    return joinAddresses(addresses, { port: self().ports.wan, handshake, ...(resolve !== undefined && { resolve }) })
   }
 
   async #retry(attempt: number): Promise<void> {
@@ -91,7 +91,7 @@ export class WanJoiner {
         this.#giveUp(error, attempt)
         return
       }
-      this.#failures.tell('warn', 'failed to join other datacenters', errorMessage(error), {
+      this.#failures.log('warn', 'failed to join other datacenters', errorMessage(error), {
         attempt,
         again: retryInterval / 1000,
         error: errorMessage(error),
@@ -105,10 +105,10 @@ export class WanJoiner {
   #giveUp(cause: unknown, attempts: number): void {
     const {
       log,
-      options: { gaveUp, retryJoin, autoJoin },
+      options: { onJoinExhausted, retryJoin, autoJoin },
     } = this.#deps
     log.error('giving up on retry_join_wan: no address responded', { attempts, error: errorMessage(cause) })
-    gaveUp?.(
+    onJoinExhausted?.(
       new MusterError('CLUSTER_JOIN_EXHAUSTED', 'agent: max join WAN retry exhausted, exiting', {
         hint: `none of ${joinTargets(retryJoin, autoJoin)} answered in ${attempts} attempts; the last failure: ${errorMessage(cause)}`,
         cause,

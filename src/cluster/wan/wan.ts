@@ -22,7 +22,7 @@ import type { Wan, WanOptions } from './types.js'
  * In milliseconds. `exchange`: interval for exchanging server lists with each datacenter. `maintain`: maintenance
  * interval. `leave`: timeout for leave notifications.
  */
-const timingMs = { compare: 30_000, look: 1000, leave: 2000 }
+const timingMs = { exchange: 30_000, maintain: 1000, leave: 2000 }
 
 /** Creates a server's WAN node. It handles RPCs immediately but sends none before {@link Wan.start}. */
 export const createWan = (options: WanOptions): Wan => new WanNode(options)
@@ -30,22 +30,22 @@ export const createWan = (options: WanOptions): Wan => new WanNode(options)
 class WanNode implements Wan {
   readonly #options: WanOptions
   readonly #known = new KnownServers()
-  readonly #localCoordinate: CoordinateEstimator
+  readonly #estimator: CoordinateEstimator
   readonly #pings: Pings
   readonly #directory: DirectorySync
   readonly #discovery: WanDiscovery
-  readonly #joining: WanJoiner
+  readonly #joiner: WanJoiner
   readonly #routes: Routes
   readonly remote: Wan['remote']
   #timer: Timer | undefined
-  #compared = -Infinity
+  #exchangedAt = -Infinity
   #leaving = false
 
   constructor(options: WanOptions) {
     const { catalog, client, clock, directory, log, random, reconnectTimeout, server } = options
     const known = this.#known
     this.#options = options
-    this.#localCoordinate = new CoordinateEstimator(random)
+    this.#estimator = new CoordinateEstimator(random)
     this.#pings = this.#createPings()
     this.#directory = new DirectorySync({
       directory,
@@ -63,14 +63,14 @@ class WanNode implements Wan {
       directory: this.#directory,
       pings: this.#pings,
       rejoin: () => {
-        this.#joining.rejoin()
+        this.#joiner.rejoin()
       },
       token: () => this.#token,
-      coordinate: () => this.own,
+      coordinate: () => this.localCoordinate,
       isForeign: info => this.#isForeign(info),
       isLeaving: () => this.#leaving,
     })
-    this.#joining = new WanJoiner({ options, clock, log, greet: address => this.#discovery.handshake(address) })
+    this.#joiner = new WanJoiner({ options, clock, log, handshake: address => this.#discovery.handshake(address) })
     this.#routes = new Routes({
       known,
       client,
@@ -96,16 +96,16 @@ class WanNode implements Wan {
     return new Pings({
       self,
       known: this.#known,
-      place: this.#localCoordinate,
+      estimator: this.#estimator,
       client,
       token: () => this.#token,
       clock,
       random,
       log,
-      heard: info => {
+      onSelfReport: info => {
         this.#discovery.learnFromSelf(info)
       },
-      left: one => {
+      onLeft: one => {
         this.#discovery.markLeft(one)
       },
     })
@@ -115,8 +115,8 @@ class WanNode implements Wan {
     return this.#options.token?.() ?? ''
   }
 
-  get own(): Coordinate {
-    return this.#localCoordinate.coordinate
+  get localCoordinate(): Coordinate {
+    return this.#estimator.coordinate
   }
 
   start(): void {
@@ -124,8 +124,8 @@ class WanNode implements Wan {
     this.#directory.start()
     this.#maintain()
     this.#pings.start()
-    this.#joining.start()
-    this.#watch()
+    this.#joiner.start()
+    this.#scheduleMaintenance()
   }
 
   members(): readonly Member[] {
@@ -155,7 +155,7 @@ class WanNode implements Wan {
     return this.datacenters().map(datacenter => ({
       datacenter,
       servers: [
-        ...(sameName(datacenter, self.datacenter) ? [{ node: self.name, coordinate: this.own }] : []),
+        ...(sameName(datacenter, self.datacenter) ? [{ node: self.name, coordinate: this.localCoordinate }] : []),
         ...this.#known
           .of(datacenter)
           .flatMap(({ info, status, coordinate }) =>
@@ -173,7 +173,7 @@ class WanNode implements Wan {
         { hint: 'set ports.serf_wan to a port, 8302 by default, and restart' },
       )
     }
-    return this.#joining.join(addresses)
+    return this.#joiner.join(addresses)
   }
 
   route(datacenter: string): RequestRoute | undefined {
@@ -196,7 +196,7 @@ class WanNode implements Wan {
 
   async leave(): Promise<void> {
     this.#leaving = true
-    this.#joining.close()
+    this.#joiner.close()
     this.#timer?.cancel()
     await this.#pings.close()
     const { client, log, self } = this.#options
@@ -224,7 +224,7 @@ class WanNode implements Wan {
   }
 
   close(): void {
-    this.#joining.close()
+    this.#joiner.close()
     this.#directory.close()
     this.#routes.close()
     this.#timer?.cancel()
@@ -237,25 +237,25 @@ class WanNode implements Wan {
 
   async #confirm(server: KnownServer): Promise<boolean> {
     const before = this.#options.clock.monotonic()
-    await this.#pings.ask(server)
-    return server.heard !== undefined && server.heard >= before
+    await this.#pings.pingNow(server)
+    return server.lastContactAt !== undefined && server.lastContactAt >= before
   }
 
   /** Returns the median round-trip time to a datacenter's servers, using estimates for those not yet measured. */
   #distance(datacenter: string): number {
-    const ways = this.#known.of(datacenter).flatMap(({ info, coordinate }) => {
-      const way =
-        this.#localCoordinate.roundTripTo(info.id)
-        ?? (coordinate === undefined ? undefined : roundTrip(this.own, coordinate))
-      return way === undefined ? [] : [way]
+    const roundTrips = this.#known.of(datacenter).flatMap(({ info, coordinate }) => {
+      const seconds =
+        this.#estimator.roundTripTo(info.id)
+        ?? (coordinate === undefined ? undefined : roundTrip(this.localCoordinate, coordinate))
+      return seconds === undefined ? [] : [seconds]
     })
-    return ways.length === 0 ? Number.POSITIVE_INFINITY : median(ways)
+    return roundTrips.length === 0 ? Number.POSITIVE_INFINITY : median(roundTrips)
   }
 
-  #watch(): void {
-    this.#timer = this.#options.clock.after(timingMs.look, () => {
+  #scheduleMaintenance(): void {
+    this.#timer = this.#options.clock.after(timingMs.maintain, () => {
       this.#maintain()
-      this.#watch()
+      this.#scheduleMaintenance()
     })
   }
 
@@ -273,7 +273,7 @@ class WanNode implements Wan {
     )
     // Only this datacenter announces its own servers, so announce a new one immediately.
     for (const { status: _status, ...info } of own.values())
-      if (this.#known.learn(info, 'other', now) === 'new') this.#compared = -Infinity
+      if (this.#known.learn(info, 'other', now) === 'new') this.#exchangedAt = -Infinity
     for (const known of this.#known.all()) {
       if (
         !this.#isForeign(known.info)
@@ -283,16 +283,16 @@ class WanNode implements Wan {
         this.#forget(known)
     }
     this.#directory.renew()
-    const isDue = now - this.#compared >= timingMs.compare
-    if (isDue) this.#compared = now
+    const isDue = now - this.#exchangedAt >= timingMs.exchange
+    if (isDue) this.#exchangedAt = now
     this.#discovery.exchange(isDue ? this.datacenters().slice(1) : [])
     // A lookup may have found only the servers of this datacenter.
-    if (isDue && this.datacenters().length === 1) this.#joining.lookUpAgain()
+    if (isDue && this.datacenters().length === 1) this.#joiner.repeatAutoJoin()
   }
 
   #forget(known: KnownServer): void {
     this.#known.forget(known.info.id)
-    this.#localCoordinate.forget(known.info.id)
+    this.#estimator.forget(known.info.id)
     this.#directory.drop(known.info)
   }
 }

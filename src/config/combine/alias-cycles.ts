@@ -9,25 +9,24 @@ export const aliasTarget = ({ kind }: CheckDefinition): string | undefined =>
 /** Returns a warning for each cycle of alias checks in the config files, positioned at its first service. */
 export function aliasCycleWarnings({ services, checks }: DeclaredEntries): readonly Diagnostic[] {
   const targets = new Map<string, string[]>()
-  const note = (check: CheckDefinition): void => {
+  const addEdge = (check: CheckDefinition): void => {
     const target = aliasTarget(check)
     if (target === undefined || check.serviceId === '') return
     addTo(targets, check.serviceId, target)
   }
-  for (const { definition } of services.values()) for (const check of definition.checks) note(check)
-  for (const { definition } of checks.values()) note(definition)
+  for (const { definition } of services.values()) for (const check of definition.checks) addEdge(check)
+  for (const { definition } of checks.values()) addEdge(definition)
   if (targets.size === 0) return []
-  return aliasCycles(targets).map(circle => cycleWarning(circle, services.get(circle[0] ?? '')?.origin))
+  return aliasCycles(targets).map(cycle => cycleWarning(cycle, services.get(cycle[0] ?? '')?.origin))
 }
 
-const cycleWarning = (circle: readonly string[], at: Origin | undefined): Diagnostic => ({
+const cycleWarning = (cycle: readonly string[], at: Origin | undefined): Diagnostic => ({
   severity: 'warning',
   code: 'alias-circle',
   ...(at === undefined ? {} : { at }),
-  message: cycleMessage(circle),
+  message: cycleMessage(cycle),
   hint: 'give one of them a check that tests something',
 })
 
 /** The message for a cycle, shared by config files and the API. */
-export const cycleMessage = (circle: readonly string[]): string =>
-  `the alias checks form a cycle: ${formatCycle(circle)}`
+export const cycleMessage = (cycle: readonly string[]): string => `the alias checks form a cycle: ${formatCycle(cycle)}`

@@ -15,7 +15,7 @@ import type {
 export type ClaimKind = 'service' | 'check' | 'template'
 
 /** External context for validating declarations. */
-export interface Rules {
+export interface CombineRules {
   readonly scriptsAllowed: boolean
   /**
    * Only some of the files are given. Unknown services and disabled scripts are then warnings, since other files may
@@ -23,7 +23,7 @@ export interface Rules {
    */
   readonly partial?: boolean
   /** IDs of services that exist without being declared in a file. */
-  readonly known: () => ReadonlySet<string>
+  readonly externalServiceIds: () => ReadonlySet<string>
   /** Returns which of two files declared an ID first, if known. */
   readonly owner: (kind: ClaimKind, id: string, files: readonly [string, string]) => string | undefined
 }
@@ -38,7 +38,7 @@ export interface CombineProblem {
 /** All declarations, by ID. */
 export interface Combined {
   readonly declared: DeclaredEntries
-  readonly faults: readonly CombineProblem[]
+  readonly problems: readonly CombineProblem[]
   /** Returns the file that declares a check, including checks inside services. */
   readonly checkFile: (id: string) => string | undefined
 }
@@ -47,13 +47,13 @@ export interface Combined {
  * Combines the declarations of all files. For a duplicate ID only the owner's entry is used, and checks of unknown
  * services are dropped. Disallowed scripts are reported but left for the caller to handle.
  */
-export function combine(contributions: readonly Contribution[], rules: Rules): Combined {
+export function combine(contributions: readonly Contribution[], rules: CombineRules): Combined {
   const combiner = new Combiner(rules)
   for (const contribution of contributions) combiner.addServices(contribution)
   for (const contribution of contributions) combiner.addChecks(contribution)
   const { services, checks, watches, templates, checkClaims } = combiner
-  const faults = combiner.faults()
-  return { declared: { services, checks, watches, templates }, faults, checkFile: fileOf(checkClaims) }
+  const problems = combiner.problems()
+  return { declared: { services, checks, watches, templates }, problems, checkFile: fileOf(checkClaims) }
 }
 
 /** The closure retains only names, because it outlives the file contents. */
@@ -70,8 +70,8 @@ const maxComparisons = 20_000
 interface ProblemsOfKind {
   readonly contribution: Contribution
   readonly kind: CombineProblem['kind']
-  readonly written: CombineProblem[]
-  hidden: number
+  readonly reported: CombineProblem[]
+  omitted: number
 }
 
 class Combiner {
@@ -84,9 +84,9 @@ class Combiner {
   readonly #templateClaims = new Map<string, Claim>()
   readonly checkClaims = new Map<string, Claim>()
   readonly #serviceClaims = new Map<string, Claim>()
-  readonly #rules: Rules
+  readonly #rules: CombineRules
 
-  constructor(rules: Rules) {
+  constructor(rules: CombineRules) {
     this.#rules = rules
   }
 
@@ -107,7 +107,7 @@ class Combiner {
   addChecks(contribution: Contribution): void {
     for (const { declared, claim } of contribution.checks) {
       const { serviceId } = declared.definition
-      if (serviceId !== '' && !this.services.has(serviceId) && !this.#rules.known().has(serviceId)) {
+      if (serviceId !== '' && !this.services.has(serviceId) && !this.#rules.externalServiceIds().has(serviceId)) {
         this.#report(claim, 'unknown-service', () =>
           this.#downgradeIfPartial(unknownService(claim, serviceId, this.#suggestible())),
         )
@@ -119,16 +119,16 @@ class Combiner {
   }
 
   /** Returns the problems up to each file's display limit, plus a count of the rest for each kind. */
-  faults(): readonly CombineProblem[] {
+  problems(): readonly CombineProblem[] {
     return [...this.#problems.values()]
       .flat()
-      .flatMap(({ contribution, kind, written, hidden }) => [
-        ...written,
+      .flatMap(({ contribution, kind, reported, omitted }) => [
+        ...reported,
         ...omittedSummary(
           contribution.file,
-          written[0]?.diagnostic.severity === 'warning'
-            ? { errors: 0, warnings: hidden }
-            : { errors: hidden, warnings: 0 },
+          reported[0]?.diagnostic.severity === 'warning'
+            ? { errors: 0, warnings: omitted }
+            : { errors: omitted, warnings: 0 },
         ).map(diagnostic => ({ contribution, kind, diagnostic })),
       ])
   }
@@ -138,15 +138,15 @@ class Combiner {
     const ofFile = this.#problems.get(contribution) ?? []
     if (ofFile.length === 0) this.#problems.set(contribution, ofFile)
     let ofKind = ofFile.find(known => known.kind === kind)
-    if (ofKind === undefined) ofFile.push((ofKind = { contribution, kind, written: [], hidden: 0 }))
-    if (ofKind.written.length < maxShown) ofKind.written.push({ contribution, kind, diagnostic: describe() })
-    else ofKind.hidden++
+    if (ofKind === undefined) ofFile.push((ofKind = { contribution, kind, reported: [], omitted: 0 }))
+    if (ofKind.reported.length < maxShown) ofKind.reported.push({ contribution, kind, diagnostic: describe() })
+    else ofKind.omitted++
   }
 
   /** Returns all service IDs, or undefined once the comparison limit is reached. */
   #suggestible(): readonly string[] | undefined {
-    this.#compared += this.services.size + this.#rules.known().size
-    return this.#compared <= maxComparisons ? [...this.services.keys(), ...this.#rules.known()] : undefined
+    this.#compared += this.services.size + this.#rules.externalServiceIds().size
+    return this.#compared <= maxComparisons ? [...this.services.keys(), ...this.#rules.externalServiceIds()] : undefined
   }
 
   /** Returns false if the ID belongs to an earlier entry. */
@@ -157,8 +157,8 @@ class Combiner {
       claims.set(id, claim)
       return true
     }
-    if (claim.held === true) return false
-    if (before.held === true) {
+    if (claim.isRetained === true) return false
+    if (before.isRetained === true) {
       claims.set(id, claim)
       return true
     }
@@ -169,8 +169,8 @@ class Combiner {
     }
     const owner = this.#rules.owner(kind, id, [before.contribution.file, claim.contribution.file])
     const claimWins = owner === claim.contribution.file && owner !== before.contribution.file
-    const [fault, winner] = claimWins ? [before, claim] : [claim, before]
-    this.#report(fault, 'duplicate', () => duplicate(kind, fault, winner))
+    const [loser, winner] = claimWins ? [before, claim] : [claim, before]
+    this.#report(loser, 'duplicate', () => duplicate(kind, loser, winner))
     if (claimWins) claims.set(id, claim)
     return claimWins
   }
@@ -191,23 +191,23 @@ function scriptsDisabled({ contribution: { content }, path }: Claim): Diagnostic
   return {
     severity: 'error',
     code: 'scripts-disabled',
-    at: content.place(at),
+    at: content.locate(at),
     key: content.name(at),
     message: `Scripts are disabled on this agent; to enable, configure 'enable_script_checks' or 'enable_local_script_checks' to true`,
     hint: 'add "enable_local_script_checks": true to a configuration file, or give the flag',
   }
 }
 
-function duplicate(kind: ClaimKind, fault: Claim, owner: Claim): Diagnostic {
-  const at = fault.contribution.content.place(fault.path)
-  const other = owner.contribution.content.place(owner.path)
+function duplicate(kind: ClaimKind, loser: Claim, owner: Claim): Diagnostic {
+  const at = loser.contribution.content.locate(loser.path)
+  const other = owner.contribution.content.locate(owner.path)
   return {
     severity: 'error',
     code: 'duplicate-id',
     at,
     other,
-    key: fault.contribution.content.name(fault.path),
-    message: `the ${kind} ${kind === 'template' ? 'destination' : 'id'} ${quote(fault.id)} is declared twice: at ${other.file}:${other.line}:${other.column} and at ${at.file}:${at.line}:${at.column}`,
+    key: loser.contribution.content.name(loser.path),
+    message: `the ${kind} ${kind === 'template' ? 'destination' : 'id'} ${quote(loser.id)} is declared twice: at ${other.file}:${other.line}:${other.column} and at ${at.file}:${at.line}:${at.column}`,
     hint:
       kind === 'service'
         ? 'give one of them another "id"; both may keep their "name"'
@@ -229,7 +229,7 @@ function unknownService({ contribution, path }: Claim, id: string, known: readon
   return {
     severity: 'error',
     code: 'unknown-service',
-    at: contribution.content.place(at),
+    at: contribution.content.locate(at),
     key: contribution.content.name(at),
     message: `ServiceID ${quote(id)} does not exist`,
     hint: known === undefined ? 'name a service that is declared' : knownServices(id, known),

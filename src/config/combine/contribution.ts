@@ -1,6 +1,6 @@
 import { startsProgram } from '../../checks/schema/index.js'
-import type { Content } from '../read/content.js'
-import type { Entries } from '../complete/entries.js'
+import type { ConfigContent } from '../read/content.js'
+import type { FileEntries } from '../complete/entries.js'
 import type { Path } from '../read/keys.js'
 import type { DeclaredCheck, DeclaredService, DeclaredTemplate } from '../types.js'
 import { allChecks } from '../complete/index.js'
@@ -15,15 +15,15 @@ export interface Claim {
   /** Whether the check runs a local executable. */
   readonly script: boolean
   /** The file has dropped this ID and it is only retained briefly, so any other claim wins immediately. */
-  readonly held?: boolean
+  readonly isRetained?: boolean
 }
 
 /** The declarations of one version of a file. Cached until the file changes. */
 export interface Contribution {
   readonly file: string
-  readonly content: Content
+  readonly content: ConfigContent
   /** Everything that has no ID. */
-  readonly entries: Pick<Entries, 'ok' | 'watches' | 'diagnostics'>
+  readonly entries: Pick<FileEntries, 'ok' | 'watches' | 'diagnostics'>
   readonly services: readonly {
     readonly declared: DeclaredService
     readonly claim: Claim
@@ -35,13 +35,13 @@ export interface Contribution {
 }
 
 /** Lists the IDs that a file's declarations claim. */
-export function contributionOf(file: string, content: Content, entries: Entries): Contribution {
+export function contributionOf(file: string, content: ConfigContent, entries: FileEntries): Contribution {
   const { ok, watches, diagnostics } = entries
-  const quiet = ok && watches.length === 0 && diagnostics.length === 0
+  const isEmpty = ok && watches.length === 0 && diagnostics.length === 0
   const contribution: { -readonly [Key in keyof Contribution]: Contribution[Key] } = {
     file,
     content,
-    entries: quiet ? noEntries : { ok, watches, diagnostics },
+    entries: isEmpty ? noEntries : { ok, watches, diagnostics },
     services: nothing,
     checks: nothing,
     templates: nothing,
@@ -49,7 +49,7 @@ export function contributionOf(file: string, content: Content, entries: Entries)
   // `map` instead of `push`: growing arrays reserve spare capacity, which adds up over thousands of files.
   if (entries.services.length > 0) {
     contribution.services = entries.services.map(({ declared, path }) => {
-      const { id, checks: own, tagChecks } = declared.definition
+      const { id, checks: serviceChecks, tagChecks } = declared.definition
       const tagPath = (at: number): Path => path.concat('tags_from_checks', tagChecks?.[at]?.tag ?? '')
       return {
         declared,
@@ -57,7 +57,7 @@ export function contributionOf(file: string, content: Content, entries: Entries)
         checks: allChecks(declared.definition).map((check, i) => ({
           contribution,
           id: check.id,
-          path: i < own.length ? checkPath(content, path, i) : tagPath(i - own.length),
+          path: i < serviceChecks.length ? checkPath(content, path, i) : tagPath(i - serviceChecks.length),
           serviceId: id,
           script: startsProgram(check.kind.type),
         })),
@@ -83,7 +83,7 @@ const nothing: readonly never[] = Object.freeze([])
 const noEntries: Contribution['entries'] = Object.freeze({ ok: true, watches: nothing, diagnostics: nothing })
 
 /** Returns the path of a service's check. Entries of `checks` come before `check`. */
-function checkPath(content: Content, service: Path, index: number): Path {
+function checkPath(content: ConfigContent, service: Path, index: number): Path {
   let value: unknown = content.written
   for (const step of service) value = (value as Readonly<Record<string | number, unknown>>)[step]
   const list = (value as { readonly checks?: readonly unknown[] }).checks ?? []

@@ -5,10 +5,10 @@ import { dotted, nodeAt, type Path } from '../read/keys.js'
 import type { Diagnostic, Origin } from '../types.js'
 
 /** One source of settings, with a function that locates a key in it. */
-export interface Source {
+export interface SettingsSource {
   readonly value: Readonly<Record<string, unknown>>
   /** Undefined for the command line and for defaults. */
-  readonly place?: (path: Path, what?: 'key' | 'value') => Origin
+  readonly locate?: (path: Path, pointsAt?: 'key' | 'value') => Origin
 }
 
 export interface Merged {
@@ -17,42 +17,42 @@ export interface Merged {
    * Returns the position of the winning value for a dotted key, such as `recursors[1]` or `acl.declared.roles[1].name`.
    * Undefined if it did not come from a file.
    */
-  origin(key: string, what?: 'key' | 'value'): Origin | undefined
+  origin(key: string, pointsAt?: 'key' | 'value'): Origin | undefined
   /** Warnings for scalar values on which two files conflict. */
-  readonly disagreements: readonly Diagnostic[]
+  readonly conflicts: readonly Diagnostic[]
 }
 
-interface Setter {
-  readonly source: Source
+interface Assignment {
+  readonly source: SettingsSource
   readonly path: Path
 }
 interface State {
-  readonly setters: Map<string, Setter>
-  readonly disagreements: Diagnostic[]
+  readonly assignments: Map<string, Assignment>
+  readonly conflicts: Diagnostic[]
 }
 
 /**
  * Merges sources in order, with later ones taking precedence: scalars replace, lists are concatenated, and objects and
  * maps are merged by key.
  */
-export function merge(sources: readonly Source[]): Merged {
-  const state: State = { setters: new Map(), disagreements: [] }
+export function merge(sources: readonly SettingsSource[]): Merged {
+  const state: State = { assignments: new Map(), conflicts: [] }
   const value: Record<string, unknown> = {}
   for (const source of sources) mergeObject(value, source.value, [], source, state)
   return {
     value,
-    disagreements: state.disagreements,
-    origin: (key, what) => {
-      const setter = state.setters.get(key) ?? insideElement(key, state)
-      return setter?.source.place?.(setter.path, what)
+    conflicts: state.conflicts,
+    origin: (key, pointsAt) => {
+      const assignment = state.assignments.get(key) ?? insideElement(key, state)
+      return assignment?.source.locate?.(assignment.path, pointsAt)
     },
   }
 }
 
 /** A value inside a list element has the same source as the element. */
-function insideElement(key: string, { setters }: State): Setter | undefined {
+function insideElement(key: string, { assignments }: State): Assignment | undefined {
   const end = key.indexOf(']') + 1
-  const element = setters.get(key.slice(0, end))
+  const element = assignments.get(key.slice(0, end))
   if (element === undefined) return undefined
   const steps = [...key.slice(end).matchAll(/\.([^.[]+)|\[(\d+)\]/g)]
   const inside = steps.map(([, name, index]) => name ?? Number(index))
@@ -63,7 +63,7 @@ function mergeObject(
   into: Record<string, unknown>,
   from: Readonly<Record<string, unknown>>,
   path: Path,
-  source: Source,
+  source: SettingsSource,
   state: State,
 ): void {
   for (const [key, value] of Object.entries(from)) {
@@ -72,29 +72,29 @@ function mergeObject(
     if (isObject(value)) {
       const target: Record<string, unknown> = isObject(before) ? before : {}
       into[key] = target
-      if (before === undefined) state.setters.set(dotted(here), { source, path: here })
+      if (before === undefined) state.assignments.set(dotted(here), { source, path: here })
       mergeObject(target, value, here, source, state)
     } else if (Array.isArray(value)) {
       // The list belongs to the merge, so it can grow in place instead of being copied for each file.
       const list = Array.isArray(before) ? (before as unknown[]) : []
-      value.forEach((_, i) => state.setters.set(dotted([...here, list.length + i]), { source, path: [...here, i] }))
+      value.forEach((_, i) => state.assignments.set(dotted([...here, list.length + i]), { source, path: [...here, i] }))
       for (const element of value as unknown[]) list.push(element)
       into[key] = list
-      state.setters.set(dotted(here), { source, path: here })
+      state.assignments.set(dotted(here), { source, path: here })
     } else {
       if (before !== undefined && !isDeepStrictEqual(before, value)) reportConflict(here, before, value, source, state)
       into[key] = value
-      state.setters.set(dotted(here), { source, path: here })
+      state.assignments.set(dotted(here), { source, path: here })
     }
   }
 }
 
 /** Only files can conflict, since flags are meant to override. Keys that have no effect are not compared. */
-function reportConflict(path: Path, before: unknown, value: unknown, source: Source, state: State): void {
+function reportConflict(path: Path, before: unknown, value: unknown, source: SettingsSource, state: State): void {
   const key = dotted(path)
-  const loser = state.setters.get(key)
-  const other = loser?.source.place?.(loser.path)
-  const at = source.place?.(path)
+  const loser = state.assignments.get(key)
+  const other = loser?.source.locate?.(loser.path)
+  const at = source.locate?.(path)
   if (
     other === undefined
     || at === undefined
@@ -102,15 +102,15 @@ function reportConflict(path: Path, before: unknown, value: unknown, source: Sou
     || path.some((_, i) => nodeAt(path.slice(0, i + 1))?.noEffect !== undefined)
   )
     return
-  state.disagreements.push({
+  state.conflicts.push({
     severity: 'warning',
     code: 'conflicting-setting',
     at,
     other,
     key,
-    message: `${quote(key)} is ${shown(key, value)} here and ${shown(key, before)} at ${other.file}:${other.line}:${other.column}; the later file, ${at.file}, wins`,
+    message: `${quote(key)} is ${formatValue(key, value)} here and ${formatValue(key, before)} at ${other.file}:${other.line}:${other.column}; the later file, ${at.file}, wins`,
     hint: 'keep one of them',
   })
 }
 
-const shown = (key: string, value: unknown): string => (isSecret(key) ? 'hidden' : JSON.stringify(value))
+const formatValue = (key: string, value: unknown): string => (isSecret(key) ? 'hidden' : JSON.stringify(value))

@@ -82,24 +82,24 @@ export function recombine(
 ): Combined | undefined {
   if (
     before?.contributions.length !== contributions.length
-    || before.faults.length > 0
+    || before.problems.length > 0
     || before.scriptsAllowed !== scriptsAllowed
   )
     return undefined
-  if (dependsOnOthers(before.declared)) return undefined
+  if (usesExternalService(before.declared)) return undefined
   const changed: Contribution[] = []
   for (let i = 0; i < contributions.length; i++) {
-    const now = contributions[i]
+    const current = contributions[i]
     const old = before.contributions[i]
-    if (now === old) continue
-    if (now === undefined || old === undefined || changed.length === maxChanged || !claimTheSame(old, now))
+    if (current === old) continue
+    if (current === undefined || old === undefined || changed.length === maxChanged || !claimsSameIds(old, current))
       return undefined
-    changed.push(now)
+    changed.push(current)
   }
   const services = new Map<string, DeclaredService>()
   for (const contribution of changed)
     for (const { declared, claim } of contribution.services) services.set(claim.id, declared)
-  const { declared, faults, checkFile } = before
+  const { declared, problems, checkFile } = before
   return {
     declared: {
       services: ReplacedMap.of(declared.services, services),
@@ -107,13 +107,13 @@ export function recombine(
       watches: declared.watches,
       templates: declared.templates,
     },
-    faults,
+    problems,
     checkFile,
   }
 }
 
 /** Whether any check belongs to a service that no file declares. Such a service may have been removed since. */
-function dependsOnOthers({ services, checks }: DeclaredEntries): boolean {
+function usesExternalService({ services, checks }: DeclaredEntries): boolean {
   for (const {
     definition: { serviceId },
   } of checks.values())
@@ -125,15 +125,15 @@ function dependsOnOthers({ services, checks }: DeclaredEntries): boolean {
  * Whether two versions of a file claim the same IDs in the same order, and neither has watches, templates, top-level
  * checks or scripts, which need further validation.
  */
-function claimTheSame(a: Contribution, b: Contribution): boolean {
+function claimsSameIds(a: Contribution, b: Contribution): boolean {
   if (a.file !== b.file || a.entries.watches.length + b.entries.watches.length > 0) return false
   if (a.templates.length + b.templates.length > 0) return false
   if (a.checks.length + b.checks.length > 0 || a.services.length !== b.services.length) return false
   return a.services.every((service, i) => {
     const other = b.services[i]
     return (
-      service.claim.held !== true
-      && other?.claim.held !== true
+      service.claim.isRetained !== true
+      && other?.claim.isRetained !== true
       && service.claim.id === other?.claim.id
       && service.checks.length === other.checks.length
       && service.checks.every(

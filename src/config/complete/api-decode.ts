@@ -18,21 +18,21 @@ export type FieldType =
   | 'free'
   | 'list'
   | 'any'
-  | { readonly object: Fields }
-  | { readonly list: Fields }
-  | { readonly map: Fields }
+  | { readonly object: RequestFields }
+  | { readonly list: RequestFields }
+  | { readonly map: RequestFields }
 
 /** `to` is the field's key in the config file form; '' if it is accepted and ignored. */
-export interface Field {
+export interface RequestField {
   readonly to: string
   readonly type: FieldType
 }
 
 /** Keyed in lowercase, because keys in HTTP bodies are case-insensitive. */
-export type Fields = ReadonlyMap<string, Field>
+export type RequestFields = ReadonlyMap<string, RequestField>
 
 /** Builds a field table. Each row has the space-separated spellings of a key, its target key and its type. */
-export function fields(rows: readonly (readonly [spellings: string, to: string, type: FieldType])[]): Fields {
+export function fields(rows: readonly (readonly [spellings: string, to: string, type: FieldType])[]): RequestFields {
   return new Map(
     rows.flatMap(([spellings, to, type]) =>
       spellings.split(' ').map(name => [name.toLowerCase(), { to, type }] as const),
@@ -45,7 +45,7 @@ export function fields(rows: readonly (readonly [spellings: string, to: string, 
  * unknown keys are rejected. Unlike in Go, an unknown key with an empty value is ignored.
  * @throws MusterError 400 `Request decode failed: ...`
  */
-export function decodeObject(value: unknown, table: Fields, where = ''): Record<string, unknown> {
+export function decodeObject(value: unknown, table: RequestFields, where = ''): Record<string, unknown> {
   if (!isObject(value)) throw mismatch(where === '' ? 'the body' : where, 'an object', value)
   const result: Record<string, unknown> = {}
   for (const key in value) {
@@ -96,7 +96,7 @@ function duration(value: unknown, where: string): string {
   const written =
     typeof value === 'string' ? value : throwMismatch(where, 'a duration like "10s", or nanoseconds', value)
   const error = goDurationError(written)
-  if (error !== undefined) throw failed(error, 'write it like "10s", "1m30s" or "300ms"')
+  if (error !== undefined) throw decodeError(error, 'write it like "10s", "1m30s" or "300ms"')
   return written
 }
 
@@ -129,10 +129,10 @@ function mismatch(where: string, expected: string, value: unknown): MusterError 
           : typeof value === 'string'
             ? 'a text'
             : `the ${typeof value} ${JSON.stringify(value)}`
-  return failed(`json: ${where} must be ${expected}, found ${found}`)
+  return decodeError(`json: ${where} must be ${expected}, found ${found}`)
 }
 
-function unknownField(key: string, table: Fields): MusterError {
+function unknownField(key: string, table: RequestFields): MusterError {
   const known = new Map([...table].map(([name, { to }]) => [to, name]))
   const hint =
     key.toLowerCase() === 'id' && table.has('checkid')
@@ -140,10 +140,10 @@ function unknownField(key: string, table: Fields): MusterError {
       : known.has(key)
         ? `write ${known.get(key) ?? ''}, in any case`
         : undefined
-  return failed(`json: unknown field ${JSON.stringify(key)}`, hint)
+  return decodeError(`json: unknown field ${JSON.stringify(key)}`, hint)
 }
 
-const failed = (detail: string, hint?: string): MusterError =>
+const decodeError = (detail: string, hint?: string): MusterError =>
   new MusterError('DEFINITION_DECODE', `Request decode failed: ${detail}`, {
     status: 400,
     ...(hint === undefined ? {} : { hint }),

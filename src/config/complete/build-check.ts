@@ -3,7 +3,7 @@ import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { durationOf, normalDuration } from '../../lib/time/read-duration.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import type { CheckDefinition } from '../types.js'
-import type { Limits } from './problem.js'
+import type { DefinitionLimits } from './problem.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 
 const byName = (keys: readonly ApiKey[]): ReadonlyMap<string, ApiKey> => new Map(keys.map(key => [key.name, key]))
@@ -31,7 +31,7 @@ export interface CheckIdentity {
   readonly name: string
   readonly serviceId: string
   readonly token: string
-  readonly alone: boolean
+  readonly isTopLevel: boolean
 }
 
 /**
@@ -44,7 +44,7 @@ export function buildCheck(
   written: WrittenCheck,
   kind: KindName,
   identity: CheckIdentity,
-  limits: Limits,
+  limits: DefinitionLimits,
 ): CheckDefinition {
   const {
     output_max_size: size = 0,
@@ -65,7 +65,7 @@ export function buildCheck(
     failuresBeforeCritical: Math.max(critical, 0),
     outputMaxSize: size > 0 ? Math.min(size, limits.checkOutputMaxSize) : limits.checkOutputMaxSize,
     ...(deregister > 0 ? { deregisterCriticalServiceAfter: Math.max(deregister, minDeregister) } : {}),
-    written: { ...(identity.alone && defaultTimes), ...apiSpelling(written) },
+    written: { ...(identity.isTopLevel && defaultTimes), ...apiSpelling(written) },
   }
 }
 
@@ -86,6 +86,6 @@ export function serviceCheckIdentity(
     name: isNonEmpty(written.name) ? written.name : ["Service '", service.name, "' check"].join(''),
     serviceId: service.id,
     token: isNonEmpty(written.token) ? written.token : service.token,
-    alone: false,
+    isTopLevel: false,
   }
 }

@@ -56,15 +56,17 @@ function taggedAddresses(
   port: number,
 ): TaggedAddresses | null {
   const family = address === '' ? undefined : familyOf(address)
-  const own = family === undefined ? undefined : { address, port }
+  const defaultAddress = family === undefined ? undefined : { address, port }
   if (tagged === undefined)
-    return own === undefined ? null : { [`lan_${family ?? ''}`]: own, [`wan_${family ?? ''}`]: own }
+    return defaultAddress === undefined
+      ? null
+      : { [`lan_${family ?? ''}`]: defaultAddress, [`wan_${family ?? ''}`]: defaultAddress }
   const result = Object.fromEntries(
     Object.entries(tagged).map(([name, one]) => [name, { address: one.address, port: one.port ?? 0 }]),
   )
-  if (own !== undefined) {
-    result[`lan_${family ?? ''}`] ??= own
-    result[`wan_${family ?? ''}`] ??= own
+  if (defaultAddress !== undefined) {
+    result[`lan_${family ?? ''}`] ??= defaultAddress
+    result[`wan_${family ?? ''}`] ??= defaultAddress
   }
   return Object.keys(result).length === 0 ? null : result
 }

@@ -12,21 +12,21 @@ import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { isCheckStatus } from '../../catalog/model/health.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import { minDeregister } from './build-check.js'
-import type { Problems } from './problem.js'
+import type { ProblemCollector } from './problem.js'
 
 /** Names a check kind in messages by its config keys. */
-const noun = (kind: KindName): string => kindNamed(kind).targets.join(' or ')
+const kindLabel = (kind: KindName): string => kindNamed(kind).targets.join(' or ')
 
 /**
  * Validates a check in a config file and returns its kind if it has exactly one. Missing or contradictory settings are
  * errors. Consul instead starts with a check that can never run and only logs it.
  */
-export function validateCheck(written: WrittenCheck, problems: Problems): KindName | undefined {
+export function validateCheck(written: WrittenCheck, problems: ProblemCollector): KindName | undefined {
   const kinds = kindsOf(written)
   const kind = kinds[0]
   if (kind === undefined) reportMissingKind(written, problems)
   else if (kinds.length > 1) {
-    const found = kinds.map(noun).join(' and ')
+    const found = kinds.map(kindLabel).join(' and ')
     problems.error(
       [],
       'two-kinds',
@@ -35,15 +35,15 @@ export function validateCheck(written: WrittenCheck, problems: Problems): KindNa
     )
   } else {
     validateTimes(written, kind, problems)
-    kindNamed(kind).judge?.(written, problems)
+    kindNamed(kind).validate?.(written, problems)
   }
   validateCommonFields(written, problems)
   validateExpectations(written, problems)
   return kinds.length === 1 ? kind : undefined
 }
 
-function reportMissingKind(written: WrittenCheck, problems: Problems): void {
-  if (checkKinds.some(kind => kind.judgeIncomplete?.(written, problems) === true)) return
+function reportMissingKind(written: WrittenCheck, problems: ProblemCollector): void {
+  if (checkKinds.some(kind => kind.validateIncomplete?.(written, problems) === true)) return
   const keys = checkKinds.filter(kind => kind.polled && kind.variantOf === undefined).flatMap(kind => kind.targets)
   problems.error(
     [],
@@ -53,14 +53,14 @@ function reportMissingKind(written: WrittenCheck, problems: Problems): void {
   )
 }
 
-function validateTimes(written: WrittenCheck, kind: KindName, problems: Problems): void {
+function validateTimes(written: WrittenCheck, kind: KindName, problems: ProblemCollector): void {
   const interval = validateDuration(written, 'interval', problems)
   const timeout = validateDuration(written, 'timeout', problems)
   if (timeout !== undefined && timeout < 0)
     problems.error(['timeout'], 'bad-duration', `timeout is ${written.timeout ?? ''}, it cannot be negative`)
   if (!kindNamed(kind).polled) return
   if (!isNonEmpty(written.interval)) {
-    problems.error([], 'missing-interval', `the ${noun(kind)} check has no interval`, 'write interval: "10s"')
+    problems.error([], 'missing-interval', `the ${kindLabel(kind)} check has no interval`, 'write interval: "10s"')
   } else if (interval !== undefined && interval <= 0) {
     problems.error(
       ['interval'],
@@ -73,7 +73,7 @@ function validateTimes(written: WrittenCheck, kind: KindName, problems: Problems
   }
 }
 
-function validateCommonFields(written: WrittenCheck, problems: Problems): void {
+function validateCommonFields(written: WrittenCheck, problems: ProblemCollector): void {
   const {
     status,
     output_max_size: size = 0,

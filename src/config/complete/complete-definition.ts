@@ -5,14 +5,14 @@ import type { CheckDefinition, ServiceDefinition } from '../types.js'
 import { buildCheck, serviceCheckIdentity, type CheckIdentity } from './build-check.js'
 import { buildService, serviceId } from './build-service.js'
 import { validateCheck } from './check-problems.js'
-import { Problems, type Limits, type Problem } from './problem.js'
+import { ProblemCollector, type DefinitionLimits, type DeclarationProblem } from './problem.js'
 import { validateService } from './service-problems.js'
 import { buildTagChecks } from './tag-checks.js'
 
 /** `definition` is undefined if any problem is an error. */
 export interface Completed<Definition> {
   readonly definition: Definition | undefined
-  readonly problems: readonly Problem[]
+  readonly problems: readonly DeclarationProblem[]
 }
 
 const noChecks: readonly never[] = Object.freeze([])
@@ -22,41 +22,41 @@ const noChecks: readonly never[] = Object.freeze([])
  * one pass. Checks are numbered by position, with `checks` first. The input must already be schema-validated, with
  * canonical keys.
  */
-export function completeService(written: WrittenService, limits: Limits): Completed<ServiceDefinition> {
-  const problems = new Problems()
+export function completeService(written: WrittenService, limits: DefinitionLimits): Completed<ServiceDefinition> {
+  const problems = new ProblemCollector()
   validateService(written, problems)
-  const { checks: many = noChecks, check: one } = written
-  const count = many.length + (one === undefined ? 0 : 1)
+  const { checks: list = noChecks, check: single } = written
+  const count = list.length + (single === undefined ? 0 : 1)
   const service = { id: serviceId(written), name: written.name, token: written.token ?? '' }
   const firstById = count > 1 ? new Map<string, string>() : undefined
   const checks: CheckDefinition[] = []
   for (let position = 0; position < count; position++) {
-    const check = many[position] ?? one
+    const check = list[position] ?? single
     if (check === undefined) continue
-    const path = position < many.length ? ['checks', position] : ['check']
-    const inside = problems.within(path)
+    const path = position < list.length ? ['checks', position] : ['check']
+    const checkProblems = problems.within(path)
     const identity = serviceCheckIdentity(check, position, count, service)
     if (isNonEmpty(check.service_id) && check.service_id !== service.id) {
-      inside.warning(
+      checkProblems.warning(
         ['service_id'],
         'no-effect',
         `service_id has no effect: a check inside the service "${service.id}" belongs to it`,
       )
     }
-    validateId(identity.id, inside)
-    if (firstById !== undefined) checkDuplicateId(identity, path, firstById, inside)
-    const kind = validateCheck(check, inside)
+    validateId(identity.id, checkProblems)
+    if (firstById !== undefined) checkDuplicateId(identity, path, firstById, checkProblems)
+    const kind = validateCheck(check, checkProblems)
     if (kind !== undefined) checks.push(buildCheck(check, kind, identity, limits))
   }
   const tagChecks = buildTagChecks(written, validateCheck, limits, problems)
   // Copy the list to free the capacity that V8 reserves for growing arrays.
-  const definition = problems.fatal ? undefined : buildService(written, checks.slice(), tagChecks)
+  const definition = problems.hasErrors ? undefined : buildService(written, checks.slice(), tagChecks)
   return { definition, problems: problems.list }
 }
 
 /** Builds the definition of a top-level check. */
-export function completeCheck(written: WrittenCheck, limits: Limits): Completed<CheckDefinition> {
-  const problems = new Problems()
+export function completeCheck(written: WrittenCheck, limits: DefinitionLimits): Completed<CheckDefinition> {
+  const problems = new ProblemCollector()
   const id = isNonEmpty(written.id) ? written.id : (written.name ?? '')
   if (id === '') problems.error([], 'missing-name', 'the check has no name', 'write name: "..."')
   const identity = {
@@ -64,7 +64,7 @@ export function completeCheck(written: WrittenCheck, limits: Limits): Completed<
     name: isNonEmpty(written.name) ? written.name : id,
     serviceId: written.service_id ?? '',
     token: written.token ?? '',
-    alone: true,
+    isTopLevel: true,
   }
   validateId(id, problems)
   const kind = validateCheck(written, problems)
@@ -77,30 +77,30 @@ export function completeCheck(written: WrittenCheck, limits: Limits): Completed<
     )
   }
   return {
-    definition: problems.fatal || kind === undefined ? undefined : buildCheck(written, kind, identity, limits),
+    definition: problems.hasErrors || kind === undefined ? undefined : buildCheck(written, kind, identity, limits),
     problems: problems.list,
   }
 }
 
-function validateId(id: string, problems: Problems): void {
-  const fault = lengthError('the check id', id, maxIdBytes)
-  if (fault !== undefined) problems.error(['id'], 'too-long', fault, 'give it a shorter id')
+function validateId(id: string, problems: ProblemCollector): void {
+  const error = lengthError('the check id', id, maxIdBytes)
+  if (error !== undefined) problems.error(['id'], 'too-long', error, 'give it a shorter id')
 }
 
 function checkDuplicateId(
   { id }: CheckIdentity,
   path: readonly (string | number)[],
   firstById: Map<string, string>,
-  problems: Problems,
+  problems: ProblemCollector,
 ): void {
-  const place = path.length === 1 ? 'check' : `checks[${path[1] ?? 0}]`
+  const location = path.length === 1 ? 'check' : `checks[${path[1] ?? 0}]`
   const first = firstById.get(id)
-  if (first === undefined) firstById.set(id, place)
+  if (first === undefined) firstById.set(id, location)
   else
     problems.error(
       ['id'],
       'duplicate-id',
-      `the check id "${id}" appears twice in this service: at ${first} and at ${place}`,
+      `the check id "${id}" appears twice in this service: at ${first} and at ${location}`,
       'give one of them another id',
     )
 }

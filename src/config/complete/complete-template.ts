@@ -5,7 +5,7 @@ import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { quote } from '../read/key-diagnostic.js'
 import type { EnvRules, TemplateDefinition, TemplateWait } from '../types.js'
-import { Problems, type Problem } from './problem.js'
+import { ProblemCollector, type DeclarationProblem } from './problem.js'
 
 /** consul-template accepts these keys in every `exec` block, but uses them only for a supervised child. */
 const childKeys = ['enabled', 'reload_signal', 'kill_signal', 'kill_timeout', 'splay']
@@ -13,9 +13,9 @@ const childKeys = ['enabled', 'reload_signal', 'kill_signal', 'kill_timeout', 's
 /** Applies the defaults to a template that passed the schema. Does not read its source. */
 export function completeTemplate(written: WrittenTemplate): {
   readonly definition: TemplateDefinition | undefined
-  readonly problems: readonly Problem[]
+  readonly problems: readonly DeclarationProblem[]
 } {
-  const problems = new Problems()
+  const problems = new ProblemCollector()
   const { exec = {}, contents = '' } = written
   if (isNonEmpty(written.source) === (contents !== ''))
     problems.error([], 'bad-source', 'a template needs either "source" or "contents"', 'specify one of them')
@@ -54,7 +54,7 @@ export function completeTemplate(written: WrittenTemplate): {
   }
   if (definition.source === definition.destination)
     problems.error(['destination'], 'bad-value', 'the destination would overwrite the source', 'choose another file')
-  return { definition: problems.fatal ? undefined : definition, problems: problems.list }
+  return { definition: problems.hasErrors ? undefined : definition, problems: problems.list }
 }
 
 const absolute = (file: string | undefined): string => (isNonEmpty(file) ? path.resolve(file) : '')
@@ -70,7 +70,7 @@ const envRulesOf = (written: NonNullable<WrittenTemplate['exec']>['env'] = {}): 
   custom: listOf(written.custom),
 })
 
-function modeOf(perms: WrittenTemplate['perms'], problems: Problems): number | undefined {
+function modeOf(perms: WrittenTemplate['perms'], problems: ProblemCollector): number | undefined {
   if (perms === undefined || perms === '' || perms === 0) return undefined
   if (typeof perms === 'string' && /^0?[0-7]{3,4}$/.test(perms)) return parseInt(perms, 8)
   // HCL reads 0644 as octal. A larger number is most likely 644 without the zero.
@@ -119,7 +119,7 @@ export function parseWait(text: string): TemplateWait | undefined {
     : { min, max }
 }
 
-function waitOf(written: WrittenTemplate['wait'], problems: Problems): TemplateWait | undefined {
+function waitOf(written: WrittenTemplate['wait'], problems: ProblemCollector): TemplateWait | undefined {
   if (written === undefined) return undefined
   const text =
     typeof written === 'string' ? written : written.enabled === false ? '0' : `${written.min ?? 0}:${written.max ?? ''}`

@@ -1,7 +1,13 @@
 import type { WrittenConfig, WrittenTemplate } from '../../generated/types.js'
-import { firstOf, omittedSummary } from '../read/diagnostic-limit.js'
-import { diagnosticIn, type Content } from '../read/content.js'
-import { completeCheck, completeService, type Problem, type WrittenCheck, type WrittenService } from './index.js'
+import { applyDisplayLimit, omittedSummary } from '../read/diagnostic-limit.js'
+import { diagnosticIn, type ConfigContent } from '../read/content.js'
+import {
+  completeCheck,
+  completeService,
+  type DeclarationProblem,
+  type WrittenCheck,
+  type WrittenService,
+} from './index.js'
 import type { KeyDiagnostic } from '../read/key-diagnostic.js'
 import { withoutEffect } from '../read/key-notes.js'
 import { partOf, type Path } from '../read/keys.js'
@@ -15,7 +21,7 @@ export interface EntryLimits {
 }
 
 /** The complete definitions in one file, and the diagnostics for that file alone. */
-export interface Entries {
+export interface FileEntries {
   readonly ok: boolean
   readonly services: readonly { readonly declared: DeclaredService; readonly path: Path }[]
   readonly checks: readonly { readonly declared: DeclaredCheck; readonly path: Path }[]
@@ -28,16 +34,16 @@ export interface Entries {
  * Completes the declarations of a file. Entries that failed schema validation are skipped, since they are already
  * reported. The rest are still validated, so that one pass finds every problem.
  */
-export function entriesOf(content: Content, limits: EntryLimits): Entries {
+export function entriesOf(content: ConfigContent, limits: EntryLimits): FileEntries {
   const { written, origins } = content
   const findings: KeyDiagnostic[] = []
-  const services: Entries['services'][number][] = []
-  const checks: Entries['checks'][number][] = []
+  const services: FileEntries['services'][number][] = []
+  const checks: FileEntries['checks'][number][] = []
   const watches: DeclaredWatch[] = []
-  const templates: Entries['templates'][number][] = []
+  const templates: FileEntries['templates'][number][] = []
   listedEntries(written).forEach(({ kind, path, item }, i) => {
-    const origin = origins[i] ?? content.place(path)
-    if (content.faulty.has(partOf(path))) return
+    const origin = origins[i] ?? content.locate(path)
+    if (content.invalidParts.has(partOf(path))) return
     if (kind === 'watch') {
       for (const finding of validateWatch(item as NonNullable<WrittenConfig['watches']>[number], path))
         findings.push(finding)
@@ -58,7 +64,7 @@ export function entriesOf(content: Content, limits: EntryLimits): Entries {
       if (definition !== undefined) checks.push({ declared: { definition, origin }, path })
     }
   })
-  const { shown, hidden } = firstOf(findings)
+  const { shown, hidden } = applyDisplayLimit(findings)
   const diagnostics = [...shown.map(finding => diagnosticIn(content, finding)), ...omittedSummary(content.file, hidden)]
   return {
     ok: !findings.some(finding => finding.severity === 'error'),
@@ -70,9 +76,9 @@ export function entriesOf(content: Content, limits: EntryLimits): Entries {
   }
 }
 
-const fromProblem = ({ path, severity, code, message, hint }: Problem, holder: Path): KeyDiagnostic => ({
-  path: [...holder, ...path],
-  what: 'value',
+const fromProblem = ({ path, severity, code, message, hint }: DeclarationProblem, parentPath: Path): KeyDiagnostic => ({
+  path: [...parentPath, ...path],
+  pointsAt: 'value',
   severity,
   code,
   message,

@@ -14,10 +14,10 @@ import { lengthError, maxIdBytes, maxServiceIdBytes } from '../../catalog/model/
 import { durationOf } from '../../lib/time/read-duration.js'
 import type { WrittenCheck, WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
-import { decodeObject, fields, type Field, type Fields, type FieldType } from './api-decode.js'
+import { decodeObject, fields, type RequestField, type RequestFields, type FieldType } from './api-decode.js'
 import { buildCheck, serviceCheckIdentity } from './build-check.js'
 import { buildService, configKey, isWildcard, readWritten, serviceId } from './build-service.js'
-import { Problems, type Limits } from './problem.js'
+import { ProblemCollector, type DefinitionLimits } from './problem.js'
 import { tagsProblem } from '../../catalog/model/entry-limits.js'
 import { serviceOptionsError } from '../../catalog/model/service-options.js'
 import { buildTagChecks, possibleTags } from './tag-checks.js'
@@ -33,7 +33,7 @@ const rowOf = ({ spellings, name, value, fields: inner }: ApiKey): readonly [str
 // The spellings that the HTTP API accepts: case-insensitive CamelCase, and the few snake_case ones that Consul
 // supports. The service mesh fields ProxyHTTP and ProxyGRPC are ignored. So is Token, because the request's token
 // applies.
-const commonCheckFields: Fields = fields([
+const commonCheckFields: RequestFields = fields([
   ['Name', 'name', 'text'],
   ['Status', 'status', 'text'],
   ['Notes', 'notes', 'text'],
@@ -42,7 +42,7 @@ const commonCheckFields: Fields = fields([
 ])
 
 /** The body of `PUT /v1/agent/check/register`. Go clients send an empty `CheckID` along with `ID`. */
-const checkFields: Fields = joined(
+const checkFields: RequestFields = joined(
   commonCheckFields,
   fields([
     ['ID', 'id', 'text'],
@@ -53,7 +53,7 @@ const checkFields: Fields = joined(
 )
 
 /** A check inside a service body, where the service is implied. */
-const innerCheckFields: Fields = joined(
+const innerCheckFields: RequestFields = joined(
   commonCheckFields,
   fields([
     ['CheckID', 'id', 'text'],
@@ -68,14 +68,14 @@ function typeOf(shape: Shape): FieldType {
   return 'struct' in shape ? { object: membersOf(shape.struct) } : { list: membersOf(shape.structs) }
 }
 
-const membersOf = (struct: Struct): Fields =>
+const membersOf = (struct: Struct): RequestFields =>
   fields(Object.entries(struct).map(([key, shape]) => [key, key, typeOf(shape)]))
 
 /** The only fields that Consul also accepts in the spelling of config files. */
 const snakeCaseKeys = ['tagged_addresses', 'enable_tag_override']
 
 /** The body of `PUT /v1/agent/service/register`. */
-const serviceBodyFields: Fields = fields([
+const serviceBodyFields: RequestFields = fields([
   ...serviceFields.apiFields.map(({ key, api, shape }) => {
     const to = configKey(key)
     const name = api === 'Service' ? 'Name' : api
@@ -89,8 +89,8 @@ const serviceBodyFields: Fields = fields([
   ['Connect', 'connect', 'free'],
 ])
 
-function joined(...tables: readonly Fields[]): Fields {
-  return new Map<string, Field>(tables.flatMap(table => [...table]))
+function joined(...tables: readonly RequestFields[]): RequestFields {
+  return new Map<string, RequestField>(tables.flatMap(table => [...table]))
 }
 
 /**
@@ -99,45 +99,45 @@ function joined(...tables: readonly Fields[]): Fields {
  * @param token the request's token, which the service and its checks are registered with; '' for none
  * @throws MusterError 400 with Consul's message
  */
-export function serviceFromApi(body: unknown, limits: Limits, token = ''): ServiceDefinition {
-  const given = decodeObject(body, serviceBodyFields) as Partial<WrittenService>
-  if (!isNamed(given)) throw invalidDefinition('Missing service name')
-  const { name, address, socket_path: socket, port = 0, meta } = given
+export function serviceFromApi(body: unknown, limits: DefinitionLimits, token = ''): ServiceDefinition {
+  const decoded = decodeObject(body, serviceBodyFields) as Partial<WrittenService>
+  if (!isNamed(decoded)) throw invalidDefinition('Missing service name')
+  const { name, address, socket_path: socket, port = 0, meta } = decoded
   if (isWildcard(address))
     throw invalidDefinition('Invalid service address', "leave Address out for the node's own address")
   // Mutate the new object: copying it would take longer than everything else here.
-  given.weights = weightsOf(given)
-  given.token = token
-  if (given.tagged_addresses !== undefined) given.tagged_addresses = withAddresses(given.tagged_addresses)
-  const fault = meta && metaError(meta)
-  if (fault !== undefined) throw invalidDefinition(`Invalid Service Meta: ${fault.text}`)
+  decoded.weights = weightsOf(decoded)
+  decoded.token = token
+  if (decoded.tagged_addresses !== undefined) decoded.tagged_addresses = withAddresses(decoded.tagged_addresses)
+  const error = meta && metaError(meta)
+  if (error !== undefined) throw invalidDefinition(`Invalid Service Meta: ${error.text}`)
   if (isNonEmpty(socket) && (isNonEmpty(address) || port !== 0))
     throw invalidDefinition('Invalid service: SocketPath cannot be set together with Address or Port')
-  const written = checksOf(given)
+  const written = checksOf(decoded)
   const invalid =
-    tagsProblem(possibleTags(given), written.length)
-    ?? serviceOptionsError(readWritten(optionFields, given), port, socket ?? '')
+    tagsProblem(possibleTags(decoded), written.length)
+    ?? serviceOptionsError(readWritten(optionFields, decoded), port, socket ?? '')
   if (invalid !== undefined) throw invalidDefinition(`Invalid service: ${invalid}`)
   const kinds = written.map(kindOf)
   for (const { status } of written)
     if (!isStatus(status)) throw invalidDefinition("Status for checks must 'passing', 'warning', 'critical'")
-  const identity = { id: serviceId(given), name, token }
+  const identity = { id: serviceId(decoded), name, token }
   assertLength('service name', name, maxServiceIdBytes)
   assertLength('service id', identity.id, maxServiceIdBytes)
   const checks = written.map((check, i) =>
     buildCheck(check, kinds[i] ?? 'ttl', serviceCheckIdentity(check, i, written.length, identity), limits),
   )
   for (const { id } of checks) assertLength('check id', id, maxIdBytes)
-  const tagChecks = assertNoErrors('Invalid service', problems => buildTagChecks(given, kindOf, limits, problems))
-  const built = buildService(given, checks, tagChecks)
-  const mesh = meshOf(given)
+  const tagChecks = assertNoErrors('Invalid service', problems => buildTagChecks(decoded, kindOf, limits, problems))
+  const built = buildService(decoded, checks, tagChecks)
+  const mesh = meshOf(decoded)
   return mesh === undefined ? built : { ...built, mesh }
 }
 
-const isNamed = (given: Partial<WrittenService>): given is WrittenService => isNonEmpty(given.name)
+const isNamed = (decoded: Partial<WrittenService>): decoded is WrittenService => isNonEmpty(decoded.name)
 
-const checksOf = ({ check: one, checks: many = [] }: Partial<WrittenService>): readonly WrittenCheck[] =>
-  one === undefined || isEmpty(one) ? many : [one, ...many]
+const checksOf = ({ check: single, checks: list = [] }: Partial<WrittenService>): readonly WrittenCheck[] =>
+  single === undefined || isEmpty(single) ? list : [single, ...list]
 
 /** Returns the service mesh settings to retain, or undefined if they are empty. */
 function meshOf({ proxy, connect }: Partial<WrittenService>): ServiceDefinition['mesh'] {
@@ -151,7 +151,7 @@ function meshOf({ proxy, connect }: Partial<WrittenService>): ServiceDefinition[
  * @param token the request's token, which the check is registered with; '' for none
  * @throws MusterError 400 with Consul's message
  */
-export function checkFromApi(body: unknown, limits: Limits, token = ''): CheckDefinition {
+export function checkFromApi(body: unknown, limits: DefinitionLimits, token = ''): CheckDefinition {
   const { check_id: otherId, ...written } = decodeObject(body, checkFields) as WrittenCheck & { check_id?: string }
   const { id, name, status } = written
   if (!isNonEmpty(name)) throw invalidDefinition('Missing check name')
@@ -162,7 +162,7 @@ export function checkFromApi(body: unknown, limits: Limits, token = ''): CheckDe
     name,
     serviceId: written.service_id ?? '',
     token,
-    alone: true,
+    isTopLevel: true,
   }
   assertLength('check id', identity.id, maxIdBytes)
   return buildCheck(written, kind, identity, limits)
@@ -185,8 +185,8 @@ function kindOf(written: WrittenCheck): KindName {
 }
 
 /** Applies a validation of config files, for fields that Consul does not have. */
-function assertNoErrors<Result>(prefix: string, validate: (problems: Problems) => Result): Result {
-  const problems = new Problems()
+function assertNoErrors<Result>(prefix: string, validate: (problems: ProblemCollector) => Result): Result {
+  const problems = new ProblemCollector()
   const result = validate(problems)
   const error = problems.list.find(({ severity }) => severity === 'error')
   if (error !== undefined) throw invalidDefinition(`${prefix}: ${error.message}`, error.hint)
@@ -238,9 +238,9 @@ const isEmpty = (object: object): boolean =>
       || (typeof value === 'object' && value !== null && Object.keys(value).length === 0),
   )
 
-function assertLength(what: string, text: string, limit: number): void {
-  const fault = lengthError(what, text, limit)
-  if (fault !== undefined) throw invalidDefinition(fault)
+function assertLength(label: string, text: string, limit: number): void {
+  const error = lengthError(label, text, limit)
+  if (error !== undefined) throw invalidDefinition(error)
 }
 
 const isStatus = (status: string | undefined): boolean => !isNonEmpty(status) || isCheckStatus(status)

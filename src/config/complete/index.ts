@@ -1,5 +1,5 @@
 export { checkFromApi, serviceFromApi } from './from-api.js'
 export { completeCheck, completeService } from './complete-definition.js'
-export type { Problem } from './problem.js'
+export type { DeclarationProblem } from './problem.js'
 export type { WrittenCheck, WrittenService } from '../../generated/types.js'
 export { allChecks } from './tag-checks.js'

@@ -7,13 +7,13 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 
 /** Returns the warning for an invalid `locality` in a file, or undefined if it is valid. */
 export function localityWarning(written: unknown): string | undefined {
-  const odd = Object.entries(fieldsOf(written)).find(
+  const invalidEntry = Object.entries(fieldsOf(written)).find(
     ([key, value]) => !['region', 'zone'].includes(key) || typeof value !== 'string',
   )
   const error =
-    odd === undefined
+    invalidEntry === undefined
       ? localityError(localityField(written).locality)
-      : `locality has only the strings "region" and "zone", found ${JSON.stringify(odd[0])}`
+      : `locality has only the strings "region" and "zone", found ${JSON.stringify(invalidEntry[0])}`
   return error === undefined ? undefined : `${error}; the locality is ignored`
 }
 

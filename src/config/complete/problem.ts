@@ -1,5 +1,5 @@
 /** An error or warning about a key in a declaration. */
-export interface Problem {
+export interface DeclarationProblem {
   /** Relative to the declaration, e.g. `['checks', 0, 'interval']`. For a missing key, the path where it belongs. */
   readonly path: readonly (string | number)[]
   readonly severity: 'error' | 'warning'
@@ -9,25 +9,25 @@ export interface Problem {
 }
 
 /** Settings that a definition depends on: the agent's `check_output_max_size`, in bytes. */
-export interface Limits {
+export interface DefinitionLimits {
   readonly checkOutputMaxSize: number
 }
 
 /** Messages are truncated because they may quote a value of several megabytes. */
 const maxMessageLength = 500
 
-export class Problems {
-  readonly list: Problem[]
+export class ProblemCollector {
+  readonly list: DeclarationProblem[]
   readonly #base: readonly (string | number)[]
 
-  constructor(list: Problem[] = [], base: readonly (string | number)[] = []) {
+  constructor(list: DeclarationProblem[] = [], base: readonly (string | number)[] = []) {
     this.list = list
     this.#base = base
   }
 
   /** Returns a collector for the part at `path` that appends to the same list. */
-  within(path: readonly (string | number)[]): Problems {
-    return new Problems(this.list, [...this.#base, ...path])
+  within(path: readonly (string | number)[]): ProblemCollector {
+    return new ProblemCollector(this.list, [...this.#base, ...path])
   }
 
   error(path: readonly (string | number)[], code: string, message: string, hint?: string): void {
@@ -39,12 +39,12 @@ export class Problems {
   }
 
   /** Whether any problem is an error. */
-  get fatal(): boolean {
+  get hasErrors(): boolean {
     return this.list.some(problem => problem.severity === 'error')
   }
 
   #add(
-    severity: Problem['severity'],
+    severity: DeclarationProblem['severity'],
     path: readonly (string | number)[],
     code: string,
     message: string,

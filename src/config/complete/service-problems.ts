@@ -4,7 +4,7 @@ import { metaError } from '../../catalog/model/meta-limits.js'
 import { lengthError, maxServiceIdBytes } from '../../catalog/model/name-limits.js'
 import type { WrittenService } from '../../generated/types.js'
 import { isWildcard } from './build-service.js'
-import type { Problems } from './problem.js'
+import type { ProblemCollector } from './problem.js'
 import { tagsProblem } from '../../catalog/model/entry-limits.js'
 import { portsProblem } from '../../catalog/model/ports.js'
 import { localityWarning } from './locality-warning.js'
@@ -15,7 +15,7 @@ import { optionFields } from '../../catalog/model/service-fields.js'
 const labelLimit = 63
 
 /** Validates a service in a config file, excluding its checks. */
-export function validateService(written: WrittenService, problems: Problems): void {
+export function validateService(written: WrittenService, problems: ProblemCollector): void {
   const { name, address, port = 0, socket_path: socket, meta } = written
   if (!isNonEmpty(name)) problems.error([], 'missing-name', 'the service has no name', 'write name: "..."')
   else validateName(name, problems)
@@ -42,18 +42,18 @@ export function validateService(written: WrittenService, problems: Problems): vo
   )
   if (excess !== undefined) problems.error(['tags'], 'too-long', excess, 'use fewer or shorter tags')
   if (meta === undefined) return
-  const fault = metaError(meta)
-  if (fault !== undefined)
-    problems.error(fault.key === undefined ? ['meta'] : ['meta', fault.key], 'bad-meta', fault.text)
+  const error = metaError(meta)
+  if (error !== undefined)
+    problems.error(error.key === undefined ? ['meta'] : ['meta', error.key], 'bad-meta', error.text)
 }
 
-function validateLength(key: 'id' | 'name', text: string, problems: Problems): boolean {
-  const fault = lengthError(`the service ${key}`, text, maxServiceIdBytes)
-  if (fault !== undefined) problems.error([key], 'too-long', fault, `write a shorter ${key}`)
-  return fault === undefined
+function validateLength(key: 'id' | 'name', text: string, problems: ProblemCollector): boolean {
+  const error = lengthError(`the service ${key}`, text, maxServiceIdBytes)
+  if (error !== undefined) problems.error([key], 'too-long', error, `write a shorter ${key}`)
+  return error === undefined
 }
 
-function validateName(name: string, problems: Problems): void {
+function validateName(name: string, problems: ProblemCollector): void {
   if (!validateLength('name', name, problems)) return
   if (/[^A-Za-z0-9-]/.test(name)) {
     problems.warning(
@@ -72,18 +72,21 @@ function validateName(name: string, problems: Problems): void {
   }
 }
 
-function validateAddress(address: string, problems: Problems): void {
+function validateAddress(address: string, problems: ProblemCollector): void {
   if (isWildcard(address))
     problems.error(['address'], 'bad-address', wildcard(address), "leave address out for the node's own address")
   else validateDnsAddress(address, ['address'], problems)
 }
 
-function validateDnsAddress(address: string, path: readonly string[], problems: Problems): void {
-  const fault = dnsAddressError(address)
-  if (fault !== undefined) problems.warning(path, 'dns-address', fault.text, fault.hint)
+function validateDnsAddress(address: string, path: readonly string[], problems: ProblemCollector): void {
+  const error = dnsAddressError(address)
+  if (error !== undefined) problems.warning(path, 'dns-address', error.text, error.hint)
 }
 
-function validateTaggedAddresses(tagged: NonNullable<WrittenService['tagged_addresses']>, problems: Problems): void {
+function validateTaggedAddresses(
+  tagged: NonNullable<WrittenService['tagged_addresses']>,
+  problems: ProblemCollector,
+): void {
   for (const [tag, { address, port = 0 }] of Object.entries(tagged)) {
     validatePort(port, ['tagged_addresses', tag, 'port'], problems)
     const path = ['tagged_addresses', tag, 'address']
@@ -93,13 +96,13 @@ function validateTaggedAddresses(tagged: NonNullable<WrittenService['tagged_addr
   }
 }
 
-function validatePort(port: number, path: readonly string[], problems: Problems): void {
+function validatePort(port: number, path: readonly string[], problems: ProblemCollector): void {
   if (port < 0 || port > 65535) problems.error(path, 'out-of-range', `port is ${port}; 0 to 65535 are allowed`)
 }
 
 function validatePorts(
   { ports: written, port = 0, socket_path: socket = '' }: WrittenService,
-  problems: Problems,
+  problems: ProblemCollector,
 ): void {
   const { ports = [] } = optionFields.read({ ports: written })
   const problem = portsProblem(ports, port, socket)
@@ -117,7 +120,7 @@ function validatePorts(
       )
 }
 
-function validateWeights({ weights }: WrittenService, problems: Problems): void {
+function validateWeights({ weights }: WrittenService, problems: ProblemCollector): void {
   if (weights === undefined) return
   const { passing = 1, warning = 1 } = weights
   if (passing < 1 || passing > 65535)

@@ -4,7 +4,7 @@ import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import type { CheckDefinition, ServiceDefinition, TagCheck } from '../types.js'
 import { buildCheck } from './build-check.js'
 import { serviceId } from './build-service.js'
-import type { Limits, Problems } from './problem.js'
+import type { DefinitionLimits, ProblemCollector } from './problem.js'
 
 /** Maximum entries in a service's `tags_from_checks`. */
 const maxTagChecks = 32
@@ -13,14 +13,14 @@ const maxTagChecks = 32
 const healthKeys = ['id', 'service_id', 'token', 'deregister_critical_service_after'] as const
 
 /** Validates one check, reporting to `problems`, and returns its kind if it has one. */
-type CheckValidator = (check: WrittenCheck, problems: Problems) => KindName | undefined
+type CheckValidator = (check: WrittenCheck, problems: ProblemCollector) => KindName | undefined
 
 /** Validates and builds a service's `tags_from_checks`. */
 export function buildTagChecks(
   written: WrittenService,
   validateCheck: CheckValidator,
-  limits: Limits,
-  serviceProblems: Problems,
+  limits: DefinitionLimits,
+  serviceProblems: ProblemCollector,
 ): readonly TagCheck[] {
   const entries = Object.entries(written.tags_from_checks ?? {})
   if (entries.length === 0) return []
@@ -38,26 +38,26 @@ export function buildTagChecks(
     )
   const service = serviceId(written)
   return entries.flatMap(([tag, check]): TagCheck[] => {
-    const inside = problems.within([tag])
-    const kind = validateCheck(check, inside)
-    validateTag(tag, written.tags ?? [], inside)
+    const tagProblems = problems.within([tag])
+    const kind = validateCheck(check, tagProblems)
+    validateTag(tag, written.tags ?? [], tagProblems)
     if (kind === undefined) return []
-    validateUse(check, kind, inside)
+    validateUse(check, kind, tagProblems)
     const identity = { id: `service:${service}:tag:${tag}`, name: check.name ?? tag, serviceId: service, token: '' }
-    const built = buildCheck(check, kind, { ...identity, alone: false }, limits)
-    if (!problems.fatal) validateTimeout(tag, built, inside)
+    const built = buildCheck(check, kind, { ...identity, isTopLevel: false }, limits)
+    if (!problems.hasErrors) validateTimeout(tag, built, tagProblems)
     return [{ tag, check: built }]
   })
 }
 
-function validateTag(tag: string, fixed: readonly string[], problems: Problems): void {
+function validateTag(tag: string, fixed: readonly string[], problems: ProblemCollector): void {
   if (tag === '')
     problems.error([], 'missing-name', 'tags_from_checks has an empty tag', 'name the tag, such as "primary"')
   else if (fixed.some(other => other.toLowerCase() === tag.toLowerCase()))
     problems.error([], 'conflict', `the tag "${tag}" is also in tags, so it is always present`, 'remove it from tags')
 }
 
-function validateUse(check: WrittenCheck, kind: KindName, problems: Problems): void {
+function validateUse(check: WrittenCheck, kind: KindName, problems: ProblemCollector): void {
   if (!kindNamed(kind).polled)
     problems.error([], 'bad-value', `a tag cannot follow a check of type ${kind}`, 'use a check that has an interval')
   if (!['', 'critical'].includes(check.status ?? ''))
@@ -68,7 +68,7 @@ function validateUse(check: WrittenCheck, kind: KindName, problems: Problems): v
 }
 
 /** A primary that hangs keeps its tag until the check times out, while its successor gains it within an interval. */
-function validateTimeout(tag: string, { kind }: CheckDefinition, problems: Problems): void {
+function validateTimeout(tag: string, { kind }: CheckDefinition, problems: ProblemCollector): void {
   if (!('interval' in kind) || kind.timeout <= kind.interval) return
   const [timeout, interval] = [kind.timeout, kind.interval].map(ms => formatDuration(milliseconds(ms)))
   problems.warning(

@@ -8,8 +8,8 @@ import type { Path } from '../read/keys.js'
 /** Validates a watch that passed the schema: missing or inapplicable parameters, and a missing or ambiguous handler. */
 export function validateWatch(watch: WrittenWatch, path: Path): readonly KeyDiagnostic[] {
   const findings: KeyDiagnostic[] = []
-  const add = (at: Path, what: 'key' | 'value', code: string, message: string, hint?: string): void => {
-    findings.push({ path: at, what, severity: 'error', code, message, ...(hint === undefined ? {} : { hint }) })
+  const add = (at: Path, pointsAt: 'key' | 'value', code: string, message: string, hint?: string): void => {
+    findings.push({ path: at, pointsAt, severity: 'error', code, message, ...(hint === undefined ? {} : { hint }) })
   }
   const rules = watchTypes[watch.type]
   if (rules === undefined) {
@@ -52,7 +52,7 @@ export function validateWatch(watch: WrittenWatch, path: Path): readonly KeyDiag
 
 function validateHandler(watch: WrittenWatch, path: Path): readonly KeyDiagnostic[] {
   const problem = (at: Path, code: string, message: string, hint: string): readonly KeyDiagnostic[] => [
-    { path: at, what: 'value', severity: 'error', code, message, hint },
+    { path: at, pointsAt: 'value', severity: 'error', code, message, hint },
   ]
   const hasArgs = watch.args !== undefined && watch.args.length > 0
   const hasHandler = isNonEmpty(watch.handler)

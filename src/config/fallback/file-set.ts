@@ -1,5 +1,5 @@
 import path from 'node:path'
-import { emptyFolderAt, listPath, replacedAt, skippedAt, withName, type Listing } from '../read/listing.js'
+import { emptyFolderAt, listPath, replacedAt, skippedAt, withName, type PathListing } from '../read/listing.js'
 import type { Expansion } from '../read/expand.js'
 import type { ConfigFormat } from '../read/syntax/index.js'
 import { TrackedFile, type LoadTiming } from './tracked-file.js'
@@ -13,9 +13,9 @@ export interface WatchTargets {
 }
 
 interface Root {
-  readonly given: string
+  readonly rawPath: string
   readonly resolved: string
-  listing: Listing
+  listing: PathListing
 }
 
 /** Tracks the config files under the paths given on the command line, with as few reads as possible. */
@@ -38,9 +38,9 @@ export class FileSet {
     expansion?: Expansion,
   ) {
     this.#expansion = expansion
-    this.#roots = paths.map(given => ({
-      given,
-      resolved: path.resolve(given),
+    this.#roots = paths.map(rawPath => ({
+      rawPath,
+      resolved: path.resolve(rawPath),
       listing: { folder: false, files: [], linked: [], skipped: [] },
     }))
     this.#format = format
@@ -53,10 +53,10 @@ export class FileSet {
   }
 
   get watchTargets(): WatchTargets {
-    const folders = this.#roots.filter(root => root.listing.folder).map(root => root.given)
+    const folders = this.#roots.filter(root => root.listing.folder).map(root => root.rawPath)
     return {
       folders: [...new Set([...folders, ...this.#roots.flatMap(root => root.listing.linked)])],
-      files: this.#roots.filter(root => !root.listing.folder).map(root => root.given),
+      files: this.#roots.filter(root => !root.listing.folder).map(root => root.rawPath),
     }
   }
 
@@ -66,8 +66,8 @@ export class FileSet {
   }
 
   get pathWarnings(): readonly Diagnostic[] {
-    return this.#roots.flatMap(({ given, listing }) =>
-      listing.folder && listing.error === undefined && listing.files.length === 0 ? emptyFolderAt(given) : [],
+    return this.#roots.flatMap(({ rawPath, listing }) =>
+      listing.folder && listing.error === undefined && listing.files.length === 0 ? emptyFolderAt(rawPath) : [],
     )
   }
 
@@ -78,45 +78,45 @@ export class FileSet {
    */
   refresh(changed: ReadonlySet<string> | undefined, timing: LoadTiming): readonly Diagnostic[] {
     const resolved = [...(changed ?? [])].map(file => path.resolve(file))
-    const few = changed !== undefined && this.#narrow(resolved)
-    if (!few) this.#list(timing)
-    const forced = new Set(resolved.flatMap(file => this.#givenPath(file)?.given ?? []))
-    const gone = new Set<string>()
-    for (const file of few ? [...forced].flatMap(given => this.#tracked.get(given) ?? []) : this.#files) {
+    const isIncremental = changed !== undefined && this.#listIncrementally(resolved)
+    if (!isIncremental) this.#list(timing)
+    const forced = new Set(resolved.flatMap(file => this.#toRawPath(file)?.rawPath ?? []))
+    const removed = new Set<string>()
+    for (const file of isIncremental ? [...forced].flatMap(rawPath => this.#tracked.get(rawPath) ?? []) : this.#files) {
       const listing = this.#rootOf.get(file.path)?.listing
       // Keep the files of a directory that cannot be listed: an error must not remove everything.
       if (listing?.folder === true && listing.error !== undefined) continue
       if (file.refresh(forced.has(file.path))) continue
-      if (listing?.folder === true) gone.add(file.path)
-      else file.vanish()
+      if (listing?.folder === true) removed.add(file.path)
+      else file.markMissing()
     }
-    for (const root of new Set([...gone].flatMap(file => this.#rootOf.get(file) ?? []))) {
+    for (const root of new Set([...removed].flatMap(file => this.#rootOf.get(file) ?? []))) {
       // Also keep the files if the whole directory has disappeared.
-      const error = this.#listingError(root, listPath(root.given, this.#format), timing)
+      const error = this.#listingError(root, listPath(root.rawPath, this.#format), timing)
       if (error === undefined) continue
       root.listing = { ...root.listing, error }
-      for (const { path: file } of root.listing.files) gone.delete(file)
+      for (const { path: file } of root.listing.files) removed.delete(file)
     }
-    if (gone.size > 0) {
+    if (removed.size > 0) {
       for (const root of this.#roots)
-        root.listing = { ...root.listing, files: root.listing.files.filter(file => !gone.has(file.path)) }
+        root.listing = { ...root.listing, files: root.listing.files.filter(file => !removed.has(file.path)) }
       this.#track()
     }
-    return this.#skippedNames(gone)
+    return this.#skippedNames(removed)
   }
 
   /** Adds new paths to the listings. Returns false if a full listing is needed. */
-  #narrow(changed: readonly string[]): boolean {
+  #listIncrementally(changed: readonly string[]): boolean {
     if (!this.#listed || this.#roots.some(root => root.listing.error !== undefined)) return false
     let added = false
     for (const resolved of changed) {
-      const found = this.#givenPath(resolved)
+      const found = this.#toRawPath(resolved)
       if (found === undefined) return false
-      const { root, given } = found
-      if (this.#tracked.has(given)) continue
+      const { root, rawPath } = found
+      if (this.#tracked.has(rawPath)) continue
       // The changed name may be part of a symbolic link's target, so only a full listing can tell what changed.
       if (root.listing.linked.length > 0 || !root.listing.folder) return false
-      const listing = withName(root.listing, root.given, path.basename(resolved), this.#format)
+      const listing = withName(root.listing, root.rawPath, path.basename(resolved), this.#format)
       if (listing === undefined) return false
       added ||= listing.files !== root.listing.files
       root.listing = listing
@@ -126,16 +126,18 @@ export class FileSet {
   }
 
   /** Maps an absolute path to its form under a command-line path. Returns undefined if none covers it. */
-  #givenPath(resolved: string): { readonly root: Root; readonly given: string } | undefined {
+  #toRawPath(resolved: string): { readonly root: Root; readonly rawPath: string } | undefined {
     const root = this.#roots.find(
       ({ listing, resolved: base }) => base === (listing.folder ? path.dirname(resolved) : resolved),
     )
-    return root && { root, given: root.listing.folder ? path.join(root.given, path.basename(resolved)) : root.given }
+    return (
+      root && { root, rawPath: root.listing.folder ? path.join(root.rawPath, path.basename(resolved)) : root.rawPath }
+    )
   }
 
   #list(timing: LoadTiming): void {
     for (const root of this.#roots) {
-      const listing = listPath(root.given, this.#format)
+      const listing = listPath(root.rawPath, this.#format)
       const error = this.#listingError(root, listing, timing)
       root.listing = error === undefined ? listing : { ...root.listing, error }
     }
@@ -144,10 +146,10 @@ export class FileSet {
   }
 
   /** Returns the reason to keep a root's previous files instead of using the new listing, if any. */
-  #listingError({ given, listing: before }: Root, now: Listing, timing: LoadTiming): Diagnostic | undefined {
+  #listingError({ rawPath, listing: before }: Root, now: PathListing, timing: LoadTiming): Diagnostic | undefined {
     if (now.error !== undefined) return now.error
     const replaced = now.folder && now.files.length === 0 && before.files.length > 0 && now.identity !== before.identity
-    return replaced && timing !== 'at once' ? replacedAt(given) : undefined
+    return replaced && timing !== 'at once' ? replacedAt(rawPath) : undefined
   }
 
   #track(): void {
@@ -180,14 +182,14 @@ export class FileSet {
    * Returns warnings for skipped names, including dangling links (`removed`). Each name is examined only once while it
    * exists.
    */
-  #skippedNames(gone: ReadonlySet<string>): readonly Diagnostic[] {
-    const named = this.#roots.flatMap(root => root.listing.skipped.map(name => path.join(root.given, name)))
-    const given = new Set(this.#roots.flatMap(root => [path.resolve(root.given), path.resolve(root.given, '..')]))
+  #skippedNames(removed: ReadonlySet<string>): readonly Diagnostic[] {
+    const named = this.#roots.flatMap(root => root.listing.skipped.map(name => path.join(root.rawPath, name)))
+    const rawPath = new Set(this.#roots.flatMap(root => [path.resolve(root.rawPath), path.resolve(root.rawPath, '..')]))
     const before = this.#skipped
     this.#skipped = new Map(
-      [...named, ...gone].flatMap(file => {
+      [...named, ...removed].flatMap(file => {
         // Another path of the command line reads it.
-        if (given.has(path.resolve(file))) return []
+        if (rawPath.has(path.resolve(file))) return []
         const finding = before.get(file) ?? skippedAt(file, this.#format)
         return finding === undefined ? [] : [[file, finding] as const]
       }),

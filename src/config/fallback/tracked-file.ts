@@ -3,21 +3,21 @@ import fs from 'node:fs'
 import { errorCode } from '../../lib/errors.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { readReferenced, type Expansion } from '../read/expand.js'
-import { readContent, unreadable, type Content } from '../read/content.js'
+import { readContent, unreadable, type ConfigContent } from '../read/content.js'
 import { contributionOf, type Contribution } from '../combine/contribution.js'
 import { entriesOf, type EntryLimits } from '../complete/entries.js'
-import { HeldContent, heldContribution, removesAnything } from './held-content.js'
+import { RetainedContent, retainedContribution, removesAnything } from './retained-content.js'
 import { danglingAt, missingAt, tooLargeAt, unreadableAt } from '../read/listing.js'
 import { decodeFile, sizeLimit, type ConfigFormat } from '../read/syntax/index.js'
 import type { Diagnostic } from '../types.js'
 
 /** The newest content, the running one, and the one from a previous process. */
-const keptContributions = 3
+const maxCachedContributions = 3
 
 /** How long a changed HCL file may still be incomplete, in ms. A partly written HCL file can be valid. */
 const settleDelayMs = 2000
 /** Maximum previous versions retained for a file that keeps changing. */
-const maxHeld = 16
+const maxRetainedVersions = 16
 
 /**
  * How a load treats entries that were removed from a changed HCL file. A number is the monotonic time of the load in
@@ -33,14 +33,14 @@ export class TrackedFile {
   /** Hex SHA-256 of the newest bytes. */
   hash = ''
   /** The newest content, valid or not. */
-  newest: Content
+  newest: ConfigContent
   /**
    * The effective content: the newest, the previous one if the newest is blank, or temporarily both. See
    * {@link chooseCandidate}.
    */
-  candidate: Content
+  candidate: ConfigContent
   /** The content that the latest load applied. */
-  running: Content | undefined
+  running: ConfigContent | undefined
   readonly #expansion: Expansion | undefined
   #signature: string | undefined
   /** Whether no timed load has seen the newest content yet. */
@@ -48,7 +48,7 @@ export class TrackedFile {
   /** When entries missing from the newest content are removed, in monotonic ms. */
   #settledAt: number | undefined
   #stored: string | undefined
-  #storedContent: Content | undefined
+  #storedContent: ConfigContent | undefined
   /** Cache for the candidate and the fallback, newest first. */
   #contributions: { readonly max: number; readonly contribution: Contribution }[] = []
 
@@ -98,17 +98,17 @@ export class TrackedFile {
     if (hash === this.hash) return
     this.hash = hash
     const decoded = decodeFile(this.path, bytes)
-    this.#take(decoded.ok ? this.#read(decoded.text) : unreadable(this.path, '', decoded.diagnostics))
+    this.#setNewest(decoded.ok ? this.#read(decoded.text) : unreadable(this.path, '', decoded.diagnostics))
   }
 
   /** Expands the newest content again if a file that it references has changed. */
   refreshReferences(): void {
     const { referenced, text } = this.newest
     if (referenced && [...referenced].some(([file, read]) => !sameData(read, readReferenced(file))))
-      this.#take(this.#read(text))
+      this.#setNewest(this.#read(text))
   }
 
-  #read(text: string): Content {
+  #read(text: string): ConfigContent {
     return readContent(this.path, text, this.format, this.#expansion)
   }
 
@@ -116,7 +116,7 @@ export class TrackedFile {
    * Chooses the effective content. A blank file leaves the running content in place. Entries removed from an HCL file
    * are retained for two seconds after its last change, in case the write is incomplete.
    */
-  decide(timing: LoadTiming, limits: EntryLimits): void {
+  chooseCandidate(timing: LoadTiming, limits: EntryLimits): void {
     const { newest } = this
     if (newest.blank) {
       const { fallback } = this
@@ -129,7 +129,7 @@ export class TrackedFile {
       this.#settledAt = undefined
     } else {
       if (this.#fresh) this.#settledAt = timing + settleDelayMs
-      if (this.#settledAt !== undefined && timing < this.#settledAt) this.candidate = this.#held(limits)
+      if (this.#settledAt !== undefined && timing < this.#settledAt) this.candidate = this.#withRetainedEntries(limits)
       if (this.candidate === newest) this.#settledAt = undefined
     }
     this.#fresh = false
@@ -137,70 +137,79 @@ export class TrackedFile {
 
   /** When the retained entries will be removed unless the file declares them again, in monotonic ms. */
   get settledAt(): number | undefined {
-    return this.candidate instanceof HeldContent && this.candidate.now === this.newest ? this.#settledAt : undefined
+    return this.candidate instanceof RetainedContent && this.candidate.current === this.newest
+      ? this.#settledAt
+      : undefined
   }
 
   /** Returns the newest content plus any running entries that it would remove. */
-  #held(limits: EntryLimits): Content {
+  #withRetainedEntries(limits: EntryLimits): ConfigContent {
     const { newest, running, format } = this
-    const mayBeHalf = format === 'hcl' && newest.ok && !/^\s*\{/.test(newest.text)
-    if (!mayBeHalf || running === undefined) return newest
-    if (running instanceof HeldContent && running.now === newest) return running
-    const now = this.contribution(newest, limits)
-    if (!removesAnything(now, this.contribution(running, limits))) return newest
-    if (!(running instanceof HeldContent)) return new HeldContent(newest, running)
-    const adds = removesAnything(now, this.contribution(running.now, limits))
-    return new HeldContent(newest, !adds ? running.before : running.depth < maxHeld ? running : running.now)
+    const mayBePartial = format === 'hcl' && newest.ok && !/^\s*\{/.test(newest.text)
+    if (!mayBePartial || running === undefined) return newest
+    if (running instanceof RetainedContent && running.current === newest) return running
+    const current = this.contribution(newest, limits)
+    if (!removesAnything(current, this.contribution(running, limits))) return newest
+    if (!(running instanceof RetainedContent)) return new RetainedContent(newest, running)
+    const adds = removesAnything(current, this.contribution(running.current, limits))
+    return new RetainedContent(
+      newest,
+      !adds ? running.before : running.depth < maxRetainedVersions ? running : running.current,
+    )
   }
 
   /** The replacement for an invalid candidate: the running content, or what a previous process last applied. */
-  get fallback(): Content | undefined {
+  get fallback(): ConfigContent | undefined {
     if (this.running !== undefined) return this.running
     if (this.#stored === undefined) return undefined
     return (this.#storedContent ??= this.#stored === this.newest.text ? this.newest : this.#read(this.#stored))
   }
 
   /** Whether this text is the file's persisted content. */
-  remembers(text: string): boolean {
+  isStored(text: string): boolean {
     return this.#stored === text
   }
 
-  remember(text: string): void {
+  setStored(text: string): void {
     this.#stored = text
     this.#storedContent = undefined
   }
 
   /** Returns the declarations in one version of this file. */
-  contribution(content: Content, limits: EntryLimits): Contribution {
+  contribution(content: ConfigContent, limits: EntryLimits): Contribution {
     const max = limits.checkOutputMaxSize
     // A loop instead of `find`: this runs several times per file and load, and the closures would add up to megabytes.
     for (const known of this.#contributions)
       if (known.max === max && known.contribution.content === content) return known.contribution
     const contribution =
-      content instanceof HeldContent
-        ? heldContribution(content, this.contribution(content.now, limits), this.contribution(content.before, limits))
+      content instanceof RetainedContent
+        ? retainedContribution(
+            content,
+            this.contribution(content.current, limits),
+            this.contribution(content.before, limits),
+          )
         : contributionOf(this.path, content, entriesOf(content, limits))
-    this.#contributions = [{ max, contribution }, ...this.#contributions.slice(0, keptContributions - 1)]
+    this.#contributions = [{ max, contribution }, ...this.#contributions.slice(0, maxCachedContributions - 1)]
     return contribution
   }
 
   /** Whether a version of this file is valid on its own. */
-  usable(content: Content, limits: EntryLimits): boolean {
+  usable(content: ConfigContent, limits: EntryLimits): boolean {
     return content.ok && this.contribution(content, limits).entries.ok
   }
 
   /** Records that a required file is missing. */
-  vanish(): void {
+  markMissing(): void {
     this.#signature = undefined
     this.#fail(missingAt(this.path))
   }
 
   #fail(diagnostic: Diagnostic): void {
     this.hash = ''
-    this.#take(unreadable(this.path, '', [diagnostic]))
+    this.#setNewest(unreadable(this.path, '', [diagnostic]))
   }
 
-  #take(content: Content): void {
+  #setNewest(content: ConfigContent): void {
     this.newest = this.candidate = content
     this.#fresh = true
   }

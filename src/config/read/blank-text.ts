@@ -6,9 +6,9 @@ import type { ConfigFormat } from './syntax/index.js'
  */
 export function isBlankText(text: string, format: ConfigFormat): boolean {
   for (let at = 0; at < text.length;) {
-    const behind = /\s/.test(text.charAt(at)) ? at + 1 : skipComment(text, at, format)
-    if (behind === at) return false
-    at = behind
+    const next = /\s/.test(text.charAt(at)) ? at + 1 : skipComment(text, at, format)
+    if (next === at) return false
+    at = next
   }
   return true
 }

@@ -1,7 +1,7 @@
 import type { WrittenConfig } from '../../generated/types.js'
 import { isBlankText } from './blank-text.js'
-import { firstOf, omittedSummary } from './diagnostic-limit.js'
-import { expand, withFlagHint, type Expanded, type Expansion } from './expand.js'
+import { applyDisplayLimit, omittedSummary } from './diagnostic-limit.js'
+import { expand, withFlagHint, type ExpandedConfig, type Expansion } from './expand.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { keyNotes } from './key-notes.js'
 import { declaringKeys, dotted, listKeys, partOf, type Path } from './keys.js'
@@ -10,28 +10,28 @@ import { normalize } from './normalize.js'
 import { schemaDiagnostics } from './schema-diagnostics.js'
 import { parseDocument, type ConfigFormat, type Document } from './syntax/index.js'
 import type { Diagnostic, Origin } from '../types.js'
-import { readRules, unknownRuleWords } from '../../acl/policy/index.js'
+import { readRules, unknownKeywordWarnings } from '../../acl/policy/index.js'
 import { MusterError } from '../../lib/errors.js'
 
 /** Diagnostics for conflicting files alternate between them, but never between more than a few. */
-const maxKept = 4
+const maxCached = 4
 
 /** A small cache of parsed documents, since lookups in one file are mostly consecutive. */
 class RecentDocuments<Holder extends object> {
-  #kept: readonly { readonly holder: Holder; readonly document: Document | undefined }[] = []
+  #cached: readonly { readonly holder: Holder; readonly document: Document | undefined }[] = []
 
   /** Returns the cached document of `holder`, or calls `parse`. */
   get(holder: Holder, parse: () => Document | undefined): Document | undefined {
-    const known = this.#kept.find(entry => entry.holder === holder)
+    const known = this.#cached.find(entry => entry.holder === holder)
     if (known !== undefined) return known.document
     const document = parse()
-    this.#kept = [{ holder, document }, ...this.#kept.slice(0, maxKept - 1)]
+    this.#cached = [{ holder, document }, ...this.#cached.slice(0, maxCached - 1)]
     return document
   }
 }
 
 /** A parsed file: its content with canonical keys, and the diagnostics for that file alone. */
-export interface Content {
+export interface ConfigContent {
   readonly file: string
   readonly text: string
   /** False if the file could not be read or parsed, so that its content is unknown. */
@@ -39,7 +39,7 @@ export interface Content {
   /** Whether no diagnostic so far is an error. */
   readonly ok: boolean
   /** The declarations and settings that failed schema validation, as named by `partOf`. */
-  readonly faulty: ReadonlySet<string>
+  readonly invalidParts: ReadonlySet<string>
   /** See {@link isBlankText}. */
   readonly blank: boolean
   /** Syntax, key and type diagnostics. `entriesOf` validates the declarations. */
@@ -49,30 +49,30 @@ export interface Content {
   /** The agent settings that passed schema validation; undefined if there are none. */
   readonly settings: Readonly<Record<string, unknown>> | undefined
   /** The files that its settings name, such as certificates. */
-  readonly named: readonly { readonly path: Path; readonly file: string }[]
+  readonly namedFiles: readonly { readonly path: Path; readonly file: string }[]
   /** The files that `${file:PATH}` has read; undefined without any. */
-  readonly referenced?: Expanded['files'] | undefined
+  readonly referenced?: ExpandedConfig['files'] | undefined
   /** Positions of its declarations, in the order of {@link listedEntries}. */
   readonly origins: readonly Origin[]
   /** Returns the position of the key or value at a normalized path. */
-  place(path: Path, what?: 'key' | 'value'): Origin
+  locate(path: Path, pointsAt?: 'key' | 'value'): Origin
   /** Returns a normalized path in dotted form, as spelled in the file. */
   name(path: Path): string
 }
 
 const nothing: readonly never[] = Object.freeze([])
-const noneFaulty: ReadonlySet<string> = new Set()
+const noInvalidParts: ReadonlySet<string> = new Set()
 const orNothing = <Item>(list: readonly Item[]): readonly Item[] => (list.length === 0 ? nothing : list)
 
 /** Parses a file, normalizes its keys, optionally expands its references, and validates it. Never throws. */
-export function readContent(file: string, text: string, format: ConfigFormat, expansion?: Expansion): Content {
+export function readContent(file: string, text: string, format: ConfigFormat, expansion?: Expansion): ConfigContent {
   const parsed = parseDocument(file, text, format, listKeys)
   if (!parsed.ok) return unreadable(file, text, parsed.diagnostics)
   const { document } = parsed
-  const { value: normalized, findings: misspelled, made, written: spelled } = normalize(document.value)
+  const { value: normalized, findings: misspelled, created, originalPath } = normalize(document.value)
   const { value = normalized, findings: unresolved = nothing, files } = expansion ? expand(normalized, expansion) : {}
   const spelling = [...unresolved, ...misspelled]
-  const notes = keyNotes(value, made)
+  const notes = keyNotes(value, created)
   const schema = schemaDiagnostics(value)
   const rules = schema.findings.length > 0 ? misplacedRules(file, text) : undefined
   if (rules !== undefined) return unreadable(file, text, [rules])
@@ -80,19 +80,19 @@ export function readContent(file: string, text: string, format: ConfigFormat, ex
   const invalid = schema.findings
     .filter(({ path }) => !unresolved.some(one => dotted(one.path) === dotted(path)))
     .map(finding => (expansion ? finding : withFlagHint(finding, value)))
-  const { shown: findings, hidden } = firstOf([...invalid, ...spelling, ...notes.findings])
-  const faulty = new Set([
-    ...schema.faulty,
+  const { shown: findings, hidden } = applyDisplayLimit([...invalid, ...spelling, ...notes.findings])
+  const invalidParts = new Set([
+    ...schema.invalidParts,
     ...spelling.filter(({ severity }) => severity === 'error').map(({ path }) => partOf(path)),
   ])
-  const places: Locator = {
-    place: (path, what) => originIn(file, document, spelled(path), what),
-    name: path => dotted(spelled(path)),
+  const locator: Locator = {
+    locate: (path, pointsAt) => originIn(file, document, originalPath(path), pointsAt),
+    name: path => dotted(originalPath(path)),
   }
   const blank = isBlankText(text, format)
   const diagnostics = [
     ...parsed.diagnostics,
-    ...findings.map(finding => diagnosticIn(places, finding)),
+    ...findings.map(finding => diagnosticIn(locator, finding)),
     ...(blank ? [emptyAt(file, text)] : []),
     ...omittedSummary(file, { errors: hidden.errors + schema.hidden, warnings: hidden.warnings }),
   ]
@@ -101,14 +101,14 @@ export function readContent(file: string, text: string, format: ConfigFormat, ex
     blank,
     text,
     format,
-    spelled,
-    faulty: faulty.size === 0 ? noneFaulty : faulty,
+    originalPath,
+    invalidParts: invalidParts.size === 0 ? noInvalidParts : invalidParts,
     diagnostics: orNothing(diagnostics),
-    named: orNothing(notes.files),
+    namedFiles: orNothing(notes.files),
     referenced: files?.size === 0 ? undefined : files,
     written: value,
-    settings: settingsOf(value, faulty),
-    origins: listedEntries(value).map(({ path }) => places.place(path)),
+    settings: settingsOf(value, invalidParts),
+    origins: listedEntries(value).map(({ path }) => locator.locate(path)),
   })
 }
 
@@ -121,84 +121,98 @@ const emptyAt = (file: string, text: string): Diagnostic => ({
   hint: 'to remove its declarations, delete the file, or write {} if it is JSON',
 })
 
-type Locator = Pick<Content, 'place' | 'name'>
+type Locator = Pick<ConfigContent, 'locate' | 'name'>
 type ParsedContentFields = Pick<
-  Content,
-  'file' | 'blank' | 'text' | 'faulty' | 'diagnostics' | 'named' | 'referenced' | 'written' | 'settings' | 'origins'
-> & { readonly format: ConfigFormat; readonly spelled: (path: Path) => Path }
+  ConfigContent,
+  | 'file'
+  | 'blank'
+  | 'text'
+  | 'invalidParts'
+  | 'diagnostics'
+  | 'namedFiles'
+  | 'referenced'
+  | 'written'
+  | 'settings'
+  | 'origins'
+> & { readonly format: ConfigFormat; readonly originalPath: (path: Path) => Path }
 
-const recent = new RecentDocuments<Content>()
+const recent = new RecentDocuments<ConfigContent>()
 
 /**
  * A successfully parsed file. Thousands stay in memory, so it retains no source map. Positions other than those of
  * entries are needed only for diagnostics, and the text is then parsed again.
  */
-class ParsedContent implements Content {
+class ParsedContent implements ConfigContent {
   readonly parsed = true
   readonly file: string
   readonly text: string
   readonly ok: boolean
-  readonly faulty: Content['faulty']
+  readonly invalidParts: ConfigContent['invalidParts']
   readonly blank: boolean
-  readonly diagnostics: Content['diagnostics']
+  readonly diagnostics: ConfigContent['diagnostics']
   readonly written: WrittenConfig
-  readonly settings: Content['settings']
-  readonly named: Content['named']
-  readonly referenced: Content['referenced']
+  readonly settings: ConfigContent['settings']
+  readonly namedFiles: ConfigContent['namedFiles']
+  readonly referenced: ConfigContent['referenced']
   readonly origins: readonly Origin[]
   readonly #format: ConfigFormat
-  readonly #spelled: (path: Path) => Path
+  readonly #originalPath: (path: Path) => Path
 
-  constructor(parts: ParsedContentFields) {
-    this.file = parts.file
-    this.text = parts.text
-    this.blank = parts.blank
-    this.ok = !parts.diagnostics.some(diagnostic => diagnostic.severity === 'error')
-    this.faulty = parts.faulty
-    this.diagnostics = parts.diagnostics
-    this.written = parts.written
-    this.settings = parts.settings
-    this.named = parts.named
-    this.referenced = parts.referenced
-    this.origins = parts.origins
-    this.#format = parts.format
-    this.#spelled = parts.spelled
+  constructor(fields: ParsedContentFields) {
+    this.file = fields.file
+    this.text = fields.text
+    this.blank = fields.blank
+    this.ok = !fields.diagnostics.some(diagnostic => diagnostic.severity === 'error')
+    this.invalidParts = fields.invalidParts
+    this.diagnostics = fields.diagnostics
+    this.written = fields.written
+    this.settings = fields.settings
+    this.namedFiles = fields.namedFiles
+    this.referenced = fields.referenced
+    this.origins = fields.origins
+    this.#format = fields.format
+    this.#originalPath = fields.originalPath
   }
 
-  place(path: Path, what?: 'key' | 'value'): Origin {
+  locate(path: Path, pointsAt?: 'key' | 'value'): Origin {
     const document = recent.get(this, () => {
       const parsed = parseDocument(this.file, this.text, this.#format, listKeys)
       return parsed.ok ? parsed.document : undefined
     })
-    return originIn(this.file, document, this.#spelled(path), what)
+    return originIn(this.file, document, this.#originalPath(path), pointsAt)
   }
 
   name(path: Path): string {
-    return dotted(this.#spelled(path))
+    return dotted(this.#originalPath(path))
   }
 }
 
-function originIn(file: string, document: Document | undefined, path: Path, what: 'key' | 'value' = 'value'): Origin {
-  const { line, column } = document?.locate(path, what) ?? { line: 1, column: 1 }
+function originIn(
+  file: string,
+  document: Document | undefined,
+  path: Path,
+  pointsAt: 'key' | 'value' = 'value',
+): Origin {
+  const { line, column } = document?.locate(path, pointsAt) ?? { line: 1, column: 1 }
   return { file, line, column }
 }
 
 /** Returns the content of a file that could not be read or parsed. */
-export function unreadable(file: string, text: string, diagnostics: readonly Diagnostic[]): Content {
+export function unreadable(file: string, text: string, diagnostics: readonly Diagnostic[]): ConfigContent {
   return new UnreadableContent(file, text, diagnostics)
 }
 
 const nothingWritten: WrittenConfig = Object.freeze({})
 
 /** Every tracked file starts with one of these, so it shares all the fields it can. */
-class UnreadableContent implements Content {
+class UnreadableContent implements ConfigContent {
   readonly parsed = false
   readonly ok = false
-  readonly faulty = noneFaulty
+  readonly invalidParts = noInvalidParts
   readonly blank = false
   readonly written = nothingWritten
   readonly settings = undefined
-  readonly named = nothing
+  readonly namedFiles = nothing
   readonly origins = nothing
 
   constructor(
@@ -207,7 +221,7 @@ class UnreadableContent implements Content {
     readonly diagnostics: readonly Diagnostic[],
   ) {}
 
-  place(): Origin {
+  locate(): Origin {
     return { file: this.file, line: 1, column: 1 }
   }
   name(path: Path): string {
@@ -217,14 +231,14 @@ class UnreadableContent implements Content {
 
 /** Adds the position and the key as spelled in the file to a diagnostic. */
 export function diagnosticIn(
-  places: Locator,
-  { path, what, severity, code, message, hint }: KeyDiagnostic,
+  locator: Locator,
+  { path, pointsAt, severity, code, message, hint }: KeyDiagnostic,
 ): Diagnostic {
   return {
     severity,
     code,
-    at: places.place(path, what),
-    key: places.name(path),
+    at: locator.locate(path, pointsAt),
+    key: locator.name(path),
     message,
     ...(hint === undefined ? {} : { hint }),
   }
@@ -232,11 +246,11 @@ export function diagnosticIn(
 
 function settingsOf(
   value: Readonly<Record<string, unknown>>,
-  faulty: ReadonlySet<string>,
+  invalidParts: ReadonlySet<string>,
 ): Readonly<Record<string, unknown>> | undefined {
   let settings: Record<string, unknown> | undefined
   for (const key in value) {
-    if (declaringKeys.has(key) || faulty.has(key)) continue
+    if (declaringKeys.has(key) || invalidParts.has(key)) continue
     ;(settings ??= {})[key] = value[key]
   }
   return settings
@@ -256,7 +270,7 @@ function misplacedRules(file: string, text: string): Diagnostic | undefined {
 
 function isRules(text: string): boolean {
   try {
-    return readRules(text).length > 0 && unknownRuleWords(text).length === 0
+    return readRules(text).length > 0 && unknownKeywordWarnings(text).length === 0
   } catch (error) {
     if (error instanceof MusterError) return false
     throw error

@@ -5,15 +5,15 @@ import type { Diagnostic } from '../types.js'
  */
 export const maxShown = 100
 
-export interface Hidden {
+export interface HiddenCounts {
   readonly errors: number
   readonly warnings: number
 }
 
 /** Returns the first errors and warnings in order, and counts of the rest. */
-export function firstOf<Item extends { readonly severity: 'error' | 'warning' }>(
+export function applyDisplayLimit<Item extends { readonly severity: 'error' | 'warning' }>(
   items: readonly Item[],
-): { readonly shown: readonly Item[]; readonly hidden: Hidden } {
+): { readonly shown: readonly Item[]; readonly hidden: HiddenCounts } {
   if (items.length <= maxShown) return { shown: items, hidden: nothingHidden }
   const seen = { error: 0, warning: 0 }
   const shown = items.filter(({ severity }) => seen[severity]++ < maxShown)
@@ -23,9 +23,9 @@ export function firstOf<Item extends { readonly severity: 'error' | 'warning' }>
   }
 }
 
-const nothingHidden: Hidden = Object.freeze({ errors: 0, warnings: 0 })
+const nothingHidden: HiddenCounts = Object.freeze({ errors: 0, warnings: 0 })
 
-export function omittedSummary(file: string, { errors, warnings }: Hidden): readonly Diagnostic[] {
+export function omittedSummary(file: string, { errors, warnings }: HiddenCounts): readonly Diagnostic[] {
   if (errors + warnings === 0) return []
   const counts = [counted(errors, 'error'), counted(warnings, 'warning')].filter(text => text !== '').join(' and ')
   return [
@@ -45,11 +45,11 @@ const counted = (number: number, noun: string): string =>
 
 /** Sorts a file's diagnostics by position and applies the display limit. The summary includes those omitted earlier. */
 export function capped(file: string, diagnostics: readonly Diagnostic[]): readonly Diagnostic[] {
-  const written = diagnostics.filter(({ more }) => more === undefined).sort(byPosition)
-  if (written.length === diagnostics.length && written.length <= maxShown) return written
-  const { shown, hidden } = firstOf(written)
+  const listed = diagnostics.filter(({ more }) => more === undefined).sort(byPosition)
+  if (listed.length === diagnostics.length && listed.length <= maxShown) return listed
+  const { shown, hidden } = applyDisplayLimit(listed)
   const earlier = diagnostics.flatMap(({ more }) => more ?? [])
-  const sum = (key: keyof Hidden): number => earlier.reduce((total, more) => total + more[key], hidden[key])
+  const sum = (key: keyof HiddenCounts): number => earlier.reduce((total, more) => total + more[key], hidden[key])
   return [...shown, ...omittedSummary(file, { errors: sum('errors'), warnings: sum('warnings') })]
 }
 

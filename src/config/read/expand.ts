@@ -19,15 +19,15 @@ export const expandEnvFlag = {
   help: 'Replace ${NAME}, ${NAME:-default} and ${file:PATH} in the string values of config files',
 } as const satisfies FlagSpec
 
-export type Variables = Readonly<Record<string, string | undefined>>
+export type EnvVariables = Readonly<Record<string, string | undefined>>
 
 export interface Expansion {
-  readonly env: Variables
+  readonly env: EnvVariables
   /** Receives what comes from a file or lands in a secret key. */
   readonly secrets: SecretValues
 }
 
-export interface Expanded {
+export interface ExpandedConfig {
   readonly value: Fields
   /** Errors. The values at their paths are unchanged. They quote only the names of variables and files. */
   readonly findings: readonly KeyDiagnostic[]
@@ -48,7 +48,7 @@ const oneReference = /^\$\{[^}]+\}$/
 const secretKey = new RegExp(`(?:${secretWords})(?!.*(?:ttl|file|path)$)`, 'i')
 
 /** Expands the values of a normalized file. What a reference yields is neither parsed nor expanded again. */
-export function expand(value: Fields, expansion: Expansion): Expanded {
+export function expand(value: Fields, expansion: Expansion): ExpandedConfig {
   const findings: KeyDiagnostic[] = []
   const context: Context = { ...expansion, files: new Map(), size: 0 }
   const visit = (item: unknown, path: Path): unknown => {
@@ -61,7 +61,7 @@ export function expand(value: Fields, expansion: Expansion): Expanded {
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
       const { code, message, hint } = error
-      findings.push({ path, what: 'value', severity: 'error', code, message, ...(hint !== undefined && { hint }) })
+      findings.push({ path, pointsAt: 'value', severity: 'error', code, message, ...(hint !== undefined && { hint }) })
       return item
     }
   }
@@ -85,11 +85,11 @@ function expandText(text: string, path: Path, context: Context): unknown {
         .slice(-2)
         .join('.'),
     )
-  const shown = offsetsOutsideSecrets(text)
+  const publicOffsets = offsetsOutsideSecrets(text)
   const expanded = text.replace(references, (_all, inside: string | undefined, close: string, offset: number) => {
     if (inside === undefined) return '$'
     const found = resolve(close === '' ? '' : inside, context)
-    if (isSecret || !shown.has(offset)) context.secrets.add(found)
+    if (isSecret || !publicOffsets.has(offset)) context.secrets.add(found)
     if ((context.size += found.length) > sizeLimit)
       throw new MusterError('bad-reference', `the references of the file yield more than ${sizeLimit} characters`)
     return found
@@ -155,6 +155,6 @@ export function withFlagHint(finding: KeyDiagnostic, value: Fields): KeyDiagnost
     (item, step) => (typeof item === 'object' && item !== null ? (item as Fields)[step] : undefined),
     value,
   )
-  if (finding.what !== 'value' || typeof found !== 'string' || !oneReference.test(found)) return finding
+  if (finding.pointsAt !== 'value' || typeof found !== 'string' || !oneReference.test(found)) return finding
   return { ...finding, hint: `pass -${expandEnvFlag.name} to replace references` }
 }

@@ -61,8 +61,8 @@ const withoutErrors = (
   value: Readonly<Record<string, unknown>>,
   findings: readonly KeyDiagnostic[] = [],
 ): Readonly<Record<string, unknown>> => {
-  const wrong = new Set(findings.flatMap(({ severity, path }) => (severity === 'error' ? (path[0] ?? []) : [])))
-  return Object.fromEntries(Object.entries(value).filter(([key]) => !wrong.has(key)))
+  const invalidKeys = new Set(findings.flatMap(({ severity, path }) => (severity === 'error' ? (path[0] ?? []) : [])))
+  return Object.fromEntries(Object.entries(value).filter(([key]) => !invalidKeys.has(key)))
 }
 
 /** Returns the defaults of -dev, or nothing without it. */

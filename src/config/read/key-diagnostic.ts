@@ -5,7 +5,7 @@ export interface KeyDiagnostic {
   /** Normalized keys from the root of the file. */
   readonly path: Path
   /** Whether it points at the key or the value. */
-  readonly what: 'key' | 'value'
+  readonly pointsAt: 'key' | 'value'
   readonly severity: 'error' | 'warning'
   readonly code: string
   readonly message: string

@@ -11,7 +11,7 @@ export interface KeyNotes {
   readonly files: readonly { readonly path: Path; readonly file: string }[]
 }
 
-const nothingMade: ReadonlySet<string> = new Set()
+const noneCreated: ReadonlySet<string> = new Set()
 const none: KeyNotes = { findings: [], files: [] }
 
 /**
@@ -19,21 +19,24 @@ const none: KeyNotes = { findings: [], files: [] }
  * a normalized config references. `created` lists the dotted paths that legacy keys were moved to; those are reported
  * at their original position.
  */
-export function keyNotes(value: Readonly<Record<string, unknown>>, made: ReadonlySet<string> = nothingMade): KeyNotes {
+export function keyNotes(
+  value: Readonly<Record<string, unknown>>,
+  created: ReadonlySet<string> = noneCreated,
+): KeyNotes {
   const notes = { findings: [] as KeyDiagnostic[], files: [] as { path: Path; file: string }[] }
-  visit(value, configKeys, [], false, { ...notes, made })
+  visit(value, configKeys, [], false, { ...notes, created })
   return notes.findings.length + notes.files.length === 0 ? none : notes
 }
 
 interface Notes {
   readonly findings: KeyDiagnostic[]
   readonly files: { path: Path; file: string }[]
-  readonly made: ReadonlySet<string>
+  readonly created: ReadonlySet<string>
 }
 
-function visit(value: unknown, node: KeyNode, path: Path, told: boolean, notes: Notes): void {
+function visit(value: unknown, node: KeyNode, path: Path, isReported: boolean, notes: Notes): void {
   if (typeof value !== 'object' || value === null) {
-    if (!told && node.namesFile === true && typeof value === 'string' && value !== '')
+    if (!isReported && node.namesFile === true && typeof value === 'string' && value !== '')
       notes.files.push({ path, file: value })
     return
   }
@@ -41,7 +44,7 @@ function visit(value: unknown, node: KeyNode, path: Path, told: boolean, notes: 
     const { item } = node
     if (item?.keys !== undefined)
       value.forEach((element, i) => {
-        visit(element, item, [...path, i], told, notes)
+        visit(element, item, [...path, i], isReported, notes)
       })
     return
   }
@@ -51,11 +54,11 @@ function visit(value: unknown, node: KeyNode, path: Path, told: boolean, notes: 
     if (found === undefined) continue
     const here = [...path, key]
     const member = (value as Readonly<Record<string, unknown>>)[key]
-    const without = !told && found.noEffect !== undefined && !isInert(member, found)
-    if (without && !notes.made.has(dotted(here))) notes.findings.push(withoutEffect(here, found.noEffect ?? ''))
+    const hasNoEffect = !isReported && found.noEffect !== undefined && !isInert(member, found)
+    if (hasNoEffect && !notes.created.has(dotted(here))) notes.findings.push(withoutEffect(here, found.noEffect ?? ''))
     else if (found.deprecated !== undefined && found.aliasOf === undefined)
       notes.findings.push(deprecated(here, found.deprecated))
-    visit(member, found, here, told || without, notes)
+    visit(member, found, here, isReported || hasNoEffect, notes)
   }
 }
 
@@ -86,7 +89,7 @@ function isInert(value: unknown, node: KeyNode): boolean {
 
 export const withoutEffect = (path: Path, reason: string): KeyDiagnostic => ({
   path,
-  what: 'key',
+  pointsAt: 'key',
   severity: 'warning',
   code: 'no-effect',
   message: `${JSON.stringify(dotted(path))} has no effect in this version${reason === '' ? '' : `: ${reason}`}`,
@@ -94,7 +97,7 @@ export const withoutEffect = (path: Path, reason: string): KeyDiagnostic => ({
 
 const deprecated = (path: Path, use: string): KeyDiagnostic => ({
   path,
-  what: 'key',
+  pointsAt: 'key',
   severity: 'warning',
   code: 'deprecated-key',
   message: `${JSON.stringify(String(path.at(-1)))} is deprecated`,

@@ -10,7 +10,7 @@ export interface ListedFile {
 }
 
 /** The current contents of a command-line path. */
-export interface Listing {
+export interface PathListing {
   readonly folder: boolean
   readonly files: readonly ListedFile[]
   /** Other directories that symbolic links point into. */
@@ -30,12 +30,13 @@ export const formatOf = (file: string, forced: ConfigFormat | undefined): Config
   forced ?? formats[path.extname(file).toLowerCase()]
 
 /** Temporary and backup files of editors and package managers, which are ignored silently. */
-const leftovers = /^\.|~$|^#.*#$|\.(swp|swx|tmp|bak|orig|rej|rpmnew|rpmsave|dpkg-\w+)$|^sed[A-Za-z0-9]{6}$|^4913$/
+const temporaryFiles = /^\.|~$|^#.*#$|\.(swp|swx|tmp|bak|orig|rej|rpmnew|rpmsave|dpkg-\w+)$|^sed[A-Za-z0-9]{6}$|^4913$/
 
-export const isNoLeftover = (name: string): boolean => !leftovers.test(name)
+export const isNotTemporaryFile = (name: string): boolean => !temporaryFiles.test(name)
 
 /** Whether a directory entry is a config file, based on its name and extension. */
-export const isConfigFile = (name: string): boolean => isNoLeftover(name) && formatOf(name, undefined) !== undefined
+export const isConfigFile = (name: string): boolean =>
+  isNotTemporaryFile(name) && formatOf(name, undefined) !== undefined
 
 /**
  * Hidden files with a config extension, which Consul would read. Excludes those created by Emacs, macOS and Kubernetes.
@@ -46,12 +47,12 @@ const hidden = /^\.(?![.#_]).*\.(json5?|hcl)$/i
  * Lists a file, or the .json, .json5 and .hcl files directly inside a directory, in byte order. Follows symbolic links.
  * Skips subdirectories and anything that is not a regular file.
  */
-export function listPath(given: string, forced: ConfigFormat | undefined): Listing {
+export function listPath(rawPath: string, forced: ConfigFormat | undefined): PathListing {
   try {
-    const found = fs.statSync(given)
-    if (found.isDirectory()) return { ...listFolder(given, forced), identity: identityOf(found) }
-    if (found.isFile()) return listFile(given, forced)
-    return { folder: false, files: [], linked: [], skipped: [], error: notAFileAt(given, found) }
+    const found = fs.statSync(rawPath)
+    if (found.isDirectory()) return { ...listFolder(rawPath, forced), identity: identityOf(found) }
+    if (found.isFile()) return listFile(rawPath, forced)
+    return { folder: false, files: [], linked: [], skipped: [], error: notAFileAt(rawPath, found) }
   } catch (error) {
     const missing = errorCode(error) === 'ENOENT'
     return {
@@ -59,55 +60,55 @@ export function listPath(given: string, forced: ConfigFormat | undefined): Listi
       files: [],
       linked: [],
       skipped: [],
-      error: missing ? (danglingAt(given) ?? missingAt(given)) : unreadableAt(given, error),
+      error: missing ? (danglingAt(rawPath) ?? missingAt(rawPath)) : unreadableAt(rawPath, error),
     }
   }
 }
 
-function listFile(given: string, forced: ConfigFormat | undefined): Listing {
-  const format = formatOf(given, forced)
-  const base = { folder: false, linked: linkedFolders([given]), skipped: [] }
-  if (format !== undefined) return { ...base, files: [{ path: given, format }] }
+function listFile(rawPath: string, forced: ConfigFormat | undefined): PathListing {
+  const format = formatOf(rawPath, forced)
+  const base = { folder: false, linked: linkedFolders([rawPath]), skipped: [] }
+  if (format !== undefined) return { ...base, files: [{ path: rawPath, format }] }
   return {
     ...base,
     files: [],
     error: {
       severity: 'error',
       code: 'unknown-format',
-      at: { file: given, line: 1, column: 1 },
-      message: `cannot determine the format of ${given} from its name`,
+      at: { file: rawPath, line: 1, column: 1 },
+      message: `cannot determine the format of ${rawPath} from its name`,
       hint: 'use the extension .json, .json5 or .hcl, or pass -config-format',
     },
   }
 }
 
-function listFolder(given: string, forced: ConfigFormat | undefined): Listing {
+function listFolder(rawPath: string, forced: ConfigFormat | undefined): PathListing {
   const names: string[] = []
   const links: string[] = []
   const skipped: string[] = []
-  for (const entry of fs.readdirSync(given, { withFileTypes: true })) {
+  for (const entry of fs.readdirSync(rawPath, { withFileTypes: true })) {
     const { name } = entry
     const plain = entry.isFile() || entry.isSymbolicLink()
     if (plain && hidden.test(name)) skipped.push(name)
-    if (leftovers.test(name)) continue
+    if (temporaryFiles.test(name)) continue
     // Subfolders are ignored silently, unless they hold configuration files or are named like one.
-    if (!plain && formatOf(name, undefined) === undefined && !holdsConfigFiles(path.join(given, name))) continue
+    if (!plain && formatOf(name, undefined) === undefined && !containsConfigFiles(path.join(rawPath, name))) continue
     if (!plain || formatOf(name, forced) === undefined) {
       skipped.push(name)
       continue
     }
-    if (entry.isSymbolicLink()) links.push(path.join(given, name))
+    if (entry.isSymbolicLink()) links.push(path.join(rawPath, name))
     names.push(name)
   }
   const files = inByteOrder(names).map(name => ({
-    path: path.join(given, name),
+    path: path.join(rawPath, name),
     format: formatOf(name, forced) ?? 'json',
   }))
   return { folder: true, files, skipped, linked: linkedFolders(links) }
 }
 
 /** A data directory, known by its `node-id`, does not count: its JSON files are the agent's own. */
-function holdsConfigFiles(folder: string): boolean {
+function containsConfigFiles(folder: string): boolean {
   try {
     const names = fs.readdirSync(folder)
     return names.some(isConfigFile) && !names.includes('node-id')
@@ -121,18 +122,18 @@ function holdsConfigFiles(folder: string): boolean {
  * a full listing.
  */
 export function withName(
-  listing: Listing,
+  listing: PathListing,
   folder: string,
   name: string,
   forced: ConfigFormat | undefined,
-): Listing | undefined {
+): PathListing | undefined {
   const file = path.join(folder, name)
   const stat = fs.lstatSync(file, { throwIfNoEntry: false })
   if (stat?.isSymbolicLink() === true) return undefined
   const others = listing.skipped.filter(known => known !== name)
   if (stat?.isFile() === true && hidden.test(name)) return { ...listing, skipped: [...others, name] }
   if (stat === undefined) return { ...listing, skipped: others }
-  if (!stat.isFile() || leftovers.test(name)) return listing
+  if (!stat.isFile() || temporaryFiles.test(name)) return listing
   const format = formatOf(name, forced)
   if (format === undefined) return { ...listing, skipped: [...others, name] }
   const bytes = Buffer.from(file)
@@ -201,7 +202,7 @@ export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagn
     hint,
   })
   if (found.isDirectory() && formatOf(file, undefined) === undefined)
-    return holdsConfigFiles(file)
+    return containsConfigFiles(file)
       ? finding('subdirectories are not searched', 'move its files up, or add a -config-dir for it')
       : undefined
   if (hidden.test(path.basename(file)))

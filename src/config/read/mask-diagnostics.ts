@@ -8,7 +8,7 @@ import { secretsIn } from '../../lib/syntax/secret-spans.js'
 /**
  * A diagnostic quotes the source at its own position, so secrets are searched for within this many characters of it.
  */
-const reach = 4096
+const searchRadius = 4096
 
 /** Messages truncate and escape what they quote, so any part of a secret of this length is masked. */
 const shortestPart = 5
@@ -31,7 +31,9 @@ export function maskDiagnostics(
     const written = files.flatMap(({ text, lines }) => {
       const offset = at === undefined ? 0 : lines.offset(at)
       // In a file that does not parse, the key of a UUID may be unrecognizable.
-      return secretsIn(text.slice(Math.max(offset - reach, 0), offset + reach), { uuids: code === 'syntax' })
+      return secretsIn(text.slice(Math.max(offset - searchRadius, 0), offset + searchRadius), {
+        uuids: code === 'syntax',
+      })
     })
     const secrets = [...written, ...forms]
     const mask = (text: string): string => maskParts(withoutRequestSecrets(expanded?.mask(text) ?? text), secrets)
@@ -57,5 +59,5 @@ function maskParts(text: string, secrets: readonly string[]): string {
   }
   return secrets
     .filter(secret => secret.length < shortestPart && /\w/.test(secret))
-    .reduce((shown, secret) => shown.replaceAll(`"${secret}"`, `"${'*'.repeat(secret.length)}"`), masked.join(''))
+    .reduce((result, secret) => result.replaceAll(`"${secret}"`, `"${'*'.repeat(secret.length)}"`), masked.join(''))
 }

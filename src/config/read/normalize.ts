@@ -9,9 +9,9 @@ export interface Normalized {
   readonly value: Readonly<Record<string, unknown>>
   readonly findings: readonly KeyDiagnostic[]
   /** Dotted paths that exist only because legacy keys were moved there. */
-  readonly made: ReadonlySet<string>
+  readonly created: ReadonlySet<string>
   /** Maps a normalized path to its spelling in the file. */
-  readonly written: (path: Path) => Path
+  readonly originalPath: (path: Path) => Path
 }
 
 interface Move {
@@ -22,7 +22,7 @@ interface Move {
 }
 interface Walk {
   readonly renamed: Map<string, Path>
-  readonly made: Set<string>
+  readonly created: Set<string>
   readonly moves: Move[]
   readonly findings: KeyDiagnostic[]
 }
@@ -36,15 +36,20 @@ const join = (path: Path): string => path.join('\0')
  * values are not copied, which keeps thousands of plain files cheap.
  */
 export function normalize(value: Readonly<Record<string, unknown>>): Normalized {
-  const walk: Walk = { renamed: new Map(), made: new Set(), moves: [], findings: [] }
+  const walk: Walk = { renamed: new Map(), created: new Set(), moves: [], findings: [] }
   let result = walkObject(value, configKeys, [], [], walk)
   if (walk.moves.length > 0) {
     const copy = structuredClone(result)
     for (const move of walk.moves) applyMove(copy, move, walk)
     result = copy
   }
-  const { renamed, made, findings } = walk
-  return { value: result, findings, made, written: renamed.size === 0 ? identityPath : path => original(path, renamed) }
+  const { renamed, created, findings } = walk
+  return {
+    value: result,
+    findings,
+    created,
+    originalPath: renamed.size === 0 ? identityPath : path => original(path, renamed),
+  }
 }
 
 /** Shared by all files whose keys are already canonical, which is nearly all. */
@@ -126,7 +131,7 @@ function walkObject(
     if (found.name !== key) {
       copy ??= { ...value }
       Reflect.deleteProperty(copy, key)
-      if (Object.hasOwn(copy, found.name)) walk.findings.push(twice(here, key, found.name))
+      if (Object.hasOwn(copy, found.name)) walk.findings.push(duplicateKeyError(here, key, found.name))
       copy[found.name] = value[key]
       walk.renamed.set(join(here), writtenHere)
     }
@@ -150,21 +155,21 @@ function applyMove(root: Readonly<Record<string, unknown>>, { from, written, nod
   const name = String(from.at(-1))
   const value = holder?.[name]
   if (holder !== undefined) Reflect.deleteProperty(holder, name)
-  const destination = containerOf(root, target, walk.made)
+  const destination = containerOf(root, target, walk.created)
   const targetName = String(target.at(-1))
   if (destination === undefined || Object.hasOwn(destination, targetName)) {
     walk.findings.push(ignored(from, oldName, target))
   } else {
     destination[targetName] = asTarget(value, node)
     walk.renamed.set(join(target), written)
-    walk.made.add(dotted(target))
-    if (node.aliasTurnsOn !== undefined) turnOn(root, node.aliasTurnsOn.split('.'), written, walk)
+    walk.created.add(dotted(target))
+    if (node.aliasTurnsOn !== undefined) enableImplied(root, node.aliasTurnsOn.split('.'), written, walk)
     const reason = noEffectReason(target, destination[targetName])
     if (reason !== undefined) walk.findings.push(withoutEffect(from, reason))
     else if (node.deprecated !== undefined) {
       walk.findings.push({
         path: from,
-        what: 'key',
+        pointsAt: 'key',
         severity: 'warning',
         code: 'deprecated-key',
         message: `${JSON.stringify(oldName)} is an old spelling`,
@@ -176,12 +181,17 @@ function applyMove(root: Readonly<Record<string, unknown>>, { from, written, nod
 }
 
 /** Enables a setting that a legacy key implies, unless the file sets it. */
-function turnOn(root: Readonly<Record<string, unknown>>, path: Path, written: Path, { made, renamed }: Walk): void {
-  const holder = containerOf(root, path, made)
+function enableImplied(
+  root: Readonly<Record<string, unknown>>,
+  path: Path,
+  written: Path,
+  { created, renamed }: Walk,
+): void {
+  const holder = containerOf(root, path, created)
   const name = String(path.at(-1))
   if (holder === undefined || Object.hasOwn(holder, name)) return
   holder[name] = true
-  made.add(dotted(path))
+  created.add(dotted(path))
   renamed.set(join(path), written)
 }
 
@@ -199,14 +209,14 @@ function asTarget(value: unknown, { aliasPrefix, aliasOf }: KeyNode): unknown {
 function containerOf(
   root: Readonly<Record<string, unknown>>,
   path: Path,
-  made: Set<string> | undefined,
+  created: Set<string> | undefined,
 ): Record<string, unknown> | undefined {
   let at: unknown = root
   for (const [i, step] of path.slice(0, -1).entries()) {
     const holder = at as Record<string | number, unknown>
-    if (made !== undefined && holder[step] === undefined) {
+    if (created !== undefined && holder[step] === undefined) {
       holder[step] = {}
-      made.add(dotted(path.slice(0, i + 1)))
+      created.add(dotted(path.slice(0, i + 1)))
     }
     at = holder[step]
     if (typeof at !== 'object' || at === null) return undefined
@@ -214,9 +224,9 @@ function containerOf(
   return at as Record<string, unknown>
 }
 
-const twice = (path: Path, key: string, name: string): KeyDiagnostic => ({
+const duplicateKeyError = (path: Path, key: string, name: string): KeyDiagnostic => ({
   path,
-  what: 'key',
+  pointsAt: 'key',
   severity: 'error',
   code: 'duplicate-key',
   message: `${JSON.stringify(key)} and ${JSON.stringify(name)} are the same key`,
@@ -225,7 +235,7 @@ const twice = (path: Path, key: string, name: string): KeyDiagnostic => ({
 
 const ignored = (path: Path, name: string, target: Path): KeyDiagnostic => ({
   path,
-  what: 'key',
+  pointsAt: 'key',
   severity: 'warning',
   code: 'ignored-key',
   message: `${JSON.stringify(name)} is ignored, because ${JSON.stringify(target.join('.'))} is given too`,

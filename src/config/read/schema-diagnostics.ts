@@ -12,10 +12,10 @@ export interface SchemaDiagnostics {
   readonly findings: readonly KeyDiagnostic[]
   readonly hidden: number
   /** The declarations and settings that have errors, as named by {@link partOf}. */
-  readonly faulty: ReadonlySet<string>
+  readonly invalidParts: ReadonlySet<string>
 }
 
-const noDiagnostics: SchemaDiagnostics = Object.freeze({ findings: [], hidden: 0, faulty: new Set<string>() })
+const noDiagnostics: SchemaDiagnostics = Object.freeze({ findings: [], hidden: 0, invalidParts: new Set<string>() })
 
 /**
  * Validates a normalized file against the schemas in one pass, using canonical key names. Only the errors up to the
@@ -23,24 +23,24 @@ const noDiagnostics: SchemaDiagnostics = Object.freeze({ findings: [], hidden: 0
  */
 export function schemaDiagnostics(value: Readonly<Record<string, unknown>>): SchemaDiagnostics {
   if (validateConfig(value)) return noDiagnostics
-  const errors = withoutConsequences(validateConfig.errors ?? [])
-  const faulty = new Set(
+  const errors = withoutFollowUpErrors(validateConfig.errors ?? [])
+  const invalidParts = new Set(
     errors.map(({ keyword, instancePath, params }) => {
       const path = stepsOf(instancePath)
       return partOf(keyword === 'additionalProperties' ? [...path, String(params.additionalProperty)] : path)
     }),
   )
   const bare = bareDeclaration(value, errors)
-  if (bare !== undefined) return { findings: bare, hidden: 0, faulty }
+  if (bare !== undefined) return { findings: bare, hidden: 0, invalidParts }
   return {
     findings: errors.slice(0, maxShown).map(error => toDiagnostic(value, error)),
     hidden: Math.max(errors.length - maxShown, 0),
-    faulty,
+    invalidParts,
   }
 }
 
 /** Drops the "missing key" error that follows from misspelling that key. */
-function withoutConsequences(errors: readonly SchemaError[]): readonly SchemaError[] {
+function withoutFollowUpErrors(errors: readonly SchemaError[]): readonly SchemaError[] {
   const required = errors.filter(({ keyword }) => keyword === 'required')
   if (required.length === 0) return errors
   const missing = new Map<string, Set<string>>()
@@ -51,8 +51,8 @@ function withoutConsequences(errors: readonly SchemaError[]): readonly SchemaErr
   for (const { keyword, instancePath, params } of errors) {
     const names = missing.get(instancePath)
     if (keyword !== 'additionalProperties' || names === undefined || names.size === 0) continue
-    const meant = nearest(String(params.additionalProperty), [...names])
-    if (meant !== undefined) names.delete(meant)
+    const intended = nearest(String(params.additionalProperty), [...names])
+    if (intended !== undefined) names.delete(intended)
   }
   return errors.filter(
     ({ keyword, instancePath, params }) =>
@@ -86,7 +86,7 @@ function bareDeclaration(
   return [
     {
       path: [unknown[0] ?? ''],
-      what: 'key',
+      pointsAt: 'key',
       severity: 'error',
       code: `bare-${noun}`,
       message: `${quote(unknown[0] ?? '')} is not a setting of the agent; the file looks like the inside of a ${noun}`,
@@ -99,7 +99,7 @@ function toDiagnostic(root: unknown, error: SchemaError): KeyDiagnostic {
   const { path, value } = resolvePointer(root, error.instancePath)
   const node = nodeAt(path)
   const name = nameOf(path)
-  const base = { path, what: 'value', severity: 'error' } as const
+  const base = { path, pointsAt: 'value', severity: 'error' } as const
   switch (error.keyword) {
     case 'additionalProperties':
       return unknownKey(path, node, String(error.params.additionalProperty))
@@ -136,15 +136,15 @@ function toDiagnostic(root: unknown, error: SchemaError): KeyDiagnostic {
 const durations = 'a duration such as "10s" or "1m30s"'
 
 function unknownKey(path: Path, node: KeyNode | undefined, key: string): KeyDiagnostic {
-  const gone = path.length === 0 ? unsupportedKey(key) : undefined
-  if (gone !== undefined) {
+  const unsupported = path.length === 0 ? unsupportedKey(key) : undefined
+  if (unsupported !== undefined) {
     return {
       path: [...path, key],
-      what: 'key',
+      pointsAt: 'key',
       severity: 'error',
       code: 'gone-key',
-      message: `${quote(key)} is not accepted: ${gone.why}`,
-      hint: gone.hint,
+      message: `${quote(key)} is not accepted: ${unsupported.reason}`,
+      hint: unsupported.hint,
     }
   }
   const known = Object.entries(node?.keys ?? {})
@@ -160,30 +160,30 @@ function unknownKey(path: Path, node: KeyNode | undefined, key: string): KeyDiag
   const noun = node?.noun ?? 'this object'
   return {
     path: [...path, key],
-    what: 'key',
+    pointsAt: 'key',
     severity: 'error',
     code: 'unknown-key',
     message: `${quote(key)} is not a key of ${noun}`,
     hint:
       near === undefined
-        ? (elsewhere(key, path) ?? 'see the schemas folder for all keys')
+        ? (otherBlockHint(key, path) ?? 'see the schemas folder for all keys')
         : `did you mean ${quote(near)}?`,
   }
 }
 
 /** Returns a hint if an unknown key would be valid in another block. */
-function elsewhere(key: string, path: Path): string | undefined {
+function otherBlockHint(key: string, path: Path): string | undefined {
   const lower = key.toLowerCase()
-  const places = [
+  const blocks = [
     ...(path.length === 0
       ? [['dns_config'], ['http_config'], ['ports'], ['telemetry'], ['limits'], ['ui_config'], ['addresses']]
       : [[]]),
   ]
-  const place = places.find(candidate => Object.hasOwn(nodeAt(candidate)?.keys ?? {}, lower))
-  if (place === undefined) return undefined
-  return place.length === 0
+  const block = blocks.find(candidate => Object.hasOwn(nodeAt(candidate)?.keys ?? {}, lower))
+  if (block === undefined) return undefined
+  return block.length === 0
     ? `${quote(lower)} is a setting of the agent: move it to the top`
-    : `write it inside ${quote(place.join('.'))}`
+    : `write it inside ${quote(block.join('.'))}`
 }
 
 const typeNames: Readonly<Record<string, string>> = {
@@ -196,7 +196,7 @@ const typeNames: Readonly<Record<string, string>> = {
 }
 
 function wrongType(
-  base: Pick<KeyDiagnostic, 'path' | 'what' | 'severity'>,
+  base: Pick<KeyDiagnostic, 'path' | 'pointsAt' | 'severity'>,
   name: string,
   node: KeyNode | undefined,
   value: unknown,
@@ -210,12 +210,12 @@ function wrongType(
       message: `${name} must be ${durations}, found ${found}`,
     }
   const types = node?.types ?? []
-  const wanted = types.map(type => typeNames[type] ?? type).join(' or ')
+  const expected = types.map(type => typeNames[type] ?? type).join(' or ')
   return {
     ...base,
     ...typeAdvice(types, value),
     code: 'wrong-type',
-    message: `${name} must be ${wanted}, found ${found}`,
+    message: `${name} must be ${expected}, found ${found}`,
   }
 }
 

@@ -2,11 +2,11 @@ import { execHint } from '../../auto-join/index.js'
 
 /** A key from another Consul version that muster rejects: why, and what to write instead. */
 export interface UnsupportedKey {
-  readonly why: string
+  readonly reason: string
   readonly hint: string
 }
 
-const cloud = (hint: string): UnsupportedKey => ({ why: 'Consul 1.0 replaced it with "retry_join"', hint })
+const cloud = (hint: string): UnsupportedKey => ({ reason: 'Consul 1.0 replaced it with "retry_join"', hint })
 
 /** Top-level keys that only Consul before 1.0 accepted. Simple renames are schema aliases instead. */
 const topLevelKeys: ReadonlyMap<string, UnsupportedKey> = new Map([
@@ -16,12 +16,12 @@ const topLevelKeys: ReadonlyMap<string, UnsupportedKey> = new Map([
   [
     'advertise_addrs',
     {
-      why: 'Consul 1.0 removed it',
+      reason: 'Consul 1.0 removed it',
       hint: 'write the address into "advertise_addr" or "advertise_addr_wan", and ports into "ports"',
     },
   ],
-  ['dogstatsd_addr', { why: 'Consul 1.0 moved it', hint: 'write it inside "telemetry"' }],
-  ['dogstatsd_tags', { why: 'Consul 1.0 moved it', hint: 'write it inside "telemetry"' }],
+  ['dogstatsd_addr', { reason: 'Consul 1.0 moved it', hint: 'write it inside "telemetry"' }],
+  ['dogstatsd_tags', { reason: 'Consul 1.0 moved it', hint: 'write it inside "telemetry"' }],
 ])
 
 /** Explains an unknown top-level key. Returns undefined if no Consul version has it either. */

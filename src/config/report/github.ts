@@ -6,8 +6,8 @@ export function githubReport({ diagnostics }: ReportInput): string {
   return diagnostics
     .map(diagnostic => {
       const { severity, code, at } = diagnostic
-      const place = at === undefined ? '' : `file=${property(at.file)},line=${at.line},col=${at.column},`
-      return `::${severity} ${place}title=${property(code)}::${data(diagnosticText(diagnostic))}\n`
+      const location = at === undefined ? '' : `file=${property(at.file)},line=${at.line},col=${at.column},`
+      return `::${severity} ${location}title=${property(code)}::${data(diagnosticText(diagnostic))}\n`
     })
     .join('')
 }

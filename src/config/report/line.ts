@@ -8,16 +8,16 @@ import { count } from '../../lib/text/count.js'
  */
 export function diagnosticLine(diagnostic: Diagnostic): string {
   const { at, severity, code } = diagnostic
-  const place = at === undefined ? '' : `${printable(at.file)}:${at.line}:${at.column} `
-  return `${place}${severity} ${code}: ${diagnosticText(diagnostic)}`
+  const location = at === undefined ? '' : `${printable(at.file)}:${at.line}:${at.column} `
+  return `${location}${severity} ${code}: ${diagnosticText(diagnostic)}`
 }
 
 /** Returns a diagnostic's message and hint as one line. */
 export function diagnosticText({ message, hint }: Diagnostic): string {
-  const said = oneLine(message)
-  if (hint === undefined) return said
+  const text = oneLine(message)
+  if (hint === undefined) return text
   const advice = oneLine(hint)
-  return `${said}${/[.!?]$/.test(said) ? '' : '.'} ${advice.charAt(0).toUpperCase()}${advice.slice(1)}`
+  return `${text}${/[.!?]$/.test(text) ? '' : '.'} ${advice.charAt(0).toUpperCase()}${advice.slice(1)}`
 }
 
 /** Escapes control characters, because messages quote file names and contents and are printed to terminals. */

@@ -23,34 +23,34 @@ export function textReport({ diagnostics, files, sourceOf }: ReportInput): strin
 const fileLevelCodes = new Set(['unreadable', 'missing', 'too-large', 'skipped-file', 'more-findings'])
 
 /** Memoizes the last result. Diagnostics are grouped by file, and a file may have many. */
-function memoizeLast<Answer>(ask: (about: string) => Answer): (about: string) => Answer {
-  let known: { readonly about: string; readonly answer: Answer } | undefined
-  return about => {
-    if (known?.about !== about) known = { about, answer: ask(about) }
-    return known.answer
+function memoizeLast<Result>(compute: (key: string) => Result): (key: string) => Result {
+  let known: { readonly key: string; readonly result: Result } | undefined
+  return key => {
+    if (known?.key !== key) known = { key, result: compute(key) }
+    return known.result
   }
 }
 
 /** Maximum width of an excerpt, centered on the caret. */
 const maxExcerptWidth = 100
 
-function excerpt(all: string, line: number, at: number): readonly string[] {
+function excerpt(fullLine: string, line: number, at: number): readonly string[] {
   // A line may be as long as the file, so only the part around the caret is shown.
   const from = Math.max(0, at - 1 - maxExcerptWidth)
-  const source = all.slice(from, at + maxExcerptWidth)
+  const source = fullLine.slice(from, at + maxExcerptWidth)
   const column = at - from
   const before = source.slice(0, column - 1).replaceAll('\t', ' '.repeat(tabWidth))
-  const whole = source.replaceAll('\t', ' '.repeat(tabWidth))
+  const expanded = source.replaceAll('\t', ' '.repeat(tabWidth))
   const start =
-    whole.length <= maxExcerptWidth
+    expanded.length <= maxExcerptWidth
       ? 0
-      : Math.max(0, Math.min(before.length - maxExcerptWidth / 2, whole.length - maxExcerptWidth))
+      : Math.max(0, Math.min(before.length - maxExcerptWidth / 2, expanded.length - maxExcerptWidth))
   const gutter = ' '.repeat(String(line).length)
   return [
-    `  ${line} | ${printed(whole.slice(start, start + maxExcerptWidth))}`,
+    `  ${line} | ${replaceControlCharacters(expanded.slice(start, start + maxExcerptWidth))}`,
     `  ${gutter} | ${' '.repeat(Math.max(before.length - start, 0))}^`,
   ]
 }
 
 /** Replaces each control character with a single placeholder, so that the caret stays aligned. */
-const printed = (text: string): string => text.replaceAll(/\p{Cc}/gu, '\ufffd')
+const replaceControlCharacters = (text: string): string => text.replaceAll(/\p{Cc}/gu, '\ufffd')

@@ -13,7 +13,7 @@ export function resolveAcl(reader: SettingsReader): Settings['acl'] {
     ttl: shortestTtl(reader),
     enableKeyListPolicy: reader.flag('acl.enable_key_list_policy'),
     enableTokenReplication: reader.flag('acl.enable_token_replication'),
-    tokensKept: tokenPersistence(reader),
+    tokenPersistence: tokenPersistence(reader),
     tokens: {
       initialManagement: reader.text('acl.tokens.master'),
       default: reader.text('acl.tokens.default'),
@@ -39,8 +39,8 @@ function shortestTtl(reader: SettingsReader): Duration {
   return milliseconds(Math.min(token, policy, role === 0 ? token : role))
 }
 
-function tokenPersistence(reader: SettingsReader): Settings['acl']['tokensKept'] {
+function tokenPersistence(reader: SettingsReader): Settings['acl']['tokenPersistence'] {
   const key = 'acl.enable_token_persistence'
-  if (reader.written(key) === undefined) return 'asked'
+  if (reader.written(key) === undefined) return 'on-request'
   return reader.flag(key) ? 'all' : 'none'
 }

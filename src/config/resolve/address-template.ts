@@ -6,7 +6,7 @@ import { entriesOf } from './template/entries.js'
 import { addressFunctions } from './template/functions.js'
 
 /** The result of expanding templates. `unknown` if that needs the network interfaces and they may not be queried. */
-export type Expanded =
+export type ExpandedAddress =
   | { readonly kind: 'text'; readonly text: string; readonly warning?: Problem }
   | { readonly kind: 'unknown' }
   | ({ readonly kind: 'error' } & Problem)
@@ -27,7 +27,10 @@ const sampleMachine: readonly InterfaceAddress[] = [
  * Executes a go-sockaddr template such as `{{ GetInterfaceIP "eth0" }}`. An action that finds no address gives '' and a
  * warning. Without `interfaces`, only validates the template.
  */
-export function expandTemplates(text: string, interfaces: (() => readonly InterfaceAddress[]) | undefined): Expanded {
+export function expandTemplates(
+  text: string,
+  interfaces: (() => readonly InterfaceAddress[]) | undefined,
+): ExpandedAddress {
   const machine = interfaces?.() ?? sampleMachine
   let empty: string | undefined
   let output: string

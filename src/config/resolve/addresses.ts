@@ -16,7 +16,7 @@ const wildcards = new Set(['0.0.0.0', '::'])
  */
 export function resolveAddresses(
   reader: SettingsReader,
-  alone: boolean,
+  singleServer: boolean,
   interfaces: Interfaces,
 ): Pick<
   Settings,
@@ -28,13 +28,13 @@ export function resolveAddresses(
   | 'writtenAddresses'
   | 'taggedAddresses'
 > {
-  const bindAddr = resolveBind(reader, alone, interfaces)
+  const bindAddr = resolveBind(reader, singleServer, interfaces)
   const advertiseAddr = resolveAdvertise(reader, bindAddr, interfaces)
   const clientAddrs = unique(listenerAddresses(reader, 'client_addr', interfaces, false))
   if (clientAddrs.length === 0) clientAddrs.push(loopback)
   const listener = (key: string, sockets: boolean): readonly string[] => {
-    const own = unique(listenerAddresses(reader, key, interfaces, sockets))
-    return own.length > 0 ? own : clientAddrs
+    const configured = unique(listenerAddresses(reader, key, interfaces, sockets))
+    return configured.length > 0 ? configured : clientAddrs
   }
   const written = (kind: ListenerKind): Settings['writtenAddresses'][ListenerKind] => {
     const text = reader.text(`addresses.${kind}`) || reader.text('client_addr')
@@ -73,7 +73,7 @@ export function expandListener(
  * A single server binds to loopback by default, so that a first start on a laptop with several networks does not fail
  * over which address to advertise.
  */
-function resolveBind(reader: SettingsReader, alone: boolean, interfaces: Interfaces): string {
+function resolveBind(reader: SettingsReader, singleServer: boolean, interfaces: Interfaces): string {
   if (reader.written('bind_addr') === '')
     reader.report('bind_addr', {
       code: 'bad-address',
@@ -82,7 +82,7 @@ function resolveBind(reader: SettingsReader, alone: boolean, interfaces: Interfa
     })
   return (
     singleAddress(reader, 'bind_addr', interfaces)
-    ?? (alone && reader.text('advertise_addr') === '' ? loopback : '0.0.0.0')
+    ?? (singleServer && reader.text('advertise_addr') === '' ? loopback : '0.0.0.0')
   )
 }
 
@@ -101,11 +101,11 @@ function resolveAdvertise(reader: SettingsReader, bind: string, interfaces: Inte
   if (interfaces === undefined) return loopback
   const running = interfaces().filter(({ isIdle }) => isIdle !== true)
   return isIPv4(bind)
-    ? onlyOne(reader, privateAddresses(running), 'private IPv4', 'advertise')
-    : onlyOne(reader, publicIpv6Addresses(running), 'public IPv6', 'advertise')
+    ? requireSingleAddress(reader, privateAddresses(running), 'private IPv4', 'advertise')
+    : requireSingleAddress(reader, publicIpv6Addresses(running), 'public IPv6', 'advertise')
 }
 
-function onlyOne(reader: SettingsReader, found: readonly string[], kind: string, key: string): string {
+function requireSingleAddress(reader: SettingsReader, found: readonly string[], kind: string, key: string): string {
   const [first] = found
   if (first !== undefined && found.length === 1) return first
   const hint = `write "${key}_addr": one of ${found.join(', ')}`
@@ -182,10 +182,10 @@ function listenerAddresses(reader: SettingsReader, key: string, interfaces: Inte
     .flatMap(text => {
       if (text.startsWith('unix://')) {
         if (sockets && text.length > 'unix://'.length) return [text]
-        const what = key.endsWith('.dns') ? 'DNS address' : quote(key)
+        const label = key.endsWith('.dns') ? 'DNS address' : quote(key)
         reader.report(key, {
           code: 'bad-address',
-          message: sockets ? `${text} has no path` : `${what} cannot be a unix socket`,
+          message: sockets ? `${text} has no path` : `${label} cannot be a unix socket`,
           hint: sockets ? 'write unix:///path' : 'specify an IP address',
         })
         return []

@@ -28,12 +28,12 @@ export function resolveCluster(reader: SettingsReader, bindAddr: string, interfa
       hint: 'restrict access to the HTTP ports of all agents in the datacenter to trusted clients',
     })
   }
-  const reach = (key: string): readonly string[] => joinAddresses(reader, key, interfaces)
+  const joinList = (key: string): readonly string[] => joinAddresses(reader, key, interfaces)
   return {
-    startJoin: reach('start_join'),
-    startJoinWan: reach('start_join_wan'),
-    retryJoin: reach('retry_join'),
-    retryJoinWan: reach('retry_join_wan'),
+    startJoin: joinList('start_join'),
+    startJoinWan: joinList('start_join_wan'),
+    retryJoin: joinList('retry_join'),
+    retryJoinWan: joinList('retry_join_wan'),
     retryInterval: durationAtLeast(reader, 'retry_interval', 1),
     retryIntervalWan: durationAtLeast(reader, 'retry_interval_wan', 1),
     retryMax: reader.number('retry_max'),
@@ -107,14 +107,14 @@ function durationAtLeast(reader: SettingsReader, key: string, min: number, text 
 /** Returns join addresses with templates expanded: `host`, `host:port` or bracketed IPv6. Lookups stay as written. */
 function joinAddresses(reader: SettingsReader, key: string, interfaces: Interfaces): readonly string[] {
   return reader.list(key).flatMap((text, i) => {
-    const place = `${key}[${i}]`
-    if (isLookup(text)) return isValidLookup(reader, place, text) ? [text] : []
-    return expandAddress(reader, place, text, interfaces)
+    const entryKey = `${key}[${i}]`
+    if (isLookup(text)) return isValidLookup(reader, entryKey, text) ? [text] : []
+    return expandAddress(reader, entryKey, text, interfaces)
       .split(/\s+/)
       .filter(part => part !== '')
       .flatMap(part => {
         if (isHostPort(part)) return [part]
-        reader.report(place, {
+        reader.report(entryKey, {
           code: 'bad-address',
           message: `a join address must be a host with an optional port, found ${quote(part)}`,
           hint: 'write e.g. "10.0.0.1" or "10.0.0.1:8301"',
@@ -125,12 +125,12 @@ function joinAddresses(reader: SettingsReader, key: string, interfaces: Interfac
 }
 
 /** Reports what is wrong with a `provider=` or `exec=` entry, without quoting it: it may hold secrets. */
-function isValidLookup(reader: SettingsReader, place: string, text: string): boolean {
+function isValidLookup(reader: SettingsReader, entryKey: string, text: string): boolean {
   const report = (message: string, hint: string | undefined): false => {
-    reader.report(place, { code: 'no-discovery', message: `${place}: ${message}`, ...(hint && { hint }) })
+    reader.report(entryKey, { code: 'no-discovery', message: `${entryKey}: ${message}`, ...(hint && { hint }) })
     return false
   }
-  if (place.startsWith('start_'))
+  if (entryKey.startsWith('start_'))
     return report('only addresses are accepted here', 'move provider= and exec= to retry_join or retry_join_wan')
   try {
     parseLookup(text)

@@ -12,9 +12,9 @@ import {
   readTemplatedPolicy,
   serviceIdentityError,
   templatedPolicyError,
-  unknownRuleWords,
+  unknownKeywordWarnings,
   variablesOf,
-  type DeclaredAccess,
+  type DeclaredAclObject,
   type DeclaredAuthMethod,
   type DeclaredRole,
   type DeclaredToken,
@@ -109,12 +109,12 @@ class AclResolver {
         'give it another name',
       )
     const where = 'in these rules: '
-    const judge = (): void => {
+    const validate = (): void => {
       readRules(rules)
-      for (const message of unknownRuleWords(rules))
+      for (const message of unknownKeywordWarnings(rules))
         this.#reader.report(`${key}.rules`, { severity: 'warning', code: 'unknown-rule', message: where + message })
     }
-    this.#attempt(`${key}.rules`, 'bad-rules', judge, where)
+    this.#tryValidate(`${key}.rules`, 'bad-rules', validate, where)
     this.#add({ kind: 'policy', name, description, rules, datacenters }, key)
   }
 
@@ -128,7 +128,7 @@ class AclResolver {
     const { name, description = '', display_name: displayName = '', config } = method
     this.#validateName('Auth Method', name, key)
     const type = authMethodTypes.find(known => known === method.type) ?? 'jwt'
-    this.#attempt(`${key}.config`, 'bad-value', () => readAuthConfig(type, config))
+    this.#tryValidate(`${key}.config`, 'bad-value', () => readAuthConfig(type, config))
     this.#add(
       {
         kind: 'auth-method',
@@ -154,12 +154,12 @@ class AclResolver {
     this.#validateReference(`${key}.auth_method`, 'auth method', authMethod, this.#methods)
     const method = this.#declaredMethod(authMethod)
     if (method !== undefined)
-      this.#attempt(`${key}.bind_name`, 'bad-value', () => {
+      this.#tryValidate(`${key}.bind_name`, 'bad-value', () => {
         const variables = variablesOf(readAuthConfig(method.type, method.config))
         const bound = bindName(pattern, new Map(variables.map(variable => [variable, 'x'])))
         if (bound.ok && bound.isValid) return
-        const fault = bound.ok ? `no ${pattern.bindType} can have the name ${quote(bound.name)}` : bound.problem
-        throw new MusterError('ACL_INVALID', fault, {
+        const problem = bound.ok ? `no ${pattern.bindType} can have the name ${quote(bound.name)}` : bound.problem
+        throw new MusterError('ACL_INVALID', problem, {
           hint: `the variables of ${quote(authMethod)} are: ${variables.join(', ') || 'none'}`,
         })
       })
@@ -184,7 +184,7 @@ class AclResolver {
     return definition?.kind === 'auth-method' ? definition : undefined
   }
 
-  #add(definition: DeclaredAccess, key: string): void {
+  #add(definition: DeclaredAclObject, key: string): void {
     if (this.#primary !== undefined && isGlobal(definition)) {
       this.#reader.report(key, {
         severity: 'warning',
@@ -196,7 +196,7 @@ class AclResolver {
     }
     const entryKey = keyOf(definition.kind, definition.name)
     const before = this.entries.get(entryKey)
-    const origin = this.#reader.placeOf(key) ?? { file: 'the command line', line: 1, column: 1 }
+    const origin = this.#reader.locationOf(key) ?? { file: 'the command line', line: 1, column: 1 }
     if (before === undefined) {
       this.entries.set(entryKey, { definition, origin })
       return
@@ -210,12 +210,12 @@ class AclResolver {
     })
   }
 
-  #validateName(what: NamedObject, name: string, key: string): void {
-    if (!isAclName(what, name))
+  #validateName(objectType: NamedObject, name: string, key: string): void {
+    if (!isAclName(objectType, name))
       this.#error(
         `${key}.name`,
         'bad-value',
-        `${quote(name)} cannot be the name of ${what === 'Auth Method' ? 'an auth method' : `a ${what.toLowerCase()}`}`,
+        `${quote(name)} cannot be the name of ${objectType === 'Auth Method' ? 'an auth method' : `a ${objectType.toLowerCase()}`}`,
         'use letters, digits, "-" and "_"',
       )
   }
@@ -230,11 +230,11 @@ class AclResolver {
       policies,
       serviceIdentities: this.#identities(services, `${key}.service_identities`, 'web or web:dc1,dc2', text => {
         const identity = readServiceIdentity(text)
-        return identity && { identity, fault: serviceIdentityError(identity, holder, isLocal) }
+        return identity && { identity, problem: serviceIdentityError(identity, holder, isLocal) }
       }),
       nodeIdentities: this.#identities(nodes, `${key}.node_identities`, 'n1 or n1:dc1', text => {
         const identity = readNodeIdentity(text, this.#datacenter)
-        return identity && { identity, fault: nodeIdentityError(identity, holder) }
+        return identity && { identity, problem: nodeIdentityError(identity, holder) }
       }),
       templatedPolicies: this.#identities(
         written.templated_policies ?? [],
@@ -242,7 +242,7 @@ class AclResolver {
         'builtin/dns or builtin/service:web',
         text => {
           const identity = readTemplatedPolicy(text)
-          return { identity, fault: templatedPolicyError(identity, holder, isLocal) }
+          return { identity, problem: templatedPolicyError(identity, holder, isLocal) }
         },
       ),
     }
@@ -252,23 +252,23 @@ class AclResolver {
     texts: readonly string[],
     key: string,
     form: string,
-    read: (text: string) => { readonly identity: Identity; readonly fault: string | undefined } | undefined,
+    read: (text: string) => { readonly identity: Identity; readonly problem: string | undefined } | undefined,
   ): readonly Identity[] {
     return texts.flatMap((text, i) => {
       const found = read(text)
-      const fault = found === undefined ? `${quote(text)} is not written as ${form}` : found.fault
-      if (fault !== undefined) this.#error(`${key}[${i}]`, 'bad-value', fault)
+      const problem = found === undefined ? `${quote(text)} is not written as ${form}` : found.problem
+      if (problem !== undefined) this.#error(`${key}[${i}]`, 'bad-value', problem)
       return found === undefined ? [] : [found.identity]
     })
   }
 
-  #validateReference(key: string, what: string, name: string, known: readonly string[]): void {
-    if (this.#primary !== undefined && (what === 'policy' || what === 'role')) return
+  #validateReference(key: string, objectType: string, name: string, known: readonly string[]): void {
+    if (this.#primary !== undefined && (objectType === 'policy' || objectType === 'role')) return
     if (known.some(one => one.toLowerCase() === name.toLowerCase())) return
     const near = nearest(name, known)
-    this.#reader.misses(key, {
-      code: `unknown-${what.replace(' ', '-')}`,
-      message: `no ${what} ${quote(name)} is declared`,
+    this.#reader.reportMissing(key, {
+      code: `unknown-${objectType.replace(' ', '-')}`,
+      message: `no ${objectType} ${quote(name)} is declared`,
       hint:
         near === undefined
           ? `declared objects can only refer to other declared objects: add it to "${base}"`
@@ -287,9 +287,9 @@ class AclResolver {
     return ttl
   }
 
-  #attempt(key: string, code: string, judge: () => unknown, where = ''): void {
+  #tryValidate(key: string, code: string, validate: () => unknown, where = ''): void {
     try {
-      judge()
+      validate()
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
       this.#error(key, code, where + error.message, error.hint)
@@ -301,8 +301,8 @@ class AclResolver {
   }
 }
 
-const isGlobal = (definition: DeclaredAccess): boolean =>
+const isGlobal = (definition: DeclaredAclObject): boolean =>
   definition.kind === 'policy' || definition.kind === 'role' || (definition.kind === 'token' && !definition.local)
 
 /** Names are case-insensitive. */
-const keyOf = (kind: DeclaredAccess['kind'], name: string): string => `${kind}/${name.toLowerCase()}`
+const keyOf = (kind: DeclaredAclObject['kind'], name: string): string => `${kind}/${name.toLowerCase()}`

@@ -6,7 +6,7 @@ import type { SettingsReader } from './settings-reader.js'
 /** Resolves the settings with which agents authenticate each other. */
 export function resolveEncryption(
   reader: SettingsReader,
-  mode: Pick<Settings, 'server' | 'lone'>,
+  mode: Pick<Settings, 'server' | 'hasNoRole'>,
 ): Settings['encryption'] {
   const encrypt = reader.text('encrypt')
   if (encrypt !== '') checkKey(reader, encrypt, mode)
@@ -21,11 +21,11 @@ export function resolveEncryption(
 function checkKey(
   reader: SettingsReader,
   text: string,
-  { server, lone }: Parameters<typeof resolveEncryption>[1],
+  { server, hasNoRole }: Parameters<typeof resolveEncryption>[1],
 ): void {
   try {
     const { servers } = readEncryptionKey(text)
-    if (server && !lone && servers.issuer === undefined) {
+    if (server && !hasNoRole && servers.issuer === undefined) {
       reader.report('encrypt', {
         code: 'bad-value',
         message: '"encrypt" is a join key, which is only for client agents, but this is a server',

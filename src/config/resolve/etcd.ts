@@ -44,16 +44,16 @@ export function resolveEtcd(reader: SettingsReader): Settings['etcd'] {
   }
 }
 
-function checkEndpoint(reader: SettingsReader, place: string, endpoint: string): void {
+function checkEndpoint(reader: SettingsReader, entryKey: string, endpoint: string): void {
   const [, scheme, rest = ''] = /^(https?):\/\/(.*?)\/?$/.exec(endpoint) ?? []
   if (rest.includes('@')) {
-    reader.report(place, {
+    reader.report(entryKey, {
       code: 'bad-address',
       message: 'an etcd endpoint must not contain a user or password',
       hint: 'write them into "store.etcd.user" and "store.etcd.password"',
     })
   } else if (scheme === undefined || !/:\d+$/.test(rest) || !isHostPort(rest)) {
-    reader.report(place, {
+    reader.report(entryKey, {
       code: 'bad-address',
       message: `an etcd endpoint must be http(s)://host:port, found ${quote(endpoint)}`,
       hint: 'write e.g. "http://10.0.0.5:2379"',

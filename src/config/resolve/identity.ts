@@ -59,14 +59,14 @@ function datacenterName(reader: SettingsReader, key: string): string {
 
 function nodeName(reader: SettingsReader, hostname: string): string {
   const name = reader.text('node_name') || hostname
-  const fault = name === '' ? undefined : nodeNameError(name)
-  if (fault !== undefined) {
-    const long = lengthError('the node name', name, maxNodeBytes) === fault
+  const error = name === '' ? undefined : nodeNameError(name)
+  if (error !== undefined) {
+    const long = lengthError('the node name', name, maxNodeBytes) === error
     reader.report(
       'node_name',
       long
-        ? { code: 'too-long', message: fault, hint: 'set node_name to a shorter one' }
-        : { code: 'bad-name', message: fault, hint: 'set node_name to a plain name' },
+        ? { code: 'too-long', message: error, hint: 'set node_name to a shorter one' }
+        : { code: 'bad-name', message: error, hint: 'set node_name to a plain name' },
     )
   } else if (name !== '' && !/^[A-Za-z0-9-]{1,63}$/.test(name)) {
     reader.report('node_name', {

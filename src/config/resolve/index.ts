@@ -38,21 +38,21 @@ export interface Environment {
 const unknownHistory: AgentHistory = { etcd: false, role: undefined }
 
 /** `settings` is undefined if there is any error. */
-export interface Resolved {
+export interface ResolvedSettings {
   readonly settings: Settings | undefined
   readonly access: Declared['access']
   readonly diagnostics: readonly Diagnostic[]
 }
 
 /** Resolves the merged configuration into frozen runtime settings, applying defaults and cross-key validation. */
-export function resolve(merged: Merged, environment: Environment): Resolved {
+export function resolve(merged: Merged, environment: Environment): ResolvedSettings {
   const { partial, interfaces } = environment
   const reader = new SettingsReader(merged, { partial: partial === true, starts: interfaces !== undefined })
   const dataDir = resolveDataDir(reader, environment)
   const history = dataDir === '' ? unknownHistory : (environment.history?.(dataDir) ?? unknownHistory)
   const mode = resolveMode(reader, { dev: environment.dev, history })
-  const alone = isSingleServer(mode)
-  const addresses = resolveAddresses(reader, alone, environment.interfaces)
+  const singleServer = isSingleServer(mode)
+  const addresses = resolveAddresses(reader, singleServer, environment.interfaces)
   const ports = resolvePorts(reader)
   const identity = resolveIdentity(reader, environment.hostname)
   const settings: Settings = {
@@ -97,11 +97,11 @@ export function resolve(merged: Merged, environment: Environment): Resolved {
   checkRequiredPorts(reader, settings)
   checkSecurity(reader, settings)
   const diagnostics = reader.diagnostics.map(diagnostic => tolerated(diagnostic, settings))
-  const bad = diagnostics.some(diagnostic => diagnostic.severity === 'error')
+  const hasErrors = diagnostics.some(diagnostic => diagnostic.severity === 'error')
   return {
-    settings: bad ? undefined : deepFreeze(settings),
+    settings: hasErrors ? undefined : deepFreeze(settings),
     access,
-    diagnostics: [...merged.disagreements, ...diagnostics],
+    diagnostics: [...merged.conflicts, ...diagnostics],
   }
 }
 

@@ -64,7 +64,7 @@ const ipv6Addresses = (table: string): readonly InterfaceAddress[] =>
  */
 export function machineInterfaces(): readonly InterfaceAddress[] {
   const read = (file: string): string => tryReadFile(`/proc/net/${file}`) ?? ''
-  const leaving = defaultInterface(read('route'))
+  const defaultName = defaultInterface(read('route'))
   const running = Object.entries(os.networkInterfaces()).flatMap(([name, addresses = []]) =>
     addresses.map(({ address, family, cidr }): InterfaceAddress => ({
       name,
@@ -75,7 +75,7 @@ export function machineInterfaces(): readonly InterfaceAddress[] {
   )
   return [...running, ...idleInterfaces(running, read)].map(one => {
     const flags = Number(tryReadFile(`/sys/class/net/${one.name}/flags`)?.trim())
-    return { ...one, isDefault: one.name === leaving, ...(flags > 0 ? { flags } : {}) }
+    return { ...one, isDefault: one.name === defaultName, ...(flags > 0 ? { flags } : {}) }
   })
 }
 

@@ -16,10 +16,10 @@ export interface ModeContext {
   readonly history: AgentHistory
 }
 
-type Mode = Pick<Settings, 'server' | 'engine' | 'lone' | 'bootstrap' | 'bootstrapExpect'>
+type Mode = Pick<Settings, 'server' | 'engine' | 'hasNoRole' | 'bootstrap' | 'bootstrapExpect'>
 
-const single: Mode = { server: true, engine: 'lmdb', lone: false, bootstrap: true, bootstrapExpect: 1 }
-const client: Mode = { server: false, engine: 'none', lone: false, bootstrap: false, bootstrapExpect: 0 }
+const single: Mode = { server: true, engine: 'lmdb', hasNoRole: false, bootstrap: true, bootstrapExpect: 1 }
+const client: Mode = { server: false, engine: 'none', hasNoRole: false, bootstrap: false, bootstrapExpect: 0 }
 
 /**
  * Determines whether this agent is a single server, a clustered server, a server on an external etcd, or a client
@@ -45,16 +45,16 @@ const wanJoin = (reader: SettingsReader): string | undefined => listed(reader, [
 function chooseMode(reader: SettingsReader, dev: boolean, history: AgentHistory): Mode {
   const server = reader.written('server')
   const expect = reader.number('bootstrap_expect')
-  const several: Mode = { ...single, engine: 'etcd', bootstrap: false, bootstrapExpect: expect }
+  const clustered: Mode = { ...single, engine: 'etcd', bootstrap: false, bootstrapExpect: expect }
   if (dev) return { ...single, engine: 'memory' }
-  if (reader.list('store.etcd.endpoints').length > 0) return { ...several, engine: 'external', bootstrapExpect: 0 }
+  if (reader.list('store.etcd.endpoints').length > 0) return { ...clustered, engine: 'external', bootstrapExpect: 0 }
   if (server === false || (server === undefined && lanJoin(reader) !== undefined)) return client
-  if (expect > 1 || history.etcd) return several
+  if (expect > 1 || history.etcd) return clustered
   if (reader.flag('bootstrap') || expect === 1) return single
-  if (server === true && lanJoin(reader) !== undefined) return several
+  if (server === true && lanJoin(reader) !== undefined) return clustered
   if (server === true || wanJoin(reader) !== undefined) return single
   if (history.role === 'client') return client
-  return { ...single, lone: history.role === undefined }
+  return { ...single, hasNoRole: history.role === undefined }
 }
 
 function checkBootstrap(reader: SettingsReader): void {
@@ -76,7 +76,7 @@ function checkBootstrap(reader: SettingsReader): void {
     })
   }
   if (reader.written('server') === true || external) return
-  const report = reader.written('server') === undefined ? reader.misses.bind(reader) : reader.report.bind(reader)
+  const report = reader.written('server') === undefined ? reader.reportMissing.bind(reader) : reader.report.bind(reader)
   if (expect > 0)
     report('bootstrap_expect', {
       code: 'bootstrap',
@@ -145,7 +145,7 @@ function checkExternal(reader: SettingsReader): void {
 function checkClient(reader: SettingsReader): void {
   const join = wanJoin(reader)
   if (join === undefined) return
-  const report = reader.written('server') === undefined ? reader.misses.bind(reader) : reader.report.bind(reader)
+  const report = reader.written('server') === undefined ? reader.reportMissing.bind(reader) : reader.report.bind(reader)
   report(join, {
     code: 'client-mode',
     message: `${quote(join)} requires 'server = true': only servers know other datacenters`,

@@ -8,7 +8,7 @@ import type { SettingsReader } from './settings-reader.js'
  */
 export function resolvePorts(reader: SettingsReader): Settings['ports'] {
   for (const key of ['ports.dns', 'ports.http', 'ports.https'])
-    if (reader.written(key) === 0 && reader.placeOf(key) !== undefined)
+    if (reader.written(key) === 0 && reader.locationOf(key) !== undefined)
       reader.report(key, {
         severity: 'warning',
         code: 'any-port',
@@ -33,11 +33,11 @@ export function checkPortClashes(
   settings: Pick<Settings, 'addresses' | 'advertiseAddr' | 'advertiseAddrWan' | 'ports'>,
 ): void {
   const { addresses, advertiseAddr, advertiseAddrWan, ports } = settings
-  const taken: { name: string; address: string; port: number }[] = []
+  const claimed: { name: string; address: string; port: number }[] = []
   const claim = (name: string, key: string, address: string, port: number): void => {
     if (port <= 0 || address.startsWith('unix://')) return
-    const before = taken.find(other => other.port === port && overlaps(other.address, address))
-    if (before === undefined) taken.push({ name, address, port })
+    const before = claimed.find(other => other.port === port && overlaps(other.address, address))
+    if (before === undefined) claimed.push({ name, address, port })
     else {
       const text = `${isIPv6(address) ? `[${address}]` : address}:${port}`
       reader.report(key, {
@@ -60,15 +60,15 @@ export function checkRequiredPorts(
   reader: SettingsReader,
   { engine, ports }: Pick<Settings, 'engine' | 'ports'>,
 ): void {
-  const refuse = (key: string, who: string): void => {
+  const reject = (key: string, target: string): void => {
     reader.report(key, {
       code: 'port-off',
-      message: `"${key}" is disabled, so other agents cannot reach ${who}`,
+      message: `"${key}" is disabled, so other agents cannot reach ${target}`,
       hint: 'omit it',
     })
   }
-  if (engine !== 'memory' && engine !== 'lmdb' && ports.serfLan < 0) refuse('ports.serf_lan', 'this agent')
-  if (engine === 'etcd' && ports.server < 0) refuse('ports.server', 'this clustered server')
+  if (engine !== 'memory' && engine !== 'lmdb' && ports.serfLan < 0) reject('ports.serf_lan', 'this agent')
+  if (engine === 'etcd' && ports.server < 0) reject('ports.server', 'this clustered server')
 }
 
 const wildcards = new Set(['0.0.0.0', '::'])

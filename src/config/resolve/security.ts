@@ -3,22 +3,22 @@ import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
 
-type SecuritySettings = Pick<Settings, 'engine' | 'server' | 'lone' | 'tls' | 'autoEncrypt' | 'encryption'>
+type SecuritySettings = Pick<Settings, 'engine' | 'server' | 'hasNoRole' | 'tls' | 'autoEncrypt' | 'encryption'>
 
 /** Rejects or warns about settings that suggest more protection between agents than they provide. */
-export function checkSecurity(reader: SettingsReader, facts: SecuritySettings): void {
-  const { engine, tls, encryption } = facts
-  checkAutoEncrypt(reader, facts)
+export function checkSecurity(reader: SettingsReader, settings: SecuritySettings): void {
+  const { engine, tls, encryption } = settings
+  checkAutoEncrypt(reader, settings)
   if (engine === 'etcd' && encryption.encrypt === '') {
     const key = agentTlsKeys.find(one => reader.written(one) === true)
     if (key !== undefined)
-      reader.misses(key, {
+      reader.reportMissing(key, {
         code: 'not-encrypted',
         message: `${quote(key)} asks for encryption, but Raft traffic between servers is encrypted only by "encrypt"`,
         hint: 'set the same "encrypt" on all servers; generate it with "muster keygen"',
       })
   }
-  if (engine === 'none' && tls.internalRpc.verifyServerHostname && isWholeKey(encryption.encrypt))
+  if (engine === 'none' && tls.internalRpc.verifyServerHostname && isServerKey(encryption.encrypt))
     reader.report('encrypt', {
       severity: 'warning',
       code: 'whole-key',
@@ -36,27 +36,27 @@ const agentTlsKeys = [
   'auto_encrypt.allow_tls',
 ]
 
-function checkAutoEncrypt(reader: SettingsReader, { server, lone, autoEncrypt, encryption }: SecuritySettings): void {
-  const refuse = (key: string, message: string, hint: string): void => {
+function checkAutoEncrypt(reader: SettingsReader, { server, hasNoRole, autoEncrypt, encryption }: SecuritySettings): void {
+  const reject = (key: string, message: string, hint: string): void => {
     reader.report(key, { code: 'bad-value', message, hint })
   }
-  if (autoEncrypt.tls && server && !lone)
-    refuse(
+  if (autoEncrypt.tls && server && !hasNoRole)
+    reject(
       'auto_encrypt.tls',
       'auto_encrypt.tls can only be used on a client.',
       'servers need "cert_file" and "key_file"',
     )
   if (autoEncrypt.allowTls && !server)
-    refuse('auto_encrypt.allow_tls', 'auto_encrypt.allow_tls can only be used on a server.', 'use "tls" instead')
+    reject('auto_encrypt.allow_tls', 'auto_encrypt.allow_tls can only be used on a server.', 'use "tls" instead')
   if (autoEncrypt.allowTls && encryption.encrypt === '')
-    reader.misses('auto_encrypt.allow_tls', {
+    reader.reportMissing('auto_encrypt.allow_tls', {
       code: 'no-certificate',
       message: '"auto_encrypt.allow_tls" needs "encrypt": the certificates that servers issue are derived from it',
       hint: 'set the same "encrypt" on all servers; generate it with "muster keygen"',
     })
 }
 
-function isWholeKey(encrypt: string): boolean {
+function isServerKey(encrypt: string): boolean {
   try {
     return encrypt !== '' && readEncryptionKey(encrypt).servers.issuer !== undefined
   } catch {

@@ -39,7 +39,7 @@ export class SettingsReader {
   }
 
   /** Reports that a setting requires another that is unset. It is only a warning if some of the files are not known. */
-  misses(key: string, problem: SettingProblem): void {
+  reportMissing(key: string, problem: SettingProblem): void {
     this.report(key, this.#partial ? { ...problem, severity: 'warning' } : problem)
   }
 
@@ -99,7 +99,7 @@ export class SettingsReader {
 
   /** Reports a problem with `key`, a dotted key or a list element. */
   report(key: string, { severity = 'error', code, message, hint, other }: SettingProblem): void {
-    const at = this.placeOf(key)
+    const at = this.locationOf(key)
     this.diagnostics.push({
       severity,
       code,
@@ -112,7 +112,7 @@ export class SettingsReader {
   }
 
   /** Returns the position of a dotted key or list element, or undefined if it is not set in a file. */
-  placeOf(key: string): Origin | undefined {
+  locationOf(key: string): Origin | undefined {
     return this.#merged.origin(key)
   }
 

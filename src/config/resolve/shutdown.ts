@@ -5,7 +5,7 @@ import type { SettingsReader } from './settings-reader.js'
 /** Resolves what happens to the node when a signal stops its agent. */
 export function resolveShutdown(
   reader: SettingsReader,
-  { server, lone }: Pick<Settings, 'server' | 'lone'>,
+  { server, hasNoRole }: Pick<Settings, 'server' | 'hasNoRole'>,
 ): Pick<Settings, 'leaveOnTerminate' | 'skipLeaveOnInterrupt' | 'restartGrace' | 'leaveAfterRestartGrace'> {
   const restartGrace = reader.duration('restart_grace')
   if (restartGrace > maxAbsenceMs)
@@ -15,7 +15,7 @@ export function resolveShutdown(
       hint: 'DNS lists the services of a dead machine for this long; the default is "30s"',
     })
   const leaveAfterRestartGrace = reader.flag('leave_after_restart_grace')
-  if (leaveAfterRestartGrace && server && !lone)
+  if (leaveAfterRestartGrace && server && !hasNoRole)
     reader.report('leave_after_restart_grace', {
       severity: 'warning',
       code: 'ignored-key',

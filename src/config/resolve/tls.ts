@@ -12,10 +12,10 @@ import type { SettingsReader } from './settings-reader.js'
 export function resolveTls(reader: SettingsReader, nodeName: string): Settings['tls'] {
   const verifyServerHostname = reader.flag(effectiveKey(reader, 'internal_rpc', 'verify_server_hostname'))
   const settings = {
-    https: { ...resolveListener(reader, 'https'), verifyIncoming: verifiesCallers(reader, 'https') },
+    https: { ...resolveListener(reader, 'https'), verifyIncoming: verifiesIncoming(reader, 'https') },
     internalRpc: {
       ...resolveListener(reader, 'internal_rpc'),
-      verifyIncoming: verifiesCallers(reader, 'internal_rpc'),
+      verifyIncoming: verifiesIncoming(reader, 'internal_rpc'),
       verifyOutgoing: verifyServerHostname || reader.flag(effectiveKey(reader, 'internal_rpc', 'verify_outgoing')),
       verifyServerHostname,
     },
@@ -64,7 +64,7 @@ function resolveListener(reader: SettingsReader, listener: Listener): TlsSetting
 /** Top-level keys that set `verify_incoming` for one listener. */
 const verifyIncomingOf = { https: 'verify_incoming_https', internal_rpc: 'verify_incoming_rpc' } as const
 
-function verifiesCallers(reader: SettingsReader, listener: Listener): boolean {
+function verifiesIncoming(reader: SettingsReader, listener: Listener): boolean {
   const key = effectiveKey(reader, listener, 'verify_incoming')
   return reader.flag(key) || (key === 'verify_incoming' && reader.flag(verifyIncomingOf[listener]))
 }
@@ -102,16 +102,16 @@ function checkVerification(
   reader: SettingsReader,
   { https, internalRpc }: Pick<Settings['tls'], 'https' | 'internalRpc'>,
 ): void {
-  const refused = new Set<string>()
-  const refuse = (listener: Listener, names: readonly string[], message: string, hint: string): void => {
+  const rejectedKeys = new Set<string>()
+  const reject = (listener: Listener, names: readonly string[], message: string, hint: string): void => {
     const keys = [...names.flatMap(name => candidateKeys(listener, name)), verifyIncomingOf[listener]]
     const key = keys.find(one => reader.written(one) === true) ?? names[0] ?? ''
     // A top-level key applies to both listeners, so report it only once.
-    if (refused.has(key)) return
-    refused.add(key)
+    if (rejectedKeys.has(key)) return
+    rejectedKeys.add(key)
     reader.rejectStart(key, { code: 'no-certificate', message, hint })
   }
-  const authority = (whose: string): string => `set "ca_file" to the CA of ${whose}`
+  const caHint = (peers: string): string => `set "ca_file" to the CA of ${peers}`
   for (const [listener, { verifyIncoming, caFile, caPath, certFile, keyFile }] of [
     ['https', https],
     ['internal_rpc', internalRpc],
@@ -119,17 +119,17 @@ function checkVerification(
     if (!verifyIncoming) continue
     if (caFile === '' && caPath === '') {
       const message = 'VerifyIncoming set but no CA certificates were provided'
-      refuse(listener, ['verify_incoming'], message, authority('the clients'))
+      reject(listener, ['verify_incoming'], message, caHint('the clients'))
     } else if ((certFile === '' || keyFile === '') && !reader.flag('auto_encrypt.tls')) {
       const message =
         'VerifyIncoming requires either a Cert and Key pair in the configuration file, or auto_encrypt/auto_config be enabled'
       const hint = 'set "cert_file" and "key_file"; "muster tls cert create -server" creates them'
-      refuse(listener, ['verify_incoming'], message, hint)
+      reject(listener, ['verify_incoming'], message, hint)
     }
   }
   const { verifyOutgoing, caFile, caPath } = internalRpc
   if ((verifyOutgoing || reader.flag('auto_encrypt.tls')) && caFile === '' && caPath === '') {
     const names = ['verify_outgoing', 'verify_server_hostname']
-    refuse('internal_rpc', names, 'VerifyOutgoing set, and no CA certificate provided!', authority('the servers'))
+    reject('internal_rpc', names, 'VerifyOutgoing set, and no CA certificate provided!', caHint('the servers'))
   }
 }

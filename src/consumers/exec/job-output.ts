@@ -1,7 +1,7 @@
 import type { Clock } from '../../lib/async/clock.js'
 
 /** Limits in bytes: one chunk, the buffered output at which the process is paused, and the total output sent. */
-const maxBytes = { piece: 16 * 1024, waiting: 64 * 1024, shown: 4 * 1024 * 1024 }
+const maxBytes = { chunk: 16 * 1024, buffered: 64 * 1024, total: 4 * 1024 * 1024 }
 /** Output within this many milliseconds of the first byte is sent in the same chunk. */
 const batchMs = 100
 
@@ -11,7 +11,7 @@ const batchMs = 100
  */
 export class JobOutput {
   readonly #clock: Clock
-  #waiting = Buffer.alloc(0)
+  #buffer = Buffer.alloc(0)
   #total = 0
   #retained = 0
   #ended = false
@@ -23,14 +23,14 @@ export class JobOutput {
 
   /** Whether the process should be paused until output is read. */
   get full(): boolean {
-    return this.#waiting.length >= maxBytes.waiting
+    return this.#buffer.length >= maxBytes.buffered
   }
 
   push(chunk: Buffer): void {
-    const fitting = chunk.subarray(0, Math.max(0, maxBytes.shown - this.#retained))
+    const fitting = chunk.subarray(0, Math.max(0, maxBytes.total - this.#retained))
     this.#total += chunk.length
     this.#retained += fitting.length
-    this.#waiting = Buffer.concat([this.#waiting, fitting])
+    this.#buffer = Buffer.concat([this.#buffer, fitting])
     this.#wake()
   }
 
@@ -38,8 +38,8 @@ export class JobOutput {
     if (this.#ended) return
     this.#ended = true
     if (this.#total > this.#retained)
-      this.#waiting = Buffer.concat([
-        this.#waiting,
+      this.#buffer = Buffer.concat([
+        this.#buffer,
         Buffer.from(`\n[${this.#retained} of ${this.#total} bytes are shown]`),
       ])
     this.#wake()
@@ -47,23 +47,23 @@ export class JobOutput {
 
   /** Returns the next chunk: an empty one after `ms` without output, and undefined after the last. */
   async next(ms: number): Promise<Buffer | undefined> {
-    if (!this.#is('begun')) await this.#until('begun', ms)
-    if (this.#waiting.length > 0) await this.#until('plenty', batchMs)
-    if (this.#waiting.length === 0) return this.#ended ? undefined : this.#waiting
+    if (!this.#isReady('any-output')) await this.#until('any-output', ms)
+    if (this.#buffer.length > 0) await this.#until('full-chunk', batchMs)
+    if (this.#buffer.length === 0) return this.#ended ? undefined : this.#buffer
     const size =
-      this.#ended && this.#waiting.length <= maxBytes.piece
-        ? this.#waiting.length
-        : cutBefore(this.#waiting.subarray(0, maxBytes.piece), this.#waiting.length > maxBytes.piece)
-    const piece = this.#waiting.subarray(0, size)
-    this.#waiting = this.#waiting.subarray(size)
-    return piece
+      this.#ended && this.#buffer.length <= maxBytes.chunk
+        ? this.#buffer.length
+        : cutBefore(this.#buffer.subarray(0, maxBytes.chunk), this.#buffer.length > maxBytes.chunk)
+    const chunk = this.#buffer.subarray(0, size)
+    this.#buffer = this.#buffer.subarray(size)
+    return chunk
   }
 
-  #is(what: 'begun' | 'plenty'): boolean {
-    return this.#ended || this.#waiting.length > (what === 'begun' ? 0 : maxBytes.piece)
+  #isReady(condition: 'any-output' | 'full-chunk'): boolean {
+    return this.#ended || this.#buffer.length > (condition === 'any-output' ? 0 : maxBytes.chunk)
   }
 
-  async #until(what: 'begun' | 'plenty', ms: number): Promise<void> {
+  async #until(condition: 'any-output' | 'full-chunk', ms: number): Promise<void> {
     await new Promise<void>(resolve => {
       const done = (): void => {
         timer.cancel()
@@ -72,7 +72,7 @@ export class JobOutput {
       }
       const timer = this.#clock.after(ms, done)
       this.#wake = () => {
-        if (this.#is(what)) done()
+        if (this.#isReady(condition)) done()
       }
       this.#wake()
     })
@@ -82,15 +82,15 @@ export class JobOutput {
 /**
  * Returns where to end a chunk: after its last line if more output follows, otherwise before an incomplete character.
  */
-function cutBefore(piece: Buffer, full: boolean): number {
-  const line = full ? piece.lastIndexOf(0x0a) + 1 : 0
+function cutBefore(chunk: Buffer, full: boolean): number {
+  const line = full ? chunk.lastIndexOf(0x0a) + 1 : 0
   if (line > 0) return line
   // A UTF-8 character has at most four bytes, and its first byte encodes the length.
-  for (let back = 1; back <= Math.min(4, piece.length); back++) {
-    const byte = piece[piece.length - back] ?? 0
+  for (let back = 1; back <= Math.min(4, chunk.length); back++) {
+    const byte = chunk[chunk.length - back] ?? 0
     if ((byte & 0xc0) === 0x80) continue
     const length = byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : byte >= 0xc0 ? 2 : 1
-    return length > back && piece.length > back ? piece.length - back : piece.length
+    return length > back && chunk.length > back ? chunk.length - back : chunk.length
   }
-  return piece.length
+  return chunk.length
 }

@@ -7,7 +7,7 @@ import { errorMessage } from '../../lib/errors.js'
 import { openOutput, untilClosed } from '../../lib/process/pipes.js'
 import { spawn, type ChildProcess } from '../../lib/process/spawn.js'
 import { JobOutput } from './job-output.js'
-import type { Work } from './job.js'
+import type { ExecWork } from './job.js'
 
 /** Consul's exit code for a process that could not be started. */
 const notStarted = 255
@@ -18,7 +18,7 @@ export interface JobProcess {
   /** Returns the next output chunk; see {@link JobOutput.next}. The process is paused if output is read too slowly. */
   next(ms: number): Promise<Buffer | undefined>
   /** Resolves with the exit code once all output has arrived. */
-  readonly ended: Promise<number>
+  readonly exitCode: Promise<number>
   /** Kills the process group immediately. Resolves when the process has exited. */
   kill(): Promise<void>
 }
@@ -27,7 +27,7 @@ export interface JobProcess {
  * Starts a job in its own process group, with this process's environment. Never rejects: a failure to start is reported
  * in the output.
  */
-export async function startJob(work: Work, clock: Clock): Promise<JobProcess> {
+export async function startJob(work: ExecWork, clock: Clock): Promise<JobProcess> {
   const output = new JobOutput(clock)
   const stdout = await openOutput()
   let folder: string | undefined
@@ -35,28 +35,28 @@ export async function startJob(work: Work, clock: Clock): Promise<JobProcess> {
     if (work.type === 'script') folder = await fs.mkdtemp(path.join(os.tmpdir(), 'muster-exec-'))
     const [program = '', ...args] = await commandLineOf(work, folder ?? '')
     const child = spawn(program, args, { detached: true, stdio: ['ignore', stdout.stdio, stdout.stdio] })
-    return running(child, stdout.attach(child), output, folder)
+    return trackChild(child, stdout.attach(child), output, folder)
   } catch (error) {
     stdout.attach(undefined)
     await removeFolder(folder)
     output.push(Buffer.from(`cannot be started: ${errorMessage(error)}\n`))
     output.end()
-    return { next: ms => output.next(ms), ended: Promise.resolve(notStarted), kill: () => Promise.resolve() }
+    return { next: ms => output.next(ms), exitCode: Promise.resolve(notStarted), kill: () => Promise.resolve() }
   }
 }
 
-function running(
+function trackChild(
   child: ChildProcess,
   streams: readonly Readable[],
   output: JobOutput,
   folder: string | undefined,
 ): JobProcess {
-  const take = (chunk: Buffer): void => {
+  const onData = (chunk: Buffer): void => {
     output.push(chunk)
     if (output.full) for (const stream of streams) stream.pause()
   }
-  for (const stream of streams) stream.on('data', take)
-  const gone = new Promise<void>(resolve => {
+  for (const stream of streams) stream.on('data', onData)
+  const exited = new Promise<void>(resolve => {
     child.once('exit', () => {
       resolve()
     })
@@ -64,7 +64,7 @@ function running(
       resolve()
     })
   })
-  const ended = new Promise<number>(resolve => {
+  const exitCode = new Promise<number>(resolve => {
     child.once('error', error => {
       if (child.pid !== undefined) return
       output.push(Buffer.from(`cannot be started: ${error.message}\n`))
@@ -80,24 +80,24 @@ function running(
     await removeFolder(folder)
   })
   return {
-    ended,
+    exitCode,
     next: async ms => {
-      const piece = await output.next(ms)
+      const chunk = await output.next(ms)
       if (!output.full) for (const stream of streams) stream.resume()
-      return piece
+      return chunk
     },
     kill: async () => {
       killGroup(child)
-      await gone
+      await exited
       // A process that left the group could keep the pipes open forever.
       for (const stream of streams) stream.destroy()
-      await ended
+      await exitCode
     },
   }
 }
 
 /** Returns the command line. A script is written to a private directory; without a `#!` line, the shell runs it. */
-async function commandLineOf(work: Work, folder: string): Promise<readonly string[]> {
+async function commandLineOf(work: ExecWork, folder: string): Promise<readonly string[]> {
   if (work.type === 'program') return work.args
   const { SHELL = '' } = process.env
   if (work.type === 'command') return [SHELL === '' ? '/bin/sh' : SHELL, '-c', work.line]

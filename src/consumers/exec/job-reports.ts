@@ -15,7 +15,7 @@ interface InProcessResponse {
 }
 
 /** How long servers may be unavailable during a job, and the retry delay. */
-const timingMs = { away: 15_000, retry: 500 }
+const timingMs = { unavailable: 15_000, retry: 500 }
 /** Maximum output chunks, limited by the five digits in their keys. */
 const maxChunks = 100_000
 
@@ -36,19 +36,19 @@ export class JobReports {
   constructor({
     api,
     clock,
-    place,
+    location,
     node,
     signal,
   }: {
     readonly api: InProcessApi
     readonly clock: Clock
-    readonly place: JobLocation
+    readonly location: JobLocation
     readonly node: string
     readonly signal: AbortSignal
   }) {
     this.#api = api
     this.#clock = clock
-    this.#location = place
+    this.#location = location
     this.#node = node
     this.#signal = signal
   }
@@ -68,18 +68,18 @@ export class JobReports {
   }
 
   /** Writes an output chunk. An empty chunk is a heartbeat. */
-  output(piece: Buffer): Promise<void> {
+  output(chunk: Buffer): Promise<void> {
     const number = this.#chunks++
     if (number >= maxChunks) return Promise.reject(jobOverError('it produced too much output or ran for too long'))
-    return this.#write(`out/${String(number).padStart(5, '0')}`, piece)
+    return this.#write(`out/${String(number).padStart(5, '0')}`, chunk)
   }
 
   exit(code: number): Promise<void> {
     return this.#write('exit', Buffer.from(String(code)))
   }
 
-  async #write(what: string, value: Buffer): Promise<void> {
-    const path = `${this.#path(`${encodeURIComponent(this.#node)}/${what}`)}?acquire=${this.#location.session}`
+  async #write(key: string, value: Buffer): Promise<void> {
+    const path = `${this.#path(`${encodeURIComponent(this.#node)}/${key}`)}?acquire=${this.#location.session}`
     const { status, body } = await this.#withRetries(() => this.#api.put(path, value, this.#signal))
     if (status !== 200 || body.trim() !== 'true')
       throw jobOverError(status === 200 ? 'its keys were acquired by another session' : body.trim())
@@ -91,12 +91,12 @@ export class JobReports {
   }
 
   /** Retries while the servers are unavailable. */
-  async #withRetries(ask: () => Promise<InProcessResponse>): Promise<InProcessResponse> {
-    const until = this.#clock.monotonic() + timingMs.away
+  async #withRetries(send: () => Promise<InProcessResponse>): Promise<InProcessResponse> {
+    const until = this.#clock.monotonic() + timingMs.unavailable
     for (;;) {
       let problem: string
       try {
-        const response = await ask()
+        const response = await send()
         if (!isRetryable(response)) return response
         problem = response.body.trim()
       } catch (error) {

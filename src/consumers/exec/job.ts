@@ -3,13 +3,13 @@ import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
 import { isUuid } from '../../lib/text/uuid.js'
 
 /** What to run: a shell command line, an executable with arguments, or a script. */
-export type Work =
+export type ExecWork =
   | { readonly type: 'command'; readonly line: string }
   | { readonly type: 'program'; readonly args: readonly string[] }
   | { readonly type: 'script'; readonly text: Buffer }
 
-export interface Job {
-  readonly work: Work
+export interface ExecJob {
+  readonly work: ExecWork
   /** Milliseconds without any output after which the caller gives up. */
   readonly wait: number
 }
@@ -26,7 +26,7 @@ export function readJobLocation(payload: string): JobLocation | undefined {
 }
 
 /** Parses the value of a job key, which uses Consul's names and units; undefined if it specifies nothing to run. */
-export function readJob(value: Buffer): Job | undefined {
+export function readJob(value: Buffer): ExecJob | undefined {
   const { Command, Args, Script, Wait } = fieldsOf(tryParseJson(value.toString()))
   const wait =
     typeof Wait === 'number' && Wait > 0

@@ -3,7 +3,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { errorMessage } from '../../lib/errors.js'
 import { jobEvent, type JobLocation } from '../model/exec-job.js'
-import { keepNewest } from '../../lib/data/keep-newest.js'
+import { evictOldest } from '../../lib/data/evict-oldest.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { startJob } from './job-process.js'
 import { JobReports, type InProcessApi } from './job-reports.js'
@@ -28,35 +28,35 @@ export class RemoteExec {
   readonly #deps: RemoteExecDeps
   readonly #closed = closingController()
   readonly #running = new Map<string, Promise<void>>()
-  readonly #known = new Set<string>()
+  readonly #seenSessions = new Set<string>()
 
   constructor(deps: RemoteExecDeps) {
     this.#deps = deps
   }
 
   /** Handles an event that this agent accepted. Events of other names are ignored. */
-  take(event: UserEvent): void {
+  handleEvent(event: UserEvent): void {
     if (event.name !== jobEvent || this.#closed.signal.aborted) return
-    const place = readJobLocation(event.payload)
+    const location = readJobLocation(event.payload)
     const { log } = this.#deps
-    if (place === undefined) {
+    if (location === undefined) {
       log.warn('remote exec event does not specify a valid job location', { event: event.id })
       return
     }
-    if (this.#known.has(place.session)) return
+    if (this.#seenSessions.has(location.session)) return
     if (this.#running.size >= maxJobs) {
       log.warn('skipping remote exec job: too many jobs are running', {
-        session: place.session,
+        session: location.session,
         running: this.#running.size,
       })
       return
     }
-    this.#known.add(place.session)
-    keepNewest(this.#known, maxRememberedJobs)
+    this.#seenSessions.add(location.session)
+    evictOldest(this.#seenSessions, maxRememberedJobs)
     this.#running.set(
-      place.session,
-      this.#run(place).finally(() => {
-        this.#running.delete(place.session)
+      location.session,
+      this.#run(location).finally(() => {
+        this.#running.delete(location.session)
       }),
     )
   }
@@ -66,29 +66,29 @@ export class RemoteExec {
     await Promise.all(this.#running.values())
   }
 
-  async #run(place: JobLocation): Promise<void> {
+  async #run(location: JobLocation): Promise<void> {
     const { api, node, clock, log } = this.#deps
     const { signal } = this.#closed
     try {
-      const reports = new JobReports({ api, clock, place, node, signal })
+      const reports = new JobReports({ api, clock, location, node, signal })
       const value = await reports.job()
       const job = value && readJob(value)
       if (job === undefined) {
-        log.warn('remote exec job not found at the location in the event', { session: place.session })
+        log.warn('remote exec job not found at the location in the event', { session: location.session })
         return
       }
       await reports.acknowledge()
-      log.info('running remote exec job', { session: place.session, kind: job.work.type })
+      log.info('running remote exec job', { session: location.session, kind: job.work.type })
       const startedAt = clock.monotonic()
       const code = await this.#streamOutput(await startJob(job.work, clock), reports, job.wait)
       log.info('remote exec job finished', {
-        session: place.session,
+        session: location.session,
         code,
         seconds: (clock.monotonic() - startedAt) / 1000,
       })
     } catch (error) {
       if (signal.aborted) return
-      log.warn('remote exec job aborted', { session: place.session, error: errorMessage(error) })
+      log.warn('remote exec job aborted', { session: location.session, error: errorMessage(error) })
     }
   }
 
@@ -107,12 +107,12 @@ export class RemoteExec {
     }
     signal.addEventListener('abort', kill)
     try {
-      for (let piece = await program.next(wait / 2); piece !== undefined; piece = await program.next(wait / 2)) {
+      for (let chunk = await program.next(wait / 2); chunk !== undefined; chunk = await program.next(wait / 2)) {
         signal.throwIfAborted()
-        await reports.output(piece)
+        await reports.output(chunk)
       }
       signal.throwIfAborted()
-      const code = await program.ended
+      const code = await program.exitCode
       await reports.exit(code)
       return code
     } catch (error) {

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { List, Struct } from '../../lib/go-template/index.js'
-import type { QueryResult } from './inputs.js'
+import type { TemplateQueryResult } from './inputs.js'
 
 /** Characters that are persisted for one template: about five for each entry, and twenty for each query. */
 const maxPersistedLength = 4 * 1024 * 1024
@@ -15,7 +15,7 @@ export interface BaselineStore {
 }
 
 /** The results that one rendering used, by request path. */
-export type QueryResults = ReadonlyMap<string, QueryResult>
+export type QueryResults = ReadonlyMap<string, TemplateQueryResult>
 
 /**
  * The entries that a template's unfiltered queries had when its file was last current. Paths and entries may be
@@ -55,10 +55,10 @@ export class Baseline {
 
 const keyOf = (path: string): string => hash('sha256', path, 'base64url').slice(0, 16)
 
-const packed = new WeakMap<QueryResult, string>()
+const packed = new WeakMap<TemplateQueryResult, string>()
 
 /** The sorted checksums of a result's entries, in base64. */
-function packedEntries(result: QueryResult): string {
+function packedEntries(result: TemplateQueryResult): string {
   const known = packed.get(result)
   if (known !== undefined) return known
   const checksums = Uint32Array.from(entriesOf(result.value), entry => crc32(identityOf(entry))).sort()

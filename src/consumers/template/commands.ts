@@ -1,6 +1,6 @@
 import PQueue from 'p-queue'
 import type { TemplateDefinition } from '../../config/index.js'
-import { runProcess, type ProcessEnd, type ProcessLimits } from '../../lib/process/process.js'
+import { runProcess, type ProcessResult, type ProcessLimits } from '../../lib/process/process.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import { commandEnv } from './command-env.js'
@@ -29,7 +29,7 @@ export interface RunResult {
   readonly hasTimedOut: boolean
 }
 
-type Settings = Pick<TemplateDefinition, 'commandEnv' | 'commandTimeout'>
+type CommandSettings = Pick<TemplateDefinition, 'commandEnv' | 'commandTimeout'>
 
 /** Runs the checks and commands of templates. */
 export class Commands {
@@ -40,12 +40,12 @@ export class Commands {
     this.#deps = deps
   }
 
-  check(args: readonly string[], settings: Settings, signal: AbortSignal): Promise<RunResult> {
+  check(args: readonly string[], settings: CommandSettings, signal: AbortSignal): Promise<RunResult> {
     const timeout = settings.commandTimeout || zeroTimeoutMs.check
     return this.#run(args, settings, { signal, timeout, leavesChildren: 'discard' })
   }
 
-  command(args: readonly string[], settings: Settings, signal: AbortSignal): Promise<RunResult> {
+  command(args: readonly string[], settings: CommandSettings, signal: AbortSignal): Promise<RunResult> {
     return this.#run(args, settings, {
       signal,
       timeout: settings.commandTimeout || zeroTimeoutMs.background,
@@ -54,30 +54,34 @@ export class Commands {
     })
   }
 
-  #run(args: readonly string[], settings: Settings, limits: Omit<ProcessLimits, 'outputMaxSize'>): Promise<RunResult> {
+  #run(
+    args: readonly string[],
+    settings: CommandSettings,
+    limits: Omit<ProcessLimits, 'outputMaxSize'>,
+  ): Promise<RunResult> {
     return this.#queue.add(async () => {
       const { secrets, connectionEnv } = this.#deps
       const env = commandEnv(this.#deps.env, connectionEnv?.() ?? {}, settings.commandEnv)
       const all = { ...limits, env, secrets, outputMaxSize: maxOutputBytes, usesPipes: true }
-      const { how, output } = await runProcess(args, all)
-      const isIgnored = limits.outlivesTimeout === true && how.type !== 'no-start' && how.type !== 'aborted'
+      const { outcome, output } = await runProcess(args, all)
+      const isIgnored = limits.outlivesTimeout === true && outcome.type !== 'no-start' && outcome.type !== 'aborted'
       return {
-        failure: isIgnored ? '' : failureOf(how, limits.timeout),
+        failure: isIgnored ? '' : failureOf(outcome, limits.timeout),
         output: output.text().trim(),
-        hasTimedOut: !isIgnored && how.type === 'timeout',
+        hasTimedOut: !isIgnored && outcome.type === 'timeout',
       }
     })
   }
 }
 
-function failureOf(how: ProcessEnd['how'], timeout: number): string {
-  switch (how.type) {
+function failureOf(outcome: ProcessResult['outcome'], timeout: number): string {
+  switch (outcome.type) {
     case 'exit':
-      return how.code === 0 ? '' : `exited with ${how.code}`
+      return outcome.code === 0 ? '' : `exited with ${outcome.code}`
     case 'signal':
-      return `was killed by ${how.signal}`
+      return `was killed by ${outcome.signal}`
     case 'no-start':
-      return `cannot be started: ${how.error.message}`
+      return `cannot be started: ${outcome.error.message}`
     case 'timeout':
       return `timed out after ${formatDuration(milliseconds(timeout))}`
     case 'aborted':

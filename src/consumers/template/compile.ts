@@ -6,7 +6,7 @@ import {
   maxSourceBytes,
   TemplateError,
   toBytes,
-  type Template,
+  type GoTemplate,
 } from '../../lib/go-template/index.js'
 import { readBytes } from './file-poller.js'
 import type { RenderContext } from './functions/context.js'
@@ -15,7 +15,7 @@ import { templateFunctions, unsupportedFunctions } from './functions/index.js'
 export interface Compiled {
   /** The template's text, as a byte string. */
   readonly bytes: string
-  readonly template: Template<RenderContext>
+  readonly template: GoTemplate<RenderContext>
 }
 
 const compile = createCompiler(templateFunctions)

@@ -48,7 +48,7 @@ async function idOf(name: string, database: '/etc/passwd' | '/etc/group'): Promi
  * A template's output file. Its two companions are hidden and have their own suffix, so that programs that read a whole
  * directory skip them. All methods reject with MusterError TEMPLATE_FILE or the system error.
  */
-export class Destination {
+export class TemplateDestination {
   /** Holds the new content until it is committed. */
   readonly staged: string
   /** Exists from before a write until its command has succeeded, so that a restart does not lose the command. */

@@ -7,7 +7,7 @@ const intervalMs = 500
 /** A changed file must stay the same for this long, since it may be partly written. */
 const settleMs = 100
 
-interface Watched {
+interface WatchedFile {
   readonly file: string
   readonly onChange: () => void
   reported: string
@@ -29,9 +29,9 @@ export function signatureOf(file: string): string {
 const isOtherFile = (a: string, b: string): boolean => a !== '' && b !== '' && a.split(' ')[0] !== b.split(' ')[0]
 
 /** Reports changes to files. Polling also sees replaced symbolic links, bind mounts and missing directories. */
-export class FilePoller {
+export class TemplateFilePoller {
   readonly #clock: Clock
-  readonly #watched = new Set<Watched>()
+  readonly #watched = new Set<WatchedFile>()
   #timer: Timer | undefined
 
   constructor(clock: Clock) {
@@ -59,7 +59,7 @@ export class FilePoller {
     this.#timer = this.#clock.after(delay, () => {
       const now = this.#clock.monotonic()
       let isSettling = false
-      const changed: Watched[] = []
+      const changed: WatchedFile[] = []
       for (const watched of this.#watched) {
         const signature = signatureOf(watched.file)
         if (signature !== watched.seen) {

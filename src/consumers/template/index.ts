@@ -1,5 +1,5 @@
 export type { BaselineStore } from './baseline.js'
 export { commandEnv } from './command-env.js'
 export { templateDiagnostics } from './compile.js'
-export { defaultRetry, type ApiResponse, type RetryPolicy, type TemplateApi } from './inputs.js'
+export { defaultRetry, type TemplateApiResponse, type RetryPolicy, type TemplateApi } from './inputs.js'
 export { Templates } from './templates.js'

@@ -6,10 +6,10 @@ import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
 import { maxStringBytes } from '../../lib/go-template/index.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
 import { liveQuery, type WatchSource } from '../watch/index.js'
-import { readBytes, type FilePoller } from './file-poller.js'
-import type { Query } from './queries/query.js'
+import { readBytes, type TemplateFilePoller } from './file-poller.js'
+import type { TemplateQuery } from './queries/query.js'
 
-export interface ApiResponse {
+export interface TemplateApiResponse {
   readonly status: number
   readonly index: string
   readonly body: string
@@ -20,7 +20,7 @@ export interface ApiResponse {
 }
 
 /** GETs a path with a token; '' is the default token. Rejects if there is no response or `signal` aborts. */
-export type TemplateApi = (path: string, token: string, signal: AbortSignal) => Promise<ApiResponse>
+export type TemplateApi = (path: string, token: string, signal: AbortSignal) => Promise<TemplateApiResponse>
 
 export interface RetryPolicy extends RetryDelays {
   /** After this many retries a failure no longer counts as transient. The query is still retried. */
@@ -36,7 +36,7 @@ export interface QueryFailure {
   readonly isTransient: boolean
 }
 
-export interface QueryResult {
+export interface TemplateQueryResult {
   readonly value: unknown
   /** Whether ACLs hid some entries. */
   readonly isFiltered: boolean
@@ -44,18 +44,18 @@ export interface QueryResult {
 
 /** The current state of a query. It keeps its last result while it fails. */
 export class Input {
-  result: QueryResult | undefined
+  result: TemplateQueryResult | undefined
   failure: QueryFailure | undefined
   readonly listeners = new Set<() => void>()
-  readonly #follow: (input: Input, signal: AbortSignal) => void
+  readonly #watch: (input: Input, signal: AbortSignal) => void
   #stop = new AbortController()
   #loaded = deferred()
   #isLoading = true
 
   /** @param watch updates the input until `signal` aborts */
-  constructor(follow: (input: Input, signal: AbortSignal) => void) {
-    this.#follow = follow
-    follow(this, this.#stop.signal)
+  constructor(watch: (input: Input, signal: AbortSignal) => void) {
+    this.#watch = watch
+    watch(this, this.#stop.signal)
   }
 
   get isLoading(): boolean {
@@ -86,7 +86,7 @@ export class Input {
     this.#stop = new AbortController()
     if (!this.#isLoading) this.#loaded = deferred()
     this.#isLoading = true
-    this.#follow(this, this.#stop.signal)
+    this.#watch(this, this.#stop.signal)
   }
 
   close(): void {
@@ -100,13 +100,13 @@ const emptyResult = /^\s*(?:\[\]|\{\}|null)?\s*$|^\s*\{\s*"Service":[^[]*"Nodes"
 /** Runs each distinct query once for all templates that use it with the same token. */
 export class Inputs {
   readonly #api: TemplateApi
-  readonly #files: FilePoller
+  readonly #files: TemplateFilePoller
   readonly #clock: Clock
   #retry: RetryPolicy
   readonly #secrets: SecretMask
   readonly #inputs = new Map<string, Input>()
 
-  constructor(api: TemplateApi, files: FilePoller, clock: Clock, retry: RetryPolicy, secrets: SecretMask) {
+  constructor(api: TemplateApi, files: TemplateFilePoller, clock: Clock, retry: RetryPolicy, secrets: SecretMask) {
     this.#api = api
     this.#files = files
     this.#clock = clock
@@ -120,7 +120,7 @@ export class Inputs {
 
   /** Starts the query unless it is running. It runs until the last subscriber has called `release`. */
   subscribe(
-    query: Query,
+    query: TemplateQuery,
     token: string,
     onChange: () => void,
   ): { readonly input: Input; readonly release: () => void } {
@@ -141,16 +141,16 @@ export class Inputs {
     for (const input of this.#inputs.values()) input.restart()
   }
 
-  #start(key: string, query: Query, token: string): Input {
+  #start(key: string, query: TemplateQuery, token: string): Input {
     const started = new Input((input, signal) => {
-      if (query.kind === 'file') this.#followFile(query, input, signal)
-      else void this.#followApi(query, token, input, signal)
+      if (query.kind === 'file') this.#watchFile(query, input, signal)
+      else void this.#watchApi(query, token, input, signal)
     })
     this.#inputs.set(key, started)
     return started
   }
 
-  #followFile({ path, parse }: Query, input: Input, signal: AbortSignal): void {
+  #watchFile({ path, parse }: TemplateQuery, input: Input, signal: AbortSignal): void {
     const read = (): void => {
       try {
         input.update({ value: parse(readBytes(path, maxStringBytes)), isFiltered: false }, undefined)
@@ -164,8 +164,8 @@ export class Inputs {
     read()
   }
 
-  async #followApi(
-    { path, parse, pollInterval }: Query,
+  async #watchApi(
+    { path, parse, pollInterval }: TemplateQuery,
     token: string,
     input: Input,
     stop: AbortSignal,
@@ -216,7 +216,7 @@ export class Inputs {
  * ACLs remove entries from a result silently. If that leaves nothing, the token is probably the wrong one, and the
  * result must not empty a file.
  */
-function validated(response: ApiResponse, secrets: SecretMask): ApiResponse {
+function validated(response: TemplateApiResponse, secrets: SecretMask): TemplateApiResponse {
   const { status, body, hint = '', isFiltered = false } = response
   if (status !== 200 && status !== 404) {
     const reason =

@@ -5,7 +5,7 @@ import type { GuardedText, TemplateStatus } from '../model/templates.js'
 import type { CommandResult } from './rounds.js'
 import { originOf } from './compile.js'
 import { commandHint } from './privilege-hint.js'
-import type { Failure, Rendering } from './renderer.js'
+import type { RenderFailure, Rendering } from './renderer.js'
 
 export interface StatusDeps {
   readonly clock: Clock
@@ -19,7 +19,7 @@ export interface StatusDeps {
 export class JobStatus {
   readonly #destination: string
   readonly #deps: StatusDeps
-  #failure: Failure | undefined
+  #failure: RenderFailure | undefined
   #waitingFor: readonly GuardedText[] = []
   #filtered: readonly GuardedText[] = []
   #lastRender: number | undefined
@@ -37,7 +37,7 @@ export class JobStatus {
     return this.#lastRender !== undefined
   }
 
-  of(declared: DeclaredTemplate): TemplateStatus {
+  snapshot(declared: DeclaredTemplate): TemplateStatus {
     const hasFailed = this.#failure !== undefined || (this.#lastCommand?.failure ?? '') !== ''
     return {
       destination: this.#destination,
@@ -57,15 +57,15 @@ export class JobStatus {
   }
 
   /** @param isCurrent whether the destination now holds the output */
-  rendered(isCurrent: boolean, failure: Failure | undefined, rendering?: Rendering): void {
+  rendered(isCurrent: boolean, failure: RenderFailure | undefined, rendering?: Rendering): void {
     const { waitingFor = [], filtered = [] } = rendering ?? {}
     const { log, clock, onEvent } = this.#deps
     const destination = this.#destination
     if (isCurrent) this.#lastRender = clock.now()
     if (failure !== undefined) this.#error(failure.message, this.#failure?.message)
     else if (this.#failure !== undefined) log.info('template recovered', { destination })
-    const missing = waitingFor.map(one => this.#shown(one)).join(', ')
-    if (missing !== '' && missing !== this.#waitingFor.map(one => this.#shown(one)).join(', '))
+    const missing = waitingFor.map(one => this.#loggable(one)).join(', ')
+    if (missing !== '' && missing !== this.#waitingFor.map(one => this.#loggable(one)).join(', '))
       log.warn('template is waiting for data that does not exist', { destination, missing })
     this.#failure = failure
     this.#waitingFor = waitingFor
@@ -90,7 +90,7 @@ export class JobStatus {
       const redacted = `the command ${failure}${commandHint(output.text)}`
       return { text: `${redacted}\n${output.text}`.trim(), redacted, reads: output.reads }
     }
-    const output = this.#shown(result.output)
+    const output = this.#loggable(result.output)
     if (result.failure !== '')
       this.#error(messageOf(result), this.#lastCommand && messageOf(this.#lastCommand), result.at)
     else log.info('template command succeeded', { destination: this.#destination, ...(output !== '' && { output }) })
@@ -99,7 +99,7 @@ export class JobStatus {
     onEvent('status', this.#destination)
   }
 
-  #shown({ text, redacted }: GuardedText): string {
+  #loggable({ text, redacted }: GuardedText): string {
     return this.#deps.logsData === true ? text : redacted
   }
 
@@ -108,7 +108,7 @@ export class JobStatus {
     const { log, onEvent } = this.#deps
     this.#lastError = { at, message }
     if (message.redacted !== previous?.redacted)
-      log.error('template failed', { destination: this.#destination, error: this.#shown(message) })
+      log.error('template failed', { destination: this.#destination, error: this.#loggable(message) })
     onEvent('error', this.#destination)
   }
 }

@@ -6,7 +6,7 @@ import { unclassified, type GuardedText, type TemplatePreview } from '../model/t
 import type { Baseline } from './baseline.js'
 import { originOf, type Compiled } from './compile.js'
 import { statDestination } from './destination.js'
-import { extended, Renderer, unguarded, type RendererDeps, type Rendering } from './renderer.js'
+import { withSuffix, Renderer, unguarded, type RendererDeps, type Rendering } from './renderer.js'
 
 const timeoutMs = 10_000
 /** Size of the files that are compared. */
@@ -33,13 +33,13 @@ export async function previewTemplate(
   try {
     const rendering = await renderer.render(compiled, baseline)
     if (rendering?.output === undefined) return { ...preview, problem: problemOf(rendering) }
-    const held = rendering.hidden && extended(rendering.hidden, ', so only a second reload would replace the file')
+    const blocked = rendering.hidden && withSuffix(rendering.hidden, ', so only a second reload would replace the file')
     const text = await diffOf(definition.destination, rendering.output)
     // No rule covers the template's own text, or whatever the file holds now.
     const redacted =
       text === '' ? '' : 'The file would change. The diff requires acl:write and read permission on its data.\n'
     const diff = { text, redacted, reads: [unclassified, ...rendering.reads] }
-    return { ...preview, diff, problem: held && { isError: false, message: held } }
+    return { ...preview, diff, problem: blocked && { isError: false, message: blocked } }
   } catch (error) {
     return { ...preview, problem: { isError: true, message: unguarded(errorMessage(error)) } }
   } finally {

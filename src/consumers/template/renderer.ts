@@ -1,14 +1,14 @@
 import type { TemplateDefinition } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { deferred } from '../../lib/async/deferred.js'
-import { fail, TemplateError, toText, type Steps } from '../../lib/go-template/index.js'
+import { fail, TemplateError, toText, type Pausable } from '../../lib/go-template/index.js'
 import { unclassified, type DataRead, type GuardedText } from '../model/templates.js'
 import type { Baseline, QueryResults } from './baseline.js'
 import type { Compiled } from './compile.js'
 import type { RenderContext } from './functions/context.js'
 import { createScratch } from './functions/scratch.js'
 import type { Input, Inputs, QueryFailure } from './inputs.js'
-import type { Query } from './queries/query.js'
+import type { TemplateQuery } from './queries/query.js'
 import { describeIterations } from './range-elements.js'
 
 /** Distinct queries of one template. */
@@ -23,10 +23,10 @@ export interface RendererDeps {
   readonly connectionEnv?: () => RendererDeps['env']
   readonly nodeName: string | undefined
   /** Resolves in a later turn of the event loop, to one caller per turn. */
-  readonly takeTurn: () => Promise<void>
+  readonly yieldToEventLoop: () => Promise<void>
 }
 
-export interface Failure {
+export interface RenderFailure {
   readonly message: GuardedText
   readonly isTransient: boolean
   /** Whether the cause is the template itself, as opposed to a query, the disk or a command. */
@@ -36,7 +36,7 @@ export interface Failure {
 export interface Rendering {
   /** Undefined unless all data was there. A query that fails after it had a result gives output and a failure. */
   readonly output: Buffer | undefined
-  readonly failure: Failure | undefined
+  readonly failure: RenderFailure | undefined
   readonly waitingFor: readonly GuardedText[]
   readonly reads: readonly DataRead[]
   readonly results: QueryResults
@@ -48,14 +48,14 @@ export interface Rendering {
 
 export const unguarded = (text: string): GuardedText => ({ text, redacted: text, reads: [] })
 
-export const extended = ({ text, redacted, reads }: GuardedText, suffix: string): GuardedText => ({
+export const withSuffix = ({ text, redacted, reads }: GuardedText, suffix: string): GuardedText => ({
   text: text + suffix,
   redacted: redacted + suffix,
   reads,
 })
 
 /** @param reads what a reader of the message must be allowed to see, if it is to name the elements of ranges */
-export function templateFailure(error: TemplateError, reads?: readonly DataRead[]): Failure {
+export function templateFailure(error: TemplateError, reads?: readonly DataRead[]): RenderFailure {
   const { text, redacted } = describeIterations(error.iterations)
   const message =
     reads === undefined || text === redacted
@@ -116,10 +116,10 @@ export class Renderer {
     this.#stopWaiting?.()
   }
 
-  async #execute(steps: Steps<string>): Promise<string | TemplateError | undefined> {
+  async #execute(steps: Pausable<string>): Promise<string | TemplateError | undefined> {
     try {
       for (;;) {
-        await this.#deps.takeTurn()
+        await this.#deps.yieldToEventLoop()
         if (this.#isClosed) return undefined
         const step = steps.next()
         if (step.done === true) return step.value
@@ -130,7 +130,7 @@ export class Renderer {
     }
   }
 
-  #inputOf(query: Query): Input {
+  #inputOf(query: TemplateQuery): Input {
     const key = keyOf(query)
     const subscription =
       this.#subscriptions.get(key) ?? this.#deps.inputs.subscribe(query, this.#definition.token, this.#onChange)
@@ -147,7 +147,7 @@ export class Renderer {
   }
 }
 
-const keyOf = ({ kind, path }: Query): string => (kind === 'file' ? `file:${path}` : path)
+const keyOf = ({ kind, path }: TemplateQuery): string => (kind === 'file' ? `file:${path}` : path)
 
 /** One execution. It sees one result of each query, even if another arrives while it pauses. */
 class Pass implements RenderContext {
@@ -155,16 +155,16 @@ class Pass implements RenderContext {
   readonly nodeName: string | undefined
   readonly sandboxPath: string
   readonly scratch = createScratch()
-  readonly used = new Map<string, { readonly query: Query } & Pick<Input, 'result' | 'failure'>>()
+  readonly used = new Map<string, { readonly query: TemplateQuery } & Pick<Input, 'result' | 'failure'>>()
   readonly loading: Input[] = []
   readonly #deps: RendererDeps
-  readonly #inputOf: (query: Query) => Input
-  readonly #missing = new Map<string, Query>()
-  #failed: { readonly query: Query; readonly failure: QueryFailure } | undefined
+  readonly #inputOf: (query: TemplateQuery) => Input
+  readonly #missing = new Map<string, TemplateQuery>()
+  #failed: { readonly query: TemplateQuery; readonly failure: QueryFailure } | undefined
   #lacksResult = false
   #readsEnv = false
 
-  constructor({ sandboxPath }: TemplateDefinition, deps: RendererDeps, inputOf: (query: Query) => Input) {
+  constructor({ sandboxPath }: TemplateDefinition, deps: RendererDeps, inputOf: (query: TemplateQuery) => Input) {
     this.now = deps.clock.now()
     this.nodeName = deps.nodeName
     this.sandboxPath = sandboxPath
@@ -172,7 +172,7 @@ class Pass implements RenderContext {
     this.#inputOf = inputOf
   }
 
-  read<Result>(query: Query<Result>): Result | undefined {
+  read<Result>(query: TemplateQuery<Result>): Result | undefined {
     const { result, failure } = this.#use(query)
     // A query after a missing key may be built from the empty value that replaces it.
     if (failure !== undefined && this.#missing.size === 0 && !this.#lacksResult) this.#failed = { query, failure }
@@ -180,12 +180,12 @@ class Pass implements RenderContext {
     return result?.value as Result | undefined
   }
 
-  probe<Result>(query: Query<Result>): Result | undefined {
+  probe<Result>(query: TemplateQuery<Result>): Result | undefined {
     const { result, failure } = this.#use(query)
     return failure === undefined ? (result?.value as Result | undefined) : undefined
   }
 
-  waitFor(query: Query): void {
+  waitFor(query: TemplateQuery): void {
     if (this.#missing.size < maxReported && !this.#lacksResult) this.#missing.set(query.path, query)
   }
 
@@ -199,7 +199,11 @@ class Pass implements RenderContext {
   rendering(result: string | TemplateError, source: string, baseline: Baseline | undefined): Rendering {
     const reads = [...this.used.values()].flatMap(({ query }) => query.reads)
     if (this.#readsEnv) reads.push(unclassified)
-    const describe = ({ kind, argument }: Query, format = (name: string): string => name, detail = ''): GuardedText => {
+    const describe = (
+      { kind, argument }: TemplateQuery,
+      format = (name: string): string => name,
+      detail = '',
+    ): GuardedText => {
       const name = argument === '' ? kind : `${kind} ${JSON.stringify(toText(argument))}`
       const isLiteral = argument === '' || source.includes(`"${argument}"`) || source.includes(`\`${argument}\``)
       const text = format(name) + (detail === '' ? '' : ` (${detail})`)
@@ -226,7 +230,7 @@ class Pass implements RenderContext {
     return { ...read, output, failure }
   }
 
-  #use(query: Query): Pick<Input, 'result' | 'failure'> {
+  #use(query: TemplateQuery): Pick<Input, 'result' | 'failure'> {
     const key = keyOf(query)
     const known = this.used.get(key)
     if (known !== undefined) return known

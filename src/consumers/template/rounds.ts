@@ -16,7 +16,7 @@ const awaitedRenders = 3
 export type CommandResult = NonNullable<TemplateStatus['lastCommand']>
 
 /** A running template. */
-export interface Member {
+export interface RoundMember {
   readonly definition: TemplateDefinition
   /** Its position among the declared templates. */
   position(): number
@@ -29,11 +29,11 @@ export interface Member {
 }
 
 /** The members that need a run of a command, with the callback for its result. */
-type Requests = Map<Member, (result: CommandResult) => void>
+type Requests = Map<RoundMember, (result: CommandResult) => void>
 
 interface SharedCommand {
   readonly key: string
-  readonly members: Set<Member>
+  readonly members: Set<RoundMember>
   /** The requests of the last run, if it failed. */
   failed: Requests
   failures: number
@@ -57,7 +57,7 @@ export class Rounds {
   readonly #clock: Clock
   readonly #commands: Pick<Commands, 'command'>
   readonly #onEnd: ((writtenAt: number) => void) | undefined
-  readonly #members = new Set<Member>()
+  readonly #members = new Set<RoundMember>()
   readonly #shared = new Map<string, SharedCommand>()
   readonly #closing = closingController()
   #collecting: Round | undefined
@@ -76,7 +76,7 @@ export class Rounds {
    * Registers a member until `signal` aborts. The returned function reports a write. The member's command, if any, is
    * retried until it succeeds, and `onResult` gets each result.
    */
-  register(member: Member, signal: AbortSignal): (onResult: (result: CommandResult) => void) => void {
+  register(member: RoundMember, signal: AbortSignal): (onResult: (result: CommandResult) => void) => void {
     const command = member.definition.command.length === 0 ? undefined : this.#sharedFor(member.definition)
     this.#members.add(member)
     command?.members.add(member)
@@ -108,7 +108,7 @@ export class Rounds {
   #sharedFor({ command, commandEnv, commandTimeout }: TemplateDefinition): SharedCommand {
     const key = JSON.stringify([command, commandEnv, commandTimeout === 0])
     const shared = this.#shared.get(key) ?? {
-      ...{ key, members: new Set<Member>(), failed: noRequests() },
+      ...{ key, members: new Set<RoundMember>(), failed: noRequests() },
       ...{ failures: 0, hasTimedOut: false, retry: undefined, isActive: false },
     }
     this.#shared.set(key, shared)
@@ -163,8 +163,8 @@ export class Rounds {
   }
 
   async #run({ commands, writtenAt }: Round): Promise<void> {
-    const steps = [...commands].map(([command, own]) => {
-      const requests = new Map([...command.failed, ...own])
+    const steps = [...commands].map(([command, roundRequests]) => {
+      const requests = new Map([...command.failed, ...roundRequests])
       const position = [...requests.keys()].reduce((first, member) => Math.min(first, member.position()), Infinity)
       command.isActive = true
       command.retry?.cancel()

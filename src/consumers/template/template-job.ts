@@ -9,16 +9,16 @@ import { checkedFile, unclassified, type DataRead, type TemplateStatus } from '.
 import type { Baseline } from './baseline.js'
 import type { Commands } from './commands.js'
 import { compileBytes, compileTemplate, type Compiled } from './compile.js'
-import { Destination } from './destination.js'
-import type { FilePoller } from './file-poller.js'
-import type { GoodSources } from './good-sources.js'
+import { TemplateDestination } from './destination.js'
+import type { TemplateFilePoller } from './file-poller.js'
+import type { LastGoodSources } from './last-good-sources.js'
 import { JobStatus, type StatusDeps } from './job-status.js'
 import {
-  extended,
+  withSuffix,
   Renderer,
   templateFailure,
   unguarded,
-  type Failure,
+  type RenderFailure,
   type RendererDeps,
   type Rendering,
 } from './renderer.js'
@@ -37,8 +37,8 @@ export interface JobDeps extends RendererDeps, StatusDeps {
   readonly commands: Commands
   readonly rounds: Rounds
   /** Undefined if sources are read only on request. */
-  readonly sources: FilePoller | undefined
-  readonly goodSources: GoodSources
+  readonly sources: TemplateFilePoller | undefined
+  readonly goodSources: LastGoodSources
   /** Limits concurrent file operations, which share a thread pool with the rest of the process. */
   readonly disk: PQueue
   /** Returns instructions for accepting a result that ACLs have shortened. */
@@ -59,14 +59,14 @@ export class TemplateJob {
   readonly #deps: JobDeps
   readonly #stop = new AbortController()
   readonly #renderer: Renderer
-  readonly #destination: Destination
+  readonly #destination: TemplateDestination
   readonly #status: JobStatus
   readonly #reportWrite: ReturnType<Rounds['register']>
   /** The last version of the source that compiled. */
   #compiled: Compiled | undefined
   #sourceError: TemplateError | undefined
   #reads: readonly DataRead[] = [unclassified]
-  #isHeld = false
+  #isBlocked = false
   #isDue = false
   #isSourceDue = true
   #sourceTimer: Timer | undefined
@@ -88,7 +88,7 @@ export class TemplateJob {
     this.baseline = baseline
     this.#deps = deps
     this.#status = new JobStatus(definition.destination, deps)
-    this.#destination = new Destination(definition)
+    this.#destination = new TemplateDestination(definition)
     this.#renderer = new Renderer(definition, deps, () => {
       this.#onChange()
     })
@@ -101,18 +101,18 @@ export class TemplateJob {
     }
     this.#reportWrite = deps.rounds.register(member, signal)
     if (definition.source !== '') deps.sources?.watch(definition.source, this.readSource, signal, sourceMs.edit)
-    this.#begin(async () => {
+    this.#startPass(async () => {
       await predecessor
-      await deps.takeTurn()
+      await deps.yieldToEventLoop()
       if (signal.aborted) return
       const runsCommand = definition.command.length > 0 && deps.print === undefined
-      if (runsCommand && fs.existsSync(this.#destination.marker)) this.#oweCommand()
+      if (runsCommand && fs.existsSync(this.#destination.marker)) this.#requestCommand()
       await this.#render()
     })
   }
 
   get status(): TemplateStatus {
-    return this.#status.of(this.declared)
+    return this.#status.snapshot(this.declared)
   }
 
   /** The text that is in use, as a byte string. */
@@ -121,13 +121,13 @@ export class TemplateJob {
   }
 
   /** Whether the file is not replaced because ACLs now hide entries. */
-  get isHeld(): boolean {
-    return this.#isHeld
+  get isBlocked(): boolean {
+    return this.#isBlocked
   }
 
   /** Writes a blocked file. Does not accept hidden entries that have not been reported yet. */
   acceptFiltered(): void {
-    if (!this.#isHeld) return
+    if (!this.#isBlocked) return
     this.baseline.replace(new Map())
     this.schedule()
   }
@@ -197,10 +197,10 @@ export class TemplateJob {
   schedule(): void {
     this.#isDue = true
     const isDone = this.#stop.signal.aborted || (this.#deps.once === true && this.#status.hasRendered)
-    if (this.#pass === undefined && !isDone) this.#begin(() => this.#render())
+    if (this.#pass === undefined && !isDone) this.#startPass(() => this.#render())
   }
 
-  #begin(work: () => Promise<void>): void {
+  #startPass(work: () => Promise<void>): void {
     this.#pass = work()
       .catch((error: unknown) => {
         const message = unguarded(`internal error: ${errorMessage(error)}`)
@@ -220,9 +220,9 @@ export class TemplateJob {
     const sourceFailure = this.#sourceError && templateFailure(this.#sourceError)
     const rendering = this.#compiled && (await this.#renderer.render(this.#compiled, this.baseline))
     const output = rendering?.output
-    const held = rendering && output && this.#held(rendering)
-    this.#isHeld = held !== undefined
-    const writeFailure = held ?? (rendering && output && (await (this.#writing = this.#write(output, rendering))))
+    const blocked = rendering && output && this.#blockedByAcls(rendering)
+    this.#isBlocked = blocked !== undefined
+    const writeFailure = blocked ?? (rendering && output && (await (this.#writing = this.#write(output, rendering))))
     if (this.#stop.signal.aborted) return
     this.#writeFailures = writeFailure === undefined ? 0 : this.#writeFailures + 1
     if (writeFailure !== undefined && this.#changedAt === undefined)
@@ -231,14 +231,14 @@ export class TemplateJob {
     this.#status.rendered(isCurrent, sourceFailure ?? writeFailure ?? rendering?.failure, rendering)
   }
 
-  #held({ hidden }: Rendering): Failure | undefined {
+  #blockedByAcls({ hidden }: Rendering): RenderFailure | undefined {
     const { destination } = this.declared.definition
     if (hidden === undefined || this.#deps.print !== undefined || !fs.existsSync(destination)) return undefined
     const remedy = `restore the token's permissions, or ${this.#deps.howToAccept(destination)} to accept the new result`
-    return { message: extended(hidden, `, so the file was not replaced; ${remedy}`), isTransient: false }
+    return { message: withSuffix(hidden, `, so the file was not replaced; ${remedy}`), isTransient: false }
   }
 
-  async #write(output: Buffer, { reads, results }: Rendering): Promise<Failure | undefined> {
+  async #write(output: Buffer, { reads, results }: Rendering): Promise<RenderFailure | undefined> {
     const { disk, print } = this.#deps
     const destination = this.#destination
     if (print !== undefined) {
@@ -246,7 +246,7 @@ export class TemplateJob {
       this.#printed = output
       return undefined
     }
-    let failure: Failure | undefined
+    let failure: RenderFailure | undefined
     try {
       const differs = await disk.add(() => destination.stage(output))
       if (differs) failure = await this.#check(reads)
@@ -260,7 +260,7 @@ export class TemplateJob {
     return failure
   }
 
-  async #check(reads: readonly DataRead[]): Promise<Failure | undefined> {
+  async #check(reads: readonly DataRead[]): Promise<RenderFailure | undefined> {
     const { definition } = this.declared
     const { check } = definition
     if (check.length === 0) return undefined
@@ -277,11 +277,11 @@ export class TemplateJob {
     this.#version++
     await disk.add(() => this.#destination.commit())
     this.#status.written()
-    this.#oweCommand()
+    this.#requestCommand()
     await disk.add(() => this.#destination.flush())
   }
 
-  #oweCommand(): void {
+  #requestCommand(): void {
     const version = this.#version
     if (this.declared.definition.command.length > 0) this.#status.commandRequested()
     this.#reportWrite(result => {

@@ -8,8 +8,8 @@ import type { TemplatePreview, TemplateStatus } from '../model/templates.js'
 import { Baseline, type BaselineStore } from './baseline.js'
 import { Commands, type CommandsDeps } from './commands.js'
 import { compileTemplate, templateDiagnostics } from './compile.js'
-import { FilePoller } from './file-poller.js'
-import { GoodSources } from './good-sources.js'
+import { TemplateFilePoller } from './file-poller.js'
+import { LastGoodSources } from './last-good-sources.js'
 import { defaultRetry, Inputs, type RetryPolicy, type TemplateApi } from './inputs.js'
 import { previewTemplate } from './preview.js'
 import { Rounds } from './rounds.js'
@@ -20,7 +20,7 @@ export interface TemplatesOptions
     CommandsDeps,
     Omit<
       JobDeps,
-      'inputs' | 'commands' | 'rounds' | 'sources' | 'goodSources' | 'disk' | 'takeTurn' | keyof CommandsDeps
+      'inputs' | 'commands' | 'rounds' | 'sources' | 'goodSources' | 'disk' | 'yieldToEventLoop' | keyof CommandsDeps
     > {
   readonly api: TemplateApi
   /** Called once the commands of a change have run, with the monotonic time of its last write. */
@@ -44,9 +44,9 @@ export class Templates {
 
   constructor(options: TemplatesOptions) {
     const { api, clock, retry = defaultRetry, secrets = noSecrets, watchesSources } = options
-    const files = new FilePoller(clock)
+    const files = new TemplateFilePoller(clock)
     const commands = new Commands(options)
-    let turn = Promise.resolve()
+    let lastYield = Promise.resolve()
     this.#baselines = options.baselines
     this.#deps = {
       ...options,
@@ -54,9 +54,9 @@ export class Templates {
       commands,
       rounds: new Rounds(clock, commands, options.onChanged),
       sources: watchesSources ? files : undefined,
-      goodSources: new GoodSources(options.lastGood),
+      goodSources: new LastGoodSources(options.lastGood),
       disk: new PQueue({ concurrency: 8 }),
-      takeTurn: () => (turn = turn.then(nextTurn)),
+      yieldToEventLoop: () => (lastYield = lastYield.then(nextTurn)),
     }
   }
 
@@ -74,15 +74,15 @@ export class Templates {
   }
 
   /** Starts new and changed templates, stops removed ones and leaves the rest alone. */
-  update(wanted: ReadonlyMap<string, DeclaredTemplate>): void {
+  update(desired: ReadonlyMap<string, DeclaredTemplate>): void {
     const previous = new Map(this.#jobs)
     for (const [destination, job] of this.#jobs) {
-      const declared = wanted.get(destination)
+      const declared = desired.get(destination)
       if (declared !== undefined && isSame(declared, job.declared)) job.declared = declared
       else this.#stop(destination, job)
     }
-    this.#deps.goodSources.keepOnly([...wanted.values()].map(({ definition }) => definition))
-    for (const [position, [destination, declared]] of [...wanted].entries()) {
+    this.#deps.goodSources.retainOnly([...desired.values()].map(({ definition }) => definition))
+    for (const [position, [destination, declared]] of [...desired].entries()) {
       const baseline = previous.get(destination)?.baseline ?? new Baseline(destination, this.#baselines)
       const job =
         this.#jobs.get(destination) ?? new TemplateJob(declared, this.#deps, baseline, this.#stopping.get(destination))
@@ -111,17 +111,19 @@ export class Templates {
 
   /** Validates the wanted templates, and renders those that a reload would change. */
   async plan(
-    wanted: ReadonlyMap<string, DeclaredTemplate>,
+    desired: ReadonlyMap<string, DeclaredTemplate>,
   ): Promise<{ readonly previews: readonly TemplatePreview[]; readonly diagnostics: readonly Diagnostic[] }> {
     const previews: Promise<TemplatePreview>[] = []
     const diagnostics: Diagnostic[] = []
-    for (const [destination, declared] of wanted) {
-      await this.#deps.takeTurn()
+    for (const [destination, declared] of desired) {
+      await this.#deps.yieldToEventLoop()
       const job = this.#jobs.get(destination)
       const compiled = compileTemplate(declared)
       if (compiled instanceof TemplateError) diagnostics.push(...templateDiagnostics(declared))
-      else if (job?.sourceBytes !== compiled.bytes || !isSame(declared, job.declared) || job.isHeld)
-        previews.push(previewTemplate(declared, compiled, this.#deps, job?.isHeld === true ? undefined : job?.baseline))
+      else if (job?.sourceBytes !== compiled.bytes || !isSame(declared, job.declared) || job.isBlocked)
+        previews.push(
+          previewTemplate(declared, compiled, this.#deps, job?.isBlocked === true ? undefined : job?.baseline),
+        )
     }
     return { previews: await Promise.all(previews), diagnostics }
   }

@@ -37,7 +37,7 @@ async function runScript(
   signal: AbortSignal,
   secrets: SecretMask,
 ): Promise<string> {
-  const { how, output } = await runProcess(args, {
+  const { outcome, output } = await runProcess(args, {
     signal,
     timeout: scriptTimeoutMs,
     outputMaxSize: maxOutputBytes,
@@ -46,15 +46,15 @@ async function runScript(
     usesPipes: true,
     env: { ...process.env, CONSUL_INDEX: index },
   })
-  if (how.type === 'exit' && how.code === 0) return output.text()
+  if (outcome.type === 'exit' && outcome.code === 0) return output.text()
   const reason =
-    how.type === 'exit'
-      ? `exited with ${how.code}`
-      : how.type === 'signal'
-        ? `ended by ${how.signal}`
-        : how.type === 'no-start'
-          ? `cannot be started: ${how.error.message}`
-          : how.type === 'timeout'
+    outcome.type === 'exit'
+      ? `exited with ${outcome.code}`
+      : outcome.type === 'signal'
+        ? `ended by ${outcome.signal}`
+        : outcome.type === 'no-start'
+          ? `cannot be started: ${outcome.error.message}`
+          : outcome.type === 'timeout'
             ? 'ran for an hour and was killed'
             : 'was stopped'
   throw new MusterError('WATCH_HANDLER', `the handler ${args[0] ?? ''} ${reason}`, { hint: output.text() })
@@ -68,25 +68,25 @@ async function callUrl(
   secrets: SecretMask,
 ): Promise<string> {
   // Log only the host: logs get shared for troubleshooting, and a webhook's path often contains its secret.
-  const where = originOf(redactUrl(handler.url))
+  const origin = originOf(redactUrl(handler.url))
   const limited = limitedSignal(signal, handler.timeout)
   try {
     const first = { url: target(handler.url), method: handler.method, headers: headersOf(handler, index), body }
-    const { status, text: whole } = await requestWithRedirects(first, handler.tlsSkipVerify, limited.signal)
-    const text = secrets.mask(whole, Math.max(whole.length - maxOutputBytes, 0))
+    const { status, text: fullText } = await requestWithRedirects(first, handler.tlsSkipVerify, limited.signal)
+    const text = secrets.mask(fullText, Math.max(fullText.length - maxOutputBytes, 0))
     if (status >= 200 && status < 300) return text
-    throw new MusterError('WATCH_HANDLER', `${where} responded with status ${status}`, { hint: text })
+    throw new MusterError('WATCH_HANDLER', `${origin} responded with status ${status}`, { hint: text })
   } catch (error) {
     if (error instanceof MusterError) throw error
     if (limited.signal.aborted && !signal.aborted) {
       throw new MusterError(
         'WATCH_HANDLER',
-        `${where} did not answer within ${formatDuration(milliseconds(handler.timeout))}`,
+        `${origin} did not answer within ${formatDuration(milliseconds(handler.timeout))}`,
         { cause: error },
       )
     }
     const reason = errorWithoutHost(handler.url, error) ?? errorMessage(error)
-    throw new MusterError('WATCH_HANDLER', `${where} cannot be called: ${reason}`, { cause: error })
+    throw new MusterError('WATCH_HANDLER', `${origin} cannot be called: ${reason}`, { cause: error })
   } finally {
     limited.release()
   }
@@ -107,7 +107,7 @@ async function requestWithRedirects(
       const { url, method, headers } = hop
       const {
         statusCode,
-        headers: answered,
+        headers: responseHeaders,
         body,
       } = await request(url.url, {
         method,
@@ -117,7 +117,7 @@ async function requestWithRedirects(
         signal,
       })
       const text = await body.text()
-      const { location } = answered
+      const { location } = responseHeaders
       const next =
         left === 0 ? undefined : afterRedirect(hop, statusCode, typeof location === 'string' ? location : undefined)
       if (next === undefined) return { status: statusCode, text }

@@ -15,7 +15,7 @@ export interface LiveQuery<Result> {
   results(signal: AbortSignal): AsyncIterable<Result>
 }
 
-export interface QueryResult {
+export interface WatchResult {
   readonly data: unknown
   /** The `X-Consul-Index` of the response; '0' for queries that block on a hash, as in Consul. */
   readonly index: string
@@ -34,27 +34,27 @@ interface LiveQueryDeps {
 }
 
 /** What a query blocks on: the index or the content hash of the last response. */
-type Position = readonly [parameter: 'index' | 'hash', value: string]
+type Cursor = readonly [parameter: 'index' | 'hash', value: string]
 
 /** The delay after a failure is `base` times the square of the failure count, in milliseconds. */
 const retry = { base: 5000, max: 10_000 }
 
 /** Watches a query with blocking requests to the HTTP API. */
-export const liveQuery = (query: WatchQuery, deps: LiveQueryDeps): LiveQuery<QueryResult> => ({
+export const liveQuery = (query: WatchQuery, deps: LiveQueryDeps): LiveQuery<WatchResult> => ({
   async *results(signal) {
     const pacer = new PollPacer(deps.clock, deps.pollInterval)
     const isAborted = (): boolean => signal.aborted
-    let position: Position | undefined
+    let cursor: Cursor | undefined
     let previous: string | undefined
     for (let failures = 0; !isAborted();) {
       let data: unknown
       try {
-        await pacer.next(position?.[1] ?? '', signal)
-        ;({ data, position } = await request(query, position, deps.source, signal))
+        await pacer.next(cursor?.[1] ?? '', signal)
+        ;({ data, cursor } = await request(query, cursor, deps.source, signal))
       } catch (error) {
         if (isAborted()) return
         deps.onError(error, ++failures)
-        position = undefined
+        cursor = undefined
         await pause(deps.clock, deps.retryDelay?.(failures) ?? Math.min(retry.base * failures ** 2, retry.max), signal)
         continue
       }
@@ -63,7 +63,7 @@ export const liveQuery = (query: WatchQuery, deps: LiveQueryDeps): LiveQuery<Que
       const text = jsonText(data)
       if (text === previous) continue
       previous = text
-      yield { data, index: position?.[0] === 'hash' ? '0' : (position?.[1] ?? '') }
+      yield { data, index: cursor?.[0] === 'hash' ? '0' : (cursor?.[1] ?? '') }
     }
   },
 })
@@ -74,10 +74,10 @@ export const isResult = (query: WatchQuery, status: number): boolean =>
 
 async function request(
   query: WatchQuery,
-  after: Position | undefined,
+  after: Cursor | undefined,
   source: WatchSource,
   signal: AbortSignal,
-): Promise<{ readonly data: unknown; readonly position: Position | undefined }> {
+): Promise<{ readonly data: unknown; readonly cursor: Cursor | undefined }> {
   const wait = after && new URLSearchParams({ [after[0]]: after[1], wait: '5m' }).toString()
   const path = wait === undefined ? query.path : `${query.path}${query.path.includes('?') ? '&' : '?'}${wait}`
   const { status, index, body } = await source.get(path, signal)
@@ -87,19 +87,19 @@ async function request(
   const parameter = query.byHash === true ? 'hash' : 'index'
   return {
     data: query.pick(parsed, status === 200),
-    position: typeof value === 'string' && value !== '' ? [parameter, value] : undefined,
+    cursor: typeof value === 'string' && value !== '' ? [parameter, value] : undefined,
   }
 }
 
 /** The inputs of a watch handler: every result, or for an event watch only what is new since the previous one. */
 export async function* handlerInputs(
   query: WatchQuery,
-  results: AsyncIterable<QueryResult>,
-): AsyncIterable<QueryResult> {
-  let previous: QueryResult | undefined
+  results: AsyncIterable<WatchResult>,
+): AsyncIterable<WatchResult> {
+  let previous: WatchResult | undefined
   for await (const result of results) {
     const data =
-      previous === undefined || query.news === undefined ? result.data : query.news(previous.data, result.data)
+      previous === undefined || query.newItems === undefined ? result.data : query.newItems(previous.data, result.data)
     previous = result
     if (data !== undefined) yield { ...result, data }
   }

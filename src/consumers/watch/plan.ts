@@ -80,16 +80,16 @@ interface WatchConfig {
  */
 export function watchPlan(declared: DeclaredWatch): WatchPlan {
   const written = declared.written as WatchConfig
-  const refuse = (text: string): MusterError =>
+  const invalid = (text: string): MusterError =>
     new MusterError('WATCH_INVALID', `${formatPosition(declared.origin)}: ${text}`)
   const type = written.type ?? ''
-  if (type === '') throw refuse('Watch type must be specified')
+  if (type === '') throw invalid('Watch type must be specified')
   const make = Object.hasOwn(queries, type) ? queries[type] : undefined
-  if (make === undefined) throw refuse(`Unsupported watch type: ${type}; known are ${Object.keys(queries).join(', ')}`)
-  const meaningless = inapplicableKeys(type, Object.keys(declared.written))
-  if (meaningless.length > 0) throw refuse(`Invalid parameters: [${meaningless.join(' ')}]`)
-  const query = make(written, refuse)
-  const handler = handlerOf(written, refuse)
+  if (make === undefined) throw invalid(`Unsupported watch type: ${type}; known are ${Object.keys(queries).join(', ')}`)
+  const inapplicable = inapplicableKeys(type, Object.keys(declared.written))
+  if (inapplicable.length > 0) throw invalid(`Invalid parameters: [${inapplicable.join(' ')}]`)
+  const query = make(written, invalid)
+  const handler = handlerOf(written, invalid)
   return {
     identity: JSON.stringify(sorted(declared.written)),
     label:
@@ -103,44 +103,44 @@ export function watchPlan(declared: DeclaredWatch): WatchPlan {
 const formatPosition = ({ file, line }: Origin): string => `${file}:${line}`
 
 type ErrorFactory = (text: string) => MusterError
-type MakeQuery = (written: WatchConfig, refuse: ErrorFactory) => WatchQuery
+type MakeQuery = (written: WatchConfig, invalid: ErrorFactory) => WatchQuery
 
 const same: WatchQuery['pick'] = body => body
 
 const queries: Readonly<Record<string, MakeQuery>> = {
-  key: (written, refuse) => ({
-    path: `/v1/kv/${encodeKey(required(written.key, 'Must specify a single key to watch', refuse))}${search(written)}`,
+  key: (written, invalid) => ({
+    path: `/v1/kv/${encodeKey(required(written.key, 'Must specify a single key to watch', invalid))}${search(written)}`,
     read: readEntries,
     pick: (body, present) => (present && Array.isArray(body) ? (body[0] as unknown) : null),
   }),
-  keyprefix: (written, refuse) => ({
-    path: `/v1/kv/${encodeKey(required(written.prefix, 'Must specify a single prefix to watch', refuse))}${search(written, ['recurse', ''])}`,
+  keyprefix: (written, invalid) => ({
+    path: `/v1/kv/${encodeKey(required(written.prefix, 'Must specify a single prefix to watch', invalid))}${search(written, ['recurse', ''])}`,
     read: readEntries,
     pick: (body, present) => (present ? body : null),
   }),
   event: written => ({
     path: `/v1/event/list${search(written, ...(written.name === undefined || written.name === '' ? [] : [['name', written.name] as const]))}`,
     pick: same,
-    news: newEvents,
+    newItems: newEvents,
   }),
   services: written => ({ path: `/v1/catalog/services${search(written)}`, pick: same }),
   nodes: written => ({ path: `/v1/catalog/nodes${search(written)}`, pick: same }),
-  service: (written, refuse) => ({
-    path: `/v1/health/service/${encodeURIComponent(required(written.service, 'Must specify a single service to watch', refuse))}${search(
+  service: (written, invalid) => ({
+    path: `/v1/health/service/${encodeURIComponent(required(written.service, 'Must specify a single service to watch', invalid))}${search(
       written,
       ...[written.tag ?? []].flat().map(tag => ['tag', tag] as const),
       ...(written.passingonly === true ? [['passing', '1'] as const] : []),
     )}`,
     pick: instancesWithDefaults,
   }),
-  agent_service: (written, refuse) => ({
-    path: `/v1/agent/service/${encodeURIComponent(required(written.service_id, 'Must specify a single service ID to watch', refuse))}${search(written)}`,
+  agent_service: (written, invalid) => ({
+    path: `/v1/agent/service/${encodeURIComponent(required(written.service_id, 'Must specify a single service ID to watch', invalid))}${search(written)}`,
     pick: same,
     byHash: true,
   }),
-  checks: (written, refuse) => {
+  checks: (written, invalid) => {
     const { service = '', state = '' } = written
-    if (service !== '' && state !== '') throw refuse('Cannot specify service and state')
+    if (service !== '' && state !== '') throw invalid('Cannot specify service and state')
     return {
       path:
         service === ''
@@ -162,24 +162,24 @@ function newEvents(before: unknown, data: unknown): unknown {
   return fresh.length === 0 ? undefined : fresh
 }
 
-function handlerOf(written: WatchConfig, refuse: ErrorFactory): WatchHandler {
+function handlerOf(written: WatchConfig, invalid: ErrorFactory): WatchHandler {
   const http = written.http_handler_config
-  const given = [written.args, written.handler, http].filter(one => one !== undefined)
-  if (given.length === 0) throw refuse('Must define a watch handler')
-  if (given.length > 1) throw refuse('Only one watch handler allowed')
+  const handlers = [written.args, written.handler, http].filter(one => one !== undefined)
+  if (handlers.length === 0) throw invalid('Must define a watch handler')
+  if (handlers.length > 1) throw invalid('Only one watch handler allowed')
   if (written.handler !== undefined)
     return { type: 'script', args: [process.env.SHELL ?? '/bin/sh', '-c', written.handler] }
   if (written.args !== undefined) {
     const args = [written.args].flat()
-    if (args.length === 0 || args[0] === '') throw refuse('Must define a watch handler: args is empty')
+    if (args.length === 0 || args[0] === '') throw invalid('Must define a watch handler: args is empty')
     return { type: 'script', args }
   }
   const timeout = parseDuration(http?.timeout ?? '10s')
   if (timeout === undefined || timeout <= 0)
-    throw refuse(`http_handler_config.timeout: "${http?.timeout ?? ''}" is not a duration above 0`)
+    throw invalid(`http_handler_config.timeout: "${http?.timeout ?? ''}" is not a duration above 0`)
   return {
     type: 'http',
-    url: required(http?.path, 'http_handler_config needs a path', refuse),
+    url: required(http?.path, 'http_handler_config needs a path', invalid),
     method: http?.method ?? 'POST',
     timeout,
     header: http?.header ?? {},
@@ -187,8 +187,8 @@ function handlerOf(written: WatchConfig, refuse: ErrorFactory): WatchHandler {
   }
 }
 
-function required(text: string | undefined, message: string, refuse: ErrorFactory): string {
-  if (text === undefined || text === '') throw refuse(message)
+function required(text: string | undefined, message: string, invalid: ErrorFactory): string {
+  if (text === undefined || text === '') throw invalid(message)
   return text
 }
 

@@ -24,7 +24,7 @@ export interface WatchQuery {
    * Returns the part of `data` that is new since `before`, for watches that report only additions. If undefined, the
    * handler does not run.
    */
-  news?(before: unknown, data: unknown): unknown
+  newItems?(before: unknown, data: unknown): unknown
 }
 
 /** What a watch runs when its data changes. */

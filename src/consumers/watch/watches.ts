@@ -8,7 +8,7 @@ import { handlerInputs, liveQuery } from './live-query.js'
 
 interface Running {
   readonly stop: AbortController
-  readonly ended: Promise<void>
+  readonly done: Promise<void>
 }
 
 /**
@@ -29,31 +29,31 @@ export class Watches {
 
   /** Starts new watches, stops removed ones and leaves the rest alone. Duplicate plans each run. */
   update(plans: readonly WatchPlan[]): void {
-    const wanted = new Map<string, WatchPlan>()
+    const desired = new Map<string, WatchPlan>()
     const seen = new Map<string, number>()
     for (const plan of plans) {
       const number = seen.get(plan.identity) ?? 0
       seen.set(plan.identity, number + 1)
-      wanted.set(`${number} ${plan.identity}`, plan)
+      desired.set(`${number} ${plan.identity}`, plan)
     }
     for (const [key, running] of this.#running) {
-      if (wanted.has(key)) continue
+      if (desired.has(key)) continue
       running.stop.abort()
       this.#running.delete(key)
     }
-    for (const [key, plan] of wanted) {
+    for (const [key, plan] of desired) {
       if (this.#running.has(key)) continue
       const stop = new AbortController()
-      this.#running.set(key, { stop, ended: runWatch(plan, this.#dependencies, stop.signal) })
+      this.#running.set(key, { stop, done: runWatch(plan, this.#dependencies, stop.signal) })
     }
   }
 
   /** Stops all watches and their handlers, and waits for them to exit. */
   async close(): Promise<void> {
-    const ending = [...this.#running.values()]
+    const stopping = [...this.#running.values()]
     this.#running.clear()
-    for (const { stop } of ending) stop.abort()
-    await Promise.all(ending.map(({ ended }) => ended))
+    for (const { stop } of stopping) stop.abort()
+    await Promise.all(stopping.map(({ done }) => done))
   }
 }
 
@@ -77,10 +77,10 @@ async function runWatch(plan: WatchPlan, deps: WatchDependencies, signal: AbortS
     clock,
     onError: (cause, count) => {
       const error = errorMessage(cause)
-      failures.tell('warn', 'watch query failed', error, { watch: plan.label, failures: count, error })
+      failures.log('warn', 'watch query failed', error, { watch: plan.label, failures: count, error })
     },
     onResponse: () => {
-      failures.over()
+      failures.reset()
     },
   })
   for await (const { data, index } of handlerInputs(plan.query, query.results(signal)))

@@ -1,19 +1,19 @@
 import type { CachedAnswer } from './cached-answer.js'
 
 /** Limits for each of the cache's two generations. */
-export interface CacheLimits {
+export interface AnswerCacheLimits {
   readonly entries: number
   readonly bytes: number
 }
 
 /** Clients choose the names, so the cache must be bounded. These limits exceed what a busy agent needs. */
-const defaultLimits: CacheLimits = { entries: 4096, bytes: 32 * 1024 * 1024 }
+const defaultLimits: AnswerCacheLimits = { entries: 4096, bytes: 32 * 1024 * 1024 }
 
 /**
  * Size of the hash filter that records seen questions, and how many slots may be set before it is cleared. The ratio
  * keeps false positives to at most 1 in 16.
  */
-const seenFilter = { places: 65_536, used: 4096 }
+const seenFilter = { slots: 65_536, used: 4096 }
 
 /**
  * Caches answers by question in two generations. When the young generation is full, it replaces the old one. A hit in
@@ -21,14 +21,14 @@ const seenFilter = { places: 65_536, used: 4096 }
  * and eviction are O(1).
  */
 export class AnswerCache {
-  readonly #limits: CacheLimits
+  readonly #limits: AnswerCacheLimits
   #young = new Map<string, CachedAnswer>()
   #old = new Map<string, CachedAnswer>()
   #youngBytes = 0
-  readonly #seen = new Uint8Array(seenFilter.places)
+  readonly #seen = new Uint8Array(seenFilter.slots)
   #seenCount = 0
 
-  constructor(limits: CacheLimits = defaultLimits) {
+  constructor(limits: AnswerCacheLimits = defaultLimits) {
     this.#limits = limits
   }
 
@@ -47,17 +47,17 @@ export class AnswerCache {
    * Whether the question was seen recently, so that its answer is worth caching. Caching an answer costs four times as
    * much as encoding it, and made-up or randomly cased names are queried only once.
    */
-  isWorthKeeping(key: string): boolean {
+  shouldCache(key: string): boolean {
     if (this.#young.has(key) || this.#old.has(key)) return true
-    let number = 0
-    for (let at = 0; at < key.length; at++) number = (Math.imul(number, 31) + key.charCodeAt(at)) | 0
-    const place = (number ^ (number >>> 16)) & (seenFilter.places - 1)
-    if (this.#seen[place] === 1) return true
+    let hash = 0
+    for (let at = 0; at < key.length; at++) hash = (Math.imul(hash, 31) + key.charCodeAt(at)) | 0
+    const slot = (hash ^ (hash >>> 16)) & (seenFilter.slots - 1)
+    if (this.#seen[slot] === 1) return true
     if (++this.#seenCount > seenFilter.used) {
       this.#seen.fill(0)
       this.#seenCount = 1
     }
-    this.#seen[place] = 1
+    this.#seen[slot] = 1
     return false
   }
 

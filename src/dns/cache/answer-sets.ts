@@ -1,5 +1,5 @@
 import type { Instance, Node } from '../../catalog/index.js'
-import type { LookupContext } from '../lookup-context.js'
+import type { DnsLookupContext } from '../lookup-context.js'
 import { rcode } from '../wire/protocol.js'
 import { unitsOf, type AnswerSet, type DnsRecord } from '../records/records.js'
 
@@ -26,8 +26,8 @@ export interface ZoneQuestion {
 }
 
 /** Creates a set; omitted fields get their defaults. */
-export function answerSet(gathering: LookupContext, parts: Partial<AnswerSet>): AnswerSet {
-  const { units = [] } = parts
+export function answerSet(context: DnsLookupContext, fields: Partial<AnswerSet>): AnswerSet {
+  const { units = [] } = fields
   return {
     rcode: rcode.NOERROR,
     authoritative: true,
@@ -40,40 +40,40 @@ export function answerSet(gathering: LookupContext, parts: Partial<AnswerSet>): 
     limit: 0,
     authority: [],
     additional: [],
-    ...parts,
-    sources: [...gathering.topics],
-    maxAge: gathering.maxAge,
-    isDated: gathering.isDated,
-    perClient: gathering.perClient,
+    ...fields,
+    sources: [...context.topics],
+    maxAge: context.maxAge,
+    isDated: context.isDated,
+    perClient: context.perClient,
   }
 }
 
 /** Returns a set with the records in a fixed order. */
 export const fixedAnswers = (
-  gathering: LookupContext,
+  context: DnsLookupContext,
   records: readonly DnsRecord[],
-  parts: Partial<AnswerSet> = {},
-): AnswerSet => answerSet(gathering, { ...parts, units: unitsOf(records) })
+  fields: Partial<AnswerSet> = {},
+): AnswerSet => answerSet(context, { ...fields, units: unitsOf(records) })
 
 /** Returns an NXDOMAIN set. */
-export const noSuchName = (gathering: LookupContext, ask: ZoneQuestion): AnswerSet => {
-  const authority = [soaRecord(gathering, ask)]
-  return answerSet(gathering, { rcode: rcode.NXDOMAIN, authority })
+export const noSuchName = (context: DnsLookupContext, question: ZoneQuestion): AnswerSet => {
+  const authority = [soaRecord(context, question)]
+  return answerSet(context, { rcode: rcode.NXDOMAIN, authority })
 }
 
 /** Returns a NODATA set: the name exists but has no records of the requested type. */
 export const noData = (
-  gathering: LookupContext,
-  ask: ZoneQuestion,
+  context: DnsLookupContext,
+  question: ZoneQuestion,
   additional: readonly DnsRecord[] = [],
 ): AnswerSet => {
-  const authority = [soaRecord(gathering, ask)]
-  return answerSet(gathering, { authority, additional })
+  const authority = [soaRecord(context, question)]
+  return answerSet(context, { authority, additional })
 }
 
 /** Returns a non-authoritative failure, which is never cached. */
-export const failure = (gathering: LookupContext, code: number): AnswerSet => ({
-  ...answerSet(gathering, { rcode: code, authoritative: false }),
+export const failure = (context: DnsLookupContext, code: number): AnswerSet => ({
+  ...answerSet(context, { rcode: code, authoritative: false }),
   maxAge: 0,
 })
 
@@ -85,16 +85,16 @@ const defaultNegativeTtl = 1
  * they are resolvers that would otherwise repeat every lookup. Other clients get Consul's 0; old stub resolvers do not
  * cache anyway.
  */
-export function soaRecord(gathering: LookupContext, ask: ZoneQuestion): DnsRecord {
-  const { soa } = gathering.profile
-  const minimum = soa.minTtl ?? (ask.edns ? defaultNegativeTtl : 0)
+export function soaRecord(context: DnsLookupContext, question: ZoneQuestion): DnsRecord {
+  const { soa } = context.profile
+  const minimum = soa.minTtl ?? (question.edns ? defaultNegativeTtl : 0)
   return {
     type: 'SOA',
-    name: ask.zone,
+    name: question.zone,
     ttl: minimum,
-    primary: `ns.${ask.zone}`,
-    mailbox: `hostmaster.${ask.zone}`,
-    serial: gathering.serial(),
+    primary: `ns.${question.zone}`,
+    mailbox: `hostmaster.${question.zone}`,
+    serial: context.serial(),
     refresh: soa.refresh,
     retry: soa.retry,
     expire: soa.expire,

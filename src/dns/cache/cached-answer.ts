@@ -28,7 +28,7 @@ export class CachedAnswer {
   readonly #epoch: number
   readonly #expires: number
   /** Never expires and contains no serial number. */
-  readonly #isTimeless: boolean
+  readonly #neverExpires: boolean
   readonly #isDated: boolean
   /** Monotonic time at which the serial number in the variants becomes stale. */
   #secondEnds = 0
@@ -62,7 +62,7 @@ export class CachedAnswer {
     this.#epoch = epoch
     this.#expires = now + set.maxAge
     this.#isDated = set.isDated
-    this.#isTimeless = !set.isDated && set.maxAge === Number.POSITIVE_INFINITY
+    this.#neverExpires = !set.isDated && set.maxAge === Number.POSITIVE_INFINITY
     this.#write = write
     this.#random = random
 
@@ -84,14 +84,14 @@ export class CachedAnswer {
     for (let at = 0; at < this.#topics.length; at++) {
       if (this.#topics[at]?.index !== this.#indexes[at]) return false
     }
-    if (this.#isTimeless) return true
+    if (this.#neverExpires) return true
     const now = this.#clock.monotonic()
     if (this.#isDated && now >= this.#secondEnds) this.#updateSerial(now)
     return now < this.#expires
   }
 
   /** Returns the next packet to send. The caller must set its ID. */
-  take(): Buffer {
+  nextPacket(): Buffer {
     if (this.#hasOneOrder) return this.first
     const at = this.#variants.length === 1 ? 0 : Math.floor(this.#random() * this.#variants.length)
     const variant = this.#variants[at]
@@ -132,6 +132,6 @@ function writeSerial(packet: Buffer, now: number): void {
 function variantCount(rounds: number, size: number): number {
   if (rounds === 1) return 1
   const affordable = Math.max(2, Math.floor(maxBytes / size))
-  const wanted = rounds * Math.max(1, Math.floor(defaultVariants / rounds))
-  return Math.min(affordable, wanted)
+  const preferred = rounds * Math.max(1, Math.floor(defaultVariants / rounds))
+  return Math.min(affordable, preferred)
 }

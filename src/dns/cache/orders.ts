@@ -10,7 +10,7 @@ export class Orders {
   readonly #fixed: boolean
   readonly #random: () => number
   #round: readonly number[] = []
-  #turn = 0
+  #rotation = 0
 
   constructor(count: number, fixed: boolean, random: () => number) {
     this.#count = count
@@ -26,11 +26,11 @@ export class Orders {
   next(): readonly number[] {
     const natural = (): number[] => Array.from({ length: this.#count }, (_, at) => at)
     if (this.#fixed || this.#count < 2) return natural()
-    if (this.#turn >= this.#round.length) {
+    if (this.#rotation >= this.#round.length) {
       this.#round = shuffled(natural(), this.#random)
-      this.#turn = 0
+      this.#rotation = 0
     }
-    const start = this.#turn++
+    const start = this.#rotation++
     return [...this.#round.slice(start), ...this.#round.slice(0, start)]
   }
 }

@@ -25,4 +25,4 @@ const isWarning = (check: Check): boolean => check.status === 'warning'
 
 /** Whether an instance has the lowercase `tag`, ignoring case. '' matches every instance. */
 export const hasTag = ({ service }: Instance, tag: string): boolean =>
-  tag === '' || service.tags.some(own => own.toLowerCase() === tag)
+  tag === '' || service.tags.some(serviceTag => serviceTag.toLowerCase() === tag)

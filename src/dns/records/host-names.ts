@@ -1,6 +1,6 @@
 import { shuffled } from '../../lib/data/shuffled.js'
 import type { ZoneQuestion } from '../cache/answer-sets.js'
-import type { LookupContext } from '../lookup-context.js'
+import type { DnsLookupContext } from '../lookup-context.js'
 import type { DnsTarget } from './instance-addresses.js'
 import { isDomainName } from '../names.js'
 import { recordType } from '../wire/protocol.js'
@@ -11,14 +11,14 @@ import type { DnsRecord } from './records.js'
  * or nothing that DNS can express. `targetFor` returns the address for a question type.
  */
 export function classifyTarget(
-  ask: ZoneQuestion,
-  placeFor: (type: number) => DnsTarget | undefined,
+  question: ZoneQuestion,
+  targetFor: (type: number) => DnsTarget | undefined,
 ): 'address' | 'nowhere' | { readonly host: string } {
-  const places = [recordType.A, recordType.AAAA, recordType.ANY].flatMap(type => placeFor(type) ?? [])
-  const [first] = places
+  const targets = [recordType.A, recordType.AAAA, recordType.ANY].flatMap(type => targetFor(type) ?? [])
+  const [first] = targets
   if (first === undefined) return 'nowhere'
-  if ('ip' in first || places.some(place => 'ip' in place)) return 'address'
-  return isDomainName(first.host) && first.host.toLowerCase() !== ask.name.toLowerCase() ? first : 'nowhere'
+  if ('ip' in first || targets.some(target => 'ip' in target)) return 'address'
+  return isDomainName(first.host) && first.host.toLowerCase() !== question.name.toLowerCase() ? first : 'nowhere'
 }
 
 /** Maximum records of a followed name for a client without EDNS. */
@@ -29,40 +29,40 @@ const maxPlainRecords = 5
  * catalog, up to three levels deep, with the TTL of the referring record. Other names go to the recursors, if any, and
  * get the smaller of that TTL and their own.
  */
-export function followHost(gathering: LookupContext, ask: ZoneQuestion, host: string, ttl: number): DnsRecord[] {
-  const wanted = ask.type === recordType.A || ask.type === recordType.AAAA ? ask.type : recordType.ANY
-  const records = recordsOf(gathering, ask, host, wanted, ttl).filter(
+export function resolveHost(context: DnsLookupContext, question: ZoneQuestion, host: string, ttl: number): DnsRecord[] {
+  const queryType = question.type === recordType.A || question.type === recordType.AAAA ? question.type : recordType.ANY
+  const records = recordsOf(context, question, host, queryType, ttl).filter(
     record => record.type === 'CNAME' || record.type === 'A' || record.type === 'AAAA',
   )
-  return records.slice(0, ask.edns ? records.length : maxPlainRecords)
+  return records.slice(0, question.edns ? records.length : maxPlainRecords)
 }
 
 function recordsOf(
-  gathering: LookupContext,
-  ask: ZoneQuestion,
+  context: DnsLookupContext,
+  question: ZoneQuestion,
   host: string,
   type: number,
   ttl: number,
 ): readonly DnsRecord[] {
-  const set = ask.depth > 0 ? gathering.inside(gathering, host, type, ask.depth - 1) : undefined
+  const set = question.depth > 0 ? context.resolveInZone(context, host, type, question.depth - 1) : undefined
   if (set !== undefined) {
     // The target's records are shuffled only once, so the answer must not be cached for long.
-    if (set.units.length > 1) gathering.keepFor(1000)
-    const units = set.shuffled ? shuffled(set.units, gathering.random) : set.units
+    if (set.units.length > 1) context.limitMaxAge(1000)
+    const units = set.shuffled ? shuffled(set.units, context.random) : set.units
     return units
       .slice(0, set.oneOf ? 1 : units.length)
       .flatMap(unit => unit.answers)
       .map(record => ({ ...record, ttl }))
   }
-  if (isInside(gathering, host)) return []
+  if (isInZone(context, host)) return []
   const types =
     type === recordType.A ? (['A'] as const) : type === recordType.AAAA ? (['AAAA'] as const) : (['A', 'AAAA'] as const)
-  const found = types.map(family => gathering.external({ name: host, type: family }))
-  return withoutRepeats(found.flat()).map(record => ({ ...record, ttl: Math.min(ttl, record.ttl) }))
+  const found = types.map(family => context.external({ name: host, type: family }))
+  return withoutDuplicates(found.flat()).map(record => ({ ...record, ttl: Math.min(ttl, record.ttl) }))
 }
 
 /** Removes duplicate CNAMEs, since the A and AAAA lookups follow the same aliases. */
-function withoutRepeats(records: readonly DnsRecord[]): DnsRecord[] {
+function withoutDuplicates(records: readonly DnsRecord[]): DnsRecord[] {
   const aliases = new Set<string>()
   return records.filter(record => {
     if (record.type !== 'CNAME') return true
@@ -73,7 +73,7 @@ function withoutRepeats(records: readonly DnsRecord[]): DnsRecord[] {
   })
 }
 
-function isInside(gathering: LookupContext, host: string): boolean {
+function isInZone(context: DnsLookupContext, host: string): boolean {
   const lower = host.toLowerCase()
-  return [gathering.profile.domain, gathering.profile.altDomain].some(zone => zone !== '' && lower.endsWith(`.${zone}`))
+  return [context.profile.domain, context.profile.altDomain].some(zone => zone !== '' && lower.endsWith(`.${zone}`))
 }

@@ -2,10 +2,10 @@ import { sameName } from '../../lib/text/same-name.js'
 import type { Node } from '../../catalog/index.js'
 import { addressFromHex, addressRecord } from './addresses.js'
 import { fixedAnswers, noData, noSuchName, type ZoneQuestion } from '../cache/answer-sets.js'
-import type { LookupContext } from '../lookup-context.js'
-import { followHost, classifyTarget } from './host-names.js'
+import type { DnsLookupContext } from '../lookup-context.js'
+import { resolveHost, classifyTarget } from './host-names.js'
 import { nodeDnsAddress } from './instance-addresses.js'
-import { isDomainName, type NamedQuestion } from '../names.js'
+import { isDomainName, type ParsedName } from '../names.js'
 import { recordType } from '../wire/protocol.js'
 import type { AnswerSet, DnsRecord } from './records.js'
 
@@ -14,37 +14,41 @@ import type { AnswerSet, DnsRecord } from './records.js'
  * address is a host name is an alias, so its CNAME is returned for every other type (RFC 1034, 3.6.2).
  */
 export function answerNode(
-  gathering: LookupContext,
-  ask: ZoneQuestion,
-  named: NamedQuestion & { kind: 'node' },
+  context: DnsLookupContext,
+  question: ZoneQuestion,
+  parsed: ParsedName & { kind: 'node' },
 ): AnswerSet {
   const { A, AAAA, ANY, TXT } = recordType
-  const usual = [A, AAAA, ANY, TXT].some(type => type === ask.type)
-  const node = gathering.node(named.datacenter, named.node)
+  const isSupportedType = [A, AAAA, ANY, TXT].some(type => type === question.type)
+  const node = context.node(parsed.datacenter, parsed.node)
   // For other types Consul does not check whether the node exists.
-  if (node === undefined) return usual ? noSuchName(gathering, ask) : noData(gathering, ask)
-  ask.observer?.onNode(node)
-  const ttl = gathering.profile.nodeTtl
-  const wan = !gathering.isLocal(named.datacenter) && gathering.profile.translateWanAddresses
-  const place = classifyTarget(ask, type => nodeDnsAddress(node, type, wan))
+  if (node === undefined) return isSupportedType ? noSuchName(context, question) : noData(context, question)
+  question.observer?.onNode(node)
+  const ttl = context.profile.nodeTtl
+  const wan = !context.isLocal(parsed.datacenter) && context.profile.translateWanAddresses
+  const target = classifyTarget(question, type => nodeDnsAddress(node, type, wan))
   const alias: DnsRecord[] =
-    typeof place === 'string' ? [] : [{ type: 'CNAME', name: ask.name, ttl, target: place.host }]
-  if (!usual) return alias.length === 0 ? noData(gathering, ask) : fixedAnswers(gathering, alias)
-  const texts = metadataRecords(gathering, node, ask.name, ttl)
-  const inAnswer = ask.type === TXT || ask.type === ANY
-  const own = ask.type !== TXT ? nodeAddressRecords(gathering, ask, node, wan) : texts.length === 0 ? alias : []
-  const answers = [...own, ...(inAnswer ? texts : [])]
-  const additional = inAnswer || !gathering.profile.additionalNodeMeta ? [] : texts
-  return answers.length === 0 ? noData(gathering, ask, additional) : fixedAnswers(gathering, answers, { additional })
+    typeof target === 'string' ? [] : [{ type: 'CNAME', name: question.name, ttl, target: target.host }]
+  if (!isSupportedType) return alias.length === 0 ? noData(context, question) : fixedAnswers(context, alias)
+  const texts = metadataRecords(context, node, question.name, ttl)
+  const inAnswer = question.type === TXT || question.type === ANY
+  const nodeRecords =
+    question.type !== TXT ? nodeAddressRecords(context, question, node, wan) : texts.length === 0 ? alias : []
+  const answers = [...nodeRecords, ...(inAnswer ? texts : [])]
+  const additional = inAnswer || !context.profile.additionalNodeMeta ? [] : texts
+  return answers.length === 0 ? noData(context, question, additional) : fixedAnswers(context, answers, { additional })
 }
 
-function nodeAddressRecords(gathering: LookupContext, ask: ZoneQuestion, node: Node, wan: boolean): DnsRecord[] {
-  const ttl = gathering.profile.nodeTtl
-  const place = nodeDnsAddress(node, ask.type, wan)
-  if (place === undefined) return []
-  if ('ip' in place) return [addressRecord(ask.name, ttl, place.ip)]
-  if (!isDomainName(place.host) || sameName(place.host, ask.name)) return []
-  return [{ type: 'CNAME', name: ask.name, ttl, target: place.host }, ...followHost(gathering, ask, place.host, ttl)]
+function nodeAddressRecords(context: DnsLookupContext, question: ZoneQuestion, node: Node, wan: boolean): DnsRecord[] {
+  const ttl = context.profile.nodeTtl
+  const target = nodeDnsAddress(node, question.type, wan)
+  if (target === undefined) return []
+  if ('ip' in target) return [addressRecord(question.name, ttl, target.ip)]
+  if (!isDomainName(target.host) || sameName(target.host, question.name)) return []
+  return [
+    { type: 'CNAME', name: question.name, ttl, target: target.host },
+    ...resolveHost(context, question, target.host, ttl),
+  ]
 }
 
 /**
@@ -52,26 +56,26 @@ function nodeAddressRecords(gathering: LookupContext, ask: ZoneQuestion, node: N
  * in the additional section. The owner name is lowercase, as in Consul.
  */
 export function answerAddress(
-  gathering: LookupContext,
-  ask: ZoneQuestion,
-  named: NamedQuestion & { kind: 'address' },
+  context: DnsLookupContext,
+  question: ZoneQuestion,
+  parsed: ParsedName & { kind: 'address' },
 ): AnswerSet {
-  if (!gathering.isLocal(named.datacenter) && !gathering.isKnown(named.datacenter)) return noSuchName(gathering, ask)
-  if (named.digits.length >> 1 !== 4 && named.digits.length >> 1 !== 16) return noData(gathering, ask)
-  const address = named.digits.length % 2 === 0 ? addressFromHex(named.digits) : undefined
-  if (address === undefined) return noSuchName(gathering, ask)
-  const record = addressRecord(ask.name.toLowerCase(), gathering.profile.nodeTtl, address)
-  const fits = ask.type === recordType.ANY || ask.type === recordType[record.type]
-  return fits ? fixedAnswers(gathering, [record]) : noData(gathering, ask, [record])
+  if (!context.isLocal(parsed.datacenter) && !context.isKnown(parsed.datacenter)) return noSuchName(context, question)
+  if (parsed.digits.length >> 1 !== 4 && parsed.digits.length >> 1 !== 16) return noData(context, question)
+  const address = parsed.digits.length % 2 === 0 ? addressFromHex(parsed.digits) : undefined
+  if (address === undefined) return noSuchName(context, question)
+  const record = addressRecord(question.name.toLowerCase(), context.profile.nodeTtl, address)
+  const fits = question.type === recordType.ANY || question.type === recordType[record.type]
+  return fits ? fixedAnswers(context, [record]) : noData(context, question, [record])
 }
 
 /**
  * Returns a node's metadata as `key=value` TXT records (RFC 1464). Keys that start with `rfc1035-` yield only their
  * value.
  */
-export function metadataRecords(gathering: LookupContext, node: Node, name: string, ttl: number): DnsRecord[] {
+export function metadataRecords(context: DnsLookupContext, node: Node, name: string, ttl: number): DnsRecord[] {
   return Object.entries(node.meta ?? {}).map(([key, value]) =>
-    gathering.once(`${name} TXT ${key}`, () => ({
+    context.once(`${name} TXT ${key}`, () => ({
       type: 'TXT',
       name,
       ttl,

@@ -34,7 +34,7 @@ export type DnsRecord =
  * One instance's answer records and their additional records. Units with the same `key` are duplicates, and only the
  * first in an answer is used.
  */
-export interface Unit {
+export interface RecordUnit {
   readonly key: string
   /** Lower priorities come first, so that truncation drops backups before primaries. */
   readonly priority?: number
@@ -49,7 +49,7 @@ export interface Unit {
 export interface AnswerSet {
   readonly rcode: number
   readonly authoritative: boolean
-  readonly units: readonly Unit[]
+  readonly units: readonly RecordUnit[]
   /** Whether all unit keys are unique, so that deduplication can be skipped. */
   readonly distinct: boolean
   /** Whether the units are returned in a new random order each time. */
@@ -76,7 +76,7 @@ export interface AnswerSet {
 }
 
 /** Wraps each record in its own unit. */
-export const unitsOf = (records: readonly DnsRecord[]): Unit[] =>
+export const unitsOf = (records: readonly DnsRecord[]): RecordUnit[] =>
   records.map((record, at) => ({ key: String(at), answers: [record], additional: [] }))
 
 export const isAddressRecord = (record: DnsRecord): boolean => record.type === 'A' || record.type === 'AAAA'

@@ -1,7 +1,7 @@
 import type { Instance } from '../../catalog/index.js'
 import { shuffled } from '../../lib/data/shuffled.js'
-import type { LookupContext } from '../lookup-context.js'
-import type { Unit } from './records.js'
+import type { DnsLookupContext } from '../lookup-context.js'
+import type { RecordUnit } from './records.js'
 import { priorityOf } from './health.js'
 
 /** Services with up to this many instances are never sampled. */
@@ -15,18 +15,18 @@ const sampleLifetime = 250
  * @param shuffle pick instances at random; otherwise take the first ones. Either way, better priorities come first.
  */
 export function sampleUnits(
-  gathering: LookupContext,
+  context: DnsLookupContext,
   instances: readonly Instance[],
   shuffle: boolean,
-  unitOf: (instance: Instance) => Unit | undefined,
-): readonly Unit[] {
-  const enough = Math.max(minSample, gathering.maxAnswers + 1)
-  const units: Unit[] = []
+  unitOf: (instance: Instance) => RecordUnit | undefined,
+): readonly RecordUnit[] {
+  const sampleSize = Math.max(minSample, context.maxAnswers + 1)
+  const units: RecordUnit[] = []
   const keys = new Set<string>()
-  const drawn = shuffle && instances.length > enough ? shuffled(instances, gathering.random) : instances
+  const drawn = shuffle && instances.length > sampleSize ? shuffled(instances, context.random) : instances
   for (const instance of drawn.toSorted((a, b) => priorityOf(a) - priorityOf(b))) {
-    if (keys.size === enough) {
-      if (shuffle) gathering.keepFor(sampleLifetime)
+    if (keys.size === sampleSize) {
+      if (shuffle) context.limitMaxAge(sampleLifetime)
       break
     }
     const unit = unitOf(instance)

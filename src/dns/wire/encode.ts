@@ -1,10 +1,10 @@
 import { clientSubnetOption, headerFlag, headerSize, optSize, recordClass, recordType } from './protocol.js'
-import { echoedFlags, type Query } from './query.js'
+import { echoedFlags, type DnsQuery } from './query.js'
 import type { DnsRecord } from '../records/records.js'
 
 /** A response ready to encode: its records in order, and the header fields that are not copied from the query. */
 export interface Message {
-  readonly query: Query
+  readonly query: DnsQuery
   readonly rcode: number
   readonly authoritative: boolean
   readonly truncated: boolean
@@ -24,7 +24,7 @@ const farthestPointer = 0x3fff
  * may still point to them). An owner name equal to the question's keeps the question's case.
  */
 export function encodeMessage(message: Message, compress: boolean): Buffer {
-  const writer = new Writer(message.query, compress)
+  const writer = new MessageWriter(message.query, compress)
   for (const record of message.answers) writer.record(record)
   for (const record of message.authority) writer.record(record)
   for (const record of message.additional) writer.record(record)
@@ -96,14 +96,14 @@ function headerFlags(message: Message): number {
 /** Shared encoding buffer, grown to fit the largest message. Safe because encoding is synchronous. */
 let scratch = Buffer.allocUnsafe(4096)
 
-class Writer {
-  readonly #query: Query
+class MessageWriter {
+  readonly #query: DnsQuery
   readonly #compress: boolean
   #length = headerSize
   /** Offsets of the names written so far, other than the question's. Allocated lazily. */
   #offsets: Map<string, number> | undefined
 
-  constructor(query: Query, compress: boolean) {
+  constructor(query: DnsQuery, compress: boolean) {
     this.#query = query
     this.#compress = compress
 
@@ -125,7 +125,7 @@ class Writer {
     scratch[lengthAt + 1] = length
   }
 
-  opt(edns: NonNullable<Query['edns']>, extendedRcode: number, subnet: Uint8Array | undefined): void {
+  opt(edns: NonNullable<DnsQuery['edns']>, extendedRcode: number, subnet: Uint8Array | undefined): void {
     this.#reserve(optSize + 4 + (subnet?.length ?? 0))
     scratch[this.#length++] = 0
     this.#uint16(recordType.OPT)

@@ -10,7 +10,7 @@ export interface Edns {
 }
 
 /** A parsed query, including the parts that the answer must echo. */
-export interface Query {
+export interface DnsQuery {
   readonly id: number
   /** The header's second word. */
   readonly flags: number
@@ -37,7 +37,7 @@ export interface Layout {
   subnetStart: number
   subnetEnd: number
   /** Whether the query has the common form: one question, followed by at most an OPT record. */
-  usual: boolean
+  isSimple: boolean
 }
 
 export const newLayout = (): Layout => ({
@@ -46,7 +46,7 @@ export const newLayout = (): Layout => ({
   optStart: 0,
   subnetStart: 0,
   subnetEnd: 0,
-  usual: false,
+  isSimple: false,
 })
 
 /**
@@ -63,7 +63,7 @@ export function scanQuery(packet: Buffer, layout: Layout): boolean {
   layout.subnetStart = layout.subnetEnd = 0
   const before = packet.readUInt16BE(6) + packet.readUInt16BE(8)
   const additional = packet.readUInt16BE(10)
-  layout.usual = before === 0 && additional <= 1
+  layout.isSimple = before === 0 && additional <= 1
   let at = layout.questionEnd
   // Besides the question, a query has at most an IXFR's SOA record, an OPT record and a signature.
   if (before > 1 || additional > 2) return false
@@ -84,7 +84,7 @@ function skipRecord(packet: Buffer, at: number, additional: boolean, layout: Lay
   const end = nameEnd + 10 + packet.readUInt16BE(nameEnd + 8)
   if (end > packet.length) return -1
   if (!additional || packet.readUInt16BE(nameEnd) !== recordType.OPT) {
-    layout.usual = false
+    layout.isSimple = false
     return end
   }
   if (layout.optStart !== 0 || packet[at] !== 0) return -1
@@ -124,7 +124,7 @@ export function endOfName(packet: Buffer, start: number, pointers: boolean): num
 }
 
 /** Parses a scanned query. The result does not reference the packet's memory, so the packet can be reused. */
-export function readQuery(packet: Buffer, layout: Layout): Query {
+export function readQuery(packet: Buffer, layout: Layout): DnsQuery {
   const labels: string[] = []
   const starts: number[] = []
   for (let at = headerSize; packet[at] !== 0; at += (packet[at] ?? 0) + 1) {

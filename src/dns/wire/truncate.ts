@@ -1,10 +1,10 @@
 import { encodeMessage, recordSize, uncompressedSize, type Message } from './encode.js'
 import { headerFlag, headerSize, optSize, plainUdpSize, recordType } from './protocol.js'
-import type { Query } from './query.js'
-import { isAddressRecord, type AnswerSet, type DnsRecord, type Unit } from '../records/records.js'
+import type { DnsQuery } from './query.js'
+import { isAddressRecord, type AnswerSet, type DnsRecord, type RecordUnit } from '../records/records.js'
 
 /** Limits of a packet, which depend on the transport and on the size the client accepts. */
-export interface Limits {
+export interface PacketLimits {
   readonly answers: number
   readonly bytes: number
   /** Whether to measure the uncompressed size, since some clients without EDNS unpack into 512 bytes. */
@@ -39,7 +39,7 @@ const maxUdpSize = 65_507
 /** 64 KiB less a header and the terminating byte, as Consul counts. */
 const maxTcpSize = 65_523
 
-export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: TruncationSettings): Limits {
+export function limitsFor(query: DnsQuery, transport: 'udp' | 'tcp', settings: TruncationSettings): PacketLimits {
   const isSrv = query.type === recordType.SRV
   if (transport === 'tcp') {
     // More records never fit: an SRV record takes at least 1/1024 of the maximum size, an A record 1/4096.
@@ -51,8 +51,8 @@ export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: Trunc
       maxBytes: maxTcpSize,
     }
   }
-  const maxBytes = Math.min(cutting.udpAnswerSize, maxUdpSize)
-  const size = udpSizeOf(query, cutting.udpAnswerSize)
+  const maxBytes = Math.min(settings.udpAnswerSize, maxUdpSize)
+  const size = udpSizeOf(query, settings.udpAnswerSize)
   if (size > plainUdpSize) {
     return {
       answers: Number.POSITIVE_INFINITY,
@@ -62,12 +62,12 @@ export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: Trunc
       maxBytes,
     }
   }
-  const answers = Math.min(maxPlainUdpAnswers, Math.max(0, cutting.udpAnswerLimit))
+  const answers = Math.min(maxPlainUdpAnswers, Math.max(0, settings.udpAnswerLimit))
   return {
     answers,
     bytes: plainUdpSize - reservedBytes,
     uncompressed: true,
-    marksFewerAnswers: isSrv || cutting.enableTruncate === true,
+    marksFewerAnswers: isSrv || settings.enableTruncate === true,
     maxBytes,
   }
 }
@@ -76,13 +76,13 @@ export function limitsFor(query: Query, transport: 'udp' | 'tcp', cutting: Trunc
  * Returns an upper bound on the instances in one answer. Each takes at least the size of an A record with a compressed
  * name.
  */
-export const maxAnswersOf = ({ answers, bytes }: Limits): number => Math.min(answers, Math.ceil(bytes / 16))
+export const maxAnswersOf = ({ answers, bytes }: PacketLimits): number => Math.min(answers, Math.ceil(bytes / 16))
 
 /**
  * Returns the maximum UDP answer size for a query: the client's advertised size, at least 512 and at most
  * `udp_answer_size`.
  */
-export const udpSizeOf = (query: Query, udpAnswerSize: number): number =>
+export const udpSizeOf = (query: DnsQuery, udpAnswerSize: number): number =>
   Math.min(Math.max(plainUdpSize, query.edns?.udpSize ?? 0), udpAnswerSize, maxUdpSize)
 
 /**
@@ -95,12 +95,12 @@ export const udpSizeOf = (query: Query, udpAnswerSize: number): number =>
 export function writeAnswer(
   set: AnswerSet,
   order: readonly number[],
-  query: Query,
-  limitsOfClient: Limits,
-  cutting: TruncationSettings,
+  query: DnsQuery,
+  clientLimits: PacketLimits,
+  settings: TruncationSettings,
   subnet?: Uint8Array,
 ): Buffer {
-  const limits = set.isCounted ? limitsOfClient : { ...limitsOfClient, answers: Number.POSITIVE_INFINITY }
+  const limits = set.isCounted ? clientLimits : { ...clientLimits, answers: Number.POSITIVE_INFINITY }
   const units = choose(set, order, limits.answers)
   const all: DnsRecord[] = []
   // Plain loops here and below for speed: an answer may have thousands of records and is rebuilt for each order.
@@ -110,23 +110,23 @@ export function writeAnswer(
     rcode: set.rcode,
     authoritative: set.authoritative,
     truncated: false,
-    recursionAvailable: cutting.recursionAvailable,
+    recursionAvailable: settings.recursionAvailable,
     answers: all,
     authority: set.authority,
     additional: [],
     subnet,
   }
-  const compress = !cutting.disableCompression
+  const compress = !settings.disableCompression
   const tooMany = all.length > limits.answers
-  const marked = setsTruncatedFlag(cutting) && (limits.marksFewerAnswers || isCutShort(all, limits.answers))
+  const marked = setsTruncatedFlag(settings) && (limits.marksFewerAnswers || isCutShort(all, limits.answers))
   const counted = tooMany
-    ? cut(base, units, limits.answers, set, marked)
+    ? truncateTo(base, units, limits.answers, set, marked)
     : { ...base, additional: additionalOf(units, all.length, set, true) }
   const packet = encodeIfFits(counted, limits, compress)
   if (packet !== undefined) return packet
   // A negative answer needs its SOA record, so drop the authority section only if there are answers.
-  const lean: Message = { ...base, authority: all.length === 0 ? base.authority : [] }
-  return maxThatFits(lean, units, set, limits, cutting)
+  const withoutAuthoritySection: Message = { ...base, authority: all.length === 0 ? base.authority : [] }
+  return maxThatFits(withoutAuthoritySection, units, set, limits, settings)
 }
 
 /** Whether the first `count` records are aliases whose addresses would be cut off. */
@@ -135,24 +135,30 @@ const isCutShort = (records: readonly DnsRecord[], count: number): boolean =>
 
 /** Encodes as many answers as fit, with their additional records. */
 function maxThatFits(
-  lean: Message,
-  units: readonly Unit[],
+  withoutAuthoritySection: Message,
+  units: readonly RecordUnit[],
   set: AnswerSet,
-  limits: Limits,
-  cutting: TruncationSettings,
+  limits: PacketLimits,
+  settings: TruncationSettings,
 ): Buffer {
-  const compress = !cutting.disableCompression
-  let count = estimate(lean, units, limits)
+  const compress = !settings.disableCompression
+  let count = estimate(withoutAuthoritySection, units, limits)
   for (;;) {
-    const message = cut(lean, units, count, set, setsTruncatedFlag(cutting) && count < lean.answers.length)
+    const message = truncateTo(
+      withoutAuthoritySection,
+      units,
+      count,
+      set,
+      setsTruncatedFlag(settings) && count < withoutAuthoritySection.answers.length,
+    )
     const packet = encodeIfFits(message, limits, compress)
     if (packet !== undefined) return packet
     if (count <= 1) {
-      const truncated = message.truncated || (setsTruncatedFlag(cutting) && message.additional.length > 0)
+      const truncated = message.truncated || (setsTruncatedFlag(settings) && message.additional.length > 0)
       const minimal = encodeMessage({ ...message, truncated, additional: [] }, compress)
       return minimal.length <= limits.maxBytes
         ? minimal
-        : encodeMessage({ ...message, truncated: setsTruncatedFlag(cutting), answers: [], additional: [] }, compress)
+        : encodeMessage({ ...message, truncated: setsTruncatedFlag(settings), answers: [], additional: [] }, compress)
     }
     count = fewer(
       count,
@@ -169,8 +175,8 @@ export const isTruncated = (packet: Buffer): boolean => (packet.readUInt16BE(2) 
  * Selects an answer's units in order, without duplicate keys. Stops at the set's limit, or once there are more than
  * `maxAnswers`.
  */
-function choose(set: AnswerSet, order: readonly number[], maxAnswers: number): Unit[] {
-  const chosen: Unit[] = []
+function choose(set: AnswerSet, order: readonly number[], maxAnswers: number): RecordUnit[] {
+  const chosen: RecordUnit[] = []
   const seen = set.distinct ? undefined : new Set<string>()
   const limit = set.oneOf ? 1 : set.limit
   const priorityAt = (at: number): number => set.units[at]?.priority ?? 0
@@ -185,7 +191,7 @@ function choose(set: AnswerSet, order: readonly number[], maxAnswers: number): U
 }
 
 /** Returns the encoded message if it fits. With a single answer, only the encoded size counts. */
-function encodeIfFits(message: Message, limits: Limits, compress: boolean): Buffer | undefined {
+function encodeIfFits(message: Message, limits: PacketLimits, compress: boolean): Buffer | undefined {
   if (limits.uncompressed && message.answers.length > 1 && uncompressedSize(message) > limits.bytes) return undefined
   // Skip the encoding when even the lower bound of the size is too large.
   if (minSize(message.answers) + minSize(message.additional) > limits.bytes) return undefined
@@ -202,7 +208,13 @@ const minSize = (records: readonly DnsRecord[]): number => {
 const setsTruncatedFlag = ({ enableTruncate }: TruncationSettings): boolean => enableTruncate !== false
 
 /** Returns the message with only its first `count` answers. */
-function cut(message: Message, units: readonly Unit[], count: number, set: AnswerSet, truncated: boolean): Message {
+function truncateTo(
+  message: Message,
+  units: readonly RecordUnit[],
+  count: number,
+  set: AnswerSet,
+  truncated: boolean,
+): Message {
   return {
     ...message,
     truncated,
@@ -212,20 +224,20 @@ function cut(message: Message, units: readonly Unit[], count: number, set: Answe
 }
 
 /** Returns the deduplicated additional records of the first `count` answers. A truncated answer omits TXT records. */
-function additionalOf(units: readonly Unit[], count: number, set: AnswerSet, whole: boolean): DnsRecord[] {
+function additionalOf(units: readonly RecordUnit[], count: number, set: AnswerSet, isComplete: boolean): DnsRecord[] {
   const records = new Set<DnsRecord>()
   let answers = 0
   for (const unit of units) {
-    if (answers >= count && !whole) break
+    if (answers >= count && !isComplete) break
     answers += unit.answers.length
-    for (const record of unit.additional) if (whole || record.type !== 'TXT') records.add(record)
+    for (const record of unit.additional) if (isComplete || record.type !== 'TXT') records.add(record)
   }
-  for (const record of set.additional) if (whole || record.type !== 'TXT') records.add(record)
+  for (const record of set.additional) if (isComplete || record.type !== 'TXT') records.add(record)
   return [...records]
 }
 
 /** Returns an upper bound on the answers that fit, assuming the minimum size for each record. */
-function estimate(message: Message, units: readonly Unit[], limits: Limits): number {
+function estimate(message: Message, units: readonly RecordUnit[], limits: PacketLimits): number {
   const sizeOf = limits.uncompressed ? recordSize : minRecord
   let bytes = headerSize + message.query.question.length + (message.query.edns === undefined ? 0 : optSize)
   let count = 0
@@ -257,7 +269,7 @@ function minRecord(record: DnsRecord): number {
 }
 
 /** Returns the next answer count to try after an oversized packet: scaled down in proportion, and always smaller. */
-const fewer = (count: number, size: number, limits: Limits): number =>
+const fewer = (count: number, size: number, limits: PacketLimits): number =>
   Math.max(
     1,
     Math.min(

@@ -11,11 +11,11 @@ import type { CheckDefinition } from '../../config/index.js'
  * @param echoed a name from the request, which the error may therefore repeat
  * @throws MusterError ACL_DENIED (403)
  */
-export function requireServiceWrite(caller: Caller, about: Subject, echoed?: string): void {
+export function requireServiceWrite(caller: Caller, subject: Subject, echoed?: string): void {
   if (caller.unrestricted) return
-  const name = echoed ?? disclosableName(caller, 'service', about)
+  const name = echoed ?? disclosableName(caller, 'service', subject)
   const message = `Permission denied: Missing service:write${name === undefined ? '' : ` on ${name}`}`
-  checkPermission(caller, 'service', 'write', about, { message })
+  checkPermission(caller, 'service', 'write', subject, { message })
 }
 
 /**
@@ -59,15 +59,15 @@ export function requireAliasTargetRead(
   caller: Caller,
   { kind }: Pick<CheckDefinition, 'kind'>,
   { agent, catalog, nodeName }: AliasTargets,
-  brought?: string,
+  registeredWith?: string,
 ): void {
   if (caller.unrestricted || kind.type !== 'alias') return
   const { node, service: id } = kind
-  const isHere = node === '' || sameName(node, nodeName)
-  const found = isHere ? nodeName : exactNode(catalog, node)?.node
-  if (!isHere || id === '') requireRead(caller, 'node', found, node === '' ? nodeName : node)
-  if (id === '' || (isHere && id === brought)) return
-  const service = isHere ? agent.services().get(id)?.definition.name : catalog.services.get(found ?? '', id)?.name
+  const isLocalNode = node === '' || sameName(node, nodeName)
+  const found = isLocalNode ? nodeName : exactNode(catalog, node)?.node
+  if (!isLocalNode || id === '') requireRead(caller, 'node', found, node === '' ? nodeName : node)
+  if (id === '' || (isLocalNode && id === registeredWith)) return
+  const service = isLocalNode ? agent.services().get(id)?.definition.name : catalog.services.get(found ?? '', id)?.name
   requireRead(caller, 'service', service, id)
 }
 
@@ -104,5 +104,5 @@ export function requireServiceWriteById(caller: Caller, agent: Pick<AgentApi, 's
   requireServiceWrite(caller, { found: service.definition.name, by: id })
 }
 
-const unknownEntry = (what: 'service' | 'check', id: string): MusterError =>
-  new MusterError('ACL_UNKNOWN_ENTRY', `Unknown ${what} ${JSON.stringify(id)}`)
+const unknownEntry = (kind: 'service' | 'check', id: string): MusterError =>
+  new MusterError('ACL_UNKNOWN_ENTRY', `Unknown ${kind} ${JSON.stringify(id)}`)

@@ -5,7 +5,7 @@ import { tokenFromHeader, tokenHeader } from '../../acl/model/token-header.js'
 import { aclDisabled } from './acl-disabled.js'
 import type { AgentToken } from '../../config/index.js'
 import type { HeaderList } from '../header-list.js'
-import type { Query } from '../request/query.js'
+import type { RequestQuery } from '../request/query.js'
 
 /** Resolves a token secret to its permissions, from the catalog or through a server. */
 export interface PermissionsSource {
@@ -16,7 +16,7 @@ export interface PermissionsSource {
 }
 
 export interface AccessDeps {
-  readonly rights: PermissionsSource
+  readonly permissions: PermissionsSource
   /** The agent's own tokens, '' if unset. Read on each use, since they can change. */
   readonly tokens: {
     /** Used for requests that carry no token. */
@@ -25,23 +25,23 @@ export interface AccessDeps {
     /** Grants access to this agent only, even while tokens cannot be resolved. */
     readonly agentRecovery: string
     /** `persist` saves the token, unless the settings decide that. Returns whether it was persisted. */
-    set(kind: AgentToken, secret: string, keep: boolean): Promise<boolean>
+    set(kind: AgentToken, secret: string, persist: boolean): Promise<boolean>
   }
   readonly nodeName: string
   /** Records and logs denials. */
-  readonly refusals: DenialTracker
+  readonly denials: DenialTracker
 }
 
 const namedResources = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
 
 export class Callers {
   readonly #deps: AccessDeps | undefined
-  readonly #readers = new WeakMap<Caller['authorizer'], string>()
+  readonly #cacheKeys = new WeakMap<Caller['authorizer'], string>()
   #recovery: Caller['authorizer'] | undefined
 
   /** @param deps undefined if ACLs are disabled */
-  constructor(parts: AccessDeps | undefined) {
-    this.#deps = parts
+  constructor(deps: AccessDeps | undefined) {
+    this.#deps = deps
   }
 
   get enforced(): boolean {
@@ -56,10 +56,10 @@ export class Callers {
   of(secret: string, isForwarded: boolean): Caller | Promise<Caller> {
     if (this.#deps === undefined) return unrestrictedCaller
     const { tokens } = this.#deps
-    const used = secret === '' && !isForwarded ? tokens.default : secret
-    if (tokens.agentRecovery !== '' && !isForwarded && sameSecret(used, tokens.agentRecovery))
-      return this.#recoveryCaller(used)
-    return this.#deps.rights.of(used)
+    const effective = secret === '' && !isForwarded ? tokens.default : secret
+    if (tokens.agentRecovery !== '' && !isForwarded && sameSecret(effective, tokens.agentRecovery))
+      return this.#recoveryCaller(effective)
+    return this.#deps.permissions.of(effective)
   }
 
   /**
@@ -67,18 +67,18 @@ export class Callers {
    * get the same notice of filtered results. It is part of the key of responses cached by request line. '' if ACLs are
    * disabled.
    */
-  readerOf({ authorizer, secret, unrestricted }: Caller): string {
+  cacheKeyOf({ authorizer, secret, unrestricted }: Caller): string {
     if (unrestricted) return ''
-    let known = this.#readers.get(authorizer)
+    let known = this.#cacheKeys.get(authorizer)
     if (known === undefined) {
-      const whole = [
+      const globalGrants = [
         authorizer.allows('acl', 'read'),
         authorizer.allows('acl', 'write'),
         authorizer.allows('operator', 'read'),
         authorizer.allows('keyring', 'read'),
       ]
-      known = `${authorizer.view(...namedResources)}${whole.map(Number).join('')}`
-      this.#readers.set(authorizer, known)
+      known = `${authorizer.view(...namedResources)}${globalGrants.map(Number).join('')}`
+      this.#cacheKeys.set(authorizer, known)
     }
     return `${known}${secret === '' ? '-' : '+'}`
   }
@@ -87,13 +87,13 @@ export class Callers {
    * Like `cacheKeyOf`, but from request headers. Returns undefined if the slow path is needed: the token does not
    * exist, or another agent must resolve it.
    */
-  readerWith(headers: HeaderList, isForwarded: boolean): string | undefined {
+  cacheKeyFromHeaders(headers: HeaderList, isForwarded: boolean): string | undefined {
     if (this.#deps === undefined) return ''
     const secret = secretIn(headers)
     if (secret === undefined) return undefined
     try {
       const caller = this.of(secret, isForwarded)
-      if (!(caller instanceof Promise)) return this.readerOf(caller)
+      if (!(caller instanceof Promise)) return this.cacheKeyOf(caller)
       // The slow path resolves the token again and reports any denial.
       caller.catch(() => undefined)
       return undefined
@@ -108,20 +108,20 @@ export class Callers {
    * @returns whether the token was persisted
    * @throws MusterError ACL_DISABLED (401) if ACLs are disabled; AGENT_NOT_SAVED
    */
-  async setAgentToken(kind: AgentToken, secret: string, keep: boolean): Promise<boolean> {
+  async setAgentToken(kind: AgentToken, secret: string, persist: boolean): Promise<boolean> {
     if (this.#deps === undefined) throw aclDisabled()
-    return this.#deps.tokens.set(kind, secret, keep)
+    return this.#deps.tokens.set(kind, secret, persist)
   }
 
   /** Updates the cached permissions of a caller, on an agent that caches them. */
   async refresh({ secret, token }: Caller): Promise<void> {
     // The recovery token has no accessor and must not leave this agent.
-    if (token !== undefined) await this.#deps?.rights.refresh?.(secret)
+    if (token !== undefined) await this.#deps?.permissions.refresh?.(secret)
   }
 
   /** Records a failed request if it was denied by ACLs. */
-  failed(error: unknown, where: { readonly method: string; readonly path: string }): void {
-    this.#deps?.refusals.note(error, where)
+  recordFailure(error: unknown, where: { readonly method: string; readonly path: string }): void {
+    this.#deps?.denials.recordError(error, where)
   }
 
   #recoveryCaller(secret: string): Caller {
@@ -133,7 +133,7 @@ export class Callers {
    * Resolves the token stored in a prepared query.
    * @throws MusterError ACL_NOT_FOUND (403) if the token does not exist
    */
-  holderOf(secret: string): Caller | Promise<Caller> {
+  ofStoredToken(secret: string): Caller | Promise<Caller> {
     return this.of(secret, true)
   }
 
@@ -151,7 +151,7 @@ export class Callers {
 /**
  * Returns a request's token, or '' if it has none. In order of precedence: `?token=`, `X-Consul-Token`, a bearer token.
  */
-export const secretOf = (query: Query, header: (name: string) => string | undefined): string =>
+export const secretOf = (query: RequestQuery, header: (name: string) => string | undefined): string =>
   query.first('token') || tokenFromHeader((header(tokenHeader) ?? '') || bearerIn(header('authorization') ?? ''))
 
 const bearerIn = (authorization: string): string =>
@@ -159,17 +159,17 @@ const bearerIn = (authorization: string): string =>
 
 /** Returns the token from raw headers; undefined if a token header is duplicated. */
 function secretIn(headers: HeaderList): string | undefined {
-  let own: string | undefined
+  let headerToken: string | undefined
   let authorization: string | undefined
   for (let i = 0; i < headers.length; i += 2) {
     const name = headers[i] ?? ''
     if (name.length === tokenHeader.length && name.toLowerCase() === tokenHeader) {
-      if (own !== undefined) return undefined
-      own = headers[i + 1] ?? ''
+      if (headerToken !== undefined) return undefined
+      headerToken = headers[i + 1] ?? ''
     } else if (name.length === 13 && name.toLowerCase() === 'authorization') {
       if (authorization !== undefined) return undefined
       authorization = headers[i + 1] ?? ''
     }
   }
-  return tokenFromHeader(own === undefined || own === '' ? bearerIn(authorization ?? '') : own)
+  return tokenFromHeader(headerToken === undefined || headerToken === '' ? bearerIn(authorization ?? '') : headerToken)
 }

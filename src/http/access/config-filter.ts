@@ -2,7 +2,7 @@ import type { AgentApi, PlanReport, ReloadReport } from '../../agent/index.js'
 import type { Caller } from '../../acl/model/access.js'
 import type { DeclaredChange, Diagnostic, FileSubject, LoadedFile } from '../../config/index.js'
 
-type Agent = Pick<AgentApi, 'services' | 'settings'>
+type AgentState = Pick<AgentApi, 'services' | 'settings'>
 
 /**
  * Removes from configuration reports what `/v1/agent/services` and `/v1/agent/checks` would hide from the caller. A
@@ -10,14 +10,14 @@ type Agent = Pick<AgentApi, 'services' | 'settings'>
  */
 export class ConfigFilter {
   readonly #caller: Caller
-  readonly #agent: Agent
+  readonly #agent: AgentState
   readonly #readsAllEntries: boolean
 
-  constructor(caller: Caller, agent: Agent) {
+  constructor(caller: Caller, agent: AgentState) {
     this.#caller = caller
     this.#agent = agent
     this.#readsAllEntries =
-      caller.authorizer.allowsAll('service', 'read') && this.#reads({ kind: 'check', serviceId: '' })
+      caller.authorizer.allowsAll('service', 'read') && this.#canRead({ kind: 'check', serviceId: '' })
   }
 
   /** Whether the caller may read a file of unknown content. */
@@ -35,7 +35,7 @@ export class ConfigFilter {
   plan<Report extends PlanReport>(report: Report): Report {
     return {
       ...report,
-      changes: report.changes.filter(change => subjectsOfChange(change).every(subject => this.#reads(subject))),
+      changes: report.changes.filter(change => subjectsOfChange(change).every(subject => this.#canRead(subject))),
       diagnostics: this.#diagnostics(report.diagnostics, this.#hiddenPaths(report.files)),
     }
   }
@@ -46,7 +46,7 @@ export class ConfigFilter {
   }
 
   #hiddenPaths(files: readonly LoadedFile[]): ReadonlySet<string> {
-    return new Set(files.filter(file => !file.subjects.every(one => this.#reads(one))).map(({ path }) => path))
+    return new Set(files.filter(file => !file.subjects.every(one => this.#canRead(one))).map(({ path }) => path))
   }
 
   /** One summary replaces the hidden diagnostics, so that a failed reload still has a reason. */
@@ -60,7 +60,7 @@ export class ConfigFilter {
     return removed.length === 0 ? all : [...all.filter(one => !isHidden(one)), summaryOf(removed)]
   }
 
-  #reads(subject: FileSubject): boolean {
+  #canRead(subject: FileSubject): boolean {
     const { authorizer } = this.#caller
     switch (subject.kind) {
       case 'service':

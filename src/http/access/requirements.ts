@@ -1,12 +1,12 @@
-import type { Need, Needs } from '../../acl/model/access.js'
-import type { Query } from '../request/query.js'
+import type { Requirement, Requirements } from '../../acl/model/access.js'
+import type { RequestQuery } from '../request/query.js'
 
 /** The parts of a request known before its body is read: the rest of the path and the query parameters. */
 export interface RequestTarget {
   readonly rest: string
-  readonly query: Query
+  readonly query: RequestQuery
 }
 
-export type RequestNeed = Need<RequestTarget>
+export type RequestRequirement = Requirement<RequestTarget>
 
-export type RequestNeeds = Needs<RequestTarget>
+export type RequestRequirements = Requirements<RequestTarget>

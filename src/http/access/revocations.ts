@@ -1,13 +1,13 @@
 import type { PermissionWatch } from '../../acl/store/index.js'
 import type { Caller } from '../../acl/model/access.js'
-import { End, type EndSignal } from '../../lib/async/end-signal.js'
+import { LightSignal, type AbortSignalLike } from '../../lib/async/light-signal.js'
 import type { ApiRequest } from '../route.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import type { Callers } from './caller.js'
 
 /** The parts of a request needed to reauthorize it. */
-export type LongRequest = Pick<ApiRequest, 'caller' | 'callerNow' | 'gone' | 'shows'>
+export type LongRequest = Pick<ApiRequest, 'caller' | 'reauthorize' | 'abortSignal' | 'filtersBy'>
 
 /** Milliseconds between two lookups by {@link Revocations.refreshUntil}. */
 const refreshMs = 2000
@@ -30,7 +30,7 @@ export class Revocations {
    * Bypasses a client agent's token cache until `ended`, for a streaming response. Not used for blocking queries: every
    * agent has many, and each would cost the servers a lookup.
    */
-  async keepFresh(caller: Caller, ended: EndSignal): Promise<void> {
+  async refreshUntil(caller: Caller, ended: AbortSignalLike): Promise<void> {
     if (caller.unrestricted) return
     while (!ended.aborted) {
       await pause(this.#clock, refreshMs, ended)
@@ -49,39 +49,39 @@ export class Revocations {
    */
   async during<Result>(
     request: LongRequest,
-    run: (ended: EndSignal) => Promise<Result>,
+    run: (ended: AbortSignalLike) => Promise<Result>,
     authorize?: (caller: Caller) => void,
   ): Promise<Result> {
-    const gone = request.gone()
-    if (request.caller.unrestricted) return run(gone)
-    const ended = new End()
-    const end = (): void => {
+    const disconnected = request.abortSignal()
+    if (request.caller.unrestricted) return run(disconnected)
+    const ended = new LightSignal()
+    const abort = (): void => {
       ended.abort()
     }
     const recheck = async (): Promise<void> => {
-      const caller = await request.callerNow()
+      const caller = await request.reauthorize()
       authorize?.(caller)
-      if (filterOf(caller, request) !== filterOf(request.caller, request)) end()
+      if (filterOf(caller, request) !== filterOf(request.caller, request)) abort()
       else if (!ended.aborted) cancel = this.#permissions.once(caller, changed)
     }
     const changed = (): void => {
-      recheck().catch(end)
+      recheck().catch(abort)
     }
     let cancel = this.#permissions.once(request.caller, changed)
-    gone.addEventListener('abort', end)
-    if (gone.aborted) end()
+    disconnected.addEventListener('abort', abort)
+    if (disconnected.aborted) abort()
     try {
       return await run(ended)
     } finally {
-      gone.removeEventListener('abort', end)
+      disconnected.removeEventListener('abort', abort)
       cancel()
-      end()
+      abort()
     }
   }
 }
 
 /** Returns a key that is equal for two callers who get the same results. */
-function filterOf({ authorizer }: Caller, { shows }: LongRequest): string {
-  const resources = shows === 'nothing secret' ? [] : shows.filter(resource => resource !== 'secrets')
-  return `${authorizer.view(...resources)} ${shows.includes('secrets') && authorizer.allows('acl', 'write')}`
+function filterOf({ authorizer }: Caller, { filtersBy }: LongRequest): string {
+  const resources = filtersBy === 'nothing secret' ? [] : filtersBy.filter(resource => resource !== 'secrets')
+  return `${authorizer.view(...resources)} ${filtersBy.includes('secrets') && authorizer.allows('acl', 'write')}`
 }

@@ -2,7 +2,7 @@ import { isIP } from 'node:net'
 import { MusterError } from '../../lib/errors.js'
 import type { Settings } from '../../config/index.js'
 
-type Header = (name: string) => string | undefined
+type HeaderGetter = (name: string) => string | undefined
 
 const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 
@@ -27,7 +27,7 @@ export class BrowserRules {
   }
 
   /** @throws MusterError 403 */
-  check(method: string, header: Header): void {
+  check(method: string, header: HeaderGetter): void {
     if (!isBrowser(header)) return
     const origin = header('origin')
     if (origin !== undefined && (this.#corsOrigin === '*' || this.#corsOrigin === origin)) return
@@ -81,7 +81,7 @@ const startsWith = (name: string, letter: string): boolean => (name.charCodeAt(0
  * Browsers send no origin headers for reads over plain HTTP. Those are recognized by Accept-Language, which a page
  * cannot suppress.
  */
-const isBrowser = (header: Header): boolean =>
+const isBrowser = (header: HeaderGetter): boolean =>
   browserOnlyHeaders.some(name => header(name) !== undefined)
   || ((header('accept-language') ?? '*') !== '*' && header('user-agent')?.startsWith('Mozilla/') === true)
 

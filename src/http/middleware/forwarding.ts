@@ -9,7 +9,7 @@ import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { Settings } from '../../config/index.js'
 import type { ProxyOptions, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
-import type { Query } from '../request/query.js'
+import type { RequestQuery } from '../request/query.js'
 import type { ApiRequest, Endpoint } from '../route.js'
 import { consulVersionName, consulVersions, type ConsulVersion } from '../../consul-version.js'
 
@@ -25,7 +25,7 @@ export interface LocalViews {
   exact(
     kind: ExactKind,
     name: string,
-    rights: string,
+    permissions: string,
     token: string,
   ): { readonly catalog: ViewedCatalog; readonly ready: true | Promise<boolean> }
   /** Milliseconds since the views were last known to be in sync with a server; 0 while in sync. */
@@ -59,7 +59,7 @@ export const consulOf = (header: string | string[] | undefined): ConsulVersion =
  * The destination of a request, and the error when none of its agents can be reached. The error is created lazily,
  * since capturing a stack takes 10% of a request's time.
  */
-export interface Destination {
+export interface ForwardDestination {
   readonly upstreams: RequestRoute
   readonly unreachable: () => MusterError
   /** The datacenter that must handle the request, overriding `?dc=`. */
@@ -69,8 +69,8 @@ export interface Destination {
 /** Inputs to the forwarding decision. `isForwarded` is true if another agent sent the request here. */
 export interface ForwardingInput {
   readonly endpoint: Endpoint
-  readonly query: Query
-  readonly served: boolean
+  readonly query: RequestQuery
+  readonly isForwarded: boolean
   /** The datacenter named in the body, or ''. */
   readonly bodyDatacenter: string
 }
@@ -82,27 +82,32 @@ const noServers = (): MusterError => new MusterError('CLUSTER_NO_SERVERS', 'No k
  * @throws MusterError 500 for an unknown datacenter, or if a request meant for a server reached a client agent
  */
 export function destination(
-  { endpoint, query, served, bodyDatacenter }: ForwardingInput,
+  { endpoint, query, isForwarded, bodyDatacenter }: ForwardingInput,
   forwarding: Forwarding,
   settings: Settings,
-): Destination | undefined {
-  if (endpoint.accepts === 'own-node') return served ? undefined : ownerOf(query.first('node'), forwarding, settings)
+): ForwardDestination | undefined {
+  if (endpoint.accepts === 'own-node')
+    return isForwarded ? undefined : ownerOf(query.first('node'), forwarding, settings)
   if (endpoint.accepts === 'local') return undefined
   if (forwarding.servers !== undefined) {
     // A client agent has no catalog. Reject an already forwarded request, since forwarding it again could loop.
-    if (served) throw noServers()
+    if (isForwarded) throw noServers()
     return { upstreams: forwarding.servers, unreachable: noServers }
   }
   return inDatacenter(query.first('dc') === '' ? bodyDatacenter : query.first('dc'), forwarding, settings)
 }
 
 /** Returns the servers of the request's home datacenter regardless of `?dc=`, or undefined if that is the local one. */
-export function homeDestination(home: string, forwarding: Forwarding, settings: Settings): Destination | undefined {
+export function homeDestination(
+  home: string,
+  forwarding: Forwarding,
+  settings: Settings,
+): ForwardDestination | undefined {
   const found = inDatacenter(home, forwarding, settings)
   return found && { ...found, home }
 }
 
-function inDatacenter(datacenter: string, forwarding: Forwarding, settings: Settings): Destination | undefined {
+function inDatacenter(datacenter: string, forwarding: Forwarding, settings: Settings): ForwardDestination | undefined {
   if (isLocalDatacenter(datacenter, settings)) return undefined
   const upstreams = forwarding.datacenter?.(datacenter.toLowerCase())
   if (upstreams === undefined) throw noPath()
@@ -113,7 +118,7 @@ function inDatacenter(datacenter: string, forwarding: Forwarding, settings: Sett
   }
 }
 
-function ownerOf(node: string, forwarding: Forwarding, settings: Settings): Destination | undefined {
+function ownerOf(node: string, forwarding: Forwarding, settings: Settings): ForwardDestination | undefined {
   if (node === '' || sameName(node, settings.nodeName)) return undefined
   const upstreams = forwarding.owner?.(node)
   if (upstreams === undefined) {
@@ -145,15 +150,15 @@ export const fromParameter = 'muster-from'
 export function forwardedTarget(
   target: string,
   { nodeName, datacenter, translateWanAddrs }: Settings,
-  served: boolean,
+  isForwarded: boolean,
   home?: string,
 ): string {
-  const homeward =
-    home === undefined ? target : target.replace(/([?&]dc=)[^&]*/g, (_whole, before: string) => before + home)
-  const named = homeward.includes('near=_agent')
-    ? homeward.replace(/([?&]near=)_agent(?=&|$)/g, (_whole, before: string) => before + encodeURIComponent(nodeName))
-    : homeward
-  return translateWanAddrs && !served
+  const withHome =
+    home === undefined ? target : target.replace(/([?&]dc=)[^&]*/g, (_match, before: string) => before + home)
+  const named = withHome.includes('near=_agent')
+    ? withHome.replace(/([?&]near=)_agent(?=&|$)/g, (_match, before: string) => before + encodeURIComponent(nodeName))
+    : withHome
+  return translateWanAddrs && !isForwarded
     ? `${named}${named.includes('?') ? '&' : '?'}${fromParameter}=${encodeURIComponent(datacenter)}`
     : named
 }

@@ -1,20 +1,20 @@
 import type { Readiness as AgentReadiness } from '../../agent/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { isSingleServer, type Settings } from '../../config/index.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import type { Endpoint } from '../route.js'
 
 /** Readiness poll interval for held requests, in milliseconds. */
 const pollIntervalMs = 25
 
 interface ReadinessDeps {
-  readonly agent: Pick<Deps['agent'], 'readiness'>
-  readonly catalog: Pick<Deps['catalog'], 'loaded'>
-  readonly clock: Deps['clock']
+  readonly agent: Pick<RouteDeps['agent'], 'readiness'>
+  readonly catalog: Pick<RouteDeps['catalog'], 'loaded'>
+  readonly clock: RouteDeps['clock']
 }
 
 /** Holds or rejects requests until the data that they need is loaded. */
-export class Readiness {
+export class ReadinessGate {
   readonly #deps: ReadinessDeps
 
   constructor(deps: ReadinessDeps) {
@@ -56,22 +56,23 @@ export class Readiness {
   }
 
   /** Waits up to `ms` for the agent's readiness to satisfy `isSufficient`. */
-  async #waitForAgent(farEnough: (readiness: AgentReadiness) => boolean, ms: number): Promise<void> {
+  async #waitForAgent(isSufficient: (readiness: AgentReadiness) => boolean, ms: number): Promise<void> {
     const { agent } = this.#deps
     const isDecided = (readiness: AgentReadiness): boolean =>
-      farEnough(readiness) || (!readiness.ready && readiness.ending === true)
+      isSufficient(readiness) || (!readiness.ready && readiness.ending === true)
     if (!isDecided(agent.readiness())) await this.#pollUntil(ms, () => isDecided(agent.readiness()))
     const readiness = agent.readiness()
-    if (!readiness.ready && !farEnough(readiness)) throw new MusterError('NOT_READY', readiness.reason, { status: 503 })
+    if (!readiness.ready && !isSufficient(readiness))
+      throw new MusterError('NOT_READY', readiness.reason, { status: 503 })
   }
 
-  async #pollUntil(ms: number, holds: () => boolean): Promise<boolean> {
+  async #pollUntil(ms: number, condition: () => boolean): Promise<boolean> {
     const { clock } = this.#deps
-    for (const end = clock.monotonic() + ms; clock.monotonic() < end;) {
+    for (const deadline = clock.monotonic() + ms; clock.monotonic() < deadline;) {
       await new Promise<void>(resolve => {
         clock.after(pollIntervalMs, resolve)
       })
-      if (holds()) return true
+      if (condition()) return true
     }
     return false
   }

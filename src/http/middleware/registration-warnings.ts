@@ -8,19 +8,21 @@ import type { HeaderList } from '../header-list.js'
 
 /** Returns deduplicated warnings about addresses that DNS cannot use, the same ones that config files produce. */
 export function addressWarnings(addresses: readonly string[]): readonly string[] {
-  const faults = addresses.map(dnsAddressError).filter(fault => fault !== undefined)
-  return faults.length === 0 ? [] : [...new Set(faults.map(({ text, hint }) => `${text}; ${hint}`))]
+  const problems = addresses.map(dnsAddressError).filter(problem => problem !== undefined)
+  return problems.length === 0 ? [] : [...new Set(problems.map(({ text, hint }) => `${text}; ${hint}`))]
 }
 
 /** Returns warnings for a registered service: unusable addresses and alias check cycles that include it. */
 export function serviceWarnings(
-  { id, address, taggedAddresses, checks: own }: ServiceDefinition,
+  { id, address, taggedAddresses, checks: serviceChecks }: ServiceDefinition,
   checks: Iterable<readonly [string, LocalCheck]>,
 ): readonly string[] {
   const addresses = [address]
   if (taggedAddresses !== null) for (const tagged of Object.values(taggedAddresses)) addresses.push(tagged.address)
   const warnings = addressWarnings(addresses)
-  return own.some(check => aliasTarget(check) !== undefined) ? [...warnings, ...cycleWarnings(id, checks)] : warnings
+  return serviceChecks.some(check => aliasTarget(check) !== undefined)
+    ? [...warnings, ...cycleWarnings(id, checks)]
+    : warnings
 }
 
 /** Returns alias cycle warnings for a check registered separately. */
@@ -45,6 +47,6 @@ function cycleWarnings(serviceId: string, checks: Iterable<readonly [string, Loc
     addTo(targets, definition.serviceId, target)
   }
   return aliasCycles(targets)
-    .filter(circle => circle[0] === serviceId)
+    .filter(cycle => cycle[0] === serviceId)
     .map(cycleMessage)
 }

@@ -1,7 +1,7 @@
 import type { Settings } from '../../config/index.js'
 import { TokenBucket } from '../../lib/async/token-bucket.js'
 import { DeduplicatingLog } from '../../lib/telemetry/index.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { hintHeaders, text, type ApiResponse } from '../response/api-response.js'
 import type { Endpoint } from '../route.js'
 
@@ -13,13 +13,13 @@ const maxRetryAfter = 60
 
 /** Applies `limits.request_limits` to the requests that a server handles for its datacenter. */
 export class RequestLimiter {
-  readonly #clock: Deps['clock']
+  readonly #clock: RouteDeps['clock']
   readonly #log: DeduplicatingLog
   readonly #buckets = new Map<'read' | 'write', { readonly rate: number; readonly bucket: TokenBucket }>()
   /** Requests over a limit since startup, whether or not they were rejected. */
   exceeded = 0
 
-  constructor({ clock, log }: Pick<Deps, 'clock' | 'log'>) {
+  constructor({ clock, log }: Pick<RouteDeps, 'clock' | 'log'>) {
     this.#clock = clock
     this.#log = new DeduplicatingLog(log, clock)
   }
@@ -30,11 +30,11 @@ export class RequestLimiter {
     if (mode === 'disabled' || accepts !== 'forwarded' || exemptPaths.test(path)) return undefined
     const kind = method === 'GET' ? 'read' : 'write'
     const rate = kind === 'read' ? readRate : writeRate
-    const wait = rate < 0 ? 0 : this.#take(kind, rate)
+    const wait = rate < 0 ? 0 : this.#reserve(kind, rate)
     if (wait === 0) return undefined
     this.exceeded++
     const hint = `this server allows ${rate} ${kind}s per second; see limits.request_limits.${kind}_rate`
-    this.#log.tell('warn', 'a request exceeded the rate limit', kind, { mode, hint })
+    this.#log.log('warn', 'a request exceeded the rate limit', kind, { mode, hint })
     if (mode === 'permissive') return undefined
     return text('rate limit exceeded, try again later or against a different server', 429, [
       'Retry-After',
@@ -44,7 +44,7 @@ export class RequestLimiter {
   }
 
   /** Returns 0, or the milliseconds until a request is allowed. One second's requests may arrive at once. */
-  #take(kind: 'read' | 'write', rate: number): number {
+  #reserve(kind: 'read' | 'write', rate: number): number {
     if (rate === 0) return Infinity
     const now = this.#clock.monotonic()
     let known = this.#buckets.get(kind)

@@ -1,6 +1,6 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
 import { pause } from '../../lib/async/pause.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { plainText } from '../response/api-response.js'
 
 /** How long, and how often, a request checks whether the agent has settled before it fails, in milliseconds. */
@@ -15,7 +15,7 @@ const settledParameter = /[?&]settled(?:[=&]|$)/
  */
 export function withSettledReads(
   handle: RequestListener,
-  { agent, clock }: Pick<Deps, 'agent' | 'clock'>,
+  { agent, clock }: Pick<RouteDeps, 'agent' | 'clock'>,
 ): RequestListener {
   const inProgress = new Set<ServerResponse>()
   agent.onLeave(() => {

@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import type { Query } from '../request/query.js'
+import type { RequestQuery } from '../request/query.js'
 
 const entries = 'kv|session|txn|catalog|health|agent/(?:services?|checks?|health)'
 const aclObjects =
@@ -17,14 +17,14 @@ const kinds = [
     name: 'Namespaces',
     parameter: 'ns',
     header: 'x-consul-namespace',
-    shown: 'X-Consul-Namespace',
+    displayName: 'X-Consul-Namespace',
     paths: under(entries, aclObjects),
   },
   {
     name: 'Partitions',
     parameter: 'partition',
     header: 'x-consul-partition',
-    shown: 'X-Consul-Partition',
+    displayName: 'X-Consul-Partition',
     paths: under(entries, aclObjects, members),
   },
 ] as const
@@ -37,12 +37,12 @@ export const tenancyHeaders: ReadonlySet<string> = new Set(kinds.map(({ header }
  * or write data outside the requested scope.
  * @throws MusterError 400
  */
-export function rejectTenancy(path: string, query: Query, header: (name: string) => string | undefined): void {
+export function rejectTenancy(path: string, query: RequestQuery, header: (name: string) => string | undefined): void {
   for (const kind of kinds) {
     const inHeader = (header(kind.header) ?? '') !== ''
     const name = inHeader ? header(kind.header) : query.first(kind.parameter)
     if (name === '' || !(name === 'default' ? entryPaths : kind.paths).test(path)) continue
-    const where = inHeader ? `header: "${kind.shown}"` : `query parameter: "${kind.parameter}"`
+    const where = inHeader ? `header: "${kind.displayName}"` : `query parameter: "${kind.parameter}"`
     throw new MusterError('HTTP_TENANCY', `Invalid ${where} - ${kind.name} are a Consul Enterprise feature`, {
       status: 400,
     })
@@ -63,7 +63,7 @@ const foreignScopes = [
  * Rejects requests for the data of a peer or a similar scope, which would otherwise get local data.
  * @throws MusterError 400
  */
-export function rejectForeignScope(path: string, query: Query): void {
+export function rejectForeignScope(path: string, query: RequestQuery): void {
   for (const { parameter, reason, paths } of foreignScopes)
     if (query.has(parameter) && query.all(parameter).some(value => value !== '') && paths.test(path))
       throw new MusterError('HTTP_TENANCY', `Invalid query parameter: "${parameter}" - ${reason}`, { status: 400 })

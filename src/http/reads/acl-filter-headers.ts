@@ -1,5 +1,5 @@
 import { allFilteredHint } from '../../acl/policy/index.js'
-import type { Caller, Shows } from '../../acl/model/access.js'
+import type { Caller, ResultFilter } from '../../acl/model/access.js'
 import { hintHeaders } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 
@@ -16,8 +16,8 @@ export const isEmptyBody = ({ length }: { readonly length: number }): boolean =>
 export const aclFilterHeaders = (
   { leftOut, isEmpty }: { readonly leftOut: boolean; readonly isEmpty: boolean },
   caller: Caller,
-  shows: Shows,
+  filtersBy: ResultFilter,
 ): HeaderList => [
   ...(leftOut && caller.secret !== '' ? ['X-Consul-Results-Filtered-By-ACLs', 'true'] : []),
-  ...(isEmpty ? hintHeaders(allFilteredHint(caller, shows)) : []),
+  ...(isEmpty ? hintHeaders(allFilteredHint(caller, filtersBy)) : []),
 ]

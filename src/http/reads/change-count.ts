@@ -1,10 +1,10 @@
-import type { Source } from '../response/prepared-body.js'
+import type { IndexedSource } from '../response/prepared-body.js'
 
 /**
  * A change index for values that have none of their own. Each read of `index` compares the values by identity and
  * increments it if any was replaced.
  */
-export class ChangeCount implements Source {
+export class ChangeCount implements IndexedSource {
   readonly #values: () => readonly unknown[]
   #seen: readonly unknown[] = []
   #count = 0

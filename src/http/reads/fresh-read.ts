@@ -1,6 +1,6 @@
 import { builtResponse, type ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import type { JsonList } from '../response/body-serializer.js'
 import { builtJson } from './reads.js'
 import { cacheHeaders } from './cache-headers.js'
@@ -19,7 +19,7 @@ export interface FreshBody {
  * @throws MusterError 400 for invalid parameters, and whatever `build` throws
  */
 export async function freshRead(
-  { catalog, settings, membership, lastContact, reads }: Deps,
+  { catalog, settings, membership, lastContact, reads }: RouteDeps,
   request: ApiRequest,
   build: () => FreshBody | Promise<FreshBody>,
 ): Promise<ApiResponse> {
@@ -28,8 +28,8 @@ export async function freshRead(
     age: lastContact(),
   })
   if (consistency !== 'stale') await catalog.barrier({ ofMajority: consistency === 'consistent' })
-  const { members, headers: more = [] } = await build()
-  const about = {
+  const { members, headers: extraHeaders = [] } = await build()
+  const queryMeta = {
     Index: catalog.revision,
     LastContact: lastContact(),
     KnownLeader: membership.leader() !== '' && lastContact() === 0,
@@ -39,22 +39,22 @@ export async function freshRead(
   }
   const headers: HeaderList = [
     'X-Consul-Index',
-    String(about.Index),
+    String(queryMeta.Index),
     'X-Consul-Knownleader',
-    String(about.KnownLeader),
+    String(queryMeta.KnownLeader),
     'X-Consul-Lastcontact',
-    String(about.LastContact),
+    String(queryMeta.LastContact),
     'X-Consul-Effective-Consistency',
     consistency,
     'X-Consul-Query-Backend',
     'blocking-query',
-    ...cacheHeaders(cached ? 'HIT' : undefined, about.LastContact),
-    ...more,
+    ...cacheHeaders(cached ? 'HIT' : undefined, queryMeta.LastContact),
+    ...extraHeaders,
   ]
-  const end = `,${JSON.stringify(about).slice(1)}`
+  const suffix = `,${JSON.stringify(queryMeta).slice(1)}`
   const content =
     typeof members === 'string'
-      ? builtJson(`{${members}${end}`)
-      : { items: members.items, before: `{${members.before}`, after: members.after + end }
+      ? builtJson(`{${members}${suffix}`)
+      : { items: members.items, before: `{${members.before}`, after: members.after + suffix }
   return builtResponse(await reads.serialize(request, content), headers)
 }

@@ -2,8 +2,8 @@ import { aborted } from '../request/aborted.js'
 import { Meter, compileFilter, filterTooCostly } from '../../lib/filter/index.js'
 import { selectors } from './selectors.js'
 import { TimeSlicer, type SlicedWork } from './time-slicer.js'
-import type { Content } from '../response/body-serializer.js'
-import type { Query } from '../request/query.js'
+import type { ResponseContent } from '../response/body-serializer.js'
+import type { RequestQuery } from '../request/query.js'
 
 export type FilterItemType = keyof typeof selectors
 
@@ -15,17 +15,17 @@ const maxCpuMicros = 1_000_000
 
 /** The runtime for filters: a shared scheduler, a clock in milliseconds, and the CPU time used in microseconds. */
 export interface FilterWork {
-  readonly turns: TimeSlicer
+  readonly slicer: TimeSlicer
   readonly now: () => number
-  readonly processorTime: () => number
+  readonly cpuTime: () => number
 }
 
 /** Returns a runtime with a new scheduler and this process's clocks. */
 export const createFilterWork = (): FilterWork => ({
-  turns: new TimeSlicer(),
+  slicer: new TimeSlicer(),
   now: () => performance.now(),
   // CPU time excludes the load from other processes.
-  processorTime: () => {
+  cpuTime: () => {
     const { user, system } = process.cpuUsage()
     return user + system
   },
@@ -49,15 +49,15 @@ export class ItemFilter {
    * @param isClientWaiting whether a client is still waiting; if not, rejects with HTTP_ABORTED
    * @throws MusterError FILTER_TOO_COSTLY
    */
-  async keep<Item>(
+  async apply<Item>(
     items: readonly Item[],
     view: (item: Item) => object,
     isClientWaiting: () => boolean,
   ): Promise<readonly Item[]> {
-    const cached: Item[] = []
+    const matching: Item[] = []
     const meter = this.#meter
     const matches = this.#matches
-    const { turns, now, processorTime } = this.#work
+    const { slicer, now, cpuTime } = this.#work
     let at = 0
     let spent = 0
     const work: SlicedWork = {
@@ -68,23 +68,23 @@ export class ItemFilter {
         if (at > 0 && !isClientWaiting()) throw aborted('no client is waiting for the response')
         let used = 0
         let startedAt = now()
-        const before = processorTime()
+        const before = cpuTime()
         for (; at < items.length && used < limit; at++) {
           meter.nextItem()
           const item = items[at] as Item
-          if (matches(view(item))) cached.push(item)
+          if (matches(view(item))) matching.push(item)
           const ended = now()
           // Charge a minimum for each item, since a coarse clock may measure 0.
           used += Math.max(1, (ended - startedAt) * 1000)
           startedAt = ended
         }
-        spent += processorTime() - before
+        spent += cpuTime() - before
         if (spent > maxCpuMicros) throw filterTooCostly()
         return used
       },
     }
-    await turns.run(work)
-    return cached
+    await slicer.run(work)
+    return matching
   }
 }
 
@@ -92,7 +92,7 @@ export class ItemFilter {
  * Returns the request's filter, or undefined if it has none.
  * @throws MusterError FILTER_INVALID
  */
-export function itemFilter(query: Query, view: FilterItemType, work: FilterWork): ItemFilter | undefined {
+export function itemFilter(query: RequestQuery, view: FilterItemType, work: FilterWork): ItemFilter | undefined {
   const expression = query.first('filter')
   return expression === '' ? undefined : new ItemFilter(expression, view, work)
 }
@@ -103,7 +103,7 @@ export function buildFiltered<Item>(
   items: readonly Item[],
   view: (item: Item) => object,
   isClientWaiting: () => boolean,
-  build: (cached: readonly Item[]) => Content,
-): Content | Promise<Content> {
-  return filter === undefined ? build(items) : filter.keep(items, view, isClientWaiting).then(build)
+  build: (matching: readonly Item[]) => ResponseContent,
+): ResponseContent | Promise<ResponseContent> {
+  return filter === undefined ? build(items) : filter.apply(items, view, isClientWaiting).then(build)
 }

@@ -2,10 +2,10 @@ import { maxUint64 } from '../../lib/data/big-numbers.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Settings } from '../../config/index.js'
-import type { Query } from '../request/query.js'
+import type { RequestQuery } from '../request/query.js'
 
 /** The consistency, blocking and caching options of a read. */
-export interface ReadOptions {
+export interface HttpReadOptions {
   readonly consistency: 'leader' | 'consistent' | 'stale'
   /** The index to block on; 0 returns immediately. */
   readonly index: number
@@ -34,11 +34,11 @@ type QuerySettings = Pick<Settings, 'defaultQueryTime' | 'maxQueryTime'> & {
  * @throws MusterError 400 for invalid values or conflicting modes
  */
 export function readOptions(
-  query: Query,
+  query: RequestQuery,
   cacheControl: string | undefined,
   settings: QuerySettings,
   view: ReadContext = { path: '', age: 0 },
-): ReadOptions {
+): HttpReadOptions {
   const consistent = query.has('consistent')
   const cached = query.has('cached')
   const maxStale = maxStaleOf(query)
@@ -58,7 +58,7 @@ export function readOptions(
  * Parses `max_stale` to milliseconds; 0 if absent.
  * @throws MusterError 400
  */
-export function maxStaleOf(query: Query): number {
+export function maxStaleOf(query: RequestQuery): number {
   const text = query.first('max_stale')
   const maxStale = text === '' ? 0 : parseDuration(text)
   if (maxStale === undefined) throw invalidParameter(`Invalid max_stale value "${text}"`)
@@ -69,7 +69,12 @@ export function maxStaleOf(query: Query): number {
  * Whether a stale read is allowed: by the request, within its `max_stale` (in ms) if that is positive, or otherwise by
  * `discovery_max_stale`.
  */
-function mayBeStale(query: Query, maxStale: number, { cluster }: QuerySettings, { path, age }: ReadContext): boolean {
+function mayBeStale(
+  query: RequestQuery,
+  maxStale: number,
+  { cluster }: QuerySettings,
+  { path, age }: ReadContext,
+): boolean {
   if (maxStale > 0) return age <= maxStale
   if (query.has('stale')) return true
   if (query.has('leader')) return false

@@ -1,6 +1,6 @@
 import type { Caller } from '../../acl/model/access.js'
-import type { EndSignal } from '../../lib/async/end-signal.js'
-import { ResultFilter } from '../../acl/policy/index.js'
+import type { AbortSignalLike } from '../../lib/async/light-signal.js'
+import { AclFilter } from '../../acl/policy/index.js'
 import type { CatalogReads, CatalogWrites, Topic, ViewedCatalog } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Settings } from '../../config/index.js'
@@ -9,11 +9,11 @@ import { isAborted } from '../request/aborted.js'
 import type { ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 import { fromParameter } from '../middleware/forwarding.js'
-import { jsonType, type BodySerializer, type Content } from '../response/body-serializer.js'
-import { PreparedBody, type Built, type Source } from '../response/prepared-body.js'
-import type { Query } from '../request/query.js'
+import { jsonType, type BodySerializer, type ResponseContent } from '../response/body-serializer.js'
+import { PreparedBody, type SerializedBody, type IndexedSource } from '../response/prepared-body.js'
+import type { RequestQuery } from '../request/query.js'
 import { cacheHeaders } from './cache-headers.js'
-import { readOptions, type ReadOptions } from './read-options.js'
+import { readOptions, type HttpReadOptions } from './read-options.js'
 import type { ResponseCache } from './response-cache.js'
 import { isEmptyBody, aclFilterHeaders } from './acl-filter-headers.js'
 import type { ApiRequest } from '../route.js'
@@ -22,12 +22,12 @@ import type { ApiRequest } from '../route.js'
  * A catalog read. Its result depends only on the path and the `varyBy` parameters, and changes only when `topic`
  * does.
  */
-export interface Read {
+export interface ReadSpec {
   readonly topic: Topic
   /**
    * Parameters that affect the response. Others are left out of cache keys, so that made-up ones cannot fill memory.
    */
-  readonly shapedBy: readonly ShapingParameter[]
+  readonly varyBy: readonly VaryParameter[]
   /** The topic also changes for unrelated data, so a blocking query keeps waiting if its response is unchanged. */
   readonly coarse?: true
   /**
@@ -47,13 +47,13 @@ export interface Read {
 }
 
 /** Builds a response's content from the entries that the result filter allows. */
-export type Build = (isClientWaiting: () => boolean, aclFilter: ResultFilter) => Content | Promise<Content>
+export type Build = (isClientWaiting: () => boolean, aclFilter: AclFilter) => ResponseContent | Promise<ResponseContent>
 
 /** A response being built, and the requests waiting for it. */
 interface PendingBuild {
   readonly index: number
   readonly body: Promise<PreparedBody>
-  readonly waiting: ApiRequest['gone'][]
+  readonly waiting: ApiRequest['abortSignal'][]
 }
 
 /** Caches a response for the fast path. */
@@ -76,21 +76,21 @@ export interface ReadsDeps {
   readonly cacheResponse: CacheResponse
   readonly revocations: Pick<Revocations, 'during'>
   /** Called with 1 when a query starts blocking and -1 when it stops. */
-  readonly blocked: (more: 1 | -1) => void
+  readonly blocked: (delta: 1 | -1) => void
 }
 
 /** Wraps a JSON string as response content. */
-export const builtJson = (jsonText: string, status = 200): Built => ({
+export const builtJson = (jsonText: string, status = 200): SerializedBody => ({
   status,
   type: jsonType,
   bytes: Buffer.from(jsonText),
 })
 
 /** 404 without a body. */
-export const absent: Built = { status: 404, type: '', bytes: Buffer.alloc(0) }
+export const notFoundBody: SerializedBody = { status: 404, type: '', bytes: Buffer.alloc(0) }
 
 /** Handles catalog reads: consistency, blocking, and sharing one prepared body among identical requests. */
-export class Reads {
+export class HttpReads {
   readonly #deps: ReadsDeps
   readonly #pending = new Map<string, PendingBuild>()
 
@@ -102,7 +102,7 @@ export class Reads {
    * Handles a read, blocking first if requested.
    * @throws MusterError 400 for invalid parameters, and whatever `read.build` throws
    */
-  async answer(request: ApiRequest, read: Read): Promise<ApiResponse> {
+  async respond(request: ApiRequest, read: ReadSpec): Promise<ApiResponse> {
     const { catalog, settings, alwaysCurrent, lastContact, view } = this.#deps
     read.authorize?.(request.caller)
     const options = readOptions(request.query, request.header('cache-control'), settings(), {
@@ -115,13 +115,13 @@ export class Reads {
     if (blocks) await this.#block(request, read, options)
     const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
     if (options.index > 0) read.authorize?.(caller)
-    const aclFilter = ResultFilter.of(caller, request.shows)
-    const key = contentKey(request, read.shapedBy, aclFilter)
+    const aclFilter = AclFilter.of(caller, request.filtersBy)
+    const key = contentKey(request, read.varyBy, aclFilter)
     const cached = this.#deps.cache.body(key)
     const body = cached ?? (await this.#prepare(request, this.#source(read), read, key, aclFilter))
     const headers = this.#headers(options, body, caller, request)
-    const mayBeKept = (alwaysCurrent || options.consistency === 'stale') && this.#deps.knownLeader()
-    if (options.index === 0 && mayBeKept) {
+    const isCacheable = (alwaysCurrent || options.consistency === 'stale') && this.#deps.knownLeader()
+    if (options.index === 0 && isCacheable) {
       this.#deps.cacheResponse(
         request,
         key,
@@ -138,14 +138,18 @@ export class Reads {
    * Handles a read whose response contains secrets. It can block but is never cached or shared.
    * @throws MusterError 400 for invalid parameters, and whatever `build` throws
    */
-  async unshared(request: ApiRequest, topic: Topic, build: (caller: Caller) => Content): Promise<ApiResponse> {
+  async respondUncached(
+    request: ApiRequest,
+    topic: Topic,
+    build: (caller: Caller) => ResponseContent,
+  ): Promise<ApiResponse> {
     const { catalog, settings, alwaysCurrent, lastContact } = this.#deps
     const view = { path: request.path, age: lastContact() }
     const options = readOptions(request.query, request.header('cache-control'), settings(), view)
     if (options.consistency !== 'stale' && !alwaysCurrent)
       await catalog.barrier?.({ ofMajority: options.consistency === 'consistent' })
     if (options.index > 0 && topic.index <= options.index)
-      await this.#block(request, { topic, shapedBy: [], build: () => build(request.caller) }, options)
+      await this.#block(request, { topic, varyBy: [], build: () => build(request.caller) }, options)
     const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
     const { index } = topic
     const body = new PreparedBody(await this.serialize(request, build(caller)), topic, index)
@@ -153,30 +157,40 @@ export class Reads {
   }
 
   /** Handles a read of this agent's local state, serialized once per change. */
-  async own(request: ApiRequest, source: Source, shapedBy: Read['shapedBy'], build: Build): Promise<ApiResponse> {
-    const aclFilter = ResultFilter.of(request.caller, request.shows)
-    const key = contentKey(request, shapedBy, aclFilter)
+  async respondLocal(
+    request: ApiRequest,
+    source: IndexedSource,
+    varyBy: ReadSpec['varyBy'],
+    build: Build,
+  ): Promise<ApiResponse> {
+    const aclFilter = AclFilter.of(request.caller, request.filtersBy)
+    const key = contentKey(request, varyBy, aclFilter)
     const body = this.#deps.cache.body(key) ?? (await this.#prepare(request, source, { build }, key, aclFilter))
     this.#deps.cacheResponse(request, key, body, [])
-    return { kind: 'prepared', body, headers: aclFilterHeaders(outcome(body), request.caller, request.shows) }
+    return { kind: 'prepared', body, headers: aclFilterHeaders(outcome(body), request.caller, request.filtersBy) }
   }
 
   /** Serializes content in the requested format. Above `maxBytes`, the result is a 413 response. */
   serialize(
     { pretty }: ApiRequest,
-    content: Content,
+    content: ResponseContent,
     maxBytes = this.#deps.settings().limits.httpMaxResponseBytes,
-  ): Built | Promise<Built> {
+  ): SerializedBody | Promise<SerializedBody> {
     return this.#deps.serializer.serialize(content, { pretty, maxBytes })
   }
 
   /** Blocks until the result may have changed, the wait times out, or the token loses a permission. */
-  #block(request: ApiRequest, read: Read, options: ReadOptions): Promise<void> {
-    const block = (ended: EndSignal): Promise<void> => this.#blockUntil(ended, request, read, options)
+  #block(request: ApiRequest, read: ReadSpec, options: HttpReadOptions): Promise<void> {
+    const block = (ended: AbortSignalLike): Promise<void> => this.#blockUntil(ended, request, read, options)
     return this.#deps.revocations.during(request, block, read.authorize)
   }
 
-  async #blockUntil(ended: EndSignal, request: ApiRequest, read: Read, { index, wait }: ReadOptions): Promise<void> {
+  async #blockUntil(
+    ended: AbortSignalLike,
+    request: ApiRequest,
+    read: ReadSpec,
+    { index, wait }: HttpReadOptions,
+  ): Promise<void> {
     const { catalog, clock, random, blocked } = this.#deps
     const until = clock.monotonic() + wait + (random() * wait) / 16
     const before = read.coarse === true ? (await this.#current(request, read)).built.bytes : undefined
@@ -195,50 +209,50 @@ export class Reads {
     }
   }
 
-  async #current(request: ApiRequest, read: Read): Promise<PreparedBody> {
-    const aclFilter = ResultFilter.of(await request.callerNow(), request.shows)
-    const key = contentKey(request, read.shapedBy, aclFilter)
+  async #current(request: ApiRequest, read: ReadSpec): Promise<PreparedBody> {
+    const aclFilter = AclFilter.of(await request.reauthorize(), request.filtersBy)
+    const key = contentKey(request, read.varyBy, aclFilter)
     return this.#deps.cache.body(key) ?? this.#prepare(request, this.#source(read), read, key, aclFilter)
   }
 
-  #source({ topic }: Pick<Read, 'topic'>): Source {
+  #source({ topic }: Pick<ReadSpec, 'topic'>): IndexedSource {
     return this.#deps.view?.source(topic) ?? topic
   }
 
   /** Identical requests share one build. */
   #prepare(
     request: ApiRequest,
-    source: Source,
-    read: Pick<Read, 'build' | 'order'>,
+    source: IndexedSource,
+    read: Pick<ReadSpec, 'build' | 'order'>,
     key: string,
-    aclFilter: ResultFilter,
+    aclFilter: AclFilter,
   ): PreparedBody | Promise<PreparedBody> {
     const { build, order } = read
     const { index } = source
-    const same = this.#pending.get(key)
-    if (same?.index === index) {
-      same.waiting.push(request.gone)
+    const inFlight = this.#pending.get(key)
+    if (inFlight?.index === index) {
+      inFlight.waiting.push(request.abortSignal)
       // The shared build may have been aborted because all its earlier clients disconnected; start a new one.
-      return same.body.catch((error: unknown) => {
-        if (!isAborted(error) || request.gone().aborted) throw error
+      return inFlight.body.catch((error: unknown) => {
+        if (!isAborted(error) || request.abortSignal().aborted) throw error
         return this.#prepare(request, source, read, key, aclFilter)
       })
     }
-    const waiting = [request.gone]
-    const prepared = (built: Built): PreparedBody => {
+    const waiting = [request.abortSignal]
+    const prepared = (built: SerializedBody): PreparedBody => {
       const body = new PreparedBody(
-        { ...built, leftOut: aclFilter.leftOut || this.#deps.view?.isFiltered === true },
+        { ...built, leftOut: aclFilter.hasFiltered || this.#deps.view?.isFiltered === true },
         source,
         index,
         order,
       )
-      this.#deps.cache.keepBody(key, body)
+      this.#deps.cache.cacheBody(key, body)
       return body
     }
-    const content = build(() => waiting.some(gone => !gone().aborted), aclFilter)
+    const content = build(() => waiting.some(abortSignal => !abortSignal().aborted), aclFilter)
     const built =
       content instanceof Promise
-        ? content.then(later => this.serialize(request, later))
+        ? content.then(resolved => this.serialize(request, resolved))
         : this.serialize(request, content)
     if (!(built instanceof Promise)) return prepared(built)
     const body = built.then(prepared).finally(() => {
@@ -249,28 +263,28 @@ export class Reads {
   }
 
   #headers(
-    { consistency, cached, index }: ReadOptions,
+    { consistency, cached, index }: HttpReadOptions,
     body: PreparedBody,
     caller: Caller,
-    { path, shows }: ApiRequest,
+    { path, filtersBy }: ApiRequest,
   ): HeaderList {
-    const ofInstances = path.startsWith('/v1/health/service/')
+    const isServiceHealth = path.startsWith('/v1/health/service/')
     const fromView = this.#deps.view !== undefined && this.#deps.settings().cluster.useStreamingBackend
-    const streams = fromView && (cached || index > 0) && ofInstances
+    const streams = fromView && (cached || index > 0) && isServiceHealth
     // Consul serves blocking service health queries from a stream, which reports no known leader.
-    const follows = index > 0 && ofInstances
+    const isStreamedByConsul = index > 0 && isServiceHealth
     return [
       'X-Consul-Index',
       String(Math.max(1, body.index)),
       'X-Consul-Knownleader',
-      String(!follows && this.#deps.knownLeader()),
+      String(!isStreamedByConsul && this.#deps.knownLeader()),
       'X-Consul-Lastcontact',
       String(this.#deps.lastContact()),
       'X-Consul-Effective-Consistency',
       consistency,
       'X-Consul-Query-Backend',
       streams ? 'streaming' : 'blocking-query',
-      ...aclFilterHeaders(outcome(body), caller, shows),
+      ...aclFilterHeaders(outcome(body), caller, filtersBy),
     ]
   }
 }
@@ -278,11 +292,11 @@ export class Reads {
 const outcome = ({ built }: PreparedBody) => ({ leftOut: built.leftOut === true, isEmpty: isEmptyBody(built.bytes) })
 
 /** Resolves the token again after a blocking wait. */
-const resolveCallerAgain = ({ caller, callerNow }: ApiRequest): Caller | Promise<Caller> =>
-  caller.unrestricted ? caller : callerNow()
+const resolveCallerAgain = ({ caller, reauthorize }: ApiRequest): Caller | Promise<Caller> =>
+  caller.unrestricted ? caller : reauthorize()
 
 /** The part of each parameter that matters: its presence, its first value, or the set of all values. */
-const shaping = {
+const varyModes = {
   'filter': 'first',
   'keys': 'presence',
   'near': 'first',
@@ -298,7 +312,7 @@ const shaping = {
 } as const satisfies Readonly<Record<string, 'presence' | 'first' | 'all'>>
 
 /** A parameter that affects the content of some read. */
-export type ShapingParameter = keyof typeof shaping
+export type VaryParameter = keyof typeof varyModes
 
 /**
  * Returns the cache key for a read's content. Reads with different results never share a key. Unknown parameters,
@@ -306,16 +320,16 @@ export type ShapingParameter = keyof typeof shaping
  */
 export function contentKey(
   { path, query, pretty, consul }: Pick<ApiRequest, 'path' | 'query' | 'pretty' | 'consul'>,
-  shapedBy: readonly ShapingParameter[],
-  aclFilter: Pick<ResultFilter, 'key'>,
+  varyBy: readonly VaryParameter[],
+  aclFilter: Pick<AclFilter, 'key'>,
 ): string {
-  const names: readonly ShapingParameter[] = [...shapedBy, fromParameter]
+  const names: readonly VaryParameter[] = [...varyBy, fromParameter]
   const shape = names.filter(name => query.has(name)).map(name => [name, ...relevantValues(name, query)])
   return `${aclFilter.key}${pretty ? 'pretty' : 'plain'} ${consul.reported} ${path} ${shape.length === 0 ? '' : JSON.stringify(shape)}`
 }
 
-function relevantValues(name: ShapingParameter, query: Query): readonly string[] {
-  switch (shaping[name]) {
+function relevantValues(name: VaryParameter, query: RequestQuery): readonly string[] {
+  switch (varyModes[name]) {
     case 'presence':
       return []
     case 'first':

@@ -1,4 +1,4 @@
-import { keepNewest } from '../../lib/data/keep-newest.js'
+import { evictOldest } from '../../lib/data/evict-oldest.js'
 import type { HeaderList } from '../header-list.js'
 import { minGzipBytes, type PreparedBody } from '../response/prepared-body.js'
 import type { AcceptedRequests } from '../route.js'
@@ -13,7 +13,7 @@ export interface CachedResponse {
   readonly gzip: HeaderList | 'small' | undefined
 }
 
-export interface CacheLimits {
+export interface ResponseCacheLimits {
   readonly bodies: number
   readonly bytes: number
   /** Maximum request lines per body, and their maximum length. */
@@ -22,7 +22,7 @@ export interface CacheLimits {
 }
 
 /** Fits every service of a large cluster in a few percent of a small machine's memory. */
-const defaultCacheLimits: CacheLimits = {
+const defaultCacheLimits: ResponseCacheLimits = {
   bodies: 4096,
   bytes: 64 * 1024 * 1024,
   urlsPerBody: 16,
@@ -32,7 +32,7 @@ const defaultCacheLimits: CacheLimits = {
 /** Maximum number of weak references to bodies that are too large to cache. */
 const maxLarge = 64
 
-interface Slot {
+interface CacheSlot {
   readonly body: PreparedBody
   readonly urls: string[]
   size: number
@@ -45,28 +45,28 @@ interface Slot {
  * pass go first.
  */
 export class ResponseCache {
-  readonly #limits: CacheLimits
-  readonly #bodies = new Map<string, Slot>()
+  readonly #limits: ResponseCacheLimits
+  readonly #bodies = new Map<string, CacheSlot>()
   /** Bodies too large to cache, shared while they are being sent to a client. */
   readonly #large = new Map<string, WeakRef<PreparedBody>>()
-  readonly #responses = new Map<string, { readonly answer: CachedResponse; readonly slot: Slot }>()
+  readonly #responses = new Map<string, { readonly response: CachedResponse; readonly slot: CacheSlot }>()
   #bytes = 0
 
-  constructor(limits: CacheLimits = defaultCacheLimits) {
+  constructor(limits: ResponseCacheLimits = defaultCacheLimits) {
     this.#limits = limits
   }
 
   /** Bodies, request lines and bytes held. */
-  get held(): { readonly bodies: number; readonly urls: number; readonly bytes: number } {
+  get usage(): { readonly bodies: number; readonly urls: number; readonly bytes: number } {
     return { bodies: this.#bodies.size, urls: this.#responses.size, bytes: this.#bytes }
   }
 
   /** Returns the cached response for a request line, if still valid. */
-  answer(url: string): CachedResponse | undefined {
+  response(url: string): CachedResponse | undefined {
     const cached = this.#responses.get(url)
-    if (cached?.answer.body.fresh !== true) return undefined
+    if (cached?.response.body.fresh !== true) return undefined
     cached.slot.used = true
-    return cached.answer
+    return cached.response
   }
 
   /** Returns the cached body for a content key, if still valid. */
@@ -79,7 +79,7 @@ export class ResponseCache {
   }
 
   /** Caches a body, replacing any previous one for the key. */
-  keepBody(key: string, body: PreparedBody): void {
+  cacheBody(key: string, body: PreparedBody): void {
     this.#drop(key)
     // Count the compressed copy up front, since it may be added later.
     const size = body.built.bytes.length * (body.built.bytes.length >= minGzipBytes ? 2 : 1) + key.length * 2 + 512
@@ -94,9 +94,9 @@ export class ResponseCache {
   }
 
   /** Caches the response for a request line for as long as its body is cached under `key`. */
-  cacheResponse(url: string, key: string, answer: CachedResponse): void {
+  cacheResponse(url: string, key: string, response: CachedResponse): void {
     const slot = this.#bodies.get(key)
-    if (slot?.body !== answer.body || url.length > this.#limits.urlLength) return
+    if (slot?.body !== response.body || url.length > this.#limits.urlLength) return
     const known = this.#responses.get(url)
     if (known?.slot !== slot) {
       if (slot.urls.length >= this.#limits.urlsPerBody) return
@@ -105,7 +105,7 @@ export class ResponseCache {
       slot.size += cost
       this.#bytes += cost
     }
-    this.#responses.set(url, { answer, slot })
+    this.#responses.set(url, { response, slot })
     this.#evict()
   }
 
@@ -125,7 +125,7 @@ export class ResponseCache {
   #shareLarge(key: string, body: PreparedBody): void {
     this.#large.delete(key)
     this.#large.set(key, new WeakRef(body))
-    keepNewest(this.#large, maxLarge)
+    evictOldest(this.#large, maxLarge)
   }
 
   #evict(): void {

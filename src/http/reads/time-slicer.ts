@@ -7,7 +7,7 @@ export interface SlicedWork {
 /** Time budget per event loop turn, in microseconds. */
 const perTurn = 5_000
 
-interface Waiting {
+interface QueuedTask {
   readonly work: SlicedWork
   readonly resolve: () => void
   readonly reject: (reason: unknown) => void
@@ -19,8 +19,8 @@ interface Waiting {
  */
 export class TimeSlicer {
   readonly #nextTurn: (run: () => void) => void
-  readonly #fresh: Waiting[] = []
-  readonly #started: Waiting[] = []
+  readonly #fresh: QueuedTask[] = []
+  readonly #started: QueuedTask[] = []
   #freshIsNext = true
   #left = perTurn
   #isScheduled = false
@@ -54,13 +54,13 @@ export class TimeSlicer {
   }
 
   /** Alternates between new and continued work, so that neither starves the other. */
-  #next(): Waiting | undefined {
+  #next(): QueuedTask | undefined {
     const [first, second] = this.#freshIsNext ? [this.#fresh, this.#started] : [this.#started, this.#fresh]
     this.#freshIsNext = !this.#freshIsNext
     return first.shift() ?? second.shift()
   }
 
-  #slice(next: Waiting): void {
+  #slice(next: QueuedTask): void {
     try {
       this.#left -= Math.max(1, next.work.advance(this.#left))
     } catch (error) {

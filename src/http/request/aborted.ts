@@ -1,7 +1,7 @@
 import { MusterError } from '../../lib/errors.js'
 
 /** Error that stops work on a request whose client has disconnected. No response is sent. */
-export const aborted = (how: string): MusterError => new MusterError('HTTP_ABORTED', how, { status: 400 })
+export const aborted = (message: string): MusterError => new MusterError('HTTP_ABORTED', message, { status: 400 })
 
 /** Whether work was aborted because its client has disconnected. */
 export const isAborted = (error: unknown): boolean => error instanceof MusterError && error.code === 'HTTP_ABORTED'

@@ -13,12 +13,12 @@ import {
   map,
   object,
   string,
-  type Decoded,
-  type Reader,
+  type DecodedFields,
+  type BodyReader,
 } from './decode.js'
 import { decodedAs, decodeFailed, invalidDuration } from './json-body.js'
 
-const duration: Reader<Duration> = (value, where) => {
+const duration: BodyReader<Duration> = (value, where) => {
   if (typeof value === 'number' && Math.abs(value) < 2 ** 63) return milliseconds(value / 1e6)
   const read = typeof value === 'string' ? (value === '' ? milliseconds(0) : parseDuration(value)) : undefined
   if (read !== undefined) return read
@@ -26,7 +26,7 @@ const duration: Reader<Duration> = (value, where) => {
 }
 
 /** Reads a timestamp as epoch milliseconds. */
-const timestamp: Reader<number> = (value, where) => {
+const timestamp: BodyReader<number> = (value, where) => {
   const read = typeof value === 'string' && /^\d{4}-\d\d-\d\dT/.test(value) ? Date.parse(value) : NaN
   if (!Number.isNaN(read)) return read
   throw decodeFailed(`${where}: parsing time ${JSON.stringify(value)}: write e.g. "2026-12-01T08:00:00Z"`)
@@ -51,18 +51,18 @@ const grants = {
   ),
 }
 
-const grantsOf = (given: Decoded<typeof grants>, consul: ConsulVersion) => ({
+const grantsOf = (input: DecodedFields<typeof grants>, consul: ConsulVersion) => ({
   retainsOrder: consul.retainsIdentityOrder,
-  policies: (given.Policies ?? []).map(linkOf),
-  serviceIdentities: (given.ServiceIdentities ?? []).map(one => ({
+  policies: (input.Policies ?? []).map(linkOf),
+  serviceIdentities: (input.ServiceIdentities ?? []).map(one => ({
     service: one.ServiceName ?? '',
     datacenters: one.Datacenters ?? [],
   })),
-  nodeIdentities: (given.NodeIdentities ?? []).map(one => ({
+  nodeIdentities: (input.NodeIdentities ?? []).map(one => ({
     node: one.NodeName ?? '',
     datacenter: one.Datacenter ?? '',
   })),
-  templatedPolicies: (given.TemplatedPolicies ?? []).map(one => ({
+  templatedPolicies: (input.TemplatedPolicies ?? []).map(one => ({
     template: one.TemplateName ?? '',
     name: one.TemplateVariables?.Name ?? '',
     datacenters: one.Datacenters ?? [],
@@ -98,17 +98,17 @@ const token = object({
  * @throws MusterError 400
  */
 export function readToken(body: Buffer, consul: ConsulVersion): TokenRequest {
-  const given = decodedAs('Bad request: Token decoding failed: ', () => decodeBody(body, token))
-  const { ExpirationTTL: ttl, ExpirationTime: at } = given
+  const input = decodedAs('Bad request: Token decoding failed: ', () => decodeBody(body, token))
+  const { ExpirationTTL: ttl, ExpirationTime: at } = input
   return {
-    accessor: given.AccessorID ?? '',
-    secret: given.SecretID ?? '',
-    description: given.Description ?? '',
-    ...grantsOf(given, consul),
-    roles: (given.Roles ?? []).map(linkOf),
-    local: given.Local ?? false,
-    authMethod: given.AuthMethod ?? '',
-    rules: given.Rules ?? '',
+    accessor: input.AccessorID ?? '',
+    secret: input.SecretID ?? '',
+    description: input.Description ?? '',
+    ...grantsOf(input, consul),
+    roles: (input.Roles ?? []).map(linkOf),
+    local: input.Local ?? false,
+    authMethod: input.AuthMethod ?? '',
+    rules: input.Rules ?? '',
     ...(ttl !== undefined && { expirationTtl: ttl }),
     ...(at !== undefined && { expirationTime: at }),
   }
@@ -131,13 +131,13 @@ const policy = object({
  * @throws MusterError 400
  */
 export function readPolicy(body: Buffer): PolicyData {
-  const given = decodedAs('Bad request: Policy decoding failed: ', () => decodeBody(body, policy))
+  const input = decodedAs('Bad request: Policy decoding failed: ', () => decodeBody(body, policy))
   return {
-    id: given.ID ?? '',
-    name: given.Name ?? '',
-    description: given.Description ?? '',
-    rules: given.Rules ?? '',
-    datacenters: given.Datacenters ?? [],
+    id: input.ID ?? '',
+    name: input.Name ?? '',
+    description: input.Description ?? '',
+    rules: input.Rules ?? '',
+    datacenters: input.Datacenters ?? [],
   }
 }
 
@@ -148,12 +148,12 @@ const role = object({ ID: string, Name: string, Description: string, ...grants, 
  * @throws MusterError 400
  */
 export function readRole(body: Buffer, consul: ConsulVersion): RoleRequest {
-  const given = decodedAs('Bad request: Role decoding failed: ', () => decodeBody(body, role))
+  const input = decodedAs('Bad request: Role decoding failed: ', () => decodeBody(body, role))
   return {
-    id: given.ID ?? '',
-    name: given.Name ?? '',
-    description: given.Description ?? '',
-    ...grantsOf(given, consul),
+    id: input.ID ?? '',
+    name: input.Name ?? '',
+    description: input.Description ?? '',
+    ...grantsOf(input, consul),
   }
 }
 
@@ -173,15 +173,15 @@ const authMethod = object({
  * @throws MusterError 400
  */
 export function readAuthMethodBody(body: Buffer): AuthMethodRequest {
-  const given = decodedAs('Bad request: AuthMethod decoding failed: ', () => decodeBody(body, authMethod))
+  const input = decodedAs('Bad request: AuthMethod decoding failed: ', () => decodeBody(body, authMethod))
   return {
-    name: given.Name ?? '',
-    type: given.Type ?? '',
-    displayName: given.DisplayName ?? '',
-    description: given.Description ?? '',
-    maxTokenTtl: given.MaxTokenTTL ?? milliseconds(0),
-    tokenLocality: given.TokenLocality ?? '',
-    config: given.Config ?? {},
+    name: input.Name ?? '',
+    type: input.Type ?? '',
+    displayName: input.DisplayName ?? '',
+    description: input.Description ?? '',
+    maxTokenTtl: input.MaxTokenTTL ?? milliseconds(0),
+    tokenLocality: input.TokenLocality ?? '',
+    config: input.Config ?? {},
   }
 }
 
@@ -201,15 +201,15 @@ const bindingRule = object({
  * @throws MusterError 400
  */
 export function readBindingRule(body: Buffer): BindingRuleRequest {
-  const given = decodedAs('Bad request: BindingRule decoding failed: ', () => decodeBody(body, bindingRule))
+  const input = decodedAs('Bad request: BindingRule decoding failed: ', () => decodeBody(body, bindingRule))
   return {
-    id: given.ID ?? '',
-    description: given.Description ?? '',
-    authMethod: given.AuthMethod ?? '',
-    selector: given.Selector ?? '',
-    bindType: given.BindType ?? '',
-    bindName: given.BindName ?? '',
-    ...(isNonEmpty(given.BindVars?.Name) && { bindVars: { name: given.BindVars.Name } }),
+    id: input.ID ?? '',
+    description: input.Description ?? '',
+    authMethod: input.AuthMethod ?? '',
+    selector: input.Selector ?? '',
+    bindType: input.BindType ?? '',
+    bindName: input.BindName ?? '',
+    ...(isNonEmpty(input.BindVars?.Name) && { bindVars: { name: input.BindVars.Name } }),
   }
 }
 
@@ -227,8 +227,8 @@ const login = object({ AuthMethod: string, BearerToken: string, Meta: map(string
  * @throws MusterError 400
  */
 export function readLogin(body: Buffer) {
-  const given = decodedAs('Failed to decode request body: ', () => decodeBody(body, login))
-  return { method: given.AuthMethod ?? '', bearer: given.BearerToken ?? '', meta: given.Meta ?? {} }
+  const input = decodedAs('Failed to decode request body: ', () => decodeBody(body, login))
+  return { method: input.AuthMethod ?? '', bearer: input.BearerToken ?? '', meta: input.Meta ?? {} }
 }
 
 const bootstrap = object({ BootstrapSecret: string })
@@ -256,8 +256,8 @@ const legacyToken = object({
  * @throws MusterError 400
  */
 export function readLegacyToken(body: Buffer) {
-  const given = body.length === 0 ? {} : decodeBody(body, legacyToken)
-  return { id: given.ID ?? '', name: given.Name ?? '', type: given.Type ?? '', rules: given.Rules ?? '' }
+  const input = body.length === 0 ? {} : decodeBody(body, legacyToken)
+  return { id: input.ID ?? '', name: input.Name ?? '', type: input.Type ?? '', rules: input.Rules ?? '' }
 }
 
 const permissionChecks = list(object({ Resource: string, Segment: string, Access: string }))

@@ -3,14 +3,14 @@ import { isObject, isZeroValue } from '../../lib/data/plain-data.js'
 import { parseJson, decodeFailed } from './json-body.js'
 
 /** Reads one value of a request body. `where` is its dotted path, for messages. @throws MusterError 400 */
-export interface Reader<Value> {
+export interface BodyReader<Value> {
   (value: unknown, where: string): Value
   /** The value for an explicit null. If unset, null is treated as a missing key. */
   readonly ofNull?: Value
 }
 
-const mismatch = (where: string, wanted: string, value: unknown): Error =>
-  decodeFailed(`${where === '' ? 'the body' : where}: expected ${wanted}, got ${nameOf(value)}`)
+const mismatch = (where: string, expected: string, value: unknown): Error =>
+  decodeFailed(`${where === '' ? 'the body' : where}: expected ${expected}, got ${nameOf(value)}`)
 
 const nameOf = (value: unknown): string =>
   value === null
@@ -21,24 +21,24 @@ const nameOf = (value: unknown): string =>
         ? 'an object'
         : `a ${typeof value}`
 
-export const string: Reader<string> = (value, where) => {
+export const string: BodyReader<string> = (value, where) => {
   if (typeof value !== 'string') throw mismatch(where, 'a string', value)
   return value
 }
 
 /** Reads a safe integer. */
-export const integer: Reader<number> = (value, where) => {
+export const integer: BodyReader<number> = (value, where) => {
   if (typeof value !== 'number' || !Number.isSafeInteger(value)) throw mismatch(where, 'a whole number', value)
   return value
 }
 
-export const boolean: Reader<boolean> = (value, where) => {
+export const boolean: BodyReader<boolean> = (value, where) => {
   if (typeof value !== 'boolean') throw mismatch(where, 'true or false', value)
   return value
 }
 
 export const list =
-  <Value>(element: Reader<Value>): Reader<readonly Value[]> =>
+  <Value>(element: BodyReader<Value>): BodyReader<readonly Value[]> =>
   (value, where) => {
     if (value === null && where === '') return []
     if (!Array.isArray(value)) throw mismatch(where, 'a list', value)
@@ -46,24 +46,24 @@ export const list =
   }
 
 /** A {@link list} that reads null as empty, for keys whose absence has a different meaning. */
-export const listOrNull = <Value>(element: Reader<Value>): Reader<readonly Value[]> =>
+export const listOrNull = <Value>(element: BodyReader<Value>): BodyReader<readonly Value[]> =>
   Object.assign(list(element), { ofNull: [] })
 
 /** An object with arbitrary keys, each value read by `element`. */
 export const map =
-  <Value>(element: Reader<Value>): Reader<Readonly<Record<string, Value>>> =>
+  <Value>(element: BodyReader<Value>): BodyReader<Readonly<Record<string, Value>>> =>
   (value, where) => {
     if (!isObject(value)) throw mismatch(where, 'an object', value)
     return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, element(one, `${where}.${key}`)]))
   }
 
-export const anything: Reader<unknown> = value => value
+export const anything: BodyReader<unknown> = value => value
 
-type Fields = Readonly<Record<string, Reader<unknown>>>
+type FieldReaders = Readonly<Record<string, BodyReader<unknown>>>
 
 /** The result of {@link object}, in which every field is optional. */
-export type Decoded<Spec extends Fields> = {
-  readonly [Key in keyof Spec]?: Spec[Key] extends Reader<infer Value> ? Value : never
+export type DecodedFields<Spec extends FieldReaders> = {
+  readonly [Key in keyof Spec]?: Spec[Key] extends BodyReader<infer Value> ? Value : never
 }
 
 /**
@@ -71,18 +71,19 @@ export type Decoded<Spec extends Fields> = {
  * spellings, the last wins. An unknown key is rejected unless its value is empty, since newer clients send their unset
  * fields.
  */
-export const object = <Spec extends Fields>(fields: Spec): Reader<Decoded<Spec>> =>
-  keyed(fields, (written, value, known) => {
-    if (!isZeroValue(value)) throw unknownField(written, known)
+export const object = <Spec extends FieldReaders>(fields: Spec): BodyReader<DecodedFields<Spec>> =>
+  keyed(fields, (rawKey, value, known) => {
+    if (!isZeroValue(value)) throw unknownField(rawKey, known)
   })
 
 /** Like {@link object}, but ignores unknown keys. */
-export const openObject = <Spec extends Fields>(fields: Spec): Reader<Decoded<Spec>> => keyed(fields, () => undefined)
+export const openObject = <Spec extends FieldReaders>(fields: Spec): BodyReader<DecodedFields<Spec>> =>
+  keyed(fields, () => undefined)
 
-const keyed = <Spec extends Fields>(
+const keyed = <Spec extends FieldReaders>(
   fields: Spec,
-  unknown: (written: string, value: unknown, known: readonly string[]) => void,
-): Reader<Decoded<Spec>> => {
+  unknown: (rawKey: string, value: unknown, known: readonly string[]) => void,
+): BodyReader<DecodedFields<Spec>> => {
   const names = Object.keys(fields)
   const known = new Map(names.map(key => [key.toLowerCase(), key]))
   return (value, where) => {
@@ -90,14 +91,14 @@ const keyed = <Spec extends Fields>(
     if (value === null && where === '') return {}
     if (!isObject(value)) throw mismatch(where, 'an object', value)
     const decoded: Record<string, unknown> = {}
-    for (const [written, one] of Object.entries(value)) {
-      const key = known.get(written.toLowerCase())
+    for (const [rawKey, one] of Object.entries(value)) {
+      const key = known.get(rawKey.toLowerCase())
       const reader = key === undefined ? undefined : fields[key]
-      if (key === undefined || reader === undefined) unknown(written, one, names)
+      if (key === undefined || reader === undefined) unknown(rawKey, one, names)
       else if (one !== null) decoded[key] = reader(one, where === '' ? key : `${where}.${key}`)
       else if (reader.ofNull !== undefined) decoded[key] = reader.ofNull
     }
-    return decoded as Decoded<Spec>
+    return decoded as DecodedFields<Spec>
   }
 }
 
@@ -105,15 +106,15 @@ const keyed = <Spec extends Fields>(
  * Decodes a JSON body.
  * @throws MusterError 400 `Request decode failed: ...`
  */
-export const decodeBody = <Value>(body: Buffer, reader: Reader<Value>): Value => reader(parseJson(body), '')
+export const decodeBody = <Value>(body: Buffer, reader: BodyReader<Value>): Value => reader(parseJson(body), '')
 
 /** Maximum length of an unknown key echoed in an error. */
-const maxShown = 1024
+const maxEchoedLength = 1024
 
-function unknownField(written: string, known: readonly string[]): Error {
-  const near = nearest(written, known)
+function unknownField(rawKey: string, known: readonly string[]): Error {
+  const near = nearest(rawKey, known)
   return decodeFailed(
-    `json: unknown field ${JSON.stringify(written.slice(0, maxShown))}`,
+    `json: unknown field ${JSON.stringify(rawKey.slice(0, maxEchoedLength))}`,
     near === undefined ? undefined : `did you mean "${near}"?`,
   )
 }

@@ -12,19 +12,19 @@ export const invalidDuration = (text: string): MusterError =>
   decodeFailed(`time: invalid duration ${JSON.stringify(text)}`)
 
 /** Runs `read` and replaces the default prefix of its decode errors with `prefix`. */
-export function decodedAs<Value>(words: string, read: () => Value): Value {
+export function decodedAs<Value>(prefix: string, read: () => Value): Value {
   try {
     return read()
   } catch (error) {
     if (!(error instanceof MusterError) || !error.message.startsWith(defaultPrefix)) throw error
-    throw decodeError(words, error.message.slice(defaultPrefix.length), error.hint)
+    throw decodeError(prefix, error.message.slice(defaultPrefix.length), error.hint)
   }
 }
 
 const defaultPrefix = 'Request decode failed: '
 
-const decodeError = (words: string, detail: string, hint: string | undefined): MusterError =>
-  new MusterError('HTTP_DECODE', `${words}${detail}`, { status: 400, ...(hint !== undefined && { hint }) })
+const decodeError = (prefix: string, detail: string, hint: string | undefined): MusterError =>
+  new MusterError('HTTP_DECODE', `${prefix}${detail}`, { status: 400, ...(hint !== undefined && { hint }) })
 
 /**
  * Parses a JSON request body.
@@ -38,10 +38,12 @@ export function parseJson(body: Buffer): unknown {
   try {
     return JSON.parse(source)
   } catch (error) {
-    const fault = findJsonSyntaxError(source, jsonBody)
-    if (fault === 'empty') throw decodeFailed('EOF: the body is empty, JSON was expected')
+    const syntaxError = findJsonSyntaxError(source, jsonBody)
+    if (syntaxError === 'empty') throw decodeFailed('EOF: the body is empty, JSON was expected')
     throw decodeFailed(
-      fault === undefined ? errorMessage(error) : `${new LineMap(source).label(fault.at)} ${fault.message}`,
+      syntaxError === undefined
+        ? errorMessage(error)
+        : `${new LineMap(source).label(syntaxError.at)} ${syntaxError.message}`,
     )
   }
 }

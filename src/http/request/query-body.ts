@@ -35,13 +35,13 @@ const body = object({
  * @throws MusterError 400; 500 if it has both forms of failover
  */
 export function readQuery(bytes: Buffer): QueryData {
-  const given = decodeBody(bytes, body)
-  const { Template: template = {}, Service: service = {}, DNS: dns = {} } = given
+  const input = decodeBody(bytes, body)
+  const { Template: template = {}, Service: service = {}, DNS: dns = {} } = input
   return {
-    id: given.ID ?? '',
-    name: given.Name ?? '',
-    session: given.Session ?? '',
-    token: given.Token ?? '',
+    id: input.ID ?? '',
+    name: input.Name ?? '',
+    session: input.Session ?? '',
+    token: input.Token ?? '',
     template: {
       type: template.Type ?? '',
       regexp: template.Regexp ?? '',
@@ -62,8 +62,8 @@ export function readQuery(bytes: Buffer): QueryData {
   }
 }
 
-function failoverOf(given: ReturnType<typeof failoverBody>): QueryData['service']['failover'] {
-  const { NearestN: nearestN = 0, Datacenters: datacenters = null, Targets: targets = [] } = given
+function failoverOf(input: ReturnType<typeof failoverBody>): QueryData['service']['failover'] {
+  const { NearestN: nearestN = 0, Datacenters: datacenters = null, Targets: targets = [] } = input
   if (targets.length === 0) return { nearestN, datacenters }
   if (nearestN !== 0 || (datacenters ?? []).length > 0)
     throw new MusterError(

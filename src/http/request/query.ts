@@ -2,14 +2,14 @@ import { MusterError } from '../../lib/errors.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
 
 /** The decoded query parameters. Invalid escape sequences are left unchanged. */
-export class Query {
+export class RequestQuery {
   /** Undefined for an empty query string, as in most writes, since constructing it costs more than all lookups. */
   readonly #parameters: URLSearchParams | undefined
 
   constructor(search: string) {
     // URLSearchParams strips a leading `?`, which here is part of the first parameter's name.
-    const given = search.startsWith('?') ? `?${search}` : search
-    this.#parameters = search === '' ? undefined : new URLSearchParams(given)
+    const escaped = search.startsWith('?') ? `?${search}` : search
+    this.#parameters = search === '' ? undefined : new URLSearchParams(escaped)
   }
 
   /** Whether the parameter is present, with or without a value, as in `?stale`. */
@@ -36,11 +36,11 @@ export class Query {
    * Reads a boolean: false if absent, true if present without a value.
    * @throws MusterError 400 with `errorMessage` if the value is not a boolean
    */
-  flag(name: string, refusal: string): boolean {
+  flag(name: string, errorMessage: string): boolean {
     if (!this.has(name)) return false
     const text = this.first(name)
     const value = text === '' ? true : parseBool(text)
-    if (value === undefined) throw new MusterError('HTTP_PARAMETER', refusal, { status: 400 })
+    if (value === undefined) throw new MusterError('HTTP_PARAMETER', errorMessage, { status: 400 })
     return value
   }
 }

@@ -8,8 +8,8 @@ import { aborted } from './aborted.js'
  * @throws MusterError 413 HTTP_TOO_LARGE, possibly synchronously; HTTP_ABORTED if the client disconnects
  */
 export function readBody(request: IncomingMessage, limit: number): Promise<Buffer> {
-  const announced = declaredContentLength(request)
-  if (announced > limit) throw tooLarge(announced, limit)
+  const declared = declaredContentLength(request)
+  if (declared > limit) throw tooLarge(declared, limit)
   return headIsRead.then(() => takeBufferedBody(request) ?? collectBody(request, limit))
 }
 
@@ -21,10 +21,10 @@ function collectBody(request: IncomingMessage, limit: number): Promise<Buffer> {
     const chunks: Buffer[] = []
     let size = 0
     const settle = (finish: () => void): void => {
-      request.off('data', take).off('end', done).off('close', leave).off('error', leave)
+      request.off('data', onData).off('end', onEnd).off('close', onClose).off('error', onClose)
       finish()
     }
-    const take = (chunk: Buffer): void => {
+    const onData = (chunk: Buffer): void => {
       size += chunk.length
       chunks.push(chunk)
       // Node reads and discards the rest, within the request timeout.
@@ -34,18 +34,18 @@ function collectBody(request: IncomingMessage, limit: number): Promise<Buffer> {
           reject(tooLarge(size, limit))
         })
     }
-    const done = (): void => {
+    const onEnd = (): void => {
       settle(() => {
         resolve(chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks))
       })
     }
-    const leave = (): void => {
+    const onClose = (): void => {
       settle(() => {
         reject(incomplete())
       })
     }
-    request.on('data', take).on('end', done).on('close', leave).on('error', leave)
-    if (request.readableEnded) done()
+    request.on('data', onData).on('end', onEnd).on('close', onClose).on('error', onClose)
+    if (request.readableEnded) onEnd()
   })
 }
 
@@ -54,14 +54,14 @@ function collectBody(request: IncomingMessage, limit: number): Promise<Buffer> {
  * @throws MusterError as {@link readBody}
  */
 export async function* readBodyChunks(request: IncomingMessage, limit: number): AsyncGenerator<Buffer> {
-  const announced = declaredContentLength(request)
-  if (announced > limit) throw tooLarge(announced, limit)
+  const declared = declaredContentLength(request)
+  if (declared > limit) throw tooLarge(declared, limit)
   let size = 0
   try {
-    for await (const piece of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-      size += piece.length
+    for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
+      size += chunk.length
       if (size > limit) throw tooLarge(size, limit)
-      yield piece
+      yield chunk
     }
   } catch (error) {
     if (error instanceof MusterError) throw error

@@ -1,8 +1,8 @@
 import type { RegisterCheck, RegisterRequest, RegisterService } from '../../catalog/index.js'
-import { apiKeys, type KeyValue } from '../../checks/schema/index.js'
+import { apiKeys, type CheckKeyType } from '../../checks/schema/index.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import { anything, boolean, decodeBody, integer, list, map, object, string, type Reader } from './decode.js'
+import { anything, boolean, decodeBody, integer, list, map, object, string, type BodyReader } from './decode.js'
 import { decodeFailed, invalidDuration } from './json-body.js'
 import { jsonExcess } from './json-limits.js'
 import { tryParseObject } from '../../lib/data/plain-data.js'
@@ -14,7 +14,7 @@ import { serviceFields, serviceWithDefaults } from '../../catalog/model/service-
 import { mapMembers, type Shape } from '../../catalog/model/shape.js'
 
 /** A duration as a string or in nanoseconds; Go clients send both. */
-const duration: Reader<string | number> = (value, where) => {
+const duration: BodyReader<string | number> = (value, where) => {
   if (typeof value === 'string') {
     if (value !== '' && parseDuration(value) === undefined) throw invalidDuration(value)
     return value
@@ -23,14 +23,14 @@ const duration: Reader<string | number> = (value, where) => {
   throw decodeFailed(`${where}: expected a duration`)
 }
 
-function readerOf(shape: Shape): Reader<unknown> {
+function readerOf(shape: Shape): BodyReader<unknown> {
   if (typeof shape === 'string')
     return { string, number: integer, boolean, strings: list(string), object: map(anything) }[shape]
   if ('map' in shape) return map(readerOf(shape.map))
   return 'struct' in shape ? object(mapMembers(shape.struct, readerOf)) : list(readerOf({ struct: shape.structs }))
 }
 
-const readersOf = <Data extends object>({ apiFields }: FieldTable<Data>): Record<string, Reader<unknown>> =>
+const readersOf = <Data extends object>({ apiFields }: FieldTable<Data>): Record<string, BodyReader<unknown>> =>
   Object.fromEntries(apiFields.map(({ api, shape }) => [api, readerOf(shape)]))
 
 /** Accepted and ignored, like the fields that follow them below, so that clients can send back what they read. */
@@ -39,7 +39,7 @@ export const readOnlyFields = { Origin: string, CreateIndex: integer, ModifyInde
 export const locality = readerOf(localityDescription.shape)
 
 /** An empty peer name means a local entry. */
-export const peerName: Reader<string> = (value, where) => {
+export const peerName: BodyReader<string> = (value, where) => {
   if (string(value, where) === '') return ''
   throw decodeFailed(`${where}: muster has no cluster peering`, 'leave PeerName empty')
 }
@@ -58,7 +58,7 @@ export const service = object({
   TagsFromChecks: anything,
 })
 
-const readers: Readonly<Record<KeyValue, Reader<unknown>>> = {
+const readers: Readonly<Record<CheckKeyType, BodyReader<unknown>>> = {
   text: string,
   flag: boolean,
   count: integer,
@@ -129,13 +129,13 @@ const deregistration = object({
  * @throws MusterError 400
  */
 export function readRegistration(body: Buffer): RegisterRequest {
-  const given = decodeBody(body, registration)
-  const checks = [...(given.Check === undefined ? [] : [given.Check]), ...(given.Checks ?? [])].map(registerCheck)
+  const input = decodeBody(body, registration)
+  const checks = [...(input.Check === undefined ? [] : [input.Check]), ...(input.Checks ?? [])].map(registerCheck)
   return {
-    ...nodeFields.fromApi({ ...given, Meta: given.NodeMeta ?? given.Meta }),
-    skipNodeUpdate: given.SkipNodeUpdate ?? false,
+    ...nodeFields.fromApi({ ...input, Meta: input.NodeMeta ?? input.Meta }),
+    skipNodeUpdate: input.SkipNodeUpdate ?? false,
     checks,
-    ...(given.Service !== undefined && { service: registerService(given.Service) }),
+    ...(input.Service !== undefined && { service: registerService(input.Service) }),
   }
 }
 
@@ -156,25 +156,25 @@ export function readDeregistration(body: Buffer): {
   readonly serviceId: string
   readonly checkId: string
 } {
-  const given = decodeBody(body, deregistration)
-  return { node: given.Node ?? '', serviceId: given.ServiceID ?? '', checkId: given.CheckID ?? '' }
+  const input = decodeBody(body, deregistration)
+  return { node: input.Node ?? '', serviceId: input.ServiceID ?? '', checkId: input.CheckID ?? '' }
 }
 
-type ServiceBody = typeof service extends Reader<infer Body> ? Body : never
-type CheckBody = typeof check extends Reader<infer Body> ? Body : never
+type ServiceBody = typeof service extends BodyReader<infer Body> ? Body : never
+type CheckBody = typeof check extends BodyReader<infer Body> ? Body : never
 
 /** Converts a decoded service to the catalog's form. */
-export function registerService(given: ServiceBody): RegisterService {
-  const { Proxy: proxy, Connect: connect } = given
+export function registerService(input: ServiceBody): RegisterService {
+  const { Proxy: proxy, Connect: connect } = input
   const mesh = { ...(hasContent(proxy) && { proxy }), ...(hasContent(connect) && { connect }) }
-  return serviceWithDefaults({ ...serviceFields.fromApi(given), ...(hasContent(mesh) && { mesh }) })
+  return serviceWithDefaults({ ...serviceFields.fromApi(input), ...(hasContent(mesh) && { mesh }) })
 }
 
 /** Ignores the empty objects that every response contains and clients send back. */
 const hasContent = (object: object | undefined): boolean => object !== undefined && Object.keys(object).length > 0
 
 /** Converts a decoded check to the catalog's form. */
-export function registerCheck(given: CheckBody): RegisterCheck {
-  const { interval, timeout, ...check } = checkFields.fromApi(given)
+export function registerCheck(input: CheckBody): RegisterCheck {
+  const { interval, timeout, ...check } = checkFields.fromApi(input)
   return { ...check, ...(isNonEmpty(interval) && { interval }), ...(isNonEmpty(timeout) && { timeout }) }
 }

@@ -15,7 +15,7 @@ const unusual = /[^ -$&-~]|\/[/.]/
  * form. A path is bad if it is not UTF-8 after percent-decoding or contains unprintable characters.
  */
 export function readRequestPath(target: string): RequestPath {
-  const relative = target.startsWith('/') ? target : withoutAuthority(target)
+  const relative = target.startsWith('/') ? target : withoutOrigin(target)
   if (relative === undefined) return { kind: 'bad', reason: 'the request target is neither a path nor a URL' }
   const mark = relative.indexOf('?')
   const raw = mark < 0 ? relative : relative.slice(0, mark)
@@ -29,7 +29,7 @@ export function readRequestPath(target: string): RequestPath {
 }
 
 /** Returns the path and query string of `http://host/path`, the form that clients send through a proxy. */
-function withoutAuthority(target: string): string | undefined {
+function withoutOrigin(target: string): string | undefined {
   const match = /^https?:\/\/[^/?#]*(.*)$/i.exec(target)
   if (match === null) return undefined
   const rest = match[1] ?? ''
@@ -45,11 +45,11 @@ function decode(raw: string): string | undefined {
 }
 
 function clean(raw: string): string {
-  const kept: string[] = []
+  const segments: string[] = []
   for (const element of raw.split('/')) {
-    if (element === '..') kept.pop()
-    else if (element !== '' && element !== '.') kept.push(element)
+    if (element === '..') segments.pop()
+    else if (element !== '' && element !== '.') segments.push(element)
   }
-  const trailing = kept.length > 0 && /\/\.{0,2}$/.test(raw) ? '/' : ''
-  return `/${kept.join('/')}${trailing}`
+  const trailing = segments.length > 0 && /\/\.{0,2}$/.test(raw) ? '/' : ''
+  return `/${segments.join('/')}${trailing}`
 }

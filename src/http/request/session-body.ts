@@ -1,7 +1,7 @@
 import type { SessionRequest } from '../../catalog/index.js'
 import { milliseconds, parseDuration, seconds, type Duration } from '../../lib/time/duration.js'
 import { serfHealthCheckId } from '../../catalog/model/health.js'
-import { decodeBody, list, listOrNull, openObject, string, type Reader } from './decode.js'
+import { decodeBody, list, listOrNull, openObject, string, type BodyReader } from './decode.js'
 import { decodeFailed } from './json-body.js'
 
 const nanoseconds = 1e6
@@ -9,7 +9,7 @@ const nanoseconds = 1e6
 /** Smaller numbers are seconds, as people write them; larger ones are nanoseconds, as the Go client sends them. */
 const minNanoseconds = 1000
 
-const lockDelay: Reader<Duration> = (value, where) => {
+const lockDelay: BodyReader<Duration> = (value, where) => {
   if (typeof value === 'string') {
     const read = parseDuration(value)
     if (read === undefined) throw decodeFailed(`time: invalid duration ${JSON.stringify(value)}`)
@@ -44,17 +44,17 @@ const creation = openObject({
  * Parses the optional body of `PUT /v1/session/create` into a session with the given ID.
  * @throws MusterError 400
  */
-export function readSessionCreation(body: Buffer, id: string, ownNode: string): SessionRequest {
-  const given = body.length === 0 ? {} : decodeBody(body, creation)
+export function readSessionCreation(body: Buffer, id: string, localNode: string): SessionRequest {
+  const input = body.length === 0 ? {} : decodeBody(body, creation)
   return {
     id,
-    name: given.Name ?? '',
-    node: given.Node ?? ownNode,
-    lockDelay: given.LockDelay ?? seconds(15),
-    behavior: given.Behavior ?? '',
-    ttl: given.TTL ?? '',
-    serviceChecks: (given.ServiceChecks ?? []).map(({ ID }) => ID ?? ''),
-    ...checksOf(given.NodeChecks ?? [serfHealthCheckId], given.Checks ?? [serfHealthCheckId]),
+    name: input.Name ?? '',
+    node: input.Node ?? localNode,
+    lockDelay: input.LockDelay ?? seconds(15),
+    behavior: input.Behavior ?? '',
+    ttl: input.TTL ?? '',
+    serviceChecks: (input.ServiceChecks ?? []).map(({ ID }) => ID ?? ''),
+    ...checksOf(input.NodeChecks ?? [serfHealthCheckId], input.Checks ?? [serfHealthCheckId]),
   }
 }
 

@@ -16,21 +16,21 @@ export const uploadSuffix = '.upload.tmp'
 export async function withUpload<Result>(
   folder: string,
   upload: AsyncIterable<Buffer>,
-  use: (pieces: AsyncIterable<Buffer>, file: () => AsyncIterable<Buffer>) => Promise<Result>,
+  use: (chunks: AsyncIterable<Buffer>, file: () => AsyncIterable<Buffer>) => Promise<Result>,
 ): Promise<Result> {
   const name = path.join(folder === '' ? os.tmpdir() : folder, `muster-${randomUUID()}${uploadSuffix}`)
   const handle = await fs.open(name, 'wx', 0o600)
   try {
-    return await use(written(upload, handle), () => createReadStream(name))
+    return await use(writeThrough(upload, handle), () => createReadStream(name))
   } finally {
     await handle.close()
     await fs.rm(name, { force: true })
   }
 }
 
-async function* written(upload: AsyncIterable<Buffer>, handle: fs.FileHandle): AsyncGenerator<Buffer> {
-  for await (const piece of upload) {
-    await handle.writeFile(piece)
-    yield piece
+async function* writeThrough(upload: AsyncIterable<Buffer>, handle: fs.FileHandle): AsyncGenerator<Buffer> {
+  for await (const chunk of upload) {
+    await handle.writeFile(chunk)
+    yield chunk
   }
 }

@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream'
-import type { EndSignal } from '../../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 import type { HeaderList } from '../header-list.js'
-import { PreparedBody, type Built } from './prepared-body.js'
+import { PreparedBody, type SerializedBody } from './prepared-body.js'
 
 /** A handler's response. {@link send} applies the encoding: pretty printing, gzip and common headers. */
 export type ApiResponse =
@@ -27,7 +27,7 @@ export type ApiResponse =
       readonly kind: 'stream'
       readonly type: string
       readonly headers: HeaderList
-      readonly start: (sink: Writable, gone: EndSignal) => void
+      readonly start: (sink: Writable, abortSignal: AbortSignalLike) => void
     }
 
 export const plainText = 'text/plain; charset=utf-8'
@@ -48,7 +48,7 @@ export const text = (body: string, status = 200, headers: HeaderList = [], type 
 })
 
 /** A response whose body was serialized for this request only. */
-export const builtResponse = (built: Built, headers: HeaderList = []): ApiResponse => ({
+export const builtResponse = (built: SerializedBody, headers: HeaderList = []): ApiResponse => ({
   kind: 'prepared',
   body: new PreparedBody(built, { index: 0 }, 0),
   headers,

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import { layoutJson, layoutLength } from './json-layout.js'
-import type { Built } from './prepared-body.js'
+import type { SerializedBody } from './prepared-body.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 
 /** A JSON array that is serialized item by item, so that it can be abandoned at the size limit. */
@@ -13,7 +13,7 @@ export interface JsonList {
 }
 
 /** The content of a response, serialized or not. */
-export type Content = Built | JsonList
+export type ResponseContent = SerializedBody | JsonList
 
 export const jsonType = 'application/json'
 
@@ -36,7 +36,7 @@ const chunkLength = 256 * 1024
 const bytesPerTurn = 8 * 1024 * 1024
 const pauseMs = 10
 
-export interface Format {
+export interface BodyFormat {
   readonly pretty: boolean
   /** A longer body is replaced by a 413 response. */
   readonly maxBytes: number
@@ -50,14 +50,14 @@ export class BodySerializer {
   #bytes = 0
   #pause: Promise<void> | undefined
 
-  serialize(content: Content, format: Format): Built | Promise<Built> {
-    const rest = this.#bytes >= bytesPerTurn ? this.#pause : undefined
+  serialize(content: ResponseContent, format: BodyFormat): SerializedBody | Promise<SerializedBody> {
+    const pause = this.#bytes >= bytesPerTurn ? this.#pause : undefined
     // During a pause only small bodies are built, so that they never queue behind large ones.
     const built = serialize(
       content,
-      rest === undefined ? format : { ...format, maxBytes: Math.min(format.maxBytes, chunkLength) },
+      pause === undefined ? format : { ...format, maxBytes: Math.min(format.maxBytes, chunkLength) },
     )
-    if (built === undefined && rest !== undefined) return rest.then(() => this.serialize(content, format))
+    if (built === undefined && pause !== undefined) return pause.then(() => this.serialize(content, format))
     const bytes = built?.bytes.length ?? format.maxBytes
     if (bytes > chunkLength) this.#count(bytes)
     return built ?? tooLarge(format.maxBytes)
@@ -75,7 +75,7 @@ export class BodySerializer {
 }
 
 /** Undefined when the body exceeds the limit. */
-function serialize(content: Content, { pretty, maxBytes }: Format): Built | undefined {
+function serialize(content: ResponseContent, { pretty, maxBytes }: BodyFormat): SerializedBody | undefined {
   const built = 'items' in content ? serializeList(content, maxBytes) : content
   if (built?.type !== jsonType) return built
   const length = pretty && built.bytes.length <= maxBytes ? layoutLength(built.bytes) : built.bytes.length
@@ -83,7 +83,7 @@ function serialize(content: Content, { pretty, maxBytes }: Format): Built | unde
   return pretty ? { ...built, bytes: layoutJson(built.bytes, length) } : built
 }
 
-function serializeList({ items, before = '', after = '' }: JsonList, maxBytes: number): Built | undefined {
+function serializeList({ items, before = '', after = '' }: JsonList, maxBytes: number): SerializedBody | undefined {
   const chunks: Buffer[] = []
   let length = 0
   let text = `${before}[`
@@ -103,7 +103,7 @@ function serializeList({ items, before = '', after = '' }: JsonList, maxBytes: n
   return { status: 200, type: jsonType, bytes }
 }
 
-const tooLarge = (maxBytes: number): Built => ({
+const tooLarge = (maxBytes: number): SerializedBody => ({
   status: 413,
   type: 'text/plain; charset=utf-8',
   bytes: Buffer.from(

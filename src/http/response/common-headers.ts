@@ -22,17 +22,17 @@ const reserved = new Set([
  */
 export function commonHeaders(settings: Settings): {
   readonly headers: HeaderList
-  readonly refused: readonly string[]
+  readonly rejected: readonly string[]
 } {
   const headers: string[] = []
-  const refused: string[] = []
+  const rejected: string[] = []
   for (const [name, value] of Object.entries(settings.http.responseHeaders)) {
     if (isSendable(name, value)) headers.push(name, value)
-    else refused.push(name)
+    else rejected.push(name)
   }
   headers.push('Vary', 'Accept-Encoding', 'X-Consul-Default-Acl-Policy', settings.acl.defaultPolicy)
   if (settings.translateWanAddrs) headers.push('X-Consul-Translate-Addresses', 'true')
-  return { headers, refused }
+  return { headers, rejected }
 }
 
 function isSendable(name: string, value: string): boolean {

@@ -5,7 +5,7 @@ import type { HeaderList } from '../header-list.js'
 export const minGzipBytes = 1400
 
 /** The serialized content of a response. `type` '' means no Content-Type. */
-export interface Built {
+export interface SerializedBody {
   readonly status: number
   readonly type: string
   readonly bytes: Buffer
@@ -15,7 +15,7 @@ export interface Built {
 }
 
 /** The data that a response was built from. It has changed if its index differs. */
-export interface Source {
+export interface IndexedSource {
   readonly index: number
 }
 
@@ -24,16 +24,16 @@ export interface Source {
  * only once.
  */
 export class PreparedBody {
-  readonly built: Built
+  readonly built: SerializedBody
   readonly index: number
-  readonly #source: Source
-  readonly #order: Source | undefined
+  readonly #source: IndexedSource
+  readonly #order: IndexedSource | undefined
   readonly #orderIndex: number | undefined
   #gzipped: Buffer | undefined
   #compressing: Promise<Buffer> | undefined
 
   /** @param order topics that affect only the order of the list and do not wake blocking queries */
-  constructor(built: Built, source: Source, index: number, order?: Source) {
+  constructor(built: SerializedBody, source: IndexedSource, index: number, order?: IndexedSource) {
     this.built = built
     this.#source = source
     this.index = index

@@ -2,7 +2,7 @@ import { AccessDenied } from '../../acl/policy/index.js'
 import type { AclObjectKind, ConsulVersion, Rejection } from '../../consul-version.js'
 import { MusterError } from '../../lib/errors.js'
 import { json, plainText, type ApiResponse } from './api-response.js'
-import type { Built } from './prepared-body.js'
+import type { SerializedBody } from './prepared-body.js'
 
 /*
  * Error responses that depend on the Consul version.
@@ -44,8 +44,8 @@ export function rejectUnknownEntry(
  * Returns the 404 content for a read of an ACL object that does not exist.
  * @throws MusterError ACL_NOT_FOUND if the version has another status for it
  */
-export function absentObject(consul: ConsulVersion, kind: AclObjectKind): Built {
-  const rejection = consul.readOfAbsent(kind)
+export function absentObject(consul: ConsulVersion, kind: AclObjectKind): SerializedBody {
+  const rejection = consul.readNotFound(kind)
   const { status, message } = rejection
   if (status !== 404) throw rejected('ACL_NOT_FOUND', rejection)
   return { status, type: message === '' ? '' : plainText, bytes: Buffer.from(message) }
@@ -53,7 +53,7 @@ export function absentObject(consul: ConsulVersion, kind: AclObjectKind): Built 
 
 /** @throws MusterError if the object did not exist and the version rejects that */
 export function deletedObject(consul: ConsulVersion, kind: AclObjectKind, existed: boolean): ApiResponse {
-  const rejection = existed ? undefined : consul.deleteOfAbsent(kind)
+  const rejection = existed ? undefined : consul.deleteNotFound(kind)
   if (rejection !== undefined) throw rejected('ACL_ABSENT', rejection)
   return json(true)
 }

@@ -22,23 +22,23 @@ export class StreamMemory {
 
   open(): StreamShare {
     const sizes = new Map<number, number>()
-    let own = 0
+    let streamBytes = 0
     let isReleased = false
     return {
       reserve: (watch, bytes) => {
         if (isReleased) return
         const counted = bytes <= smallBytes ? 0 : bytes
-        const more = counted - (sizes.get(watch) ?? 0)
-        if (own + more > maxStreamBytes) throw tooLarge(413, 'one stream', maxStreamBytes, bytes)
-        if (this.#total + more > maxTotalBytes) throw tooLarge(503, 'all streams', maxTotalBytes, bytes)
+        const delta = counted - (sizes.get(watch) ?? 0)
+        if (streamBytes + delta > maxStreamBytes) throw tooLarge(413, 'one stream', maxStreamBytes, bytes)
+        if (this.#total + delta > maxTotalBytes) throw tooLarge(503, 'all streams', maxTotalBytes, bytes)
         sizes.set(watch, counted)
-        own += more
-        this.#total += more
+        streamBytes += delta
+        this.#total += delta
       },
       release: () => {
         isReleased = true
-        this.#total -= own
-        own = 0
+        this.#total -= streamBytes
+        streamBytes = 0
       },
     }
   }

@@ -12,7 +12,7 @@ export interface UnreadLimits {
 
 const defaultUnreadLimits: UnreadLimits = { bytes: 256 * 1024 * 1024, small: 64 * 1024, timeoutMs: 60_000 }
 
-interface Held {
+interface UnreadEntry {
   readonly size: number
   readers: number
 }
@@ -20,7 +20,7 @@ interface Held {
 /** Tracks the bytes of large responses in flight. Content sent to several clients at once counts once. */
 export class UnreadResponses {
   readonly #limits: UnreadLimits
-  readonly #held = new Map<object, Held>()
+  readonly #entries = new Map<object, UnreadEntry>()
   #bytes = 0
 
   constructor(limits: UnreadLimits = defaultUnreadLimits) {
@@ -39,19 +39,19 @@ export class UnreadResponses {
    */
   fits(content: object, size: number): boolean {
     if (size <= this.#limits.small || this.#bytes === 0) return true
-    return this.#held.has(content) || this.#bytes + size <= this.#limits.bytes
+    return this.#entries.has(content) || this.#bytes + size <= this.#limits.bytes
   }
 
   /** Counts a response until it closes, unless it has ended and the kernel already has all of it. */
-  hold(response: ServerResponse, content: object, size: number): void {
+  track(response: ServerResponse, content: object, size: number): void {
     if (size <= this.#limits.small || response.destroyed || response.writableFinished) return
-    const held = this.#held.get(content) ?? { size, readers: 0 }
-    if (held.readers++ === 0) {
-      this.#held.set(content, held)
+    const entry = this.#entries.get(content) ?? { size, readers: 0 }
+    if (entry.readers++ === 0) {
+      this.#entries.set(content, entry)
       this.#bytes += size
     }
     response.once('close', () => {
-      this.#release(content, held)
+      this.#release(content, entry)
     })
     // Node.js closes the connection on timeout. Progress on a long write counts as activity.
     response.setTimeout(this.#limits.timeoutMs)
@@ -61,9 +61,9 @@ export class UnreadResponses {
     })
   }
 
-  #release(content: object, held: Held): void {
-    if (--held.readers > 0) return
-    this.#held.delete(content)
-    this.#bytes -= held.size
+  #release(content: object, entry: UnreadEntry): void {
+    if (--entry.readers > 0) return
+    this.#entries.delete(content)
+    this.#bytes -= entry.size
   }
 }

@@ -3,22 +3,22 @@ import { originText, type EntryOrigin } from '../../agent/index.js'
 import { deregister, entryId, register, authorizeDeregister, authorizeRegister, guarded } from '../../catalog/index.js'
 import { json, type ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { namedDatacenter, readDeregistration, readRegistration } from '../request/registration-body.js'
 import { addressWarnings, warningHeader } from '../middleware/registration-warnings.js'
 import type { ApiRequest, Route } from '../route.js'
 
 /** `/v1/catalog/register` and `deregister`. */
-export const catalogWriteRoutes = (deps: Deps): readonly Route[] => [
+export const catalogWriteRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/catalog/register',
     accepts: 'forwarded',
     PUT: {
       summary: 'Register a node with services and checks',
       body: '`Node` and `Address`, optionally with `Service`, `Check` or `Checks`.',
-      needs: { decidedInside: '`node:write` and `service:write` on what the registration would change' },
-      shows: 'nothing secret',
-      answer: request => put(deps, request),
+      requires: { decidedInside: '`node:write` and `service:write` on what the registration would change' },
+      filtersBy: 'nothing secret',
+      handler: request => put(deps, request),
     },
     datacenterOf: namedDatacenter,
   },
@@ -28,15 +28,15 @@ export const catalogWriteRoutes = (deps: Deps): readonly Route[] => [
     PUT: {
       summary: 'Deregister a node or an entry on it',
       body: '`Node`, with `ServiceID` or `CheckID` to remove only that entry.',
-      needs: { decidedInside: '`node:write`, or `service:write` on the service of the entry' },
-      shows: 'nothing secret',
-      answer: request => remove(deps, request),
+      requires: { decidedInside: '`node:write`, or `service:write` on the service of the entry' },
+      filtersBy: 'nothing secret',
+      handler: request => remove(deps, request),
     },
     datacenterOf: namedDatacenter,
   },
 ]
 
-async function put({ catalog, settings, agent, clock }: Deps, { body, caller }: ApiRequest): Promise<ApiResponse> {
+async function put({ catalog, settings, agent, clock }: RouteDeps, { body, caller }: ApiRequest): Promise<ApiResponse> {
   const request = readRegistration(body)
   const since = clock.now()
   const command = register({
@@ -51,7 +51,7 @@ async function put({ catalog, settings, agent, clock }: Deps, { body, caller }: 
   const { service } = request
   const addresses = addressWarnings([request.address ?? '', service?.address ?? ''])
   if (!sameName(request.node, settings().nodeName))
-    return json(true, 200, warningHeader([...othersWarning(catalog, request.node), ...addresses]))
+    return json(true, 200, warningHeader([...otherOwnerWarning(catalog, request.node), ...addresses]))
   const id = entryId(service ?? {})
   const known = id === '' ? undefined : agent.services().get(id)
   return json(
@@ -68,14 +68,14 @@ async function put({ catalog, settings, agent, clock }: Deps, { body, caller }: 
   )
 }
 
-async function remove(deps: Deps, { body, caller }: ApiRequest): Promise<ApiResponse> {
+async function remove(deps: RouteDeps, { body, caller }: ApiRequest): Promise<ApiResponse> {
   const { catalog, settings, agent } = deps
   const { node, serviceId, checkId } = readDeregistration(body)
   const command = guarded(caller, deregister({ node, serviceId, checkId }), state => {
     authorizeDeregister(caller, state, { node, serviceId, checkId })
   })
   if (!sameName(node, settings().nodeName)) {
-    const known = warningHeader(othersWarning(catalog, node))
+    const known = warningHeader(otherOwnerWarning(catalog, node))
     await catalog.execute(command)
     return json(true, 200, known)
   }
@@ -89,7 +89,7 @@ async function remove(deps: Deps, { body, caller }: ApiRequest): Promise<ApiResp
 }
 
 function removalWarning(owner: string, serviceId: string, checkId: string, from: EntryOrigin | undefined): HeaderList {
-  const what = serviceId !== '' ? `service "${serviceId}"` : checkId !== '' ? `check "${checkId}"` : 'this node'
+  const label = serviceId !== '' ? `service "${serviceId}"` : checkId !== '' ? `check "${checkId}"` : 'this node'
   if (serviceId === '' && checkId === '')
     return warningHeader([
       `agent ${owner} runs on this node and registers it again on the next sync; to remove it, use /v1/agent/leave`,
@@ -97,13 +97,13 @@ function removalWarning(owner: string, serviceId: string, checkId: string, from:
   if (from === undefined) return []
   return warningHeader([
     !from.source.isDeclarative
-      ? `agent ${owner} owned ${what} (registered over its API); it was removed there too`
-      : `agent ${owner} owns ${what} (${origin(from)}) and restores it on the next sync; remove the declaration instead`,
+      ? `agent ${owner} owned ${label} (registered over its API); it was removed there too`
+      : `agent ${owner} owns ${label} (${origin(from)}) and restores it on the next sync; remove the declaration instead`,
   ])
 }
 
 /** Writes to the node of another live agent are undone by its next sync, since that agent owns the node's entries. */
-const othersWarning = (catalog: Deps['catalog'], node: string): readonly string[] =>
+const otherOwnerWarning = (catalog: RouteDeps['catalog'], node: string): readonly string[] =>
   catalog.members.named(node).some(({ state }) => state === 'alive')
     ? [
         `agent ${node} is alive and owns this node: its next sync restores its own entries and removes all others; use its own API, /v1/agent/service`,

@@ -1,7 +1,7 @@
-import type { ResultFilter } from '../../acl/policy/index.js'
+import type { AclFilter } from '../../acl/policy/index.js'
 import type { Node, Service } from '../../catalog/index.js'
 import { json, type ApiResponse } from '../response/api-response.js'
-import type { Deps, ReadDeps } from '../deps.js'
+import type { RouteDeps, ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
 import { cacheHeaders } from '../reads/cache-headers.js'
 import { itemFilter, buildFiltered } from '../reads/item-filter.js'
@@ -10,12 +10,12 @@ import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '../reads/selection.js'
 import { catalogServiceJson, nodeServiceJson, nodeJson } from '../serializers/catalog-json.js'
-import type { Built } from '../response/prepared-body.js'
+import type { SerializedBody } from '../response/prepared-body.js'
 import { jsonList } from '../response/body-serializer.js'
 import type { Fragments } from '../serializers/fragments.js'
 
 /** Reads of `/v1/catalog/*`. */
-export const catalogRoutes = (deps: Deps): readonly Route[] => [
+export const catalogRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/catalog/datacenters',
     accepts: 'forwarded',
@@ -23,9 +23,9 @@ export const catalogRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'List the datacenters',
       parameters: cached,
-      needs: 'nothing',
-      shows: 'nothing secret',
-      answer: request => datacenters(deps, request),
+      requires: 'nothing',
+      filtersBy: 'nothing secret',
+      handler: request => datacenters(deps, request),
     },
   },
   ...catalogReads(deps),
@@ -39,9 +39,9 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
     GET: {
       summary: 'List the nodes',
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
-      needs: 'nothing',
-      shows: ['node'],
-      answer: request => nodes(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node'],
+      handler: request => nodes(deps, request),
     },
   },
   {
@@ -51,9 +51,9 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
       summary: 'List the names of services with their tags',
       details: '`filter` selects instances, with the fields of `/v1/catalog/service/*`.',
       parameters: { ...filter, ...nodeMeta, ...waiting, ...cached },
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => services(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => services(deps, request),
     },
   },
   {
@@ -62,9 +62,9 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
     GET: {
       summary: 'List the instances of a service',
       parameters: { ...filter, ...near, ...nodeMeta, ...tag, ...waiting, ...cached },
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => service(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => service(deps, request),
     },
   },
   {
@@ -73,9 +73,9 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
     GET: {
       summary: 'Show a node with its services',
       parameters: { ...filter, ...waiting },
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => node(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => node(deps, request),
     },
   },
   {
@@ -84,14 +84,14 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
     GET: {
       summary: 'List the services of a node',
       parameters: { ...filter, ...waiting },
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => nodeServices(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => nodeServices(deps, request),
     },
   },
 ]
 
-function datacenters({ membership, settings }: Deps, { query, header }: ApiRequest): ApiResponse {
+function datacenters({ membership, settings }: RouteDeps, { query, header }: ApiRequest): ApiResponse {
   const { cached: isHit } = readOptions(query, header('cache-control'), settings())
   return json(membership.datacenters(), 200, isHit ? cacheHeaders('HIT', 0) : [])
 }
@@ -102,15 +102,15 @@ function nodes(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const filter = itemFilter(request.query, 'node', filterWork)
   const byMeta = nodeMetaFilter(request.query)
   const { datacenter, nodeName } = settings()
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.nodes.topics.all(),
-    shapedBy: ['filter', 'near', 'node-meta'],
+    varyBy: ['filter', 'near', 'node-meta'],
     ...orderOf(request.query, catalog),
     build: (isClientWaiting, aclFilter) =>
       buildFiltered(
         filter,
         aclFilter
-          .of([...catalog.nodes.all()], one => aclFilter.sees('node', one.node))
+          .of([...catalog.nodes.all()], one => aclFilter.canRead('node', one.node))
           .filter(one => byMeta?.(one) ?? true),
         one => nodeJson(one, datacenter),
         isClientWaiting,
@@ -128,24 +128,24 @@ function services(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const byMeta = nodeMetaFilter(request.query)
   const filter = itemFilter(request.query, 'catalogService', filterWork)
   if (byMeta === undefined && filter === undefined) {
-    return reads.answer(request, {
+    return reads.respond(request, {
       topic: catalog.services.topics.names(),
-      shapedBy: [],
+      varyBy: [],
       cacheable: true,
       build: (_isClientWaiting, aclFilter) =>
         tagsJson(
           aclFilter
-            .of([...catalog.services.names()], ({ name }) => aclFilter.sees('service', name))
+            .of([...catalog.services.names()], ({ name }) => aclFilter.canRead('service', name))
             .map(({ name, tags }) => [name, tags]),
         ),
     })
   }
   const { datacenter } = settings()
-  return reads.answer(request, {
+  return reads.respond(request, {
     ...(filter === undefined
       ? { topic: catalog.services.topics.namesOnNodes() }
       : { topic: catalog.services.topics.instances(), coarse: true }),
-    shapedBy: ['filter', 'node-meta'],
+    varyBy: ['filter', 'node-meta'],
     cacheable: true,
     build: (isClientWaiting, aclFilter) =>
       buildFiltered(
@@ -153,7 +153,7 @@ function services(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
         aclFilter
           .of(
             [...catalog.nodes.all()].filter(one => byMeta?.(one) ?? true),
-            one => aclFilter.sees('node', one.node),
+            one => aclFilter.canRead('node', one.node),
           )
           .flatMap(node =>
             visibleServices(catalog.services.ofNode(node.node), aclFilter).map(service => ({ node, service })),
@@ -165,7 +165,7 @@ function services(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   })
 }
 
-const tagsJson = (names: Iterable<readonly [name: string, tags: ReadonlySet<string>]>): Built =>
+const tagsJson = (names: Iterable<readonly [name: string, tags: ReadonlySet<string>]>): SerializedBody =>
   builtJson(JSON.stringify(Object.fromEntries(Array.from(names, ([name, tags]) => [name, [...tags]]))))
 
 /** Returns the union of the instances' tags for each service name. */
@@ -185,9 +185,9 @@ function service(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const name = required(request.rest, 'Missing service name')
   const filter = itemFilter(request.query, 'catalogService', filterWork)
   const { datacenter, nodeName } = settings()
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.health.topics.instances(name),
-    shapedBy: ['filter', 'near', 'node-meta', 'tag'],
+    varyBy: ['filter', 'near', 'node-meta', 'tag'],
     ...orderOf(request.query, catalog),
     cacheable: true,
     build: (isClientWaiting, aclFilter) =>
@@ -221,11 +221,11 @@ const nodeServices = (deps: ReadDeps, request: ApiRequest): Promise<ApiResponse>
   readNode(deps, request, '{"Node":null,"Services":null}', (found, services, fragments) => {
     // A node without services has null here (catalog/node has an empty object), and an empty list if all its services
     // are hidden.
-    const shown =
+    const servicesJson =
       deps.catalog.services.ofNode(found.node).length === 0
         ? 'null'
         : `[${services.map(one => fragments.service(one)).join(',')}]`
-    return `{"Node":${fragments.node(found)},"Services":${shown}}`
+    return `{"Node":${fragments.node(found)},"Services":${servicesJson}}`
   })
 
 /** Responds with a node and its services as formatted by `show`, or with `absent` if the node does not exist. */
@@ -239,12 +239,12 @@ function readNode(
   const fragments = deps.fragmentsFor(request)
   const name = required(request.rest, 'Missing node name')
   const filter = itemFilter(request.query, 'nodeService', deps.filterWork)
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.nodes.topics.one(name),
-    shapedBy: ['filter'],
+    varyBy: ['filter'],
     build: (isClientWaiting, aclFilter) => {
       const found = catalog.nodes.find(name)
-      if (found === undefined || !aclFilter.sees('node', found.node)) return builtJson(absent)
+      if (found === undefined || !aclFilter.canRead('node', found.node)) return builtJson(absent)
       return buildFiltered(
         filter,
         visibleServices(catalog.services.ofNode(found.node), aclFilter),
@@ -256,5 +256,5 @@ function readNode(
   })
 }
 
-const visibleServices = (services: readonly Service[], aclFilter: ResultFilter): readonly Service[] =>
-  aclFilter.of(services, one => aclFilter.sees('service', one.name))
+const visibleServices = (services: readonly Service[], aclFilter: AclFilter): readonly Service[] =>
+  aclFilter.of(services, one => aclFilter.canRead('service', one.name))

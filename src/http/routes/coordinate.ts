@@ -4,7 +4,7 @@ import { startCoordinate } from '../../catalog/model/coordinate.js'
 import { empty, json, type ApiResponse } from '../response/api-response.js'
 import { waiting } from '../parameters.js'
 import { readCoordinateUpdate } from '../request/coordinate-body.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
@@ -14,15 +14,15 @@ import { coordinateJson, nodeCoordinateJson } from '../serializers/coordinate-js
 const bodyLimit = (): number => 16 * 1024
 
 /** `/v1/coordinate/*`: the network coordinates of nodes and servers. */
-export const coordinateRoutes = (deps: Deps): readonly Route[] => [
+export const coordinateRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/coordinate/datacenters',
     accepts: 'forwarded',
     GET: {
       summary: 'List the coordinates of servers by datacenter',
-      needs: 'nothing',
-      shows: 'nothing secret',
-      answer: () => json(datacenters(deps)),
+      requires: 'nothing',
+      filtersBy: 'nothing secret',
+      handler: () => json(datacenters(deps)),
     },
   },
   {
@@ -31,9 +31,9 @@ export const coordinateRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'List the coordinates of nodes',
       parameters: { ...waiting, segment: 'Consul Enterprise only: every named segment is empty.' },
-      needs: 'nothing',
-      shows: ['node'],
-      answer: request => nodes(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node'],
+      handler: request => nodes(deps, request),
     },
   },
   {
@@ -42,9 +42,9 @@ export const coordinateRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'Show the coordinate of a node',
       parameters: { ...waiting, segment: 'Consul Enterprise only: every named segment is empty.' },
-      needs: { resource: 'node', access: 'read', name: ({ rest }) => rest },
-      shows: ['node'],
-      answer: request => node(deps, request),
+      requires: { resource: 'node', access: 'read', name: ({ rest }) => rest },
+      filtersBy: ['node'],
+      handler: request => node(deps, request),
     },
   },
   {
@@ -53,42 +53,43 @@ export const coordinateRoutes = (deps: Deps): readonly Route[] => [
     PUT: {
       summary: 'Set the coordinate of a node',
       body: '`Node` and `Coord`.',
-      needs: { decidedInside: '`node:write` on the node named in the body' },
-      shows: 'nothing secret',
-      answer: request => update(deps, request),
+      requires: { decidedInside: '`node:write` on the node named in the body' },
+      filtersBy: 'nothing secret',
+      handler: request => update(deps, request),
     },
     bodyLimit,
   },
 ]
 
-function nodes({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
-  return reads.answer(request, {
+function nodes({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  return reads.respond(request, {
     topic: catalog.coordinates.topics.all(),
-    shapedBy: ['segment'],
+    varyBy: ['segment'],
     build: (_isClientWaiting, aclFilter) =>
       builtJson(
         JSON.stringify(
           aclFilter
-            .of(inSegment(catalog.coordinates.all(), request), one => aclFilter.sees('node', one.node))
+            .of(inSegment(catalog.coordinates.all(), request), one => aclFilter.canRead('node', one.node))
             .map(nodeCoordinateJson),
         ),
       ),
   })
 }
 
-function node({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+function node({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const name = required(request.rest, 'Missing node name')
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.coordinates.topics.one(name),
-    shapedBy: ['segment'],
+    varyBy: ['segment'],
     build: (_isClientWaiting, aclFilter) => {
       const found = catalog.coordinates.get(name)
       // The request's letter case may differ from the stored name, which the ACL rules apply to.
-      if (found !== undefined && !aclFilter.sees('node', found.node)) throw denied(request.caller, 'node', 'read', name)
-      const shown = inSegment(found === undefined ? [] : [found], request)
-      return shown.length === 0
+      if (found !== undefined && !aclFilter.canRead('node', found.node))
+        throw denied(request.caller, 'node', 'read', name)
+      const matching = inSegment(found === undefined ? [] : [found], request)
+      return matching.length === 0
         ? { status: 404, type: '', bytes: Buffer.alloc(0) }
-        : builtJson(JSON.stringify(shown.map(nodeCoordinateJson)))
+        : builtJson(JSON.stringify(matching.map(nodeCoordinateJson)))
     },
   })
 }
@@ -97,7 +98,7 @@ function node({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespons
 const inSegment = (list: readonly NodeCoordinate[], { query }: ApiRequest): readonly NodeCoordinate[] =>
   query.first('segment') === '' ? list : []
 
-async function update({ catalog }: Deps, { body, caller }: ApiRequest): Promise<ApiResponse> {
+async function update({ catalog }: RouteDeps, { body, caller }: ApiRequest): Promise<ApiResponse> {
   const moved = readCoordinateUpdate(body)
   await catalog.execute(
     guarded(caller, updateCoordinates([moved]), state => {
@@ -108,9 +109,9 @@ async function update({ catalog }: Deps, { body, caller }: ApiRequest): Promise<
 }
 
 /** Returns the servers' WAN coordinates by datacenter, nearest first. A single server has the initial coordinate. */
-function datacenters({ places, membership }: Deps) {
+function datacenters({ coordinates, membership }: RouteDeps) {
   const known =
-    places?.ofDatacenters()
+    coordinates?.ofDatacenters()
     ?? membership.datacenters().map(datacenter => ({
       datacenter,
       servers: membership

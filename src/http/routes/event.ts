@@ -1,8 +1,8 @@
-import { ResultFilter } from '../../acl/policy/index.js'
+import { AclFilter } from '../../acl/policy/index.js'
 import { fireEvent, type EventData, type UserEvent } from '../../catalog/index.js'
 import { EventLog, newEvent } from '../../cluster/index.js'
 import { json, type ApiResponse } from '../response/api-response.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { readExactIndex, readWait } from '../reads/read-options.js'
 import { aclFilterHeaders } from '../reads/acl-filter-headers.js'
 import type { ApiRequest, Route } from '../route.js'
@@ -11,7 +11,7 @@ import type { ApiRequest, Route } from '../route.js'
 const bodyLimit = (): number => 16 * 1024
 
 /** `/v1/event/*`: user events, which are sent to many agents at once. */
-export const eventRoutes = (deps: Deps): readonly Route[] => [
+export const eventRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/event/fire/*',
     accepts: 'forwarded',
@@ -23,9 +23,9 @@ export const eventRoutes = (deps: Deps): readonly Route[] => [
         tag: 'Only agents whose service has a tag that matches this regular expression.',
       },
       body: 'The raw event payload.',
-      needs: { resource: 'event', access: 'write', name: ({ rest }) => rest },
-      shows: 'nothing secret',
-      answer: request => fire(deps, request),
+      requires: { resource: 'event', access: 'write', name: ({ rest }) => rest },
+      filtersBy: 'nothing secret',
+      handler: request => fire(deps, request),
     },
     bodyLimit,
   },
@@ -39,14 +39,14 @@ export const eventRoutes = (deps: Deps): readonly Route[] => [
         index: 'Block until there is an event after the one with this `X-Consul-Index`.',
         wait: 'Maximum time to block.',
       },
-      needs: 'nothing',
-      shows: ['event'],
-      answer: request => list(deps, request),
+      requires: 'nothing',
+      filtersBy: ['event'],
+      handler: request => list(deps, request),
     },
   },
 ]
 
-async function fire({ catalog }: Deps, { rest, query, body }: ApiRequest): Promise<ApiResponse> {
+async function fire({ catalog }: RouteDeps, { rest, query, body }: ApiRequest): Promise<ApiResponse> {
   const event = newEvent({
     name: rest,
     payload: body,
@@ -58,7 +58,7 @@ async function fire({ catalog }: Deps, { rest, query, body }: ApiRequest): Promi
   return json(eventJson(event, 0))
 }
 
-async function list({ events, settings, revocations }: Deps, request: ApiRequest): Promise<ApiResponse> {
+async function list({ events, settings, revocations }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { query } = request
   const name = query.first('name')
   const index = readExactIndex(query.first('index'))
@@ -67,16 +67,16 @@ async function list({ events, settings, revocations }: Deps, request: ApiRequest
     query.first('wait') === '' ? maxQueryTime : readWait(query.first('wait'), { defaultQueryTime, maxQueryTime })
   const found =
     index === 0n ? events.list(name) : await revocations.during(request, ended => events.wait(name, index, wait, ended))
-  const caller = index === 0n ? request.caller : await request.callerNow()
-  const aclFilter = ResultFilter.of(caller, request.shows)
-  const seen = aclFilter.of(found, event => aclFilter.sees('event', event.name))
+  const caller = index === 0n ? request.caller : await request.reauthorize()
+  const aclFilter = AclFilter.of(caller, request.filtersBy)
+  const visible = aclFilter.of(found, event => aclFilter.canRead('event', event.name))
   return json(
-    seen.map((event: UserEvent) => eventJson(event, event.created)),
+    visible.map((event: UserEvent) => eventJson(event, event.created)),
     200,
     [
       'X-Consul-Index',
       String(EventLog.index(found)),
-      ...aclFilterHeaders({ leftOut: aclFilter.leftOut, isEmpty: seen.length === 0 }, caller, request.shows),
+      ...aclFilterHeaders({ leftOut: aclFilter.hasFiltered, isEmpty: visible.length === 0 }, caller, request.filtersBy),
     ],
   )
 }

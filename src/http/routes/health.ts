@@ -3,7 +3,7 @@ import type { ApiResponse } from '../response/api-response.js'
 import type { ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
 import { itemFilter, buildFiltered } from '../reads/item-filter.js'
-import { type Read } from '../reads/reads.js'
+import { type ReadSpec } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '../reads/selection.js'
 import { checkJson, healthEntryJson } from '../serializers/catalog-json.js'
@@ -16,9 +16,9 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
     GET: {
       summary: 'List the checks of a node',
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => nodeChecks(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => nodeChecks(deps, request),
     },
   },
   {
@@ -27,9 +27,9 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
     GET: {
       summary: 'List the checks of a service',
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => serviceChecks(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => serviceChecks(deps, request),
     },
   },
   {
@@ -38,9 +38,9 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
     GET: {
       summary: 'List the checks in a state',
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => inState(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => inState(deps, request),
     },
   },
   {
@@ -57,9 +57,9 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
         ...cached,
         passing: 'Only instances with no warning or critical checks.',
       },
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => instances(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => instances(deps, request),
     },
   },
 ]
@@ -71,9 +71,9 @@ function instances(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
   const filter = itemFilter(request.query, 'healthEntry', filterWork)
   const passing = request.query.flag('passing', 'Invalid value for ?passing')
   const { datacenter, nodeName } = settings()
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.health.topics.instances(name),
-    shapedBy: ['filter', 'near', 'node-meta', 'passing', 'tag'],
+    varyBy: ['filter', 'near', 'node-meta', 'passing', 'tag'],
     ...orderOf(request.query, catalog),
     cacheable: true,
     build: (isClientWaiting, aclFilter) => {
@@ -132,15 +132,15 @@ function inState(deps: ReadDeps, request: ApiRequest): Promise<ApiResponse> {
 function checks(
   { catalog, reads, fragmentsFor, settings, filterWork }: ReadDeps,
   request: ApiRequest,
-  watched: Pick<Read, 'topic' | 'coarse'>,
+  watched: Pick<ReadSpec, 'topic' | 'coarse'>,
   find: () => readonly Check[],
 ): Promise<ApiResponse> {
   const filter = itemFilter(request.query, 'check', filterWork)
   const fragments = fragmentsFor(request)
   const onNode = nodeMetaPredicate(catalog, request)
-  return reads.answer(request, {
+  return reads.respond(request, {
     ...watched,
-    shapedBy: ['filter', 'near', 'node-meta'],
+    varyBy: ['filter', 'near', 'node-meta'],
     ...orderOf(request.query, catalog),
     build: (isClientWaiting, aclFilter) =>
       buildFiltered(

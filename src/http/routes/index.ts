@@ -1,4 +1,4 @@
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import type { Route } from '../route.js'
 import { aclRoutes } from './acl/index.js'
 import { agentCheckReportRoutes } from './agent/check-reports.js'
@@ -36,7 +36,7 @@ import { statusRoutes } from './status.js'
 import { txnRoutes } from './txn.js'
 
 /** All areas of the API. To add one, create a file in this directory and list it here. */
-const areas: readonly ((deps: Deps) => readonly Route[])[] = [
+const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   agentSelfRoutes,
   agentServicesRoutes,
   agentCheckReportRoutes,
@@ -73,4 +73,4 @@ const areas: readonly ((deps: Deps) => readonly Route[])[] = [
   rootRoutes,
 ]
 
-export const allRoutes = (deps: Deps): readonly Route[] => areas.flatMap(routesOf => routesOf(deps))
+export const allRoutes = (deps: RouteDeps): readonly Route[] => areas.flatMap(routesOf => routesOf(deps))

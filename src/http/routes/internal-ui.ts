@@ -1,10 +1,10 @@
-import type { ResultFilter } from '../../acl/policy/index.js'
+import type { AclFilter } from '../../acl/policy/index.js'
 import { addTo } from '../../lib/data/grouped.js'
 import type { Check, Instance, Node, Service } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { agentRead } from '../access/agent-requirements.js'
 import { json, type ApiResponse } from '../response/api-response.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { filter, waiting } from '../parameters.js'
 import { itemFilter, buildFiltered } from '../reads/item-filter.js'
 import { builtJson } from '../reads/reads.js'
@@ -17,16 +17,16 @@ import { localityJson } from '../../catalog/model/locality.js'
 import type { Fragments } from '../serializers/fragments.js'
 
 /** `/v1/internal/ui/*`: aggregated node, service and session data for the web UI. */
-export const internalUiRoutes = (deps: Deps): readonly Route[] => [
+export const internalUiRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/internal/ui/nodes',
     accepts: 'forwarded',
     GET: {
       summary: 'List the nodes with services and checks',
       parameters: { ...filter, ...waiting },
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => nodes(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => nodes(deps, request),
     },
   },
   {
@@ -35,9 +35,9 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'Show a node with services and checks',
       parameters: waiting,
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => node(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => node(deps, request),
     },
   },
   {
@@ -46,9 +46,9 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'List service summaries',
       parameters: { ...filter, ...waiting },
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => services(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => services(deps, request),
     },
   },
   countsRoute(deps),
@@ -58,9 +58,9 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'List sessions with the keys that they hold',
       parameters: waiting,
-      needs: 'nothing',
-      shows: ['session', 'key'],
-      answer: request => sessions(deps, request),
+      requires: 'nothing',
+      filtersBy: ['session', 'key'],
+      handler: request => sessions(deps, request),
     },
   },
   {
@@ -71,34 +71,34 @@ export const internalUiRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Run a DNS lookup',
       details: 'Returns the current answer of this agent for a name in its own domain.',
       parameters: { name: 'The name to look up. Required.', type: '`A` (default), `AAAA`, `SRV`, `TXT` or `ANY`.' },
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: request => lookUp(deps, request),
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: request => dnsLookup(deps, request),
     },
   },
 ]
 
-const countsRoute = (deps: Deps): Route => ({
+const countsRoute = (deps: RouteDeps): Route => ({
   path: '/v1/internal/ui/counts',
   accepts: 'forwarded',
   GET: {
     summary: 'Count nodes and checks',
     parameters: waiting,
-    needs: 'nothing',
-    shows: ['node', 'service'],
-    answer: request => counts(deps, request),
+    requires: 'nothing',
+    filtersBy: ['node', 'service'],
+    handler: request => counts(deps, request),
   },
 })
 
-function counts({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
-  return reads.answer(request, {
+function counts({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  return reads.respond(request, {
     topic: catalog.topics.all(),
     coarse: true,
-    shapedBy: [],
+    varyBy: [],
     build: (_isClientWaiting, aclFilter) =>
       builtJson(
         JSON.stringify({
-          Nodes: aclFilter.of(catalog.nodes.all(), ({ node }) => aclFilter.sees('node', node)).length,
+          Nodes: aclFilter.of(catalog.nodes.all(), ({ node }) => aclFilter.canRead('node', node)).length,
           Checks: aclFilter.of(catalog.checks.all(), check => aclFilter.canReadCheck(check)).length,
         }),
       ),
@@ -106,19 +106,19 @@ function counts({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespo
 }
 
 /** Lists the sessions, each with the keys that it holds. */
-function sessions({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
-  return reads.answer(request, {
+function sessions({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  return reads.respond(request, {
     topic: catalog.topics.all(),
     coarse: true,
-    shapedBy: [],
+    varyBy: [],
     build: (_isClientWaiting, aclFilter) =>
       builtJson(
         JSON.stringify(
           aclFilter
-            .of(catalog.sessions.all(), ({ node }) => aclFilter.sees('session', node))
+            .of(catalog.sessions.all(), ({ node }) => aclFilter.canRead('session', node))
             .map(session => ({
               ...sessionJson(session),
-              Keys: aclFilter.of(catalog.kv.heldBy(session.id), key => aclFilter.sees('key', key)),
+              Keys: aclFilter.of(catalog.kv.heldBy(session.id), key => aclFilter.canRead('key', key)),
             })),
         ),
       ),
@@ -128,36 +128,36 @@ function sessions({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRes
 /** Record types that service and node names can have. */
 const recordTypes = ['A', 'AAAA', 'SRV', 'TXT', 'ANY']
 
-async function lookUp({ lookUp: ask, settings }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
+async function dnsLookup({ lookupDns, settings }: RouteDeps, { query }: ApiRequest): Promise<ApiResponse> {
   const name = required(query.first('name'), 'Missing name').toLowerCase().replace(/\.$/, '')
   const type = (query.first('type') || 'A').toUpperCase()
   const { domain, altDomain } = settings()
-  const refuse = (message: string, hint: string): MusterError =>
+  const badRequest = (message: string, hint: string): MusterError =>
     new MusterError('HTTP_PARAMETER', message, { status: 400, hint })
   if (!recordTypes.includes(type))
-    throw refuse(`record type "${type}" is not supported`, `supported types are ${recordTypes.join(', ')}`)
+    throw badRequest(`record type "${type}" is not supported`, `supported types are ${recordTypes.join(', ')}`)
   if (![domain, altDomain].some(zone => zone !== '' && name.endsWith(`.${zone}`)))
-    throw refuse(`"${name}" is not in the DNS domain of this agent`, `the name must end in .${domain}`)
-  if (ask === undefined) throw new MusterError('HTTP_DNS_OFF', 'DNS is disabled on this agent', { status: 404 })
-  const { code, records } = await ask(name, type)
+    throw badRequest(`"${name}" is not in the DNS domain of this agent`, `the name must end in .${domain}`)
+  if (lookupDns === undefined) throw new MusterError('HTTP_DNS_OFF', 'DNS is disabled on this agent', { status: 404 })
+  const { code, records } = await lookupDns(name, type)
   return json({
     Code: code,
     Records: records.map(record => ({ Name: record.name, Type: record.type, TTL: record.ttl, Data: record.data })),
   })
 }
 
-function nodes(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
+function nodes(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, filterWork } = deps
   const filter = itemFilter(request.query, 'nodeInfo', filterWork)
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.topics.all(),
     coarse: true,
-    shapedBy: ['filter'],
+    varyBy: ['filter'],
     build: (isClientWaiting, aclFilter) =>
       buildFiltered(
         filter,
         aclFilter
-          .of([...catalog.nodes.all()], one => aclFilter.sees('node', one.node))
+          .of([...catalog.nodes.all()], one => aclFilter.canRead('node', one.node))
           .map(one => nodeDetails(deps, one, aclFilter)),
         nodeInfoJson,
         isClientWaiting,
@@ -166,35 +166,35 @@ function nodes(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   })
 }
 
-function node(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
+function node(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads } = deps
   const name = required(request.rest, 'Missing node name')
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.nodes.topics.one(name),
-    shapedBy: [],
+    varyBy: [],
     build: (_isClientWaiting, aclFilter) => {
       const found = catalog.nodes.find(name)
-      return found === undefined || !aclFilter.sees('node', found.node)
+      return found === undefined || !aclFilter.canRead('node', found.node)
         ? { status: 404, type: '', bytes: Buffer.alloc(0) }
         : builtJson(nodeInfo(deps.fragmentsFor(request), nodeDetails(deps, found, aclFilter)))
     },
   })
 }
 
-function services(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
+function services(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, settings, filterWork } = deps
   const filter = itemFilter(request.query, 'healthEntry', filterWork)
   const { datacenter } = settings()
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.topics.all(),
     coarse: true,
-    shapedBy: ['filter'],
+    varyBy: ['filter'],
     build: (isClientWaiting, aclFilter) => {
       const all = aclFilter
-        .of([...catalog.services.names()], ({ name }) => aclFilter.sees('service', name))
+        .of([...catalog.services.names()], ({ name }) => aclFilter.canRead('service', name))
         .flatMap(({ name }) =>
           aclFilter
-            .of(catalog.health.instances(name), one => aclFilter.sees('node', one.node.node))
+            .of(catalog.health.instances(name), one => aclFilter.canRead('node', one.node.node))
             .map(instance => ({ name, instance })),
         )
       return buildFiltered(
@@ -243,31 +243,31 @@ function summary(name: string, instances: readonly Instance[], datacenter: strin
   }
 }
 
-interface NodeDetails {
+interface NodeWithEntries {
   readonly node: Node
   readonly services: readonly Service[]
   readonly checks: readonly Check[]
 }
 
-const nodeDetails = ({ catalog }: Deps, node: Node, aclFilter: ResultFilter): NodeDetails => ({
+const nodeDetails = ({ catalog }: RouteDeps, node: Node, aclFilter: AclFilter): NodeWithEntries => ({
   node,
-  services: aclFilter.of(catalog.services.ofNode(node.node), one => aclFilter.sees('service', one.name)),
+  services: aclFilter.of(catalog.services.ofNode(node.node), one => aclFilter.canRead('service', one.name)),
   checks: aclFilter.of(catalog.checks.ofNode(node.node), check => aclFilter.canReadCheck(check)),
 })
 
-const nodeInfoJson = ({ node, services, checks }: NodeDetails) => ({
+const nodeInfoJson = ({ node, services, checks }: NodeWithEntries) => ({
   ...nodeHead(node),
   Services: services.map(nodeServiceJson),
   Checks: checks.map(checkJson),
 })
 
 /** Serializes {@link nodeInfoJson} from cached fragments. */
-function nodeInfo(fragments: Fragments, { node, services, checks }: NodeDetails): string {
-  const [shownServices, shownChecks] = [
+function nodeInfo(fragments: Fragments, { node, services, checks }: NodeWithEntries): string {
+  const [servicesJson, checksJson] = [
     services.map(one => fragments.service(one)),
     checks.map(one => fragments.check(one)),
   ]
-  return `${JSON.stringify(nodeHead(node)).slice(0, -1)},"Services":[${shownServices.join(',')}],"Checks":[${shownChecks.join(',')}]}`
+  return `${JSON.stringify(nodeHead(node)).slice(0, -1)},"Services":[${servicesJson.join(',')}],"Checks":[${checksJson.join(',')}]}`
 }
 
 const nodeHead = (one: Node) => ({

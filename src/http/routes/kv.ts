@@ -7,17 +7,17 @@ import {
   kvDeleteTree,
   kvPut,
   kvRelease,
-  type Command,
+  type CatalogCommand,
   type KvData,
 } from '../../catalog/index.js'
 import { maxUint64 } from '../../lib/data/big-numbers.js'
 import { MusterError } from '../../lib/errors.js'
 import { json, type ApiResponse } from '../response/api-response.js'
 import { lockErrorText } from '../response/rejections.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { waiting } from '../parameters.js'
-import type { Query } from '../request/query.js'
-import { absent, builtJson } from '../reads/reads.js'
+import type { RequestQuery } from '../request/query.js'
+import { notFoundBody, builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { foldKeys, kvJson } from '../serializers/kv-json.js'
@@ -25,7 +25,7 @@ import type { Caller } from '../../acl/model/access.js'
 import { jsonList, mappedJsonList } from '../response/body-serializer.js'
 
 /** `/v1/kv/*`. The rest of the path is the key, or a prefix with `recurse` and `keys`. */
-export const kvRoutes = (deps: Deps): readonly Route[] => [
+export const kvRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/kv/*',
     accepts: 'forwarded',
@@ -38,9 +38,9 @@ export const kvRoutes = (deps: Deps): readonly Route[] => [
         keys: 'Return only the names of the keys with this prefix.',
         separator: 'With `keys`: truncate each name after the first separator that follows the prefix.',
       },
-      needs: { decidedInside: '`key:read` on one key, and `key:list` on lists with `acl.enable_key_list_policy`' },
-      shows: ['key'],
-      answer: request => read(deps, request),
+      requires: { decidedInside: '`key:read` on one key, and `key:list` on lists with `acl.enable_key_list_policy`' },
+      filtersBy: ['key'],
+      handler: request => read(deps, request),
     },
     PUT: {
       summary: 'Write a key',
@@ -51,16 +51,16 @@ export const kvRoutes = (deps: Deps): readonly Route[] => [
         release: 'Release the lock held by this session.',
       },
       body: 'The raw value.',
-      needs: { resource: 'key', access: 'write', name: ({ rest }) => rest },
-      shows: 'nothing secret',
-      answer: request => put(deps, request),
+      requires: { resource: 'key', access: 'write', name: ({ rest }) => rest },
+      filtersBy: 'nothing secret',
+      handler: request => put(deps, request),
     },
     DELETE: {
       summary: 'Delete a key or all below a prefix',
       parameters: { recurse: 'Delete all keys with this prefix.', cas: 'Delete only if the `ModifyIndex` matches.' },
-      needs: { decidedInside: '`key:write` on the key, or with `recurse` on all keys with the prefix' },
-      shows: 'nothing secret',
-      answer: request => remove(deps, request),
+      requires: { decidedInside: '`key:write` on the key, or with `recurse` on all keys with the prefix' },
+      filtersBy: 'nothing secret',
+      handler: request => remove(deps, request),
     },
     bodyLimit: settings => settings.limits.kvMaxValueSize,
   },
@@ -71,7 +71,7 @@ const noKey = 'Missing key name'
 // A value may be any document, so browsers must not render it as a page from this origin.
 const rawHeaders = ['X-Content-Type-Options', 'nosniff', 'Content-Security-Policy', 'sandbox']
 
-function read(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
+function read(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { caller, query, rest } = request
   const below = query.has('keys') ? keys : query.has('recurse') ? list : undefined
   if (below === undefined) {
@@ -83,17 +83,17 @@ function read(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   })
 }
 
-function get({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+function get({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const key = required(request.rest, noKey)
   const raw = request.query.has('raw')
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.kv.topics.one(key),
-    shapedBy: ['raw'],
+    varyBy: ['raw'],
     build: (_isClientWaiting, aclFilter) => {
       const entry = catalog.kv.get(key)
       // A blocking caller may have lost its permission while waiting.
-      if (!aclFilter.sees('key', key)) throw denied(request.caller, 'key', 'read', key)
-      if (entry === undefined) return absent
+      if (!aclFilter.canRead('key', key)) throw denied(request.caller, 'key', 'read', key)
+      if (entry === undefined) return notFoundBody
       return raw
         ? { status: 200, type: 'text/plain', bytes: entry.value, headers: rawHeaders }
         : builtJson(`[${kvJson(entry)}]`)
@@ -102,45 +102,47 @@ function get({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse
 }
 
 function list(
-  { catalog, reads }: Deps,
+  { catalog, reads }: RouteDeps,
   request: ApiRequest,
   authorize: (caller: Caller) => void,
 ): Promise<ApiResponse> {
   const prefix = request.rest
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.kv.topics.below(prefix),
-    shapedBy: ['recurse'],
+    varyBy: ['recurse'],
     authorize,
     build: (_isClientWaiting, aclFilter) => {
-      const entries = aclFilter.of([...catalog.kv.below(prefix)], ({ key }) => aclFilter.sees('key', key))
-      return entries.length === 0 ? absent : jsonList(entries, entry => kvJson(entry))
+      const entries = aclFilter.of([...catalog.kv.below(prefix)], ({ key }) => aclFilter.canRead('key', key))
+      return entries.length === 0 ? notFoundBody : jsonList(entries, entry => kvJson(entry))
     },
   })
 }
 
 function keys(
-  { catalog, reads }: Deps,
+  { catalog, reads }: RouteDeps,
   request: ApiRequest,
   authorize: (caller: Caller) => void,
 ): Promise<ApiResponse> {
   const { rest: prefix, query } = request
   // Old clients use this misspelled name.
   const separator = query.first(query.has('separator') ? 'separator' : 'seperator')
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.kv.topics.below(prefix),
-    shapedBy: ['keys', 'separator', 'seperator'],
+    varyBy: ['keys', 'separator', 'seperator'],
     authorize,
     build: (_isClientWaiting, aclFilter) => {
       const all = catalog.kv.keysBelow(prefix)
-      const seen = aclFilter.isWhole ? all : [...all].filter(key => aclFilter.sees('key', key))
-      const found = foldKeys(seen, prefix, separator)
+      const visible = aclFilter.isDisabled ? all : [...all].filter(key => aclFilter.canRead('key', key))
+      const found = foldKeys(visible, prefix, separator)
       // If keys were hidden by ACLs, respond with an empty list instead of 404.
-      return found.length === 0 && prefix !== '' && !aclFilter.leftOut ? absent : mappedJsonList(found, key => key)
+      return found.length === 0 && prefix !== '' && !aclFilter.hasFiltered
+        ? notFoundBody
+        : mappedJsonList(found, key => key)
     },
   })
 }
 
-function put({ catalog }: Deps, { rest, query, body, consul }: ApiRequest): Promise<ApiResponse> {
+function put({ catalog }: RouteDeps, { rest, query, body, consul }: ApiRequest): Promise<ApiResponse> {
   const key = required(rest, noKey)
   rejectConflictingFlags(query, ['cas', 'acquire', 'release'])
   const data: KvData = { key, value: body, flags: query.has('flags') ? parseUint(query.first('flags')) : 0n }
@@ -152,13 +154,13 @@ function put({ catalog }: Deps, { rest, query, body, consul }: ApiRequest): Prom
 
 const toResponse = ({ result }: { readonly result: boolean }): ApiResponse => json(result)
 
-function putCommand(data: KvData, query: Query): Command<boolean> {
+function putCommand(data: KvData, query: RequestQuery): CatalogCommand<boolean> {
   if (query.has('cas')) return kvCas(data, Number(parseUint(query.first('cas'))))
   if (query.has('acquire')) return kvAcquire(data, query.first('acquire'))
   return query.has('release') ? kvRelease(data, query.first('release')) : kvPut(data)
 }
 
-async function remove({ catalog }: Deps, { rest, query, caller }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: RouteDeps, { rest, query, caller }: ApiRequest): Promise<ApiResponse> {
   rejectConflictingFlags(query, ['recurse', 'cas'])
   if (query.has('recurse')) {
     checkWritesTree(caller, rest)
@@ -168,17 +170,17 @@ async function remove({ catalog }: Deps, { rest, query, caller }: ApiRequest): P
   }
   const key = required(rest, noKey)
   checkPermission(caller, 'key', 'write', key)
-  const command: Command<boolean> = query.has('cas')
+  const command: CatalogCommand<boolean> = query.has('cas')
     ? kvDeleteCas(key, Number(parseUint(query.first('cas'))))
     : kvDelete(key)
   return json((await catalog.execute(command)).result)
 }
 
-function rejectConflictingFlags(query: Query, flags: readonly string[]): void {
+function rejectConflictingFlags(query: RequestQuery, flags: readonly string[]): void {
   if (flags.filter(flag => query.has(flag)).length < 2) return
   // Omit the token, since the message may be logged.
-  const given = [...query.entries()].filter(([name]) => name !== 'token')
-  const sorted = new URLSearchParams(given.map(([name, value]): [string, string] => [name, value]))
+  const params = [...query.entries()].filter(([name]) => name !== 'token')
+  const sorted = new URLSearchParams(params.map(([name, value]): [string, string] => [name, value]))
   sorted.sort()
   throw new MusterError('HTTP_PARAMETER', `Conflicting flags: ${sorted.toString()}`, { status: 400 })
 }
@@ -187,12 +189,12 @@ function rejectConflictingFlags(query: Query, flags: readonly string[]): void {
  * Parses an unsigned 64-bit integer, with the error messages of Go's strconv and Consul's status.
  * @throws MusterError 500
  */
-function parseUint(written: string): bigint {
+function parseUint(text: string): bigint {
   const rejection = (reason: string): MusterError =>
-    new MusterError('HTTP_PARAMETER', `strconv.ParseUint: parsing ${JSON.stringify(written.slice(0, 64))}: ${reason}`)
-  if (!/^\d+$/.test(written)) throw rejection('invalid syntax')
+    new MusterError('HTTP_PARAMETER', `strconv.ParseUint: parsing ${JSON.stringify(text.slice(0, 64))}: ${reason}`)
+  if (!/^\d+$/.test(text)) throw rejection('invalid syntax')
   // More than 20 digits always exceed the maximum, so longer strings need no parsing.
-  const value = /^0*\d{1,20}$/.test(written) ? BigInt(written.replace(/^0+(?=\d)/, '')) : maxUint64 + 1n
+  const value = /^0*\d{1,20}$/.test(text) ? BigInt(text.replace(/^0+(?=\d)/, '')) : maxUint64 + 1n
   if (value > maxUint64) throw rejection('value out of range')
   return value
 }

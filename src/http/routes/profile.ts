@@ -1,8 +1,8 @@
 import { MusterError } from '../../lib/errors.js'
 import { empty, type ApiResponse } from '../response/api-response.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { activeResources, takeProfile, type ProfileKind } from '../../lib/telemetry/index.js'
-import type { Parameters } from '../parameters.js'
+import type { ParameterDocs } from '../parameters.js'
 import type { ApiRequest, Operation, Route } from '../route.js'
 import { pause } from '../../lib/async/pause.js'
 
@@ -13,7 +13,7 @@ import { pause } from '../../lib/async/pause.js'
 const defaultSeconds = { cpu: 30, heap: 1, trace: 1 } as const
 const maxSeconds = 300
 
-const durationParameters = (kind: keyof typeof defaultSeconds): Parameters => ({
+const durationParameters = (kind: keyof typeof defaultSeconds): ParameterDocs => ({
   seconds: `Duration in seconds, from 1 to ${maxSeconds}; ${defaultSeconds[kind]} by default.`,
 })
 
@@ -21,29 +21,33 @@ const durationParameters = (kind: keyof typeof defaultSeconds): Parameters => ({
  * `/debug/pprof/*`: profiles of this process, if `enable_debug` is set. They are in V8's format, not Go's; `consul
  * debug` bundles them unchanged.
  */
-export const profileRoutes = (deps: Deps): readonly Route[] => [
+export const profileRoutes = (deps: RouteDeps): readonly Route[] => [
   route(deps, 'profile', {
     summary: 'Capture a CPU profile',
     parameters: durationParameters('cpu'),
-    answer: request => profile(deps, request, 'cpu'),
+    handler: request => profile(deps, request, 'cpu'),
   }),
   route(deps, 'heap', {
     summary: 'Capture a heap profile',
     parameters: durationParameters('heap'),
-    answer: request => profile(deps, request, 'heap'),
+    handler: request => profile(deps, request, 'heap'),
   }),
   route(deps, 'trace', {
     summary: 'Capture a trace',
     parameters: durationParameters('trace'),
-    answer: request => profile(deps, request, 'trace'),
+    handler: request => profile(deps, request, 'trace'),
   }),
-  route(deps, 'goroutine', { summary: 'List the active resources of the process', answer: () => resources(deps) }),
+  route(deps, 'goroutine', { summary: 'List the active resources of the process', handler: () => resources(deps) }),
 ]
 
 /** HEAD reports whether profiling is enabled without capturing a profile. */
-function route(deps: Deps, name: string, parts: Pick<Operation, 'summary' | 'parameters' | 'answer'>): Route {
-  const operation: Operation = { needs: { resource: 'operator', access: 'read' }, shows: 'nothing secret', ...parts }
-  const answer = (): ApiResponse => {
+function route(deps: RouteDeps, name: string, fields: Pick<Operation, 'summary' | 'parameters' | 'handler'>): Route {
+  const operation: Operation = {
+    requires: { resource: 'operator', access: 'read' },
+    filtersBy: 'nothing secret',
+    ...fields,
+  }
+  const handler = (): ApiResponse => {
     requireDebug(deps)
     return empty(200)
   }
@@ -52,11 +56,11 @@ function route(deps: Deps, name: string, parts: Pick<Operation, 'summary' | 'par
     accepts: 'local',
     whileNotReady: true,
     GET: operation,
-    HEAD: { ...operation, answer },
+    HEAD: { ...operation, handler },
   }
 }
 
-function requireDebug({ settings }: Deps): void {
+function requireDebug({ settings }: RouteDeps): void {
   if (settings().enableDebug) return
   throw new MusterError('HTTP_NO_PROFILES', 'profiling is disabled on this agent', {
     status: 404,
@@ -65,7 +69,7 @@ function requireDebug({ settings }: Deps): void {
 }
 
 /** Node.js has no goroutines; the closest equivalent is the list of active resources. */
-function resources(deps: Deps): Promise<ApiResponse> {
+function resources(deps: RouteDeps): Promise<ApiResponse> {
   requireDebug(deps)
   return Promise.resolve({
     kind: 'bytes',
@@ -76,14 +80,14 @@ function resources(deps: Deps): Promise<ApiResponse> {
   })
 }
 
-async function profile(deps: Deps, request: ApiRequest, kind: ProfileKind): Promise<ApiResponse> {
+async function profile(deps: RouteDeps, request: ApiRequest, kind: ProfileKind): Promise<ApiResponse> {
   requireDebug(deps)
   const { clock, revocations } = deps
   const seconds = readSeconds(request.query.first('seconds'), defaultSeconds[kind])
   const found = await revocations.during(request, ended => takeProfile(kind, () => pause(clock, seconds * 1000, ended)))
-  if (request.gone().aborted) return empty(503)
+  if (request.abortSignal().aborted) return empty(503)
   await deps.callers.refresh(request.caller)
-  await request.callerNow()
+  await request.reauthorize()
   return {
     kind: 'bytes',
     bytes: Buffer.from(JSON.stringify(found)),
@@ -96,8 +100,8 @@ async function profile(deps: Deps, request: ApiRequest, kind: ProfileKind): Prom
   }
 }
 
-function readSeconds(text: string, otherwise: number): number {
-  if (text === '') return otherwise
+function readSeconds(text: string, fallback: number): number {
+  if (text === '') return fallback
   const seconds = Number(text)
   if (/^\d+$/.test(text) && seconds >= 1 && seconds <= maxSeconds) return seconds
   throw new MusterError('HTTP_PARAMETER', `Invalid seconds: "${text}" is not a whole number from 1 to ${maxSeconds}`, {

@@ -1,4 +1,4 @@
-import { checkPermission, denied, ResultFilter } from '../../acl/policy/index.js'
+import { checkPermission, denied, AclFilter } from '../../acl/policy/index.js'
 import type { Caller } from '../../acl/model/access.js'
 import { randomUUID } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -7,7 +7,7 @@ import {
   createQuery,
   deleteQuery,
   isTemplate,
-  lookUp,
+  resolveQuery,
   runQuery,
   updateQuery,
   type Instance,
@@ -18,7 +18,7 @@ import {
 import { MusterError } from '../../lib/errors.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
 import { empty, json, type ApiResponse } from '../response/api-response.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { cached, freshness, waiting } from '../parameters.js'
 import { freshRead } from '../reads/fresh-read.js'
 import { aclFilterHeaders } from '../reads/acl-filter-headers.js'
@@ -33,23 +33,23 @@ import { jsonList, mappedJsonList } from '../response/body-serializer.js'
 const bodyLimit = (): number => 64 * 1024
 
 /** `/v1/query`: prepared queries by ID, with `/execute` and `/explain` by ID or name. */
-export const queryRoutes = (deps: Deps): readonly Route[] => [
+export const queryRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/query',
     accepts: 'forwarded',
     GET: {
       summary: 'List prepared queries',
       parameters: waiting,
-      needs: 'nothing',
-      shows: ['query', 'secrets'],
-      answer: request => list(deps, request),
+      requires: 'nothing',
+      filtersBy: ['query', 'secrets'],
+      handler: request => list(deps, request),
     },
     POST: {
       summary: 'Create a prepared query',
       body: 'The query: `Name`, `Service`, `DNS`, `Template` and so on.',
-      needs: { decidedInside: '`query:write` on the name in the body, if it has one' },
-      shows: 'nothing secret',
-      answer: request => create(deps, request),
+      requires: { decidedInside: '`query:write` on the name in the body, if it has one' },
+      filtersBy: 'nothing secret',
+      handler: request => create(deps, request),
     },
     bodyLimit,
   },
@@ -60,29 +60,29 @@ export const queryRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'Show a prepared query',
       parameters: waiting,
-      needs: { decidedInside: '`query:read` on its name, or `acl:write`; none if it has no name' },
-      shows: ['query', 'secrets'],
-      answer: request => show(deps, request),
+      requires: { decidedInside: '`query:read` on its name, or `acl:write`; none if it has no name' },
+      filtersBy: ['query', 'secrets'],
+      handler: request => show(deps, request),
     },
     PUT: {
       summary: 'Update a prepared query',
       body: 'The complete query, as for creation.',
-      needs: { decidedInside: '`query:write` on both the old and the new name' },
-      shows: 'nothing secret',
-      answer: request => update(deps, request),
+      requires: { decidedInside: '`query:write` on both the old and the new name' },
+      filtersBy: 'nothing secret',
+      handler: request => update(deps, request),
     },
     DELETE: {
       summary: 'Delete a prepared query',
-      needs: { decidedInside: '`query:write` on its name, if it has one' },
-      shows: 'nothing secret',
-      answer: request => remove(deps, request),
+      requires: { decidedInside: '`query:write` on its name, if it has one' },
+      filtersBy: 'nothing secret',
+      handler: request => remove(deps, request),
     },
-    endings: endingsOf(deps),
+    suffixes: suffixesOf(deps),
   },
 ]
 
 /** The endpoints that follow a query's name or ID. */
-function endingsOf(deps: Deps): NonNullable<Route['endings']> {
+function suffixesOf(deps: RouteDeps): NonNullable<Route['suffixes']> {
   const nodes = new QueryNodes()
   return {
     '/execute': {
@@ -96,9 +96,9 @@ function endingsOf(deps: Deps): NonNullable<Route['endings']> {
           limit: 'Maximum number of instances. Those with the best priority come first.',
           connect: 'Has no effect, since muster has no service mesh.',
         },
-        needs: 'nothing',
-        shows: ['node', 'service'],
-        answer: request => execute(deps, nodes, request),
+        requires: 'nothing',
+        filtersBy: ['node', 'service'],
+        handler: request => execute(deps, nodes, request),
       },
     },
     '/explain': {
@@ -106,47 +106,47 @@ function endingsOf(deps: Deps): NonNullable<Route['endings']> {
       GET: {
         summary: 'Explain a prepared query',
         parameters: freshness,
-        needs: { decidedInside: '`query:read` on the name of the matching query, or `acl:write`' },
-        shows: ['query', 'secrets'],
-        answer: request => explain(deps, request),
+        requires: { decidedInside: '`query:read` on the name of the matching query, or `acl:write`' },
+        filtersBy: ['query', 'secrets'],
+        handler: request => explain(deps, request),
       },
     },
   }
 }
 
-function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
-  return reads.answer(request, {
+function list({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  return reads.respond(request, {
     topic: catalog.queries.topics.all(),
-    shapedBy: [],
+    varyBy: [],
     build: (_isClientWaiting, aclFilter) =>
       mappedJsonList(
         aclFilter.of(
           catalog.queries.all(),
-          one => aclFilter.seesSecrets || (hasName(one) && aclFilter.sees('query', one.name)),
+          one => aclFilter.canReadSecrets || (hasName(one) && aclFilter.canRead('query', one.name)),
         ),
-        one => preparedQueryJson(one, aclFilter.seesSecrets),
+        one => preparedQueryJson(one, aclFilter.canReadSecrets),
       ),
   })
 }
 
-function show({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+function show({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const id = request.rest
   assertQueryId(id)
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.queries.topics.one(id),
-    shapedBy: [],
+    varyBy: [],
     build: (_isClientWaiting, aclFilter) => {
       const found = catalog.queries.get(id)
       if (found === undefined) throw notFound()
       // Anyone who knows the ID of an unnamed query may read it.
-      if (hasName(found) && !aclFilter.seesSecrets && !aclFilter.sees('query', found.name))
+      if (hasName(found) && !aclFilter.canReadSecrets && !aclFilter.canRead('query', found.name))
         throw deniedQuery(request, found)
-      return builtJson(JSON.stringify([preparedQueryJson(found, aclFilter.seesSecrets)]))
+      return builtJson(JSON.stringify([preparedQueryJson(found, aclFilter.canReadSecrets)]))
     },
   })
 }
 
-async function create({ catalog }: Deps, { body, caller }: ApiRequest): Promise<ApiResponse> {
+async function create({ catalog }: RouteDeps, { body, caller }: ApiRequest): Promise<ApiResponse> {
   const query = readQuery(body)
   requireQueryWrite(caller, query)
   checkToken(query)
@@ -155,7 +155,7 @@ async function create({ catalog }: Deps, { body, caller }: ApiRequest): Promise<
   return json({ ID: result })
 }
 
-async function update({ catalog }: Deps, { body, rest, caller }: ApiRequest): Promise<ApiResponse> {
+async function update({ catalog }: RouteDeps, { body, rest, caller }: ApiRequest): Promise<ApiResponse> {
   const query = { ...readQuery(body), id: rest }
   requireQueryWrite(caller, query)
   checkToken(query)
@@ -167,7 +167,7 @@ async function update({ catalog }: Deps, { body, rest, caller }: ApiRequest): Pr
   return empty()
 }
 
-async function remove({ catalog }: Deps, { rest, caller }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: RouteDeps, { rest, caller }: ApiRequest): Promise<ApiResponse> {
   await catalog.execute(
     guarded(caller, deleteQuery(rest), state => {
       requireQueryWrite(caller, state.queries.get(rest), rest)
@@ -176,8 +176,8 @@ async function remove({ catalog }: Deps, { rest, caller }: ApiRequest): Promise<
   return empty()
 }
 
-function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<ApiResponse> {
-  const { catalog, random, others } = deps
+function execute(deps: RouteDeps, nodes: QueryNodes, request: ApiRequest): Promise<ApiResponse> {
+  const { catalog, random, datacenters } = deps
   const settings = deps.settings()
   const { nodeName, datacenter } = settings
   const run: QueryRun = {
@@ -188,16 +188,17 @@ function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<Ap
     address: clientAddress(request),
   }
   return freshRead(deps, request, async () => {
-    const token = lookUp(catalog, request.rest)?.token ?? ''
-    const caller = token === '' || request.caller.unrestricted ? request.caller : await deps.callers.holderOf(token)
-    const aclFilter = ResultFilter.of(caller, request.shows)
+    const token = resolveQuery(catalog, request.rest)?.token ?? ''
+    const caller =
+      token === '' || request.caller.unrestricted ? request.caller : await deps.callers.ofStoredToken(token)
+    const aclFilter = AclFilter.of(caller, request.filtersBy)
     const outcome = await runQuery(
       {
         catalog,
         datacenter,
         random,
-        ...(others !== undefined && { others, token: () => caller.secret }),
-        ...(!aclFilter.isWhole && {
+        ...(datacenters !== undefined && { others: datacenters, token: () => caller.secret }),
+        ...(!aclFilter.isDisabled && {
           sees: (_query: QueryData, { node, service }: Instance) => aclFilter.canReadInstance(node.node, service.name),
         }),
       },
@@ -206,31 +207,35 @@ function execute(deps: Deps, nodes: QueryNodes, request: ApiRequest): Promise<Ap
     )
     if (outcome === undefined) throw notFound()
     const { query, instances, failovers } = outcome
-    const seen = addressTranslationFor(request, outcome.datacenter, settings)
+    const translation = addressTranslationFor(request, outcome.datacenter, settings)
     // Anyone may execute any query, but a caller that cannot read its service must not even learn the name.
-    const service = aclFilter.sees('service', query.service.service) ? query.service.service : ''
+    const service = aclFilter.canRead('service', query.service.service) ? query.service.service : ''
     const members = {
       before: `"Service":${JSON.stringify(service)},"Nodes":`,
-      items: jsonList(instances, one => nodes.json(one, outcome.datacenter, seen)).items,
+      items: jsonList(instances, one => nodes.json(one, outcome.datacenter, translation)).items,
       after: `,"DNS":{"TTL":${JSON.stringify(query.ttl)}},"Datacenter":${JSON.stringify(outcome.datacenter)},"Failovers":${failovers}`,
     }
     // Reveal nothing about the query's own token to the caller.
-    const shows = token === '' ? request.shows : 'nothing secret'
+    const filtersBy = token === '' ? request.filtersBy : 'nothing secret'
     return {
       members,
-      headers: aclFilterHeaders({ leftOut: aclFilter.leftOut, isEmpty: instances.length === 0 }, request.caller, shows),
+      headers: aclFilterHeaders(
+        { leftOut: aclFilter.hasFiltered, isEmpty: instances.length === 0 },
+        request.caller,
+        filtersBy,
+      ),
     }
   })
 }
 
-function explain(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
+function explain(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   return freshRead(deps, request, () => {
-    const found = lookUp(deps.catalog, request.rest)
+    const found = resolveQuery(deps.catalog, request.rest)
     if (found === undefined) throw notFound()
-    const aclFilter = ResultFilter.of(request.caller, request.shows)
-    if (!aclFilter.seesSecrets && !(hasName(found) && aclFilter.sees('query', found.name)))
+    const aclFilter = AclFilter.of(request.caller, request.filtersBy)
+    if (!aclFilter.canReadSecrets && !(hasName(found) && aclFilter.canRead('query', found.name)))
       throw deniedQuery(request, found)
-    return { members: `"Query":${JSON.stringify(preparedQueryJson(found, aclFilter.seesSecrets))}` }
+    return { members: `"Query":${JSON.stringify(preparedQueryJson(found, aclFilter.canReadSecrets))}` }
   })
 }
 

@@ -1,4 +1,4 @@
-import { checkPermission, type ResultFilter } from '../../acl/policy/index.js'
+import { checkPermission, type AclFilter } from '../../acl/policy/index.js'
 import { randomUUID } from 'node:crypto'
 import {
   assertSessionId,
@@ -10,30 +10,30 @@ import {
   guarded,
 } from '../../catalog/index.js'
 import { json, text, type ApiResponse } from '../response/api-response.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { waiting } from '../parameters.js'
 import { agentHeader } from '../middleware/forwarding.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { readSessionCreation } from '../request/session-body.js'
 import { sessionJson } from '../serializers/session-json.js'
-import { mappedJsonList, type Content } from '../response/body-serializer.js'
+import { mappedJsonList, type ResponseContent } from '../response/body-serializer.js'
 
 /** Far more than any session's names, checks and few numbers need. */
 const creationLimit = 64 * 1024
 
-export const sessionRoutes = (deps: Deps): readonly Route[] => [...writeRoutes(deps), ...readRoutes(deps)]
+export const sessionRoutes = (deps: RouteDeps): readonly Route[] => [...writeRoutes(deps), ...readRoutes(deps)]
 
-const writeRoutes = (deps: Deps): readonly Route[] => [
+const writeRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/session/create',
     accepts: 'forwarded',
     PUT: {
       summary: 'Create a session',
       body: '`Name`, `Node`, `TTL`, `Behavior` (`release` or `delete`), `LockDelay` and `NodeChecks`, all optional.',
-      needs: { decidedInside: '`session:write` on the node named in the body' },
-      shows: 'nothing secret',
-      answer: request => create(deps, request),
+      requires: { decidedInside: '`session:write` on the node named in the body' },
+      filtersBy: 'nothing secret',
+      handler: request => create(deps, request),
     },
     bodyLimit: () => creationLimit,
   },
@@ -42,9 +42,9 @@ const writeRoutes = (deps: Deps): readonly Route[] => [
     accepts: 'forwarded',
     PUT: {
       summary: 'Destroy a session',
-      needs: { decidedInside: '`session:write` on the node of the session' },
-      shows: 'nothing secret',
-      answer: request => destroy(deps, request),
+      requires: { decidedInside: '`session:write` on the node of the session' },
+      filtersBy: 'nothing secret',
+      handler: request => destroy(deps, request),
     },
   },
   {
@@ -52,23 +52,23 @@ const writeRoutes = (deps: Deps): readonly Route[] => [
     accepts: 'forwarded',
     PUT: {
       summary: 'Renew a session',
-      needs: { decidedInside: '`session:write` on the node of the session' },
-      shows: 'nothing secret',
-      answer: request => renew(deps, request),
+      requires: { decidedInside: '`session:write` on the node of the session' },
+      filtersBy: 'nothing secret',
+      handler: request => renew(deps, request),
     },
   },
 ]
 
-const readRoutes = (deps: Deps): readonly Route[] => [
+const readRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/session/info/*',
     accepts: 'forwarded',
     GET: {
       summary: 'Show a session',
       parameters: waiting,
-      needs: 'nothing',
-      shows: ['session'],
-      answer: request => info(deps, request),
+      requires: 'nothing',
+      filtersBy: ['session'],
+      handler: request => info(deps, request),
     },
   },
   {
@@ -77,9 +77,9 @@ const readRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'List the sessions of a node',
       parameters: waiting,
-      needs: 'nothing',
-      shows: ['session'],
-      answer: request => listForNode(deps, request),
+      requires: 'nothing',
+      filtersBy: ['session'],
+      handler: request => listForNode(deps, request),
     },
   },
   {
@@ -88,14 +88,14 @@ const readRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'List all sessions',
       parameters: waiting,
-      needs: 'nothing',
-      shows: ['session'],
-      answer: request => list(deps, request),
+      requires: 'nothing',
+      filtersBy: ['session'],
+      handler: request => list(deps, request),
     },
   },
 ]
 
-async function create({ catalog, settings }: Deps, { body, header, caller }: ApiRequest): Promise<ApiResponse> {
+async function create({ catalog, settings }: RouteDeps, { body, header, caller }: ApiRequest): Promise<ApiResponse> {
   const { nodeName, sessionTtlMin } = settings()
   const session = readSessionCreation(body, randomUUID(), header(agentHeader) ?? nodeName)
   const { result } = await catalog.execute(
@@ -106,7 +106,7 @@ async function create({ catalog, settings }: Deps, { body, header, caller }: Api
   return json({ ID: result })
 }
 
-async function destroy({ catalog }: Deps, request: ApiRequest): Promise<ApiResponse> {
+async function destroy({ catalog }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const id = sessionId(request)
   await catalog.execute(
     guarded(request.caller, destroySession(id), state => {
@@ -116,18 +116,18 @@ async function destroy({ catalog }: Deps, request: ApiRequest): Promise<ApiRespo
   return json(true)
 }
 
-async function renew({ catalog }: Deps, request: ApiRequest): Promise<ApiResponse> {
+async function renew({ catalog }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const id = sessionId(request)
   requireSessionWrite(catalog, request, id)
   const session = await catalog.renewSession(id)
   return session === undefined ? text(`Session id '${id}' not found`, 404) : json([sessionJson(session)])
 }
 
-function info({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+function info({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const id = sessionId(request)
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.sessions.topics.one(id),
-    shapedBy: [],
+    varyBy: [],
     build: (_isClientWaiting, aclFilter) => {
       const session = catalog.sessions.get(id)
       return builtSessions(session === undefined ? [] : [session], aclFilter)
@@ -135,25 +135,25 @@ function info({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespons
   })
 }
 
-function listForNode({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+function listForNode({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const node = required(request.rest, 'Missing node name')
-  return reads.answer(request, {
+  return reads.respond(request, {
     topic: catalog.sessions.topics.ofNode(node),
-    shapedBy: [],
+    varyBy: [],
     build: (_isClientWaiting, aclFilter) => builtSessions(catalog.sessions.ofNode(node), aclFilter),
   })
 }
 
-const list = ({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> =>
-  reads.answer(request, {
+const list = ({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> =>
+  reads.respond(request, {
     topic: catalog.sessions.topics.all(),
-    shapedBy: [],
+    varyBy: [],
     build: (_isClientWaiting, aclFilter) => builtSessions(catalog.sessions.all(), aclFilter),
   })
 
-const builtSessions = (sessions: readonly Session[], aclFilter: ResultFilter): Content =>
+const builtSessions = (sessions: readonly Session[], aclFilter: AclFilter): ResponseContent =>
   mappedJsonList(
-    aclFilter.of(sessions, ({ node }) => aclFilter.sees('session', node)),
+    aclFilter.of(sessions, ({ node }) => aclFilter.canRead('session', node)),
     sessionJson,
   )
 

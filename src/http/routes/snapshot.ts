@@ -2,7 +2,7 @@ import { completeBuiltinPolicies } from '../../acl/store/index.js'
 import { isSecondary } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { version } from '../../version.js'
-import { keepAccess, type Token } from '../../catalog/index.js'
+import { withAclEntries, type Token } from '../../catalog/index.js'
 import {
   consulEntries,
   exposedNames,
@@ -14,7 +14,7 @@ import { checkArchive, readArchive, writeArchive, type ConsulRecord } from '../.
 import { freshness } from '../parameters.js'
 import { aborted } from '../request/aborted.js'
 import { empty, type ApiResponse } from '../response/api-response.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { readOptions } from '../reads/read-options.js'
 import type { ApiRequest, Route } from '../route.js'
 import { warningHeader } from '../middleware/registration-warnings.js'
@@ -25,16 +25,16 @@ const archiveLimit = 1024 * 1024 * 1024
 const stateLimit = 2 * 1024 * 1024 * 1024 - 1
 
 /** `/v1/snapshot`: saves the catalog to an archive and restores it. */
-export const snapshotRoutes = (deps: Deps): readonly Route[] => [
+export const snapshotRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/snapshot',
     accepts: 'forwarded',
     GET: {
       summary: 'Save the state of the servers',
       parameters: freshness,
-      needs: { resource: 'acl', access: 'write' },
-      shows: 'nothing secret',
-      answer: new Saves(deps).save,
+      requires: { resource: 'acl', access: 'write' },
+      filtersBy: 'nothing secret',
+      handler: new Saves(deps).save,
     },
     PUT: {
       summary: 'Restore the state from a snapshot',
@@ -43,9 +43,9 @@ export const snapshotRoutes = (deps: Deps): readonly Route[] => [
           'Restore a Consul snapshot with ACLs even if this cluster serves its data without a token.',
       },
       body: 'The archive.',
-      needs: { resource: 'acl', access: 'write' },
-      shows: 'nothing secret',
-      answer: new Restores(deps).restore,
+      requires: { resource: 'acl', access: 'write' },
+      filtersBy: 'nothing secret',
+      handler: new Restores(deps).restore,
     },
     uploads: true,
     bodyLimit: () => archiveLimit,
@@ -54,19 +54,19 @@ export const snapshotRoutes = (deps: Deps): readonly Route[] => [
 
 /** Creates archives one at a time, since each is held in memory along with its source data. */
 class Saves {
-  readonly #deps: Deps
+  readonly #deps: RouteDeps
   #last: Promise<unknown> = Promise.resolve()
 
-  constructor(deps: Deps) {
+  constructor(deps: RouteDeps) {
     this.#deps = deps
   }
 
   readonly save = (request: ApiRequest): Promise<ApiResponse> => {
-    const gone = request.gone()
+    const signal = request.abortSignal()
     const response = this.#last.then(async () => {
-      if (gone.aborted) throw aborted('the client disconnected while its request was queued')
+      if (signal.aborted) throw aborted('the client disconnected while its request was queued')
       // The token may have lost its permission while the request was queued.
-      await request.callerNow()
+      await request.reauthorize()
       return save(this.#deps, request)
     })
     this.#last = response.catch(() => undefined)
@@ -75,7 +75,7 @@ class Saves {
 }
 
 async function save(
-  { catalog, membership, settings, clock, lastContact }: Deps,
+  { catalog, membership, settings, clock, lastContact }: RouteDeps,
   request: ApiRequest,
 ): Promise<ApiResponse> {
   const { consistency } = readOptions(request.query, request.header('cache-control'), settings())
@@ -110,10 +110,10 @@ async function save(
 
 /** Runs one restore at a time, since two would interleave their writes. */
 class Restores {
-  readonly #deps: Deps
+  readonly #deps: RouteDeps
   #isRunning = false
 
-  constructor(deps: Deps) {
+  constructor(deps: RouteDeps) {
     this.#deps = deps
   }
 
@@ -132,15 +132,15 @@ class Restores {
   }
 
   /** Returns warnings for the operator. */
-  async #restore({ upload, callerNow, query }: ApiRequest): Promise<readonly string[]> {
+  async #restore({ upload, reauthorize, query }: ApiRequest): Promise<readonly string[]> {
     const { agent, catalog, log, settings } = this.#deps
     const allowUnprotected = query.flag('allow-unprotected', 'Invalid value for allow-unprotected: use true or false')
-    const saved = await withUpload(settings().dataDir, upload(), async (pieces, file) => {
-      await checkArchive(pieces, { limit: stateLimit })
+    const saved = await withUpload(settings().dataDir, upload(), async (chunks, file) => {
+      await checkArchive(chunks, { limit: stateLimit })
       return readArchive(file(), { limit: stateLimit })
     })
     // The upload may have taken minutes.
-    await callerNow()
+    await reauthorize()
     const { entries, notes } =
       saved.writer === 'muster'
         ? { entries: saved.records, notes: [] }
@@ -181,7 +181,7 @@ class Restores {
           hint: 'enable ACLs with default_policy "deny" first, or pass -allow-unprotected (?allow-unprotected in the API)',
         },
       )
-    const entries = read.hasAccess ? read.entries : keepAccess(read.entries, (await catalog.save()).entries)
+    const entries = read.hasAcls ? read.entries : withAclEntries(read.entries, (await catalog.save()).entries)
     return { entries, notes: restoreNotes(read) }
   }
 }
@@ -201,7 +201,7 @@ const maxNotes = 6000
 /** Returns as many notes as fit in a header. The log has all of them. */
 function notesForHeader(notes: readonly string[]): readonly string[] {
   let left = maxNotes
-  const shown = notes.filter(note => (left -= note.length) >= 0)
-  const rest = notes.length - shown.length
-  return rest === 0 ? shown : [...shown, `and ${rest} more; see the server log`]
+  const fitting = notes.filter(note => (left -= note.length) >= 0)
+  const rest = notes.length - fitting.length
+  return rest === 0 ? fitting : [...fitting, `and ${rest} more; see the server log`]
 }

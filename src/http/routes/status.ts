@@ -1,18 +1,18 @@
 import { json } from '../response/api-response.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import type { Route } from '../route.js'
 
 /** `/v1/status/*`: the Raft leader and peers. Served from membership, so available before the catalog is loaded. */
-export const statusRoutes = ({ membership }: Deps): readonly Route[] => [
+export const statusRoutes = ({ membership }: RouteDeps): readonly Route[] => [
   {
     path: '/v1/status/leader',
     accepts: 'forwarded',
     whileNotReady: true,
     GET: {
       summary: 'Show the leader',
-      needs: 'nothing',
-      shows: 'nothing secret',
-      answer: () => json(membership.leader()),
+      requires: 'nothing',
+      filtersBy: 'nothing secret',
+      handler: () => json(membership.leader()),
     },
   },
   {
@@ -21,9 +21,9 @@ export const statusRoutes = ({ membership }: Deps): readonly Route[] => [
     whileNotReady: true,
     GET: {
       summary: 'List the addresses of the servers',
-      needs: 'nothing',
-      shows: 'nothing secret',
-      answer: () => json(membership.peers()),
+      requires: 'nothing',
+      filtersBy: 'nothing secret',
+      handler: () => json(membership.peers()),
     },
   },
 ]

@@ -1,4 +1,4 @@
-import { ResultFilter } from '../../acl/policy/index.js'
+import { AclFilter } from '../../acl/policy/index.js'
 import {
   isWriteOp,
   readTransaction as answerFrom,
@@ -13,19 +13,19 @@ import {
 import { builtResponse, type ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 import { lockErrorText } from '../response/rejections.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { freshness } from '../parameters.js'
 import { readOptions } from '../reads/read-options.js'
 import type { ApiRequest, Route } from '../route.js'
 import { readTransaction } from '../request/txn-body.js'
 import { resultJson } from '../serializers/txn-json.js'
-import { jsonList, jsonType, type Content } from '../response/body-serializer.js'
+import { jsonList, jsonType, type ResponseContent } from '../response/body-serializer.js'
 import { layoutLength } from '../response/json-layout.js'
 
 /** Bytes charged for a result that the caller cannot read: it costs work, but its real size must not leak. */
 const hiddenResultSize = 100
 
-export const txnRoutes = (deps: Deps): readonly Route[] => [
+export const txnRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/txn',
     accepts: 'forwarded',
@@ -33,15 +33,15 @@ export const txnRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Run a transaction',
       parameters: freshness,
       body: 'A list of operations on keys (`KV`), nodes (`Node`), services (`Service`) and checks (`Check`).',
-      needs: { decidedInside: '`read` or `write` on the key, node or service of each operation' },
-      shows: ['key', 'node', 'service'],
-      answer: request => transact(deps, request),
+      requires: { decidedInside: '`read` or `write` on the key, node or service of each operation' },
+      filtersBy: ['key', 'node', 'service'],
+      handler: request => transact(deps, request),
     },
     bodyLimit: ({ limits }) => Math.max(limits.txnMaxReqLen, limits.kvMaxValueSize),
   },
 ]
 
-async function transact(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
+async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, settings, membership, lastContact, reads } = deps
   const { limits, datacenter } = settings()
   const ops = readTransaction(request.body, limits.kvMaxValueSize, request.consul.maxTxnOperations)
@@ -49,7 +49,7 @@ async function transact(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
     const denial = denialOf(request.caller, op, state)
     return denial && (request.consul.denial(denial.disclosed) ?? denial).message
   }
-  const aclFilter = ResultFilter.of(request.caller, request.shows)
+  const aclFilter = AclFilter.of(request.caller, request.filtersBy)
   const limit = {
     maxBytes: limits.txnMaxResponseBytes,
     sizeOf: (result: TxnResult): number =>
@@ -59,13 +59,13 @@ async function transact(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
     const op = ops[opIndex]
     return { opIndex, what: op?.kind === 'kv' ? lockErrorText(request.consul, what, op.session) : what }
   }
-  const respond = async (outcome: TxnOutcome, more?: object, headers?: HeaderList): Promise<ApiResponse> => {
-    const shown =
+  const respond = async (outcome: TxnOutcome, extra?: object, headers?: HeaderList): Promise<ApiResponse> => {
+    const visible =
       'errors' in outcome
         ? { errors: outcome.errors.map(reworded) }
         : { results: outcome.results.filter(one => isResultVisible(one, aclFilter)) }
     // The size was checked before the commit; an applied transaction always gets its results.
-    return builtResponse(await reads.serialize(request, txnContent(shown, datacenter, more), Infinity), headers)
+    return builtResponse(await reads.serialize(request, txnContent(visible, datacenter, extra), Infinity), headers)
   }
   if (ops.some(isWriteOp)) return respond(await runTransaction(catalog, ops, authorize, limit))
   const { consistency } = readOptions(request.query, request.header('cache-control'), settings(), {
@@ -75,7 +75,7 @@ async function transact(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
   if (consistency !== 'stale') await catalog.barrier({ ofMajority: consistency === 'consistent' })
   const outcome = answerFrom(catalog, ops, authorize, limit)
   const knownLeader = membership.leader() !== ''
-  const about = {
+  const queryMeta = {
     Index: catalog.revision,
     LastContact: lastContact(),
     KnownLeader: knownLeader,
@@ -83,21 +83,21 @@ async function transact(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
     NotModified: false,
     Backend: 0,
   }
-  return respond(outcome, about, [
+  return respond(outcome, queryMeta, [
     'X-Consul-Knownleader',
     String(knownLeader),
     'X-Consul-Lastcontact',
-    String(about.LastContact),
+    String(queryMeta.LastContact),
   ])
 }
 
 /** Returns a transaction's response content. `extra` holds additional members of the object. */
-function txnContent(outcome: TxnOutcome, datacenter: string, more: object = {}): Content {
+function txnContent(outcome: TxnOutcome, datacenter: string, extra: object = {}): ResponseContent {
   if ('errors' in outcome) {
     const Errors = outcome.errors.map(({ opIndex, what }) => ({ OpIndex: opIndex, What: what }))
-    return { status: 409, type: jsonType, bytes: Buffer.from(JSON.stringify({ Results: null, Errors, ...more })) }
+    return { status: 409, type: jsonType, bytes: Buffer.from(JSON.stringify({ Results: null, Errors, ...extra })) }
   }
-  const after = `,${JSON.stringify({ Errors: null, ...more }).slice(1)}`
+  const after = `,${JSON.stringify({ Errors: null, ...extra }).slice(1)}`
   return { ...jsonList(outcome.results, one => resultJson(one, datacenter)), before: '{"Results":', after }
 }
 

@@ -1,13 +1,13 @@
 import type { HeaderList } from '../header-list.js'
 import { acceptsGzip } from '../response/prepared-body.js'
 import { empty, type ApiResponse } from '../response/api-response.js'
-import type { Deps } from '../deps.js'
-import type { ApiRequest, Handler, Route } from '../route.js'
+import type { RouteDeps } from '../deps.js'
+import type { ApiRequest, RouteHandler, Route } from '../route.js'
 
 /** Serves the web UI under `ui_config.content_path`, if it is enabled. */
-export function webUiRoutes(deps: Deps): readonly Route[] {
-  const { page } = deps
-  if (page === undefined) return []
+export function webUiRoutes(deps: RouteDeps): readonly Route[] {
+  const { webUi } = deps
+  if (webUi === undefined) return []
   const { contentPath } = deps.settings().ui
   return [
     {
@@ -20,14 +20,14 @@ export function webUiRoutes(deps: Deps): readonly Route[] {
       path: `${contentPath}*`,
       accepts: 'local',
       whileNotReady: true,
-      ...readable(request => file(page, contentPath, request)),
+      ...readable(request => file(webUi, contentPath, request)),
     },
   ]
 }
 
 /** Returns public GET and HEAD operations. Monitors use HEAD to check that the UI is up. */
-function readable(answer: Handler): Pick<Route, 'GET' | 'HEAD'> {
-  const operation = { summary: 'Show the web UI', needs: 'nothing', shows: 'nothing secret', answer } as const
+function readable(handler: RouteHandler): Pick<Route, 'GET' | 'HEAD'> {
+  const operation = { summary: 'Show the web UI', requires: 'nothing', filtersBy: 'nothing secret', handler } as const
   return { GET: operation, HEAD: operation }
 }
 
@@ -55,30 +55,34 @@ const securityHeaders: HeaderList = [
 
 const forever = 'public, max-age=31536000, immutable'
 
-async function file(page: NonNullable<Deps['page']>, contentPath: string, request: ApiRequest): Promise<ApiResponse> {
+async function file(
+  webUi: NonNullable<RouteDeps['webUi']>,
+  contentPath: string,
+  request: ApiRequest,
+): Promise<ApiResponse> {
   const { rest, header } = request
-  const found = await page.file(rest === '' ? 'index.html' : rest)
+  const found = await webUi.file(rest === '' ? 'index.html' : rest)
   // Redirect links to Consul's UI, such as /ui/dc1/services/web, to the equivalent page.
   if (found === undefined)
     return /\.[a-z0-9]+$/i.test(rest) ? empty(404) : empty(302, ['Location', `${contentPath}#/${toUiRoute(rest)}`])
-  const packed = found.gzip !== undefined && acceptsGzip(header('accept-encoding'))
+  const useGzip = found.gzip !== undefined && acceptsGzip(header('accept-encoding'))
   return {
     kind: 'bytes',
     status: 200,
     type: found.type,
-    bytes: packed ? found.gzip : found.bytes,
+    bytes: useGzip ? found.gzip : found.bytes,
     headers: [
-      ...(page.isForeign ? [] : securityHeaders),
+      ...(webUi.isCustom ? [] : securityHeaders),
       ...['Cache-Control', found.isHashed ? forever : 'no-cache'],
-      ...(packed ? ['Content-Encoding', 'gzip'] : []),
+      ...(useGzip ? ['Content-Encoding', 'gzip'] : []),
     ],
   }
 }
 
 /** Converts a Consul UI path, which starts with the datacenter: `dc1/services/web` becomes `services/web?dc=dc1`. */
 function toUiRoute(rest: string): string {
-  const [datacenter = '', ...place] = rest.split('/').map(encodeURIComponent)
-  return ['services', 'nodes', 'kv', 'intentions', 'acls'].includes(place[0] ?? '')
-    ? `${place.join('/')}?dc=${datacenter}`
-    : [datacenter, ...place].join('/')
+  const [datacenter = '', ...segments] = rest.split('/').map(encodeURIComponent)
+  return ['services', 'nodes', 'kv', 'intentions', 'acls'].includes(segments[0] ?? '')
+    ? `${segments.join('/')}?dc=${datacenter}`
+    : [datacenter, ...segments].join('/')
 }

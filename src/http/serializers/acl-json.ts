@@ -1,7 +1,7 @@
-import type { AccessKind, PolicyTemplate } from '../../acl/policy/index.js'
+import type { DeclaredAclKind, PolicyTemplate } from '../../acl/policy/index.js'
 import {
   contentHash,
-  declaredPosition,
+  declaredLocation,
   linksOf,
   type AuthMethod,
   type BindingRule,
@@ -23,9 +23,9 @@ type Origins = Pick<CatalogReads, 'aclOrigins'>
  * The file position that declares an object. Omitted for objects created through the API, so they match Consul's
  * format.
  */
-function originJson(state: Origins, kind: AccessKind, id: string) {
-  const place = declaredPosition(state, kind, id)
-  return place === undefined ? {} : { Origin: place }
+function originJson(state: Origins, kind: DeclaredAclKind, id: string) {
+  const location = declaredLocation(state, kind, id)
+  return location === undefined ? {} : { Origin: location }
 }
 
 /** Replaces a secret for callers that have only read access. */
@@ -34,14 +34,14 @@ const hidden = '<hidden>'
 /** Formats epoch milliseconds as Go does. Tokens that predate timestamps have 0, which becomes Go's zero time. */
 export const time = (at: number): string => (at === 0 ? '0001-01-01T00:00:00Z' : new Date(at).toISOString())
 
-const links = (ids: readonly string[], there: Parameters<typeof linksOf>[1]) =>
-  linksOf(ids, there).map(({ id, name }) => ({ ID: id, Name: name }))
+const links = (ids: readonly string[], table: Parameters<typeof linksOf>[1]) =>
+  linksOf(ids, table).map(({ id, name }) => ({ ID: id, Name: name }))
 
 /** Omits the field if the list is empty. */
 const optionalList = <Key extends string, Item>(key: Key, items: readonly Item[]) =>
   (items.length === 0 ? {} : { [key]: items }) as Readonly<Partial<Record<Key, readonly Item[]>>>
 
-const datacenters = (places: readonly string[]) => optionalList('Datacenters', places)
+const datacenters = (list: readonly string[]) => optionalList('Datacenters', list)
 
 function grantsJson(
   { policies, serviceIdentities, nodeIdentities, templatedPolicies }: Grants,

@@ -52,11 +52,11 @@ const statusNumbers: Readonly<Record<MemberStatus, number>> = { alive: 1, leavin
  * Adds `UnheardSince` to a member whose status is unknown because there is no leader: the time of last contact, or ''
  * if there was none since this agent started.
  */
-export const unheardJson = (
+export const lostContactJson = (
   { id, status }: Member,
-  { since, heard }: LostContact,
+  { since, reachable }: LostContact,
 ): { readonly UnheardSince?: string } =>
-  status !== 'alive' || heard.includes(id)
+  status !== 'alive' || reachable.includes(id)
     ? {}
     : { UnheardSince: since === undefined ? '' : new Date(since).toISOString() }
 

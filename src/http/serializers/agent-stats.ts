@@ -5,7 +5,7 @@ import type { Membership } from '../../cluster/index.js'
 import { version } from '../../version.js'
 import type { Settings } from '../../config/index.js'
 
-interface Sources {
+interface StatsDeps {
   readonly settings: Settings
   readonly agent: AgentApi
   readonly membership: Membership
@@ -19,7 +19,7 @@ type Sections = Readonly<Record<string, Readonly<Record<string, string>>>>
  * Returns the sections of `muster info`. All values are strings, under Consul's names where the meaning is the same.
  * `membership` supplies the cluster sections.
  */
-export async function agentStats({ settings, agent, membership, uptime }: Sources): Promise<Sections> {
+export async function agentStats({ settings, agent, membership, uptime }: StatsDeps): Promise<Sections> {
   const checks = [...agent.checks().values()]
   const ttls = checks.filter(({ type }) => type === 'ttl').length
   const monitors = checks.filter(({ definition, type }) => definition !== undefined && type !== 'ttl').length
@@ -58,7 +58,7 @@ function serverStats(settings: Settings, membership: Membership): Readonly<Recor
   return {
     bootstrap: String(settings.bootstrap || settings.bootstrapExpect === 1),
     known_datacenters: String(membership.datacenters().length),
-    leader: String(leader !== '' && leader === ownServer(settings)),
+    leader: String(leader !== '' && leader === localServerAddress(settings)),
     leader_addr: leader,
   }
 }
@@ -67,4 +67,4 @@ const clientStats = (membership: Membership): Readonly<Record<string, string>> =
   known_servers: String(membership.servers().length),
 })
 
-const ownServer = ({ advertiseAddr, ports }: Settings): string => hostPort(advertiseAddr, ports.server)
+const localServerAddress = ({ advertiseAddr, ports }: Settings): string => hostPort(advertiseAddr, ports.server)

@@ -15,10 +15,10 @@ export class Fragments {
   readonly #checks = new WeakMap<Check, string>()
   readonly #catalogServices = new WeakMap<Service, { readonly node: Node; readonly json: string }>()
 
-  constructor(datacenter: string, seen: AddressTranslation, { localEntry }: ConsulVersion) {
+  constructor(datacenter: string, translation: AddressTranslation, { localEntry }: ConsulVersion) {
     this.#localEntry = localEntry
     this.#datacenter = datacenter
-    this.#translation = seen
+    this.#translation = translation
   }
 
   /** {@link nodeJson} */

@@ -8,9 +8,9 @@ export function kvJson(
   { key, flags, value, lockIndex, session, created, modified }: KvEntry,
   withValue = true,
 ): string {
-  const shown = withValue && value.length > 0 ? `"${value.toString('base64')}"` : 'null'
+  const valueJson = withValue && value.length > 0 ? `"${value.toString('base64')}"` : 'null'
   const holder = session === '' ? '' : `"Session":${JSON.stringify(session)},`
-  return `{"LockIndex":${lockIndex},"Key":${JSON.stringify(key)},"Flags":${flags},"Value":${shown},${holder}"CreateIndex":${created},"ModifyIndex":${modified}}`
+  return `{"LockIndex":${lockIndex},"Key":${JSON.stringify(key)},"Flags":${flags},"Value":${valueJson},${holder}"CreateIndex":${created},"ModifyIndex":${modified}}`
 }
 
 /** Truncates each key after the first separator that follows the prefix, and removes the resulting duplicates. */

@@ -42,20 +42,20 @@ const failoverJson = ({ nearestN, datacenters, asTargets }: PreparedQuery['servi
 export class QueryNodes {
   readonly #cache = new WeakMap<
     Instance,
-    { readonly datacenter: string; readonly seen: AddressTranslation; readonly json: string }
+    { readonly datacenter: string; readonly translation: AddressTranslation; readonly json: string }
   >()
 
   /** Same format as `/v1/health/service/:name`, except that an empty tag list is null, as in Consul. */
-  json(instance: Instance, datacenter: string, seen: AddressTranslation): string {
-    const kept = this.#cache.get(instance)
-    if (kept?.datacenter === datacenter && kept.seen === seen) return kept.json
+  json(instance: Instance, datacenter: string, translation: AddressTranslation): string {
+    const cached = this.#cache.get(instance)
+    if (cached?.datacenter === datacenter && cached.translation === translation) return cached.json
     const { node, service, checks } = instance
     const json = JSON.stringify({
-      Node: nodeJson(seen.node(node), datacenter),
-      Service: { ...nodeServiceJson(seen.service(service)), Tags: nullIfEmpty(service.tags) },
+      Node: nodeJson(translation.node(node), datacenter),
+      Service: { ...nodeServiceJson(translation.service(service)), Tags: nullIfEmpty(service.tags) },
       Checks: checks.map(queryCheckJson),
     })
-    this.#cache.set(instance, { datacenter, seen, json })
+    this.#cache.set(instance, { datacenter, translation, json })
     return json
   }
 }

@@ -39,12 +39,12 @@ export class ClientConnections {
   }
 
   /** Responds with 429 to a connection that was not admitted. */
-  refuse(socket: Socket): void {
+  reject(socket: Socket): void {
     rejectConnection(socket, tooManyConnectionsResponse)
   }
 
   /** Whether the connection was rejected, so its requests must be ignored. */
-  isRefused(socket: Socket): boolean {
+  wasRejected(socket: Socket): boolean {
     return isRejected(socket)
   }
 }

@@ -1,5 +1,5 @@
 import type { ServerResponse } from 'node:http'
-import { End, type EndSignal } from '../../lib/async/end-signal.js'
+import { LightSignal, type AbortSignalLike } from '../../lib/async/light-signal.js'
 
 /**
  * Notifies running requests when their client disconnects or the server closes. All requests share one listener on the
@@ -7,7 +7,7 @@ import { End, type EndSignal } from '../../lib/async/end-signal.js'
  */
 export class DisconnectSignals {
   readonly #closing: AbortSignal
-  readonly #present = new Set<End>()
+  readonly #active = new Set<LightSignal>()
 
   /** @param closing aborted when the server closes */
   constructor(closing: AbortSignal) {
@@ -15,24 +15,24 @@ export class DisconnectSignals {
     closing.addEventListener(
       'abort',
       () => {
-        for (const end of this.#present) end.abort()
+        for (const end of this.#active) end.abort()
       },
       { once: true },
     )
   }
 
   /** Returns a lazy getter for the response's signal. The signal never fires once the response is complete. */
-  of(response: ServerResponse): () => EndSignal {
-    let signal: EndSignal | undefined
+  of(response: ServerResponse): () => AbortSignalLike {
+    let signal: AbortSignalLike | undefined
     return () => (signal ??= this.#signal(response))
   }
 
-  #signal(response: ServerResponse): EndSignal {
-    const end = new End()
+  #signal(response: ServerResponse): AbortSignalLike {
+    const end = new LightSignal()
     if (this.#closing.aborted || response.destroyed) end.abort()
-    this.#present.add(end)
+    this.#active.add(end)
     response.once('close', () => {
-      this.#present.delete(end)
+      this.#active.delete(end)
       if (!response.writableEnded) end.abort()
     })
     return end

@@ -2,7 +2,7 @@
 export function eitherSignal(
   first: AbortSignal,
   second: AbortSignal,
-): { readonly gone: AbortSignal; readonly release: () => void } {
+): { readonly abortSignal: AbortSignal; readonly release: () => void } {
   const controller = new AbortController()
   const abort = (): void => {
     controller.abort()
@@ -10,7 +10,7 @@ export function eitherSignal(
   if (first.aborted || second.aborted) abort()
   for (const signal of [first, second]) signal.addEventListener('abort', abort)
   return {
-    gone: controller.signal,
+    abortSignal: controller.signal,
     release: () => {
       for (const signal of [first, second]) signal.removeEventListener('abort', abort)
     },

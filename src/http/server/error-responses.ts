@@ -1,13 +1,13 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { Callers } from '../access/caller.js'
-import type { Deps } from '../deps.js'
+import type { RouteDeps } from '../deps.js'
 import { hintHeaders, text, type ApiResponse } from '../response/api-response.js'
 import { rejectionOf } from '../response/rejections.js'
 import type { ApiRequest, Route } from '../route.js'
 import { RequestFailureLog } from './failure-log.js'
 import { redactPathSecret } from './request-log.js'
 
-export interface ErrorResponseDeps extends Pick<Deps, 'log' | 'clock'> {
+export interface ErrorResponseDeps extends Pick<RouteDeps, 'log' | 'clock'> {
   /** False only if this agent knows that the ACL system has not been bootstrapped. */
   readonly isBootstrapped: () => boolean
 }
@@ -30,12 +30,12 @@ export class ErrorResponses {
 
   /** The body is the single line that Consul would send, since clients compare it; the hint goes in a header. */
   of(method: string, error: unknown, { path, route, consul }: FailedRequest): ApiResponse {
-    const shown = (text: string): string => redactPathSecret(text, path, route)
+    const redact = (text: string): string => redactPathSecret(text, path, route)
     const fields = {
       method,
-      path: shown(path),
-      error: shown(errorMessage(error)),
-      ...(error instanceof MusterError && error.hint !== undefined && { hint: shown(error.hint) }),
+      path: redact(path),
+      error: redact(errorMessage(error)),
+      ...(error instanceof MusterError && error.hint !== undefined && { hint: redact(error.hint) }),
     }
     if (!(error instanceof MusterError)) {
       this.#deps.log.error('a request failed unexpectedly', {
@@ -44,7 +44,7 @@ export class ErrorResponses {
       })
       return text(`internal error: ${errorMessage(error)}`, 500)
     }
-    this.#callers.failed(error, { method, path: fields.path })
+    this.#callers.recordFailure(error, { method, path: fields.path })
     const { status, message } = rejectionOf(error, consul, this.#deps.isBootstrapped)
     if (status >= 500) this.#failureLog.warn(error.code, { ...fields, status })
     return text(message, status, [...(status === 503 ? ['Retry-After', '1'] : []), ...hintHeaders(error.hint)])

@@ -9,10 +9,10 @@ import { readBody, readBodyChunks, tooLarge } from '../request/read-body.js'
 import { headerValue } from '../header-list.js'
 
 /** Abstracts the source of a request: a socket or this process. */
-export interface Exchange {
+export interface ApiExchange {
   readonly method: string
   /** The cluster port where a forwarded request arrived; undefined for a direct client request. */
-  readonly served: RpcPort | undefined
+  readonly clusterPort: RpcPort | undefined
   readonly client: string | undefined
   readonly header: (name: string) => string | undefined
   readonly body: (limit: number) => Promise<Buffer>
@@ -31,24 +31,24 @@ const shutdownGraceMs = 500
 export function exchangeOf(
   request: IncomingMessage,
   response: ServerResponse,
-  served: RpcPort | undefined,
+  clusterPort: RpcPort | undefined,
   { clock, closing }: { readonly clock: Clock; readonly closing: AbortSignal },
-): Exchange {
+): ApiExchange {
   return {
     method: request.method ?? 'GET',
-    served,
+    clusterPort,
     client: request.socket.remoteAddress,
     // Accept the agent header from other agents only.
-    header: name => (name === agentHeader && served === undefined ? undefined : headerOf(request, name)),
+    header: name => (name === agentHeader && clusterPort === undefined ? undefined : headerOf(request, name)),
     body: limit => readBody(request, limit),
     upload: limit => readBodyChunks(request, limit),
     forward: async (upstreams, options) => {
-      const end = (): void => {
+      const onClosing = (): void => {
         clock.after(shutdownGraceMs, () => {
           response.destroy()
         })
       }
-      closing.addEventListener('abort', end, { once: true })
+      closing.addEventListener('abort', onClosing, { once: true })
       try {
         // A small body has arrived by the next microtask.
         await Promise.resolve()
@@ -57,7 +57,7 @@ export function exchangeOf(
           ? undefined
           : 'unreachable'
       } finally {
-        closing.removeEventListener('abort', end)
+        closing.removeEventListener('abort', onClosing)
       }
     },
   }
@@ -69,9 +69,9 @@ export const noBody = Buffer.alloc(0)
 export const batchedExchange = (
   { method, headers, body }: BatchedRequest,
   { port, address }: BatchSource,
-): Exchange => ({
+): ApiExchange => ({
   method,
-  served: port,
+  clusterPort: port,
   client: address,
   header: name => headerValue(headers, name),
   body: limit => (body.length > limit ? Promise.reject(tooLarge(body.length, limit)) : Promise.resolve(body)),
@@ -81,19 +81,19 @@ export const batchedExchange = (
 
 /** Wraps an in-process request, which `signal` cancels. */
 export const inProcessExchange = (
-  { method, body = noBody, headers: own = [], reserve }: InternalRequest,
-  gone: AbortSignal,
-): Exchange => ({
+  { method, body = noBody, headers: callerHeaders = [], reserve }: InternalRequest,
+  signal: AbortSignal,
+): ApiExchange => ({
   method,
-  served: undefined,
+  clusterPort: undefined,
   client: undefined,
-  header: name => headerValue(own, name),
+  header: name => headerValue(callerHeaders, name),
   body: () => Promise.resolve(body),
   upload: () => Readable.from([body]),
   forward: async (upstreams, { target, requestHeaders: headers }) => {
-    const response = await upstreams.ask(
-      { method, target, headers: [...own, ...headers], reserve, ...(method === 'PUT' && { body }) },
-      gone,
+    const response = await upstreams.request(
+      { method, target, headers: [...callerHeaders, ...headers], reserve, ...(method === 'PUT' && { body }) },
+      signal,
     )
     return response === undefined
       ? 'unreachable'

@@ -13,7 +13,7 @@ const intervalMs = 10_000
 export class RequestFailureLog {
   readonly #log: Logger
   readonly #clock: Clock
-  readonly #reasons = new Map<string, { began: number; lines: number; others: number }>()
+  readonly #reasons = new Map<string, { startedAt: number; lines: number; others: number }>()
 
   constructor(log: Logger, clock: Clock) {
     this.#log = log
@@ -25,8 +25,8 @@ export class RequestFailureLog {
     const now = this.#clock.monotonic()
     let reason = this.#reasons.get(code)
     const others = reason?.others ?? 0
-    if (reason === undefined || now - reason.began >= intervalMs) {
-      reason = { began: now, lines: 0, others: 0 }
+    if (reason === undefined || now - reason.startedAt >= intervalMs) {
+      reason = { startedAt: now, lines: 0, others: 0 }
       this.#reasons.set(code, reason)
     }
     if (reason.lines >= maxLines) {

@@ -5,7 +5,7 @@ import type { HeaderList } from '../header-list.js'
 import { acceptsGzip } from '../response/prepared-body.js'
 import type { CachedResponse, ResponseCache } from '../reads/response-cache.js'
 import { isAcceptedOn } from '../route.js'
-import { writeWhole } from './send.js'
+import { writeComplete } from './send.js'
 import { hintsAtBrowser } from '../middleware/browsers.js'
 import { tenancyHeaders } from '../middleware/tenancy.js'
 import { PipelineQueue } from './pipeline-queue.js'
@@ -14,12 +14,12 @@ import type { UnreadResponses } from '../response/unread-responses.js'
 interface FastPathDeps {
   readonly cache: ResponseCache
   /** Returns the caller-specific prefix of the cache key, or undefined if it cannot be determined cheaply. */
-  readonly reader: (headers: HeaderList, isForwarded: boolean) => string | undefined
+  readonly callerKey: (headers: HeaderList, isForwarded: boolean) => string | undefined
   /** Whether cached responses may be used. False during shutdown and without a leader. */
   readonly fastPath: () => boolean
   /** `port` is the cluster port where a forwarded request arrived. */
   readonly slowPath: (request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined) => void
-  readonly isRefused: (socket: Socket) => boolean
+  readonly wasRejected: (socket: Socket) => boolean
   /** Number of leading items in a cached header list that are common to all responses. */
   readonly commonHeaders: () => number
   readonly unread: UnreadResponses
@@ -31,10 +31,10 @@ interface FastPathDeps {
  */
 export class FastPath {
   readonly #deps: FastPathDeps
-  readonly #order = new PipelineQueue()
+  readonly #pipeline = new PipelineQueue()
   /** Requests served from the cache, and all requests, since startup. */
-  fast = 0
-  all = 0
+  cachedCount = 0
+  requestCount = 0
 
   constructor(deps: FastPathDeps) {
     this.#deps = deps
@@ -51,17 +51,17 @@ export class FastPath {
 
   /** Returns the cached response to one request of a forwarded batch, without the common headers. */
   cached({ method, target, headers }: BatchedRequest, port: RpcPort): CompleteResponse | undefined {
-    this.all++
+    this.requestCount++
     const found = method === 'GET' ? this.#lookup(target, headers, port) : undefined
-    if (found !== undefined) this.fast++
+    if (found !== undefined) this.cachedCount++
     return found
   }
 
   #enqueue(request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined): void {
-    this.all++
-    if (this.#deps.isRefused(request.socket)) return
-    this.#order.take(request.socket, response, () => {
-      if (request.method === 'GET' && this.#serveCached(request, response, port)) this.fast++
+    this.requestCount++
+    if (this.#deps.wasRejected(request.socket)) return
+    this.#pipeline.enqueue(request.socket, response, () => {
+      if (request.method === 'GET' && this.#serveCached(request, response, port)) this.cachedCount++
       else this.#deps.slowPath(request, response, port)
     })
   }
@@ -73,26 +73,26 @@ export class FastPath {
     const { unread } = this.#deps
     const size = found.body.built.bytes.length
     if (!unread.fits(found.body, size)) return false
-    writeWhole(response, found.status, found.headers, found.bytes)
-    unread.hold(response, found.body, size)
+    writeComplete(response, found.status, found.headers, found.bytes)
+    unread.track(response, found.body, size)
     return true
   }
 
-  #lookup(target: string, sent: HeaderList, port: RpcPort | undefined): CacheHit | undefined {
-    const reader = this.#deps.reader(sent, port !== undefined)
-    if (reader === undefined) return undefined
-    const cached = this.#deps.cache.answer(reader + target)
+  #lookup(target: string, requestHeaders: HeaderList, port: RpcPort | undefined): CacheHit | undefined {
+    const callerKey = this.#deps.callerKey(requestHeaders, port !== undefined)
+    if (callerKey === undefined) return undefined
+    const cached = this.#deps.cache.response(callerKey + target)
     if (cached === undefined || !this.#deps.fastPath()) return undefined
     if (port !== undefined && !isAcceptedOn(cached.accepts, port)) return undefined
-    const leftOut = port === undefined ? 0 : this.#deps.commonHeaders()
-    const { gzip, special } = relevantHeaders(sent)
-    if (special) return undefined
+    const skipCount = port === undefined ? 0 : this.#deps.commonHeaders()
+    const { gzip, needsSlowPath } = relevantHeaders(requestHeaders)
+    if (needsSlowPath) return undefined
     const { body } = cached
     const small = !gzip || cached.gzip === 'small'
     const headers = small ? cached.plain : cached.gzip
     const bytes = small ? body.built.bytes : body.gzipped
     if (headers === undefined || bytes === undefined) return undefined
-    return { status: body.built.status, headers: without(headers, leftOut), bytes, body }
+    return { status: body.built.status, headers: without(headers, skipCount), bytes, body }
   }
 }
 
@@ -106,14 +106,14 @@ const without = (headers: HeaderList, count: number): HeaderList => (count === 0
  * Returns whether the client accepts gzip and whether a header requires the slow path. Scans the raw list, since
  * parsing all headers would cost more than the rest of the request.
  */
-function relevantHeaders(raw: HeaderList): { readonly gzip: boolean; readonly special: boolean } {
+function relevantHeaders(raw: HeaderList): { readonly gzip: boolean; readonly needsSlowPath: boolean } {
   let gzip = false
   for (let i = 0; i < raw.length; i += 2) {
     const name = raw[i] ?? ''
     if (name.length === 15 && name.toLowerCase() === 'accept-encoding') gzip = acceptsGzip(raw[i + 1])
-    else if (name.length === 13 && name.toLowerCase() === 'cache-control') return { gzip, special: true }
-    else if (hintsAtBrowser(name, raw[i + 1])) return { gzip, special: true }
-    else if (name.length === 18 && tenancyHeaders.has(name.toLowerCase())) return { gzip, special: true }
+    else if (name.length === 13 && name.toLowerCase() === 'cache-control') return { gzip, needsSlowPath: true }
+    else if (hintsAtBrowser(name, raw[i + 1])) return { gzip, needsSlowPath: true }
+    else if (name.length === 18 && tenancyHeaders.has(name.toLowerCase())) return { gzip, needsSlowPath: true }
   }
-  return { gzip, special: false }
+  return { gzip, needsSlowPath: false }
 }

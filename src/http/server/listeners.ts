@@ -12,7 +12,7 @@ import { currentResponse } from './pipeline-queue.js'
 import { allowHalfOpenClients } from './half-open.js'
 import { headersTooLarge, isRejected, rawResponse, rejectConnection } from '../../lib/http/reject-connection.js'
 import { timeoutOptions, withWriteTimeout } from './timeouts.js'
-import { clearSocketFile, ownSocketFile } from './unix-socket.js'
+import { clearSocketFile, setSocketPermissions } from './unix-socket.js'
 
 /** For a Unix socket, `host` is the path and `port` is 0. */
 export interface BoundAddress {
@@ -29,13 +29,13 @@ export interface ListenerHandlers {
   /** Registers a new connection. Returns false if its client has too many. */
   readonly admit: (socket: Socket) => boolean
   /** Responds to a plaintext connection that was not admitted. */
-  readonly refuse: (socket: Socket) => void
+  readonly reject: (socket: Socket) => void
   readonly handshakeFailed: (reason: string, client: string) => void
   /** Called with an exception that a listener threw. */
   readonly failed: (error: string) => void
 }
 
-export interface Listener {
+export interface HttpListener {
   readonly server: Server
   readonly address: BoundAddress
   /** The TLS acceptor in front of an HTTPS server. */
@@ -45,7 +45,7 @@ export interface Listener {
 type Scheme = 'http' | 'https'
 
 /** Starts listening on one address. Rejects with MusterError HTTP_LISTEN, which has the address and the cause. */
-export type OpenListener = (scheme: Scheme, address: string) => Promise<Listener>
+export type OpenListener = (scheme: Scheme, address: string) => Promise<HttpListener>
 
 /** @param certificates for the HTTPS API */
 export const listenerOpener =
@@ -62,13 +62,13 @@ export const listenerOpener =
 export async function openListeners(
   { ports, addresses }: Settings,
   openListener: OpenListener,
-  absent: ReadonlySet<string>,
-): Promise<readonly Listener[]> {
-  const open: Listener[] = []
+  skipped: ReadonlySet<string>,
+): Promise<readonly HttpListener[]> {
+  const open: HttpListener[] = []
   try {
     for (const scheme of ['http', 'https'] as const)
       for (const address of ports[scheme] < 0 ? [] : addresses[scheme])
-        if (!absent.has(address)) open.push(await openListener(scheme, address))
+        if (!skipped.has(address)) open.push(await openListener(scheme, address))
     return open
   } catch (error) {
     for (const { server } of open) server.close()
@@ -77,10 +77,10 @@ export async function openListeners(
 }
 
 /** Creates an API server with the common limits. Does not start listening. */
-function createApiServer({ http: config }: Settings, response: RequestListener): Server {
+function createApiServer({ http: config }: Settings, handler: RequestListener): Server {
   const server = http.createServer(
     { ...timeoutOptions(config), maxHeaderSize: config.maxHeaderBytes, noDelay: true },
-    withWriteTimeout(response, config),
+    withWriteTimeout(handler, config),
   )
   server.on('clientError', (error, socket) => {
     rejectMalformed(error, socket, server, config.maxHeaderBytes)
@@ -90,9 +90,9 @@ function createApiServer({ http: config }: Settings, response: RequestListener):
 }
 
 const admitPlaintext =
-  ({ admit, refuse }: ListenerHandlers) =>
+  ({ admit, reject }: ListenerHandlers) =>
   (socket: Socket): void => {
-    if (!admit(socket)) refuse(socket)
+    if (!admit(socket)) reject(socket)
   }
 
 /** Requires a TLS handshake before a connection reaches the server. */
@@ -108,15 +108,15 @@ function attachTlsAcceptor(
   const acceptor = new TlsAcceptor({
     certificates,
     handshakeMs: settings.limits.httpsHandshakeTimeout,
-    enter: socket => {
+    onConnection: socket => {
       for (const listener of serve) listener.call(server, socket)
     },
-    clearText: rejectPlaintext,
-    failed: handshakeFailed,
-    threw: failed,
+    onPlaintext: rejectPlaintext,
+    onHandshakeError: handshakeFailed,
+    onException: failed,
   })
   server.on('connection', (socket: Socket) => {
-    if (admit(socket)) acceptor.take(socket)
+    if (admit(socket)) acceptor.accept(socket)
     else socket.destroy()
   })
   return acceptor
@@ -128,12 +128,12 @@ async function listen(server: Server, scheme: Scheme, address: string, settings:
   if (path !== undefined) await clearSocketFile(path)
   await new Promise<void>((resolve, reject) => {
     server.once('error', error => {
-      const place = path === undefined ? hostPort(address, port) : address
+      const location = path === undefined ? hostPort(address, port) : address
       reject(
         new MusterError(
           'HTTP_LISTEN',
-          `cannot listen for ${scheme.toUpperCase()} on ${place}: ${errorMessage(error)}`,
-          { cause: error, hint: remedy(error, scheme, address, path) },
+          `cannot listen for ${scheme.toUpperCase()} on ${location}: ${errorMessage(error)}`,
+          { cause: error, hint: listenHint(error, scheme, address, path) },
         ),
       )
     })
@@ -145,7 +145,7 @@ async function listen(server: Server, scheme: Scheme, address: string, settings:
   })
   if (path !== undefined) {
     try {
-      await ownSocketFile(path, settings.unixSockets)
+      await setSocketPermissions(path, settings.unixSockets)
     } catch (error) {
       // The server is already listening, without the configured socket permissions.
       server.close()
@@ -158,7 +158,7 @@ async function listen(server: Server, scheme: Scheme, address: string, settings:
   return { kind: 'tcp', scheme, host, port: bound.port, url: `${scheme}://${hostPort(host, bound.port)}` }
 }
 
-function remedy(error: unknown, scheme: Scheme, address: string, path: string | undefined): string {
+function listenHint(error: unknown, scheme: Scheme, address: string, path: string | undefined): string {
   if (path !== undefined)
     return `set addresses.${scheme} to a socket in an existing directory that the agent can write to`
   return listenErrorHint(error, {

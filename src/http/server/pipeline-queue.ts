@@ -7,18 +7,18 @@ const maxInFlight = 64
 
 interface QueuedRequest {
   readonly response: ServerResponse
-  readonly begin: () => void
+  readonly start: () => void
 }
 interface ConnectionQueue {
   current: ServerResponse
   readonly waiting: QueuedRequest[]
 }
 
-const lines = new WeakMap<Duplex, ConnectionQueue>()
+const queues = new WeakMap<Duplex, ConnectionQueue>()
 
 /** The unfinished response of a connection, if it has one. */
 export function currentResponse(socket: Duplex): ServerResponse | undefined {
-  const response = lines.get(socket)?.current
+  const response = queues.get(socket)?.current
   return response?.closed === false ? response : undefined
 }
 
@@ -32,34 +32,34 @@ export class PipelineQueue {
    * Calls `start` when the request reaches the head of the queue. Never calls it if the connection closes first or has
    * too many requests in flight.
    */
-  take(socket: Socket, response: ServerResponse, begin: () => void): void {
-    const line = lines.get(socket)
-    if (line === undefined) {
-      lines.set(socket, { current: response, waiting: [] })
-      begin()
-    } else if (line.waiting.length === 0 && line.current.writableFinished) {
-      line.current = response
-      begin()
-    } else if (line.waiting.length + 1 >= maxInFlight) {
+  enqueue(socket: Socket, response: ServerResponse, start: () => void): void {
+    const queue = queues.get(socket)
+    if (queue === undefined) {
+      queues.set(socket, { current: response, waiting: [] })
+      start()
+    } else if (queue.waiting.length === 0 && queue.current.writableFinished) {
+      queue.current = response
+      start()
+    } else if (queue.waiting.length + 1 >= maxInFlight) {
       socket.destroy()
     } else {
-      line.waiting.push({ response, begin })
-      if (line.waiting.length === 1) this.#afterCurrent(socket, line)
+      queue.waiting.push({ response, start })
+      if (queue.waiting.length === 1) this.#afterCurrent(socket, queue)
     }
   }
 
-  #afterCurrent(socket: Socket, line: ConnectionQueue): void {
-    line.current.once('close', () => {
-      const next = line.waiting.shift()
+  #afterCurrent(socket: Socket, queue: ConnectionQueue): void {
+    queue.current.once('close', () => {
+      const next = queue.waiting.shift()
       if (next === undefined) return
       // The client reads no further responses after one with "Connection: close".
       if (socket.destroyed || !socket.writable) {
-        line.waiting.length = 0
+        queue.waiting.length = 0
         return
       }
-      line.current = next.response
-      if (line.waiting.length > 0) this.#afterCurrent(socket, line)
-      next.begin()
+      queue.current = next.response
+      if (queue.waiting.length > 0) this.#afterCurrent(socket, queue)
+      next.start()
     })
   }
 }

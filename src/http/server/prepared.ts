@@ -20,14 +20,14 @@ export interface Prepared {
 
 /** Builds the derived state and logs configured headers that cannot be sent. */
 export function prepare(settings: Settings, log: Logger): Prepared {
-  const { headers, refused } = commonHeaders(settings)
-  for (const name of refused) log.warn('a configured response header cannot be sent', { header: name })
+  const { headers, rejected } = commonHeaders(settings)
+  for (const name of rejected) log.warn('a configured response header cannot be sent', { header: name })
   return { settings, guards: new Guards(settings), common: headers }
 }
 
 /** Separates the cached responses for agents with another `consul_version`. */
-export const versionPrefix = (consul: ConsulVersion, own: Settings): string =>
-  consul === consulVersions[own.consulVersion] ? '' : `${consul.reported} `
+export const versionPrefix = (consul: ConsulVersion, settings: Settings): string =>
+  consul === consulVersions[settings.consulVersion] ? '' : `${consul.reported} `
 
 /** Caches responses by request target and, where it matters, by caller. */
 export const responseCacher =
@@ -42,10 +42,14 @@ export const responseCacher =
       return
     const all = [...common, ...(body.built.headers ?? []), ...headers]
     const worthwhile = body.built.bytes.length >= minGzipBytes && body.built.type !== ''
-    cache.cacheResponse(versionPrefix(request.consul, settings) + callers.readerOf(request.caller) + request.url, key, {
-      body,
-      accepts: request.accepts,
-      plain: preparedHeaders(body, all),
-      gzip: !worthwhile ? 'small' : body.gzipped === undefined ? undefined : preparedHeaders(body, all, body.gzipped),
-    })
+    cache.cacheResponse(
+      versionPrefix(request.consul, settings) + callers.cacheKeyOf(request.caller) + request.url,
+      key,
+      {
+        body,
+        accepts: request.accepts,
+        plain: preparedHeaders(body, all),
+        gzip: !worthwhile ? 'small' : body.gzipped === undefined ? undefined : preparedHeaders(body, all, body.gzipped),
+      },
+    )
   }

@@ -2,7 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import { Query } from '../request/query.js'
+import { RequestQuery } from '../request/query.js'
 import type { Route } from '../route.js'
 
 interface RequestLogDeps {
@@ -14,20 +14,20 @@ interface RequestLogDeps {
  * Returns a function that logs the request as finished, at debug level with Consul's field names, which log tools
  * expect. Latency is in seconds and includes blocking time. The status is present only if a response was started.
  */
-export function beginRequestLog(
+export function startRequestLog(
   { method, target }: { readonly method: string | undefined; readonly target: string },
   { remoteAddress, remotePort }: Socket,
   { clock, log }: RequestLogDeps,
   route: Route | undefined,
 ): (status: number | undefined) => void {
-  const began = clock.monotonic()
+  const startedAt = clock.monotonic()
   return status => {
     log.debug('Request finished', {
       method,
       url: withoutToken(route?.secretRest === true ? `${route.path.slice(0, -1)}<hidden>` : target),
       from: remoteAddress === undefined ? 'a unix socket' : `${remoteAddress}:${remotePort}`,
       ...(status !== undefined && { status }),
-      latency: Math.round((clock.monotonic() - began) * 1000) / 1e6,
+      latency: Math.round((clock.monotonic() - startedAt) * 1000) / 1e6,
     })
   }
 }
@@ -39,7 +39,7 @@ export function logRequest(
   deps: RequestLogDeps,
   route: Route | undefined,
 ): void {
-  const finish = beginRequestLog({ method, target }, socket, deps, route)
+  const finish = startRequestLog({ method, target }, socket, deps, route)
   response.once('close', () => {
     finish(response.headersSent ? response.statusCode : undefined)
   })
@@ -49,15 +49,15 @@ export function logRequest(
  * Redacts tokens from a request target. The logger redacts the usual form itself; this also covers percent-encoded
  * parameter names and tokens nested in `watch` parameters.
  */
-function withoutToken(target: string, isFollowed = false): string {
+function withoutToken(target: string, isNested = false): string {
   const [path = '', ...search] = target.split('?')
-  const entries = [...new Query(search.join('?')).entries()]
-  const shown = entries.map(([name, value]): readonly [string, string] => {
+  const entries = [...new RequestQuery(search.join('?')).entries()]
+  const redacted = entries.map(([name, value]): readonly [string, string] => {
     if (name === 'token') return [name, hidden]
-    return [name, name === 'watch' && !isFollowed ? withoutToken(value, true) : value]
+    return [name, name === 'watch' && !isNested ? withoutToken(value, true) : value]
   })
-  if (shown.every(([, value], i) => value === entries[i]?.[1])) return target
-  const pairs = shown.map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(value)}`)
+  if (redacted.every(([, value], i) => value === entries[i]?.[1])) return target
+  const pairs = redacted.map(([name, value]) => `${encodeURIComponent(name)}=${encodeURIComponent(value)}`)
   return `${path}?${pairs.join('&').replaceAll(encodeURIComponent(hidden), hidden)}`
 }
 

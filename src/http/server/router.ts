@@ -15,7 +15,7 @@ class RouteNode {
   /** The endpoint whose path ends here. */
   exact: Route | undefined
   /** The wildcard endpoint below this node. */
-  below: Route | undefined
+  wildcard: Route | undefined
   readonly inner = new Map<string, RouteNode>()
 }
 
@@ -31,17 +31,17 @@ export class Router {
   /** @throws Error if two endpoints have the same path */
   constructor(routes: readonly Route[]) {
     for (const route of routes) {
-      const open = route.path.endsWith('/*')
-      let place = this.#root
-      for (const element of (open ? route.path.slice(0, -2) : route.path).slice(1).split('/')) {
-        const inner = place.inner.get(element) ?? new RouteNode()
-        place.inner.set(element, inner)
-        place = inner
+      const isWildcard = route.path.endsWith('/*')
+      let node = this.#root
+      for (const element of (isWildcard ? route.path.slice(0, -2) : route.path).slice(1).split('/')) {
+        const inner = node.inner.get(element) ?? new RouteNode()
+        node.inner.set(element, inner)
+        node = inner
       }
-      const kind = open ? 'below' : 'exact'
-      if (place[kind] !== undefined) throw new Error(`there are two endpoints at ${route.path}`)
-      place[kind] = route
-      if (!open) this.#exactTargets.set(route.path, this.locate(route.path))
+      const kind = isWildcard ? 'wildcard' : 'exact'
+      if (node[kind] !== undefined) throw new Error(`there are two endpoints at ${route.path}`)
+      node[kind] = route
+      if (!isWildcard) this.#exactTargets.set(route.path, this.locate(route.path))
     }
   }
 
@@ -67,17 +67,17 @@ export class Router {
   #find(path: string): Route | typeof slashMissing | undefined {
     const fragment = path.indexOf('#')
     const plain = fragment < 0 ? path : path.slice(0, fragment)
-    let place = this.#root
-    let below: Route | undefined
+    let node = this.#root
+    let wildcard: Route | undefined
     let from = 1
     for (;;) {
-      below = place.below ?? below
-      if (place.inner.size === 0) return below
+      wildcard = node.wildcard ?? wildcard
+      if (node.inner.size === 0) return wildcard
       const end = plain.indexOf('/', from)
-      const inner = childNode(place, end < 0 ? plain.slice(from) : plain.slice(from, end))
-      if (inner === undefined) return below
-      if (end < 0) return inner.exact ?? (inner.below === undefined || fragment >= 0 ? below : slashMissing)
-      place = inner
+      const inner = childNode(node, end < 0 ? plain.slice(from) : plain.slice(from, end))
+      if (inner === undefined) return wildcard
+      if (end < 0) return inner.exact ?? (inner.wildcard === undefined || fragment >= 0 ? wildcard : slashMissing)
+      node = inner
       from = end + 1
     }
   }

@@ -2,10 +2,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { CompleteResponse } from '../../cluster/rpc/index.js'
 import { constants, createGzip, gzip } from 'node:zlib'
 import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
-import type { EndSignal } from '../../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 import { text, type ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
-import { acceptsGzip, minGzipBytes, type Built, type PreparedBody } from '../response/prepared-body.js'
+import { acceptsGzip, minGzipBytes, type SerializedBody, type PreparedBody } from '../response/prepared-body.js'
 import { layoutJson } from '../response/json-layout.js'
 import { endAfterUpload, isUploading } from '../../lib/http/end-after-upload.js'
 import type { UnreadResponses } from '../response/unread-responses.js'
@@ -15,8 +15,8 @@ import { noBody } from './exchange.js'
 export interface SendOptions {
   readonly common: HeaderList
   readonly pretty: boolean
-  readonly last: boolean
-  readonly gone: () => EndSignal
+  readonly closeConnection: boolean
+  readonly abortSignal: () => AbortSignalLike
   readonly unread: UnreadResponses
 }
 
@@ -26,31 +26,31 @@ export interface SendOptions {
 export function send(
   request: IncomingMessage,
   response: ServerResponse,
-  answer: ApiResponse,
+  result: ApiResponse,
   options: SendOptions,
 ): Promise<void> | undefined {
-  const common = options.last ? [...options.common, 'Connection', 'close'] : options.common
-  const takesGzip = acceptsGzip(request.headers['accept-encoding'])
-  if (answer.kind === 'stream') {
-    stream(response, answer, { headers: [...common, ...answer.headers], takesGzip, gone: options.gone() })
+  const common = options.closeConnection ? [...options.common, 'Connection', 'close'] : options.common
+  const useGzip = acceptsGzip(request.headers['accept-encoding'])
+  if (result.kind === 'stream') {
+    stream(response, result, { headers: [...common, ...result.headers], useGzip, abortSignal: options.abortSignal() })
     return undefined
   }
-  const flat = flatten(answer, options.pretty)
-  const content = answer.kind === 'prepared' ? answer.body : flat.bytes
+  const flat = flatten(result, options.pretty)
+  const content = result.kind === 'prepared' ? result.body : flat.bytes
   const fits = options.unread.fits(content, flat.bytes.length)
-  const whole = fits
-    ? finalizeResponse(answer, flat, common, takesGzip)
+  const complete = fits
+    ? finalizeResponse(result, flat, common, useGzip)
     : finalizeResponse(bufferFullResponse, flatten(bufferFullResponse, false), common, false)
-  if (!(whole instanceof Promise)) writeIfOpen(response, whole)
-  if (fits) options.unread.hold(response, content, flat.bytes.length)
-  if (!(whole instanceof Promise)) return undefined
-  return whole.then(packed => {
-    writeIfOpen(response, packed)
+  if (!(complete instanceof Promise)) writeIfOpen(response, complete)
+  if (fits) options.unread.track(response, content, flat.bytes.length)
+  if (!(complete instanceof Promise)) return undefined
+  return complete.then(compressed => {
+    writeIfOpen(response, compressed)
   })
 }
 
 function writeIfOpen(response: ServerResponse, { status, headers, bytes }: CompleteResponse): void {
-  if (!response.destroyed && !response.headersSent) writeWhole(response, status, headers, bytes)
+  if (!response.destroyed && !response.headersSent) writeComplete(response, status, headers, bytes)
 }
 
 /**
@@ -62,24 +62,24 @@ export function finalizeResponse(
   response: ApiResponse,
   { status, bytes, type, headers }: FlatResponse,
   common: HeaderList,
-  takesGzip: boolean,
+  useGzip: boolean,
 ): CompleteResponse | Promise<CompleteResponse> {
   const typed = [...common, ...headers]
   if (type !== '') typed.push('Content-Type', type)
-  if (response.kind === 'bytes' || bytes.length < minGzipBytes || type === '' || !takesGzip) {
+  if (response.kind === 'bytes' || bytes.length < minGzipBytes || type === '' || !useGzip) {
     typed.push('Content-Length', String(bytes.length))
     return { status, headers: typed, bytes }
   }
-  const packing = response.kind === 'prepared' ? response.body.compress() : gzipBuffer(bytes)
-  return packing.then(packed => ({
+  const compressing = response.kind === 'prepared' ? response.body.compress() : gzipBuffer(bytes)
+  return compressing.then(compressed => ({
     status,
-    headers: withContentLength([...typed, 'Content-Encoding', 'gzip'], packed),
-    bytes: packed,
+    headers: withContentLength([...typed, 'Content-Encoding', 'gzip'], compressed),
+    bytes: compressed,
   }))
 }
 
 /** A response with its body as bytes. */
-export type FlatResponse = Required<Omit<Built, 'leftOut'>>
+export type FlatResponse = Required<Omit<SerializedBody, 'leftOut'>>
 
 const bufferFullResponse = text('too many large responses are waiting for slow clients; try again', 503, [
   'Retry-After',
@@ -131,22 +131,22 @@ function jsonBytes(value: unknown, pretty: boolean): Buffer {
 
 const gzipBuffer = (bytes: Buffer): Promise<Buffer> =>
   new Promise((resolve, reject) => {
-    gzip(bytes, (error, packed) => {
-      if (error === null) resolve(packed)
+    gzip(bytes, (error, compressed) => {
+      if (error === null) resolve(compressed)
       else reject(error)
     })
   })
 
 /** Returns the full header list of a prepared response; the gzip variant if `compressed` is given. */
-export function preparedHeaders(body: PreparedBody, headers: HeaderList, packed?: Buffer): HeaderList {
+export function preparedHeaders(body: PreparedBody, headers: HeaderList, compressed?: Buffer): HeaderList {
   const { built } = body
   const typed = built.type === '' ? headers : [...headers, 'Content-Type', built.type]
-  return packed === undefined
+  return compressed === undefined
     ? withContentLength(typed, built.bytes)
-    : withContentLength([...typed, 'Content-Encoding', 'gzip'], packed)
+    : withContentLength([...typed, 'Content-Encoding', 'gzip'], compressed)
 }
 
-export function writeWhole(response: ServerResponse, status: number, headers: HeaderList, bytes: Buffer): void {
+export function writeComplete(response: ServerResponse, status: number, headers: HeaderList, bytes: Buffer): void {
   response.writeHead(status, headers as string[])
   if (status >= 400 && isUploading(response)) {
     response.write(bytes)
@@ -156,24 +156,28 @@ export function writeWhole(response: ServerResponse, status: number, headers: He
 
 function stream(
   response: ServerResponse,
-  answer: Extract<ApiResponse, { kind: 'stream' }>,
-  { headers, takesGzip, gone }: { readonly headers: HeaderList; readonly takesGzip: boolean; readonly gone: EndSignal },
+  result: Extract<ApiResponse, { kind: 'stream' }>,
+  {
+    headers,
+    useGzip,
+    abortSignal,
+  }: { readonly headers: HeaderList; readonly useGzip: boolean; readonly abortSignal: AbortSignalLike },
 ): void {
-  const typed = [...headers, 'Content-Type', answer.type]
-  response.writeHead(200, takesGzip ? [...typed, 'Content-Encoding', 'gzip'] : typed)
+  const typed = [...headers, 'Content-Type', result.type]
+  response.writeHead(200, useGzip ? [...typed, 'Content-Encoding', 'gzip'] : typed)
   // Send the headers now, since the first line may be a long time coming.
   response.flushHeaders()
-  if (!takesGzip) {
-    answer.start(response, gone)
+  if (!useGzip) {
+    result.start(response, abortSignal)
     return
   }
   // Flush after each write: otherwise lines would stay in the compressor's buffer.
-  const packer = createGzip({ flush: constants.Z_SYNC_FLUSH })
-  packer.pipe(response)
-  packer.on('error', () => {
+  const compressor = createGzip({ flush: constants.Z_SYNC_FLUSH })
+  compressor.pipe(response)
+  compressor.on('error', () => {
     response.destroy()
   })
-  answer.start(packer, gone)
+  result.start(compressor, abortSignal)
 }
 
 const withContentLength = (headers: HeaderList, bytes: Buffer): HeaderList => [

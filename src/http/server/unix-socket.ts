@@ -15,7 +15,7 @@ export async function clearSocketFile(path: string): Promise<void> {
   if (found === undefined) return
   if (!found.isSocket())
     throw socketInUseError(path, 'the file is not a socket', 'use another path, or remove the file')
-  const answered = await new Promise<boolean>(resolve => {
+  const isListening = await new Promise<boolean>(resolve => {
     const probe = connect(path, () => {
       probe.destroy()
       resolve(true)
@@ -24,13 +24,16 @@ export async function clearSocketFile(path: string): Promise<void> {
       resolve(false)
     })
   })
-  if (answered)
+  if (isListening)
     throw socketInUseError(path, 'another process is listening on it', 'stop that process, or use another path')
   await unlink(path)
 }
 
 /** Applies the mode and owner from `unix_sockets` to a socket file. Empty settings change nothing. */
-export async function ownSocketFile(path: string, { mode, user, group }: Settings['unixSockets']): Promise<void> {
+export async function setSocketPermissions(
+  path: string,
+  { mode, user, group }: Settings['unixSockets'],
+): Promise<void> {
   if (user !== '' || group !== '') {
     await chown(
       path,

@@ -3,10 +3,10 @@ import { noFingerprint } from '../../cluster/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { ApiResponse } from '../response/api-response.js'
-import type { Deps, ReadDeps } from '../deps.js'
-import { maxCacheAge, maxStaleOf, readOptions, type ReadOptions } from '../reads/read-options.js'
-import { Reads, type ReadsDeps } from '../reads/reads.js'
-import type { ApiRequest, Handler, Route } from '../route.js'
+import type { RouteDeps, ReadDeps } from '../deps.js'
+import { maxCacheAge, maxStaleOf, readOptions, type HttpReadOptions } from '../reads/read-options.js'
+import { HttpReads, type ReadsDeps } from '../reads/reads.js'
+import type { ApiRequest, RouteHandler, Route } from '../route.js'
 import { catalogReads } from '../routes/catalog.js'
 import { healthRoutes } from '../routes/health.js'
 import type { LocalViews } from '../middleware/forwarding.js'
@@ -31,9 +31,9 @@ interface ViewSelector {
   readonly name: string
 }
 
-type LocalDeps = Omit<ReadDeps, 'catalog' | 'reads'> & Pick<Deps, 'callers'>
+type LocalDeps = Omit<ReadDeps, 'catalog' | 'reads'> & Pick<RouteDeps, 'callers'>
 
-type ViewRequest = Pick<ApiRequest, 'path' | 'rest' | 'query' | 'header'>
+type ViewReadRequest = Pick<ApiRequest, 'path' | 'rest' | 'query' | 'header'>
 
 const unresolvedToken = (): MusterError =>
   new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', {
@@ -49,7 +49,7 @@ export class ViewReads {
   readonly #deps: LocalDeps
   readonly #views: LocalViews
   readonly #reads: Omit<ReadsDeps, 'catalog' | 'alwaysCurrent' | 'lastContact' | 'view'>
-  readonly #handlers = new WeakMap<ViewedCatalog, ReadonlyMap<string, Handler>>()
+  readonly #handlers = new WeakMap<ViewedCatalog, ReadonlyMap<string, RouteHandler>>()
 
   constructor(
     deps: LocalDeps,
@@ -70,41 +70,41 @@ export class ViewReads {
    * Returns the response to a GET, or undefined if a server must handle it.
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403), or whatever the endpoint throws
    */
-  async answer(route: Route | undefined, request: ApiRequest): Promise<ApiResponse | undefined> {
-    const local = this.#localOf(route, request)
+  async respond(route: Route | undefined, request: ApiRequest): Promise<ApiResponse | undefined> {
+    const local = this.#viewFor(route, request)
     if (route === undefined || local === undefined) return undefined
-    const found = request.callerNow()
+    const found = request.reauthorize()
     const caller = found instanceof Promise ? await found : found
     const permissions = caller.unrestricted ? noFingerprint : caller.authorizer.view('node', 'service')
     const { catalog, ready } = this.#views.exact(local.kind, local.name, permissions, caller.secret)
-    const isThere = ready === true
+    const wasLoaded = ready === true
     // A new view may come from a stale server.
-    if (!isThere && !((await ready) && this.#isLocal(request))) return undefined
-    const callerNow: ApiRequest['callerNow'] = async () => {
+    if (!wasLoaded && !((await ready) && this.#canUseView(request))) return undefined
+    const reauthorize: ApiRequest['reauthorize'] = async () => {
       // The server learns of a revocation before this agent's token cache does.
       if (catalog.isRevoked) await this.#deps.callers.refresh(caller)
-      const now = await request.callerNow()
+      const now = await request.reauthorize()
       // The down policy would filter out every entry, which looks like a service without instances.
       if (now.unresolved === true && !now.authorizer.allowsSome('node', 'read')) throw unresolvedToken()
       return now
     }
-    return this.#handlersOn(catalog).get(route.path)?.({ ...request, caller, callerNow, viewIsNew: !isThere })
+    return this.#handlersOn(catalog).get(route.path)?.({ ...request, caller, reauthorize, viewIsNew: !wasLoaded })
   }
 
-  #localOf(route: Route | undefined, request: ViewRequest): ViewSelector | undefined {
+  #viewFor(route: Route | undefined, request: ViewReadRequest): ViewSelector | undefined {
     const view = viewsByRoute[route?.path ?? '']
     const { query, rest } = request
     const { datacenter } = this.#deps.settings()
     if (view === undefined || view.except.some(name => query.has(name))) return undefined
     if (route?.path.endsWith('*') === true && rest === '') return undefined
     if (query.first('dc') !== '' && !sameName(query.first('dc'), datacenter)) return undefined
-    return this.#isLocal(request) ? { kind: view.kind, name: rest } : undefined
+    return this.#canUseView(request) ? { kind: view.kind, name: rest } : undefined
   }
 
-  #isLocal(request: ViewRequest): boolean {
+  #canUseView(request: ViewReadRequest): boolean {
     const age = this.#views.age()
     const cacheControl = request.header('cache-control')
-    let options: ReadOptions
+    let options: HttpReadOptions
     try {
       options = readOptions(request.query, cacheControl, this.#deps.settings(), { path: request.path, age })
     } catch {
@@ -119,16 +119,23 @@ export class ViewReads {
     return options.consistency === 'stale'
   }
 
-  #handlersOn(catalog: ViewedCatalog): ReadonlyMap<string, Handler> {
+  #handlersOn(catalog: ViewedCatalog): ReadonlyMap<string, RouteHandler> {
     const known = this.#handlers.get(catalog)
     if (known !== undefined) return known
     const lastContact = (): number => Math.round(Math.min(this.#views.age(), Number.MAX_SAFE_INTEGER))
     const knownLeader = (): boolean => this.current && this.#reads.knownLeader()
-    const reads = new Reads({ ...this.#reads, catalog, view: catalog, alwaysCurrent: true, lastContact, knownLeader })
+    const reads = new HttpReads({
+      ...this.#reads,
+      catalog,
+      view: catalog,
+      alwaysCurrent: true,
+      lastContact,
+      knownLeader,
+    })
     const deps: ReadDeps = { ...this.#deps, catalog, reads }
-    const handlers = new Map<string, Handler>()
+    const handlers = new Map<string, RouteHandler>()
     for (const { path, GET } of [...catalogReads(deps), ...healthRoutes(deps)])
-      if (GET !== undefined && viewsByRoute[path] !== undefined) handlers.set(path, GET.answer)
+      if (GET !== undefined && viewsByRoute[path] !== undefined) handlers.set(path, GET.handler)
     this.#handlers.set(catalog, handlers)
     return handlers
   }

@@ -14,7 +14,7 @@ const smallShare = 0.6
  */
 export class BatchScheduler {
   readonly #waiting: () => number
-  #lastGroup = 0
+  #lastBatchSize = 0
   /** The average size of the last two batches, which estimates half of the clients. */
   #half = 0
   /** Ends the current wait, if any. */
@@ -31,7 +31,7 @@ export class BatchScheduler {
   }
 
   /** Call this after queuing a request. */
-  came(): void {
+  onSubmit(): void {
     if (this.#half >= minHalf && this.#waiting() >= this.#half) this.#start?.()
   }
 
@@ -52,15 +52,15 @@ export class BatchScheduler {
   }
 
   /** Like {@link due}, but waits up to two turns: clients that were just served may not be read until the next one. */
-  async dueAfterAnswers(): Promise<void> {
+  async dueAfterResponses(): Promise<void> {
     await this.due()
     if (this.isSmall) await this.due()
   }
 
   /** Records the size of a batch that has started. */
-  taken(count: number): void {
+  onBatchStarted(count: number): void {
     if (count === 0) return
-    this.#half = Math.floor((this.#lastGroup + count) / 2)
-    this.#lastGroup = count
+    this.#half = Math.floor((this.#lastBatchSize + count) / 2)
+    this.#lastBatchSize = count
   }
 }

@@ -25,13 +25,13 @@ export const systemClock: Clock = machineClock(timer => {
  */
 export const commandClock: Clock = machineClock(() => undefined)
 
-function machineClock(begun: (timer: NodeJS.Timeout) => void): Clock {
+function machineClock(onTimerCreated: (timer: NodeJS.Timeout) => void): Clock {
   return {
     now: () => Date.now(),
     monotonic: () => performance.now(),
     after: (delay, run) => {
       const timer = setTimeout(run, Math.min(Math.max(delay, 0), 0x7fffffff))
-      begun(timer)
+      onTimerCreated(timer)
       return {
         cancel: () => {
           clearTimeout(timer)

@@ -7,7 +7,7 @@ const maxBatchSize = 4096
 /** Yield to the event loop at least once per this many batches. */
 const yieldEvery = 32
 
-interface Waiting<Request, Result> {
+interface PendingRequest<Request, Result> {
   readonly request: Request
   readonly resolve: (result: Result) => void
   readonly reject: (reason: Error) => void
@@ -24,7 +24,7 @@ interface Waiting<Request, Result> {
 export class GroupCommit<Request, Result> {
   readonly #run: (requests: readonly Request[]) => Promise<readonly (Result | Error)[]>
   readonly #scheduler = new BatchScheduler(() => this.#waiting.length)
-  #waiting: Waiting<Request, Result>[] = []
+  #waiting: PendingRequest<Request, Result>[] = []
   #readers: (() => void)[] = []
   #active = false
   #closing = false
@@ -46,7 +46,7 @@ export class GroupCommit<Request, Result> {
         return
       }
       this.#waiting.push({ request, resolve, reject })
-      this.#scheduler.came()
+      this.#scheduler.onSubmit()
       this.#wake()
     })
   }
@@ -81,26 +81,26 @@ export class GroupCommit<Request, Result> {
   #wake(): void {
     if (this.#active) return
     this.#active = true
-    void this.#scheduler.due().then(() => this.#rounds())
+    void this.#scheduler.due().then(() => this.#runBatches())
   }
 
-  async #rounds(): Promise<void> {
-    let response: (() => void) | undefined
+  async #runBatches(): Promise<void> {
+    let settlePrevious: (() => void) | undefined
     for (let round = 1; ; round++) {
       // Yield to the event loop: batches that need no disk I/O would otherwise starve everything else.
       if (round % yieldEvery === 0) await nextTurn()
-      if (response !== undefined && this.#scheduler.isSmall) {
-        response()
-        response = undefined
-        await this.#scheduler.dueAfterAnswers()
+      if (settlePrevious !== undefined && this.#scheduler.isSmall) {
+        settlePrevious()
+        settlePrevious = undefined
+        await this.#scheduler.dueAfterResponses()
       }
       for (const read of this.#readers.splice(0)) read()
-      const group = this.#take()
-      this.#scheduler.taken(group.length)
-      const running = group.length > 0 ? this.#runBatch(group) : undefined
-      response?.()
-      response = await running
-      if (response !== undefined) continue
+      const batch = this.#nextBatch()
+      this.#scheduler.onBatchStarted(batch.length)
+      const running = batch.length > 0 ? this.#runBatch(batch) : undefined
+      settlePrevious?.()
+      settlePrevious = await running
+      if (settlePrevious !== undefined) continue
       // Callers whose requests just completed may commit again within this turn.
       await new Promise<void>(resolve => {
         process.nextTick(resolve)
@@ -111,19 +111,19 @@ export class GroupCommit<Request, Result> {
     for (const idle of this.#whenIdle.splice(0)) idle()
   }
 
-  #take(): readonly Waiting<Request, Result>[] {
+  #nextBatch(): readonly PendingRequest<Request, Result>[] {
     if (this.#waiting.length > maxBatchSize) return this.#waiting.splice(0, maxBatchSize)
-    const group = this.#waiting
+    const batch = this.#waiting
     this.#waiting = []
-    return group
+    return batch
   }
 
   /** Runs a batch and resolves to a function that settles its promises. */
-  async #runBatch(group: readonly Waiting<Request, Result>[]): Promise<() => void> {
+  async #runBatch(batch: readonly PendingRequest<Request, Result>[]): Promise<() => void> {
     try {
-      const results = await this.#run(group.map(({ request }) => request))
+      const results = await this.#run(batch.map(({ request }) => request))
       return () => {
-        group.forEach(({ resolve, reject }, i) => {
+        batch.forEach(({ resolve, reject }, i) => {
           const result = results[i] ?? new Error('the batch returned no result for a request')
           if (result instanceof Error) reject(result)
           else resolve(result)
@@ -132,7 +132,7 @@ export class GroupCommit<Request, Result> {
     } catch (thrown) {
       const reason = thrown instanceof Error ? thrown : new Error(String(thrown))
       return () => {
-        for (const { reject } of group) reject(reason)
+        for (const { reject } of batch) reject(reason)
       }
     }
   }

@@ -5,9 +5,9 @@ export async function mapConcurrently<Item, Result>(
   work: (item: Item) => Promise<Result>,
 ): Promise<Result[]> {
   const results: Result[] = []
-  const left = items.entries()
+  const remaining = items.entries()
   const worker = async (): Promise<void> => {
-    for (const [at, item] of left) results[at] = await work(item)
+    for (const [at, item] of remaining) results[at] = await work(item)
   }
   await Promise.all(Array.from({ length: limit }, worker))
   return results

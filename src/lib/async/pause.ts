@@ -1,16 +1,16 @@
 import type { Clock } from './clock.js'
-import type { EndSignal } from './end-signal.js'
+import type { AbortSignalLike } from './light-signal.js'
 
 /** Sleeps for `ms`. Resolves early if `signal` aborts. */
-export function pause(clock: Clock, ms: number, signal?: EndSignal): Promise<void> {
+export function pause(clock: Clock, ms: number, signal?: AbortSignalLike): Promise<void> {
   return new Promise(resolve => {
-    const end = (): void => {
+    const finish = (): void => {
       timer.cancel()
-      signal?.removeEventListener('abort', end)
+      signal?.removeEventListener('abort', finish)
       resolve()
     }
-    const timer = clock.after(ms, end)
-    signal?.addEventListener('abort', end)
-    if (signal?.aborted === true) end()
+    const timer = clock.after(ms, finish)
+    signal?.addEventListener('abort', finish)
+    if (signal?.aborted === true) finish()
   })
 }

@@ -1,5 +1,5 @@
 import type { Clock } from './clock.js'
-import type { EndSignal } from './end-signal.js'
+import type { AbortSignalLike } from './light-signal.js'
 import { nextTurn } from './next-turn.js'
 import { pause } from './pause.js'
 import { retryDelay } from './retry-delay.js'
@@ -28,7 +28,7 @@ export class PollPacer {
    * Resolves when the next query may start. Yields to the event loop before every query but the first.
    * @param position the index or hash that the next query blocks on, '' for none
    */
-  async next(position: string, signal?: EndSignal): Promise<void> {
+  async next(position: string, signal?: AbortSignalLike): Promise<void> {
     if (this.#started !== undefined) {
       const elapsed = this.#clock.monotonic() - this.#started
       const isIdle = position === this.#position && elapsed < this.#maxInterval

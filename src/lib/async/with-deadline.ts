@@ -1,4 +1,4 @@
-import type { EndSignal } from './end-signal.js'
+import type { AbortSignalLike } from './light-signal.js'
 
 /** Why an attempt was interrupted. */
 export type Interruption = 'timeout' | 'aborted'
@@ -8,35 +8,35 @@ export type Interruption = 'timeout' | 'aborted'
  * ignored. `start` returns a cleanup function, which is called exactly once in every case.
  */
 export function withDeadline<T>(
-  signal: EndSignal,
+  signal: AbortSignalLike,
   timeout: number,
-  begin: (done: (value: T) => void) => () => void,
+  start: (done: (value: T) => void) => () => void,
 ): Promise<T | Interruption> {
   return new Promise(resolve => {
     let release: (() => void) | undefined
-    let ended = false
-    const end = (value: T | Interruption): void => {
-      if (ended) return
-      ended = true
+    let finished = false
+    const finish = (value: T | Interruption): void => {
+      if (finished) return
+      finished = true
       clearTimeout(timer)
       signal.removeEventListener('abort', onAbort)
       release?.()
       resolve(value)
     }
     const onAbort = (): void => {
-      end('aborted')
+      finish('aborted')
     }
     const timer = setTimeout(() => {
-      end('timeout')
+      finish('timeout')
     }, timeout)
     signal.addEventListener('abort', onAbort)
     if (signal.aborted) {
-      end('aborted')
+      finish('aborted')
       return
     }
-    const begun = begin(end)
+    const cleanup = start(finish)
     // `start` may call `done` before it returns.
-    if (ended) begun()
-    else release = begun
+    if (finished) cleanup()
+    else release = cleanup
   })
 }

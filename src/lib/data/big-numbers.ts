@@ -15,7 +15,7 @@ export const maxUint64 = 0xffff_ffff_ffff_ffffn
  */
 export function parseExactly(source: string): unknown {
   const rounded: unknown = JSON.parse(source)
-  return /\d{16}/.test(source) ? JSON.parse(keepBigNumbers(source)) : rounded
+  return /\d{16}/.test(source) ? JSON.parse(wrapBigNumbers(source)) : rounded
 }
 
 /** Reads an unsigned 64-bit integer from the output of {@link parseExactly}. Returns undefined for anything else. */
@@ -30,7 +30,7 @@ export function readUint64(value: unknown): bigint | undefined {
     : undefined
 }
 
-function keepBigNumbers(source: string): string {
+function wrapBigNumbers(source: string): string {
   const parts: string[] = []
   let from = 0
   for (;;) {

@@ -6,7 +6,7 @@ import { isObject } from './plain-data.js'
 
 /** Reads a string; '' if missing. */
 export const text = (value: unknown): string => (typeof value === 'string' ? value : '')
-export const number = (value: unknown, otherwise: number): number => (typeof value === 'number' ? value : otherwise)
+export const number = (value: unknown, fallback: number): number => (typeof value === 'number' ? value : fallback)
 
 // Shared instances, because most lists and maps in thousands of entries are empty.
 const emptyList: readonly string[] = []

@@ -16,7 +16,7 @@ const two32 = 2 ** 32
  * Encodes a protobuf message back to front, so that each length is known when it is written. Write fields in reverse
  * order. Undefined and default values are omitted.
  */
-export class Writer {
+export class ProtobufWriter {
   #bytes = Buffer.allocUnsafe(firstSize)
   #at = firstSize
 
@@ -69,7 +69,7 @@ export class Writer {
   }
 
   /** Writes a nested message; `write` writes its fields. */
-  message<Value>(field: number, value: Value | undefined, write: (writer: Writer, value: Value) => void): void {
+  message<Value>(field: number, value: Value | undefined, write: (writer: ProtobufWriter, value: Value) => void): void {
     if (value === undefined) return
     const left = this.#bytes.length - this.#at
     write(this, value)
@@ -77,7 +77,11 @@ export class Writer {
     this.#varint(field * 8 + wire.bytes)
   }
 
-  messages<Value>(field: number, values: readonly Value[], write: (writer: Writer, value: Value) => void): void {
+  messages<Value>(
+    field: number,
+    values: readonly Value[],
+    write: (writer: ProtobufWriter, value: Value) => void,
+  ): void {
     for (let i = values.length - 1; i >= 0; i--) this.message(field, values[i], write)
   }
 
@@ -119,7 +123,7 @@ export class Writer {
  * and one of the other methods reads its value. Bytes are returned as subarrays of the message.
  * @throws MalformedMessage from every method, on invalid input
  */
-export class Reader {
+export class ProtobufReader {
   readonly #bytes: Buffer
   #at = 0
   #end: number
@@ -158,19 +162,19 @@ export class Reader {
   /** Reads a uint64. */
   unsigned(): bigint {
     this.#varint()
-    return this.#whole()
+    return this.#asBigInt()
   }
 
   /** Reads a uint64 as a decimal string. */
   id(): string {
     this.#varint()
-    return this.#high === 0 ? String(this.#low) : this.#whole().toString()
+    return this.#high === 0 ? String(this.#low) : this.#asBigInt().toString()
   }
 
   /** Reads an int64 as a decimal string. */
   signedId(): string {
     this.#varint()
-    return this.#high === 0 ? String(this.#low) : BigInt.asIntN(64, this.#whole()).toString()
+    return this.#high === 0 ? String(this.#low) : BigInt.asIntN(64, this.#asBigInt()).toString()
   }
 
   bytes(): Buffer {
@@ -186,7 +190,7 @@ export class Reader {
   }
 
   /** Reads a nested message; `read` must consume all of it. */
-  message<Value>(read: (reader: Reader) => Value): Value {
+  message<Value>(read: (reader: ProtobufReader) => Value): Value {
     const outer = this.#end
     const length = this.#length()
     this.#end = this.#at + length
@@ -201,24 +205,24 @@ export class Reader {
         this.#varint()
         return
       case wire.bytes:
-        this.#pass(this.#length())
+        this.#skipBytes(this.#length())
         return
       case wire.fixed64:
-        this.#pass(8)
+        this.#skipBytes(8)
         return
       case wire.fixed32:
-        this.#pass(4)
+        this.#skipBytes(4)
         return
       default:
         throw new MalformedMessage(`wire type ${tag & 7} is not a protobuf type that is read here`)
     }
   }
 
-  #whole(): bigint {
+  #asBigInt(): bigint {
     return (BigInt(this.#high) << 32n) | BigInt(this.#low)
   }
 
-  #pass(count: number): void {
+  #skipBytes(count: number): void {
     if (this.#end - this.#at < count) throw new MalformedMessage('it ends too early')
     this.#at += count
   }

@@ -31,9 +31,9 @@ export class SortedKeys {
       this.#size++
       return
     }
-    const place = lowerBound(run, key)
-    if (run[place] === key) return
-    run.splice(place, 0, key)
+    const position = lowerBound(run, key)
+    if (run[position] === key) return
+    run.splice(position, 0, key)
     this.#size++
     if (run.length > maxRunLength) this.#runs.splice(at + 1, 0, run.splice(run.length >>> 1))
   }
@@ -42,9 +42,9 @@ export class SortedKeys {
     const at = this.#runOf(key)
     const run = this.#runs[at]
     if (run === undefined) return
-    const place = lowerBound(run, key)
-    if (run[place] !== key) return
-    run.splice(place, 1)
+    const position = lowerBound(run, key)
+    if (run[position] !== key) return
+    run.splice(position, 1)
     this.#size--
     if (run.length === 0) this.#runs.splice(at, 1)
   }
@@ -53,8 +53,8 @@ export class SortedKeys {
   atMost(text: string): string | undefined {
     const run = this.#runs[this.#runOf(text)]
     if (run === undefined) return undefined
-    const place = lowerBound(run, text)
-    return run[place] === text ? text : run[place - 1]
+    const position = lowerBound(run, text)
+    return run[position] === text ? text : run[position - 1]
   }
 
   /** Yields the keys that start with `prefix`, in order. Do not modify the set while iterating. */
@@ -67,13 +67,13 @@ export class SortedKeys {
     return this.#read(from, key => to === '' || compareText(key, to) < 0)
   }
 
-  *#read(from: string, isWanted: (key: string) => boolean): Generator<string> {
+  *#read(from: string, isInRange: (key: string) => boolean): Generator<string> {
     const first = Math.max(0, this.#runOf(from))
     for (let at = first; at < this.#runs.length; at++) {
       const run = this.#runs[at] ?? []
-      for (let place = at === first ? lowerBound(run, from) : 0; place < run.length; place++) {
-        const key = run[place] ?? ''
-        if (!isWanted(key)) return
+      for (let position = at === first ? lowerBound(run, from) : 0; position < run.length; position++) {
+        const key = run[position] ?? ''
+        if (!isInRange(key)) return
         yield key
       }
     }

@@ -2,10 +2,10 @@ import { errorMessage } from '../errors.js'
 import { nearest } from '../text/nearest.js'
 import { filterInvalid } from './filter-errors.js'
 import type { Meter } from './meter.js'
-import { parseFilter, type Comparison, type Expression } from './parse.js'
+import { parseFilter, type FilterComparison, type FilterExpression } from './parse.js'
 import { isObject } from '../data/plain-data.js'
 import { compileRegex } from '../text/regex.js'
-import type { Field, SelectorTree } from './selector-tree.js'
+import type { SelectorField, SelectorTree } from './selector-tree.js'
 
 type Predicate = (value: unknown) => boolean
 
@@ -26,7 +26,7 @@ export function compileFilter(expression: string, tree: SelectorTree, meter: Met
   return compile(parsed, tree, meter)
 }
 
-function regexLength(expression: Expression): number {
+function regexLength(expression: FilterExpression): number {
   switch (expression.kind) {
     case 'and':
     case 'or':
@@ -38,7 +38,7 @@ function regexLength(expression: Expression): number {
   }
 }
 
-function compile(expression: Expression, tree: SelectorTree, meter: Meter): Predicate {
+function compile(expression: FilterExpression, tree: SelectorTree, meter: Meter): Predicate {
   switch (expression.kind) {
     case 'and': {
       const operands = expression.operands.map(operand => compile(operand, tree, meter))
@@ -58,7 +58,7 @@ function compile(expression: Expression, tree: SelectorTree, meter: Meter): Pred
 }
 
 /** Compiles a comparison for the field that the first `depth` parts of its selector lead to. */
-function descend(field: Field, depth: number, comparison: Comparison, meter: Meter): Predicate {
+function descend(field: SelectorField, depth: number, comparison: FilterComparison, meter: Meter): Predicate {
   if (typeof field === 'object' && 'numberOr' in field) {
     const inner = descend('number', depth, comparison, meter)
     return value => inner(value ?? field.numberOr)
@@ -81,7 +81,7 @@ function descend(field: Field, depth: number, comparison: Comparison, meter: Met
     : ofStruct
 }
 
-function compare(field: Field, comparison: Comparison, meter: Meter): Predicate {
+function compare(field: SelectorField, comparison: FilterComparison, meter: Meter): Predicate {
   const test = positive(field, comparison, meter)
   if (test === undefined) {
     throw filterInvalid(
@@ -96,7 +96,7 @@ function compare(field: Field, comparison: Comparison, meter: Meter): Predicate 
 }
 
 /** Returns the test before negation; undefined if the field does not support the operator. */
-function positive(field: Field, comparison: Comparison, meter: Meter): Predicate | undefined {
+function positive(field: SelectorField, comparison: FilterComparison, meter: Meter): Predicate | undefined {
   const { test, value } = comparison
   if (field === 'string') {
     if (test === 'equal') return actual => (actual ?? '') === value
@@ -106,8 +106,8 @@ function positive(field: Field, comparison: Comparison, meter: Meter): Predicate
   }
   if (field === 'number' || field === 'boolean') {
     if (test !== 'equal') return undefined
-    const wanted = field === 'number' ? integer(comparison) : parseBoolean(comparison)
-    return actual => (actual ?? (field === 'number' ? 0 : false)) === wanted
+    const expected = field === 'number' ? integer(comparison) : parseBoolean(comparison)
+    return actual => (actual ?? (field === 'number' ? 0 : false)) === expected
   }
   if (test === 'empty' && !(typeof field === 'object' && 'struct' in field)) return isEmpty
   if (test !== 'in') return undefined
@@ -129,7 +129,7 @@ function regexTest(source: string, meter: Meter): Predicate {
 }
 
 /** Parses an integer in one of Go's notations: 80, -1, 0x50, 0o120, 0120, 0b1010000. */
-function integer(comparison: Comparison): number {
+function integer(comparison: FilterComparison): number {
   const [, sign = '', digits = ''] =
     /^([+-]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|[1-9][0-9]*|0)$/.exec(comparison.value) ?? []
   if (digits === '') throw uncoercible(comparison, 'a whole number')
@@ -137,14 +137,14 @@ function integer(comparison: Comparison): number {
   return sign === '-' ? 0 - count : count
 }
 
-function parseBoolean(comparison: Comparison): boolean {
+function parseBoolean(comparison: FilterComparison): boolean {
   if (/^(1|t|T|TRUE|true|True)$/.test(comparison.value)) return true
   if (/^(0|f|F|FALSE|false|False)$/.test(comparison.value)) return false
   throw uncoercible(comparison, 'true or false')
 }
 
-const uncoercible = ({ value, selector }: Comparison, wanted: string): Error =>
-  filterInvalid(`Failed to coerce value "${value}" for selector "${selector.join('.')}": it is not ${wanted}`)
+const uncoercible = ({ value, selector }: FilterComparison, expected: string): Error =>
+  filterInvalid(`Failed to coerce value "${value}" for selector "${selector.join('.')}": it is not ${expected}`)
 
 function unknownSelector(path: readonly string[], known: readonly string[]): Error {
   const near = nearest(path.at(-1) ?? '', known)
@@ -157,7 +157,7 @@ function unknownSelector(path: readonly string[], known: readonly string[]): Err
   return filterInvalid(`Selector "${path.join('.')}" is not valid`, hint)
 }
 
-function operatorHint(field: Field): string {
+function operatorHint(field: SelectorField): string {
   if (field === 'string') return 'a string can be compared with ==, !=, in, contains and matches'
   if (field === 'number' || field === 'boolean') return `a ${field} can be compared with == and !=`
   if (field === 'strings') return 'a list can be tested with in, contains and is empty'

@@ -3,12 +3,12 @@ import { filterInvalid } from './filter-errors.js'
 /** The operation of a comparison; each may be `negated`. */
 export type Test = 'equal' | 'in' | 'empty' | 'matches'
 
-export type Expression =
-  | { readonly kind: 'and' | 'or'; readonly operands: readonly Expression[] }
-  | { readonly kind: 'not'; readonly operand: Expression }
-  | Comparison
+export type FilterExpression =
+  | { readonly kind: 'and' | 'or'; readonly operands: readonly FilterExpression[] }
+  | { readonly kind: 'not'; readonly operand: FilterExpression }
+  | FilterComparison
 
-export interface Comparison {
+export interface FilterComparison {
   readonly kind: 'comparison'
   /** Path into the item: `Node.Meta["a-b"]` is Node, Meta, a-b. */
   readonly selector: readonly string[]
@@ -61,10 +61,10 @@ interface Operand {
  * precedence) and parentheses.
  * @throws MusterError FILTER_INVALID with the position, what was expected and what was found
  */
-export function parseFilter(text: string): Expression {
+export function parseFilter(text: string): FilterExpression {
   if (text.length > maxExpressionLength)
     throw filterInvalid(`the expression is ${text.length} characters long, ${maxExpressionLength} are allowed`)
-  return new Parser(text).whole()
+  return new Parser(text).parseAll()
 }
 
 class Parser {
@@ -76,51 +76,51 @@ class Parser {
     this.#text = text
   }
 
-  whole(): Expression {
+  parseAll(): FilterExpression {
     const expression = this.#joined('or')
     this.#space()
     if (this.#at < this.#text.length) throw this.#expected('"and", "or" or the end')
     return expression
   }
 
-  #joined(word: 'or' | 'and'): Expression {
-    const next = (): Expression => (word === 'or' ? this.#joined('and') : this.#term())
+  #joined(word: 'or' | 'and'): FilterExpression {
+    const next = (): FilterExpression => (word === 'or' ? this.#joined('and') : this.#term())
     const first = next()
     const operands = [first]
     const pattern = word === 'or' ? /\s*or(?![A-Za-z0-9_/.[])/y : /\s*and(?![A-Za-z0-9_/.[])/y
-    while (this.#take(pattern) !== undefined) operands.push(next())
+    while (this.#consume(pattern) !== undefined) operands.push(next())
     return operands.length === 1 ? first : { kind: word, operands }
   }
 
-  #term(): Expression {
+  #term(): FilterExpression {
     this.#space()
-    if (this.#take(/not(?=[\s(])\s*/y) !== undefined)
+    if (this.#consume(/not(?=[\s(])\s*/y) !== undefined)
       return this.#nested(() => ({ kind: 'not', operand: this.#term() }))
-    if (this.#take(/\(/y) === undefined) return this.#comparison()
+    if (this.#consume(/\(/y) === undefined) return this.#comparison()
     return this.#nested(() => {
       const inner = this.#joined('or')
-      if (this.#take(/\s*\)/y) === undefined) throw this.#expected('"and", "or" or ")"')
+      if (this.#consume(/\s*\)/y) === undefined) throw this.#expected('"and", "or" or ")"')
       return inner
     })
   }
 
-  #nested(read: () => Expression): Expression {
+  #nested(read: () => FilterExpression): FilterExpression {
     if (++this.#depth > maxDepth) throw filterInvalid(`the expression is nested more than ${maxDepth} deep`)
     const expression = read()
     this.#depth--
     return expression
   }
 
-  #comparison(): Expression {
+  #comparison(): FilterExpression {
     const left = this.#operand('a selector or a value')
-    const operator = operators.find(({ pattern }) => this.#take(pattern) !== undefined)
+    const operator = operators.find(({ pattern }) => this.#consume(pattern) !== undefined)
     if (operator === undefined) {
       throw this.#expected(
         '"==", "!=", "in", "not in", "contains", "not contains", "matches", "not matches", "is empty" or "is not empty"',
       )
     }
     const { test, negated, name } = operator
-    const comparison = (selector: Operand, value: string): Comparison => {
+    const comparison = (selector: Operand, value: string): FilterComparison => {
       if (selector.selector === undefined) throw this.#expected('a selector', selector.at)
       return { kind: 'comparison', selector: selector.selector, test, negated, value, operator: name }
     }
@@ -133,7 +133,7 @@ class Parser {
     const at = this.#at
     const text = this.#string()
     if (text !== undefined) return { at, raw: text, selector: pointerPath(text) }
-    const number = this.#take(/-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?/y)
+    const number = this.#consume(/-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?/y)
     if (number !== undefined) {
       if (!/^(?:[\s)]|$)/.test(this.#text.slice(this.#at, this.#at + 1)))
         throw filterInvalid(`at character ${at + 1}: invalid number; put it in quotes if it is a string`)
@@ -145,17 +145,17 @@ class Parser {
   }
 
   #selector(): readonly string[] | undefined {
-    const first = this.#take(/[A-Za-z][A-Za-z0-9_/]*/y)
+    const first = this.#consume(/[A-Za-z][A-Za-z0-9_/]*/y)
     if (first === undefined) return undefined
     const path = [first]
     for (;;) {
-      const name = this.#take(/\.(?:[A-Za-z][A-Za-z0-9_/]*|[0-9]+)/y)
+      const name = this.#consume(/\.(?:[A-Za-z][A-Za-z0-9_/]*|[0-9]+)/y)
       if (name !== undefined) {
         path.push(name.slice(1))
-      } else if (this.#take(/\[\s*/y) !== undefined) {
+      } else if (this.#consume(/\[\s*/y) !== undefined) {
         const index = this.#string()
         if (index === undefined) throw this.#expected('a quoted string')
-        if (this.#take(/\s*\]/y) === undefined) throw this.#expected('"]"')
+        if (this.#consume(/\s*\]/y) === undefined) throw this.#expected('"]"')
         path.push(index)
       } else {
         return path
@@ -166,31 +166,31 @@ class Parser {
   /** Parses a double-quoted string with Go's escapes, or a raw string in backticks. */
   #string(): string | undefined {
     const at = this.#at
-    const raw = this.#take(/`[^`]*`/y)
+    const raw = this.#consume(/`[^`]*`/y)
     if (raw !== undefined) return raw.slice(1, -1)
-    const quoted = this.#take(/"(?:[^"\\]|\\[^])*"/y)
+    const quoted = this.#consume(/"(?:[^"\\]|\\[^])*"/y)
     if (quoted !== undefined) return unquote(quoted.slice(1, -1), at)
     if (this.#text[at] === '"' || this.#text[at] === '`')
       throw filterInvalid(`at character ${at + 1}: unterminated string literal`)
     return undefined
   }
 
-  #take(pattern: RegExp): string | undefined {
+  #consume(pattern: RegExp): string | undefined {
     pattern.lastIndex = this.#at
-    const taken = pattern.exec(this.#text)?.[0]
-    if (taken !== undefined) this.#at += taken.length
-    return taken
+    const matched = pattern.exec(this.#text)?.[0]
+    if (matched !== undefined) this.#at += matched.length
+    return matched
   }
 
   #space(): void {
-    this.#take(/\s*/y)
+    this.#consume(/\s*/y)
   }
 
   #expected(what: string, at?: number): ReturnType<typeof filterInvalid> {
     if (at === undefined) this.#space()
-    const place = at ?? this.#at
-    const found = place >= this.#text.length ? 'the end' : JSON.stringify(this.#text.slice(place, place + 20))
-    return filterInvalid(`at character ${place + 1}: expected ${what}, found ${found}`)
+    const position = at ?? this.#at
+    const found = position >= this.#text.length ? 'the end' : JSON.stringify(this.#text.slice(position, position + 20))
+    return filterInvalid(`at character ${position + 1}: expected ${what}, found ${found}`)
   }
 }
 
@@ -218,7 +218,7 @@ const escapes: Readonly<Record<string, string>> = {
 function unquote(body: string, at: number): string {
   return body.replace(
     /\\(?:x([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([0-7]{3})|([^]))/g,
-    (whole: string, hex?: string, short?: string, long?: string, octal?: string, letter?: string) => {
+    (sequence: string, hex?: string, short?: string, long?: string, octal?: string, letter?: string) => {
       const digits = hex ?? short ?? long
       const codePoint =
         digits !== undefined ? parseInt(digits, 16) : octal !== undefined ? parseInt(octal, 8) : undefined
@@ -230,7 +230,7 @@ function unquote(body: string, at: number): string {
             : undefined
       if (char === undefined) {
         throw filterInvalid(
-          `at character ${at + 1}: invalid escape ${whole} in a string`,
+          `at character ${at + 1}: invalid escape ${sequence} in a string`,
           'write \\\\ for a backslash, or put the string in backticks',
         )
       }

@@ -116,7 +116,7 @@ export async function openToAppend(file: string): Promise<AppendedFile> {
   }
   return {
     append: async text => {
-      await writeWhole(handle, Buffer.from(text))
+      await writeFully(handle, Buffer.from(text))
       if (dsyncFlag === 0) await handle.datasync()
       // Synchronous, because the metadata of a file that was just written is cached.
       const named = statSync(file)
@@ -128,7 +128,7 @@ export async function openToAppend(file: string): Promise<AppendedFile> {
 }
 
 /** Handles partial writes, which happen when the disk is nearly full. */
-async function writeWhole(handle: FileHandle, bytes: Buffer): Promise<void> {
+async function writeFully(handle: FileHandle, bytes: Buffer): Promise<void> {
   for (let at = 0; at < bytes.length;) at += (await handle.write(bytes, at)).bytesWritten
 }
 

@@ -4,7 +4,7 @@ import { nearest } from '../text/nearest.js'
 import { toText } from './bytes.js'
 
 /** A template's text as a byte string, and its name for messages. */
-export interface Source {
+export interface TemplateText {
   readonly name: string
   readonly bytes: string
 }
@@ -16,14 +16,14 @@ export interface Iteration {
   readonly element: unknown
 }
 
-export type Position = LineColumn & { readonly file: string }
+export type TemplatePosition = LineColumn & { readonly file: string }
 
 /**
  * A syntax or execution error. Messages quote names from the template but never the values that it works on, which may
  * be secret. Functions throw it without a position, and the engine adds that of the call.
  */
 export class TemplateError extends MusterError {
-  at: Position | undefined
+  at: TemplatePosition | undefined
   /** The function that failed, if any. */
   callee: string | undefined
   /** Where the enclosing ranges were. This is data, so the message does not have it. */
@@ -34,10 +34,10 @@ export class TemplateError extends MusterError {
   }
 
   /** Sets the position, unless an inner call already has. */
-  locate(source: Source, offset: number): this {
+  locate(source: TemplateText, offset: number): this {
     if (this.at !== undefined) return this
     const before = toText(source.bytes.slice(0, offset))
-    this.at = { file: source.name, ...new LineMap(before).place(before.length) }
+    this.at = { file: source.name, ...new LineMap(before).position(before.length) }
     return this
   }
 

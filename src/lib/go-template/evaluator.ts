@@ -1,36 +1,41 @@
-import { fail, quoted, suggest, TemplateError, type Source } from './errors.js'
+import { fail, quoted, suggest, TemplateError, type TemplateText } from './errors.js'
 import { checkCount } from './functions.js'
-import type { Command, Operand, Pipeline } from './nodes.js'
+import type { PipelineCommand, Operand, Pipeline } from './nodes.js'
 import {
   Dict,
   isTrue,
   List,
   Struct,
   typeOf,
-  type Call,
+  type FunctionCall,
   type Functions,
   type TemplateFunction,
   type Value,
 } from './values.js'
 
 /** The variables of one template invocation, by slot. */
-export type Variables = Value[]
+export type VariableSlots = Value[]
 
 /** Evaluates pipelines. All methods throw TemplateError. */
 export class Evaluator<Context> {
-  readonly #source: Source
+  readonly #source: TemplateText
   readonly #functions: Functions<Context>
-  readonly #call: Call<Context>
+  readonly #call: FunctionCall<Context>
   readonly #rejectsMissingKeys: boolean
 
-  constructor(source: Source, functions: Functions<Context>, call: Call<Context>, rejectsMissingKeys: boolean) {
+  constructor(
+    source: TemplateText,
+    functions: Functions<Context>,
+    call: FunctionCall<Context>,
+    rejectsMissingKeys: boolean,
+  ) {
     this.#source = source
     this.#functions = functions
     this.#call = call
     this.#rejectsMissingKeys = rejectsMissingKeys
   }
 
-  pipeline({ commands, slots }: Pipeline, dot: Value, variables: Variables): Value {
+  pipeline({ commands, slots }: Pipeline, dot: Value, variables: VariableSlots): Value {
     let piped: readonly Value[] = []
     for (const command of commands) piped = [this.#command(command, piped, dot, variables) ?? undefined]
     for (const slot of slots) variables[slot] = piped[0]
@@ -38,7 +43,7 @@ export class Evaluator<Context> {
   }
 
   /** `piped` holds the result of the previous command, if there is one. */
-  #command({ head, args }: Command, piped: readonly Value[], dot: Value, variables: Variables): Value {
+  #command({ head, args }: PipelineCommand, piped: readonly Value[], dot: Value, variables: VariableSlots): Value {
     if (head.term.kind === 'constant' && head.term.value === undefined)
       throw new TemplateError('nil is not a command').locate(this.#source, head.at)
     return this.#operand(head, args, piped, dot, variables)
@@ -49,7 +54,7 @@ export class Evaluator<Context> {
     args: readonly Operand[],
     piped: readonly Value[],
     dot: Value,
-    variables: Variables,
+    variables: VariableSlots,
   ): Value {
     const { term, fields } = operand
     const evaluate = (arg: Operand): Value => this.#operand(arg, [], [], dot, variables)
@@ -71,7 +76,7 @@ export class Evaluator<Context> {
     }
   }
 
-  #term({ term }: Operand, dot: Value, variables: Variables): Value {
+  #term({ term }: Operand, dot: Value, variables: VariableSlots): Value {
     switch (term.kind) {
       case 'constant':
         return term.value

@@ -1,9 +1,9 @@
 import { Budget, checkSize } from './budget.js'
 import { toText } from './bytes.js'
-import { fail, quoted, suggest, TemplateError, type Iteration, type Source } from './errors.js'
-import { Evaluator, type Variables } from './evaluator.js'
+import { fail, quoted, suggest, TemplateError, type Iteration, type TemplateText } from './errors.js'
+import { Evaluator, type VariableSlots } from './evaluator.js'
 import { printed } from './format.js'
-import type { Body, Node, Tree } from './nodes.js'
+import type { TemplateBody, TemplateNode, Tree } from './nodes.js'
 import { Dict, Int, int, isNil, isTrue, List, typeOf, type Functions, type Value } from './values.js'
 
 export interface ExecuteOptions<Context> {
@@ -17,19 +17,19 @@ export interface ExecuteOptions<Context> {
 }
 
 /** A computation that pauses every few milliseconds, so that the caller can run other work. */
-export type Steps<Result> = Generator<undefined, Result, undefined>
+export type Pausable<Result> = Generator<undefined, Result, undefined>
 
 type Flow = 'break' | 'continue' | undefined
-type NodeOf<Kind extends Node['kind']> = Extract<Node, { kind: Kind }>
+type NodeOf<Kind extends TemplateNode['kind']> = Extract<TemplateNode, { kind: Kind }>
 
 /** Runs a computation without pausing. */
-export function finish<Result>(steps: Steps<Result>): Result {
+export function finish<Result>(steps: Pausable<Result>): Result {
   for (let step = steps.next(); ; step = steps.next()) if (step.done === true) return step.value
 }
 
 /** One execution of a template. */
 export class Execution<Context> {
-  readonly #source: Source
+  readonly #source: TemplateText
   readonly #tree: Tree
   readonly #options: ExecuteOptions<Context>
   readonly #budget = new Budget()
@@ -39,7 +39,7 @@ export class Execution<Context> {
   /** Number of active `include` calls. They run inside an action, which cannot pause. */
   #includes = 0
 
-  constructor(source: Source, tree: Tree, functions: Functions<Context>, options: ExecuteOptions<Context>) {
+  constructor(source: TemplateText, tree: Tree, functions: Functions<Context>, options: ExecuteOptions<Context>) {
     this.#source = source
     this.#tree = tree
     this.#options = options
@@ -53,7 +53,7 @@ export class Execution<Context> {
   }
 
   /** Returns the output as a byte string. @throws TemplateError */
-  *run(): Steps<string> {
+  *run(): Pausable<string> {
     try {
       yield* this.#body(this.#tree.body, this.#options.dot, [this.#options.dot])
     } catch (error) {
@@ -74,7 +74,7 @@ export class Execution<Context> {
     return inner
   }
 
-  #defined(name: string, isLiteral: boolean): Body {
+  #defined(name: string, isLiteral: boolean): TemplateBody {
     const { defined } = this.#tree
     const subject = isLiteral ? `the template ${quoted(name)}` : 'the template'
     return defined.get(name) ?? fail(`${subject} is not defined`, suggest(name, defined.keys()))
@@ -86,7 +86,7 @@ export class Execution<Context> {
     return true
   }
 
-  *#body(body: Body, dot: Value, variables: Variables): Steps<Flow> {
+  *#body(body: TemplateBody, dot: Value, variables: VariableSlots): Pausable<Flow> {
     let flow: Flow
     this.#budget.enter()
     for (const node of body) {
@@ -116,14 +116,14 @@ export class Execution<Context> {
     this.#output += bytes
   }
 
-  #action({ pipeline, at, end }: NodeOf<'action'>, dot: Value, variables: Variables): void {
+  #action({ pipeline, at, end }: NodeOf<'action'>, dot: Value, variables: VariableSlots): void {
     const value = this.#evaluator.pipeline(pipeline, dot, variables)
     if (pipeline.slots.length > 0) return
     if (value === '') this.#options.onEmptyAction?.(toText(this.#source.bytes.slice(at, end)))
     else this.#write(printed(value, this.#budget))
   }
 
-  #choice({ branches, otherwise }: NodeOf<'choice'>, dot: Value, variables: Variables): Steps<Flow> {
+  #choice({ branches, otherwise }: NodeOf<'choice'>, dot: Value, variables: VariableSlots): Pausable<Flow> {
     for (const { setsDot, pipeline, body } of branches) {
       const value = this.#evaluator.pipeline(pipeline, dot, variables)
       if (isTrue(value)) return this.#body(body, setsDot ? value : dot, variables)
@@ -131,7 +131,7 @@ export class Execution<Context> {
     return this.#body(otherwise, dot, variables)
   }
 
-  *#range({ pipeline, body, otherwise }: NodeOf<'range'>, dot: Value, variables: Variables): Steps<Flow> {
+  *#range({ pipeline, body, otherwise }: NodeOf<'range'>, dot: Value, variables: VariableSlots): Pausable<Flow> {
     const value = this.#evaluator.pipeline(pipeline, dot, variables)
     const [first, second] = pipeline.slots
     if (value instanceof Int && second !== undefined) fail('a range over an integer sets only one variable')

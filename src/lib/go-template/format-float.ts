@@ -29,11 +29,11 @@ function rounded(number: Decimal, count: number): Decimal {
   const { digits, point } = number
   if (count >= digits.length) return number
   if (count < 0) return decimal('', 0)
-  const kept = digits.slice(0, count)
+  const leading = digits.slice(0, count)
   const rest = digits.slice(count)
-  const roundsUp = rest === '5' ? Number(kept.at(-1) ?? 0) % 2 === 1 : rest > '5'
-  if (!roundsUp) return decimal(kept, point)
-  const next = String(BigInt(`0${kept}`) + 1n)
+  const roundsUp = rest === '5' ? Number(leading.at(-1) ?? 0) % 2 === 1 : rest > '5'
+  if (!roundsUp) return decimal(leading, point)
+  const next = String(BigInt(`0${leading}`) + 1n)
   return decimal(next, point + next.length - count)
 }
 

@@ -5,7 +5,7 @@ import { formatFloat } from './format-float.js'
 import { type Dict, Int, isNil, List, Struct, typeOf, type Value } from './values.js'
 
 /** A verb of Go's fmt package with its modifiers. */
-export interface Format {
+export interface FormatSpec {
   readonly verb: string
   /** Any of `+-# 0`. */
   readonly flags: string
@@ -13,7 +13,7 @@ export interface Format {
   readonly precision?: number | undefined
 }
 
-const plain: Format = { verb: 'v', flags: '' }
+const plain: FormatSpec = { verb: 'v', flags: '' }
 
 /** Formats a value as an action prints it. */
 export function printed(value: Value, budget: Budget): string {
@@ -36,7 +36,7 @@ export const sprintln = (values: readonly Value[], budget: Budget): string =>
   `${values.map(value => format(value, plain, budget)).join(' ')}\n`
 
 /** Formats one operand as Go's fmt does, except that nested pointers show their target instead of an address. */
-export function format(value: Value, spec: Format, budget: Budget): string {
+export function format(value: Value, spec: FormatSpec, budget: Budget): string {
   budget.spend(2 + (spec.width ?? 0) + (spec.precision ?? 0))
   const text = formatValid(value, spec, budget)
   if (text === undefined) {
@@ -47,10 +47,10 @@ export function format(value: Value, spec: Format, budget: Budget): string {
   return text
 }
 
-const isGoSyntax = ({ verb, flags }: Format): boolean => verb === 'v' && flags.includes('#')
+const isGoSyntax = ({ verb, flags }: FormatSpec): boolean => verb === 'v' && flags.includes('#')
 
 /** Returns undefined if the verb does not apply to the value. */
-function formatValid(value: Value, spec: Format, budget: Budget): string | undefined {
+function formatValid(value: Value, spec: FormatSpec, budget: Budget): string | undefined {
   const { verb } = spec
   if (verb === 'T') return pad(typeOf(value), spec)
   if (isNil(value)) return verb === 'v' ? pad('<nil>', spec) : undefined
@@ -64,7 +64,7 @@ function formatValid(value: Value, spec: Format, budget: Budget): string | undef
   return value instanceof Int ? formatInt(value, spec) : budget.nested(() => formatComposite(value, spec, budget))
 }
 
-function formatComposite(value: List | Dict | Struct, spec: Format, budget: Budget): string {
+function formatComposite(value: List | Dict | Struct, spec: FormatSpec, budget: Budget): string {
   const isGo = isGoSyntax(spec)
   const part = (item: Value): string =>
     !isNil(item) ? format(item, spec, budget) : isGo ? 'interface {}(nil)' : '<nil>'
@@ -86,14 +86,14 @@ function formatComposite(value: List | Dict | Struct, spec: Format, budget: Budg
 }
 
 /** Pads to the width, which counts characters. */
-function pad(bytes: string, { flags, width = 0 }: Format, allowsZeros = true): string {
+function pad(bytes: string, { flags, width = 0 }: FormatSpec, allowsZeros = true): string {
   if (width === 0 || bytes.length > 4 * width) return bytes
   const missing = Math.max(0, width - [...toText(bytes)].length)
   if (flags.includes('-')) return bytes + ' '.repeat(missing)
   return (allowsZeros && flags.includes('0') ? '0' : ' ').repeat(missing) + bytes
 }
 
-function formatString(bytes: string, spec: Format, budget: Budget): string | undefined {
+function formatString(bytes: string, spec: FormatSpec, budget: Budget): string | undefined {
   const { verb, flags, precision } = spec
   if ((verb !== 's' && verb !== 'v') || precision !== undefined || isGoSyntax(spec)) budget.spend(2 * bytes.length)
   if (verb === 'x' || verb === 'X') {
@@ -109,12 +109,12 @@ function formatString(bytes: string, spec: Format, budget: Budget): string | und
   return pad(isRaw ? `\`${cut}\`` : quote(cut, '"', flags.includes('+')), spec)
 }
 
-function signOf(isNegative: boolean, { verb, flags }: Format): string {
+function signOf(isNegative: boolean, { verb, flags }: FormatSpec): string {
   if (isNegative) return '-'
   return flags.includes('+') && verb !== 'v' ? '+' : flags.includes(' ') ? ' ' : ''
 }
 
-const padsWithZeros = ({ flags }: Format): boolean => flags.includes('0') && !flags.includes('-')
+const padsWithZeros = ({ flags }: FormatSpec): boolean => flags.includes('0') && !flags.includes('-')
 
 const bases: Readonly<Record<string, readonly [base: number, prefix: string]>> = {
   v: [10, ''],
@@ -126,7 +126,7 @@ const bases: Readonly<Record<string, readonly [base: number, prefix: string]>> =
   X: [16, '0x'],
 }
 
-function formatInt({ value, isUnsigned }: Int, spec: Format): string | undefined {
+function formatInt({ value, isUnsigned }: Int, spec: FormatSpec): string | undefined {
   const { verb, flags, width = 0, precision } = spec
   if (verb === 'c' || verb === 'q') {
     const char = toBytes(runeText(Number(value)))
@@ -144,7 +144,7 @@ function formatInt({ value, isUnsigned }: Int, spec: Format): string | undefined
   return pad(verb === 'X' ? text.toUpperCase() : text, spec, false)
 }
 
-function formatNumber(value: number, spec: Format, budget: Budget): string | undefined {
+function formatNumber(value: number, spec: FormatSpec, budget: Budget): string | undefined {
   const { verb, width = 0 } = spec
   const kind = verb === 'v' ? 'g' : verb.toLowerCase()
   if (kind !== 'e' && kind !== 'f' && kind !== 'g') return undefined

@@ -1,14 +1,14 @@
 import { fail } from './errors.js'
-import { Dict, Int, List, typeOf, type Call, type TemplateFunction, type Value } from './values.js'
+import { Dict, Int, List, typeOf, type FunctionCall, type TemplateFunction, type Value } from './values.js'
 
 /** Converts an argument. @throws TemplateError if it has another type */
 export type Parameter<Type> = (value: Value) => Type
 
-type Parameters<Types extends readonly unknown[]> = { readonly [Index in keyof Types]: Parameter<Types[Index]> }
+type ParameterList<Types extends readonly unknown[]> = { readonly [Index in keyof Types]: Parameter<Types[Index]> }
 
 const pipeHint = 'a piped value is the last argument'
 
-export const wrongType = (wanted: string, found: Value): never => fail(`expected ${wanted}, found ${typeOf(found)}`)
+export const wrongType = (expected: string, found: Value): never => fail(`expected ${expected}, found ${typeOf(found)}`)
 
 export const anyValue: Parameter<Value> = value => value
 export const aString: Parameter<string> = value => (typeof value === 'string' ? value : wrongType('a string', value))
@@ -20,8 +20,8 @@ export const anInt: Parameter<number> = value =>
 
 /** Declares a function with a fixed number of arguments. */
 export function fixed<Types extends readonly unknown[], Context = unknown>(
-  parameters: Parameters<[...Types]>,
-  body: (call: Call<Context>, ...args: Types) => Value,
+  parameters: ParameterList<[...Types]>,
+  body: (call: FunctionCall<Context>, ...args: Types) => Value,
 ): TemplateFunction<Context> {
   return (call, args) => {
     checkCount(args.length, parameters.length, parameters.length)
@@ -33,7 +33,7 @@ export function fixed<Types extends readonly unknown[], Context = unknown>(
 export function variadic<Type, Context = unknown>(
   parameter: Parameter<Type>,
   [min, max = Infinity]: readonly [min: number, max?: number],
-  body: (call: Call<Context>, args: readonly Type[]) => Value,
+  body: (call: FunctionCall<Context>, args: readonly Type[]) => Value,
 ): TemplateFunction<Context> {
   return (call, args) => {
     checkCount(args.length, min, max)
@@ -43,6 +43,6 @@ export function variadic<Type, Context = unknown>(
 
 export function checkCount(found: number, min: number, max: number): void {
   if (found >= min && found <= max) return
-  const wanted = min === max ? `${min}` : max === Infinity ? `at least ${min}` : `${min} to ${max}`
-  fail(`expected ${wanted} argument${wanted.endsWith('1') ? '' : 's'}, found ${found}`, pipeHint)
+  const expected = min === max ? `${min}` : max === Infinity ? `at least ${min}` : `${min} to ${max}`
+  fail(`expected ${expected} argument${expected.endsWith('1') ? '' : 's'}, found ${found}`, pipeHint)
 }

@@ -1,6 +1,6 @@
-import { quoted, TemplateError, type Source } from './errors.js'
+import { quoted, TemplateError, type TemplateText } from './errors.js'
 
-export interface Token {
+export interface TemplateToken {
   /** `open` and `close` are the delimiters; `symbol` is one of `( ) | , = := .` */
   readonly kind: (typeof patterns)[number][0] | 'text' | 'open' | 'close' | 'eof'
   readonly text: string
@@ -27,23 +27,23 @@ const patterns = [
 const isSpace = (char: string | undefined): boolean => char === ' ' || char === '\n' || char === '\t' || char === '\r'
 
 /** Splits a template into tokens. Applies trim markers and drops comments. @throws TemplateError */
-export const tokenize = (source: Source, delimiters: Delimiters): readonly Token[] =>
+export const tokenize = (source: TemplateText, delimiters: Delimiters): readonly TemplateToken[] =>
   new Lexer(source, delimiters).all()
 
 class Lexer {
-  readonly #source: Source
+  readonly #source: TemplateText
   readonly #bytes: string
   readonly #delimiters: Delimiters
-  readonly #tokens: Token[] = []
+  readonly #tokens: TemplateToken[] = []
   #at = 0
 
-  constructor(source: Source, delimiters: Delimiters) {
+  constructor(source: TemplateText, delimiters: Delimiters) {
     this.#source = source
     this.#bytes = source.bytes
     this.#delimiters = delimiters
   }
 
-  all(): readonly Token[] {
+  all(): readonly TemplateToken[] {
     const bytes = this.#bytes
     const { left } = this.#delimiters
     for (let open = bytes.indexOf(left); open >= 0; open = bytes.indexOf(left, this.#at)) {
@@ -61,7 +61,7 @@ class Lexer {
     return this.#tokens
   }
 
-  #push(kind: Token['kind'], text: string, at: number, isSpaced = false): void {
+  #push(kind: TemplateToken['kind'], text: string, at: number, isSpaced = false): void {
     this.#tokens.push({ kind, text, at, isSpaced })
   }
 

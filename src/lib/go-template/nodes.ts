@@ -16,7 +16,7 @@ export interface Operand {
   readonly fields: readonly string[]
 }
 
-export interface Command {
+export interface PipelineCommand {
   readonly head: Operand
   readonly args: readonly Operand[]
 }
@@ -25,29 +25,34 @@ export interface Pipeline {
   readonly at: number
   /** The variables that receive the result. */
   readonly slots: readonly number[]
-  readonly commands: readonly Command[]
+  readonly commands: readonly PipelineCommand[]
 }
 
 /** An `if` or `with`, or one of the `else if` or `else with` that follow it. */
 export interface Branch {
   readonly setsDot: boolean
   readonly pipeline: Pipeline
-  readonly body: Body
+  readonly body: TemplateBody
 }
 
-export type Node = { readonly at: number } & (
+export type TemplateNode = { readonly at: number } & (
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'action'; readonly pipeline: Pipeline; readonly end: number }
-  | { readonly kind: 'choice'; readonly branches: readonly Branch[]; readonly otherwise: Body }
-  | { readonly kind: 'range'; readonly pipeline: Pipeline; readonly body: Body; readonly otherwise: Body }
+  | { readonly kind: 'choice'; readonly branches: readonly Branch[]; readonly otherwise: TemplateBody }
+  | {
+      readonly kind: 'range'
+      readonly pipeline: Pipeline
+      readonly body: TemplateBody
+      readonly otherwise: TemplateBody
+    }
   | { readonly kind: 'template'; readonly name: string; readonly pipeline: Pipeline | undefined }
   | { readonly kind: 'break' | 'continue' }
 )
 
-export type Body = readonly Node[]
+export type TemplateBody = readonly TemplateNode[]
 
 export interface Tree {
-  readonly body: Body
+  readonly body: TemplateBody
   /** The templates declared with `define` and `block`. */
-  readonly defined: ReadonlyMap<string, Body>
+  readonly defined: ReadonlyMap<string, TemplateBody>
 }

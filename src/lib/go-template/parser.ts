@@ -1,21 +1,22 @@
-import { quoted, type Source } from './errors.js'
-import { tokenize, type Delimiters, type Token } from './lexer.js'
+import { quoted, type TemplateText } from './errors.js'
+import { tokenize, type Delimiters, type TemplateToken } from './lexer.js'
 import { unquote } from './literals.js'
-import type { Body, Branch, Node, Pipeline, Tree } from './nodes.js'
+import type { TemplateBody, Branch, TemplateNode, Pipeline, Tree } from './nodes.js'
 import { describe, PipelineParser } from './pipeline-parser.js'
 
 /**
  * Parses a template. `checkFunction` throws TemplateError for a function that does not exist.
  * @throws TemplateError
  */
-export const parse = (source: Source, delimiters: Delimiters, checkFunction: (name: string) => void): Tree =>
+export const parse = (source: TemplateText, delimiters: Delimiters, checkFunction: (name: string) => void): Tree =>
   new Parser(new PipelineParser(source, tokenize(source, delimiters), checkFunction)).tree()
 
-const isBlank = (body: Body): boolean => body.every(node => node.kind === 'text' && /^[ \t-\r]*$/.test(node.text))
+const isBlank = (body: TemplateBody): boolean =>
+  body.every(node => node.kind === 'text' && /^[ \t-\r]*$/.test(node.text))
 
 class Parser {
   readonly #input: PipelineParser
-  readonly #defined = new Map<string, Body>()
+  readonly #defined = new Map<string, TemplateBody>()
   #isInRange = false
 
   constructor(input: PipelineParser) {
@@ -30,9 +31,9 @@ class Parser {
   }
 
   /** Parses up to the end of the input, or up to the keyword of an `else` or `end` action. */
-  #nodes(isTopLevel = false): Body {
+  #nodes(isTopLevel = false): TemplateBody {
     const input = this.#input
-    const nodes: Node[] = []
+    const nodes: TemplateNode[] = []
     while (input.peek().kind !== 'eof') {
       const { kind, text, at } = input.next()
       const keyword = input.peek()
@@ -45,11 +46,11 @@ class Parser {
     return nodes
   }
 
-  #body(): Body {
+  #body(): TemplateBody {
     return this.#input.nested(() => this.#input.scoped(() => this.#nodes()))
   }
 
-  #action(at: number): Node {
+  #action(at: number): TemplateNode {
     const input = this.#input
     const keyword = input.peek()
     if (input.accept('if') || input.accept('with')) return input.scoped(() => this.#choice(keyword))
@@ -78,19 +79,19 @@ class Parser {
     return pipeline
   }
 
-  #end(opener: Token): void {
+  #end(opener: TemplateToken): void {
     const input = this.#input
     if (input.peek().kind === 'eof') throw input.error(opener, `this ${opener.text} is not closed`, 'add an end action')
     if (!input.accept('end')) throw input.error(input.peek(), `unexpected else in this ${opener.text}`, 'expected end')
     this.#close()
   }
 
-  #elseBody(): Body {
+  #elseBody(): TemplateBody {
     this.#close()
     return this.#body()
   }
 
-  #choice(keyword: Token): Node {
+  #choice(keyword: TemplateToken): TemplateNode {
     const branches: Branch[] = []
     let hasElse: boolean
     do {
@@ -102,7 +103,7 @@ class Parser {
     return { kind: 'choice', at: keyword.at, branches, otherwise }
   }
 
-  #range(keyword: Token): Node {
+  #range(keyword: TemplateToken): TemplateNode {
     const pipeline = this.#header(2)
     const body = this.#within(true, () => this.#body())
     const otherwise = this.#input.accept('else') ? this.#elseBody() : []
@@ -110,7 +111,7 @@ class Parser {
     return { kind: 'range', at: keyword.at, pipeline, body, otherwise }
   }
 
-  #within(isInRange: boolean, parseBody: () => Body): Body {
+  #within(isInRange: boolean, parseBody: () => TemplateBody): TemplateBody {
     const outer = this.#isInRange
     this.#isInRange = isInRange
     const body = parseBody()
@@ -118,13 +119,13 @@ class Parser {
     return body
   }
 
-  #templateName(keyword: Token): string {
+  #templateName(keyword: TemplateToken): string {
     const token = this.#input.next()
     if (token.kind !== 'string') throw this.#input.error(token, `${keyword.text} requires a name in quotes`)
     return this.#input.convert(token, unquote)
   }
 
-  #call(keyword: Token): Node {
+  #call(keyword: TemplateToken): TemplateNode {
     const name = this.#templateName(keyword)
     const isBlock = keyword.text === 'block'
     const pipeline = isBlock || this.#input.peek().kind !== 'close' ? this.#input.pipeline() : undefined
@@ -134,7 +135,7 @@ class Parser {
   }
 
   /** As in Go, a blank definition neither conflicts with another nor replaces it. */
-  #define(keyword: Token, name: string): void {
+  #define(keyword: TemplateToken, name: string): void {
     this.#close()
     const body = this.#input.isolated(() => this.#within(false, () => this.#body()))
     this.#end(keyword)

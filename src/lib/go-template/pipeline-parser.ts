@@ -1,7 +1,7 @@
-import { quoted, suggest, TemplateError, type Source } from './errors.js'
-import type { Token } from './lexer.js'
+import { quoted, suggest, TemplateError, type TemplateText } from './errors.js'
+import type { TemplateToken } from './lexer.js'
 import { character, number, unquote } from './literals.js'
-import type { Command, Operand, Pipeline, Term } from './nodes.js'
+import type { PipelineCommand, Operand, Pipeline, Term } from './nodes.js'
 import type { Value } from './values.js'
 
 /** Nesting of blocks and parentheses in the source. */
@@ -15,8 +15,8 @@ const constants = new Map<string, Value>([
 
 /** Reads tokens and parses pipelines. Tracks the variables in scope. All methods throw TemplateError. */
 export class PipelineParser {
-  readonly #source: Source
-  readonly #tokens: readonly Token[]
+  readonly #source: TemplateText
+  readonly #tokens: readonly TemplateToken[]
   readonly #checkFunction: (name: string) => void
   #index = 0
   #nesting = 0
@@ -24,19 +24,19 @@ export class PipelineParser {
   #slots = 1
 
   /** @param checkFunction throws TemplateError for a function that does not exist */
-  constructor(source: Source, tokens: readonly Token[], checkFunction: (name: string) => void) {
+  constructor(source: TemplateText, tokens: readonly TemplateToken[], checkFunction: (name: string) => void) {
     this.#source = source
     this.#tokens = tokens
     this.#checkFunction = checkFunction
   }
 
-  peek(ahead = 0): Token {
+  peek(ahead = 0): TemplateToken {
     return (
       this.#tokens[this.#index + ahead] ?? { kind: 'eof', text: '', at: this.#source.bytes.length, isSpaced: false }
     )
   }
 
-  next(): Token {
+  next(): TemplateToken {
     const token = this.peek()
     this.#index++
     return token
@@ -97,7 +97,7 @@ export class PipelineParser {
   }
 
   /** Runs a conversion that may fail, and reports its error at the token. */
-  convert<Result>(token: Token, convert: (text: string) => Result): Result {
+  convert<Result>(token: TemplateToken, convert: (text: string) => Result): Result {
     try {
       return convert(token.text)
     } catch (error) {
@@ -115,7 +115,7 @@ export class PipelineParser {
   }
 
   /** Consumes `$a` or `$a, $b` if `:=` or `=` follows. */
-  #assignedVariables(max: number): readonly Token[] {
+  #assignedVariables(max: number): readonly TemplateToken[] {
     const assigns = (ahead: number): boolean => this.#is(':=', ahead) || this.#is('=', ahead)
     if (this.peek().kind !== 'variable') return []
     if (assigns(1)) return [this.next()]
@@ -127,12 +127,12 @@ export class PipelineParser {
     return [first, this.next()]
   }
 
-  #declare({ text }: Token): number {
+  #declare({ text }: TemplateToken): number {
     this.#scopes.at(-1)?.set(text, this.#slots)
     return this.#slots++
   }
 
-  #slotOf(token: Token): number {
+  #slotOf(token: TemplateToken): number {
     const slot = this.#scopes.findLast(scope => scope.has(token.text))?.get(token.text)
     if (slot !== undefined) return slot
     const known = this.#scopes.flatMap(scope => [...scope.keys()]).filter(name => name !== '$')
@@ -140,7 +140,7 @@ export class PipelineParser {
     throw this.error(token, `undefined variable ${quoted(token.text)}`, hint)
   }
 
-  #command(): Command {
+  #command(): PipelineCommand {
     const head = this.#operand()
     const args: Operand[] = []
     while (!this.#isAtEnd() && !this.#is('|')) {
@@ -161,7 +161,7 @@ export class PipelineParser {
     return { at: first.at, term, fields }
   }
 
-  #term(token: Token): Term {
+  #term(token: TemplateToken): Term {
     const { kind, text } = token
     if (kind === 'variable') return { kind, slot: this.#slotOf(token) }
     if (kind === 'string') return { kind: 'constant', value: this.convert(token, unquote) }
@@ -181,4 +181,4 @@ export class PipelineParser {
 }
 
 /** Names a token in a message. A string's content is left out, since it may be a password. */
-export const describe = ({ kind, text }: Token): string => (kind === 'string' ? 'a string' : quoted(text))
+export const describe = ({ kind, text }: TemplateToken): string => (kind === 'string' ? 'a string' : quoted(text))

@@ -30,18 +30,18 @@ function formatDirective(match: readonly (string | undefined)[], operands: Opera
   const precision = precisionStar === undefined ? Number(decimals ?? 0) : operands.takeInt(precisionIndex)
   const hasWidth = Math.abs(width) <= maxWidth
   const hasPrecision = precision >= 0 && precision <= maxWidth
-  const mistakes = (hasWidth ? '' : '%!(BADWIDTH)') + (hasPrecision ? '' : '%!(BADPREC)')
-  if (verb === undefined) return `${mistakes}%!(NOVERB)`
-  if (verb === '%') return `${mistakes}%`
-  if (!operands.seek(index)) return `${mistakes}%!${verb}(BADINDEX)`
-  if (operands.isExhausted) return `${mistakes}%!${verb}(MISSING)`
+  const errors = (hasWidth ? '' : '%!(BADWIDTH)') + (hasPrecision ? '' : '%!(BADPREC)')
+  if (verb === undefined) return `${errors}%!(NOVERB)`
+  if (verb === '%') return `${errors}%`
+  if (!operands.seek(index)) return `${errors}%!${verb}(BADINDEX)`
+  if (operands.isExhausted) return `${errors}%!${verb}(MISSING)`
   const spec = {
     verb,
     flags: [...new Set(width < 0 ? `${flags}-` : flags)].join(''),
     width: hasWidth ? Math.abs(width) : 0,
     precision: point !== undefined && hasPrecision ? precision : undefined,
   }
-  return mistakes + format(operands.take(), spec, budget)
+  return errors + format(operands.take(), spec, budget)
 }
 
 class Operands {

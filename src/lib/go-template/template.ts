@@ -1,7 +1,7 @@
 import { builtins, shortCircuiting } from './builtins.js'
 import { toBytes } from './bytes.js'
-import { fail, quoted, suggest, TemplateError, type Source } from './errors.js'
-import { Execution, type ExecuteOptions, type Steps } from './execution.js'
+import { fail, quoted, suggest, TemplateError, type TemplateText } from './errors.js'
+import { Execution, type ExecuteOptions, type Pausable } from './execution.js'
 import { parse } from './parser.js'
 import type { Functions } from './values.js'
 
@@ -15,13 +15,13 @@ export interface CompileOptions {
   readonly checkFunction?: (name: string) => void
 }
 
-export interface Template<Context> {
+export interface GoTemplate<Context> {
   /** Returns the output as a byte string. @throws TemplateError */
-  execute(options: ExecuteOptions<Context>): Steps<string>
+  execute(options: ExecuteOptions<Context>): Pausable<string>
 }
 
 /** Compiles a template. @throws TemplateError */
-export type Compiler<Context> = (source: Source, options?: CompileOptions) => Template<Context>
+export type Compiler<Context> = (source: TemplateText, options?: CompileOptions) => GoTemplate<Context>
 
 /** Returns a compiler for Go's text/template language, extended with the given functions. */
 export function createCompiler<Context>(extensions: Functions<Context>): Compiler<Context> {

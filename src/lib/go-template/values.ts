@@ -8,7 +8,7 @@ import type { Iteration } from './errors.js'
 export type Value = undefined | null | boolean | number | string | Int | List | Dict | Struct
 
 /** What a function can use besides its arguments. */
-export interface Call<Context = unknown> {
+export interface FunctionCall<Context = unknown> {
   readonly budget: Budget
   readonly context: Context
   /** Returns the output of a template that was declared with `define`. */
@@ -18,7 +18,7 @@ export interface Call<Context = unknown> {
 }
 
 /** @throws TemplateError */
-export type TemplateFunction<Context = unknown> = (call: Call<Context>, args: readonly Value[]) => Value
+export type TemplateFunction<Context = unknown> = (call: FunctionCall<Context>, args: readonly Value[]) => Value
 
 export type Functions<Context = unknown> = Readonly<Record<string, TemplateFunction<Context>>>
 
@@ -85,19 +85,19 @@ function compareKeys(a: Key, b: Key): number {
   return a === null || b === null || a === b ? 0 : a < b ? -1 : 1
 }
 
-export type Fields = Readonly<Record<string, Value>>
+export type StructFields = Readonly<Record<string, Value>>
 
 /** A struct, or a pointer to one if its type starts with `*`. A nil pointer has no fields. */
 export class Struct {
   constructor(
     readonly type: string,
-    readonly fields: Fields | null,
+    readonly fields: StructFields | null,
     readonly traits: {
       readonly methods?: Functions
       /** The type's String method. */
       readonly text?: () => string
       /** Returns the fields for JSON, if they differ. */
-      readonly json?: (fields: Fields) => Fields
+      readonly json?: (fields: StructFields) => StructFields
     } = noTraits,
   ) {}
 }

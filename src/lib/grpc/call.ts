@@ -1,7 +1,7 @@
 import http2 from 'node:http2'
 import type { GrpcConnection, PendingCall } from './connection.js'
-import { GrpcFault, grpcCode } from './fault.js'
-import { MessageReader, prefixed } from './message-reader.js'
+import { GrpcError, grpcCode } from './grpc-error.js'
+import { GrpcMessageReader, prefixed } from './message-reader.js'
 
 /** gRPC's mapping of HTTP statuses. All others are UNKNOWN. */
 const codeOfHttp = new Map<number | undefined, number>([
@@ -24,23 +24,23 @@ export interface CallRequest {
 
 export interface CallEvents {
   /** The stream is open; messages may be written. */
-  readonly begun: (call: Call) => void
+  readonly opened: (call: GrpcCall) => void
   /** `bytes` may share memory with other messages. Throwing a GrpcError ends the call. */
   readonly message: (bytes: Buffer) => void
   /** Called once, unless the call is cancelled. Undefined means OK. */
-  readonly end: (fault: GrpcFault | undefined) => void
+  readonly end: (error: GrpcError | undefined) => void
 }
 
 /** A gRPC call, unary or streaming, from waiting for the connection to the final status. */
-export class Call implements PendingCall {
+export class GrpcCall implements PendingCall {
   readonly headers: http2.OutgoingHttpHeaders
   readonly #connection: GrpcConnection
   readonly #events: CallEvents
-  readonly #messages: MessageReader
+  readonly #messages: GrpcMessageReader
   readonly #deadline: NodeJS.Timeout
   #stream: http2.ClientHttp2Stream | undefined
   #trailers: http2.IncomingHttpHeaders | undefined
-  #isOver = false
+  #isFinished = false
 
   constructor(connection: GrpcConnection, request: CallRequest, events: CallEvents) {
     this.headers = {
@@ -52,35 +52,35 @@ export class Call implements PendingCall {
     }
     this.#connection = connection
     this.#events = events
-    this.#messages = new MessageReader(request.maxMessageBytes, bytes => {
-      if (!this.#isOver) events.message(bytes)
+    this.#messages = new GrpcMessageReader(request.maxMessageBytes, bytes => {
+      if (!this.#isFinished) events.message(bytes)
     })
     // The connection keeps the process alive, not this timer.
     this.#deadline = setTimeout(() => {
       const within = `within ${Math.round(request.timeout)} ms`
       this.failed(
         this.#stream === undefined
-          ? new GrpcFault(grpcCode.unavailable, `no connection ${within}`, { sent: false })
-          : new GrpcFault(grpcCode.deadline, `no response ${within}`),
+          ? new GrpcError(grpcCode.unavailable, `no connection ${within}`, { sent: false })
+          : new GrpcError(grpcCode.deadline, `no response ${within}`),
       )
     }, request.timeout).unref()
     connection.start(this)
   }
 
   write(message: Uint8Array, isLast: boolean): void {
-    if (this.#isOver || this.#stream?.writable !== true) return
+    if (this.#isFinished || this.#stream?.writable !== true) return
     if (isLast) this.#stream.end(prefixed(message))
     else this.#stream.write(prefixed(message))
   }
 
-  lift(): void {
+  clearDeadline(): void {
     clearTimeout(this.#deadline)
   }
 
   /** Ends the call without further events. */
   cancel(): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isFinished) return
+    this.#isFinished = true
     clearTimeout(this.#deadline)
     const isComplete = this.#trailers !== undefined && this.#stream?.writableFinished === true
     if (!isComplete) this.#stream?.close(http2.constants.NGHTTP2_CANCEL)
@@ -90,12 +90,12 @@ export class Call implements PendingCall {
   opened(stream: http2.ClientHttp2Stream): void {
     this.#stream = stream
     const broken = (error?: Error): void => {
-      if (!this.#isOver) this.failed(this.#connection.faultOf(stream, error))
+      if (!this.#isFinished) this.failed(this.#connection.errorOf(stream, error))
     }
     stream.on('response', (headers, flags) => {
       const status = headers[':status']
       if (status !== 200)
-        this.failed(new GrpcFault(codeOfHttp.get(status) ?? grpcCode.unknown, `the response has HTTP status ${status}`))
+        this.failed(new GrpcError(codeOfHttp.get(status) ?? grpcCode.unknown, `the response has HTTP status ${status}`))
       else if ((flags & http2.constants.NGHTTP2_FLAG_END_STREAM) !== 0) this.#trailers = headers
     })
     stream.on('trailers', (trailers: http2.IncomingHttpHeaders) => {
@@ -103,10 +103,10 @@ export class Call implements PendingCall {
     })
     stream.on('data', (bytes: Buffer) => {
       try {
-        if (!this.#isOver) this.#messages.push(bytes)
-      } catch (fault) {
-        if (!(fault instanceof GrpcFault)) throw fault
-        this.failed(fault)
+        if (!this.#isFinished) this.#messages.push(bytes)
+      } catch (error) {
+        if (!(error instanceof GrpcError)) throw error
+        this.failed(error)
       }
     })
     // 'trailers' can precede buffered data; 'end' cannot.
@@ -116,23 +116,23 @@ export class Call implements PendingCall {
     })
     stream.on('error', broken)
     stream.on('close', broken)
-    this.#events.begun(this)
+    this.#events.opened(this)
   }
 
-  failed(fault: GrpcFault): void {
-    this.#finish(fault)
+  failed(error: GrpcError): void {
+    this.#finish(error)
   }
 
-  #finish(fault: GrpcFault | undefined): void {
-    if (this.#isOver) return
+  #finish(error: GrpcError | undefined): void {
+    if (this.#isFinished) return
     this.cancel()
-    this.#events.end(fault)
+    this.#events.end(error)
   }
 
-  #statusIn({ 'grpc-status': status, 'grpc-message': text = '' }: http2.IncomingHttpHeaders): GrpcFault | undefined {
-    if (!/^\d{1,3}$/.test(String(status))) return new GrpcFault(grpcCode.unknown, 'the response ended without a status')
-    if (Number(status) !== grpcCode.ok) return new GrpcFault(Number(status), percentDecoded(String(text)))
-    return this.#messages.isPartial ? new GrpcFault(grpcCode.internal, 'the response ended mid-message') : undefined
+  #statusIn({ 'grpc-status': status, 'grpc-message': text = '' }: http2.IncomingHttpHeaders): GrpcError | undefined {
+    if (!/^\d{1,3}$/.test(String(status))) return new GrpcError(grpcCode.unknown, 'the response ended without a status')
+    if (Number(status) !== grpcCode.ok) return new GrpcError(Number(status), percentDecoded(String(text)))
+    return this.#messages.isPartial ? new GrpcError(grpcCode.internal, 'the response ended mid-message') : undefined
   }
 }
 

@@ -2,7 +2,7 @@ import http2 from 'node:http2'
 import type { Socket } from 'node:net'
 import { errorMessage } from '../errors.js'
 import { dial, type DialTarget } from '../net/dial.js'
-import { GrpcFault, grpcCode } from './fault.js'
+import { GrpcError, grpcCode } from './grpc-error.js'
 
 /** Flow-control windows in bytes. The default of 64 KiB would slow down large responses. */
 const streamWindow = 4 * 1024 * 1024
@@ -29,7 +29,7 @@ export interface PendingCall {
   readonly headers: http2.OutgoingHttpHeaders
   /** From now on the server may receive the request. */
   opened(stream: http2.ClientHttp2Stream): void
-  failed(fault: GrpcFault): void
+  failed(error: GrpcError): void
 }
 
 /**
@@ -38,7 +38,7 @@ export interface PendingCall {
  */
 export class GrpcConnection {
   readonly #options: ConnectionOptions
-  readonly #hangUp: () => void
+  readonly #closeSocket: () => void
   /** Undefined while it is connecting. */
   #session: http2.ClientHttp2Session | undefined
   readonly #waiting = new Set<PendingCall>()
@@ -55,10 +55,10 @@ export class GrpcConnection {
   constructor(target: DialTarget, options: ConnectionOptions) {
     this.#options = options
     this.#timer = setTimeout(() => {
-      this.#lose(`no response within ${options.timeoutMs} ms`)
+      this.#fail(`no response within ${options.timeoutMs} ms`)
     }, options.timeoutMs)
-    this.#hangUp = dial(target, outcome => {
-      if (outcome instanceof Error) this.#lose(errorMessage(outcome))
+    this.#closeSocket = dial(target, outcome => {
+      if (outcome instanceof Error) this.#fail(errorMessage(outcome))
       else this.#session = this.#openSession(outcome)
     })
   }
@@ -82,16 +82,16 @@ export class GrpcConnection {
     session.on('goaway', (code: number, lastStreamId: number) => {
       this.#isDraining = true
       // RFC 9113, section 6.8: the server has not processed later streams and never will.
-      const fault = notSent(`the server is closing the connection (HTTP/2 error ${code})`)
-      for (const [call, id] of this.#open) if (id > lastStreamId) call.failed(fault)
+      const error = notSent(`the server is closing the connection (HTTP/2 error ${code})`)
+      for (const [call, id] of this.#open) if (id > lastStreamId) call.failed(error)
       this.#advance()
     })
     session.on('error', (error: NodeJS.ErrnoException) => {
       const isOtherProtocol = this.#maxStreams === undefined && error.code === 'ERR_HTTP2_ERROR'
-      this.#lose(isOtherProtocol ? 'it does not speak HTTP/2' : errorMessage(error) || (error.code ?? ''))
+      this.#fail(isOtherProtocol ? 'it does not speak HTTP/2' : errorMessage(error) || (error.code ?? ''))
     })
     session.on('close', () => {
-      this.#lose('the server closed the connection')
+      this.#fail('the server closed the connection')
     })
     return session
   }
@@ -113,17 +113,17 @@ export class GrpcConnection {
   }
 
   /** Classifies a stream that ended without a gRPC status. */
-  faultOf({ rstCode }: http2.ClientHttp2Stream, error?: Error): GrpcFault {
+  errorOf({ rstCode }: http2.ClientHttp2Stream, error?: Error): GrpcError {
     // Node copies a session's error code to its streams, where it says nothing about the individual request.
     if (this.#session?.destroyed === true) return lost(error?.message ?? 'the server closed the connection')
-    if (!rstCode) return new GrpcFault(grpcCode.unknown, 'the response ended without a status')
+    if (!rstCode) return new GrpcError(grpcCode.unknown, 'the response ended without a status')
     const details = `the call was reset (HTTP/2 error ${rstCode})`
     if (rstCode === http2.constants.NGHTTP2_REFUSED_STREAM) return notSent(details)
-    return new GrpcFault(rstCode === http2.constants.NGHTTP2_CANCEL ? grpcCode.cancelled : grpcCode.internal, details)
+    return new GrpcError(rstCode === http2.constants.NGHTTP2_CANCEL ? grpcCode.cancelled : grpcCode.internal, details)
   }
 
   /** Closes the connection and fails its calls: those in flight with `error`, waiting ones with `unsent`. */
-  close(fault = new GrpcFault(grpcCode.cancelled, 'the connection was closed locally'), unsent = fault): void {
+  close(error = new GrpcError(grpcCode.cancelled, 'the connection was closed locally'), unsent = error): void {
     const [open, waiting] = [[...this.#open.keys()], [...this.#waiting]]
     this.#open.clear()
     this.#waiting.clear()
@@ -131,12 +131,12 @@ export class GrpcConnection {
     this.#isClosed = true
     this.#session?.destroy()
     // The session would wait for an unresponsive server to read what is buffered.
-    this.#hangUp()
-    for (const call of open) call.failed(fault)
+    this.#closeSocket()
+    for (const call of open) call.failed(error)
     for (const call of waiting) call.failed(unsent)
   }
 
-  #lose(reason: string): void {
+  #fail(reason: string): void {
     this.close(lost(reason), notSent(`no connection to ${this.#options.name}: ${reason}`))
   }
 
@@ -176,7 +176,7 @@ export class GrpcConnection {
     const isSilent = (): boolean => socket.bytesRead === before
     this.#wasUsed = this.#open.size > 0
     const check = (): void => {
-      if (isSilent()) this.#lose(`nothing was received for ${intervalMs + timeoutMs} ms`)
+      if (isSilent()) this.#fail(`nothing was received for ${intervalMs + timeoutMs} ms`)
       else this.#watch(session, socket)
     }
     this.#timer = setTimeout(() => {
@@ -189,6 +189,6 @@ export class GrpcConnection {
   }
 }
 
-const notSent = (details: string): GrpcFault => new GrpcFault(grpcCode.unavailable, details, { sent: false })
+const notSent = (details: string): GrpcError => new GrpcError(grpcCode.unavailable, details, { sent: false })
 
-const lost = (reason: string): GrpcFault => new GrpcFault(grpcCode.unavailable, `the connection was lost: ${reason}`)
+const lost = (reason: string): GrpcError => new GrpcError(grpcCode.unavailable, `the connection was lost: ${reason}`)

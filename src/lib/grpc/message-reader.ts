@@ -1,70 +1,70 @@
-import { GrpcFault, grpcCode } from './fault.js'
+import { GrpcError, grpcCode } from './grpc-error.js'
 
 /** The compression flag and the length that precede every message. */
 const prefixBytes = 5
 
 /** Returns a message with its prefix. */
 export function prefixed(message: Uint8Array): Buffer {
-  const made = Buffer.allocUnsafe(prefixBytes + message.length)
-  made[0] = 0
-  made.writeUInt32BE(message.length, 1)
-  made.set(message, prefixBytes)
-  return made
+  const frame = Buffer.allocUnsafe(prefixBytes + message.length)
+  frame[0] = 0
+  frame.writeUInt32BE(message.length, 1)
+  frame.set(message, prefixBytes)
+  return frame
 }
 
 /** Splits a response body into messages. Copies only messages that span several chunks. */
-export class MessageReader {
+export class GrpcMessageReader {
   readonly #maxBytes: number
-  readonly #take: (message: Buffer) => void
+  readonly #onMessage: (message: Buffer) => void
   #pieces: Buffer[] = []
-  #have = 0
+  #bufferedBytes = 0
   /** Size of the prefix or message being read. */
-  #need = prefixBytes
+  #neededBytes = prefixBytes
   #inMessage = false
 
-  constructor(maxBytes: number, take: (message: Buffer) => void) {
+  constructor(maxBytes: number, onMessage: (message: Buffer) => void) {
     this.#maxBytes = maxBytes
-    this.#take = take
+    this.#onMessage = onMessage
   }
 
   /** Whether a message is incomplete. */
   get isPartial(): boolean {
-    return this.#inMessage || this.#have > 0
+    return this.#inMessage || this.#bufferedBytes > 0
   }
 
   /** @throws GrpcError for a message that is compressed or too large, and whatever `onMessage` throws */
   push(bytes: Buffer): void {
     let at = 0
-    while (this.#have + bytes.length - at >= this.#need) {
-      const end = at + this.#need - this.#have
-      const whole = this.#whole(bytes.subarray(at, end))
+    while (this.#bufferedBytes + bytes.length - at >= this.#neededBytes) {
+      const end = at + this.#neededBytes - this.#bufferedBytes
+      const complete = this.#assemble(bytes.subarray(at, end))
       at = end
       if (this.#inMessage) {
         this.#inMessage = false
-        this.#need = prefixBytes
-        this.#take(whole)
+        this.#neededBytes = prefixBytes
+        this.#onMessage(complete)
       } else {
-        this.#need = lengthOf(whole, this.#maxBytes)
+        this.#neededBytes = lengthOf(complete, this.#maxBytes)
         this.#inMessage = true
       }
     }
     if (at === bytes.length) return
     this.#pieces.push(bytes.subarray(at))
-    this.#have += bytes.length - at
+    this.#bufferedBytes += bytes.length - at
   }
 
-  #whole(last: Buffer): Buffer {
-    if (this.#have === 0) return last
-    const whole = Buffer.concat([...this.#pieces, last], this.#need)
+  #assemble(last: Buffer): Buffer {
+    if (this.#bufferedBytes === 0) return last
+    const complete = Buffer.concat([...this.#pieces, last], this.#neededBytes)
     this.#pieces = []
-    this.#have = 0
-    return whole
+    this.#bufferedBytes = 0
+    return complete
   }
 }
 
 function lengthOf(prefix: Buffer, maxBytes: number): number {
-  if (prefix[0] !== 0) throw new GrpcFault(grpcCode.internal, 'unexpected compressed message')
+  if (prefix[0] !== 0) throw new GrpcError(grpcCode.internal, 'unexpected compressed message')
   const length = prefix.readUInt32BE(1)
-  if (length > maxBytes) throw new GrpcFault(grpcCode.exhausted, `a message of ${length} bytes`)
+  if (length > maxBytes) throw new GrpcError(grpcCode.exhausted, `a message of ${length} bytes`)
   return length
 }

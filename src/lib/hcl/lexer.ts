@@ -4,7 +4,7 @@ import { isSpace } from '../syntax/space.js'
 import { readHclString, readHeredoc } from './strings.js'
 
 /** An HCL 1 token. `text` is the source text and `value` the parsed value. */
-export type Token = { readonly at: number; readonly end: number } & (
+export type HclToken = { readonly at: number; readonly end: number } & (
   | { readonly type: 'punctuation'; readonly text: '{' | '}' | '[' | ']' | '=' | ',' | ':' }
   | { readonly type: 'word'; readonly text: string }
   | { readonly type: 'string'; readonly text: string; readonly value: string }
@@ -27,8 +27,8 @@ export class HclLexer {
   readonly #lines: LineMap
   readonly #comments: HclComment[] | undefined
   #at = 0
-  #ahead: Token | undefined
-  #taken = 0
+  #ahead: HclToken | undefined
+  #consumedEnd = 0
 
   /** @param comments collects the skipped comments */
   constructor(text: string, lines: LineMap, comments?: HclComment[]) {
@@ -38,22 +38,22 @@ export class HclLexer {
   }
 
   /** The end offset of the last consumed token. */
-  get taken(): number {
-    return this.#taken
+  get consumedEnd(): number {
+    return this.#consumedEnd
   }
 
-  peek(): Token {
+  peek(): HclToken {
     return (this.#ahead ??= this.#read())
   }
 
-  next(): Token {
+  next(): HclToken {
     const token = this.peek()
     this.#ahead = undefined
-    this.#taken = token.end
+    this.#consumedEnd = token.end
     return token
   }
 
-  #read(): Token {
+  #read(): HclToken {
     const at = skipTrivia(this.#text, this.#at, this.#comments)
     if (at >= this.#text.length)
       return { type: 'end', text: 'the end of the file', at: endOf(this.#text), end: this.#text.length }
@@ -62,7 +62,7 @@ export class HclLexer {
     return token
   }
 
-  #token(at: number): Token {
+  #token(at: number): HclToken {
     this.#at = at
     const first = this.#text[at] ?? ''
     switch (first) {
@@ -90,12 +90,12 @@ export class HclLexer {
     return { type: 'word', text: name, at, end: at + name.length }
   }
 
-  #string(at: number): Token {
+  #string(at: number): HclToken {
     const { value, end } = readHclString(this.#text, at, this.#lines)
     return { type: 'string', text: this.#text.slice(at, end), value, at, end }
   }
 
-  #heredoc(at: number): Token {
+  #heredoc(at: number): HclToken {
     const { value, end } = readHeredoc(this.#text, at, this.#lines)
     return { type: 'string', text: this.#text.slice(at, end), value, at, end }
   }

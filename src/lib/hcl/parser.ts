@@ -1,5 +1,5 @@
 import { depthLimit, SyntaxProblemError, quoted, tooDeep } from '../syntax/syntax-problem.js'
-import { HclLexer, type HclComment, type Token } from './lexer.js'
+import { HclLexer, type HclComment, type HclToken } from './lexer.js'
 import type { LineMap } from '../syntax/line-map.js'
 
 /** A key or label and its offset. */
@@ -67,7 +67,7 @@ class HclParser {
   }
 
   /** Parses items up to the brace that closes `open`, or to the end of the file. */
-  #items(open: Token | undefined): HclItem[] {
+  #items(open: HclToken | undefined): HclItem[] {
     const items: HclItem[] = []
     for (;;) {
       const token = this.#lexer.peek()
@@ -83,7 +83,7 @@ class HclParser {
   }
 
   /** A comma between object members is optional in HCL and required in JSON. */
-  #separator(open: Token): void {
+  #separator(open: HclToken): void {
     const token = this.#lexer.peek()
     if (is(token, ',')) this.#lexer.next()
     else if (this.#json && !is(token, '}')) {
@@ -95,7 +95,7 @@ class HclParser {
     }
   }
 
-  #item(open: Token | undefined): HclItem {
+  #item(open: HclToken | undefined): HclItem {
     const first = this.#lexer.next()
     if (first.type !== 'word' && first.type !== 'string')
       throw syntaxError(first, open === undefined ? 'expected a key' : 'expected a key or "}"', keyHint(first, open))
@@ -107,12 +107,12 @@ class HclParser {
         this.#depth += labels.length
         const value = this.#value(key.text)
         this.#depth -= labels.length
-        return { key, labels, assigned: false, value, end: this.#lexer.taken }
+        return { key, labels, assigned: false, value, end: this.#lexer.consumedEnd }
       }
       if (labels.length === 0 && is(token, this.#json ? ':' : '=')) {
         this.#lexer.next()
         const value = this.#value(key.text, token)
-        return { key, labels, assigned: true, value, end: this.#lexer.taken }
+        return { key, labels, assigned: true, value, end: this.#lexer.consumedEnd }
       }
       if (this.#json || (token.type !== 'word' && token.type !== 'string') || this.#otherLine(first, token))
         throw this.#noValue(key, labels, token)
@@ -121,7 +121,7 @@ class HclParser {
     }
   }
 
-  #value(key: string, separator?: Token): HclValue {
+  #value(key: string, separator?: HclToken): HclValue {
     const token = this.#lexer.next()
     const at = token.at
     switch (token.type) {
@@ -150,7 +150,7 @@ class HclParser {
     )
   }
 
-  #elements(open: Token, key: string): HclValue[] {
+  #elements(open: HclToken, key: string): HclValue[] {
     const elements: HclValue[] = []
     for (;;) {
       const token = this.#lexer.peek()
@@ -161,28 +161,28 @@ class HclParser {
         throw syntaxError(token, 'expected a value or "]"', hint, open.at)
       }
       elements.push(this.#value(key))
-      const behind = this.#lexer.peek()
-      if (is(behind, ',')) this.#lexer.next()
-      else if (behind.type === 'end') throw this.#unclosed(behind, open, ']')
-      else if (!is(behind, ']'))
-        throw syntaxError(behind, 'expected "," or "]"', listHint(behind, this.#lines.label(open.at)), open.at)
+      const following = this.#lexer.peek()
+      if (is(following, ',')) this.#lexer.next()
+      else if (following.type === 'end') throw this.#unclosed(following, open, ']')
+      else if (!is(following, ']'))
+        throw syntaxError(following, 'expected "," or "]"', listHint(following, this.#lines.label(open.at)), open.at)
     }
     this.#lexer.next()
     return elements
   }
 
-  #nested<T>(open: Token, read: () => T): T {
+  #nested<T>(open: HclToken, read: () => T): T {
     if (++this.#depth > depthLimit) throw new SyntaxProblemError(tooDeep(open.at))
     const value = read()
     this.#depth--
     return value
   }
 
-  #otherLine(a: Token, b: Token): boolean {
-    return this.#lines.place(a.at).line !== this.#lines.place(b.at).line
+  #otherLine(a: HclToken, b: HclToken): boolean {
+    return this.#lines.position(a.at).line !== this.#lines.position(b.at).line
   }
 
-  #unclosed(token: Token, open: Token, closer: string): SyntaxProblemError {
+  #unclosed(token: HclToken, open: HclToken, closer: string): SyntaxProblemError {
     return syntaxError(
       token,
       `expected "${closer}"`,
@@ -191,7 +191,7 @@ class HclParser {
     )
   }
 
-  #noValue(key: HclKey, labels: readonly HclKey[], token: Token): SyntaxProblemError {
+  #noValue(key: HclKey, labels: readonly HclKey[], token: HclToken): SyntaxProblemError {
     if (this.#json) {
       return syntaxError(
         token,
@@ -210,11 +210,11 @@ class HclParser {
   }
 }
 
-const is = (token: Token, text: string): boolean => token.type === 'punctuation' && token.text === text
+const is = (token: HclToken, text: string): boolean => token.type === 'punctuation' && token.text === text
 
-const asKey = (token: Token): HclKey => ({ text: token.type === 'string' ? token.value : token.text, at: token.at })
+const asKey = (token: HclToken): HclKey => ({ text: token.type === 'string' ? token.value : token.text, at: token.at })
 
-function syntaxError(token: Token, expected: string, hint?: string, other?: number): SyntaxProblemError {
+function syntaxError(token: HclToken, expected: string, hint?: string, other?: number): SyntaxProblemError {
   return new SyntaxProblemError({
     at: token.at,
     message: `${expected}, found ${token.type === 'end' ? token.text : quoted(token.text)}`,
@@ -223,14 +223,14 @@ function syntaxError(token: Token, expected: string, hint?: string, other?: numb
   })
 }
 
-function keyHint(token: Token, open: Token | undefined): string | undefined {
+function keyHint(token: HclToken, open: HclToken | undefined): string | undefined {
   if (is(token, ',')) return 'remove the extra comma'
   if (is(token, '}')) return 'remove the extra "}"'
   if (is(token, ']')) return open === undefined ? 'remove the extra "]"' : 'an object closes with "}"'
   return is(token, '=') || is(token, ':') ? 'a key is missing before it' : undefined
 }
 
-const listHint = (token: Token, open: string): string =>
+const listHint = (token: HclToken, open: string): string =>
   is(token, '}')
     ? `close the "[" at ${open} with "]" first`
     : is(token, '=') || is(token, ':')

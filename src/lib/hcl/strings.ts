@@ -2,7 +2,7 @@ import { endOf, SyntaxProblemError, quoted } from '../syntax/syntax-problem.js'
 import type { LineMap } from '../syntax/line-map.js'
 
 /** A string's value and its end offset. */
-interface Read {
+interface ParsedString {
   readonly value: string
   readonly end: number
 }
@@ -21,7 +21,7 @@ const simpleEscapes: Readonly<Record<string, string>> = {
 const codeEscape = /\\(?:u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|x([0-9a-fA-F]{2})|([0-7]{3}))/y
 
 /** Reads the quoted string at `at`. The contents of `${...}` are kept verbatim, including quotes and backslashes. */
-export function readHclString(text: string, at: number, lines: LineMap): Read {
+export function readHclString(text: string, at: number, lines: LineMap): ParsedString {
   let value = ''
   let plain = at + 1
   for (let i = at + 1; i < text.length;) {
@@ -48,7 +48,7 @@ export function readHclString(text: string, at: number, lines: LineMap): Read {
   throw new SyntaxProblemError({ at: endOf(text), other: at, message, hint: 'a closing " is missing' })
 }
 
-function readEscape(text: string, at: number): Read {
+function readEscape(text: string, at: number): ParsedString {
   const simple = simpleEscapes[text[at + 1] ?? '']
   if (simple !== undefined) return { value: simple, end: at + 2 }
   codeEscape.lastIndex = at
@@ -81,7 +81,7 @@ const opening = /<<(-?)([\p{L}_][\p{L}\p{Nd}_.-]*)[ \t]*(\r?\n)/uy
  * Reads the heredoc at `at`: all lines, with their line breaks, up to the one that contains only the delimiter. With
  * `<<-`, the delimiter's indentation is removed if every line has it.
  */
-export function readHeredoc(text: string, at: number, lines: LineMap): Read {
+export function readHeredoc(text: string, at: number, lines: LineMap): ParsedString {
   opening.lastIndex = at
   const match = opening.exec(text)
   if (match === null) {

@@ -40,8 +40,8 @@ export function dialRequest(
     }
     return undefined
   }
-  const place = 'socketPath' in target ? { socketPath: target.socketPath } : { host: target.host, port: target.port }
-  const sent = request({ ...place, defaultPort: target.tls === undefined ? 80 : 443, ...options, createConnection })
+  const address = 'socketPath' in target ? { socketPath: target.socketPath } : { host: target.host, port: target.port }
+  const sent = request({ ...address, defaultPort: target.tls === undefined ? 80 : 443, ...options, createConnection })
   // Node only marks a request that has no socket yet, and waits for one.
   const destroy = sent.destroy.bind(sent)
   sent.destroy = error => {

@@ -20,12 +20,12 @@ const parts = /^(?:(https?):)?\/\/((?:[^/?#]*@)?)([^/?#]*)(.*)$/is
 export function readHttpUrl(text: string, base?: HttpUrl): HttpUrl | undefined {
   const match = parts.exec(text)
   if (match === null) return relative(text, base)
-  const [, scheme = base?.url.protocol.slice(0, -1), user = '', authority = '', rest = ''] = match
-  const place = readAuthority(authority)
-  const whole = `${scheme ?? ''}://${user}${place?.written ?? ''}${rest}`
-  if (scheme === undefined || place === undefined || !URL.canParse(whole)) return undefined
-  const url = new URL(whole)
-  return { url, host: `${bareHost(url)}${place.zone}` }
+  const [, scheme = base?.url.protocol.slice(0, -1), user = '', hostAndPort = '', rest = ''] = match
+  const parsedHost = readHostAndPort(hostAndPort)
+  const href = `${scheme ?? ''}://${user}${parsedHost?.normalized ?? ''}${rest}`
+  if (scheme === undefined || parsedHost === undefined || !URL.canParse(href)) return undefined
+  const url = new URL(href)
+  return { url, host: `${bareHost(url)}${parsedHost.zone}` }
 }
 
 /** Whether two URLs have the same scheme, host and port, so that data meant for one may be sent to the other. */
@@ -44,13 +44,13 @@ function relative(text: string, base: HttpUrl | undefined): HttpUrl | undefined 
 }
 
 /** Returns the host and port in a form that URL objects accept, and the zone including its `%` ('' if none). */
-function readAuthority(text: string): { readonly written: string; readonly zone: string } | undefined {
-  if (text.startsWith(':')) return { written: `localhost${text}`, zone: '' }
+function readHostAndPort(text: string): { readonly normalized: string; readonly zone: string } | undefined {
+  if (text.startsWith(':')) return { normalized: `localhost${text}`, zone: '' }
   const [, inner, port = ''] = /^\[([^\]]+)\](:\d*)?$/.exec(text) ?? []
-  if (inner === undefined) return text === '' ? undefined : { written: text, zone: '' }
+  if (inner === undefined) return text === '' ? undefined : { normalized: text, zone: '' }
   const [, address = '', zone = ''] = /^([^%]*)(?:%25|%)?(.*)$/.exec(inner) ?? []
-  if (isIPv6(address)) return { written: `[${address}]${port}`, zone: zone === '' ? '' : `%${zone}` }
-  return inner.includes(':') ? undefined : { written: `${inner}${port}`, zone: '' }
+  if (isIPv6(address)) return { normalized: `[${address}]${port}`, zone: zone === '' ? '' : `%${zone}` }
+  return inner.includes(':') ? undefined : { normalized: `${inner}${port}`, zone: '' }
 }
 
 /** The host without the brackets of an IPv6 address. */

@@ -4,7 +4,7 @@ import { depthLimit } from '../syntax/syntax-problem.js'
 /** The syntax rules of a JSON dialect, and how much input its errors may quote. */
 export interface JsonDialect {
   /** As worded in messages. */
-  readonly holder: string
+  readonly inputName: string
   /** The expected top-level value, as worded in messages. */
   readonly root: '"{"' | 'a value'
   /**
@@ -28,7 +28,7 @@ export interface JsonDialect {
 
 /** A config file: one JSON5 object. */
 export const json5File: JsonDialect = {
-  holder: 'file',
+  inputName: 'file',
   root: '"{"',
   explains: true,
   isSpace,
@@ -44,7 +44,7 @@ export const json5File: JsonDialect = {
 
 /** A request body: any RFC 8259 JSON value. Nesting depth is checked beforehand. */
 export const jsonBody: JsonDialect = {
-  holder: 'body',
+  inputName: 'body',
   root: 'a value',
   explains: false,
   isSpace: unit => unit === 0x20 || unit === 0x09 || unit === 0x0a || unit === 0x0d,

@@ -16,8 +16,8 @@ const word = /[^\s,:;{}[\]"'/=#]+/y
  * for input with only whitespace and comments, and undefined for valid input. Not recursive, so deep nesting is safe.
  */
 export function findJsonSyntaxError(text: string, dialect: JsonDialect): SyntaxProblem | 'empty' | undefined {
-  const fault = new SyntaxErrorFinder(text, dialect).find()
-  return typeof fault !== 'object' || dialect.explains ? fault : { at: fault.at, message: fault.message }
+  const problem = new SyntaxErrorFinder(text, dialect).find()
+  return typeof problem !== 'object' || dialect.explains ? problem : { at: problem.at, message: problem.message }
 }
 
 class SyntaxErrorFinder {
@@ -109,8 +109,8 @@ class SyntaxErrorFinder {
       return found === '{' ? 'key' : 'element'
     }
     if (this.#dialect.isQuote(found.charCodeAt(0))) {
-      const fault = this.#string()
-      if (fault !== undefined) return fault
+      const problem = this.#string()
+      if (problem !== undefined) return problem
     } else {
       const value = this.#match(word)
       if (!this.#dialect.number.test(value) && value !== 'true' && value !== 'false' && value !== 'null')
@@ -172,7 +172,7 @@ class SyntaxErrorFinder {
     return {
       at,
       other: start,
-      message: `${what} that opens at ${this.#lines.label(start)} is never closed: the ${this.#dialect.holder} ends here`,
+      message: `${what} that opens at ${this.#lines.label(start)} is never closed: the ${this.#dialect.inputName} ends here`,
       hint,
     }
   }
@@ -193,7 +193,7 @@ class SyntaxErrorFinder {
     return {
       at: endOf(this.#text),
       other: open,
-      message: `expected ${missing}, found the end of the ${this.#dialect.holder}`,
+      message: `expected ${missing}, found the end of the ${this.#dialect.inputName}`,
       hint: `the "${brace}" at ${this.#lines.label(open)} is never closed`,
     }
   }
@@ -214,31 +214,31 @@ class SyntaxErrorFinder {
   #noComma(found: string): SyntaxProblem {
     const open = this.#open.at(-1) ?? 0
     const closer = this.#closer()
-    const fault = { at: this.#at, message: `expected "," or "${closer}", found ${this.#found()}` }
+    const problem = { at: this.#at, message: `expected "," or "${closer}", found ${this.#found()}` }
     if (found === '}' || found === ']') {
       return {
-        ...fault,
+        ...problem,
         other: open,
         hint: `close the "${this.#text[open] ?? ''}" at ${this.#lines.label(open)} with "${closer}" first`,
       }
     }
-    if (found === ';') return { ...fault, hint: 'write "," between members, not ";"' }
-    if (found === '#') return { ...fault, hint: 'comments start with //' }
+    if (found === ';') return { ...problem, hint: 'write "," between members, not ";"' }
+    if (found === '#') return { ...problem, hint: 'comments start with //' }
     if (found === ':' || found === '=')
-      return { ...fault, hint: closer === ']' ? 'a list holds values; for keys write { }' : undefined }
-    return { ...fault, hint: `a comma is missing after ${quoted(this.#last)}` }
+      return { ...problem, hint: closer === ']' ? 'a list holds values; for keys write { }' : undefined }
+    return { ...problem, hint: `a comma is missing after ${quoted(this.#last)}` }
   }
 
   #noValue(state: State, value: string): SyntaxProblem {
     const found = this.#text[this.#at] ?? ''
-    const fault = {
+    const problem = {
       at: this.#at,
       message: `expected ${state === 'root' ? this.#dialect.root : state === 'element' ? 'a value or "]"' : 'a value'}, found ${this.#found()}`,
     }
-    if (state === 'root') return { ...fault, hint: rootHint(this.#text.slice(this.#at)) }
+    if (state === 'root') return { ...problem, hint: rootHint(this.#text.slice(this.#at)) }
     if (value === '')
       return {
-        ...fault,
+        ...problem,
         hint:
           found === ','
             ? 'remove the extra comma'
@@ -248,9 +248,9 @@ class SyntaxErrorFinder {
       }
     const simple = value.toLowerCase()
     if (simple === 'true' || simple === 'false' || simple === 'null')
-      return { ...fault, hint: `write ${simple} in lowercase` }
-    if (/^0\d+$/.test(value)) return { ...fault, hint: 'numbers cannot have leading zeros' }
-    return { ...fault, hint: `text needs quotes: "${value.replace(/[“”„]/g, '')}"` }
+      return { ...problem, hint: `write ${simple} in lowercase` }
+    if (/^0\d+$/.test(value)) return { ...problem, hint: 'numbers cannot have leading zeros' }
+    return { ...problem, hint: `text needs quotes: "${value.replace(/[“”„]/g, '')}"` }
   }
 
   #trailing(found: string): SyntaxProblem {
@@ -260,7 +260,7 @@ class SyntaxErrorFinder {
         : found === '{' || found === ','
           ? 'a file holds one object: put all members into it, or use a file for each'
           : 'remove what follows the closing "}"'
-    return { at: this.#at, message: `expected the end of the ${this.#dialect.holder}, found ${this.#found()}`, hint }
+    return { at: this.#at, message: `expected the end of the ${this.#dialect.inputName}, found ${this.#found()}`, hint }
   }
 
   /** Returns the input at the current position, quoted for a message. */

@@ -39,8 +39,8 @@ export function dial(target: DialTarget, done: Dialed): () => void {
 }
 
 /** Starts the TLS handshake on a connection to `host`. */
-export function startTls(socket: Socket, host: string, given: DialTls): TLSSocket {
-  const { serverName = '', sendsName = true, ...options } = given
+export function startTls(socket: Socket, host: string, config: DialTls): TLSSocket {
+  const { serverName = '', sendsName = true, ...options } = config
   // Loaded here, because most commands use no TLS.
   const tls = process.getBuiltinModule('node:tls')
   const name = (serverName || host).replace(/^\[(.*)\]$/, '$1').replace(/%.*|\.$/, '')
@@ -80,7 +80,7 @@ class Dialing {
     const lookup: LookupFunction = this.#target.lookup ?? systemLookup
     this.#guarded(() => {
       lookup(host || 'localhost', { all: true, hints: ADDRCONFIG }, (error, found) => {
-        if (error !== null) this.#end(error)
+        if (error !== null) this.#finish(error)
         else if (typeof found === 'string') this.#race([{ host: found, port }])
         else this.#race(alternating(found).map(({ address }) => ({ host: address, port })))
       })
@@ -96,7 +96,7 @@ class Dialing {
     clearTimeout(this.#timer)
     const address = this.#untried.shift()
     if (address === undefined) {
-      if (this.#sockets.length === 0) this.#end(this.#firstError ?? new Error('the name has no address'))
+      if (this.#sockets.length === 0) this.#finish(this.#firstError ?? new Error('the name has no address'))
       return
     }
     this.#guarded(() => {
@@ -119,16 +119,16 @@ class Dialing {
     const target = this.#target
     const { tls } = target
     this.#retain([socket])
-    if (tls === undefined) this.#end(socket)
+    if (tls === undefined) this.#finish(socket)
     else
       this.#guarded(() => {
         const secure = startTls(socket, 'host' in target ? target.host : 'localhost', tls)
         this.#sockets = [secure]
         secure.once('secureConnect', () => {
-          this.#end(secure)
+          this.#finish(secure)
         })
         secure.on('error', (error: Error) => {
-          this.#end(error)
+          this.#finish(error)
         })
       })
   }
@@ -146,12 +146,12 @@ class Dialing {
       work()
     } catch (error) {
       queueMicrotask(() => {
-        this.#end(error instanceof Error ? error : new Error(String(error)))
+        this.#finish(error instanceof Error ? error : new Error(String(error)))
       })
     }
   }
 
-  #end(outcome: Socket | Error): void {
+  #finish(outcome: Socket | Error): void {
     const done = this.#done
     if (done === undefined) return
     this.#done = undefined

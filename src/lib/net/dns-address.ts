@@ -17,41 +17,41 @@ const label = /^[a-z0-9_](?:[a-z0-9_-]{0,61}[a-z0-9_])?$/i
  */
 export function dnsAddressError(address: string): DnsAddressError | undefined {
   if (address === '' || isPlainIp(address)) return undefined
-  const fault = (reason: string, hint: string): DnsAddressError => ({
-    text: `${shown(address)} cannot be served over DNS: ${reason}`,
+  const addressError = (reason: string, hint: string): DnsAddressError => ({
+    text: `${quote(address)} cannot be served over DNS: ${reason}`,
     hint,
   })
-  if (/\s/.test(address)) return fault('it contains whitespace', 'write one IP address or one host name')
-  if (address.includes('://')) return fault('it is a URL', 'write the host alone, and its port into "port"')
+  if (/\s/.test(address)) return addressError('it contains whitespace', 'write one IP address or one host name')
+  if (address.includes('://')) return addressError('it is a URL', 'write the host alone, and its port into "port"')
   if (address.includes('%') && isIP(address) === 6)
-    return fault('the zone after "%" is only valid on this machine', 'write an address that others can reach')
+    return addressError('the zone after "%" is only valid on this machine', 'write an address that others can reach')
   const bracketed = /^\[([^\]]*)\](?::(\d+))?$/.exec(address)
   if (bracketed !== null && isIPv6(bracketed[1] ?? '')) {
     const [, inside = '', port] = bracketed
-    return fault(port === undefined ? 'it has brackets' : 'it has brackets and a port', withPort(inside, port))
+    return addressError(port === undefined ? 'it has brackets' : 'it has brackets and a port', withPort(inside, port))
   }
   const [, host = '', port] = /^([^:]+):(\d+)$/.exec(address) ?? []
-  if (port !== undefined) return fault('it has a port', withPort(host, port))
-  return hostNameError(address, fault)
+  if (port !== undefined) return addressError('it has a port', withPort(host, port))
+  return hostNameError(address, addressError)
 }
 
 function hostNameError(
   address: string,
-  fault: (reason: string, hint: string) => DnsAddressError,
+  addressError: (reason: string, hint: string) => DnsAddressError,
 ): DnsAddressError | undefined {
   const name = address.replace(/\.$/, '')
   const hint = 'write an IP address or a host name'
   if (name.length > maxNameLength)
-    return fault(`a host name can have at most ${maxNameLength} characters, this one has ${name.length}`, hint)
-  if (/^[\d.]+$/.test(name)) return fault('it is not a valid IPv4 address', hint)
+    return addressError(`a host name can have at most ${maxNameLength} characters, this one has ${name.length}`, hint)
+  if (/^[\d.]+$/.test(name)) return addressError('it is not a valid IPv4 address', hint)
   const bad = name.split('.').find(part => !label.test(part))
   if (bad === undefined) return undefined
-  return fault(
+  return addressError(
     bad === ''
       ? 'it has an empty label'
       : bad.length > 63
         ? 'a label is longer than 63 characters'
-        : `${shown(bad)} is not a valid host name label`,
+        : `${quote(bad)} is not a valid host name label`,
     hint,
   )
 }
@@ -61,4 +61,4 @@ const isPlainIp = (address: string): boolean => isIP(address) !== 0 && !address.
 const withPort = (host: string, port: string | undefined): string =>
   `write "address": "${host}"${port === undefined ? '' : `, "port": ${port}`}`
 
-const shown = (text: string): string => JSON.stringify(text.length > 60 ? `${text.slice(0, 57)}...` : text)
+const quote = (text: string): string => JSON.stringify(text.length > 60 ? `${text.slice(0, 57)}...` : text)

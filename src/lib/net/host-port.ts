@@ -4,7 +4,7 @@ export interface HostPort {
 }
 
 /** An unresolved address. A port given as a service name must be looked up; see `service-ports.ts`. */
-export interface WrittenAddress {
+export interface UnresolvedAddress {
   readonly host: string
   readonly port: number | string
 }
@@ -19,10 +19,10 @@ const serviceName = /^(?=.*[a-z])[a-z0-9][a-z0-9_+.*-]*$/i
  * with an optional zone, an IPv4 address or a name. The port may be a service name. Returns undefined for anything
  * else, such as a missing port.
  */
-export function splitHostPort(address: string): WrittenAddress | undefined {
-  const [, written, port = ''] = inBrackets.exec(address) ?? plain.exec(address) ?? []
-  if (written === undefined) return undefined
-  const host = written === '' ? 'localhost' : written
+export function splitHostPort(address: string): UnresolvedAddress | undefined {
+  const [, rawHost, port = ''] = inBrackets.exec(address) ?? plain.exec(address) ?? []
+  if (rawHost === undefined) return undefined
+  const host = rawHost === '' ? 'localhost' : rawHost
   if (serviceName.test(port)) return { host, port: port.toLowerCase() }
   const number = /^\+?\d+$/.test(port) ? Number(port) : 0
   return number < 1 || number > 65_535 ? undefined : { host, port: number }

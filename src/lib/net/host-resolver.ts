@@ -10,14 +10,14 @@ export interface ResolverFiles {
   readonly nameServers: string
 }
 
-interface Sources {
+interface ResolverSources {
   readonly hosts: Hosts
   readonly servers: NameServers
   readonly resolver: Resolver
 }
 
 /** In milliseconds. `files`: how long the parsed files are cached. `query`: DNS query timeout. */
-const timingMs = { files: 1000, answer: 2000 }
+const timingMs = { files: 1000, query: 2000 }
 /** Attempts per DNS query. */
 const tries = 3
 /** These codes mean that the name does not exist, so the next source is tried. All others are failures. */
@@ -34,7 +34,7 @@ const loopback: readonly LookupAddress[] = [
  */
 export class HostResolver {
   readonly #files: ResolverFiles
-  #known: { readonly at: number; readonly sources: Promise<Sources | undefined> } | undefined
+  #cached: { readonly at: number; readonly sources: Promise<ResolverSources | undefined> } | undefined
   #resolver: { readonly for: string; readonly resolver: Resolver } | undefined
 
   constructor(files: ResolverFiles) {
@@ -42,15 +42,15 @@ export class HostResolver {
   }
 
   /** Drop-in replacement for `dns.lookup` in connection options. */
-  readonly lookUp: LookupFunction = (host, { all = false, family: wanted = 0 }, found) => {
-    const family = Number(String(wanted).replace('IPv', ''))
+  readonly lookupHost: LookupFunction = (host, { all = false, family: requestedFamily = 0 }, found) => {
+    const family = Number(String(requestedFamily).replace('IPv', ''))
     this.#find(host).then(
       addresses => {
-        const fitting = addresses?.filter(one => family === 0 || one.family === family) ?? []
-        const [first] = fitting
+        const matching = addresses?.filter(one => family === 0 || one.family === family) ?? []
+        const [first] = matching
         // Fall back to the system resolver for the machine's own name and non-DNS sources.
         if (first === undefined) lookup(host, { all, family }, found)
-        else if (all) found(null, fitting)
+        else if (all) found(null, matching)
         else found(null, first.address, first.family)
       },
       (error: unknown) => {
@@ -77,21 +77,21 @@ export class HostResolver {
   }
 
   /** Returns undefined if resolv.conf cannot be read. */
-  #sources(): Promise<Sources | undefined> {
+  #sources(): Promise<ResolverSources | undefined> {
     const now = performance.now()
-    if (this.#known === undefined || now - this.#known.at > timingMs.files)
-      this.#known = { at: now, sources: this.#read().catch(() => undefined) }
-    return this.#known.sources
+    if (this.#cached === undefined || now - this.#cached.at > timingMs.files)
+      this.#cached = { at: now, sources: this.#read().catch(() => undefined) }
+    return this.#cached.sources
   }
 
-  async #read(): Promise<Sources> {
+  async #read(): Promise<ResolverSources> {
     const [hosts, text] = await Promise.all([
       readFile(this.#files.hosts, 'utf8').catch(() => ''),
       readFile(this.#files.nameServers, 'utf8'),
     ])
     const servers = parseResolvConf(text)
     if (this.#resolver?.for !== text) {
-      const resolver = new Resolver({ timeout: timingMs.answer, tries })
+      const resolver = new Resolver({ timeout: timingMs.query, tries })
       resolver.setServers(servers.addresses)
       this.#resolver = { for: text, resolver }
     }
@@ -105,21 +105,21 @@ async function queryAddresses(resolver: Resolver, name: string): Promise<readonl
   const found = outcomes.flatMap((one, i) =>
     one.status === 'fulfilled' ? one.value.map(address => ({ address, family: i === 0 ? 4 : 6 })) : [],
   )
-  const fault = outcomes.find(one => one.status === 'rejected' && !notFoundCodes.has(errorCode(one.reason) ?? ''))
-  if (found.length === 0 && fault?.status === 'rejected') throw fault.reason
+  const failure = outcomes.find(one => one.status === 'rejected' && !notFoundCodes.has(errorCode(one.reason) ?? ''))
+  if (found.length === 0 && failure?.status === 'rejected') throw failure.reason
   return found
 }
 
 /** Resolves names using this machine's resolver files. See {@link HostResolver}. */
-export const { lookUp } = new HostResolver({ hosts: '/etc/hosts', nameServers: '/etc/resolv.conf' })
+export const { lookupHost } = new HostResolver({ hosts: '/etc/hosts', nameServers: '/etc/resolv.conf' })
 
 /** Resolves a host to its first address. `family` 0 accepts either family. */
-export function lookUpOne(
+export function lookupFirst(
   host: string,
   { family = 0 }: { readonly family?: 0 | 4 | 6 },
   found: (error: Error | null, address: string, family: number) => void,
 ): void {
-  lookUp(host, { family }, (error, address, kind = 0) => {
+  lookupHost(host, { family }, (error, address, kind = 0) => {
     found(error, typeof address === 'string' ? address : '', kind)
   })
 }

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { splitHostPort, type HostPort } from './host-port.js'
 
-export type Network = 'tcp' | 'udp'
+export type TransportProtocol = 'tcp' | 'udp'
 
 /** Ports by `network/name`. */
 export type ServicePorts = ReadonlyMap<string, number>
@@ -54,7 +54,11 @@ const servicePorts = (): Promise<ServicePorts> =>
  * Parses an address to connect to (see {@link splitHostPort}) and resolves a named port. Returns an error message if it
  * is invalid.
  */
-export async function readAddress(address: string, network: Network, ports = servicePorts): Promise<HostPort | string> {
+export async function readAddress(
+  address: string,
+  network: TransportProtocol,
+  ports = servicePorts,
+): Promise<HostPort | string> {
   const split = splitHostPort(address)
   if (split === undefined) return `"${address}" is not an address: write host:port or [ipv6]:port`
   const { host, port } = split

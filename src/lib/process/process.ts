@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream'
-import type { EndSignal } from '../async/end-signal.js'
+import type { AbortSignalLike } from '../async/light-signal.js'
 import type { SecretMask } from '../text/secret-values.js'
 import { openInput, openOutput, relay, socketOutput, untilClosed, type LaterOutput } from './pipes.js'
 import { spawn, type ChildProcess } from './spawn.js'
@@ -7,9 +7,9 @@ import { TailBuffer } from './tail-buffer.js'
 import { withDeadline } from '../async/with-deadline.js'
 
 /** How a child process exited, and the tail of its combined stdout and stderr. */
-export interface ProcessEnd {
+export interface ProcessResult {
   readonly output: TailBuffer
-  readonly how:
+  readonly outcome:
     | { readonly type: 'exit'; readonly code: number }
     | { readonly type: 'signal'; readonly signal: string }
     | { readonly type: 'no-start'; readonly error: Error }
@@ -17,7 +17,7 @@ export interface ProcessEnd {
 }
 
 export interface ProcessLimits {
-  readonly signal: EndSignal
+  readonly signal: AbortSignalLike
   /** Milliseconds. */
   readonly timeout: number
   /** Bytes. */
@@ -51,7 +51,7 @@ const longestTimerMs = 2 ** 31 - 1
  * and resolves once the process has exited. A process counts as running until its output pipes close, so a background
  * child that holds them keeps it running.
  */
-export async function runProcess(args: readonly string[], limits: ProcessLimits): Promise<ProcessEnd> {
+export async function runProcess(args: readonly string[], limits: ProcessLimits): Promise<ProcessResult> {
   const { input, env = process.env, leavesChildren, errors } = limits
   const output = new TailBuffer(limits.outputMaxSize, limits.secrets)
   const stdin = input === undefined ? undefined : await openInput(input)
@@ -60,11 +60,11 @@ export async function runProcess(args: readonly string[], limits: ProcessLimits)
   let child: ChildProcess | undefined
   let streams: readonly Readable[]
   try {
-    if (limits.signal.aborted) return { output, how: { type: 'aborted' } }
+    if (limits.signal.aborted) return { output, outcome: { type: 'aborted' } }
     const stdio = [stdin?.stdio ?? 'ignore', stdout.stdio, stderr.stdio] as const
     child = spawn(args[0] ?? '', args.slice(1), { detached: true, stdio, env })
   } catch (error) {
-    return { output, how: { type: 'no-start', error: error instanceof Error ? error : new Error(String(error)) } }
+    return { output, outcome: { type: 'no-start', error: error instanceof Error ? error : new Error(String(error)) } }
   } finally {
     stdin?.attach(child)
     streams = [...new Set([stdout, stderr])].flatMap(one => one.attach(child))
@@ -76,22 +76,22 @@ export async function runProcess(args: readonly string[], limits: ProcessLimits)
   }
   streams[0]?.on('data', retain)
   streams[1]?.on('data', errors?.push.bind(errors) ?? retain)
-  const ended = await untilEnd(child, streams, limits)
-  const how = typeof ended === 'string' ? { type: ended } : ended
+  const ended = await waitForOutcome(child, streams, limits)
+  const outcome = typeof ended === 'string' ? { type: ended } : ended
   if (typeof ended === 'string' && limits.outlivesTimeout !== true) {
     killGroup(child)
     await exited
     // A grandchild that left the group may hold the pipes open forever.
     for (const stream of streams) stream.destroy()
-  } else if (leavesChildren !== undefined && how.type !== 'no-start') {
+  } else if (leavesChildren !== undefined && outcome.type !== 'no-start') {
     child.unref()
     for (const stream of streams) if (stream.readable) relay(stream.off('data', retain), leavesChildren)
   }
-  return { output, how }
+  return { output, outcome }
 }
 
-function untilEnd(child: ChildProcess, streams: readonly Readable[], limits: ProcessLimits) {
-  return withDeadline<ProcessEnd['how']>(limits.signal, Math.min(limits.timeout, longestTimerMs), done => {
+function waitForOutcome(child: ChildProcess, streams: readonly Readable[], limits: ProcessLimits) {
+  return withDeadline<ProcessResult['outcome']>(limits.signal, Math.min(limits.timeout, longestTimerMs), done => {
     let drain: NodeJS.Timeout | undefined
     const end = (): void => {
       const { exitCode: code, signalCode: signal } = child

@@ -1,8 +1,8 @@
 import type { Clock, Timer } from '../async/clock.js'
-import { End } from '../async/end-signal.js'
-import { runProcess, type ProcessEnd } from './process.js'
+import { LightSignal } from '../async/light-signal.js'
+import { runProcess, type ProcessResult } from './process.js'
 
-interface Logger {
+interface WarnLogger {
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
 }
 
@@ -21,12 +21,12 @@ const statusIntervalMs = 3000
 export class ServiceManager {
   readonly #env: NodeJS.ProcessEnv
   readonly #clock: Clock
-  readonly #closed = new End()
+  readonly #closed = new LightSignal()
   /** Milliseconds between watchdog pings; 0 disables them. */
   readonly #interval: number
   #timer: Timer | undefined
   #statusTimer: Timer | undefined
-  #log: Logger | undefined
+  #log: WarnLogger | undefined
   #hasStarted = false
   #problems = (): string => ''
 
@@ -51,7 +51,7 @@ export class ServiceManager {
    * Shows the problems in the unit's status line from now on. Call it again after an in-process restart.
    * @param problems returns a summary of the current problems, or '' if there are none
    */
-  showProblems(log: Logger, problems: () => string): void {
+  showProblems(log: WarnLogger, problems: () => string): void {
     if (!this.isPresent) return
     this.#log = log
     this.#problems = problems
@@ -79,10 +79,10 @@ export class ServiceManager {
     })
   }
 
-  #scheduleStatus(shown: string): void {
+  #scheduleStatus(reported: string): void {
     this.#statusTimer = this.#clock.after(statusIntervalMs, () => {
       const problems = this.#problems()
-      if (problems !== shown)
+      if (problems !== reported)
         void this.#notify(`STATUS=${problems === '' ? 'No problems' : `Problems: ${problems}. Run "muster doctor".`}`)
       this.#scheduleStatus(problems)
     })
@@ -90,25 +90,25 @@ export class ServiceManager {
 
   async #notify(message: string): Promise<void> {
     const limits = { signal: this.#closed, timeout: messageTimeout, outputMaxSize: 1000, env: this.#env }
-    const { how, output } = await runProcess(['systemd-notify', message], limits)
-    if (this.#closed.aborted || (how.type === 'exit' && how.code === 0)) return
+    const { outcome, output } = await runProcess(['systemd-notify', message], limits)
+    if (this.#closed.aborted || (outcome.type === 'exit' && outcome.code === 0)) return
     this.#log?.warn('failed to notify the service manager', {
       message,
-      reason: output.text().trim() || reasonOf(how),
+      reason: output.text().trim() || reasonOf(outcome),
       remedy: 'systemd-notify has to be installed where Type=notify is used; it comes with systemd',
     })
   }
 }
 
-function reasonOf(how: ProcessEnd['how']): string {
-  switch (how.type) {
+function reasonOf(outcome: ProcessResult['outcome']): string {
+  switch (outcome.type) {
     case 'no-start':
-      return how.error.message
+      return outcome.error.message
     case 'exit':
-      return `exit code ${how.code}`
+      return `exit code ${outcome.code}`
     case 'signal':
-      return how.signal
+      return outcome.signal
     default:
-      return how.type
+      return outcome.type
   }
 }

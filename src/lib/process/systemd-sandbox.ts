@@ -3,7 +3,7 @@ import { errorCode } from '../errors.js'
 import { tryReadFile } from '../fs/try-read-file.js'
 
 /** The systemd unit that runs this process. */
-export interface Unit {
+export interface SystemdUnit {
   readonly name: string
   readonly user: string
   /** The directories that systemd created for it. */
@@ -11,7 +11,7 @@ export interface Unit {
 }
 
 /** Returns the unit of which this is the main process, or undefined outside systemd. */
-export function ownUnit(env = process.env): Unit | undefined {
+export function ownUnit(env = process.env): SystemdUnit | undefined {
   // Every descendant of a unit inherits these, for example a shell in a CI runner.
   const isMain = [undefined, String(process.pid), String(process.ppid)].includes(env.SYSTEMD_EXEC_PID)
   if (env.INVOCATION_ID === undefined || !isMain) return undefined

@@ -10,7 +10,7 @@ export class TailBuffer {
   /** Also covers the start of a secret that the cut splits. */
   readonly #capacity: number
   readonly #chunks: Buffer[] = []
-  #kept = 0
+  #retainedBytes = 0
   #total = 0
 
   constructor(limit: number, secrets = noSecrets) {
@@ -29,9 +29,9 @@ export class TailBuffer {
     // Copy, since a slice would retain the whole chunk.
     const piece = chunk.length > this.#capacity ? Buffer.from(chunk.subarray(chunk.length - this.#capacity)) : chunk
     this.#chunks.push(piece)
-    this.#kept += piece.length
-    while (this.#chunks.length > 0 && this.#kept - (this.#chunks[0]?.length ?? 0) >= this.#capacity) {
-      this.#kept -= this.#chunks.shift()?.length ?? 0
+    this.#retainedBytes += piece.length
+    while (this.#chunks.length > 0 && this.#retainedBytes - (this.#chunks[0]?.length ?? 0) >= this.#capacity) {
+      this.#retainedBytes -= this.#chunks.shift()?.length ?? 0
     }
     if (this.#chunks.length > 64) this.#chunks.splice(0, this.#chunks.length, Buffer.concat(this.#chunks))
   }

@@ -14,7 +14,7 @@ export class LineMap {
   }
 
   /** Returns the position of an offset, clamped to the text. */
-  place(offset: number): LineColumn {
+  position(offset: number): LineColumn {
     const starts = (this.#starts ??= lineStarts(this.#text))
     const at = Math.min(Math.max(offset, 0), this.#text.length)
     let low = 0
@@ -34,7 +34,7 @@ export class LineMap {
 
   /** Formats an offset for messages: `3:14`. */
   label(offset: number): string {
-    const { line, column } = this.place(offset)
+    const { line, column } = this.position(offset)
     return `${line}:${column}`
   }
 }

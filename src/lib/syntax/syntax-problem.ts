@@ -13,11 +13,11 @@ export interface SyntaxProblem {
 
 /** Aborts a parse at its first problem. Readers always catch it. */
 export class SyntaxProblemError extends Error {
-  readonly fault: SyntaxProblem
+  readonly problem: SyntaxProblem
 
-  constructor(fault: SyntaxProblem) {
-    super(fault.message)
-    this.fault = fault
+  constructor(problem: SyntaxProblem) {
+    super(problem.message)
+    this.problem = problem
   }
 }
 

@@ -1,5 +1,5 @@
 import type { Clock } from '../async/clock.js'
-import { keepNewest } from '../data/keep-newest.js'
+import { evictOldest } from '../data/evict-oldest.js'
 import type { Logger, LogLevel } from './types.js'
 
 /** A recurring reason is logged again at this interval, with its count since the last line. */
@@ -11,7 +11,7 @@ const repeatAfterMs = 60_000
 const defaultMaxReasons = 16
 
 interface ReasonState {
-  said: number
+  loggedAt: number
   times: number
 }
 
@@ -33,29 +33,29 @@ export class DeduplicatingLog {
   }
 
   /** Records a failure. `reason` identifies duplicates, so it must not contain attempt numbers or times. */
-  tell(level: LogLevel, message: string, reason: string, fields: Readonly<Record<string, unknown>> = {}): void {
+  log(level: LogLevel, message: string, reason: string, fields: Readonly<Record<string, unknown>> = {}): void {
     const now = this.#clock.monotonic()
     const key = `${message}\n${reason}`
-    const standing = this.#reasons.get(key)
-    if (standing === undefined) {
-      this.#reasons.set(key, { said: now, times: 0 })
-      keepNewest(this.#reasons, this.#maxReasons)
+    const state = this.#reasons.get(key)
+    if (state === undefined) {
+      this.#reasons.set(key, { loggedAt: now, times: 0 })
+      evictOldest(this.#reasons, this.#maxReasons)
       this.#log[level](message, fields)
       return
     }
-    standing.times++
-    if (now - standing.said < repeatAfterMs) return
+    state.times++
+    if (now - state.loggedAt < repeatAfterMs) return
     this.#log[level](`still: ${message}`, {
       ...fields,
-      times: standing.times,
-      seconds: Math.round((now - standing.said) / 1000),
+      times: state.times,
+      seconds: Math.round((now - state.loggedAt) / 1000),
     })
-    standing.said = now
-    standing.times = 0
+    state.loggedAt = now
+    state.times = 0
   }
 
   /** Resets after a success, so the next failure is logged in full. */
-  over(): void {
+  reset(): void {
     this.#reasons.clear()
   }
 }

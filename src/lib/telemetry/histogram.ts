@@ -13,9 +13,9 @@ export class Histogram {
   #sum = 0
 
   /** @param untimedCount returns the number of additional events that were too fast to measure */
-  constructor(bounds: readonly number[], atOnce: () => number) {
+  constructor(bounds: readonly number[], untimedCount: () => number) {
     this.#bounds = bounds
-    this.#untimedCount = atOnce
+    this.#untimedCount = untimedCount
     this.#counts = Array.from({ length: bounds.length + 1 }, () => 0)
   }
 

@@ -33,12 +33,12 @@ export function levelOf(record: LogRecord): LogLevel {
  * words"`.
  */
 export function formatText(record: LogRecord, colored = false): string {
-  const { '@level': _level, '@timestamp': time, '@module': part, '@message': message, ...fields } = record
+  const { '@level': _level, '@timestamp': time, '@module': component, '@message': message, ...fields } = record
   const level = levelOf(record)
   const tag = colored ? `${colors[level]}${tags[level]}\u001b[0m` : tags[level]
   const pairs = Object.entries(fields).map(([name, value]) => `${printable(name)}=${fieldText(value)}`)
-  const who = typeof part === 'string' ? `${printable(part)}: ` : ''
-  const head = `${String(time)} ${tag} ${who}${printable(typeof message === 'string' ? message : '')}`
+  const prefix = typeof component === 'string' ? `${printable(component)}: ` : ''
+  const head = `${String(time)} ${tag} ${prefix}${printable(typeof message === 'string' ? message : '')}`
   return pairs.length === 0 ? head : `${head}: ${pairs.join(' ')}`
 }
 

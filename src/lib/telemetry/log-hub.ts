@@ -14,7 +14,7 @@ const backlog = 1024
  * or recurse. Lines beyond the backlog are dropped, and the listener receives their count.
  */
 class LogListener {
-  readonly #on: (line: LogLine) => void
+  readonly #listener: (line: LogLine) => void
   readonly #lost: (count: number) => LogLine
   #waiting: LogLine[] = []
   #dropped = 0
@@ -22,7 +22,7 @@ class LogListener {
 
   /** `lost` builds the line that reports the number of dropped lines. */
   constructor(on: (line: LogLine) => void, lost: (count: number) => LogLine) {
-    this.#on = on
+    this.#listener = on
     this.#lost = lost
   }
 
@@ -46,7 +46,7 @@ class LogListener {
     if (this.#dropped > 0) lines.push(this.#lost(this.#dropped))
     this.#waiting = []
     this.#dropped = 0
-    for (const line of lines) this.#on(line)
+    for (const line of lines) this.#listener(line)
   }
 }
 
@@ -153,8 +153,8 @@ class Hub implements LogHub {
       if (!this.#streamIsGone) stream.write(asJson ? json : `${formatText(record, colors)}\n`)
       this.#file?.write(asJson ? json : `${formatText(record)}\n`)
     }
-    for (const [listener, wanted] of this.#listeners) {
-      if (level >= severity[wanted]) listener.push(line(record, json.trimEnd()))
+    for (const [listener, minLevel] of this.#listeners) {
+      if (level >= severity[minLevel]) listener.push(line(record, json.trimEnd()))
     }
   }
 
@@ -179,13 +179,13 @@ class ComponentLogger implements Logger {
   readonly #component: string | undefined
   readonly #secrets: SecretValues | undefined
 
-  constructor(logger: pino.Logger, part: string | undefined, secrets: SecretValues | undefined) {
+  constructor(logger: pino.Logger, component: string | undefined, secrets: SecretValues | undefined) {
     this.#secrets = secrets
     this.#pino = logger
-    this.#component = part
+    this.#component = component
   }
 
-  get takesDebug(): boolean {
+  get isDebugEnabled(): boolean {
     return this.#pino.isLevelEnabled('debug')
   }
 
@@ -205,10 +205,10 @@ class ComponentLogger implements Logger {
     this.#log('error', message, fields)
   }
 
-  child(part: string): Logger {
+  child(component: string): Logger {
     return new ComponentLogger(
       this.#pino,
-      this.#component === undefined ? part : `${this.#component}.${part}`,
+      this.#component === undefined ? component : `${this.#component}.${component}`,
       this.#secrets,
     )
   }

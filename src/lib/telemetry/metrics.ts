@@ -20,7 +20,7 @@ export interface MetricsOptions {
   /** Omits the process and runtime metrics. */
   readonly withoutProcess?: boolean
   /** Called with each interval's metrics when it ends. */
-  readonly onInterval?: (figures: IntervalMetrics) => void
+  readonly onInterval?: (aggregates: IntervalMetrics) => void
 }
 
 type Aggregates = Readonly<Record<string, Aggregate>>
@@ -68,9 +68,9 @@ class DistributionInstrument implements Distribution {
   current = new SampleAggregator()
   readonly help: string
   readonly histogram: Histogram
-  constructor(help: string, atOnce: () => number) {
+  constructor(help: string, untimedCount: () => number) {
     this.help = help
-    this.histogram = new Histogram(secondsBounds, atOnce)
+    this.histogram = new Histogram(secondsBounds, untimedCount)
   }
   observe(value: number): void {
     this.current.observe(value)
@@ -119,18 +119,18 @@ class MetricsRegistry implements Metrics {
 
   gauge(name: string, help: string, read?: () => number): Gauge {
     const gauge = this.#getOrCreate(name, GaugeInstrument, () => {
-      const made = new GaugeInstrument()
+      const instrument = new GaugeInstrument()
       new PromGauge({
         name: this.#promName(name),
         help,
         registers: [this.#registry],
         collect() {
-          const value = made.now()
+          const value = instrument.now()
           if (Number.isNaN(value)) this.remove()
           else this.set(value)
         },
       })
-      return made
+      return instrument
     })
     // A component that is recreated replaces its predecessor's callback.
     if (read !== undefined) gauge.read = read
@@ -139,7 +139,7 @@ class MetricsRegistry implements Metrics {
 
   gauges(name: string, help: string, labelled: LabeledValues): void {
     const gauges = this.#getOrCreate(name, LabeledGaugeInstrument, () => {
-      const made = new LabeledGaugeInstrument(labelled)
+      const instrument = new LabeledGaugeInstrument(labelled)
       new PromGauge({
         name: this.#promName(name),
         help,
@@ -147,21 +147,23 @@ class MetricsRegistry implements Metrics {
         registers: [this.#registry],
         collect() {
           this.reset()
-          for (const { labels, value } of gaugeValues(made)) this.set(labels, value)
+          for (const { labels, value } of gaugeValues(instrument)) this.set(labels, value)
         },
       })
-      return made
+      return instrument
     })
     gauges.labelled = labelled
   }
 
-  distribution(name: string, help: string, atOnce = () => 0): Distribution {
-    return this.#getOrCreate(name, DistributionInstrument, () => new DistributionInstrument(help, atOnce))
+  distribution(name: string, help: string, untimedCount = () => 0): Distribution {
+    return this.#getOrCreate(name, DistributionInstrument, () => new DistributionInstrument(help, untimedCount))
   }
 
   async prometheus(extra: readonly RequestGauge[] = []): Promise<string> {
-    const histograms = [...this.#instruments].flatMap(([name, made]) =>
-      made instanceof DistributionInstrument ? [`\n${made.histogram.text(this.#promName(name), made.help)}`] : [],
+    const histograms = [...this.#instruments].flatMap(([name, instrument]) =>
+      instrument instanceof DistributionInstrument
+        ? [`\n${instrument.histogram.text(this.#promName(name), instrument.help)}`]
+        : [],
     )
     const registry = new Registry()
     for (const { name, help, labelNames, series } of extra) {
@@ -173,13 +175,13 @@ class MetricsRegistry implements Metrics {
 
   json(extra: readonly RequestGauge[] = []): Promise<Readonly<Record<string, unknown>>> {
     const { start, counters, samples } = this.#last ?? this.#currentInterval()
-    const list = (figures: Aggregates): unknown[] =>
-      Object.entries(figures).map(([Name, figure]) => ({ Name, ...figure, Labels: {} }))
+    const list = (aggregates: Aggregates): unknown[] =>
+      Object.entries(aggregates).map(([Name, figure]) => ({ Name, ...figure, Labels: {} }))
     const host = this.#options.hostname === undefined ? '' : `${this.#options.hostname}.`
     const totals = [...legacyGauges].flatMap(name => {
-      const made = this.#instruments.get(name)
-      return made instanceof CounterInstrument
-        ? { name: `${this.#options.prefix}.${host}${name}`, value: made.value, labels: {} }
+      const instrument = this.#instruments.get(name)
+      return instrument instanceof CounterInstrument
+        ? { name: `${this.#options.prefix}.${host}${name}`, value: instrument.value, labels: {} }
         : []
     })
     const infos = extra.flatMap(({ name, series }) =>
@@ -209,8 +211,8 @@ class MetricsRegistry implements Metrics {
    * @param host name prefix: '' or `name.`
    */
   #gauges(host = ''): readonly GaugeValue[] {
-    return [...this.#instruments].flatMap(([name, made]) =>
-      gaugeValues(made).map(figure => ({ name: `${this.#options.prefix}.${host}${name}`, ...figure })),
+    return [...this.#instruments].flatMap(([name, instrument]) =>
+      gaugeValues(instrument).map(figure => ({ name: `${this.#options.prefix}.${host}${name}`, ...figure })),
     )
   }
 
@@ -221,9 +223,9 @@ class MetricsRegistry implements Metrics {
       const { prefix, onInterval } = this.#options
       onInterval?.({ prefix, gauges: this.#gauges(), ...this.#last })
       this.#intervalStart = this.#options.clock.now()
-      for (const made of this.#instruments.values()) {
-        if (made instanceof CounterInstrument) made.atIntervalStart = made.value
-        else if (made instanceof DistributionInstrument) made.current = new SampleAggregator()
+      for (const instrument of this.#instruments.values()) {
+        if (instrument instanceof CounterInstrument) instrument.atIntervalStart = instrument.value
+        else if (instrument instanceof DistributionInstrument) instrument.current = new SampleAggregator()
       }
       this.#tick()
     })
@@ -231,15 +233,15 @@ class MetricsRegistry implements Metrics {
 
   /** Aggregates the current interval. Omits instruments without activity, as Consul does. */
   #currentInterval(): Interval {
-    const took = this.#options.clock.now() - this.#intervalStart
+    const elapsed = this.#options.clock.now() - this.#intervalStart
     const counters: Record<string, Aggregate> = {}
     const samples: Record<string, Aggregate> = {}
-    for (const [name, made] of this.#instruments) {
+    for (const [name, instrument] of this.#instruments) {
       const full = `${this.#options.prefix}.${name}`
-      if (made instanceof CounterInstrument && made.value !== made.atIntervalStart) {
-        counters[full] = counterAggregate(made.value - made.atIntervalStart, took)
-      } else if (made instanceof DistributionInstrument && made.current.count > 0)
-        samples[full] = made.current.aggregate(took)
+      if (instrument instanceof CounterInstrument && instrument.value !== instrument.atIntervalStart) {
+        counters[full] = counterAggregate(instrument.value - instrument.atIntervalStart, elapsed)
+      } else if (instrument instanceof DistributionInstrument && instrument.current.count > 0)
+        samples[full] = instrument.current.aggregate(elapsed)
     }
     return { start: this.#intervalStart, counters, samples }
   }
@@ -252,31 +254,31 @@ class MetricsRegistry implements Metrics {
    * Returns the instrument with this name, creating it if needed.
    * @throws MusterError METRIC_NAME if it has another type
    */
-  #getOrCreate<Made extends Instrument>(
+  #getOrCreate<Created extends Instrument>(
     name: string,
-    kind: abstract new (...args: never[]) => Made,
-    make: () => Made,
-  ): Made {
+    kind: abstract new (...args: never[]) => Created,
+    make: () => Created,
+  ): Created {
     const known = this.#instruments.get(name)
     if (known instanceof kind) return known
     if (known !== undefined)
       throw new MusterError('METRIC_NAME', `metric ${name} is already registered with a different type`)
-    const made = make()
-    this.#instruments.set(name, made)
-    return made
+    const instrument = make()
+    this.#instruments.set(name, instrument)
+    return instrument
   }
 }
 
 /** Returns a gauge's current values; empty for other instruments. */
-function gaugeValues(made: Instrument): readonly Pick<GaugeValue, 'value' | 'labels'>[] {
-  if (made instanceof LabeledGaugeInstrument) {
-    const { label, derived, read } = made.labelled
+function gaugeValues(instrument: Instrument): readonly Pick<GaugeValue, 'value' | 'labels'>[] {
+  if (instrument instanceof LabeledGaugeInstrument) {
+    const { label, derived, read } = instrument.labelled
     return Object.entries(read()).map(([of, value]) => ({
       value,
       labels: { [label]: of, ...(derived && { [derived.label]: derived.of(of) }) },
     }))
   }
-  const value = made instanceof GaugeInstrument ? made.now() : Number.NaN
+  const value = instrument instanceof GaugeInstrument ? instrument.now() : Number.NaN
   return Number.isNaN(value) ? [] : [{ value, labels: {} }]
 }
 

@@ -1,6 +1,6 @@
 import dgram from 'node:dgram'
 import type { HostPort } from '../net/host-port.js'
-import { lookUpOne } from '../net/host-resolver.js'
+import { lookupFirst } from '../net/host-resolver.js'
 import type { Aggregate } from './metric-intervals.js'
 
 export interface GaugeValue {
@@ -31,25 +31,25 @@ export interface StatsdTarget extends HostPort {
 const maxPacketBytes = 1432
 
 /** Formats an interval. Timings are sent as one mean with a sample rate, in milliseconds, the protocol's only unit. */
-function statsdLines(figures: IntervalMetrics, { dialect, tags, hostname }: StatsdTarget): readonly string[] {
+function statsdLines(metrics: IntervalMetrics, { dialect, tags, hostname }: StatsdTarget): readonly string[] {
   const line = (name: string, value: string, labels: Readonly<Record<string, string>> = {}): string => {
-    const own = Object.entries(labels)
-    if (dialect === 'statsd') return `${[name, ...own.map(([, label]) => label)].join('.')}:${value}`
-    const all = [...own.map(([label, text]) => `${label}:${text}`), ...tags]
+    const pairs = Object.entries(labels)
+    if (dialect === 'statsd') return `${[name, ...pairs.map(([, label]) => label)].join('.')}:${value}`
+    const all = [...pairs.map(([label, text]) => `${label}:${text}`), ...tags]
     return `${name}:${value}${all.length === 0 ? '' : `|#${all.join(',')}`}`
   }
   const ofHost = (name: string): string =>
     dialect === 'dogstatsd' || hostname === ''
       ? name
-      : `${figures.prefix}.${hostname.replaceAll('.', '_')}${name.slice(figures.prefix.length)}`
+      : `${metrics.prefix}.${hostname.replaceAll('.', '_')}${name.slice(metrics.prefix.length)}`
   return [
-    ...Object.entries(figures.counters).map(([name, { Sum }]) => line(name, `${Sum}|c`)),
-    ...figures.gauges.flatMap(({ name, value, labels }) => [
+    ...Object.entries(metrics.counters).map(([name, { Sum }]) => line(name, `${Sum}|c`)),
+    ...metrics.gauges.flatMap(({ name, value, labels }) => [
       // A signed value means a delta, so reset the gauge to 0 before sending a negative value.
       ...(value < 0 ? [line(ofHost(name), '0|g', labels)] : []),
       line(ofHost(name), `${value}|g`, labels),
     ]),
-    ...Object.entries(figures.samples).map(([name, { Mean, Count }]) =>
+    ...Object.entries(metrics.samples).map(([name, { Mean, Count }]) =>
       line(name.replace(/_seconds$/, ''), `${Mean * 1000}|ms${Count > 1 ? `|@${1 / Count}` : ''}`),
     ),
   ]
@@ -59,7 +59,7 @@ function statsdLines(figures: IntervalMetrics, { dialect, tags, hostname }: Stat
 export class StatsdSink {
   readonly #target: StatsdTarget
   readonly #onError: (error: Error) => void
-  readonly #findAddress: typeof lookUpOne
+  readonly #findAddress: typeof lookupFirst
   readonly #family: 4 | 6
   readonly #socket: dgram.Socket
   #isResolving = false
@@ -69,28 +69,28 @@ export class StatsdSink {
    * @param onError called on send errors, such as an unknown host or an unreachable network
    * @param findAddress resolves the host
    */
-  constructor(target: StatsdTarget, onFault: (error: Error) => void, findAddress = lookUpOne) {
+  constructor(target: StatsdTarget, onError: (error: Error) => void, findAddress = lookupFirst) {
     this.#target = target
-    this.#onError = onFault
+    this.#onError = onError
     this.#findAddress = findAddress
     this.#family = target.host.includes(':') ? 6 : 4
     this.#socket = dgram.createSocket(`udp${this.#family}`)
     this.#socket.unref()
-    this.#socket.on('error', onFault)
+    this.#socket.on('error', onError)
   }
 
   /**
    * Sends an interval, unless the previous DNS lookup is still pending. With an unresponsive name server, each lookup
    * blocks for seconds and delays all other lookups in this process.
    */
-  send(figures: IntervalMetrics): void {
+  send(metrics: IntervalMetrics): void {
     if (this.#isResolving) return
     this.#isResolving = true
     this.#findAddress(this.#target.host, { family: this.#family }, (error, address) => {
       this.#isResolving = false
       if (this.#isClosed) return
       if (error !== null) this.#onError(error)
-      else for (const packet of packets(statsdLines(figures, this.#target))) this.#sendPacket(packet, address)
+      else for (const packet of packets(statsdLines(metrics, this.#target))) this.#sendPacket(packet, address)
     })
   }
 

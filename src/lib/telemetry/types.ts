@@ -9,14 +9,14 @@ export interface Logger {
   /**
    * Whether debug lines are written anywhere. Check this first in code that would log thousands of lines per second.
    */
-  readonly takesDebug: boolean
+  readonly isDebugEnabled: boolean
   trace(message: string, fields?: Readonly<Record<string, unknown>>): void
   debug(message: string, fields?: Readonly<Record<string, unknown>>): void
   info(message: string, fields?: Readonly<Record<string, unknown>>): void
   warn(message: string, fields?: Readonly<Record<string, unknown>>): void
   error(message: string, fields?: Readonly<Record<string, unknown>>): void
   /** Returns a logger that adds the component's name: `log.child('dns')`. */
-  child(part: string): Logger
+  child(component: string): Logger
 }
 
 /** One formatted line for `/v1/agent/monitor`. */
@@ -71,7 +71,7 @@ export interface Metrics {
    * Registers a distribution of durations in seconds.
    * @param untimedCount returns the number of additional events that were too fast to measure; read at each collection
    */
-  distribution(name: string, help: string, atOnce?: () => number): Distribution
+  distribution(name: string, help: string, untimedCount?: () => number): Distribution
   /** Prometheus text format 0.0.4. */
   prometheus(extra?: readonly RequestGauge[]): Promise<string>
   /** Returns `{Timestamp,Gauges,Points,Counters,Samples}` for `/v1/agent/metrics`. */

@@ -7,11 +7,12 @@ export const decodeBase64 = (text: string): Buffer | undefined =>
  * base64.
  */
 export function base64ErrorOffset(text: string): number | undefined {
-  const odd = /[^A-Za-z0-9+/]/.exec(text)?.index ?? text.length
-  const inGroup = odd % 4
-  if (odd === text.length) return inGroup === 0 ? undefined : odd - inGroup
-  if (text[odd] !== '=' || inGroup < 2) return odd
-  if (inGroup === 2 && text[odd + 1] !== '=') return odd + 1 === text.length ? text.length : odd
-  const end = odd - inGroup + 4
+  const firstInvalid = /[^A-Za-z0-9+/]/.exec(text)?.index ?? text.length
+  const inGroup = firstInvalid % 4
+  if (firstInvalid === text.length) return inGroup === 0 ? undefined : firstInvalid - inGroup
+  if (text[firstInvalid] !== '=' || inGroup < 2) return firstInvalid
+  if (inGroup === 2 && text[firstInvalid + 1] !== '=')
+    return firstInvalid + 1 === text.length ? text.length : firstInvalid
+  const end = firstInvalid - inGroup + 4
   return end === text.length ? undefined : end
 }

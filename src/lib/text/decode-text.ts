@@ -2,7 +2,7 @@ import { MusterError } from '../errors.js'
 import { LineMap } from '../syntax/line-map.js'
 
 /** Decoded text, or the text before the first invalid byte and what was found there. */
-export type Decoded =
+export type DecodedText =
   | { readonly ok: true; readonly text: string }
   | { readonly ok: false; readonly before: string; readonly problem: string }
 
@@ -10,7 +10,7 @@ export type Decoded =
  * Decodes text that a user supplied: UTF-8, or UTF-16 as Windows tools write it. Skips a byte order mark and never
  * substitutes a replacement character.
  */
-export function tryDecodeText(bytes: Uint8Array): Decoded {
+export function tryDecodeText(bytes: Uint8Array): DecodedText {
   const head = Buffer.from(bytes.subarray(0, 4)).toString('hex')
   if (head === 'fffe0000' || head === '0000feff')
     return { ok: false, before: '', problem: 'is not UTF-8: found UTF-32' }
@@ -31,7 +31,7 @@ export function tryDecodeText(bytes: Uint8Array): Decoded {
 export function decodeText(bytes: Uint8Array, source: string): string {
   const decoded = tryDecodeText(bytes)
   if (decoded.ok) return decoded.text
-  const { line, column } = new LineMap(decoded.before).place(decoded.before.length)
+  const { line, column } = new LineMap(decoded.before).position(decoded.before.length)
   throw new MusterError('ENCODING', `${source} ${decoded.problem} at line ${line}, column ${column}`, {
     hint: 'save it as UTF-8',
   })
@@ -41,7 +41,7 @@ const strictUtf8 = new TextDecoder('utf-8', { fatal: true })
 
 const withoutMark = (text: string): string => text.replace(/^\ufeff/, '')
 
-function decodeUtf16(bytes: Buffer, order: 'LE' | 'BE'): Decoded {
+function decodeUtf16(bytes: Buffer, order: 'LE' | 'BE'): DecodedText {
   const units = bytes.subarray(0, bytes.length - (bytes.length % 2))
   const text = withoutMark((order === 'BE' ? units.swap16() : units).toString('utf16le'))
   const unpaired = text.search(/\p{Surrogate}/u)
@@ -50,7 +50,7 @@ function decodeUtf16(bytes: Buffer, order: 'LE' | 'BE'): Decoded {
   return { ok: false, before, problem: 'is not valid UTF-16: found an incomplete character' }
 }
 
-function firstInvalidByte(bytes: Uint8Array): Decoded {
+function firstInvalidByte(bytes: Uint8Array): DecodedText {
   // A lenient decoder replaces invalid bytes by U+FFFD. A U+FFFD written in the file itself has the bytes EF BF BD.
   const text = new TextDecoder('utf-8', { ignoreBOM: true }).decode(bytes)
   let at = text.indexOf('\ufffd')

@@ -6,7 +6,7 @@ const certificateBlock =
   /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE[^-]*(?:-----[^-]*)?(?:-----END [A-Z0-9 ]+-----)?|-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g
 
 /** A certificate of a bundle, and its PEM block in the form that OpenSSL reads. */
-interface Entry {
+interface BundleEntry {
   readonly certificate: X509Certificate
   readonly pem: string
 }
@@ -30,7 +30,7 @@ export function trustAnchors(text: string): string {
   const entries = parseBundle(text)
   // OpenSSL does not check the dates of such an anchor, so an expired one gets no trust settings.
   const current = entries.filter(({ certificate }) => Date.parse(certificate.validTo) > Date.now())
-  const endsChain = ({ certificate, pem }: Entry): boolean =>
+  const endsChain = ({ certificate, pem }: BundleEntry): boolean =>
     certificate.ca
     && certificate.subject !== certificate.issuer
     && !pem.startsWith('-----BEGIN TRUSTED')
@@ -40,7 +40,7 @@ export function trustAnchors(text: string): string {
     .join('')
 }
 
-function parseBundle(text: string): readonly Entry[] {
+function parseBundle(text: string): readonly BundleEntry[] {
   const entries = [...text.matchAll(certificateBlock)].map(({ 0: block, index }, i) => {
     try {
       const [, label = '', body = ''] = /^-----BEGIN ([^-]+)-----([^-]+)-----END \1-----$/.exec(block) ?? []
@@ -67,7 +67,7 @@ const purposes = [
 const anyPurpose = '2.5.29.37.0'
 
 /** What `openssl x509 -addtrust` writes, for the purposes that the CA's extended key usage allows. */
-function withTrustSettings({ certificate, pem }: Entry): string {
+function withTrustSettings({ certificate, pem }: BundleEntry): string {
   const usage = (certificate.keyUsage as readonly string[] | undefined) ?? [anyPurpose]
   const allowed = purposes.filter(([oid]) => usage.includes(oid) || usage.includes(anyPurpose))
   if (allowed.length === 0) return pem

@@ -1,4 +1,4 @@
-import { keepNewest } from '../data/keep-newest.js'
+import { evictOldest } from '../data/evict-oldest.js'
 import { isObject } from '../data/plain-data.js'
 import { base64Forms, textForms } from './secret-forms.js'
 
@@ -40,7 +40,7 @@ export class SecretValues {
         known.add(form)
         this.#reach = Math.max(this.#reach, Buffer.byteLength(form))
       }
-      keepNewest(known, maxForms)
+      evictOldest(known, maxForms)
     }
     this.#embedded = []
   }

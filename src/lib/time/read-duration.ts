@@ -1,6 +1,6 @@
 import { formatDuration, parseDuration } from './duration.js'
 
-interface Read {
+interface ParsedDuration {
   readonly value: number | undefined
   readonly normal: string
 }
@@ -9,7 +9,7 @@ interface Read {
  * Parse cache, because thousands of definitions share a few durations. Bounded, since the strings can come from HTTP
  * requests.
  */
-const cache = new Map<string, Read>()
+const cache = new Map<string, ParsedDuration>()
 const cacheLimit = 256
 const lengthLimit = 32
 
@@ -20,7 +20,7 @@ export const durationOf = (text: string | undefined): number | undefined =>
 /** Normalizes a duration to Go's format. Invalid strings are returned unchanged. */
 export const normalDuration = (text: string): string => read(text).normal
 
-function read(text: string): Read {
+function read(text: string): ParsedDuration {
   const before = cache.get(text)
   if (before !== undefined) return before
   const value = parseDuration(text)

@@ -1,5 +1,5 @@
 import type { SecureContext, TLSSocket } from 'node:tls'
-import type { Peer, Trusted } from './cluster-identity.js'
+import type { TlsPeer, Trusted } from './cluster-identity.js'
 import type { HandshakeOptions } from './certificate-reloader.js'
 import type { Keyring } from './keyring.js'
 
@@ -15,7 +15,7 @@ export interface AgentIdentity {
   /** Whether outgoing RPCs use TLS. */
   readonly verifyOutgoing: boolean
   /** The SNI name to send, if the peer uses it to select a certificate. */
-  readonly callsFor?: string | undefined
+  readonly serverName?: string | undefined
   /** Called when the servers change their keys, on an agent that has no keys and gets its certificate from them. */
   readonly keysChanged?: (() => void) | undefined
   /**
@@ -35,5 +35,5 @@ export interface AgentIdentity {
    * are accepted too.
    * @throws MusterError PEER_... with the reason for rejection; the connection must then be closed
    */
-  peerOf(socket: TLSSocket, trusted: Trusted, end: 'caller' | 'called'): Peer | undefined
+  peerOf(socket: TLSSocket, trusted: Trusted, side: 'caller' | 'called'): TlsPeer | undefined
 }

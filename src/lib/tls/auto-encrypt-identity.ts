@@ -3,7 +3,7 @@ import { createSecureContext, type SecureContext } from 'node:tls'
 import { MusterError, errorMessage } from '../errors.js'
 import { tlsVersions } from '../net/certificates/tls-settings.js'
 import type { AgentIdentity } from './agent-identity.js'
-import type { ClusterIdentity, Peer } from './cluster-identity.js'
+import type { ClusterIdentity, TlsPeer } from './cluster-identity.js'
 import type { HandshakeOptions } from './certificate-reloader.js'
 import { peerError } from './peer-error.js'
 
@@ -16,7 +16,10 @@ export interface IssuedCertificate {
 }
 
 /** An identity whose certificates derive from an encryption key. */
-export type KeyIdentity = Pick<ClusterIdentity, 'verifyIncoming' | 'verifyOutgoing' | 'options' | 'context' | 'judge'>
+export type KeyIdentity = Pick<
+  ClusterIdentity,
+  'verifyIncoming' | 'verifyOutgoing' | 'options' | 'context' | 'verifyPeer'
+>
   & Pick<AgentIdentity, 'keyring' | 'prepare' | 'keysChanged'>
 
 /**
@@ -37,7 +40,7 @@ export class AutoEncryptIdentity implements KeyIdentity {
   readonly #now: () => number
   #options: HandshakeOptions = { requestCert: true, rejectUnauthorized: false, minVersion: tlsVersions.tls13 }
   #context: SecureContext | undefined
-  #cas: readonly { readonly kind: Peer['kind']; readonly publicKey: KeyObject }[] = []
+  #cas: readonly { readonly kind: TlsPeer['kind']; readonly publicKey: KeyObject }[] = []
   #renewAt = 0
   #fetching: { readonly address: string; readonly done: Promise<void> } | undefined
 
@@ -75,7 +78,7 @@ export class AutoEncryptIdentity implements KeyIdentity {
     return (this.#context ??= createSecureContext(this.#options))
   }
 
-  judge(...[socket, certificate]: Parameters<KeyIdentity['judge']>): Peer {
+  verifyPeer(...[socket, certificate]: Parameters<KeyIdentity['verifyPeer']>): TlsPeer {
     const signer = certificate && this.#cas.find(({ publicKey }) => certificate.verify(publicKey))
     if (socket.authorized && signer !== undefined) return { kind: signer.kind, key: '', proven: true }
     throw peerError(

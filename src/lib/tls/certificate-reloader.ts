@@ -41,7 +41,7 @@ export class CertificateReloader {
 
   /** The latest good options; the same object until they change. */
   get options(): HandshakeOptions {
-    this.look()
+    this.reloadIfChanged()
     return this.#options
   }
 
@@ -55,7 +55,7 @@ export class CertificateReloader {
 
   /** The context for outgoing connections. Trusts the system CAs if none are configured. */
   get context(): SecureContext {
-    this.look()
+    this.reloadIfChanged()
     return (this.#context ??= createSecureContext({
       ...this.#options,
       ca: this.#options.ca ?? [...systemCas()],
@@ -63,13 +63,13 @@ export class CertificateReloader {
   }
 
   /** Rereads the files if they changed. Returns their current error, if any. */
-  look(): MusterError | undefined {
+  reloadIfChanged(): MusterError | undefined {
     return filesFingerprint(this.#settings) === this.#fingerprint ? this.#error : this.#read(this.#settings)
   }
 
   /** Applies new settings and reads their files. On failure, keeps the previous certificates and returns the error. */
   update(settings: CertificateSettings): MusterError | undefined {
-    return isDeepStrictEqual(settings, this.#settings) ? this.look() : this.#read(settings)
+    return isDeepStrictEqual(settings, this.#settings) ? this.reloadIfChanged() : this.#read(settings)
   }
 
   #read(settings: CertificateSettings): MusterError | undefined {
@@ -103,8 +103,8 @@ function optionsOf(settings: CertificateSettings): HandshakeOptions {
 
 /** Returns a string that changes whenever one of the files does. */
 function filesFingerprint({ caFile, caPath, certFile, keyFile }: TlsFiles): string {
-  const authorities = caFile !== '' ? [caFile] : caPath !== '' ? listed(caPath) : []
-  return [...authorities, certFile, keyFile].map(fileFingerprint).join()
+  const caFiles = caFile !== '' ? [caFile] : caPath !== '' ? listed(caPath) : []
+  return [...caFiles, certFile, keyFile].map(fileFingerprint).join()
 }
 
 const listed = (folder: string): readonly string[] => {

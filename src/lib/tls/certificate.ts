@@ -26,7 +26,7 @@ export interface CertificateContent {
   /** Wall-clock milliseconds. */
   readonly notBefore: number
   readonly notAfter: number
-  readonly kind: 'authority' | 'end'
+  readonly kind: 'ca' | 'end'
   readonly names?: AlternativeNames
   readonly purposes?: readonly ('server' | 'client')[]
   /** Name constraints for a CA: it may issue only for names under these domains. */
@@ -49,7 +49,7 @@ const extensions = {
   alternativeNames: '2.5.29.17',
   basicConstraints: '2.5.29.19',
   nameConstraints: '2.5.29.30',
-  authorityKeyId: '2.5.29.35',
+  caKeyId: '2.5.29.35',
   extendedKeyUsage: '2.5.29.37',
 } as const
 
@@ -106,21 +106,19 @@ const publicInfo = (key: KeyObject): Buffer =>
   (key.type === 'private' ? createPublicKey(key) : key).export({ type: 'spki', format: 'der' })
 
 function extensionsOf({ kind, key, issuer, names, purposes, permittedDomains }: CertificateContent): readonly Buffer[] {
-  const authority = kind === 'authority'
-  const own = keyIdOf(key)
+  const isCa = kind === 'ca'
+  const keyId = keyIdOf(key)
   const { digitalSignature, keyEncipherment, keyCertSign, crlSign } = usages
-  const usage = authority
-    ? namedBits(digitalSignature, keyCertSign, crlSign)
-    : namedBits(digitalSignature, keyEncipherment)
+  const usage = isCa ? namedBits(digitalSignature, keyCertSign, crlSign) : namedBits(digitalSignature, keyEncipherment)
   const alternative = names === undefined ? [] : namesOf(names)
   return [
     extension('keyUsage', usage, true),
     ...(purposes === undefined
       ? []
       : [extension('extendedKeyUsage', sequence(...purposes.map(purpose => oid(purposeIds[purpose]))))]),
-    extension('basicConstraints', authority ? sequence(booleanTrue) : sequence(), true),
-    extension('subjectKeyId', octets(own)),
-    extension('authorityKeyId', sequence(context(0, issuer?.keyId ?? own))),
+    extension('basicConstraints', isCa ? sequence(booleanTrue) : sequence(), true),
+    extension('subjectKeyId', octets(keyId)),
+    extension('caKeyId', sequence(context(0, issuer?.keyId ?? keyId))),
     ...(alternative.length === 0 ? [] : [extension('alternativeNames', sequence(...alternative))]),
     ...(permittedDomains === undefined
       ? []

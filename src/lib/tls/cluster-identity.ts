@@ -6,7 +6,7 @@ import { tlsVersions } from '../net/certificates/tls-settings.js'
 import { createAgentCertificate, type AgentCertificate, type AgentNames } from './agent-certificate.js'
 import type { EncryptionKey } from './encryption-key.js'
 import type { HandshakeOptions } from './certificate-reloader.js'
-import type { Keyring, Keys } from './keyring.js'
+import type { Keyring, KeyringKeys } from './keyring.js'
 import { peerError } from './peer-error.js'
 
 export type AgentKind = 'server' | 'client'
@@ -15,7 +15,7 @@ export type AgentKind = 'server' | 'client'
 export type Trusted = 'servers' | 'remote-servers' | 'agents'
 
 /** A peer's identity from the handshake. An applicant presented no certificate and may only request one. */
-export interface Peer {
+export interface TlsPeer {
   readonly kind: AgentKind | 'applicant'
   /** The {@link EncryptionKey.id} that its certificate derives from; '' for a file-based certificate. */
   readonly key: string
@@ -42,7 +42,7 @@ export interface ClusterIdentityDeps {
  */
 export class ClusterIdentity {
   readonly #deps: ClusterIdentityDeps
-  #own: AgentCertificate | undefined
+  #certificate: AgentCertificate | undefined
   readonly #options = new Map<Trusted, HandshakeOptions>()
   readonly #contexts = new Map<Trusted, SecureContext>()
   #cas: readonly { readonly key: string; readonly kind: AgentKind; readonly publicKey: KeyObject }[]
@@ -61,7 +61,7 @@ export class ClusterIdentity {
     return this.#deps.keyring
   }
 
-  get keys(): Keys {
+  get keys(): KeyringKeys {
     return this.#deps.keyring.keys
   }
 
@@ -78,10 +78,10 @@ export class ClusterIdentity {
    * {@link peerOf} before reading or writing.
    */
   options(trusted: Trusted): HandshakeOptions {
-    if (this.#own === undefined || this.#deps.now() >= this.#own.renewAt) this.#renew()
+    if (this.#certificate === undefined || this.#deps.now() >= this.#certificate.renewAt) this.#renew()
     const known = this.#options.get(trusted)
     if (known !== undefined) return known
-    const { cert, key } = this.#own ?? {}
+    const { cert, key } = this.#certificate ?? {}
     const options: HandshakeOptions = {
       ...(cert !== undefined && { cert }),
       ...(key !== undefined && { key }),
@@ -111,8 +111,8 @@ export class ClusterIdentity {
    * Verifies the peer after the handshake.
    * @throws MusterError PEER_... with the reason for rejection; the connection must then be closed
    */
-  peerOf(socket: TLSSocket): Peer {
-    return this.judge(socket, socket.getPeerX509Certificate())
+  peerOf(socket: TLSSocket): TlsPeer {
+    return this.verifyPeer(socket, socket.getPeerX509Certificate())
   }
 
   /**
@@ -120,7 +120,10 @@ export class ClusterIdentity {
    * once.
    * @throws MusterError PEER_...
    */
-  judge(socket: Pick<TLSSocket, 'authorized' | 'authorizationError'>, certificate: X509Certificate | undefined): Peer {
+  verifyPeer(
+    socket: Pick<TLSSocket, 'authorized' | 'authorizationError'>,
+    certificate: X509Certificate | undefined,
+  ): TlsPeer {
     // Require a direct signature by the CA; certificates from intermediate CAs are not accepted.
     const signer = certificate && this.#cas.find(({ publicKey }) => certificate.verify(publicKey))
     if (socket.authorized && signer !== undefined) return { kind: signer.kind, key: signer.key, proven: true }
@@ -135,12 +138,12 @@ export class ClusterIdentity {
     const [{ servers, members }] = keyring.keys
     const issuer = kind === 'server' ? servers.issuer : members.issuer
     if (issuer === undefined) throw new MusterError('ENCRYPT_KEY', 'a server cannot use a join key')
-    this.#own = createAgentCertificate(issuer, names, now())
+    this.#certificate = createAgentCertificate(issuer, names, now())
     this.#options.clear()
     this.#contexts.clear()
   }
 
-  #rejection(certificate: X509Certificate | undefined, fault: string): MusterError {
+  #rejection(certificate: X509Certificate | undefined, reason: string): MusterError {
     const ids = this.keys.map(({ id }) => id)
     if (certificate === undefined)
       return peerError(
@@ -149,10 +152,14 @@ export class ClusterIdentity {
         'configure it with the same "encrypt" key as this agent',
       )
     const { validFrom, validTo, issuer } = certificate
-    const [, whose, id] = /^CN=muster (servers|members) ([0-9a-f]{8})$/.exec(issuer) ?? []
+    const [, caName, id] = /^CN=muster (servers|members) ([0-9a-f]{8})$/.exec(issuer) ?? []
     if (id === undefined) {
-      const who = printable(issuer.slice(0, 100))
-      return peerError('STRANGER', `its certificate has an unknown issuer: ${who}`, 'is it an agent of this cluster?')
+      const issuerName = printable(issuer.slice(0, 100))
+      return peerError(
+        'STRANGER',
+        `its certificate has an unknown issuer: ${issuerName}`,
+        'is it an agent of this cluster?',
+      )
     }
     if (!ids.includes(id))
       return peerError(
@@ -161,12 +168,12 @@ export class ClusterIdentity {
         'configure both agents with the same "encrypt" key; if one was offline during a key rotation, also remove serf/local.keyring from its data directory',
       )
     const clocks = 'agents renew their certificates daily; check the clocks of both machines'
-    if (fault === 'CERT_HAS_EXPIRED') return peerError('EXPIRED', `its certificate expired at ${validTo}`, clocks)
-    if (fault === 'CERT_NOT_YET_VALID')
+    if (reason === 'CERT_HAS_EXPIRED') return peerError('EXPIRED', `its certificate expired at ${validTo}`, clocks)
+    if (reason === 'CERT_NOT_YET_VALID')
       return peerError('NOT_YET_VALID', `its certificate is not valid before ${validFrom}`, clocks)
-    if (whose === 'members')
+    if (caName === 'members')
       return peerError('CLIENT', 'it is a client agent, but only servers are accepted here', 'specify a server instead')
-    return peerError('STRANGER', `its certificate cannot be verified: ${fault}`, 'is it an agent of this cluster?')
+    return peerError('STRANGER', `its certificate cannot be verified: ${reason}`, 'is it an agent of this cluster?')
   }
 }
 

@@ -73,23 +73,23 @@ export function time(milliseconds: number): Buffer {
 }
 
 /** One encoded value. */
-export interface Value {
+export interface DerValue {
   readonly tag: number
   readonly content: Buffer
   /** Includes the tag and length. */
-  readonly whole: Buffer
+  readonly raw: Buffer
 }
 
 /** Splits bytes into consecutive values. Use only on input that a real parser has already validated. */
-export function valuesIn(bytes: Buffer): readonly Value[] {
-  const values: Value[] = []
+export function valuesIn(bytes: Buffer): readonly DerValue[] {
+  const values: DerValue[] = []
   for (let at = 0; at < bytes.length;) {
     const first = bytes[at + 1] ?? 0
     const longer = first < 0x80 ? 0 : first & 0x7f
     const length = longer === 0 ? first : bytes.readUIntBE(at + 2, longer)
     const start = at + 2 + longer
     const end = start + length
-    values.push({ tag: bytes[at] ?? 0, content: bytes.subarray(start, end), whole: bytes.subarray(at, end) })
+    values.push({ tag: bytes[at] ?? 0, content: bytes.subarray(start, end), raw: bytes.subarray(at, end) })
     at = end
   }
   return values

@@ -45,11 +45,11 @@ export const readEncryptionKey = (text: string): EncryptionKey =>
   text.startsWith(joinPrefix) ? fromJoinKey(text) : fromFullKey(text)
 
 function fromFullKey(text: string): EncryptionKey {
-  const fault = base64ErrorOffset(text)
-  if (fault !== undefined) throw invalid(`illegal base64 data at input byte ${fault}`)
+  const errorOffset = base64ErrorOffset(text)
+  if (errorOffset !== undefined) throw invalid(`illegal base64 data at input byte ${errorOffset}`)
   const bytes = Buffer.from(text, 'base64')
   if (![16, 24, 32].includes(bytes.length)) throw invalid('key size must be 16, 24 or 32 bytes', 'ENCRYPT_KEY_SIZE')
-  const seedOf = (whose: string): Buffer => Buffer.from(hkdfSync('sha256', bytes, salt, whose, 32))
+  const seedOf = (caName: string): Buffer => Buffer.from(hkdfSync('sha256', bytes, salt, caName, 32))
   const [serversKey, membersSeed] = [privateKey(seedOf('servers')), seedOf('members')]
   const membersKey = privateKey(membersSeed)
   const id = idOf(serversKey, membersKey)
@@ -88,14 +88,14 @@ function fromJoinKey(text: string): EncryptionKey {
 }
 
 const createCaCertificate = (
-  whose: 'servers' | 'members',
+  caName: 'servers' | 'members',
   id: string,
   key: KeyObject,
   signature?: Uint8Array,
 ): string =>
   createCertificate({
-    kind: 'authority',
-    commonName: `muster ${whose} ${id}`,
+    kind: 'ca',
+    commonName: `muster ${caName} ${id}`,
     key,
     serial: Uint8Array.of(1),
     notBefore: 0,

@@ -5,13 +5,13 @@ import { printable } from '../text/printable.js'
 import type { AgentTls } from '../net/certificates/tls-settings.js'
 import { certificateError } from '../net/certificates/certificate-errors.js'
 import type { AgentIdentity } from './agent-identity.js'
-import type { Peer, Trusted } from './cluster-identity.js'
+import type { TlsPeer, Trusted } from './cluster-identity.js'
 import type { KeyIdentity } from './auto-encrypt-identity.js'
 import type { HandshakeOptions, CertificateReloader } from './certificate-reloader.js'
 import type { Keyring } from './keyring.js'
 import { peerError } from './peer-error.js'
 
-export interface FileIdentityDeps {
+export interface CertificateFileIdentityDeps {
   readonly files: Pick<CertificateReloader, 'options'>
   /** The identity derived from this agent's or the servers' encryption key, if any. */
   readonly byKey: KeyIdentity | undefined
@@ -29,12 +29,12 @@ export interface FileIdentityDeps {
  * Mutual authentication with operator-provided certificates. Also accepts agents that authenticate with an encryption
  * key, where the rules allow it.
  */
-export class FileIdentity implements AgentIdentity {
-  readonly #deps: FileIdentityDeps
-  readonly #listening = new Map<Trusted, Cached<HandshakeOptions>>()
-  readonly #calling = new Map<Trusted, Cached<SecureContext>>()
+export class CertificateFileIdentity implements AgentIdentity {
+  readonly #deps: CertificateFileIdentityDeps
+  readonly #incoming = new Map<Trusted, Cached<HandshakeOptions>>()
+  readonly #outgoing = new Map<Trusted, Cached<SecureContext>>()
 
-  constructor(deps: FileIdentityDeps) {
+  constructor(deps: CertificateFileIdentityDeps) {
     this.#deps = deps
   }
 
@@ -48,13 +48,13 @@ export class FileIdentity implements AgentIdentity {
   }
 
   get verifyOutgoing(): boolean {
-    return this.#callsByFiles || this.#deps.byKey?.verifyOutgoing === true
+    return this.#usesFilesOutgoing || this.#deps.byKey?.verifyOutgoing === true
   }
 
   /** An agent that also has a key presents its key-derived certificate to callers that send no SNI name. */
-  get callsFor(): string | undefined {
+  get serverName(): string | undefined {
     const { datacenter, domain } = this.#deps
-    return this.#callsByFiles ? `server.${datacenter}.${domain}` : undefined
+    return this.#usesFilesOutgoing ? `server.${datacenter}.${domain}` : undefined
   }
 
   get keysChanged(): (() => void) | undefined {
@@ -66,37 +66,37 @@ export class FileIdentity implements AgentIdentity {
   options(trusted: Trusted): HandshakeOptions {
     const { files, byKey } = this.#deps
     const sources = { files: files.options, byKey: byKey?.options(trusted) }
-    return getOrCreate(this.#listening, trusted, sources, () => this.#listenWith(sources))
+    return getOrCreate(this.#incoming, trusted, sources, () => this.#listenWith(sources))
   }
 
   context(trusted: Trusted): SecureContext {
     const { files, byKey } = this.#deps
-    if (!this.#callsByFiles && byKey !== undefined) return byKey.context(trusted)
+    if (!this.#usesFilesOutgoing && byKey !== undefined) return byKey.context(trusted)
     const sources = { files: files.options, byKey: byKey?.options(trusted) }
-    return getOrCreate(this.#calling, trusted, sources, () =>
+    return getOrCreate(this.#outgoing, trusted, sources, () =>
       createSecureContext({
-        ...this.#own(sources),
+        ...this.#ownCertificate(sources),
         // An encryption key does not prove a server here, since client agents may have it too.
         ca: [...caList(sources.files), ...(trusted === 'agents' ? caList(sources.byKey) : [])],
       }),
     )
   }
 
-  peerOf(socket: TLSSocket, trusted: Trusted, end: 'caller' | 'called'): Peer | undefined {
+  peerOf(socket: TLSSocket, trusted: Trusted, side: 'caller' | 'called'): TlsPeer | undefined {
     const { rules, byKey, autoEncrypt } = this.#deps
     const certificate = socket.getPeerX509Certificate()
     if (certificate === undefined) {
       if (!this.verifyIncoming) return undefined
-      if (autoEncrypt.allowTls && end === 'caller' && trusted === 'agents')
+      if (autoEncrypt.allowTls && side === 'caller' && trusted === 'agents')
         return { kind: 'applicant', key: '', proven: true }
       throw peerError('NO_CERTIFICATE', 'it presented no certificate', 'configure it with "cert_file" and "key_file"')
     }
     if (byKey !== undefined && isKeyDerived(certificate))
-      return this.#peerByKey(trusted, end, () => byKey.judge(socket, certificate))
+      return this.#peerByKey(trusted, side, () => byKey.verifyPeer(socket, certificate))
     if (!socket.authorized) throw untrusted(certificate, String(socket.authorizationError))
-    const judged = rules.verifyServerHostname && (end === 'called' || rules.verifyIncoming)
+    const checksHostname = rules.verifyServerHostname && (side === 'called' || rules.verifyIncoming)
     const proven = rules.verifyServerHostname && this.#isServer(certificate, trusted)
-    if (!judged || proven) return { kind: 'server', key: '', proven }
+    if (!checksHostname || proven) return { kind: 'server', key: '', proven }
     if (trusted === 'agents') return { kind: 'client', key: '', proven: true }
     throw peerError(
       'CLIENT',
@@ -105,15 +105,15 @@ export class FileIdentity implements AgentIdentity {
     )
   }
 
-  get #callsByFiles(): boolean {
+  get #usesFilesOutgoing(): boolean {
     const { rules, autoEncrypt } = this.#deps
     return rules.verifyOutgoing || rules.verifyServerHostname || autoEncrypt.tls
   }
 
-  #listenWith(sources: Sources): HandshakeOptions {
+  #listenWith(sources: CertificateSources): HandshakeOptions {
     const { files, byKey } = sources
     const byFiles: HandshakeOptions = {
-      ...this.#own(sources),
+      ...this.#ownCertificate(sources),
       ca: [...caList(files), ...caList(byKey)],
       requestCert: true,
       rejectUnauthorized: false,
@@ -131,18 +131,18 @@ export class FileIdentity implements AgentIdentity {
   }
 
   /** Returns the certificate and TLS options to use with peers that have file-based certificates. */
-  #own({ files, byKey }: Sources): HandshakeOptions {
+  #ownCertificate({ files, byKey }: CertificateSources): HandshakeOptions {
     const isByKey = byKey !== undefined && (files.cert === undefined || this.#deps.autoEncrypt.tls)
     return isByKey ? { ...files, cert: byKey.cert, key: byKey.key } : files
   }
 
   /** Verifies a peer that presented a key-derived certificate. */
-  #peerByKey(trusted: Trusted, end: 'caller' | 'called', judge: () => Peer): Peer {
+  #peerByKey(trusted: Trusted, side: 'caller' | 'called', verify: () => TlsPeer): TlsPeer {
     const { rules, autoEncrypt } = this.#deps
-    const demandsFiles = end === 'called' ? this.#callsByFiles : rules.verifyIncoming
-    if (!demandsFiles) return judge()
-    const takesKeys = end === 'called' || autoEncrypt.allowTls || autoEncrypt.tls
-    if (trusted === 'agents' && takesKeys) return { ...judge(), kind: 'client' }
+    const requiresFiles = side === 'called' ? this.#usesFilesOutgoing : rules.verifyIncoming
+    if (!requiresFiles) return verify()
+    const acceptsKeys = side === 'called' || autoEncrypt.allowTls || autoEncrypt.tls
+    if (trusted === 'agents' && acceptsKeys) return { ...verify(), kind: 'client' }
     throw keyOnlyError()
   }
 
@@ -161,22 +161,22 @@ export class FileIdentity implements AgentIdentity {
   }
 }
 
-interface Sources {
+interface CertificateSources {
   readonly files: HandshakeOptions
   readonly byKey: HandshakeOptions | undefined
 }
 
 /** A cached value, valid while its source certificates are unchanged. */
 interface Cached<T> {
-  readonly from: Sources
+  readonly from: CertificateSources
   readonly value: T
 }
 
-function getOrCreate<T>(made: Map<Trusted, Cached<T>>, trusted: Trusted, from: Sources, make: () => T): T {
-  const known = made.get(trusted)
+function getOrCreate<T>(cache: Map<Trusted, Cached<T>>, trusted: Trusted, from: CertificateSources, make: () => T): T {
+  const known = cache.get(trusted)
   if (known?.from.files === from.files && known.from.byKey === from.byKey) return known.value
   const value = make()
-  made.set(trusted, { from, value })
+  cache.set(trusted, { from, value })
   return value
 }
 
@@ -197,22 +197,22 @@ const datacentersIn = ({ subjectAltName = '' }: X509Certificate, domain: string)
 const namesOf = ({ subjectAltName, subject }: X509Certificate): string =>
   printable((subjectAltName ?? subject).slice(0, 200))
 
-function untrusted(certificate: X509Certificate, fault: string): MusterError {
+function untrusted(certificate: X509Certificate, code: string): MusterError {
   if (isKeyDerived(certificate)) return keyOnlyError()
   const { validFrom, validTo, issuer } = certificate
-  if (fault === 'CERT_HAS_EXPIRED' && Date.parse(validTo) < Date.now())
+  if (code === 'CERT_HAS_EXPIRED' && Date.parse(validTo) < Date.now())
     return peerError(
       'EXPIRED',
       `its certificate expired at ${validTo}`,
       'replace its "cert_file" with a renewed certificate',
     )
-  if (fault === 'CERT_NOT_YET_VALID')
+  if (code === 'CERT_NOT_YET_VALID')
     return peerError(
       'NOT_YET_VALID',
       `its certificate is not valid before ${validFrom}`,
       'check the clocks of both machines',
     )
-  const reason = certificateError(fault) ?? fault
+  const reason = certificateError(code) ?? code
   return peerError(
     'STRANGER',
     `its certificate, signed by ${printable(issuer.slice(0, 100))}, is not trusted: ${reason}`,

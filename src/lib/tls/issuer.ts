@@ -16,7 +16,7 @@ export function readIssuer(certificate: string, privateKey: string): Issuer {
   if (!cert.ca) throw new MusterError('TLS_AUTHORITY', 'the certificate is not a CA certificate')
   if (!cert.checkPrivateKey(key)) throw new MusterError('TLS_AUTHORITY', 'the key does not match the certificate')
   const body = valuesIn(valuesIn(valuesIn(cert.raw)[0]?.content ?? cert.raw)[0]?.content ?? cert.raw)
-  const name = body[subjectIndex]?.whole
+  const name = body[subjectIndex]?.raw
   if (name === undefined) throw new MusterError('TLS_AUTHORITY', 'the certificate has no subject')
   return { name, key, keyId: subjectKeyId(body.at(-1)?.content) ?? keyIdOf(key) }
 }
@@ -32,10 +32,10 @@ function readAs<Read>(what: string, read: () => Read): Read {
 /** Extracts the subject key identifier from a certificate's extensions. */
 function subjectKeyId(extensions: Buffer | undefined): Buffer | undefined {
   if (extensions === undefined) return undefined
-  const wanted = oid('2.5.29.14')
+  const extensionId = oid('2.5.29.14')
   const found = valuesIn(valuesIn(extensions)[0]?.content ?? extensions)
     .map(({ content }) => valuesIn(content))
-    .find(([id]) => id?.whole.equals(wanted))
+    .find(([id]) => id?.raw.equals(extensionId))
     ?.at(-1)
   return found === undefined ? undefined : valuesIn(found.content)[0]?.content
 }

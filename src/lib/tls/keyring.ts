@@ -2,7 +2,7 @@ import { MusterError } from '../errors.js'
 import { readEncryptionKey, type EncryptionKey } from './encryption-key.js'
 
 /** An agent's keys, primary first. */
-export type Keys = readonly [EncryptionKey, ...EncryptionKey[]]
+export type KeyringKeys = readonly [EncryptionKey, ...EncryptionKey[]]
 
 export type KeyringChange = 'install' | 'use' | 'remove'
 
@@ -14,18 +14,18 @@ const maxKeys = 8
  * persisted before it takes effect.
  */
 export class Keyring {
-  #keys: Keys
+  #keys: KeyringKeys
   readonly #persist: (texts: readonly string[]) => void
   readonly #listeners = new Set<(change: KeyringChange) => void>()
 
   /** @param persist saves the keys in `encrypt` format; if it throws, nothing changes */
-  constructor(keys: Keys, keep: (texts: readonly string[]) => void) {
+  constructor(keys: KeyringKeys, persist: (texts: readonly string[]) => void) {
     this.#keys = keys
-    this.#persist = keep
+    this.#persist = persist
   }
 
   /** Returns the same array until the keys change. */
-  get keys(): Keys {
+  get keys(): KeyringKeys {
     return this.#keys
   }
 
@@ -73,7 +73,7 @@ export class Keyring {
     return this.#keys.some(key => key.id === id)
   }
 
-  #set(keys: Keys, change: KeyringChange): void {
+  #set(keys: KeyringKeys, change: KeyringChange): void {
     this.#persist(keys.map(({ text }) => text))
     this.#keys = keys
     for (const listener of this.#listeners) listener(change)

@@ -60,24 +60,24 @@ export const filesBelow = (folder: string): readonly string[] =>
     .sort()
 
 function readFolder(folder: string): readonly string[] {
-  const fault = errorFactory('TLS_CA_PATH', 'Error loading from CAPath')
+  const fileError = errorFactory('TLS_CA_PATH', 'Error loading from CAPath')
   let files: readonly string[]
   try {
     files = filesBelow(folder)
   } catch (error) {
-    throw fault(openErrorText(folder, error), { cause: error })
+    throw fileError(openErrorText(folder, error), { cause: error })
   }
-  if (files.length === 0) throw fault('no CAs found', { hint: `put CA certificates in ${folder}` })
+  if (files.length === 0) throw fileError('no CAs found', { hint: `put CA certificates in ${folder}` })
   return files.map(file => readCaFile(file, 'TLS_CA_PATH'))
 }
 
 function readCaFile(file: string, code: FileErrorCode): string {
-  const fault = errorFactory(code, `Error loading from ${file}`)
-  const text = read(file, fault)
+  const fileError = errorFactory(code, `Error loading from ${file}`)
+  const text = read(file, fileError)
   try {
     return trustAnchors(text)
   } catch (cause) {
-    throw fault('failed to parse PEM', { cause, hint: errorMessage(cause) })
+    throw fileError('failed to parse PEM', { cause, hint: errorMessage(cause) })
   }
 }
 
@@ -102,32 +102,32 @@ function readPair(certFile: string, keyFile: string, protocol: ProtocolSettings)
   return { cert, key }
 }
 
-function privateKey(text: string, file: string, fault: ErrorFactory): KeyObject {
+function privateKey(text: string, file: string, fileError: ErrorFactory): KeyObject {
   try {
     return createPrivateKey(text)
   } catch (error) {
-    throw fault(`${file} holds no key in PEM that can be read without a password`, { cause: error })
+    throw fileError(`${file} holds no key in PEM that can be read without a password`, { cause: error })
   }
 }
 
-function readChain(file: string, fault: ErrorFactory): string {
-  const text = read(file, fault)
+function readChain(file: string, fileError: ErrorFactory): string {
+  const text = read(file, fileError)
   try {
     return certificateChain(text)
   } catch (cause) {
-    if (!text.includes('CERTIFICATE-----')) throw fault(`${file} holds no certificate in PEM`, { cause })
-    throw fault(`${file}: ${errorMessage(cause)}`, { cause })
+    if (!text.includes('CERTIFICATE-----')) throw fileError(`${file} holds no certificate in PEM`, { cause })
+    throw fileError(`${file}: ${errorMessage(cause)}`, { cause })
   }
 }
 
-function read(file: string, fault: ErrorFactory): string {
+function read(file: string, fileError: ErrorFactory): string {
   try {
     const bytes = readFileSync(file)
     const decoded = tryDecodeText(bytes)
     // PEM is ASCII. The comments between its blocks may be in any encoding.
     return decoded.ok ? decoded.text : bytes.toString('latin1')
   } catch (error) {
-    throw fault(openErrorText(file, error), { cause: error })
+    throw fileError(openErrorText(file, error), { cause: error })
   }
 }
 

@@ -8,13 +8,13 @@ export interface TlsAcceptorDeps {
   /** Timeout for the first byte, and again for the handshake, in milliseconds. */
   readonly handshakeMs: number
   /** Receives each connection after its handshake. */
-  readonly enter: (socket: TLSSocket) => void
+  readonly onConnection: (socket: TLSSocket) => void
   /** Receives non-TLS connections and their first bytes, which remain readable from the socket. */
-  readonly clearText: (socket: Socket, first: Buffer) => void
+  readonly onPlaintext: (socket: Socket, first: Buffer) => void
   /** Called for failed handshakes. `reason` is the code or message from OpenSSL or Node. */
-  readonly failed: (reason: string, client: string) => void
+  readonly onHandshakeError: (reason: string, client: string) => void
   /** Called with an exception that a listener of a TLS connection threw. */
-  readonly threw: (error: string) => void
+  readonly onException: (error: string) => void
 }
 
 /** The handshake record type, which is the first byte of every TLS connection. */
@@ -35,7 +35,7 @@ export class TlsAcceptor {
   }
 
   /** Handles a newly accepted connection. */
-  take(socket: Socket): void {
+  accept(socket: Socket): void {
     // HTTP servers allow half-open connections. With TLS, one whose client left during the handshake would never close.
     socket.allowHalfOpen = false
     this.#silent.add(socket)
@@ -59,7 +59,7 @@ export class TlsAcceptor {
       socket.unshift(first)
       // Emitting this event is the documented way to inject a connection into a server.
       if (first[0] === handshakeRecord) this.#current().emit('connection', socket)
-      else this.#deps.clearText(socket, first)
+      else this.#deps.onPlaintext(socket, first)
     })
   }
 
@@ -82,13 +82,13 @@ export class TlsAcceptor {
         handshakeTimeout: handshakeMs,
         ALPNProtocols: ['http/1.1'],
       },
-      this.#deps.enter,
+      this.#deps.onConnection,
     )
-    containExceptions(tls, this.#deps.threw)
+    containExceptions(tls, this.#deps.onException)
     tls.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) => {
       // For a rejected client certificate, the error reports only that the connection closed.
       const reason = socket.authorizationError?.toString() ?? error.code ?? error.message
-      this.#deps.failed(reason, socket.remoteAddress ?? '')
+      this.#deps.onHandshakeError(reason, socket.remoteAddress ?? '')
       // A connection that timed out is still open.
       socket.destroy()
     })

@@ -3,10 +3,10 @@ import type { Clock, Timer } from '../../lib/async/clock.js'
 import type { MusterError } from '../../lib/errors.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { FinalState } from '../evaluate-batch.js'
-import type { Engine } from '../embedded.js'
+import type { StorageEngine } from '../embedded.js'
 import { compareText } from '../../lib/text/text-order.js'
 import { causeOfRejection, displaced, displacedCode, isIoError, writeFailed } from './errors.js'
-import { displacement, probeFileGrowth, type FileIdentity } from './file.js'
+import { displacementReason, probeFileGrowth, type DataFileIdentity } from './file.js'
 import { claimKey, damagedRecord, ownerKey, type Database } from './format.js'
 import {
   decodeRecord,
@@ -18,7 +18,7 @@ import {
   revisionKey,
 } from './record.js'
 import { locked, parseOwner, release, type Owner } from './owner.js'
-import type { Entry, LeaseId, Revision } from '../store.js'
+import type { StoreEntry, LeaseId, Revision } from '../store.js'
 
 /**
  * How often to check that the data file is still in place, in milliseconds. Writes check too, but there may be none.
@@ -29,19 +29,19 @@ export interface LmdbEngineDeps {
   readonly database: Database
   readonly directory: string
   /** Identifies the open data file. */
-  readonly identity: FileIdentity
+  readonly identity: DataFileIdentity
   /** This process, as recorded in the database. */
   readonly owner: Owner
   /** Called after the files are closed. */
-  readonly closed: () => void
+  readonly onClosed: () => void
   /** Called when writes start failing, and with undefined when they succeed again. */
-  readonly report: (fault: MusterError | undefined) => void
+  readonly report: (failure: MusterError | undefined) => void
   readonly clock: Clock
 }
 
-export const lmdbEngine = (deps: LmdbEngineDeps): Engine => new LmdbEngine(deps)
+export const lmdbEngine = (deps: LmdbEngineDeps): StorageEngine => new LmdbEngine(deps)
 
-class LmdbEngine implements Engine {
+class LmdbEngine implements StorageEngine {
   readonly name = 'lmdb'
   readonly #deps: LmdbEngineDeps
   /** Every write is conditional on this key's existence. */
@@ -59,16 +59,16 @@ class LmdbEngine implements Engine {
     this.#scheduleCheck()
   }
 
-  fault(): MusterError | undefined {
+  writeError(): MusterError | undefined {
     if (this.#failure !== undefined) return this.#failure
     const { directory, identity } = this.#deps
-    const what = displacement(identity)
-    return what === undefined ? undefined : displaced(directory, what)
+    const reason = displacementReason(identity)
+    return reason === undefined ? undefined : displaced(directory, reason)
   }
 
-  entries(modifiedAfter: number): Entry[] {
+  entries(modifiedAfter: number): StoreEntry[] {
     const { database, directory } = this.#deps
-    const entries: Entry[] = []
+    const entries: StoreEntry[] = []
     let unordered = false
     for (const { key: databaseKey, value: bytes } of database.getRange(entryRange)) {
       if (recordModified(bytes) <= modifiedAfter) continue
@@ -86,16 +86,16 @@ class LmdbEngine implements Engine {
   }
 
   async write(
-    finals: ReadonlyMap<string, FinalState>,
+    finalStates: ReadonlyMap<string, FinalState>,
     revision: Revision,
     ttlOf: (lease: LeaseId) => Duration | undefined,
   ): Promise<void> {
     // Writes to a moved or replaced file would be lost, so reject them until it is back.
-    const fault = this.fault()
-    if (fault !== undefined) throw this.#reportFailure(fault)
+    const failure = this.writeError()
+    if (failure !== undefined) throw this.#reportFailure(failure)
     const { database } = this.#deps
     const writes: { readonly databaseKey: Buffer; readonly record: Buffer | undefined }[] = []
-    for (const [key, final] of finals) {
+    for (const [key, final] of finalStates) {
       const databaseKey = entryKey(key)
       const record = final && encodeRecord(databaseKey, key, final.state, leaseTtl(final, ttlOf), final.value)
       writes.push({ databaseKey, record })
@@ -114,7 +114,7 @@ class LmdbEngine implements Engine {
       isOwned = await written
     } catch (rejection) {
       throw this.#reportFailure(
-        this.#failed(
+        this.#toWriteError(
           await causeOfRejection(rejection),
           writes.reduce((sum, { record }) => sum + (record?.length ?? 0), 0),
         ),
@@ -125,7 +125,7 @@ class LmdbEngine implements Engine {
   }
 
   async close(): Promise<void> {
-    const { database, owner, closed } = this.#deps
+    const { database, owner, onClosed } = this.#deps
     this.#timer?.cancel()
     try {
       database.transactionSync(() => {
@@ -135,12 +135,12 @@ class LmdbEngine implements Engine {
       // Ignore a full disk: the record then names a dead process, which counts as unlocked.
     }
     await database.close()
-    closed()
+    onClosed()
     release(owner)
   }
 
   /** Returns the error for a failed write of about `bytes` bytes, and records whether the failure is permanent. */
-  #failed(cause: unknown, bytes: number): MusterError {
+  #toWriteError(cause: unknown, bytes: number): MusterError {
     const { database, directory } = this.#deps
     const error = writeFailed(
       directory,
@@ -166,11 +166,11 @@ class LmdbEngine implements Engine {
   }
 
   /** Reports an error unless it repeats the last one. */
-  #reportFailure(fault: MusterError): MusterError {
-    if (fault.message !== this.#reported?.message) this.#deps.report(fault)
-    this.#reported = fault
+  #reportFailure(failure: MusterError): MusterError {
+    if (failure.message !== this.#reported?.message) this.#deps.report(failure)
+    this.#reported = failure
     this.#isFailing = true
-    return fault
+    return failure
   }
 
   /**
@@ -179,8 +179,8 @@ class LmdbEngine implements Engine {
    */
   #scheduleCheck(): void {
     this.#timer = this.#deps.clock.after(fileCheckIntervalMs, () => {
-      const fault = this.fault()
-      if (fault !== undefined) this.#reportFailure(fault)
+      const failure = this.writeError()
+      if (failure !== undefined) this.#reportFailure(failure)
       else if (this.#reported !== undefined && (!this.#isFailing || this.#reported.code === displacedCode)) {
         this.#reported = undefined
         this.#deps.report(undefined)

@@ -4,13 +4,13 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 const fullCodes = new Set<unknown>([28, 122, 27, -30792, -30788, 'ENOSPC', 'EDQUOT', 'EFBIG'])
 
 /** LMDB codes for a foreign or corrupt file: MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_INVALID, MDB_VERSION_MISMATCH. */
-const brokenCodes = new Set<unknown>([-30796, -30797, -30793, -30794])
+const corruptCodes = new Set<unknown>([-30796, -30797, -30793, -30794])
 
-const codeOf = (thrown: unknown): unknown =>
-  typeof thrown === 'object' && thrown !== null && 'code' in thrown ? thrown.code : undefined
+const codeOf = (error: unknown): unknown =>
+  typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined
 
 /** Whether the error is EIO, which LMDB also returns for a partial write. */
-export const isIoError = (thrown: unknown): boolean => codeOf(thrown) === 5
+export const isIoError = (error: unknown): boolean => codeOf(error) === 5
 
 /**
  * Returns the cause of a rejected LMDB write. The package rejects with a generic message and puts the cause in a
@@ -47,7 +47,7 @@ export function openFailed(directory: string, cause: unknown): MusterError {
   if (cause instanceof MusterError) return cause
   const code = codeOf(cause)
   if (fullCodes.has(code)) return writeFailed(directory, cause)
-  if (brokenCodes.has(code)) return corrupt(directory, errorMessage(cause), cause)
+  if (corruptCodes.has(code)) return corrupt(directory, errorMessage(cause), cause)
   return new MusterError('STORE_FAILED', `cannot open the store in ${directory}: ${errorMessage(cause)}`, {
     cause,
     hint: `${directory} must be a directory that the agent's user can write to`,
@@ -55,21 +55,21 @@ export function openFailed(directory: string, cause: unknown): MusterError {
 }
 
 /** The store's files exist but are corrupt. */
-export const corrupt = (directory: string, what: string, cause?: unknown, more = ''): MusterError =>
-  new MusterError('STORE_FAILED', `the store in ${directory} is damaged: ${what}`, {
+export const corrupt = (directory: string, reason: string, cause?: unknown, extraHint = ''): MusterError =>
+  new MusterError('STORE_FAILED', `the store in ${directory} is damaged: ${reason}`, {
     cause,
-    hint: `replace ${directory} with a backup; or move it away, start the agent with an empty store, and restore the latest snapshot with "muster snapshot restore FILE"${more}`,
+    hint: `replace ${directory} with a backup; or move it away, start the agent with an empty store, and restore the latest snapshot with "muster snapshot restore FILE"${extraHint}`,
   })
 
 /** The open files are not the ones in the store's directory, so writes would be lost on the next start. */
 export const displacedCode = 'STORE_DISPLACED'
-export const displaced = (directory: string, what: string): MusterError =>
-  new MusterError(displacedCode, `the store in ${directory} is rejecting writes: ${what}, so writes would be lost`, {
+export const displaced = (directory: string, reason: string): MusterError =>
+  new MusterError(displacedCode, `the store in ${directory} is rejecting writes: ${reason}, so writes would be lost`, {
     hint: `put the directory back, or restart the agent to continue with the current contents of ${directory}`,
   })
 
 /** Another program or a newer version wrote the database. */
-export const unknownFormat = (directory: string, found: string, wanted: string): MusterError =>
-  new MusterError('STORE_FORMAT', `the store in ${directory} has format ${found}, this version reads ${wanted}`, {
+export const unknownFormat = (directory: string, found: string, supported: string): MusterError =>
+  new MusterError('STORE_FORMAT', `the store in ${directory} has format ${found}, this version reads ${supported}`, {
     hint: 'run the version of muster that wrote it, or use another data-dir',
   })

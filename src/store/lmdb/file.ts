@@ -47,18 +47,18 @@ export function storeFilesError(directory: string): string | undefined {
 
 export const hasDataFile = (directory: string): boolean => existsSync(dataFile(directory))
 
-export const unfinishedSuffix = '.new.tmp'
+export const temporarySuffix = '.new.tmp'
 
 /** Removes the temporary files of a killed process from a store's directory. The caller must hold its lock. */
-export function removeUnfinished(directory: string): void {
+export function removeTemporaryFiles(directory: string): void {
   removeTemporaries(directory)
   for (const name of readdirSync(directory)) {
-    if (name.endsWith(unfinishedSuffix)) rmSync(join(directory, name), { recursive: true, force: true })
+    if (name.endsWith(temporarySuffix)) rmSync(join(directory, name), { recursive: true, force: true })
   }
 }
 
 /** Moves a new store's data file into place, unless another process created one first. */
-export function placeDataFile(from: string, directory: string): void {
+export function installDataFile(from: string, directory: string): void {
   try {
     linkSync(dataFile(from), dataFile(directory))
   } catch (error) {
@@ -70,24 +70,24 @@ export function placeDataFile(from: string, directory: string): void {
 }
 
 /** Identifies the opened data file, to detect that it was replaced. */
-export interface FileIdentity {
+export interface DataFileIdentity {
   readonly path: string
   readonly dev: number
   readonly ino: number
 }
 
-export function dataFileIdentity(directory: string): FileIdentity {
+export function dataFileIdentity(directory: string): DataFileIdentity {
   const path = dataFile(directory)
   const { dev, ino } = statSync(path)
   return { path, dev, ino }
 }
 
 /** Returns why the open data file is not the one in the directory, or undefined if it is. */
-export function displacement({ path, dev, ino }: FileIdentity): string | undefined {
+export function displacementReason({ path, dev, ino }: DataFileIdentity): string | undefined {
   try {
-    const now = statSync(path, { throwIfNoEntry: false })
-    if (now === undefined) return 'its data.mdb was removed or moved away'
-    return now.dev === dev && now.ino === ino ? undefined : 'its data.mdb was replaced by another file'
+    const stat = statSync(path, { throwIfNoEntry: false })
+    if (stat === undefined) return 'its data.mdb was removed or moved away'
+    return stat.dev === dev && stat.ino === ino ? undefined : 'its data.mdb was replaced by another file'
   } catch (error) {
     return `its data.mdb cannot be reached (${errorMessage(error)})`
   }
@@ -115,9 +115,9 @@ export function assertSpaceForLockFile(directory: string): void {
  * Reading a mapped page past the end of the file kills the process silently. Pads a truncated file with zeros to the
  * length that its latest transaction expects, so that LMDB reports corruption instead.
  */
-export function coverPages(directory: string, lastPage: number): void {
-  const wanted = (lastPage + 1) * pageSize
-  if (statSync(dataFile(directory)).size < wanted) truncateSync(dataFile(directory), wanted)
+export function padTruncatedFile(directory: string, lastPage: number): void {
+  const expectedSize = (lastPage + 1) * pageSize
+  if (statSync(dataFile(directory)).size < expectedSize) truncateSync(dataFile(directory), expectedSize)
 }
 
 /**

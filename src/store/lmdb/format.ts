@@ -59,13 +59,13 @@ function foreignFormat(directory: string, found: string | undefined): MusterErro
 
 /** @throws MusterError STORE_FAILED */
 export function revisionOf(database: Database, directory: string): Revision {
-  const present = decodeRevision(database.get(revisionKey))
-  if (present === undefined) throw corrupt(directory, 'its revision is missing or has a bad checksum')
-  return present
+  const stored = decodeRevision(database.get(revisionKey))
+  if (stored === undefined) throw corrupt(directory, 'its revision is missing or has a bad checksum')
+  return stored
 }
 
 /** The marker file that makes the store drop damaged records on start. */
-export const dropFile = (directory: string): string => join(directory, 'drop-damaged')
+export const dropDamagedFile = (directory: string): string => join(directory, 'drop-damaged')
 
 /** The error for a record with a bad checksum. Names the key as far as possible. */
 export const damagedRecord = (directory: string, databaseKey: Buffer): MusterError =>
@@ -73,7 +73,7 @@ export const damagedRecord = (directory: string, databaseKey: Buffer): MusterErr
     directory,
     `the record of key ${recordName(databaseKey)} has a bad checksum`,
     undefined,
-    `; or create the empty file ${dropFile(directory)} and restart to continue without the damaged records`,
+    `; or create the empty file ${dropDamagedFile(directory)} and restart to continue without the damaged records`,
   )
 
 /** Quotes a record's key for messages. Clients choose keys, so control characters must not reach a terminal. */

@@ -14,18 +14,18 @@ import { lmdbEngine } from './engine.js'
 import { corrupt, openFailed } from './errors.js'
 import {
   assertSpaceForLockFile,
-  coverPages,
+  padTruncatedFile,
   dataFileIdentity,
   storeFilesError,
   hasDataFile,
   pageSize,
-  placeDataFile,
-  removeUnfinished,
-  unfinishedSuffix,
+  installDataFile,
+  removeTemporaryFiles,
+  temporarySuffix,
 } from './file.js'
 import {
   damagedRecord,
-  dropFile,
+  dropDamagedFile,
   hasPreviousFormat,
   initializeStore,
   ownerKey,
@@ -36,7 +36,7 @@ import {
 } from './format.js'
 import { decodeRecord, entryRange } from './record.js'
 import { findDamage, markClosed } from './scan.js'
-import { becomeOwner, isHeld, locked, parseOwner, release, systemProcesses, type Owner } from './owner.js'
+import { createOwner, isHeld, locked, parseOwner, release, systemProcesses, type Owner } from './owner.js'
 import type { LeaseId, Store } from '../store.js'
 
 /** Initial map size. It reserves only address space; the map grows automatically, and this makes growth rare. */
@@ -48,7 +48,7 @@ export interface LmdbOptions extends EmbeddedOptions {
   /** Initial address space in bytes; grows as needed. */
   readonly mapSize?: number
   /** Called when writes start failing, and with undefined when they succeed again. */
-  readonly report?: (fault: MusterError | undefined) => void
+  readonly report?: (error: MusterError | undefined) => void
   /** Called with the printable keys of the damaged records dropped because of the `drop-damaged` file. */
   readonly dropped?: (keys: readonly string[]) => void
 }
@@ -70,23 +70,23 @@ export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
     await prepareFiles(directory)
     database = openDatabase(directory, options.mapSize ?? defaultMapSize)
     restoreInheritance = hideFromChildren(inheritableDescriptors(directory))
-    const taken = takeOwnership(database, directory)
-    owner = taken.owner
-    removeUnfinished(directory)
-    if (taken.former) migrateFormat1(database, directory)
+    const ownership = takeOwnership(database, directory)
+    owner = ownership.owner
+    removeTemporaryFiles(directory)
+    if (ownership.needsMigration) migrateFormat1(database, directory)
     return new EmbeddedStore(readAll(database, options, owner, restoreInheritance), options)
-  } catch (thrown) {
+  } catch (error) {
     if (owner !== undefined) release(owner)
     await database?.close()
     restoreInheritance?.()
-    throw openFailed(directory, thrown)
+    throw openFailed(directory, error)
   }
 }
 
 /** Creates the store if there is none. @throws MusterError STORE_FAILED if its files are damaged */
 async function prepareFiles(directory: string): Promise<void> {
-  const fault = storeFilesError(directory)
-  if (fault !== undefined) throw corrupt(directory, fault)
+  const error = storeFilesError(directory)
+  if (error !== undefined) throw corrupt(directory, error)
   assertSpaceForLockFile(directory)
   if (!hasDataFile(directory)) return create(directory)
   const damage = await findDamage(directory)
@@ -95,17 +95,17 @@ async function prepareFiles(directory: string): Promise<void> {
 
 /** Creates the data file atomically, so an empty one always indicates data loss rather than an interrupted start. */
 async function create(directory: string): Promise<void> {
-  const unfinished = join(directory, `${randomUUID()}${unfinishedSuffix}`)
+  const temporary = join(directory, `${randomUUID()}${temporarySuffix}`)
   try {
-    mkdirSync(unfinished, { mode: 0o700 })
-    const database = openDatabase(unfinished, 1024 * 1024)
+    mkdirSync(temporary, { mode: 0o700 })
+    const database = openDatabase(temporary, 1024 * 1024)
     database.transactionSync(() => {
       initializeStore(database)
     })
     await database.close()
-    placeDataFile(unfinished, directory)
+    installDataFile(temporary, directory)
   } finally {
-    rmSync(unfinished, { recursive: true, force: true })
+    rmSync(temporary, { recursive: true, force: true })
   }
 }
 
@@ -125,7 +125,7 @@ function openDatabase(directory: string, mapSize: number): Database {
     // Write even the smallest batch immediately. The package documents this option, but its types omit it.
     ...{ txnStartThreshold: 1 },
   })
-  coverPages(directory, (database.getStats() as { lastPageNumber: number }).lastPageNumber)
+  padTruncatedFile(directory, (database.getStats() as { lastPageNumber: number }).lastPageNumber)
   return database
 }
 
@@ -134,32 +134,35 @@ function openDatabase(directory: string, mapSize: number): Database {
  * owner that is dead or was an earlier process with the same PID. Also returns whether the records have the previous
  * format.
  */
-function takeOwnership(database: Database, directory: string): { readonly owner: Owner; readonly former: boolean } {
-  const owner = becomeOwner(systemProcesses)
-  let former = false
+function takeOwnership(
+  database: Database,
+  directory: string,
+): { readonly owner: Owner; readonly needsMigration: boolean } {
+  const owner = createOwner(systemProcesses)
+  let needsMigration = false
   try {
     database.transactionSync(() => {
-      former = hasPreviousFormat(database, directory)
+      needsMigration = hasPreviousFormat(database, directory)
       const holder = parseOwner(database.get(ownerKey)?.toString() ?? '')
       if (holder !== undefined && isHeld(holder, systemProcesses)) throw locked(directory, holder)
       putOwner(database, owner)
     })
-  } catch (thrown) {
+  } catch (error) {
     release(owner)
-    throw thrown
+    throw error
   }
-  return { owner, former }
+  return { owner, needsMigration }
 }
 
 function readAll(database: Database, options: LmdbOptions, owner: Owner, closed: () => void): OpenedEngine {
   const { directory, report = () => undefined, clock = systemClock } = options
-  const present = revisionOf(database, directory)
+  const currentRevision = revisionOf(database, directory)
   const keys: StoredKey[] = []
   const leases = new Map<LeaseId, Duration>()
   const damaged: Buffer[] = []
   for (const { key: databaseKey, value } of database.getRange(entryRange)) {
     const record = decodeRecord(databaseKey, value)
-    if (record === undefined || record.state.modified > present) {
+    if (record === undefined || record.state.modified > currentRevision) {
       damaged.push(Buffer.from(databaseKey))
       continue
     }
@@ -173,14 +176,14 @@ function readAll(database: Database, options: LmdbOptions, owner: Owner, closed:
     directory,
     identity: dataFileIdentity(directory),
     owner,
-    closed: () => {
+    onClosed: () => {
       closed()
       markClosed(directory)
     },
     report,
     clock,
   })
-  return { engine, revision: present, keys, leases }
+  return { engine, revision: currentRevision, keys, leases }
 }
 
 /**
@@ -188,13 +191,13 @@ function readAll(database: Database, options: LmdbOptions, owner: Owner, closed:
  */
 function dropDamaged(database: Database, { directory, dropped }: LmdbOptions, damaged: readonly Buffer[]): void {
   const [first] = damaged
-  if (!existsSync(dropFile(directory))) {
+  if (!existsSync(dropDamagedFile(directory))) {
     if (first !== undefined) throw damagedRecord(directory, first)
     return
   }
   database.transactionSync(() => {
     for (const key of damaged) void database.remove(key)
   })
-  rmSync(dropFile(directory))
+  rmSync(dropDamagedFile(directory))
   dropped?.(damaged.map(recordName))
 }

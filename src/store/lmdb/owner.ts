@@ -20,7 +20,7 @@ export interface ProcessTable {
   readonly boot: () => string | undefined
   /** A live process's start time in ticks since boot; undefined if the OS does not provide it. */
   readonly started: (pid: number) => string | undefined
-  readonly lives: (pid: number) => boolean
+  readonly isAlive: (pid: number) => boolean
 }
 
 /** Uses /proc if available, otherwise signal 0. */
@@ -28,14 +28,14 @@ export const systemProcesses: ProcessTable = {
   pid: process.pid,
   boot: () => tryReadFile('/proc/sys/kernel/random/boot_id')?.trim(),
   started: pid => processStat(pid)?.started,
-  lives: pid => {
+  isAlive: pid => {
     const stat = processStat(pid)
     if (stat !== undefined) return stat.state !== 'Z' && stat.state !== 'X'
     try {
       process.kill(pid, 0)
       return true
-    } catch (thrown) {
-      return thrown instanceof Error && 'code' in thrown && thrown.code === 'EPERM'
+    } catch (error) {
+      return error instanceof Error && 'code' in error && error.code === 'EPERM'
     }
   },
 }
@@ -44,28 +44,28 @@ export const systemProcesses: ProcessTable = {
  * Tokens of the directories that this process has open. A record with our PID but another token is from an earlier
  * process.
  */
-const heldHere = new Set<string>()
+const localTokens = new Set<string>()
 
 /** Creates an owner record for this process, valid until {@link release}. */
-export function becomeOwner(processes: ProcessTable): Owner {
+export function createOwner(processes: ProcessTable): Owner {
   const token = randomUUID()
-  heldHere.add(token)
+  localTokens.add(token)
   const boot = processes.boot()
   const started = processes.started(processes.pid)
   return { pid: processes.pid, token, ...(boot !== undefined && { boot }), ...(started !== undefined && { started }) }
 }
 
 export function release(owner: Owner): void {
-  heldHere.delete(owner.token)
+  localTokens.delete(owner.token)
 }
 
 /** Whether the process that wrote an owner record is still running. */
 export function isHeld(owner: Owner, processes: ProcessTable): boolean {
-  if (heldHere.has(owner.token)) return true
+  if (localTokens.has(owner.token)) return true
   if (owner.pid === processes.pid) return false
   const boot = processes.boot()
   if (boot !== undefined && owner.boot !== undefined && boot !== owner.boot) return false
-  if (!processes.lives(owner.pid)) return false
+  if (!processes.isAlive(owner.pid)) return false
   const started = processes.started(owner.pid)
   return started === undefined || owner.started === undefined || started === owner.started
 }
@@ -73,12 +73,12 @@ export function isHeld(owner: Owner, processes: ProcessTable): boolean {
 /** Returns undefined for an invalid record. */
 export function parseOwner(text: string): Owner | undefined {
   try {
-    const read: unknown = JSON.parse(text)
-    if (typeof read !== 'object' || read === null || !('pid' in read) || !('token' in read)) return undefined
-    const { pid, token } = read
+    const parsed: unknown = JSON.parse(text)
+    if (typeof parsed !== 'object' || parsed === null || !('pid' in parsed) || !('token' in parsed)) return undefined
+    const { pid, token } = parsed
     if (typeof pid !== 'number' || typeof token !== 'string') return undefined
-    const boot = 'boot' in read && typeof read.boot === 'string' ? { boot: read.boot } : {}
-    const started = 'started' in read && typeof read.started === 'string' ? { started: read.started } : {}
+    const boot = 'boot' in parsed && typeof parsed.boot === 'string' ? { boot: parsed.boot } : {}
+    const started = 'started' in parsed && typeof parsed.started === 'string' ? { started: parsed.started } : {}
     return { pid, token, ...boot, ...started }
   } catch {
     return undefined

@@ -20,10 +20,10 @@ import { revision, type LeaseId, type Revision } from '../store.js'
 const maxDirectKeyLength = 1900
 
 const recordKind = 0x20
-const hasLease = 0x01
-const hasKey = 0x02
-const fixedPart = 13
-const checksumPart = 4
+const leaseFlag = 0x01
+const longKeyFlag = 0x02
+const headerBytes = 13
+const checksumBytes = 4
 
 /** The range of database keys that hold entries. */
 export const entryRange = { start: Buffer.from('k'), end: Buffer.from('m') } as const
@@ -60,12 +60,12 @@ export function encodeRecord(
   const lease = state.lease === undefined ? undefined : Buffer.from(state.lease)
   const longKey = isDirect(databaseKey) ? undefined : Buffer.from(key)
   const size =
-    fixedPart + (lease === undefined ? 0 : 9 + lease.length) + (longKey === undefined ? 0 : 4 + longKey.length)
-  const bytes = Buffer.allocUnsafe(size + value.byteLength + checksumPart)
-  bytes[0] = recordKind | (lease === undefined ? 0 : hasLease) | (longKey === undefined ? 0 : hasKey)
+    headerBytes + (lease === undefined ? 0 : 9 + lease.length) + (longKey === undefined ? 0 : 4 + longKey.length)
+  const bytes = Buffer.allocUnsafe(size + value.byteLength + checksumBytes)
+  bytes[0] = recordKind | (lease === undefined ? 0 : leaseFlag) | (longKey === undefined ? 0 : longKeyFlag)
   bytes.writeUIntBE(state.created, 1, 6)
   bytes.writeUIntBE(state.modified, 7, 6)
-  let at = fixedPart
+  let at = headerBytes
   if (lease !== undefined) {
     at = bytes.writeUInt8(lease.length, at)
     at += lease.copy(bytes, at)
@@ -81,32 +81,33 @@ export function encodeRecord(
 
 /** Writes the checksum into the last bytes. */
 export function fillChecksum(databaseKey: Buffer, bytes: Buffer): Buffer {
-  const end = bytes.length - checksumPart
+  const end = bytes.length - checksumBytes
   bytes.writeUInt32BE(crc32(bytes.subarray(0, end), crc32(databaseKey)), end)
   return bytes
 }
 
 const hasValidChecksum = (databaseKey: Buffer, bytes: Buffer): boolean => {
-  const end = bytes.length - checksumPart
+  const end = bytes.length - checksumBytes
   return end >= 0 && bytes.readUInt32BE(end) === crc32(bytes.subarray(0, end), crc32(databaseKey))
 }
 
 /** Reads the modified revision without decoding the rest. */
 export const recordModified = (bytes: Buffer): number =>
-  bytes.length < fixedPart ? Number.NaN : bytes.readUIntBE(7, 6)
+  bytes.length < headerBytes ? Number.NaN : bytes.readUIntBE(7, 6)
 
 /** Returns undefined if the record is corrupt. */
-export function decodeRecord(databaseKey: Buffer, read: Buffer): DecodedRecord | undefined {
-  if (!hasValidChecksum(databaseKey, read)) return undefined
-  const bytes = read.subarray(0, read.length - checksumPart)
+export function decodeRecord(databaseKey: Buffer, stored: Buffer): DecodedRecord | undefined {
+  if (!hasValidChecksum(databaseKey, stored)) return undefined
+  const bytes = stored.subarray(0, stored.length - checksumBytes)
   const flags = bytes[0]
-  if (bytes.length < fixedPart || flags === undefined || (flags & ~(hasLease | hasKey)) !== recordKind) return undefined
+  if (bytes.length < headerBytes || flags === undefined || (flags & ~(leaseFlag | longKeyFlag)) !== recordKind)
+    return undefined
   const created = revision(bytes.readUIntBE(1, 6))
   const modified = revision(bytes.readUIntBE(7, 6))
-  let at = fixedPart
+  let at = headerBytes
   let lease: LeaseId | undefined
   let ttl: Duration | undefined
-  if ((flags & hasLease) !== 0) {
+  if ((flags & leaseFlag) !== 0) {
     const length = bytes[at] ?? 0
     if (bytes.length < at + 9 + length) return undefined
     lease = bytes.toString('latin1', at + 1, at + 1 + length) as LeaseId
@@ -114,7 +115,7 @@ export function decodeRecord(databaseKey: Buffer, read: Buffer): DecodedRecord |
     at += 9 + length
   }
   let key = isDirect(databaseKey) ? databaseKey.toString('utf8', 1) : ''
-  if ((flags & hasKey) !== 0) {
+  if ((flags & longKeyFlag) !== 0) {
     if (bytes.length < at + 4) return undefined
     const length = bytes.readUInt32BE(at)
     if (bytes.length < at + 4 + length) return undefined
@@ -126,13 +127,13 @@ export function decodeRecord(databaseKey: Buffer, read: Buffer): DecodedRecord |
 }
 
 export function encodeRevision(of: Revision): Buffer {
-  const bytes = Buffer.allocUnsafe(6 + checksumPart)
+  const bytes = Buffer.allocUnsafe(6 + checksumBytes)
   bytes.writeUIntBE(of, 0, 6)
   return fillChecksum(revisionKey, bytes)
 }
 
 /** Returns undefined if the revision is missing or corrupt. */
 export const decodeRevision = (bytes: Buffer | undefined): Revision | undefined =>
-  bytes?.length === 6 + checksumPart && hasValidChecksum(revisionKey, bytes)
+  bytes?.length === 6 + checksumBytes && hasValidChecksum(revisionKey, bytes)
     ? revision(bytes.readUIntBE(0, 6))
     : undefined

@@ -37,7 +37,7 @@ try {
   if (!(error.code > 0)) damaged(error.message)
 }`
 
-const cleanFile = (directory: string): string => join(directory, 'closed')
+const cleanCloseFile = (directory: string): string => join(directory, 'closed')
 
 function fingerprint(directory: string): string {
   const { ino, size, ctimeNs } = statSync(dataFile(directory), { bigint: true })
@@ -46,7 +46,7 @@ function fingerprint(directory: string): string {
 
 export function markClosed(directory: string): void {
   try {
-    writeFileSync(cleanFile(directory), fingerprint(directory), { mode: 0o600 })
+    writeFileSync(cleanCloseFile(directory), fingerprint(directory), { mode: 0o600 })
   } catch {
     // The disk is full or the directory is gone. The next start scans the store.
   }
@@ -57,18 +57,20 @@ export function markClosed(directory: string): void {
  * close, so that the start after a crash scans the file. Rejects if the scan cannot run.
  */
 export async function findDamage(directory: string): Promise<string | undefined> {
-  const wasClosed = readSmallFile(cleanFile(directory)) === fingerprint(directory)
-  removeFileSync(cleanFile(directory))
+  const wasClosed = readSmallFile(cleanCloseFile(directory)) === fingerprint(directory)
+  removeFileSync(cleanCloseFile(directory))
   if (wasClosed) return undefined
   const lmdb = createRequire(import.meta.url).resolve('lmdb')
-  const { how, output } = await runProcess([process.execPath, '-e', scanScript, lmdb, directory], {
+  const { outcome, output } = await runProcess([process.execPath, '-e', scanScript, lmdb, directory], {
     signal: new AbortController().signal,
     timeout: scanTimeoutMs,
     outputMaxSize: 1024,
     env: { ...process.env, NODE_OPTIONS: '' },
   })
-  if (how.type === 'exit' && how.code === 0) return undefined
-  if (how.type === 'exit' && how.code === damagedExitCode) return output.text().trim()
-  if (how.type === 'signal' && crashSignals.has(how.signal)) return `reading it crashes with ${how.signal}`
-  throw new Error(`the scan for damage failed: ${how.type === 'no-start' ? how.error.message : JSON.stringify(how)}`)
+  if (outcome.type === 'exit' && outcome.code === 0) return undefined
+  if (outcome.type === 'exit' && outcome.code === damagedExitCode) return output.text().trim()
+  if (outcome.type === 'signal' && crashSignals.has(outcome.signal)) return `reading it crashes with ${outcome.signal}`
+  throw new Error(
+    `the scan for damage failed: ${outcome.type === 'no-start' ? outcome.error.message : JSON.stringify(outcome)}`,
+  )
 }

@@ -5,27 +5,27 @@ import { texts } from '../texts.js'
 import { ErrorNotice } from './loaded-data.js'
 
 /** Runs an async action and tracks its busy state and error. */
-export function useWork(): {
+export function useAction(): {
   readonly isBusy: boolean
   readonly failure: ComponentChildren
   readonly run: (work: () => Promise<unknown>) => Promise<boolean>
 } {
   const [isBusy, setBusy] = useState(false)
-  const [refusal, setRefusal] = useState<ApiError>()
+  const [apiError, setApiError] = useState<ApiError>()
   const run = async (work: () => Promise<unknown>): Promise<boolean> => {
     setBusy(true)
-    setRefusal(undefined)
+    setApiError(undefined)
     try {
       await work()
       return true
     } catch (error) {
-      setRefusal(error instanceof ApiError ? error : new ApiError(String(error), 0, ''))
+      setApiError(error instanceof ApiError ? error : new ApiError(String(error), 0, ''))
       return false
     } finally {
       setBusy(false)
     }
   }
-  const failure = refusal && <ErrorNotice status={refusal.status} message={refusal.message} hint={refusal.hint} />
+  const failure = apiError && <ErrorNotice status={apiError.status} message={apiError.message} hint={apiError.hint} />
   return { isBusy, failure, run }
 }
 
@@ -34,50 +34,50 @@ interface ActionProps {
   readonly work: () => Promise<unknown>
   readonly hint?: string
   /** If set, asks for confirmation first. */
-  readonly sure?: { readonly title: string; readonly more: ComponentChildren }
+  readonly confirmation?: { readonly title: string; readonly detail: ComponentChildren }
 }
 
 /** A button that runs an API action and shows its error. */
-export function Action({ label, work, hint, sure }: ActionProps) {
-  const { isBusy, failure, run } = useWork()
-  const [isAsking, setAsking] = useState(false)
+export function Action({ label, work, hint, confirmation }: ActionProps) {
+  const { isBusy, failure, run } = useAction()
+  const [isConfirming, setConfirming] = useState(false)
   return (
     <>
       <button
         type="button"
-        class={sure === undefined ? '' : 'danger'}
+        class={confirmation === undefined ? '' : 'danger'}
         disabled={isBusy}
         title={hint}
         onClick={() => {
-          if (sure === undefined) void run(work)
-          else setAsking(true)
+          if (confirmation === undefined) void run(work)
+          else setConfirming(true)
         }}
       >
         {label}
       </button>
-      {!isAsking && failure}
-      {isAsking && sure !== undefined && (
+      {!isConfirming && failure}
+      {isConfirming && confirmation !== undefined && (
         <Dialog
-          title={sure.title}
+          title={confirmation.title}
           onClose={() => {
-            setAsking(false)
+            setConfirming(false)
           }}
         >
-          <p>{sure.more}</p>
+          <p>{confirmation.detail}</p>
           {failure}
           <div class="buttons">
             <button
               type="button"
               class="danger"
               disabled={isBusy}
-              onClick={() => void run(work).then(isDone => isDone && setAsking(false))}
+              onClick={() => void run(work).then(isDone => isDone && setConfirming(false))}
             >
               {label}
             </button>
             <button
               type="button"
               onClick={() => {
-                setAsking(false)
+                setConfirming(false)
               }}
             >
               {texts.cancel}

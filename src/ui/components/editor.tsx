@@ -10,25 +10,25 @@ const withLineFeeds = (text: string): string => text.replace(/\r\n?/g, '\n')
  */
 function applyEdit(original: string, edited: string): string {
   if (!original.includes('\r')) return edited
-  const shown = withLineFeeds(original)
-  const shortest = Math.min(shown.length, edited.length)
+  const normalized = withLineFeeds(original)
+  const shortest = Math.min(normalized.length, edited.length)
   let head = 0
-  while (head < shortest && shown[head] === edited[head]) head++
+  while (head < shortest && normalized[head] === edited[head]) head++
   let tail = 0
-  while (head + tail < shortest && shown.at(-1 - tail) === edited.at(-1 - tail)) tail++
+  while (head + tail < shortest && normalized.at(-1 - tail) === edited.at(-1 - tail)) tail++
   const ending = /\r\n?|\n/.exec(original)?.[0] ?? '\n'
   const result =
     original.slice(0, offsetIn(original, head))
     + edited.slice(head, edited.length - tail).replaceAll('\n', ending)
-    + original.slice(offsetIn(original, shown.length - tail))
+    + original.slice(offsetIn(original, normalized.length - tail))
   // A lone CR that ends up before an LF would merge two line endings into one.
   return withLineFeeds(result) === edited ? result : edited.replaceAll('\n', ending)
 }
 
 /** The offset in the original that corresponds to an offset in the textarea. */
-function offsetIn(original: string, shownOffset: number): number {
+function offsetIn(original: string, textareaOffset: number): number {
   let offset = 0
-  for (let i = 0; i < shownOffset; i++) offset += original.startsWith('\r\n', offset) ? 2 : 1
+  for (let i = 0; i < textareaOffset; i++) offset += original.startsWith('\r\n', offset) ? 2 : 1
   return offset
 }
 
@@ -42,12 +42,12 @@ interface EditorProps {
 
 /** A textarea with syntax highlighting, which is drawn in an aligned layer behind it. */
 export function Editor({ label, value, language, rows = 14, onInput }: EditorProps) {
-  const colours = useRef<HTMLPreElement>(null)
-  const shown = withLineFeeds(value)
+  const highlightLayer = useRef<HTMLPreElement>(null)
+  const normalized = withLineFeeds(value)
   return (
     <div class="editor">
-      <pre ref={colours} aria-hidden="true">
-        {highlightSpans(shown, language).map(({ kind, text }, at) => (
+      <pre ref={highlightLayer} aria-hidden="true">
+        {highlightSpans(normalized, language).map(({ kind, text }, at) => (
           <span key={at} class={kind}>
             {text}
           </span>
@@ -59,12 +59,12 @@ export function Editor({ label, value, language, rows = 14, onInput }: EditorPro
         rows={rows}
         spellcheck={false}
         wrap="off"
-        value={shown}
+        value={normalized}
         onInput={event => {
           onInput(applyEdit(value, event.currentTarget.value))
         }}
         onScroll={event => {
-          colours.current?.scrollTo(event.currentTarget.scrollLeft, event.currentTarget.scrollTop)
+          highlightLayer.current?.scrollTo(event.currentTarget.scrollLeft, event.currentTarget.scrollTop)
         }}
       />
     </div>

@@ -1,5 +1,5 @@
 import type { ComponentChildren } from 'preact'
-import { linkTo } from '../address.js'
+import { linkTo } from '../route.js'
 import type { Live } from '../live/live.js'
 import { texts } from '../texts.js'
 
@@ -7,12 +7,12 @@ import { texts } from '../texts.js'
 export function LoadedData<Data>({
   of,
   children,
-  absent,
+  notFound,
 }: {
   readonly of: Live<Data>
   readonly children: (data: Data) => ComponentChildren
   /** Rendered instead of the error for a 404. */
-  readonly absent?: ComponentChildren
+  readonly notFound?: ComponentChildren
 }) {
   switch (of.state) {
     case 'loading':
@@ -22,7 +22,7 @@ export function LoadedData<Data>({
         </p>
       )
     case 'refused':
-      return of.status === 404 && absent !== undefined ? <>{absent}</> : <ErrorNotice {...of} />
+      return of.status === 404 && notFound !== undefined ? <>{notFound}</> : <ErrorNotice {...of} />
     case 'ready':
       return of.hint === '' ? <>{children(of.data)}</> : <FilteredNotice hint={of.hint} />
   }
@@ -31,19 +31,23 @@ export function LoadedData<Data>({
 /** Renders a list response, or an empty state. */
 export function LoadedList<Item>({
   of,
-  none,
-  noneMore,
+  emptyTitle,
+  emptyDetail,
   children,
 }: {
   readonly of: Live<readonly Item[]>
-  readonly none: string
-  readonly noneMore?: string
+  readonly emptyTitle: string
+  readonly emptyDetail?: string
   readonly children: (items: readonly Item[]) => ComponentChildren
 }) {
   return (
     <LoadedData of={of}>
       {items =>
-        items.length === 0 ? <Empty title={none}>{noneMore !== undefined && <p>{noneMore}</p>}</Empty> : children(items)
+        items.length === 0 ? (
+          <Empty title={emptyTitle}>{emptyDetail !== undefined && <p>{emptyDetail}</p>}</Empty>
+        ) : (
+          children(items)
+        )
       }
     </LoadedData>
   )
@@ -53,7 +57,7 @@ export function LoadedList<Item>({
 function FilteredNotice({ hint }: { readonly hint: string }) {
   return (
     <div class="notice">
-      <strong>{texts.refused.blind}</strong>
+      <strong>{texts.refused.allFiltered}</strong>
       <p>{hint}</p>
       <a href={linkTo(['access'])}>{texts.refused.logIn}</a>
     </div>

@@ -1,4 +1,4 @@
-import { linkTo } from '../address.js'
+import { linkTo } from '../route.js'
 
 /** Links a position such as `conf/web3.json:4` or `conf/web3.json:4:7` to that line. */
 export function OriginLink({ origin }: { readonly origin: string }) {

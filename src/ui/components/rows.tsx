@@ -23,12 +23,12 @@ export function Rows<Item>({ items, label, idOf, heights = [44, 64], children }:
   const height = heights[isNarrow ? 1 : 0]
   const [first, last] = useVisible(list, items.length, height)
   useEffect(() => {
-    const look = (): void => {
+    const update = (): void => {
       setNarrow(narrow.matches)
     }
-    narrow.addEventListener('change', look)
+    narrow.addEventListener('change', update)
     return () => {
-      narrow.removeEventListener('change', look)
+      narrow.removeEventListener('change', update)
     }
   }, [])
   return (
@@ -56,22 +56,22 @@ function useVisible(
   const [range, setRange] = useState<readonly [number, number]>([0, Math.min(count, 40)])
   useLayoutEffect(() => {
     let frame = 0
-    const look = (): void => {
+    const update = (): void => {
       frame = 0
       const top = list.current?.getBoundingClientRect().top ?? 0
       const first = Math.max(0, Math.floor(-top / height) - overscan)
       const last = Math.min(count, Math.ceil((innerHeight - top) / height) + overscan)
       setRange(before => (before[0] === first && before[1] === last ? before : [first, Math.max(first, last)]))
     }
-    const soon = (): void => {
-      if (frame === 0) frame = requestAnimationFrame(look)
+    const scheduleUpdate = (): void => {
+      if (frame === 0) frame = requestAnimationFrame(update)
     }
-    look()
-    addEventListener('scroll', soon, { passive: true })
-    addEventListener('resize', soon)
+    update()
+    addEventListener('scroll', scheduleUpdate, { passive: true })
+    addEventListener('resize', scheduleUpdate)
     return () => {
-      removeEventListener('scroll', soon)
-      removeEventListener('resize', soon)
+      removeEventListener('scroll', scheduleUpdate)
+      removeEventListener('resize', scheduleUpdate)
       cancelAnimationFrame(frame)
     }
   }, [count, height])

@@ -1,4 +1,4 @@
-import { setQueryParam, queryParam } from '../address.js'
+import { setQueryParam, queryParam } from '../route.js'
 
 /** A search box bound to the query parameter `name`. Filters as the user types; `/` focuses it. */
 export function Search({ name = 'q', label }: { readonly name?: string; readonly label: string }) {

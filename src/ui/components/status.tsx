@@ -1,4 +1,4 @@
-import type { Check, Status } from '../types.js'
+import type { CheckJson, Status } from '../types.js'
 import { texts } from '../texts.js'
 
 const shapes: Readonly<Record<Status, string>> = {
@@ -8,19 +8,19 @@ const shapes: Readonly<Record<Status, string>> = {
 }
 
 /** Shows a status as an icon, color and label. With `iconOnly`, only screen readers get the label. */
-export function StatusMark({ status, quiet = false }: { readonly status: Status; readonly quiet?: boolean }) {
+export function StatusMark({ status, iconOnly = false }: { readonly status: Status; readonly iconOnly?: boolean }) {
   return (
     <span class={`status ${status}`}>
       <svg viewBox="0 0 16 16" width="14" height="14" aria-hidden="true">
         <path d={shapes[status]} fill-rule="evenodd" />
       </svg>
-      <span class={quiet ? 'unseen' : ''}>{texts.status[status]}</span>
+      <span class={iconOnly ? 'unseen' : ''}>{texts.status[status]}</span>
     </span>
   )
 }
 
 /** Returns the worst status of the checks; passing if there are none. */
-export const worst = (checks: readonly Pick<Check, 'Status'>[]): Status =>
+export const worst = (checks: readonly Pick<CheckJson, 'Status'>[]): Status =>
   (['critical', 'warning'] as const).find(status => checks.some(one => one.Status === status)) ?? 'passing'
 
 interface Counts {

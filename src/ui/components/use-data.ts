@@ -7,25 +7,25 @@ import type { Live } from '../live/live.js'
  * does. The previous data stays until the new response arrives. An undefined path requests nothing.
  */
 export function useData<Data>(path: string | undefined, version: unknown = ''): Live<Data> {
-  const [answer, setAnswer] = useState<{ readonly path: string | undefined; readonly live: Live<Data> }>()
+  const [response, setResponse] = useState<{ readonly path: string | undefined; readonly live: Live<Data> }>()
   useEffect(() => {
     if (path === undefined) return
-    let isWanted = true
-    const take = (live: Live<Data>): void => {
-      if (isWanted) setAnswer({ path, live })
+    let isCurrent = true
+    const onResult = (live: Live<Data>): void => {
+      if (isCurrent) setResponse({ path, live })
     }
     read<Data>(path).then(
       data => {
-        take({ state: 'ready', data, index: '', hint: '' })
+        onResult({ state: 'ready', data, index: '', hint: '' })
       },
       (error: unknown) => {
         const { status, message, hint } = error instanceof ApiError ? error : new ApiError(String(error), 0, '')
-        take({ state: 'refused', status, message, hint })
+        onResult({ state: 'refused', status, message, hint })
       },
     )
     return () => {
-      isWanted = false
+      isCurrent = false
     }
   }, [path, version])
-  return answer !== undefined && answer.path === path ? answer.live : { state: 'loading' }
+  return response !== undefined && response.path === path ? response.live : { state: 'loading' }
 }

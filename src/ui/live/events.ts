@@ -8,6 +8,7 @@ export interface ResponseEvent {
   /** Accompanies an error. */
   readonly hint?: string
   /** If set, `body` is a patch: it replaces all but this many leading and trailing characters of the previous body. */
+  // eslint-disable-next-line muster/word-list -- a field of the stream
   readonly keep?: readonly [number, number]
   readonly body: string
 }
@@ -31,5 +32,5 @@ function eventOf(block: string): readonly ResponseEvent[] {
 }
 
 /** Applies an event to the previous body. */
-export const bodyAfter = (before: string, { keep, body }: ResponseEvent): string =>
-  keep === undefined ? body : before.slice(0, keep[0]) + body + before.slice(before.length - keep[1])
+export const bodyAfter = (before: string, { keep: ends, body }: ResponseEvent): string =>
+  ends === undefined ? body : before.slice(0, ends[0]) + body + before.slice(before.length - ends[1])

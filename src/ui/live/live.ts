@@ -15,7 +15,7 @@ export type Live<Data> =
 
 interface WatchedRequest {
   readonly path: string
-  readonly answer: Signal<Live<unknown>>
+  readonly response: Signal<Live<unknown>>
   /** Number of components that use it. */
   users: number
   body: string
@@ -35,10 +35,10 @@ const maxCached = 12
 const loading: Live<never> = { state: 'loading' }
 
 /** When the agent stopped responding, in wall-clock milliseconds; undefined while it responds. */
-export const lostSince = signal<number | undefined>(undefined)
+export const disconnectedSince = signal<number | undefined>(undefined)
 
 /** Time of the last data from the agent. */
-let lastHeard = Date.now()
+let lastContact = Date.now()
 
 const watched = new Map<string, WatchedRequest>()
 let connection: { readonly abort: AbortController; readonly paths: ReadonlySet<string> } | undefined
@@ -59,7 +59,7 @@ export function useLive<Data>(path: string | undefined): Live<Data> {
       update(unwatchDelayMs)
     }
   }, [path])
-  return path === undefined ? loading : (entryOf(path).answer.value as Live<Data>)
+  return path === undefined ? loading : (entryOf(path).response.value as Live<Data>)
 }
 
 function entryOf(path: string): WatchedRequest {
@@ -69,7 +69,7 @@ function entryOf(path: string): WatchedRequest {
     if (watched.size <= maxCached) break
     if (users === 0) watched.delete(old)
   }
-  const entry = { path, answer: signal<Live<unknown>>(loading), users: 0, body: '', index: undefined }
+  const entry = { path, response: signal<Live<unknown>>(loading), users: 0, body: '', index: undefined }
   watched.set(path, entry)
   return entry
 }
@@ -80,10 +80,13 @@ function update(delay: number): void {
   else if (scheduled !== undefined) return
   scheduled = setTimeout(() => {
     scheduled = undefined
-    const shown = [...watched.values()].filter(({ users }) => users > 0)
-    if (document.hidden || shown.length === 0) disconnect()
-    else if (connection?.paths.size !== shown.length || shown.some(({ path }) => connection?.paths.has(path) !== true))
-      void connect(shown)
+    const active = [...watched.values()].filter(({ users }) => users > 0)
+    if (document.hidden || active.length === 0) disconnect()
+    else if (
+      connection?.paths.size !== active.length
+      || active.some(({ path }) => connection?.paths.has(path) !== true)
+    )
+      void connect(active)
   }, delay)
 }
 
@@ -92,25 +95,25 @@ function disconnect(): void {
   connection = undefined
 }
 
-async function connect(shown: readonly WatchedRequest[]): Promise<void> {
+async function connect(active: readonly WatchedRequest[]): Promise<void> {
   disconnect()
   const abort = new AbortController()
-  const mine = (connection = { abort, paths: new Set(shown.map(({ path }) => path)) })
+  const current = (connection = { abort, paths: new Set(active.map(({ path }) => path)) })
   try {
-    await receive(shown, abort)
+    await receive(active, abort)
   } catch {
     // Reconnect regardless of the error.
   }
-  if (connection !== mine) return
+  if (connection !== current) return
   connection = undefined
-  lostSince.value ??= lastHeard
+  disconnectedSince.value ??= lastContact
   // The next connection may reach another agent, where these indexes are meaningless.
   for (const entry of watched.values()) entry.index = undefined
   update(500)
 }
 
-async function receive(shown: readonly WatchedRequest[], abort: AbortController): Promise<void> {
-  const targets = shown.map(({ path, index }) => withQuery(path, { index }))
+async function receive(active: readonly WatchedRequest[], abort: AbortController): Promise<void> {
+  const targets = active.map(({ path, index }) => withQuery(path, { index }))
   const query = new URLSearchParams([...targets.map(target => ['watch', target]), ['patch', '']])
   let watchdog = setTimeout(() => abort.abort(), heartbeatTimeoutMs)
   try {
@@ -126,9 +129,9 @@ async function receive(shown: readonly WatchedRequest[], abort: AbortController)
       if (done || abort.signal.aborted) return
       clearTimeout(watchdog)
       watchdog = setTimeout(() => abort.abort(), heartbeatTimeoutMs)
-      lastHeard = Date.now()
-      lostSince.value = undefined
-      for (const event of events.read(value)) applyEvent(shown[event.watch], event)
+      lastContact = Date.now()
+      disconnectedSince.value = undefined
+      for (const event of events.read(value)) applyEvent(active[event.watch], event)
     }
   } finally {
     clearTimeout(watchdog)
@@ -140,7 +143,7 @@ function applyEvent(entry: WatchedRequest | undefined, event: ResponseEvent): vo
   entry.body = bodyAfter(entry.body, event)
   entry.index = event.index
   const { status, index = '', hint = '' } = event
-  entry.answer.value =
+  entry.response.value =
     status < 400
       ? { state: 'ready', data: JSON.parse(entry.body) as unknown, index, hint }
       : { state: 'refused', status, message: entry.body.trim(), hint }
@@ -155,7 +158,7 @@ token.subscribe(() => {
   disconnect()
   for (const entry of watched.values()) {
     entry.index = undefined
-    entry.answer.value = loading
+    entry.response.value = loading
   }
   update(0)
 })

@@ -1,10 +1,10 @@
 import { withQuery } from '../api.js'
-import { datacenter } from '../address.js'
+import { datacenter } from '../route.js'
 import { StatusMark } from '../components/status.js'
 import { Ago, clockText } from '../components/time.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { AgentService, Check, StatusChange } from '../types.js'
+import type { AgentService, CheckJson, StatusChangeJson } from '../types.js'
 
 const { service: words } = texts
 
@@ -13,12 +13,18 @@ const order = ['critical', 'warning', 'passing']
 const agentCheck = 'serfHealth'
 
 /** Lists checks with their latest output, status age and history. */
-export function Checks({ checks, wanted }: { readonly checks: readonly Check[]; readonly wanted: string }) {
+export function Checks({
+  checks,
+  highlightedId,
+}: {
+  readonly checks: readonly CheckJson[]
+  readonly highlightedId: string
+}) {
   return (
     <ul class="checks">
       {checks.toSorted(bySeverity).map(check => (
-        <li key={check.CheckID} class={check.CheckID === wanted ? 'wanted' : ''}>
-          <OneCheck check={check} />
+        <li key={check.CheckID} class={check.CheckID === highlightedId ? 'wanted' : ''}>
+          <CheckDetails check={check} />
         </li>
       ))}
     </ul>
@@ -34,7 +40,7 @@ export function TagChecks({ service: { TagsFromChecks } }: { readonly service: A
         <li key={tag}>
           <div class="check">
             <strong>{words.tagCheck(tag, Status === 'passing')}</strong>
-            <span class="faint">{words.tagCheckMore(Type)}</span>
+            <span class="faint">{words.tagCheckDetail(Type)}</span>
             {StatusSince !== undefined && (
               <span class="since">
                 <Ago at={StatusSince} />
@@ -53,21 +59,21 @@ export function TagChecks({ service: { TagsFromChecks } }: { readonly service: A
 }
 
 /** Sorts failing checks first, and the agent check last within a status. */
-const bySeverity = (a: Check, b: Check): number =>
+const bySeverity = (a: CheckJson, b: CheckJson): number =>
   order.indexOf(a.Status) - order.indexOf(b.Status)
   || Number(a.CheckID === agentCheck) - Number(b.CheckID === agentCheck)
 
-function OneCheck({
+function CheckDetails({
   check: { Node, CheckID, Name, Status, Output, Type, Interval, Notes, StatusSince },
 }: {
-  readonly check: Check
+  readonly check: CheckJson
 }) {
-  const isOfAgent = CheckID === agentCheck
+  const isAgentCheck = CheckID === agentCheck
   return (
     <>
       <div class="check">
         <StatusMark status={Status} />
-        <strong>{isOfAgent ? words.ofNode : Name}</strong>
+        <strong>{isAgentCheck ? words.ofNode : Name}</strong>
         <span class="faint">
           {Type} {Interval !== '' && words.every(Interval)}
         </span>
@@ -78,12 +84,12 @@ function OneCheck({
         )}
       </div>
       {Notes !== '' && <p>{Notes}</p>}
-      {Output !== '' && !(isOfAgent && Status === 'passing') && (
+      {Output !== '' && !(isAgentCheck && Status === 'passing') && (
         <pre tabIndex={0} class={Status === 'passing' ? 'short' : ''}>
           {Output.trimEnd()}
         </pre>
       )}
-      {!isOfAgent && datacenter.value === '' && (
+      {!isAgentCheck && datacenter.value === '' && (
         <History node={Node} id={CheckID} version={`${Status}${StatusSince ?? ''}`} />
       )}
     </>
@@ -92,7 +98,7 @@ function OneCheck({
 
 /** Previous status changes; renders nothing if there are none. */
 function History({ node, id, version }: { readonly node: string; readonly id: string; readonly version: string }) {
-  const changes = useData<readonly StatusChange[]>(
+  const changes = useData<readonly StatusChangeJson[]>(
     withQuery(`/v1/agent/check/history/${encodeURIComponent(id)}`, { node }),
     version,
   )

@@ -1,4 +1,4 @@
-import { setQueryParam, queryParam } from '../address.js'
+import { setQueryParam, queryParam } from '../route.js'
 import { LoadedData, Empty } from '../components/loaded-data.js'
 import { OriginLink } from '../components/origin.js'
 import { matches, Search } from '../components/search.js'
@@ -6,7 +6,7 @@ import { Table } from '../components/table.js'
 import { Ago } from '../components/time.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { Configuration, Reload, PendingRestart } from '../types.js'
+import type { AgentConfigJson, Reload, PendingRestart } from '../types.js'
 
 const { files: words } = texts
 
@@ -52,7 +52,7 @@ export function Plan({ version }: { readonly version: number | undefined }) {
         <>
           {plan.Changes.length + plan.Settings.length === 0 ? (
             <Empty title={words.planNothing}>
-              <p>{words.planNothingMore}</p>
+              <p>{words.planNothingDetail}</p>
             </Empty>
           ) : (
             <section aria-labelledby="plan">
@@ -106,7 +106,7 @@ interface Setting {
   readonly Origin: string
 }
 
-export function Settings({ config }: { readonly config: Configuration }) {
+export function Settings({ config }: { readonly config: AgentConfigJson }) {
   const settings = useData<readonly Setting[]>('/v1/agent/config/settings', config.Reloads[0]?.Number)
   const search = queryParam('q')
   const onlySet = queryParam('set') !== ''

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { request } from '../api.js'
 import { useLive } from '../live/live.js'
-import { useWork } from '../components/action.js'
+import { useAction } from '../components/action.js'
 import { LoadedList } from '../components/loaded-data.js'
 import { Table } from '../components/table.js'
 import { texts } from '../texts.js'
@@ -24,7 +24,7 @@ export function Events() {
     <>
       <h1>{words.title}</h1>
       <Fire />
-      <LoadedList of={live} none={words.none} noneMore={words.noneMore}>
+      <LoadedList of={live} emptyTitle={words.none} emptyDetail={words.noneDetail}>
         {events => (
           <Table label={words.title} columns={[words.name, words.payload, words.filters]}>
             {events.toReversed().map(({ ID, Name, Payload, ...filters }) => (
@@ -35,7 +35,7 @@ export function Events() {
                 </td>
                 <td>
                   {[filters.NodeFilter, filters.ServiceFilter, filters.TagFilter].filter(Boolean).join(', ')
-                    || words.everybody}
+                    || words.allAgents}
                 </td>
               </tr>
             ))}
@@ -50,7 +50,7 @@ const decoded = (payload: string | null): string =>
   new TextDecoder().decode(Uint8Array.from(atob(payload ?? ''), letter => letter.charCodeAt(0)))
 
 function Fire() {
-  const { isBusy, failure, run } = useWork()
+  const { isBusy, failure, run } = useAction()
   const [name, setName] = useState('')
   const [payload, setPayload] = useState('')
   return (

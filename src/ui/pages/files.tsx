@@ -1,11 +1,11 @@
 import { useEffect, useRef } from 'preact/hooks'
 import { withQuery } from '../api.js'
-import { address, queryParam, linkTo } from '../address.js'
+import { route, queryParam, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
 import { LoadedData, Empty } from '../components/loaded-data.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { ConfigFile, Configuration, ConfigDiagnostic } from '../types.js'
+import type { ConfigFile, AgentConfigJson, ConfigDiagnostic } from '../types.js'
 import { Plan, Reloads, Settings } from './configuration.js'
 
 const { files: words } = texts
@@ -14,8 +14,8 @@ const tabs = ['files', 'reloads', 'plan', 'settings'] as const
 
 /** This agent's config files, their diagnostics and the reload results. */
 export function Files() {
-  const live = useLive<Configuration>('/v1/agent/config')
-  const shown = tabs.find(tab => tab === address.value.path[1]) ?? 'files'
+  const live = useLive<AgentConfigJson>('/v1/agent/config')
+  const activeTab = tabs.find(tab => tab === route.value.path[1]) ?? 'files'
   return (
     <>
       <h1>{words.title}</h1>
@@ -24,7 +24,7 @@ export function Files() {
           <a
             key={tab}
             href={linkTo(tab === 'files' ? ['files'] : ['files', tab])}
-            aria-current={tab === shown ? 'page' : undefined}
+            aria-current={tab === activeTab ? 'page' : undefined}
           >
             {words.tabs[tab]}
           </a>
@@ -32,7 +32,7 @@ export function Files() {
       </nav>
       <LoadedData of={live}>
         {config => {
-          switch (shown) {
+          switch (activeTab) {
             case 'files':
               return <FileList config={config} />
             case 'reloads':
@@ -48,7 +48,7 @@ export function Files() {
   )
 }
 
-function FileList({ config: { Files: files, Paths: paths } }: { readonly config: Configuration }) {
+function FileList({ config: { Files: files, Paths: paths } }: { readonly config: AgentConfigJson }) {
   const broken = files.filter(({ Diagnostics }) => Diagnostics.length > 0)
   const sorted = [...broken, ...files.filter(({ Diagnostics }) => Diagnostics.length === 0)]
   const selected =
@@ -59,7 +59,7 @@ function FileList({ config: { Files: files, Paths: paths } }: { readonly config:
   if (selected === undefined) {
     return (
       <Empty title={words.none}>
-        <p>{paths.length === 0 ? words.noneMore : words.noneIn(paths.join(', '))}</p>
+        <p>{paths.length === 0 ? words.noneDetail : words.noneIn(paths.join(', '))}</p>
       </Empty>
     )
   }
@@ -103,20 +103,20 @@ const stateClass = ({ State, Diagnostics }: ConfigFile): string =>
 
 /** Shows a file with each diagnostic below its line. */
 function FileText({ file }: { readonly file: ConfigFile }) {
-  const shown = useData<{ readonly Text: string; readonly Cut: boolean }>(
+  const content = useData<{ readonly Text: string; readonly Cut: boolean }>(
     withQuery('/v1/agent/config/file', { path: file.Path }),
     file.Hash,
   )
-  const elsewhere = file.Diagnostics.filter(({ Line }) => Line === undefined)
+  const fileLevel = file.Diagnostics.filter(({ Line }) => Line === undefined)
   return (
     <section class="source" aria-labelledby="file">
       <h2 id="file">
         <code>{file.Path}</code> <span class={stateClass(file)}>{words.states[file.State]}</span>
       </h2>
-      {elsewhere.map(finding => (
+      {fileLevel.map(finding => (
         <DiagnosticNote key={finding.Message} finding={finding} />
       ))}
-      <LoadedData of={shown}>
+      <LoadedData of={content}>
         {({ Text, Cut }) => (
           <>
             <Lines text={Text} findings={file.Diagnostics} />
@@ -131,13 +131,13 @@ function FileText({ file }: { readonly file: ConfigFile }) {
 }
 
 function Lines({ text, findings }: { readonly text: string; readonly findings: readonly ConfigDiagnostic[] }) {
-  const asked = Number(queryParam('line'))
-  const wanted = asked > 0 ? asked : findings.find(finding => finding.Line !== undefined)?.Line
+  const requestedLine = Number(queryParam('line'))
+  const targetLine = requestedLine > 0 ? requestedLine : findings.find(finding => finding.Line !== undefined)?.Line
   const lines = text.replace(/\n$/, '').split('\n')
   const target = useRef<HTMLLIElement>(null)
   useEffect(() => {
     target.current?.scrollIntoView({ block: 'center' })
-  }, [wanted, text])
+  }, [targetLine, text])
   return (
     <ol class="lines" tabIndex={0} aria-label={words.title}>
       {lines.map((line, at) => {
@@ -145,8 +145,8 @@ function Lines({ text, findings }: { readonly text: string; readonly findings: r
         return (
           <li
             key={at}
-            ref={at + 1 === wanted ? target : null}
-            class={here.length > 0 ? 'found' : at + 1 === wanted ? 'wanted' : ''}
+            ref={at + 1 === targetLine ? target : null}
+            class={here.length > 0 ? 'found' : at + 1 === targetLine ? 'wanted' : ''}
           >
             <Line text={line} column={here[0]?.Column} />
             {here.map(finding => (
@@ -183,7 +183,7 @@ function DiagnosticNote({ finding: { Severity, Message, Hint, Other } }: { reado
       )}
       {Other !== undefined && (
         <p>
-          {words.otherPlace} <code>{Other}</code>
+          {words.otherLocation} <code>{Other}</code>
         </p>
       )}
     </div>

@@ -1,22 +1,22 @@
 import { request, withQuery } from '../api.js'
-import { queryParam, datacenter, linkTo } from '../address.js'
+import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
 import { Action } from '../components/action.js'
 import { OriginLink } from '../components/origin.js'
 import { StatusMark, worst } from '../components/status.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { Check, Instance, AgentService, Self, Service } from '../types.js'
+import type { CheckJson, InstanceJson, AgentService, AgentSelfJson, Service } from '../types.js'
 import { Checks, TagChecks } from './checks.js'
 import { useState } from 'preact/hooks'
 
 const { service: words } = texts
 
 interface InstanceProps {
-  readonly instance: Instance
+  readonly instance: InstanceJson
   readonly isOpen: boolean
   /** The state of its node's agent, which is the source of the details: reachable, failed or absent. */
-  readonly agent: 'answers' | 'lost' | 'none'
+  readonly agent: 'reachable' | 'lost' | 'none'
 }
 
 /** A row that expands to an instance's origin, checks and actions. */
@@ -46,21 +46,21 @@ export function InstanceDetails({ instance: { Node, Service, Checks: checks }, i
 
 function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<InstanceProps, 'instance' | 'agent'>) {
   const path = `/v1/agent/service/${encodeURIComponent(Service.ID)}`
-  const isElsewhere = datacenter.value !== ''
-  const own = useData<AgentService>(
-    agent === 'answers' && !isElsewhere ? withQuery(path, { node: Node.Node }) : undefined,
+  const isRemoteDatacenter = datacenter.value !== ''
+  const agentService = useData<AgentService>(
+    agent === 'reachable' && !isRemoteDatacenter ? withQuery(path, { node: Node.Node }) : undefined,
     JSON.stringify(Service),
   )
-  const wanted = queryParam('check')
+  const selectedCheck = queryParam('check')
   return (
     <>
       <dl class="facts">
-        {!isElsewhere && <dt>{words.declaredBy}</dt>}
-        {!isElsewhere && (
+        {!isRemoteDatacenter && <dt>{words.declaredBy}</dt>}
+        {!isRemoteDatacenter && (
           <dd>
             {agent === 'none' && words.byCatalog}
             {agent === 'lost' && words.byLost}
-            {own.state === 'ready' && <Origin service={own.data} node={Node.Node} />}
+            {agentService.state === 'ready' && <Origin service={agentService.data} node={Node.Node} />}
           </dd>
         )}
         <dt>{words.node}</dt>
@@ -86,9 +86,12 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
         ))}
       </dl>
       {checks.every(({ ServiceID }) => ServiceID === '') && <p class="faint">{words.noChecks}</p>}
-      <Checks checks={checks} wanted={wanted.startsWith(`${Node.Node}/`) ? wanted.slice(Node.Node.length + 1) : ''} />
-      {own.state === 'ready' && <TagChecks service={own.data} />}
-      {own.state === 'ready' && <Actions service={own.data} node={Node.Node} checks={checks} />}
+      <Checks
+        checks={checks}
+        highlightedId={selectedCheck.startsWith(`${Node.Node}/`) ? selectedCheck.slice(Node.Node.length + 1) : ''}
+      />
+      {agentService.state === 'ready' && <TagChecks service={agentService.data} />}
+      {agentService.state === 'ready' && <Actions service={agentService.data} node={Node.Node} checks={checks} />}
     </>
   )
 }
@@ -121,7 +124,7 @@ const isContainer = (origin: string): boolean => origin.startsWith('docker:')
 
 function Origin({ service, node }: { readonly service: AgentService; readonly node: string }) {
   const { Origin: origin, OriginAccessor: accessor } = service
-  const self = useLive<Self>('/v1/agent/self')
+  const self = useLive<AgentSelfJson>('/v1/agent/self')
   if (origin === 'api') return <>{accessor === undefined ? words.byApi : words.byApiToken(accessor)}</>
   // Only the agent that reads a file can display it.
   if (self.state === 'ready' && self.data.Config.NodeName === node && !isContainer(origin))
@@ -141,7 +144,7 @@ function Actions({
 }: {
   readonly service: AgentService
   readonly node: string
-  readonly checks: readonly Check[]
+  readonly checks: readonly CheckJson[]
 }) {
   const id = encodeURIComponent(service.ID)
   const isMaintained = checks.some(({ CheckID }) => CheckID === `_service_maintenance:${service.ID}`)
@@ -160,7 +163,7 @@ function Actions({
       {service.Origin === 'api' ? (
         <Action
           label={words.deregister}
-          sure={{ title: words.deregisterSure(service.ID), more: words.deregisterMore }}
+          confirmation={{ title: words.deregisterConfirm(service.ID), detail: words.deregisterDetail }}
           work={() => request('PUT', withQuery(`/v1/agent/service/deregister/${id}`, { node }))}
         />
       ) : (

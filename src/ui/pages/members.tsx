@@ -1,14 +1,14 @@
 import type { ComponentChildren } from 'preact'
-import { linkTo } from '../address.js'
+import { linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
 import { Table } from '../components/table.js'
 import { texts } from '../texts.js'
-import type { Member, Self } from '../types.js'
+import type { MemberJson, AgentSelfJson } from '../types.js'
 
 const { members: words } = texts
 
 /** An entry of `/v1/operator/autopilot/health`. */
-export interface ServerHealth {
+export interface ServerHealthJson {
   readonly Name: string
   readonly SerfStatus: string
   readonly Healthy: boolean
@@ -23,29 +23,29 @@ interface NodeCoordinate {
 }
 
 interface MembersProps {
-  readonly members: readonly Member[]
+  readonly members: readonly MemberJson[]
   /** `ip:port` of the leader. */
   readonly leader: string
-  readonly servers: readonly ServerHealth[]
+  readonly servers: readonly ServerHealthJson[]
   /** The members are WAN servers, whose names end with their datacenter. */
   readonly isWan?: boolean
 }
 
 /** Returns a member's node name, without the datacenter suffix of WAN names such as `n1.dc2`. */
-export function nodeOf({ Name, Tags: { dc = '' } }: Member, isWan: boolean): string {
+export function nodeOf({ Name, Tags: { dc = '' } }: MemberJson, isWan: boolean): string {
   return isWan && Name.endsWith(`.${dc}`) ? Name.slice(0, -dc.length - 1) : Name
 }
 
-const isServer = ({ Tags }: Member): boolean => Tags.role === 'consul'
+const isServer = ({ Tags }: MemberJson): boolean => Tags.role === 'consul'
 
 /** The cluster's agents, servers first. */
 export function Members({ members, leader, servers, isWan = false }: MembersProps) {
-  const self = useLive<Self>('/v1/agent/self')
-  const places = useLive<readonly NodeCoordinate[]>(isWan ? undefined : '/v1/coordinate/nodes')
-  const own = self.state === 'ready' ? self.data.Config : undefined
-  const byName = new Map(places.state === 'ready' ? places.data.map(one => [one.Node, one]) : [])
-  const here = own && byName.get(own.NodeName)
-  const isLeader = (member: Member): boolean =>
+  const self = useLive<AgentSelfJson>('/v1/agent/self')
+  const coordinates = useLive<readonly NodeCoordinate[]>(isWan ? undefined : '/v1/coordinate/nodes')
+  const selfConfig = self.state === 'ready' ? self.data.Config : undefined
+  const byName = new Map(coordinates.state === 'ready' ? coordinates.data.map(one => [one.Node, one]) : [])
+  const localCoordinate = selfConfig && byName.get(selfConfig.NodeName)
+  const isLeader = (member: MemberJson): boolean =>
     servers.some(({ Name, Leader }) => Leader && Name === member.Name)
     || (isServer(member) && leader === `${member.Addr}:${member.Tags.port ?? ''}`)
   const sorted = members.toSorted((a, b) => Number(isServer(b)) - Number(isServer(a)) || (a.Name < b.Name ? -1 : 1))
@@ -57,10 +57,16 @@ export function Members({ members, leader, servers, isWan = false }: MembersProp
       moreHeads={byName.size > 1 && <th title={words.roundTripHint}>{words.roundTrip}</th>}
     >
       {sorted.map(member => {
-        const there = byName.get(member.Name)
+        const memberCoordinate = byName.get(member.Name)
         return (
-          <Row key={member.Name} member={member} own={own} isLeader={isLeader(member)} isWan={isWan}>
-            {byName.size > 1 && <td>{here && there && here !== there ? milliseconds(here, there) : ''}</td>}
+          <Row key={member.Name} member={member} selfConfig={selfConfig} isLeader={isLeader(member)} isWan={isWan}>
+            {byName.size > 1 && (
+              <td>
+                {localCoordinate && memberCoordinate && localCoordinate !== memberCoordinate
+                  ? milliseconds(localCoordinate, memberCoordinate)
+                  : ''}
+              </td>
+            )}
           </Row>
         )
       })}
@@ -69,26 +75,26 @@ export function Members({ members, leader, servers, isWan = false }: MembersProp
 }
 
 interface RowProps {
-  readonly member: Member
-  readonly own: Self['Config'] | undefined
+  readonly member: MemberJson
+  readonly selfConfig: AgentSelfJson['Config'] | undefined
   readonly isLeader: boolean
   readonly isWan: boolean
   readonly children: ComponentChildren
 }
 
-function Row({ member, own, isLeader, isWan, children }: RowProps) {
+function Row({ member, selfConfig, isLeader, isWan, children }: RowProps) {
   const { dc = '', build = '' } = member.Tags
   // The tag is "API version:muster version".
   const version = build.split(':').findLast(part => part.includes('.'))
   const node = nodeOf(member, isWan)
-  const isNear = dc === own?.Datacenter
+  const isLocalDatacenter = dc === selfConfig?.Datacenter
   return (
     <tr>
       <td>
-        <a href={linkTo(['nodes', node], { dc: isNear ? '' : dc })} data-row>
+        <a href={linkTo(['nodes', node], { dc: isLocalDatacenter ? '' : dc })} data-row>
           {node}
         </a>
-        {isNear && node === own.NodeName && <span class="tag">{words.thisAgent}</span>}
+        {isLocalDatacenter && node === selfConfig.NodeName && <span class="tag">{words.thisAgent}</span>}
       </td>
       {isWan && <td>{dc}</td>}
       <td class={member.Status === 4 ? 'critical' : ''}>
@@ -114,7 +120,7 @@ function Row({ member, own, isLeader, isWan, children }: RowProps) {
 
 /** Formats the estimated round trip time between two nodes. Coordinates are in seconds. */
 function milliseconds({ Coord: a }: NodeCoordinate, { Coord: b }: NodeCoordinate): string {
-  const apart = Math.hypot(...a.Vec.map((one, at) => one - (b.Vec[at] ?? 0))) + a.Height + b.Height
-  const adjusted = apart + a.Adjustment + b.Adjustment
-  return `${((adjusted > 0 ? adjusted : apart) * 1000).toFixed(1)} ms`
+  const distance = Math.hypot(...a.Vec.map((one, at) => one - (b.Vec[at] ?? 0))) + a.Height + b.Height
+  const adjusted = distance + a.Adjustment + b.Adjustment
+  return `${((adjusted > 0 ? adjusted : distance) * 1000).toFixed(1)} ms`
 }

@@ -1,32 +1,32 @@
 import { request, withQuery } from '../api.js'
-import { queryParam, datacenter, linkTo } from '../address.js'
+import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
 import { Action } from '../components/action.js'
 import { LoadedData, Empty } from '../components/loaded-data.js'
 import { Copyable } from '../components/copy.js'
 import { StatusMark, worst } from '../components/status.js'
 import { texts } from '../texts.js'
-import type { Check, Self, NodeDetails } from '../types.js'
+import type { CheckJson, AgentSelfJson, NodeDetailsJson } from '../types.js'
 import { Checks } from './checks.js'
 
 const { nodes: words } = texts
 
 export function NodePage({ name }: { readonly name: string }) {
-  const live = useLive<NodeDetails>(
+  const live = useLive<NodeDetailsJson>(
     withQuery(`/v1/internal/ui/node/${encodeURIComponent(name)}`, { dc: datacenter.value }),
   )
-  const self = useLive<Self>('/v1/agent/self')
+  const self = useLive<AgentSelfJson>('/v1/agent/self')
   const isOwn = self.state === 'ready' && self.data.Config.NodeName === name && datacenter.value === ''
   const domain = self.state === 'ready' ? self.data.DebugConfig.DNSDomain.replace(/\.$/, '') : 'consul'
   const gone = (
     <Empty title={words.gone(name)}>
-      <p>{words.goneMore}</p>
+      <p>{words.goneDetail}</p>
     </Empty>
   )
   return (
     <>
       <h1>{name}</h1>
-      <LoadedData of={live} absent={gone}>
+      <LoadedData of={live} notFound={gone}>
         {({ Address, Origin, Services, Checks: checks }) => (
           <>
             <p>
@@ -36,7 +36,10 @@ export function NodePage({ name }: { readonly name: string }) {
             <section aria-labelledby="checks">
               <h2 id="checks">{words.checks}</h2>
               <div class="card">
-                <Checks checks={checks.filter(({ ServiceID }) => ServiceID === '')} wanted={queryParam('check')} />
+                <Checks
+                  checks={checks.filter(({ ServiceID }) => ServiceID === '')}
+                  highlightedId={queryParam('check')}
+                />
               </div>
               {isOwn && <Maintenance checks={checks} />}
             </section>
@@ -46,7 +49,7 @@ export function NodePage({ name }: { readonly name: string }) {
                 {Services.map(({ ID, Service, Port }) => (
                   <li key={ID}>
                     <a class="row on-node" href={linkTo(['services', Service])} data-row>
-                      <StatusMark status={worst(checks.filter(one => ['', ID].includes(one.ServiceID)))} quiet />
+                      <StatusMark status={worst(checks.filter(one => ['', ID].includes(one.ServiceID)))} iconOnly />
                       <strong>{ID}</strong>
                       <span>{ID === Service ? '' : Service}</span>
                       <code>{Port}</code>
@@ -63,7 +66,7 @@ export function NodePage({ name }: { readonly name: string }) {
 }
 
 /** Applies only to this agent's node; other nodes are put into maintenance through their own agents. */
-function Maintenance({ checks }: { readonly checks: readonly Check[] }) {
+function Maintenance({ checks }: { readonly checks: readonly CheckJson[] }) {
   const isMaintained = checks.some(({ CheckID }) => CheckID === '_node_maintenance')
   const path = withQuery('/v1/agent/maintenance', {
     enable: String(!isMaintained),

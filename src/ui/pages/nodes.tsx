@@ -1,20 +1,20 @@
 import { useMemo } from 'preact/hooks'
 import { withQuery } from '../api.js'
-import { queryParam, datacenter, linkTo } from '../address.js'
+import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
 import { LoadedData, Empty } from '../components/loaded-data.js'
 import { Rows } from '../components/rows.js'
 import { matches, Search } from '../components/search.js'
 import { HealthBar, StatusMark, worst } from '../components/status.js'
 import { texts } from '../texts.js'
-import type { Member, Status, NodeDetails } from '../types.js'
+import type { MemberJson, Status, NodeDetailsJson } from '../types.js'
 import { Members } from './members.js'
 
 const { nodes: words } = texts
 
 /** All catalog nodes, failing ones first, and the servers of all datacenters. */
 export function Nodes() {
-  const live = useLive<readonly NodeDetails[]>(withQuery('/v1/internal/ui/nodes', { dc: datacenter.value }))
+  const live = useLive<readonly NodeDetailsJson[]>(withQuery('/v1/internal/ui/nodes', { dc: datacenter.value }))
   return (
     <>
       <h1>{words.title}</h1>
@@ -27,7 +27,7 @@ export function Nodes() {
   )
 }
 
-function NodeList({ all }: { readonly all: readonly NodeDetails[] }) {
+function NodeList({ all }: { readonly all: readonly NodeDetailsJson[] }) {
   const search = queryParam('q')
   const sorted = useMemo(
     () =>
@@ -40,7 +40,7 @@ function NodeList({ all }: { readonly all: readonly NodeDetails[] }) {
   if (all.length === 0) {
     return (
       <Empty title={words.none}>
-        <p>{words.noneMore}</p>
+        <p>{words.noneDetail}</p>
       </Empty>
     )
   }
@@ -66,13 +66,13 @@ function Row({
   node: { Node, Address, Services, Checks },
   status,
 }: {
-  readonly node: NodeDetails
+  readonly node: NodeDetailsJson
   readonly status: Status
 }) {
-  const count = (wanted: Status): number => Checks.filter(one => one.Status === wanted).length
+  const count = (checkStatus: Status): number => Checks.filter(one => one.Status === checkStatus).length
   return (
     <a class="row node" href={linkTo(['nodes', Node])} data-row>
-      <StatusMark status={status} quiet />
+      <StatusMark status={status} iconOnly />
       <strong>{Node}</strong>
       <HealthBar passing={count('passing')} warning={count('warning')} critical={count('critical')} />
       <span class="count">{words.services(Services.length)}</span>
@@ -83,7 +83,7 @@ function Row({
 
 /** Renders nothing if there is only one datacenter. */
 function Datacenters() {
-  const members = useLive<readonly Member[]>('/v1/agent/members?wan=1')
+  const members = useLive<readonly MemberJson[]>('/v1/agent/members?wan=1')
   if (members.state !== 'ready' || new Set(members.data.map(({ Tags }) => Tags.dc)).size < 2) return null
   return (
     <section aria-labelledby="wan">

@@ -1,11 +1,11 @@
 import { withQuery } from '../api.js'
-import { datacenter, linkTo } from '../address.js'
+import { datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
 import { LoadedData } from '../components/loaded-data.js'
 import { token } from '../session.js'
 import { texts } from '../texts.js'
-import type { AgentProblem, Check, Configuration, Member, ServiceSummary } from '../types.js'
-import { Members, type ServerHealth } from './members.js'
+import type { AgentProblem, CheckJson, AgentConfigJson, MemberJson, ServiceSummary } from '../types.js'
+import { Members, type ServerHealthJson } from './members.js'
 import { Problems, problemsOf } from './problems.js'
 import { SyncDenials, useSyncDenials } from './sync-denials.js'
 
@@ -18,7 +18,7 @@ const maxChecks = 50
 interface ClusterHealth {
   /** Number of servers that can fail before writes stop. */
   readonly FailureTolerance: number
-  readonly Servers: readonly ServerHealth[]
+  readonly Servers: readonly ServerHealthJson[]
 }
 
 /** `/v1/internal/ui/counts` */
@@ -30,13 +30,13 @@ interface Totals {
 /** Shows problems, counts and members. For another datacenter, shows what its servers know. */
 export function Overview() {
   const inDatacenter = { dc: datacenter.value }
-  const isElsewhere = datacenter.value !== ''
-  const critical = useLive<readonly Check[]>(withQuery('/v1/health/state/critical', inDatacenter))
-  const warning = useLive<readonly Check[]>(withQuery('/v1/health/state/warning', inDatacenter))
-  const members = useLive<readonly Member[]>(isElsewhere ? '/v1/agent/members?wan=1' : '/v1/agent/members')
+  const isRemoteDatacenter = datacenter.value !== ''
+  const critical = useLive<readonly CheckJson[]>(withQuery('/v1/health/state/critical', inDatacenter))
+  const warning = useLive<readonly CheckJson[]>(withQuery('/v1/health/state/warning', inDatacenter))
+  const members = useLive<readonly MemberJson[]>(isRemoteDatacenter ? '/v1/agent/members?wan=1' : '/v1/agent/members')
   const leader = useLive<string>(withQuery('/v1/status/leader', inDatacenter))
-  const config = useLive<Configuration>(isElsewhere ? undefined : '/v1/agent/config')
-  const own = useLive<readonly AgentProblem[]>(isElsewhere ? undefined : '/v1/agent/problems')
+  const config = useLive<AgentConfigJson>(isRemoteDatacenter ? undefined : '/v1/agent/config')
+  const agentProblems = useLive<readonly AgentProblem[]>(isRemoteDatacenter ? undefined : '/v1/agent/problems')
   const health = useLive<ClusterHealth>(withQuery('/v1/operator/autopilot/health', inDatacenter))
   const denials = useSyncDenials()
   const failing = [critical, warning].flatMap(live => (live.state === 'ready' ? live.data : []))
@@ -44,24 +44,26 @@ export function Overview() {
   const agentChecks = failing.filter(({ CheckID }) => CheckID === 'serfHealth')
   const checks = failing.filter(({ CheckID }) => CheckID !== 'serfHealth')
   const servers = health.state === 'ready' ? health.data.Servers : []
-  const isHere = ({ Tags }: Member): boolean => !isElsewhere || Tags.dc === datacenter.value
-  const agents = members.state === 'ready' ? members.data.filter(isHere) : []
+  const isInDatacenter = ({ Tags }: MemberJson): boolean => !isRemoteDatacenter || Tags.dc === datacenter.value
+  const agents = members.state === 'ready' ? members.data.filter(isInDatacenter) : []
   const leaderAddress = leader.state === 'ready' ? leader.data : ''
   const problems = problemsOf({
     hasLeader: leaderAddress !== '' || leader.state !== 'ready',
-    ofAgent: own.state === 'ready' ? own.data : [],
+    ofAgent: agentProblems.state === 'ready' ? agentProblems.data : [],
     agents,
     servers,
     checks: checks.slice(0, maxChecks),
     agentChecks,
   })
-  const awaited = [critical, warning, members, ...(isElsewhere ? [] : [own])].find(one => one.state === 'loading')
+  const pending = [critical, warning, members, ...(isRemoteDatacenter ? [] : [agentProblems])].find(
+    one => one.state === 'loading',
+  )
   return (
     <>
       <h1>{overview.title}</h1>
       <section aria-labelledby="problems">
         {problems.length + denials.length === 0 ? (
-          <LoadedData of={awaited ?? critical}>{() => <NoProblems />}</LoadedData>
+          <LoadedData of={pending ?? critical}>{() => <NoProblems />}</LoadedData>
         ) : (
           <>
             <h2 id="problems">{overview.problems}</h2>
@@ -78,7 +80,7 @@ export function Overview() {
         <h2 id="members">{overview.members}</h2>
         {health.state === 'ready' && <Raft health={health.data} />}
         <LoadedData of={members}>
-          {() => <Members members={agents} leader={leaderAddress} servers={servers} isWan={isElsewhere} />}
+          {() => <Members members={agents} leader={leaderAddress} servers={servers} isWan={isRemoteDatacenter} />}
         </LoadedData>
       </section>
     </>
@@ -99,12 +101,12 @@ function NoProblems() {
   return (
     <>
       <h2 id="problems">{overview.fine}</h2>
-      <p class="fine">{token.value === '' ? overview.fineMore : overview.fineToken}</p>
+      <p class="fine">{token.value === '' ? overview.fineDetail : overview.fineToken}</p>
     </>
   )
 }
 
-function Counts({ config }: { readonly config: Configuration | undefined }) {
+function Counts({ config }: { readonly config: AgentConfigJson | undefined }) {
   const totals = useLive<Totals>(withQuery('/v1/internal/ui/counts', { dc: datacenter.value }))
   const services = useLive<readonly ServiceSummary[]>(withQuery('/v1/internal/ui/services', { dc: datacenter.value }))
   if (services.state !== 'ready') return null

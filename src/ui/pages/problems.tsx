@@ -1,16 +1,16 @@
-import { datacenter, linkTo } from '../address.js'
+import { datacenter, linkTo } from '../route.js'
 import { StatusMark } from '../components/status.js'
 import { Ago } from '../components/time.js'
 import { texts } from '../texts.js'
-import type { AgentProblem, Check, Member, Status } from '../types.js'
-import { nodeOf, type ServerHealth } from './members.js'
+import type { AgentProblem, CheckJson, MemberJson, Status } from '../types.js'
+import { nodeOf, type ServerHealthJson } from './members.js'
 
 const { overview } = texts
 
-export interface Problem {
+export interface ProblemItem {
   readonly status: Status
   readonly title: string
-  readonly more: string
+  readonly detail: string
   readonly since?: string | undefined
   readonly link: string
 }
@@ -19,10 +19,10 @@ export interface Problem {
 export interface ProblemSources {
   readonly hasLeader: boolean
   readonly ofAgent: readonly AgentProblem[]
-  readonly agents: readonly Member[]
-  readonly servers: readonly ServerHealth[]
-  readonly checks: readonly Check[]
-  readonly agentChecks: readonly Check[]
+  readonly agents: readonly MemberJson[]
+  readonly servers: readonly ServerHealthJson[]
+  readonly checks: readonly CheckJson[]
+  readonly agentChecks: readonly CheckJson[]
 }
 
 /** Returns all problems, critical ones first and then by breadth of impact. */
@@ -33,7 +33,7 @@ export function problemsOf({
   servers,
   checks,
   agentChecks,
-}: ProblemSources): readonly Problem[] {
+}: ProblemSources): readonly ProblemItem[] {
   const all = [
     ...(hasLeader || ofAgent.some(({ Code }) => Code === 'no-leader') ? [] : [noLeader()]),
     // Denied syncs have a notice of their own, with a command to copy.
@@ -47,15 +47,15 @@ export function problemsOf({
 }
 
 /** Each problem links to its details. */
-export function Problems({ problems }: { readonly problems: readonly Problem[] }) {
+export function Problems({ problems }: { readonly problems: readonly ProblemItem[] }) {
   return (
     <ul class="problems">
-      {problems.map(({ status, title, more, since, link }) => (
-        <li key={link + title + more} class={status}>
+      {problems.map(({ status, title, detail, since, link }) => (
+        <li key={link + title + detail} class={status}>
           <a href={link} data-row>
-            <StatusMark status={status} quiet />
+            <StatusMark status={status} iconOnly />
             <strong>{title}</strong>
-            <span class="more">{more}</span>
+            <span class="more">{detail}</span>
             {since !== undefined && (
               <span class="since">
                 <Ago at={since} />
@@ -68,47 +68,56 @@ export function Problems({ problems }: { readonly problems: readonly Problem[] }
   )
 }
 
-const noLeader = (): Problem => ({
+const noLeader = (): ProblemItem => ({
   status: 'critical',
   title: overview.noLeader,
-  more: overview.noLeaderHint,
+  detail: overview.noLeaderHint,
   link: linkTo(['nodes']),
 })
 
 /** The failure time comes from the node's agent check. */
-function memberProblem(member: Member, agentChecks: readonly Check[]): Problem {
+function memberProblem(member: MemberJson, agentChecks: readonly CheckJson[]): ProblemItem {
   const node = nodeOf(member, datacenter.value !== '')
   return {
     status: 'critical',
     title: overview.memberFailed(node),
-    more: overview.memberHint,
+    detail: overview.memberHint,
     since: agentChecks.find(({ Node }) => Node === node)?.StatusSince,
     link: linkTo(['nodes', node]),
   }
 }
 
-const silentProblem = ({ Name, Absence }: Member): Problem => ({
+const silentProblem = ({ Name, Absence }: MemberJson): ProblemItem => ({
   status: 'warning',
   title: overview.memberSilent(Name),
-  more: overview.silentHint,
+  detail: overview.silentHint,
   since: Absence?.Since,
   link: linkTo(['nodes', Name]),
 })
 
-const serverProblem = ({ Name }: ServerHealth): Problem => ({
+const serverProblem = ({ Name }: ServerHealthJson): ProblemItem => ({
   status: 'warning',
   title: overview.unhealthyServer(Name),
-  more: '',
+  detail: '',
   link: linkTo(['nodes', Name]),
 })
 
-function checkProblem({ Node, CheckID, Name, Status, Output, ServiceName, ServiceID, StatusSince }: Check): Problem {
+function checkProblem({
+  Node,
+  CheckID,
+  Name,
+  Status,
+  Output,
+  ServiceName,
+  ServiceID,
+  StatusSince,
+}: CheckJson): ProblemItem {
   const output = Output.split('\n', 1)[0] ?? ''
   const isNamed = Name !== '' && Name !== `Service '${ServiceName}' check`
   return {
     status: Status,
     title: ServiceName === '' ? Node : `${ServiceID} ${texts.service.onNode(Node)}`,
-    more: isNamed ? `${Name}: ${output}` : output,
+    detail: isNamed ? `${Name}: ${output}` : output,
     since: StatusSince,
     link:
       ServiceName === ''
@@ -117,12 +126,12 @@ function checkProblem({ Node, CheckID, Name, Status, Output, ServiceName, Servic
   }
 }
 
-function agentProblem(problem: AgentProblem): Problem {
+function agentProblem(problem: AgentProblem): ProblemItem {
   const { Code, Severity, Subject, Cause, Remedy, Since } = problem
   return {
     status: Severity === 'error' ? 'critical' : 'warning',
     title: overview.problemTitles[Code]?.(Subject) ?? Subject,
-    more: `${Cause} - ${Remedy}`,
+    detail: `${Cause} - ${Remedy}`,
     since: Since,
     link: detailsOf(problem),
   }

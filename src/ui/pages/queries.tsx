@@ -1,11 +1,11 @@
 import { useState } from 'preact/hooks'
 import { read, withQuery } from '../api.js'
-import { datacenter, linkTo } from '../address.js'
+import { datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
-import { useWork } from '../components/action.js'
+import { useAction } from '../components/action.js'
 import { LoadedList } from '../components/loaded-data.js'
 import { texts } from '../texts.js'
-import type { Instance } from '../types.js'
+import type { InstanceJson } from '../types.js'
 
 const { queries: words } = texts
 
@@ -26,7 +26,7 @@ interface Query {
 interface Result {
   readonly Datacenter: string
   readonly Failovers: number
-  readonly Nodes: readonly Instance[]
+  readonly Nodes: readonly InstanceJson[]
 }
 
 /** Lists prepared queries and runs them on request. */
@@ -35,12 +35,12 @@ export function Queries() {
   return (
     <>
       <h1>{words.title}</h1>
-      <LoadedList of={live} none={words.none} noneMore={words.noneMore}>
+      <LoadedList of={live} emptyTitle={words.none} emptyDetail={words.noneDetail}>
         {all => (
           <ul class="plain">
             {all.map(query => (
               <li key={query.ID}>
-                <OneQuery query={query} />
+                <QueryItem query={query} />
               </li>
             ))}
           </ul>
@@ -50,10 +50,11 @@ export function Queries() {
   )
 }
 
-function OneQuery({ query: { ID, Name, Template, Service } }: { readonly query: Query }) {
-  const { isBusy, failure, run } = useWork()
+function QueryItem({ query: { ID, Name, Template, Service } }: { readonly query: Query }) {
+  const { isBusy, failure, run } = useAction()
   const [result, setResult] = useState<Result>()
-  const elsewhere = Service.Failover.Targets?.map(({ Datacenter }) => Datacenter) ?? Service.Failover.Datacenters ?? []
+  const failoverTargets =
+    Service.Failover.Targets?.map(({ Datacenter }) => Datacenter) ?? Service.Failover.Datacenters ?? []
   const execute = async (): Promise<void> => {
     setResult(await read<Result>(withQuery(`/v1/query/${encodeURIComponent(ID)}/execute`, { dc: datacenter.value })))
   }
@@ -64,7 +65,7 @@ function OneQuery({ query: { ID, Name, Template, Service } }: { readonly query: 
         <span>{words.service(Service.Service)}</span>
         {Template.Type !== '' && <span class="tag">{words.template}</span>}
         {Service.OnlyPassing && <span class="faint">{words.onlyPassing}</span>}
-        {elsewhere.length > 0 && <span class="faint">{words.elsewhere(elsewhere.join(', '))}</span>}
+        {failoverTargets.length > 0 && <span class="faint">{words.failoverTargets(failoverTargets.join(', '))}</span>}
         <button type="button" class="since" disabled={isBusy} onClick={() => void run(execute)}>
           {words.run}
         </button>

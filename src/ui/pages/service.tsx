@@ -1,25 +1,25 @@
 import { withQuery } from '../api.js'
-import { queryParam, datacenter } from '../address.js'
+import { queryParam, datacenter } from '../route.js'
 import { useLive, type Live } from '../live/live.js'
 import { LoadedList } from '../components/loaded-data.js'
 import { Copyable } from '../components/copy.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { Instance, Member, Self } from '../types.js'
+import type { InstanceJson, MemberJson, AgentSelfJson } from '../types.js'
 import { InstanceDetails } from './instance.js'
 
 const { service: words } = texts
 
 /** One service with its DNS names, instances and their checks. */
 export function ServicePage({ name }: { readonly name: string }) {
-  const live = useLive<readonly Instance[]>(
+  const live = useLive<readonly InstanceJson[]>(
     withQuery(`/v1/health/service/${encodeURIComponent(name)}`, { dc: datacenter.value }),
   )
-  const members = useLive<readonly Member[]>('/v1/agent/members')
+  const members = useLive<readonly MemberJson[]>('/v1/agent/members')
   return (
     <>
       <h1>{name}</h1>
-      <LoadedList of={live} none={words.gone(name)} noneMore={words.goneMore}>
+      <LoadedList of={live} emptyTitle={words.gone(name)} emptyDetail={words.goneDetail}>
         {instances => (
           <div class="with-names">
             <Instances instances={instances} members={members} />
@@ -38,14 +38,14 @@ function Instances({
   instances,
   members,
 }: {
-  readonly instances: readonly Instance[]
-  readonly members: Live<readonly Member[]>
+  readonly instances: readonly InstanceJson[]
+  readonly members: Live<readonly MemberJson[]>
 }) {
-  const wanted = queryParam('check')
-  const isBad = ({ Checks }: Instance): boolean => Checks.some(({ Status }) => Status !== 'passing')
+  const selectedCheck = queryParam('check')
+  const isBad = ({ Checks }: InstanceJson): boolean => Checks.some(({ Status }) => Status !== 'passing')
   const sorted = instances.toSorted((a, b) => Number(isBad(b)) - Number(isBad(a)))
-  const isAsked = ({ Node, Checks }: Instance): boolean =>
-    Checks.some(({ CheckID }) => wanted === `${Node.Node}/${CheckID}`)
+  const isSelected = ({ Node, Checks }: InstanceJson): boolean =>
+    Checks.some(({ CheckID }) => selectedCheck === `${Node.Node}/${CheckID}`)
   return (
     <section aria-labelledby="instances">
       <h2 id="instances">{words.passing(instances.filter(one => !isBad(one)).length, instances.length)}</h2>
@@ -53,7 +53,7 @@ function Instances({
         <InstanceDetails
           key={`${instance.Node.Node}/${instance.Service.ID}`}
           instance={instance}
-          isOpen={wanted === '' ? at < maxOpen : isAsked(instance)}
+          isOpen={selectedCheck === '' ? at < maxOpen : isSelected(instance)}
           agent={agentOf(instance, members)}
         />
       ))}
@@ -65,10 +65,10 @@ function Instances({
 const maxTags = 4
 
 /** Whether an instance's agent is available for queries. */
-function agentOf({ Node }: Instance, members: Live<readonly Member[]>): 'answers' | 'lost' | 'none' {
-  if (members.state !== 'ready') return 'answers'
+function agentOf({ Node }: InstanceJson, members: Live<readonly MemberJson[]>): 'reachable' | 'lost' | 'none' {
+  if (members.state !== 'ready') return 'reachable'
   const member = members.data.find(({ Name }) => Name === Node.Node)
-  return member === undefined ? 'none' : member.Status === 1 ? 'answers' : 'lost'
+  return member === undefined ? 'none' : member.Status === 1 ? 'reachable' : 'lost'
 }
 
 function Names({
@@ -77,14 +77,14 @@ function Names({
   version,
 }: {
   readonly name: string
-  readonly instances: readonly Instance[]
+  readonly instances: readonly InstanceJson[]
   readonly version: string
 }) {
-  const self = useLive<Self>('/v1/agent/self')
+  const self = useLive<AgentSelfJson>('/v1/agent/self')
   const domain = self.state === 'ready' ? self.data.DebugConfig.DNSDomain.replace(/\.$/, '') : 'consul'
-  const place = datacenter.value === '' ? '' : `${datacenter.value}.`
+  const datacenterLabel = datacenter.value === '' ? '' : `${datacenter.value}.`
   const tags = [...new Set(instances.flatMap(({ Service }) => Service.Tags ?? []))].filter(tag => /^[\w-]+$/.test(tag))
-  const full = `${name}.service.${place}${domain}`
+  const full = `${name}.service.${datacenterLabel}${domain}`
   return (
     <section aria-labelledby="names">
       <h2 id="names">{words.names}</h2>
@@ -99,7 +99,7 @@ function Names({
   )
 }
 
-interface DnsAnswer {
+interface DnsLookupJson {
   readonly Code: string
   readonly Records: readonly { readonly Type: string; readonly Data: string }[]
 }
@@ -108,7 +108,7 @@ interface DnsAnswer {
 const maxRecords = 5
 
 function Name({ name, type, version }: { readonly name: string; readonly type: string; readonly version: string }) {
-  const response = useData<DnsAnswer>(withQuery('/v1/internal/ui/dns', { name, type }), version)
+  const response = useData<DnsLookupJson>(withQuery('/v1/internal/ui/dns', { name, type }), version)
   return (
     <li class="name">
       <Copyable text={name} />
@@ -116,7 +116,7 @@ function Name({ name, type, version }: { readonly name: string; readonly type: s
       {response.state === 'ready' && (
         <span class="answer">
           {response.data.Records.length === 0 ? (
-            <span class="faint">{words.answersNothing}</span>
+            <span class="faint">{words.noRecords}</span>
           ) : (
             response.data.Records.slice(0, maxRecords).map(({ Data }) => <code key={Data}>{Data}</code>)
           )}

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks'
 import { withQuery } from '../api.js'
-import { setQueryParam, queryParam, datacenter, linkTo } from '../address.js'
+import { setQueryParam, queryParam, datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
 import { LoadedData, Empty } from '../components/loaded-data.js'
 import { Rows } from '../components/rows.js'
@@ -38,14 +38,14 @@ export function Services() {
 }
 
 function Statuses() {
-  const wanted = queryParam('status')
+  const selected = queryParam('status')
   return (
     <div class="choices" role="group" aria-label={texts.members.status}>
       {(['', ...statuses] as const).map(status => (
         <button
           key={status}
           type="button"
-          aria-pressed={wanted === status}
+          aria-pressed={selected === status}
           onClick={() => {
             setQueryParam('status', status)
           }}
@@ -119,7 +119,7 @@ function Row({ service }: { readonly service: ServiceSummary }) {
   const { Name, Tags, ExternalSources, InstanceCount, ChecksPassing, ChecksWarning, ChecksCritical } = service
   return (
     <a class="row service" href={linkTo(['services', Name])} data-row>
-      <StatusMark status={statusOf(service)} quiet />
+      <StatusMark status={statusOf(service)} iconOnly />
       <strong>{Name}</strong>
       <HealthBar passing={ChecksPassing} warning={ChecksWarning} critical={ChecksCritical} />
       <span class="count">{words.instances(InstanceCount)}</span>
@@ -151,7 +151,7 @@ const example = `{
 function FirstService() {
   return (
     <Empty title={words.none}>
-      <p>{words.noneMore}</p>
+      <p>{words.noneDetail}</p>
       <pre tabIndex={0}>{example}</pre>
     </Empty>
   )

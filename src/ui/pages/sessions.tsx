@@ -1,5 +1,5 @@
 import { request, withQuery } from '../api.js'
-import { queryParam, datacenter, linkTo } from '../address.js'
+import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
 import { Action } from '../components/action.js'
 import { LoadedList } from '../components/loaded-data.js'
@@ -25,7 +25,7 @@ export function Sessions() {
   return (
     <>
       <h1>{words.title}</h1>
-      <LoadedList of={live} none={words.none} noneMore={words.noneMore}>
+      <LoadedList of={live} emptyTitle={words.none} emptyDetail={words.noneDetail}>
         {all => (
           <>
             <div class="filters">
@@ -75,7 +75,7 @@ function SessionTable({ sessions }: { readonly sessions: readonly Session[] }) {
           <td>
             <Action
               label={words.end}
-              sure={{ title: words.endSure(Name === '' ? ID : Name), more: words.endMore }}
+              confirmation={{ title: words.endConfirm(Name === '' ? ID : Name), detail: words.endDetail }}
               work={() => request('PUT', withQuery(`/v1/session/destroy/${ID}`, { dc: datacenter.value }))}
             />
           </td>

@@ -1,19 +1,19 @@
-import { datacenter } from '../address.js'
+import { datacenter } from '../route.js'
 import { useLive } from '../live/live.js'
 import { Copyable } from '../components/copy.js'
 import { texts } from '../texts.js'
-import type { SyncState } from '../types.js'
+import type { SyncStateJson } from '../types.js'
 
 const maxListed = 10
 
 /** The entries that this agent may not write to the catalog. */
-export function useSyncDenials(): SyncState['Denied'] {
-  const live = useLive<SyncState>(datacenter.value === '' ? '/v1/agent/sync' : undefined)
+export function useSyncDenials(): SyncStateJson['Denied'] {
+  const live = useLive<SyncStateJson>(datacenter.value === '' ? '/v1/agent/sync' : undefined)
   return live.state === 'ready' ? live.data.Denied : []
 }
 
 /** A notice for each denied entry, since pages that read the catalog cannot show them. */
-export function SyncDenials({ denials }: { readonly denials: SyncState['Denied'] }) {
+export function SyncDenials({ denials }: { readonly denials: SyncStateJson['Denied'] }) {
   const services = new Set(denials.filter(({ Kind }) => Kind === 'service').map(({ Service }) => Service))
   const distinct = denials.filter(({ Kind, Service }) => Kind !== 'check' || !services.has(Service))
   return (

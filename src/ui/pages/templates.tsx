@@ -28,14 +28,14 @@ export function Templates() {
   return (
     <>
       <h1>{words.title}</h1>
-      <LoadedList of={live} none={words.none} noneMore={words.noneMore}>
+      <LoadedList of={live} emptyTitle={words.none} emptyDetail={words.noneDetail}>
         {all => (
           <ul class="plain">
             {[...all]
               .sort((a, b) => rank(a) - rank(b))
               .map(template => (
                 <li key={template.Destination}>
-                  <OneTemplate template={template} />
+                  <TemplateItem template={template} />
                 </li>
               ))}
           </ul>
@@ -45,12 +45,12 @@ export function Templates() {
   )
 }
 
-function OneTemplate({ template }: { readonly template: Template }) {
+function TemplateItem({ template }: { readonly template: Template }) {
   const { State, LastRender, LastError, LastCommand, WaitingFor } = template
   return (
     <>
       <div class="check">
-        <StatusMark status={marks[State]} quiet />
+        <StatusMark status={marks[State]} iconOnly />
         <strong>{template.Destination}</strong>
         <span class="tag">{words.states[State]}</span>
         {template.CommandPending && <span class="tag">{words.commandPending}</span>}

@@ -171,35 +171,35 @@ void t.test('a JWKS is cached, and fetched again for an unknown key or after it 
   provider.reply = () => ({ status: 500, text: 'broken' })
   const config = { JWKSURL: `${provider.url}/keys`, JWKSCACert: provider.caCert }
   const { logins, clock } = loginsWith(stopping(t), method(config))
-  await t.rejects(logins.assertAnswers(method(config)), {
+  await t.rejects(logins.assertReachable(method(config)), {
     code: 'ACL_INVALID',
     message:
       'Invalid Auth Method: error checking JWKSURL: fetching keys oidc: get keys failed: 500 Internal Server Error broken',
   })
   const set = await keySet(['k1', first])
   provider.reply = () => ({ text: set })
-  await logins.assertAnswers(method(config))
+  await logins.assertReachable(method(config))
   const login = async (key: typeof first, kid?: string): Promise<unknown> =>
     logins.login({ method: 'm', bearer: await signed({ exp: now + 9 }, key, kid), meta: {} })
   await login(first, 'k1')
   await login(first)
-  t.equal(provider.asked.length, 2, 'nothing is fetched for keys that are known')
+  t.equal(provider.requests.length, 2, 'nothing is fetched for keys that are known')
   const unknown = { message: 'error verifying token: failed to verify id token signature' }
   await t.rejects(login(second, 'k2'), unknown)
-  t.equal(provider.asked.length, 2, 'nor in the same second')
+  t.equal(provider.requests.length, 2, 'nor in the same second')
   await clock.advance(1000)
   await t.rejects(login(second, 'k2'), unknown)
-  t.equal(provider.asked.length, 3)
+  t.equal(provider.requests.length, 3)
   const both = await keySet(['k1', first], ['k2', second])
   provider.reply = () => ({ text: both })
   await clock.advance(1000)
   await Promise.all([login(second, 'k2'), login(first, 'k1')])
-  t.equal(provider.asked.length, 4)
+  t.equal(provider.requests.length, 4)
   await clock.advance(11 * 60_000)
   provider.reply = () => ({ status: 503, text: '' })
   const late = await signed({ exp: now + 700 }, first, 'k1')
   await logins.login({ method: 'm', bearer: late, meta: {} })
-  t.equal(provider.asked.length, 5, 'old keys are asked for again, and count on where nobody answers')
+  t.equal(provider.requests.length, 5, 'old keys are asked for again, and count on where nobody answers')
 })
 
 void t.test('a JWKS response is rejected if it is too large, not JSON, or from an untrusted server', async t => {
@@ -208,10 +208,10 @@ void t.test('a JWKS response is rejected if it is too large, not JSON, or from a
   const config = (caCert: string) => method({ JWKSURL: `${provider.url}/keys`, JWKSCACert: caCert })
   const { logins } = loginsWith(stopping(t), config(provider.caCert))
   provider.reply = () => ({ text: `{"keys":[],"padding":"${'x'.repeat(2 << 20)}"}` })
-  await t.rejects(logins.assertAnswers(config(provider.caCert)), /the response is larger than 1048576 bytes/)
+  await t.rejects(logins.assertReachable(config(provider.caCert)), /the response is larger than 1048576 bytes/)
   provider.reply = () => ({ text: 'hello' })
-  await t.rejects(logins.assertAnswers(config(provider.caCert)), /failed to decode keys: it is not JSON: hello/)
-  await t.rejects(logins.assertAnswers(config(stranger.caCert)), /certificate/)
+  await t.rejects(logins.assertReachable(config(provider.caCert)), /failed to decode keys: it is not JSON: hello/)
+  await t.rejects(logins.assertReachable(config(stranger.caCert)), /certificate/)
   const bearer = await signed({ exp: now + 9 }, rs256)
   await t.rejects(logins.login({ method: 'm', bearer, meta: {} }), /^error verifying token: fetching keys oidc: failed/)
 })
@@ -227,7 +227,7 @@ void t.test('OIDC discovery verifies the issuer and accepts only the configured 
       : { text: set }
   const config = { OIDCDiscoveryURL: provider.url, OIDCDiscoveryCACert: provider.caCert }
   const { logins } = loginsWith(stopping(t), method(config))
-  await logins.assertAnswers(method(config))
+  await logins.assertReachable(method(config))
   const login = async (claims: JWTPayload, key = rs): Promise<unknown> =>
     logins.login({ method: 'm', bearer: await signed({ exp: now + 9, iss: issuer, ...claims }, key), meta: {} })
   await login({ aud: 'anybody' })
@@ -237,7 +237,7 @@ void t.test('OIDC discovery verifies the issuer and accepts only the configured 
   await t.rejects(login({ exp: now - 100 }), /token is expired/)
   issuer = 'https://somebody-else'
   await t.rejects(
-    logins.assertAnswers(method(config)),
+    logins.assertReachable(method(config)),
     /Invalid Auth Method: error checking OIDCDiscoveryURL: oidc: issuer did not match/,
   )
 })

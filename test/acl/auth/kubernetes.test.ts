@@ -21,20 +21,20 @@ void t.test('a Kubernetes login resolves the service account and applies its ser
   cluster.reply = ({ path }) => ({
     text: JSON.stringify(path.endsWith('tokenreviews') ? { status } : { metadata: { annotations } }),
   })
-  await logins.assertAnswers(config)
+  await logins.assertReachable(config)
   t.match(await login(), {
     serviceIdentities: [{ service: 'web', datacenters: EmptyArray }],
     nodeIdentities: [{ node: 'shop-u-1', datacenter: 'dc1' }],
   })
-  t.match(cluster.asked, [
+  t.match(cluster.requests, [
     { method: 'POST', path: '/apis/authentication.k8s.io/v1/tokenreviews', authorization: `Bearer ${jwt}` },
     { method: 'GET', path: '/api/v1/namespaces/shop/serviceaccounts/web', authorization: `Bearer ${jwt}` },
   ])
-  t.match(JSON.parse(cluster.asked[0]?.body ?? ''), { kind: 'TokenReview', spec: { token: jwt } })
+  t.match(JSON.parse(cluster.requests[0]?.body ?? ''), { kind: 'TokenReview', spec: { token: jwt } })
   annotations = { 'consul.hashicorp.com/service-name': 'storefront' }
   t.match(await login(), { serviceIdentities: [{ service: 'storefront', datacenters: EmptyArray }] })
 
-  const refusals: readonly (readonly [unknown, string])[] = [
+  const rejections: readonly (readonly [unknown, string])[] = [
     [{ authenticated: false }, 'lookup failed: service account jwt not valid'],
     [{ authenticated: true, error: 'expired' }, 'lookup failed: expired'],
     [{ authenticated: true, user: { username: 'admin' } }, 'lookup failed: unexpected username format'],
@@ -43,8 +43,8 @@ void t.test('a Kubernetes login resolves the service account and applies its ser
       'lookup failed: username returned is not a service account',
     ],
   ]
-  for (const [said, message] of refusals) {
-    status = said
+  for (const [reviewStatus, message] of rejections) {
+    status = reviewStatus
     await t.rejects(login(), { code: 'ACL_LOGIN_FAILED', message })
   }
   await t.rejects(login('junk'), {

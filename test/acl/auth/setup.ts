@@ -1,6 +1,6 @@
 import type { AuthMethod, BindingRule } from '../../../src/catalog/index.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'
-import { ask, Logins } from '../../../src/acl/auth/index.js'
+import { providerFetch, Logins } from '../../../src/acl/auth/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
 /** The start time of the fake clock, in Unix seconds. */
@@ -21,7 +21,7 @@ export const method = (config: Readonly<Record<string, unknown>>, type: AuthMeth
 })
 
 /** A binding rule of that method. By default it binds every login to the service `web`. */
-export const rule = (given: Partial<BindingRule> = {}): BindingRule => ({
+export const rule = (overrides: Partial<BindingRule> = {}): BindingRule => ({
   id: 'r',
   authMethod: 'm',
   selector: '',
@@ -30,7 +30,7 @@ export const rule = (given: Partial<BindingRule> = {}): BindingRule => ({
   description: '',
   created: 1 as BindingRule['created'],
   modified: 1 as BindingRule['modified'],
-  ...given,
+  ...overrides,
 })
 
 /** Logins with one auth method and some rules, over real sockets. */
@@ -44,5 +44,5 @@ export function loginsWith(
     authMethods: { get: (name: string) => (name === 'm' ? config : undefined) },
     bindingRules: { all: () => rules },
   }
-  return { logins: new Logins({ catalog, datacenter: 'dc1', ask, clock, closing: signal }), clock }
+  return { logins: new Logins({ catalog, datacenter: 'dc1', providerFetch, clock, closing: signal }), clock }
 }

@@ -53,21 +53,21 @@ t.test('auth method configs are parsed and validated', async t => {
   })
 
   t.test('an invalid auth method config is rejected with the reason', async () => {
-    const kept = { JWTValidationPubKeys: [ec] }
+    const base = { JWTValidationPubKeys: [ec] }
     const kubernetes = { Host: 'https://k', CACert: cert }
     const cases: readonly (readonly ['jwt' | 'kubernetes', Readonly<Record<string, unknown>>, string | RegExp])[] = [
       ['jwt', {}, oneSource],
-      ['jwt', { ...kept, JWKSURL: 'http://127.0.0.1:1' }, oneSource],
+      ['jwt', { ...base, JWKSURL: 'http://127.0.0.1:1' }, oneSource],
       ['jwt', { JWTValidationPubKeys: ['junk'] }, /^error parsing public key 1 of/],
       ['jwt', { JWTValidationPubKeys: [ec, foreign] }, /^error parsing public key 2 of .*: its type is x25519/],
       ['jwt', { JWTValidationPubKeys: ['-----BEGIN PRIVATE KEY-----'] }, /it is a private key$/],
-      ['jwt', { ...kept, Nope: 1 }, `${undecodable}'' has invalid keys: Nope`],
-      ['jwt', { ...kept, OIDCClientID: 'x', Also: 1 }, `${undecodable}'' has invalid keys: Also, OIDCClientID`],
-      ['jwt', { ...kept, JWTSupportedAlgs: ['RS256', 'HS256'] }, 'Invalid supported algorithm: HS256'],
-      ['jwt', { ...kept, JWKSCACert: cert }, "'JWKSCACert' should not be set unless 'JWKSURL' is set"],
+      ['jwt', { ...base, Nope: 1 }, `${undecodable}'' has invalid keys: Nope`],
+      ['jwt', { ...base, OIDCClientID: 'x', Also: 1 }, `${undecodable}'' has invalid keys: Also, OIDCClientID`],
+      ['jwt', { ...base, JWTSupportedAlgs: ['RS256', 'HS256'] }, 'Invalid supported algorithm: HS256'],
+      ['jwt', { ...base, JWKSCACert: cert }, "'JWKSCACert' should not be set unless 'JWKSURL' is set"],
       [
         'jwt',
-        { ...kept, OIDCDiscoveryCACert: cert },
+        { ...base, OIDCDiscoveryCACert: cert },
         "'OIDCDiscoveryCACert' should not be set unless 'OIDCDiscoveryURL' is set",
       ],
       [
@@ -75,33 +75,33 @@ t.test('auth method configs are parsed and validated', async t => {
         { JWKSURL: 'http://x', JWKSCACert: 'junk' },
         'error checking JWKSCACert: could not parse CA PEM value successfully',
       ],
-      ['jwt', { ...kept, ClaimMappings: { a: 'x', b: 'x' } }, 'ClaimMappings contains multiple mappings for key "x"'],
+      ['jwt', { ...base, ClaimMappings: { a: 'x', b: 'x' } }, 'ClaimMappings contains multiple mappings for key "x"'],
       [
         'jwt',
-        { ...kept, ListClaimMappings: { a: 'x', b: 'x' } },
+        { ...base, ListClaimMappings: { a: 'x', b: 'x' } },
         'ListClaimMappings contains multiple mappings for key "x"',
       ],
       [
         'jwt',
-        { ...kept, ExpirationLeeway: '1s' },
+        { ...base, ExpirationLeeway: '1s' },
         `${undecodable}'ExpirationLeeway' expected type 'time.Duration', got unconvertible type 'string'`,
       ],
       [
         'jwt',
-        { ...kept, BoundAudiences: 'a' },
+        { ...base, BoundAudiences: 'a' },
         `${undecodable}'BoundAudiences' expected type '[]string', got unconvertible type 'string'`,
       ],
       [
         'jwt',
-        { ...kept, BoundAudiences: [1] },
+        { ...base, BoundAudiences: [1] },
         `${undecodable}'BoundAudiences' expected type '[]string', got unconvertible type 'number'`,
       ],
       [
         'jwt',
-        { ...kept, ClaimMappings: ['a'] },
+        { ...base, ClaimMappings: ['a'] },
         `${undecodable}'ClaimMappings' expected type 'map[string]string', got unconvertible type 'list'`,
       ],
-      ['jwt', { ...kept, BoundIssuer: 'i'.repeat(300_000) }, /^the Config has \d+ bytes, at most 262144 are allowed$/],
+      ['jwt', { ...base, BoundIssuer: 'i'.repeat(300_000) }, /^the Config has \d+ bytes, at most 262144 are allowed$/],
       ['kubernetes', {}, 'Config.Host is required'],
       ['kubernetes', { Host: 'https://k' }, 'Config.CACert is required'],
       ['kubernetes', { Host: 'https://k', CACert: 'junk' }, /^error checking CACert/],

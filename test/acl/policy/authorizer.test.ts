@@ -20,19 +20,19 @@ const authorizer = (texts: readonly string[], otherwise: DefaultPolicy = 'deny')
   )
 
 /** Maps queries such as `key app/x read` to whether they are allowed. */
-type Questions = Readonly<Record<string, boolean>>
+type Expectations = Readonly<Record<string, boolean>>
 
-function ask(rights: Authorizer, questions: Questions): void {
-  for (const [question, allowed] of Object.entries(questions)) {
-    const [resource, access, ...name] = question.split(' ')
+function check(permissions: Authorizer, queries: Expectations): void {
+  for (const [query, allowed] of Object.entries(queries)) {
+    const [resource, access, ...name] = query.split(' ')
     const given = [resource as Resource, access as Access, name.join(' ')] as const
-    assert.equal(rights.allows(...given), allowed, question)
-    assert.equal(rights.explain(...given).allowed, allowed, question)
+    assert.equal(permissions.allows(...given), allowed, query)
+    assert.equal(permissions.explain(...given).allowed, allowed, query)
   }
 }
 
 t.test('an exact rule takes precedence over prefix rules, of which the longest applies', async () => {
-  const rights = authorizer([
+  const permissions = authorizer([
     `key_prefix "" { policy = "read" } key_prefix "app/" { policy = "write" } key_prefix "app/db/" { policy = "deny" }
      key "app/db/url" { policy = "read" } key "app/locked" { policy = "deny" }
      service_prefix "" { policy = "read" } service_prefix "web-" { policy = "write" } service "web-admin" { policy = "deny" }
@@ -40,7 +40,7 @@ t.test('an exact rule takes precedence over prefix rules, of which the longest a
      query_prefix "" { policy = "read" } query "geo" { policy = "write" }
      agent_prefix "n" { policy = "read" } agent "n1" { policy = "write" }`,
   ])
-  ask(rights, {
+  check(permissions, {
     'key read x': true,
     'key write x': false,
     'key write app/x': true,
@@ -73,10 +73,10 @@ t.test('an exact rule takes precedence over prefix rules, of which the longest a
     'intention read web-1': true,
     'intention write web-1': false,
   })
-  assert.equal(rights.allowsAll('key', 'write', 'app/'), false)
-  assert.equal(rights.allowsAll('key', 'write', 'app/y/'), true)
-  assert.equal(rights.allowsSome('service', 'write'), true)
-  assert.equal(rights.allowsSome('event', 'read'), false)
+  assert.equal(permissions.allowsAll('key', 'write', 'app/'), false)
+  assert.equal(permissions.allowsAll('key', 'write', 'app/y/'), true)
+  assert.equal(permissions.allowsSome('service', 'write'), true)
+  assert.equal(permissions.allowsSome('event', 'read'), false)
 })
 
 t.test('of rules for the same name in several policies, the strongest applies in any order', async () => {
@@ -84,7 +84,7 @@ t.test('of rules for the same name in several policies, the strongest applies in
     service "web" { policy = "read" } operator = "read" keyring = "write" acl = "read" node_prefix "" { policy = "write" }`
   const two = `key "a" { policy = "write" } key_prefix "b" { policy = "deny" } key "c" { policy = "list" }
     service "web" { policy = "deny" } operator = "write" keyring = "deny" node "n1" { policy = "deny" }`
-  const answers = {
+  const expectations = {
     'key write a': true,
     'key read b': false,
     'key write c': true,
@@ -97,16 +97,16 @@ t.test('of rules for the same name in several policies, the strongest applies in
     'node read n1': false,
     'node write n2': true,
   }
-  ask(authorizer([one, two]), answers)
-  ask(authorizer([two, one]), answers)
+  check(authorizer([one, two]), expectations)
+  check(authorizer([two, one]), expectations)
   assert.equal(authorizer([one, two]).fingerprint, authorizer([two, one]).fingerprint)
   assert.notEqual(authorizer([one, two]).fingerprint, authorizer([one]).fingerprint)
   assert.notEqual(authorizer([one]).fingerprint, authorizer([one], 'allow').fingerprint)
 })
 
 t.test('the default policy applies where no rule matches, but never grants acl access', async () => {
-  const rights = authorizer(['key_prefix "secret/" { policy = "deny" } node "ext" { policy = "read" }'], 'allow')
-  ask(rights, {
+  const permissions = authorizer(['key_prefix "secret/" { policy = "deny" } node "ext" { policy = "read" }'], 'allow')
+  check(permissions, {
     'key write open': true,
     'key read secret/a': false,
     'node write ext': false,
@@ -116,16 +116,16 @@ t.test('the default policy applies where no rule matches, but never grants acl a
     'acl read': false,
     'acl write': false,
   })
-  assert.equal(rights.allowsAll('key', 'write'), false)
-  assert.equal(rights.allowsAll('key', 'write', 'open/'), true)
+  assert.equal(permissions.allowsAll('key', 'write'), false)
+  assert.equal(permissions.allowsAll('key', 'write', 'open/'), true)
 })
 
 t.test('a recursive delete requires write access to the prefix and everything under it', async () => {
-  const rights = authorizer([
+  const permissions = authorizer([
     `key_prefix "t/" { policy = "write" } key_prefix "t/keep/" { policy = "read" } key "u/x" { policy = "write" }
      key_prefix "v/" { policy = "write" } key "v/pinned" { policy = "read" } key_prefix "z" { policy = "write" }`,
   ])
-  const answers: Questions = {
+  const expectations: Expectations = {
     't/': false,
     't/keep/': false,
     't/free/': true,
@@ -137,26 +137,26 @@ t.test('a recursive delete requires write access to the prefix and everything un
     'z': true,
     'y': false,
   }
-  for (const [prefix, allowed] of Object.entries(answers))
-    assert.equal(rights.allowsAll('key', 'write', prefix), allowed, prefix)
+  for (const [prefix, allowed] of Object.entries(expectations))
+    assert.equal(permissions.allowsAll('key', 'write', prefix), allowed, prefix)
 })
 
 t.test('an explained decision names the deciding rule and its policy', async () => {
-  const rights = authorizer(['service "web" { policy = "write" }', 'service "web" { policy = "deny" }'])
-  assert.deepEqual(rights.explain('service', 'read', 'web'), {
+  const permissions = authorizer(['service "web" { policy = "write" }', 'service "web" { policy = "deny" }'])
+  assert.deepEqual(permissions.explain('service', 'read', 'web'), {
     allowed: false,
     policy: 'p1',
     rule: { match: 'exact', resource: 'service', name: 'web', level: 'deny' },
   })
-  assert.deepEqual(rights.explain('service', 'read', 'api'), { allowed: false, byDefault: 'deny' })
+  assert.deepEqual(permissions.explain('service', 'read', 'api'), { allowed: false, byDefault: 'deny' })
 })
 
 t.test('intention permissions derive from service rules unless a rule sets intentions', async () => {
-  const rights = authorizer([
+  const permissions = authorizer([
     'service "a" { policy = "write" } service "b" { policy = "read" intentions = "write" } service "c" { policy = "deny" }',
     'service "b" { policy = "write" intentions = "read" }',
   ])
-  ask(rights, {
+  check(permissions, {
     'intention read a': true,
     'intention write a': false,
     'intention write b': true,
@@ -168,25 +168,27 @@ t.test('intention permissions derive from service rules unless a rule sets inten
 })
 
 t.test('a permission query is evaluated, and rejected for an unknown resource or access level', async () => {
-  const rights = authorizer(['key_prefix "a/" { policy = "write" } key "a/b" { policy = "read" } operator = "read"'])
-  const ask = (resource: string, access: string, segment = ''): boolean =>
-    evaluatePermissionQuery(rights, { resource, access, segment })
-  assert.equal(ask('key', 'write-prefix', 'a/'), false)
-  assert.equal(ask('key', 'write-prefix', 'a/c'), true)
-  assert.equal(ask('key', 'list', 'a/c'), true)
-  assert.equal(ask('operator', 'read'), true)
+  const permissions = authorizer([
+    'key_prefix "a/" { policy = "write" } key "a/b" { policy = "read" } operator = "read"',
+  ])
+  const check = (resource: string, access: string, segment = ''): boolean =>
+    evaluatePermissionQuery(permissions, { resource, access, segment })
+  assert.equal(check('key', 'write-prefix', 'a/'), false)
+  assert.equal(check('key', 'write-prefix', 'a/c'), true)
+  assert.equal(check('key', 'list', 'a/c'), true)
+  assert.equal(check('operator', 'read'), true)
   for (const [resource, access, message] of [
     ['toaster', 'read', 'Bad request: Invalid ACL resource requested: "toaster"'],
     ['toString', 'read', 'Bad request: Invalid ACL resource requested: "toString"'],
     ['service', 'list', 'Bad request: Invalid access level for service resource: list'],
     ['acl', 'write-prefix', 'Bad request: Invalid access level for acl resource: write-prefix'],
   ] as const)
-    assert.throws(() => ask(resource, access), { message, status: 400 })
+    assert.throws(() => check(resource, access), { message, status: 400 })
 })
 
 t.test('the agent recovery token can only write its own agent and read nodes', async () => {
-  const rights = recoveryAuthorizer('n"1')
-  ask(rights, {
+  const permissions = recoveryAuthorizer('n"1')
+  check(permissions, {
     'agent write n"1': true,
     'agent read n2': false,
     'node read n2': true,
@@ -240,9 +242,9 @@ class Naive {
 
   #intention(name: string): Level | undefined {
     const rules = this.#deciding('service', name)
-    const said = this.#strongest(rules.flatMap(({ intentions }) => intentions ?? []))
+    const explicit = this.#strongest(rules.flatMap(({ intentions }) => intentions ?? []))
     const level = this.#strongest(rules.map(rule => rule.level))
-    return said ?? (level === undefined || level === 'deny' ? level : 'read')
+    return explicit ?? (level === undefined || level === 'deny' ? level : 'read')
   }
 
   /** The rules for exactly this name, or else those for its longest prefix. */
@@ -250,9 +252,9 @@ class Naive {
     const about = this.#rules.flatMap(rule => (rule.match !== 'whole' && rule.resource === resource ? [rule] : []))
     const exact = about.filter(rule => rule.match === 'exact' && rule.name === name)
     if (exact.length > 0) return exact
-    const beginnings = about.filter(rule => rule.match === 'prefix' && name.startsWith(rule.name))
-    const longest = Math.max(...beginnings.map(rule => rule.name.length))
-    return beginnings.filter(rule => rule.name.length === longest)
+    const prefixes = about.filter(rule => rule.match === 'prefix' && name.startsWith(rule.name))
+    const longest = Math.max(...prefixes.map(rule => rule.name.length))
+    return prefixes.filter(rule => rule.name.length === longest)
   }
 
   #strongest(levels: readonly Level[]): Level | undefined {
@@ -298,7 +300,7 @@ const policies = fc
   .array(fc.array(rule, { maxLength: 8 }), { maxLength: 4 })
   .map(lists => lists.map((rules, i): PolicyRules => ({ policy: `p${i}`, rules })))
 const otherwise = fc.constantFrom<DefaultPolicy>('allow', 'deny')
-const question = fc.tuple(
+const query = fc.tuple(
   fc.constantFrom<Resource>(...resources, 'acl', 'keyring', 'mesh', 'operator', 'intention'),
   fc.constantFrom<Access>(...order),
   name.filter(text => text !== '*'),
@@ -306,10 +308,10 @@ const question = fc.tuple(
 
 t.test('every ACL decision equals that of a plain reference implementation', async () => {
   fc.assert(
-    fc.property(policies, otherwise, fc.array(question, { minLength: 1, maxLength: 30 }), (given, fallback, asked) => {
-      const rights = new Authorizer(given, fallback)
+    fc.property(policies, otherwise, fc.array(query, { minLength: 1, maxLength: 30 }), (given, fallback, requests) => {
+      const permissions = new Authorizer(given, fallback)
       const naive = new Naive(given, fallback)
-      for (const one of asked) assert.equal(rights.allows(...one), naive.allows(...one), JSON.stringify(one))
+      for (const one of requests) assert.equal(permissions.allows(...one), naive.allows(...one), JSON.stringify(one))
     }),
     { numRuns: propertyRuns(2000) },
   )
@@ -332,9 +334,9 @@ function mergedForm(given: readonly PolicyRules[]): { readonly rules: readonly R
 
 t.test('an authorizer over shared policies decides and explains as one merged policy would', async () => {
   const many = fc.array(fc.array(rule, { maxLength: 8 }), { maxLength: 40, size: 'max' })
-  const questions = fc.array(question, { minLength: 1, maxLength: 30, size: 'max' })
+  const queries = fc.array(query, { minLength: 1, maxLength: 30, size: 'max' })
   fc.assert(
-    fc.property(many, otherwise, questions, (lists, fallback, asked) => {
+    fc.property(many, otherwise, queries, (lists, fallback, requests) => {
       const given = lists.map((rules, i): PolicyRules => ({ policy: `p${i}`, rules }))
       const form = mergedForm(given)
       const merged = new Authorizer([{ policy: 'merged', rules: form.rules }], fallback)
@@ -343,7 +345,7 @@ t.test('an authorizer over shared policies decides and explains as one merged po
       new Authorizer(compiled.slice(1), fallback).view(...resources)
       const shared = new Authorizer(compiled, fallback)
       assert.equal(shared.view(...resources), merged.view(...resources))
-      for (const [resource, access, text] of asked) {
+      for (const [resource, access, text] of requests) {
         const [actual, expected] = [shared.explain(resource, access, text), merged.explain(resource, access, text)]
         assert.equal(actual.allowed, expected.allowed)
         assert.deepEqual(
@@ -384,24 +386,24 @@ t.test('a cached view hash is never that of a token with other read permissions'
 })
 
 t.test('the view hash, which agents of different versions compare, does not change', async () => {
-  const rights = authorizer([
+  const permissions = authorizer([
     serviceRules('web'),
     'service "db" { policy = "deny" } node_prefix "x" { policy = "deny" }',
   ])
-  assert.equal(rights.view('node', 'service'), 'w8gcMWQOjtxpVvg6QhNeFKhiSx-hS50EEJ-d0RSn_MA')
+  assert.equal(permissions.view('node', 'service'), 'w8gcMWQOjtxpVvg6QhNeFKhiSx-hS50EEJ-d0RSn_MA')
 })
 
 t.test('access allowed for a prefix is allowed for all names with it', async () => {
   const resource = fc.constantFrom<NamedResource>('key', 'service')
   fc.assert(
     fc.property(policies, otherwise, resource, name, fc.array(name), (given, fallback, about, prefix, rest) => {
-      const rights = new Authorizer(given, fallback)
+      const permissions = new Authorizer(given, fallback)
       const naive = new Naive(given, fallback)
       const names = given.flatMap(({ rules }) => rules.flatMap(one => (one.match === 'whole' ? [] : [one.name])))
       const below = [...rest.map(more => prefix + more), ...names.filter(one => one.startsWith(prefix))]
-      if (rights.allowsAll(about, 'write', prefix))
+      if (permissions.allowsAll(about, 'write', prefix))
         for (const one of below) assert.ok(naive.allows(about, 'write', one), JSON.stringify(one))
-      if (below.some(one => naive.allows(about, 'write', one))) assert.ok(rights.allowsSome(about, 'write'))
+      if (below.some(one => naive.allows(about, 'write', one))) assert.ok(permissions.allowsSome(about, 'write'))
     }),
     { numRuns: propertyRuns(2000) },
   )

@@ -3,15 +3,15 @@ import t from 'tap'
 import { readRules } from '../../../src/acl/policy/rules/read-rules.js'
 import type { Rule } from '../../../src/acl/policy/rules/types.js'
 import { translateLegacyRules } from '../../../src/acl/policy/rules/translate.js'
-import { unknownRuleWords } from '../../../src/acl/policy/rules/unknown-keywords.js'
+import { unknownKeywordWarnings } from '../../../src/acl/policy/rules/unknown-keywords.js'
 import { MusterError } from '../../../src/lib/errors.js'
 
-const shown = (rule: Rule): string =>
+const summary = (rule: Rule): string =>
   rule.match === 'whole'
     ? `${rule.resource}=${rule.level}`
     : `${rule.resource} ${rule.match} "${rule.name}" ${rule.level}${rule.intentions === undefined ? '' : ` intentions ${rule.intentions}`}`
 
-function refusal(read: () => unknown): MusterError {
+function errorOf(read: () => unknown): MusterError {
   try {
     read()
   } catch (error) {
@@ -59,10 +59,10 @@ const readable: Readonly<Record<string, readonly string[]>> = {
 }
 
 t.test('ACL rules are parsed from HCL and JSON', async () => {
-  for (const [text, rules] of Object.entries(readable)) assert.deepEqual(readRules(text).map(shown), rules, text)
+  for (const [text, rules] of Object.entries(readable)) assert.deepEqual(readRules(text).map(summary), rules, text)
 })
 
-const refused: readonly (readonly [text: string, message: string | RegExp])[] = [
+const invalid: readonly (readonly [text: string, message: string | RegExp])[] = [
   ['acl = "list"', 'Invalid acl policy: "list"'],
   ['operator = "maybe"', 'Invalid operator policy: "maybe"'],
   ['keyring = 1', 'Invalid keyring policy: "1"'],
@@ -90,8 +90,8 @@ const refused: readonly (readonly [text: string, message: string | RegExp])[] = 
 ]
 
 t.test('invalid ACL rules are rejected with ACL_RULES_INVALID and the reason', async () => {
-  for (const [text, message] of refused) {
-    const error = refusal(() => readRules(text))
+  for (const [text, message] of invalid) {
+    const error = errorOf(() => readRules(text))
     assert.equal(error.code, 'ACL_RULES_INVALID')
     assert.equal(error.status, 500)
     if (typeof message === 'string') assert.equal(error.message, message, text)
@@ -101,7 +101,7 @@ t.test('invalid ACL rules are rejected with ACL_RULES_INVALID and the reason', a
 
 t.test('legacy rules match by prefix and ignore the newer keywords', async () => {
   const text = 'key "a" { policy = "write" } key_prefix "b" { policy = "write" } acl = "write" operator = "read"'
-  assert.deepEqual(readRules(text, 'legacy').map(shown), ['key prefix "a" write', 'operator=read'])
+  assert.deepEqual(readRules(text, 'legacy').map(summary), ['key prefix "a" write', 'operator=read'])
 })
 
 const translations: Readonly<Record<string, string>> = {
@@ -131,13 +131,13 @@ t.test('legacy rules are translated to the current syntax, with their comments',
       text,
     )
   }
-  const error = refusal(() => translateLegacyRules('not valid {'))
+  const error = errorOf(() => translateLegacyRules('not valid {'))
   assert.equal(error.status, 400)
   assert.match(error.message, /^Failed to parse rules: At 1:/)
 })
 
 void t.test('an unknown rule keyword causes a warning that suggests the closest keyword', async () => {
-  const told: Readonly<Record<string, readonly string[]>> = {
+  const cases: Readonly<Record<string, readonly string[]>> = {
     'key "a" { policy = "read" } ACL = "read"': [],
     'acl = "read"\nkye "a" { policy = "read" }': [
       '2:1: "kye" is not a rule keyword and has no effect; did you mean "key"?',
@@ -147,5 +147,5 @@ void t.test('an unknown rule keyword causes a warning that suggests the closest 
     ],
     'namespace "x" { policy = "read" }': ['1:1: "namespace" is not a rule keyword and has no effect'],
   }
-  for (const [text, warnings] of Object.entries(told)) assert.deepEqual(unknownRuleWords(text), warnings, text)
+  for (const [text, warnings] of Object.entries(cases)) assert.deepEqual(unknownKeywordWarnings(text), warnings, text)
 })

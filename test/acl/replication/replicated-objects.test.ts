@@ -75,20 +75,20 @@ const cases: readonly (readonly [string, ListedObject[], ListedObject[], string[
 void t.test('the replication diff lists the objects to write and to delete', async t => {
   for (const [what, here, there, wanted, surplus] of cases) {
     const difference = replicationDiff(here, there)
-    t.strictSame([[...difference.wanted.keys()], difference.surplus], [wanted, surplus], what)
-    t.equal(replicationDiff(here, there, difference.wanted).wanted.size, 0, `${what}, once it is settled`)
+    t.strictSame([[...difference.upserts.keys()], difference.deletes], [wanted, surplus], what)
+    t.equal(replicationDiff(here, there, difference.upserts).upserts.size, 0, `${what}, once it is settled`)
   }
-  const settled = replicationDiff([['a', '1']], [['a', '2']]).wanted
-  t.equal(replicationDiff([['a', '1']], [['a', '3']], settled).wanted.size, 1, 'it has changed since it was settled')
+  const settled = replicationDiff([['a', '1']], [['a', '2']]).upserts
+  t.equal(replicationDiff([['a', '1']], [['a', '3']], settled).upserts.size, 1, 'it has changed since it was settled')
 })
 
 /** Replicates one kind of object between datacenters, as the replicator does, and reports conflicts. */
 async function copy<Kind extends ReplicatedKind>(kind: Kind, from: Catalog, to: Catalog): Promise<readonly string[]> {
-  const { wanted, surplus } = replicationDiff(listReplicated(to, kind, now), listReplicated(from, kind, now))
-  if (wanted.size + surplus.length === 0) return []
-  await run(to, replicateObjects[kind]({ wanted: [], surplus }))
-  const body = JSON.stringify(encodeReplicated(from, kind, [...wanted.keys()], now))
-  return run(to, replicateObjects[kind]({ wanted: decodeReplicated(kind, body), surplus: [] }))
+  const { upserts, deletes } = replicationDiff(listReplicated(to, kind, now), listReplicated(from, kind, now))
+  if (upserts.size + deletes.length === 0) return []
+  await run(to, replicateObjects[kind]({ upserts: [], deletes }))
+  const body = JSON.stringify(encodeReplicated(from, kind, [...upserts.keys()], now))
+  return run(to, replicateObjects[kind]({ upserts: decodeReplicated(kind, body), deletes: [] }))
 }
 
 const names = fc.constantFrom('a', 'b', 'c', 'd')
@@ -100,45 +100,45 @@ const change = fc.oneof(
   fc.record({ kind: fc.constant('copy' as const) }),
 )
 
-void t.test(
-  'after any policy changes, replication converges and then writes nothing',
-  async t => {
-    await fc.assert(
-      fc.asyncProperty(fc.array(change, { maxLength: 25 }), async changes => {
-        const closing: (() => unknown)[] = []
-        const test = { teardown: (close: () => unknown) => closing.push(close) }
-        const [{ catalog: from }, { catalog: to }] = await Promise.all([openCatalog(test), openCatalog(test)])
-        const attempt = (command: Parameters<Catalog['execute']>[0]) => from.execute(command).catch(() => undefined)
-        for (const change of [...changes, { kind: 'copy' } as const]) {
-          if (change.kind === 'delete') await attempt(deletePolicy(uuid(change.number)))
-          else if (change.kind === 'put') {
-            const data = policyData({ id: uuid(change.number), name: change.name, rules: change.rules })
-            await attempt(from.policies.get(data.id) === undefined ? createPolicy(data) : updatePolicy(data))
-          } else if (change.kind === 'swap') {
-            const [one, other] = [from.policies.get(uuid(change.number)), from.policies.get(uuid(change.other))]
-            if (one === undefined || other === undefined || one === other) continue
-            await attempt(updatePolicy({ ...policyData(one), name: 'between' }))
-            await attempt(updatePolicy({ ...policyData(other), name: one.name }))
-            await attempt(updatePolicy({ ...policyData(one), name: other.name }))
-          } else {
-            // An object whose name was taken comes back with the next copy.
-            for (let round = 0; round < 2; round++) await copy('policies', from, to)
-            const revision = to.revision
-            await copy('policies', from, to)
-            t.equal(to.revision, revision)
-            t.strictSame(to.policies.all().map(said), from.policies.all().map(said))
-            for (const { id, name } of from.policies.all()) t.equal(to.policies.named(name)?.id, id)
-          }
+void t.test('after any policy changes, replication converges and then writes nothing', async t => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(change, { maxLength: 25 }), async changes => {
+      const closing: (() => unknown)[] = []
+      const test = { teardown: (close: () => unknown) => closing.push(close) }
+      const [{ catalog: from }, { catalog: to }] = await Promise.all([openCatalog(test), openCatalog(test)])
+      const attempt = (command: Parameters<Catalog['execute']>[0]) => from.execute(command).catch(() => undefined)
+      for (const change of [...changes, { kind: 'copy' } as const]) {
+        if (change.kind === 'delete') await attempt(deletePolicy(uuid(change.number)))
+        else if (change.kind === 'put') {
+          const data = policyData({ id: uuid(change.number), name: change.name, rules: change.rules })
+          await attempt(from.policies.get(data.id) === undefined ? createPolicy(data) : updatePolicy(data))
+        } else if (change.kind === 'swap') {
+          const [one, other] = [from.policies.get(uuid(change.number)), from.policies.get(uuid(change.other))]
+          if (one === undefined || other === undefined || one === other) continue
+          await attempt(updatePolicy({ ...policyData(one), name: 'between' }))
+          await attempt(updatePolicy({ ...policyData(other), name: one.name }))
+          await attempt(updatePolicy({ ...policyData(one), name: other.name }))
+        } else {
+          // An object whose name was taken comes back with the next copy.
+          for (let round = 0; round < 2; round++) await copy('policies', from, to)
+          const revision = to.revision
+          await copy('policies', from, to)
+          t.equal(to.revision, revision)
+          t.strictSame(to.policies.all().map(withoutRevisions), from.policies.all().map(withoutRevisions))
+          for (const { id, name } of from.policies.all()) t.equal(to.policies.named(name)?.id, id)
         }
-        for (const close of closing) await close()
-      }),
-      { numRuns: 60 },
-    )
-  },
-)
+      }
+      for (const close of closing) await close()
+    }),
+    { numRuns: 60 },
+  )
+})
 
-const said = ({ created: _created, modified: _modified, ...rest }: ReturnType<Catalog['policies']['all']>[number]) =>
-  rest
+const withoutRevisions = ({
+  created: _created,
+  modified: _modified,
+  ...rest
+}: ReturnType<Catalog['policies']['all']>[number]) => rest
 
 void t.test('replication copies global tokens and leaves local tokens alone', async t => {
   const [{ catalog: from }, { catalog: to }] = await Promise.all([openCatalog(t), openCatalog(t)])
@@ -180,7 +180,7 @@ void t.test('a replicated login token is valid although its auth method exists o
   t.strictSame(await copy('tokens', from, to), [])
   const token = liveToken(to, accessor, now)
   t.strictSame(token.login, { method: 'm', instance: '' })
-  t.equal(replicationDiff(listReplicated(to, 'tokens', now), listReplicated(from, 'tokens', now)).wanted.size, 0)
+  t.equal(replicationDiff(listReplicated(to, 'tokens', now), listReplicated(from, 'tokens', now)).upserts.size, 0)
 })
 
 void t.test('concurrent updates of the replication index of different kinds are all stored', async t => {
@@ -188,5 +188,5 @@ void t.test('concurrent updates of the replication index of different kinds are 
   await Promise.all(
     replicatedKinds.map((kind, i) => run(catalog, updateReplicationState('dc1', { copiedTo: { [kind]: i + 1 } }))),
   )
-  t.strictSame(catalog.aclCopies.get('dc1')?.copiedTo, { policies: 1, roles: 2, tokens: 3 })
+  t.strictSame(catalog.aclReplication.get('dc1')?.copiedTo, { policies: 1, roles: 2, tokens: 3 })
 })

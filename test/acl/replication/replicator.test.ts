@@ -15,12 +15,12 @@ void t.test('ACL replication is retried every five seconds during a long outage'
       clock,
       source: 'dc1',
       kinds: ['tokens'],
-      ask: () => {
+      request: () => {
         attempts.push(clock.monotonic() / 1000)
         return Promise.resolve(undefined)
       },
-      onCopied: () => undefined,
-      onFault: () => undefined,
+      onReplicated: () => undefined,
+      onError: () => undefined,
     },
     closed.signal,
   )

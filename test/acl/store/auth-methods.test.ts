@@ -18,7 +18,7 @@ import { hours, minutes, seconds } from '../../../src/lib/time/duration.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { testCertificate } from '../../support/certificate.js'
 import { openCatalog } from '../../catalog/samples.js'
-import { addRole, addToken, ids, jwtConfig, methodRequest, now, refused, ruleRequest, run } from './requests.js'
+import { addRole, addToken, ids, jwtConfig, methodRequest, now, assertRejected, ruleRequest, run } from './requests.js'
 
 const absent = '11111111-2222-3333-4444-555555555555'
 const set = (given: Parameters<typeof methodRequest>[0] = {}) => setAuthMethod(methodRequest(given), randomUUID())
@@ -67,7 +67,7 @@ void t.test('an auth method is created and updated, and an invalid one is reject
     ],
     [{ name: 'n', tokenLocality: 'galaxy' }, "Invalid Auth Method: TokenLocality should be one of 'local' or 'global'"],
   ]
-  for (const [given, text] of cases) await refused(catalog, set(given), text)
+  for (const [given, text] of cases) await assertRejected(catalog, set(given), text)
   t.match(readAuthMethod(catalog, methodRequest({ type: '' })), { type: 'jwt' }, 'known before it is written')
   t.equal(await run(catalog, deleteAuthMethod('none')), false)
 })
@@ -98,15 +98,15 @@ void t.test('binding rules are validated, updated, and deleted with their auth m
     ],
     [{ bindType: 'role', bindName: 'Fine-${value.user}!' }, 'Invalid Binding Rule: invalid BindName'],
   ]
-  for (const [given, text] of cases) await refused(catalog, create(given), text)
+  for (const [given, text] of cases) await assertRejected(catalog, create(given), text)
   const id = await run(catalog, create({ bindType: 'role', bindName: 'Team_${value.user}', selector: 'x' }))
   await run(catalog, create({ authMethod: 'k', bindName: '${serviceaccount.name}' }))
   const update = (given: Parameters<typeof ruleRequest>[0]) =>
     updateBindingRule(ruleRequest({ id, ...given }), anySelector)
-  await refused(catalog, update({ authMethod: 'k' }), 'the AuthMethod field of an Binding Rule is immutable')
-  await refused(catalog, update({ id: absent }), `cannot find binding rule ${absent}`)
-  await refused(catalog, update({ id: 'x' }), 'Binding Rule ID invalid UUID')
-  await refused(
+  await assertRejected(catalog, update({ authMethod: 'k' }), 'the AuthMethod field of an Binding Rule is immutable')
+  await assertRejected(catalog, update({ id: absent }), `cannot find binding rule ${absent}`)
+  await assertRejected(catalog, update({ id: 'x' }), 'Binding Rule ID invalid UUID')
+  await assertRejected(
     catalog,
     createBindingRule(ruleRequest({ selector: 'x' }), () => {
       throw new MusterError('ACL_INVALID', 'no selector')
@@ -161,8 +161,8 @@ void t.test('a login creates a token with the bound roles, and only such a token
   await t.rejects(login(catalog, 'none'), { message: 'ACL not found: auth method "none" not found', status: 403 })
   await t.rejects(login(catalog, 'm', { roles: ['none'] }), { message: 'Permission denied', status: 403 })
   const { secret } = await addToken(catalog)
-  await refused(catalog, logout(secret, now), 'Permission denied', 403)
-  await refused(catalog, logout(absent, now), 'ACL not found', 403)
+  await assertRejected(catalog, logout(secret, now), 'Permission denied', 403)
+  await assertRejected(catalog, logout(absent, now), 'ACL not found', 403)
   await run(catalog, logout(token.secret, now))
   t.equal(catalog.tokens.get(result), undefined)
 })

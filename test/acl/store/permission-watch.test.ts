@@ -13,11 +13,19 @@ void t.test('a permission watch detects token expiry without a catalog change, a
     catalog.close()
   })
   let time = now
-  const rights = new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => time })
+  const permissions = new TokenPermissions({
+    state: catalog,
+    datacenter: 'dc1',
+    defaultPolicy: 'deny',
+    now: () => time,
+  })
   const { secret } = await addToken(catalog, { expirationTime: now + hours(1) })
   const timers = clock.pending
   let calls = 0
-  new PermissionWatch({ callerOf: one => rights.of(one), catalog, clock }).once(rights.of(secret), () => calls++)
+  new PermissionWatch({ callerOf: one => permissions.of(one), catalog, clock }).once(
+    permissions.of(secret),
+    () => calls++,
+  )
   await clock.advance(3000)
   t.equal(calls, 0)
   time += hours(1)

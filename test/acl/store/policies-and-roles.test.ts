@@ -11,7 +11,7 @@ import {
 } from '../../../src/acl/store/index.js'
 import { managementPolicyId } from '../../../src/catalog/index.js'
 import { openCatalog } from '../../catalog/samples.js'
-import { addPolicy, addRole, byName, now, policyData, refused, roleRequest, run } from './requests.js'
+import { addPolicy, addRole, byName, now, policyData, assertRejected, roleRequest, run } from './requests.js'
 
 const absent = '11111111-2222-3333-4444-555555555555'
 const badName = "invalid Name. Only alphanumeric characters, '-' and '_' are allowed"
@@ -42,21 +42,21 @@ void t.test('a policy with a duplicate or invalid name, invalid rules or an unkn
   const id = await addPolicy(catalog, 'taken')
   const second = await addPolicy(catalog, 'second')
   const create = (given: Parameters<typeof policyData>[0]) => createPolicy(policyData(given))
-  await refused(catalog, create({ name: 'Taken' }), 'Invalid Policy: A Policy with Name "Taken" already exists')
-  await refused(catalog, create({ name: 'bad name!' }), `Invalid Policy: ${badName}`)
-  await refused(catalog, create({ name: 'p'.repeat(129) }), `Invalid Policy: ${badName}`)
-  await refused(catalog, create({ name: '' }), 'Invalid Policy: no Name is set')
-  await refused(catalog, create({ name: 'n', rules: 'acl = "list"' }), 'Invalid acl policy: "list"')
+  await assertRejected(catalog, create({ name: 'Taken' }), 'Invalid Policy: A Policy with Name "Taken" already exists')
+  await assertRejected(catalog, create({ name: 'bad name!' }), `Invalid Policy: ${badName}`)
+  await assertRejected(catalog, create({ name: 'p'.repeat(129) }), `Invalid Policy: ${badName}`)
+  await assertRejected(catalog, create({ name: '' }), 'Invalid Policy: no Name is set')
+  await assertRejected(catalog, create({ name: 'n', rules: 'acl = "list"' }), 'Invalid acl policy: "list"')
   await run(catalog, create({ name: 'p'.repeat(128) }))
   const update = (given: Parameters<typeof policyData>[0]) => updatePolicy(policyData(given))
-  await refused(catalog, update({ id: absent }), `cannot find policy ${absent}`)
-  await refused(catalog, update({ id: 'x' }), 'Policy ID invalid UUID')
-  await refused(
+  await assertRejected(catalog, update({ id: absent }), `cannot find policy ${absent}`)
+  await assertRejected(catalog, update({ id: 'x' }), 'Policy ID invalid UUID')
+  await assertRejected(
     catalog,
     update({ id: second, name: 'taken' }),
     'Invalid Policy: A policy with name "taken" already exists',
   )
-  await refused(
+  await assertRejected(
     catalog,
     update({ id, name: 'taken', rules: 'acl = ' }),
     'Failed to parse ACL rules: At 1:6: expected a value for "acl", found the end of the file',
@@ -74,17 +74,17 @@ void t.test('global-management can be renamed, but not deleted or given other ru
   const { rules = '' } = builtin ?? {}
   const update = (given: Parameters<typeof policyData>[0]) =>
     updatePolicy(policyData({ id: managementPolicyId, name: 'global-management', rules, ...given }))
-  await refused(
+  await assertRejected(
     catalog,
     update({ rules: '' }),
     'Changing the Rules for the builtin global-management policy is not permitted',
   )
-  await refused(
+  await assertRejected(
     catalog,
     update({ datacenters: ['dc1'] }),
     'Changing the Datacenters for the builtin global-management policy is not permitted',
   )
-  await refused(
+  await assertRejected(
     catalog,
     deletePolicy(managementPolicyId),
     'Delete operation not permitted on the builtin global-management policy',
@@ -103,30 +103,34 @@ void t.test('roles are created, changed, renamed and deleted', async t => {
   t.equal(catalog.roles.named('writers')?.id, id)
   t.equal(catalog.roles.named('readers'), undefined)
   const create = (given: Parameters<typeof roleRequest>[0]) => createRole(roleRequest(given))
-  await refused(catalog, create({ name: 'writers' }), 'Invalid Role: A Role with Name "writers" already exists')
-  await refused(catalog, create({ name: 'a b' }), `Invalid Role: ${badName}`)
-  await refused(catalog, create({ name: 'r'.repeat(257) }), `Invalid Role: ${badName}`)
-  await refused(catalog, create({ name: '' }), 'Invalid Role: no Name is set')
-  await refused(catalog, create({ name: 'x', policies: [byName('absent')] }), 'No such ACL policy with name "absent"')
-  await refused(
+  await assertRejected(catalog, create({ name: 'writers' }), 'Invalid Role: A Role with Name "writers" already exists')
+  await assertRejected(catalog, create({ name: 'a b' }), `Invalid Role: ${badName}`)
+  await assertRejected(catalog, create({ name: 'r'.repeat(257) }), `Invalid Role: ${badName}`)
+  await assertRejected(catalog, create({ name: '' }), 'Invalid Role: no Name is set')
+  await assertRejected(
+    catalog,
+    create({ name: 'x', policies: [byName('absent')] }),
+    'No such ACL policy with name "absent"',
+  )
+  await assertRejected(
     catalog,
     create({ name: 'x', nodeIdentities: [{ node: 'n9', datacenter: '' }] }),
     'Node identity is missing the datacenter field on this role',
   )
-  await refused(
+  await assertRejected(
     catalog,
     create({ name: 'x', templatedPolicies: [{ template: 'x', name: '', datacenters: [] }] }),
     'no such ACL templated policy with Name "x"',
   )
   await run(catalog, create({ name: 'r'.repeat(256) }))
   const other = await addRole(catalog, 'other')
-  await refused(
+  await assertRejected(
     catalog,
     updateRole(roleRequest({ id: other, name: 'writers' })),
     'Invalid Role: A role with name "writers" already exists',
   )
-  await refused(catalog, updateRole(roleRequest({ id: absent, name: 'back' })), `cannot find role ${absent}`)
-  await refused(catalog, updateRole(roleRequest({ id: 'x', name: 'back' })), 'Role ID invalid UUID')
+  await assertRejected(catalog, updateRole(roleRequest({ id: absent, name: 'back' })), `cannot find role ${absent}`)
+  await assertRejected(catalog, updateRole(roleRequest({ id: 'x', name: 'back' })), 'Role ID invalid UUID')
   await run(catalog, deleteRole(id))
   t.equal(await run(catalog, deleteRole(randomUUID())), false)
   t.equal(catalog.roles.get(id), undefined)

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import t from 'tap'
-import type { DeclaredAccess } from '../../../src/acl/policy/index.js'
+import type { DeclaredAclObject } from '../../../src/acl/policy/index.js'
 import { Catalog } from '../../../src/catalog/index.js'
 import {
   deletePolicy,
@@ -15,19 +15,19 @@ import { deferred } from '../../../src/lib/async/deferred.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'
 import { errorMessage } from '../../../src/lib/errors.js'
 import { EmptyArray } from '../../support/empty.js'
-import { engines, type Engine } from '../../support/engines.js'
+import { engines, type TestEngine } from '../../support/engines.js'
 import { until } from '../../support/until.js'
-import { addPolicy, jwtConfig, now, refused, run, tokenRequest } from './requests.js'
+import { addPolicy, jwtConfig, now, assertRejected, run, tokenRequest } from './requests.js'
 
 const noGrants = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] }
-const policy = (name: string, rules = ''): DeclaredAccess => ({
+const policy = (name: string, rules = ''): DeclaredAclObject => ({
   kind: 'policy',
   name,
   description: '',
   rules,
   datacenters: [],
 })
-const role = (name: string, policies: readonly string[]): DeclaredAccess => ({
+const role = (name: string, policies: readonly string[]): DeclaredAclObject => ({
   kind: 'role',
   name,
   description: '',
@@ -45,8 +45,8 @@ const token = (name: string, given: { readonly roles?: readonly string[]; readon
     roles: [],
     ...noGrants,
     ...given,
-  }) satisfies DeclaredAccess
-const method: DeclaredAccess = {
+  }) satisfies DeclaredAclObject
+const method: DeclaredAclObject = {
   kind: 'auth-method',
   name: 'ci',
   description: '',
@@ -56,7 +56,7 @@ const method: DeclaredAccess = {
   tokenLocality: '',
   config: jwtConfig,
 }
-const rule: DeclaredAccess = {
+const rule: DeclaredAclObject = {
   kind: 'binding-rule',
   name: 'all',
   description: '',
@@ -79,14 +79,14 @@ class Files {
     return this.#changed.promise
   }
 
-  write(...definitions: readonly DeclaredAccess[]): void {
-    this.entries = definitions.map((definition, i) => ({ definition, place: `acl.hcl:${i + 1}` }))
+  write(...definitions: readonly DeclaredAclObject[]): void {
+    this.entries = definitions.map((definition, i) => ({ definition, location: `acl.hcl:${i + 1}` }))
     this.#changed.resolve()
     this.#changed = deferred()
   }
 }
 
-async function open(t: { teardown(run: () => unknown): unknown }, engine: Engine) {
+async function open(t: { teardown(run: () => unknown): unknown }, engine: TestEngine) {
   const store = await engine.open(systemClock)
   const catalog = await Catalog.open({ store, clock: systemClock })
   const closed = new AbortController()
@@ -99,9 +99,9 @@ async function open(t: { teardown(run: () => unknown): unknown }, engine: Engine
   })
   await run(catalog, initializeAcls({ now }))
   const secrets = new Map<string, string>()
-  const faults: string[] = []
+  const errors: string[] = []
   /** Runs the reconciler with these files and returns a function that stops it. */
-  const follow = (server: string, source: Files): (() => Promise<void>) => {
+  const startReconciler = (server: string, source: Files): (() => Promise<void>) => {
     const end = new AbortController()
     const done = reconcileDeclaredAcls(
       {
@@ -116,7 +116,7 @@ async function open(t: { teardown(run: () => unknown): unknown }, engine: Engine
           return secret
         },
         onDone: () => undefined,
-        onFault: ({ name }, place, error) => faults.push(`${place} ${name}: ${errorMessage(error)}`),
+        onError: ({ name }, location, error) => errors.push(`${location} ${name}: ${errorMessage(error)}`),
       },
       AbortSignal.any([end.signal, closed.signal]),
     )
@@ -126,7 +126,7 @@ async function open(t: { teardown(run: () => unknown): unknown }, engine: Engine
       return done
     }
   }
-  return { catalog, follow, secrets, faults }
+  return { catalog, startReconciler, secrets, errors }
 }
 
 const namesOf = ({ policies, roles, authMethods, tokens }: Catalog): string =>
@@ -140,13 +140,13 @@ const holding = (...names: readonly string[]): string => [...builtin, ...names].
 
 for (const engine of engines(t)) {
   void t.test(`declared ACL objects match the files, and API objects are left alone (${engine.name})`, async t => {
-    const { catalog, follow, secrets, faults } = await open(t, engine)
+    const { catalog, startReconciler, secrets, errors } = await open(t, engine)
     await addPolicy(catalog, 'by-hand')
     const files = new Files()
     // Ordered so that each entry refers to a later one.
     const declared = { accessor: randomUUID().toUpperCase() }
     files.write({ ...token('admin', { roles: ['r'] }), ...declared }, rule, method, role('r', ['p']), policy('p'))
-    follow('s1', files)
+    startReconciler('s1', files)
     await until('all are there', () => namesOf(catalog) === holding('admin', 'by-hand', 'ci', 'p', 'r'))
     await until('the binding rule too', () => catalog.bindingRules.all().length === 1)
     const { accessor, secret } = catalog.tokens.all().find(({ description }) => description === 'admin') ?? {}
@@ -154,12 +154,12 @@ for (const engine of engines(t)) {
     t.equal(accessor, declared.accessor)
 
     const id = catalog.policies.named('p')?.id ?? ''
-    await refused(catalog, deletePolicy(id), 'the policy "p" is declared at acl.hcl:5: change it there', 409)
+    await assertRejected(catalog, deletePolicy(id), 'the policy "p" is declared at acl.hcl:5: change it there', 409)
     const change = updateToken(tokenRequest({ accessor: accessor ?? '' }), now)
-    await refused(catalog, change, 'the token "admin" is declared at acl.hcl:1: change it there', 409)
+    await assertRejected(catalog, change, 'the token "admin" is declared at acl.hcl:1: change it there', 409)
     // The legacy API identifies tokens by their secrets.
     const destroy = destroyLegacyToken(secret ?? '')
-    await refused(catalog, destroy, 'the token "admin" is declared at acl.hcl:1: change it there', 409)
+    await assertRejected(catalog, destroy, 'the token "admin" is declared at acl.hcl:1: change it there', 409)
 
     secrets.set('admin', randomUUID())
     const admin = { ...token('admin', { local: true }), accessor: declared.accessor.toLowerCase() }
@@ -168,8 +168,8 @@ for (const engine of engines(t)) {
     t.match(catalog.policies.get(id), { rules: 'operator = "read"' }, 'the same policy as before')
     t.equal(catalog.tokens.withSecret(secret ?? ''), undefined)
     t.match(catalog.tokens.withSecret(secrets.get('admin') ?? ''), { accessor, local: true, roles: EmptyArray })
-    await until('a name that is taken is told', () => faults.length > 0)
-    t.match(faults[0], /^acl.hcl:4 by-hand: there is already a policy "by-hand", which was created through the API/)
+    await until('a name that is taken is told', () => errors.length > 0)
+    t.match(errors[0], /^acl.hcl:4 by-hand: there is already a policy "by-hand", which was created through the API/)
 
     files.write()
     await until('what the API made stays', () => namesOf(catalog) === holding('by-hand'))
@@ -180,19 +180,19 @@ for (const engine of engines(t)) {
 void t.test("a leader deletes another server's declared ACL objects only if it has declarations itself", async t => {
   const [engine] = engines(t)
   if (engine === undefined) throw new Error('there is no engine')
-  const { catalog, follow } = await open(t, engine)
+  const { catalog, startReconciler } = await open(t, engine)
   const [first, second, without] = [new Files(), new Files(), new Files()]
   first.write(policy('p'), policy('q'))
   second.write(policy('p'))
-  const leave = follow('s1', first)
+  const leave = startReconciler('s1', first)
   await until('both are there', () => namesOf(catalog) === holding('p', 'q'))
   await leave()
-  const end = follow('s2', without)
+  const end = startReconciler('s2', without)
   without.write()
   await until('a whole round is over', () => without.rounds > 1)
   await end()
   t.equal(namesOf(catalog), holding('p', 'q'))
-  follow('s3', second)
+  startReconciler('s3', second)
   await until('what the next one does not declare goes', () => namesOf(catalog) === holding('p'))
   t.match(catalog.aclOrigins.all(), [{ server: 's3', name: 'p' }])
 })

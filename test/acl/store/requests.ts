@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync, randomUUID } from 'node:crypto'
 import type { AuthMethodRequest, BindingRuleRequest, RoleRequest, TokenRequest } from '../../../src/acl/store/index.js'
-import type { Catalog, Command, PolicyData } from '../../../src/catalog/index.js'
+import type { Catalog, CatalogCommand, PolicyData } from '../../../src/catalog/index.js'
 import { createPolicy, createRole, createToken } from '../../../src/acl/store/index.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'
 import { MusterError } from '../../../src/lib/errors.js'
@@ -11,24 +11,24 @@ export const now = Date.UTC(2026, 0, 1)
 
 const noGrants = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] } as const
 
-export const policyData = (given: Partial<PolicyData>): PolicyData => ({
+export const policyData = (overrides: Partial<PolicyData>): PolicyData => ({
   id: randomUUID(),
   name: 'p',
   description: '',
   rules: '',
   datacenters: [],
-  ...given,
+  ...overrides,
 })
 
-export const roleRequest = (given: Partial<RoleRequest>): RoleRequest => ({
+export const roleRequest = (overrides: Partial<RoleRequest>): RoleRequest => ({
   id: randomUUID(),
   name: 'r',
   description: '',
   ...noGrants,
-  ...given,
+  ...overrides,
 })
 
-export const tokenRequest = (given: Partial<TokenRequest> = {}): TokenRequest => ({
+export const tokenRequest = (overrides: Partial<TokenRequest> = {}): TokenRequest => ({
   accessor: '',
   secret: '',
   description: '',
@@ -37,7 +37,7 @@ export const tokenRequest = (given: Partial<TokenRequest> = {}): TokenRequest =>
   local: false,
   authMethod: '',
   rules: '',
-  ...given,
+  ...overrides,
 })
 
 /** The config of a JWT auth method with a static key. */
@@ -49,7 +49,7 @@ export const jwtConfig = {
   ],
 } as const
 
-export const methodRequest = (given: Partial<AuthMethodRequest> = {}): AuthMethodRequest => ({
+export const methodRequest = (overrides: Partial<AuthMethodRequest> = {}): AuthMethodRequest => ({
   name: 'm',
   type: 'jwt',
   displayName: '',
@@ -57,17 +57,17 @@ export const methodRequest = (given: Partial<AuthMethodRequest> = {}): AuthMetho
   maxTokenTtl: milliseconds(0),
   tokenLocality: '',
   config: jwtConfig,
-  ...given,
+  ...overrides,
 })
 
-export const ruleRequest = (given: Partial<BindingRuleRequest>): BindingRuleRequest => ({
+export const ruleRequest = (overrides: Partial<BindingRuleRequest>): BindingRuleRequest => ({
   id: randomUUID(),
   authMethod: 'm',
   selector: '',
   bindType: 'service',
   bindName: 'web',
   description: '',
-  ...given,
+  ...overrides,
 })
 
 export const byName = (name: string) => ({ id: '', name })
@@ -75,24 +75,29 @@ export const byId = (id: string) => ({ id, name: '' })
 
 export const ids = () => ({ accessor: randomUUID(), secret: randomUUID() })
 
-export const run = async <Result>(catalog: Catalog, command: Command<Result>): Promise<Result> =>
+export const run = async <Result>(catalog: Catalog, command: CatalogCommand<Result>): Promise<Result> =>
   (await catalog.execute(command)).result
 
 export const addPolicy = (catalog: Catalog, name: string, rules = '', datacenters: readonly string[] = []) =>
   run(catalog, createPolicy(policyData({ name, rules, datacenters })))
 
-export const addRole = (catalog: Catalog, name: string, given: Partial<RoleRequest> = {}) =>
-  run(catalog, createRole(roleRequest({ name, ...given })))
+export const addRole = (catalog: Catalog, name: string, overrides: Partial<RoleRequest> = {}) =>
+  run(catalog, createRole(roleRequest({ name, ...overrides })))
 
 /** Creates a token and returns its IDs. */
-export async function addToken(catalog: Catalog, given: Partial<TokenRequest> = {}) {
+export async function addToken(catalog: Catalog, overrides: Partial<TokenRequest> = {}) {
   const made = ids()
-  const accessor = await run(catalog, createToken(tokenRequest(given), made, now))
-  return { accessor, secret: given.secret ?? made.secret }
+  const accessor = await run(catalog, createToken(tokenRequest(overrides), made, now))
+  return { accessor, secret: overrides.secret ?? made.secret }
 }
 
 /** Asserts that a command is rejected with this message and status. */
-export async function refused(catalog: Catalog, command: Command<unknown>, text: string, status = 500): Promise<void> {
+export async function assertRejected(
+  catalog: Catalog,
+  command: CatalogCommand<unknown>,
+  text: string,
+  status = 500,
+): Promise<void> {
   const before = catalog.revision
   const error = await catalog.execute(command).then(
     () => undefined,

@@ -19,7 +19,7 @@ import { minutes } from '../../../src/lib/time/duration.js'
 import { openCatalog } from '../../catalog/samples.js'
 import { addPolicy, addRole, addToken, byId, now, policyData, roleRequest, run, tokenRequest } from './requests.js'
 
-const rightsIn = (
+const permissionsIn = (
   catalog: Catalog,
   given: { datacenter?: string; defaultPolicy?: DefaultPolicy; at?: () => number } = {},
 ) =>
@@ -35,18 +35,18 @@ const write = 'key_prefix "" { policy = "write" }'
 
 void t.test("a token's permissions change with its linked policies and roles", async t => {
   const { catalog } = await openCatalog(t)
-  const rights = rightsIn(catalog)
+  const permissions = permissionsIn(catalog)
   const policy = await addPolicy(catalog, 'kv', read)
   const role = await addRole(catalog, 'readers', { policies: [byId(policy)] })
   const { accessor, secret } = await addToken(catalog, { roles: [byId(role)] })
-  const may = (access: 'read' | 'write') => rights.of(secret).authorizer.allows('key', access, 'a')
+  const may = (access: 'read' | 'write') => permissions.of(secret).authorizer.allows('key', access, 'a')
   t.strictSame([may('read'), may('write')], [true, false])
-  t.equal(rights.of(secret).authorizer, rights.of(secret).authorizer)
+  t.equal(permissions.of(secret).authorizer, permissions.of(secret).authorizer)
   await run(catalog, updatePolicy(policyData({ id: policy, name: 'kv', rules: write })))
   t.equal(may('write'), true)
   await run(catalog, updatePolicy(policyData({ id: policy, name: 'kv', rules: write, datacenters: ['dc9'] })))
   t.equal(may('read'), false)
-  t.equal(rightsIn(catalog, { datacenter: 'dc9' }).of(secret).authorizer.allows('key', 'write', 'a'), true)
+  t.equal(permissionsIn(catalog, { datacenter: 'dc9' }).of(secret).authorizer.allows('key', 'write', 'a'), true)
   await run(catalog, updatePolicy(policyData({ id: policy, name: 'kv', rules: write })))
   await run(catalog, updateRole(roleRequest({ id: role, name: 'readers' })))
   t.equal(may('read'), false)
@@ -71,39 +71,41 @@ void t.test('identities and templated policies apply only in their datacenters',
     templatedPolicies: [{ template: 'builtin/service', name: 'job', datacenters: ['dc2'] }],
   })
   const services = (datacenter: string) => {
-    const { authorizer } = rightsIn(catalog, { datacenter }).of(secret)
+    const { authorizer } = permissionsIn(catalog, { datacenter }).of(secret)
     return ['api', 'web', 'db', 'job'].filter(name => authorizer.allows('service', 'write', name))
   }
   t.strictSame(services('dc1'), ['api', 'db'])
   t.strictSame(services('dc2'), ['api', 'web', 'job'])
-  t.equal(rightsIn(catalog).of(secret).authorizer.allows('node', 'write', 'edge'), true)
-  t.equal(rightsIn(catalog, { datacenter: 'dc2' }).of(secret).authorizer.allows('node', 'write', 'edge'), false)
-  t.match(rightsIn(catalog).of(secret).authorizer.explain('service', 'write', 'db'), { policy: 'service identity db' })
+  t.equal(permissionsIn(catalog).of(secret).authorizer.allows('node', 'write', 'edge'), true)
+  t.equal(permissionsIn(catalog, { datacenter: 'dc2' }).of(secret).authorizer.allows('node', 'write', 'edge'), false)
+  t.match(permissionsIn(catalog).of(secret).authorizer.explain('service', 'write', 'db'), {
+    policy: 'service identity db',
+  })
 })
 
 void t.test('resolving an expired or unknown token, or a root policy name, fails', async t => {
   const { catalog } = await openCatalog(t)
   let at = now
-  const rights = rightsIn(catalog, { at: () => at })
+  const permissions = permissionsIn(catalog, { at: () => at })
   const { secret } = await addToken(catalog, { expirationTtl: minutes(1) })
-  t.ok(rights.of(secret))
+  t.ok(permissions.of(secret))
   at = now + 60_000
-  t.throws(() => rights.of(secret), { message: 'ACL not found', status: 403 })
-  t.throws(() => rights.of('unknown'), { message: 'ACL not found', status: 403 })
+  t.throws(() => permissions.of(secret), { message: 'ACL not found', status: 403 })
+  t.throws(() => permissions.of('unknown'), { message: 'ACL not found', status: 403 })
   for (const name of ['allow', 'deny', 'manage'])
-    t.throws(() => rights.of(name), { message: 'Cannot resolve root ACL', status: 500 })
+    t.throws(() => permissions.of(name), { message: 'Cannot resolve root ACL', status: 500 })
 })
 
 void t.test('anonymous requests get the default policy, and management tokens get all permissions', async t => {
   const { catalog } = await openCatalog(t)
-  t.equal(rightsIn(catalog).of('').authorizer.allows('key', 'read', 'a'), false, 'before anything is founded')
+  t.equal(permissionsIn(catalog).of('').authorizer.allows('key', 'read', 'a'), false, 'before anything is founded')
   const initial = { accessor: randomUUID(), secret: randomUUID() }
   await run(catalog, initializeAcls({ now, initial }))
-  const rights = rightsIn(catalog, { defaultPolicy: 'allow' })
-  t.equal(rights.of('').token?.description, 'Anonymous Token')
-  t.equal(rights.of('').authorizer.allows('key', 'write', 'a'), true)
-  t.equal(rights.of('').authorizer.allows('acl', 'read'), false)
-  const { authorizer } = rights.of(initial.secret)
+  const permissions = permissionsIn(catalog, { defaultPolicy: 'allow' })
+  t.equal(permissions.of('').token?.description, 'Anonymous Token')
+  t.equal(permissions.of('').authorizer.allows('key', 'write', 'a'), true)
+  t.equal(permissions.of('').authorizer.allows('acl', 'read'), false)
+  const { authorizer } = permissions.of(initial.secret)
   for (const resource of [
     'acl',
     'keyring',
@@ -120,14 +122,14 @@ void t.test('anonymous requests get the default policy, and management tokens ge
   ] as const)
     t.equal(authorizer.allows(resource, 'write', 'x'), true, resource)
   const other = await addToken(catalog, { policies: [byId('00000000-0000-0000-0000-000000000001')] })
-  t.equal(rights.of(other.secret).authorizer, authorizer, 'those with the same parts share one')
+  t.equal(permissions.of(other.secret).authorizer, authorizer, 'those with the same parts share one')
 })
 
 void t.test('the rules of a legacy token match by prefix', async t => {
   const { catalog } = await openCatalog(t)
   const rules = 'key "app" { policy = "write" } key "app/secret" { policy = "deny" }'
   await run(catalog, putLegacyToken({ id: 'old', name: '', type: 'client', rules }, randomUUID(), now))
-  const { authorizer } = rightsIn(catalog).of('old')
+  const { authorizer } = permissionsIn(catalog).of('old')
   t.equal(authorizer.allows('key', 'write', 'app2'), true)
   t.equal(authorizer.allows('key', 'read', 'app/secret'), false)
 })
@@ -164,7 +166,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 )
 
 /** The same permissions, read from the catalog for each query. */
-function gathered(catalog: Catalog, secret: string): Authorizer {
+function uncachedAuthorizer(catalog: Catalog, secret: string): Authorizer {
   const token = catalog.tokens.withSecret(secret)
   const holders =
     token === undefined ? [] : [token, ...catalog.roles.all().filter(({ id }) => token.roles.includes(id))]
@@ -186,19 +188,19 @@ function gathered(catalog: Catalog, secret: string): Authorizer {
 
 void t.test('creating unrelated policies rebuilds no authorizer', async t => {
   const { catalog } = await openCatalog(t)
-  const rights = rightsIn(catalog)
+  const permissions = permissionsIn(catalog)
   const policies = [byId(await addPolicy(catalog, 'kv', read))]
   const tokens = await Promise.all(
     Array.from({ length: 1100 }, (_, i) =>
       addToken(catalog, { policies, serviceIdentities: [{ service: `s${i}`, datacenters: [] }] }),
     ),
   )
-  const before = tokens.map(({ secret }) => rights.of(secret).authorizer)
+  const before = tokens.map(({ secret }) => permissions.of(secret).authorizer)
   for (let i = 0; i < 20; i++) {
     await addPolicy(catalog, `other-${i}`, write)
-    rights.of(tokens[0]?.secret ?? '')
+    permissions.of(tokens[0]?.secret ?? '')
   }
-  t.equal(tokens.filter(({ secret }, i) => rights.of(secret).authorizer !== before[i]).length, 0)
+  t.equal(tokens.filter(({ secret }, i) => permissions.of(secret).authorizer !== before[i]).length, 0)
 })
 
 void t.test('cached permissions always equal those computed from the catalog', async () => {
@@ -207,25 +209,25 @@ void t.test('cached permissions always equal those computed from the catalog', a
     fc.asyncProperty(fc.array(step, { maxLength: 25 }), async steps => {
       const undo: (() => unknown)[] = []
       const { catalog } = await openCatalog({ teardown: end => undo.push(end) })
-      const rights = rightsIn(catalog)
+      const permissions = permissionsIn(catalog)
       const tokens = await Promise.all(names.map(() => addToken(catalog)))
       const linksTo = (of: 'policies' | 'roles', links: readonly number[]) =>
         links.flatMap(i => catalog[of].named(names[i] ?? '') ?? []).map(({ id }) => byId(id))
       for (const one of steps) {
         const name = names[one.i] ?? ''
         if (one.kind === 'policy') {
-          const standing = catalog.policies.named(name)
+          const existing = catalog.policies.named(name)
           const given = { name, rules: one.rules, datacenters: one.away ? ['dc9'] : [] }
-          if (standing === undefined) await addPolicy(catalog, name, given.rules, given.datacenters)
-          else await run(catalog, updatePolicy(policyData({ ...given, id: standing.id })))
+          if (existing === undefined) await addPolicy(catalog, name, given.rules, given.datacenters)
+          else await run(catalog, updatePolicy(policyData({ ...given, id: existing.id })))
         } else if (one.kind === 'role') {
-          const standing = catalog.roles.named(name)
+          const existing = catalog.roles.named(name)
           const given = {
             policies: linksTo('policies', one.links),
             serviceIdentities: one.named ? [{ service: 'a', datacenters: [] }] : [],
           }
-          if (standing === undefined) await addRole(catalog, name, given)
-          else await run(catalog, updateRole(roleRequest({ ...given, name, id: standing.id })))
+          if (existing === undefined) await addRole(catalog, name, given)
+          else await run(catalog, updateRole(roleRequest({ ...given, name, id: existing.id })))
         } else if (one.kind === 'token') {
           const { accessor = '' } = tokens[one.i] ?? {}
           const given = one.named
@@ -233,12 +235,12 @@ void t.test('cached permissions always equal those computed from the catalog', a
             : { policies: linksTo('policies', one.links), nodeIdentities: [{ node: 'a', datacenter: 'dc1' }] }
           await run(catalog, updateToken(tokenRequest({ accessor, ...given }), now))
         } else {
-          const standing = one.policy ? catalog.policies.named(name) : catalog.roles.named(name)
-          if (standing !== undefined)
-            await run(catalog, one.policy ? deletePolicy(standing.id) : deleteRole(standing.id))
+          const existing = one.policy ? catalog.policies.named(name) : catalog.roles.named(name)
+          if (existing !== undefined)
+            await run(catalog, one.policy ? deletePolicy(existing.id) : deleteRole(existing.id))
         }
         for (const { secret } of tokens)
-          assert.equal(rights.of(secret).authorizer.fingerprint, gathered(catalog, secret).fingerprint)
+          assert.equal(permissions.of(secret).authorizer.fingerprint, uncachedAuthorizer(catalog, secret).fingerprint)
       }
       for (const end of undo) await end()
     }),

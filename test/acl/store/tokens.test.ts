@@ -18,7 +18,7 @@ import { anonymousAccessor } from '../../../src/acl/model/access.js'
 import { hours, milliseconds, minutes, seconds } from '../../../src/lib/time/duration.js'
 import { EmptyArray } from '../../support/empty.js'
 import { openCatalog } from '../../catalog/samples.js'
-import { addPolicy, addRole, addToken, byId, byName, ids, now, refused, run, tokenRequest } from './requests.js'
+import { addPolicy, addRole, addToken, byId, byName, ids, now, assertRejected, run, tokenRequest } from './requests.js'
 
 const absent = '11111111-2222-3333-4444-555555555555'
 const reserved = 'Invalid Token: UUIDs with the prefix "00000000-0000-0000-0000-0000000000" are reserved'
@@ -109,7 +109,7 @@ void t.test('a token with invalid IDs, links, identities or expiry is rejected',
     ],
     [{ policies: Array(1001).fill(byName('p')) }, '1001 policies are given, at most 1000 are allowed'],
   ]
-  for (const [given, text] of cases) await refused(catalog, createToken(tokenRequest(given), ids(), now), text)
+  for (const [given, text] of cases) await assertRejected(catalog, createToken(tokenRequest(given), ids(), now), text)
   await addToken(catalog, { expirationTtl: hours(24) })
   await addToken(catalog, { expirationTtl: minutes(1) })
   await addToken(catalog, { expirationTtl: milliseconds(0) })
@@ -135,8 +135,8 @@ void t.test('a token update cannot change its secret, locality, auth method or e
       'Failed acl token lookup by accessor: failed acl token lookup: index error: UUID must be 36 characters',
     ],
   ]
-  for (const [given, text] of cases) await refused(catalog, change(given), text)
-  await refused(
+  for (const [given, text] of cases) await assertRejected(catalog, change(given), text)
+  await assertRejected(
     catalog,
     change({ accessor: day.accessor }, now + 24 * 3_600_000),
     `Cannot find token "${day.accessor}"`,
@@ -163,13 +163,21 @@ void t.test("tokens are cloned and deleted, but deleting the anonymous or caller
   const other = await run(catalog, cloneToken(accessor, 'copy', ids(), now))
   t.match(catalog.tokens.get(other), { description: 'copy' })
   t.not(catalog.tokens.get(other)?.secret, catalog.tokens.get(accessor)?.secret)
-  await refused(catalog, cloneToken(absent, '', ids(), now), 'ACL not found', 403)
-  await refused(catalog, cloneToken(accessor, '', ids(), now + 7_200_000), 'ACL not found', 403)
+  await assertRejected(catalog, cloneToken(absent, '', ids(), now), 'ACL not found', 403)
+  await assertRejected(catalog, cloneToken(accessor, '', ids(), now + 7_200_000), 'ACL not found', 403)
 
-  await refused(catalog, deleteToken('nonsense', ''), 'Accessor ID is missing or an invalid UUID')
-  await refused(catalog, deleteToken(anonymousAccessor, ''), 'Delete operation not permitted on the anonymous token')
+  await assertRejected(catalog, deleteToken('nonsense', ''), 'Accessor ID is missing or an invalid UUID')
+  await assertRejected(
+    catalog,
+    deleteToken(anonymousAccessor, ''),
+    'Delete operation not permitted on the anonymous token',
+  )
   const { secret: own = '' } = catalog.tokens.get(accessor) ?? {}
-  await refused(catalog, deleteToken(accessor, own), "Deletion of the request's authorization token is not permitted")
+  await assertRejected(
+    catalog,
+    deleteToken(accessor, own),
+    "Deletion of the request's authorization token is not permitted",
+  )
   t.equal(await run(catalog, deleteToken(absent, '')), false)
   await run(catalog, deleteToken(accessor, 'another'))
   t.equal(catalog.tokens.get(accessor), undefined)
@@ -202,11 +210,16 @@ void t.test('ACL bootstrap succeeds once, and again only with the reset index', 
   })
   const index = catalog.aclBootstrap.get('done') ?? 0
   const again = (resetIndex?: number) => bootstrapAcl(ids(), now, resetIndex)
-  await refused(catalog, again(), `Permission denied: ACL bootstrap no longer allowed (reset index: ${index})`, 403)
-  await refused(catalog, again(1), `Invalid bootstrap reset index (specified 1, reset index: ${index})`)
+  await assertRejected(
+    catalog,
+    again(),
+    `Permission denied: ACL bootstrap no longer allowed (reset index: ${index})`,
+    403,
+  )
+  await assertRejected(catalog, again(1), `Invalid bootstrap reset index (specified 1, reset index: ${index})`)
   const second = await run(catalog, again(index))
   t.ok(catalog.tokens.get(first) !== undefined && catalog.tokens.get(second) !== undefined)
-  await refused(
+  await assertRejected(
     catalog,
     again(index),
     `Invalid bootstrap reset index (specified ${index}, reset index: ${catalog.aclBootstrap.get('done')})`,
@@ -220,13 +233,13 @@ void t.test('a configured initial management token counts as the ACL bootstrap',
   t.equal(await run(catalog, initializeAcls({ now, initial: { ...initial, accessor: randomUUID() } })), false)
   t.match(catalog.tokens.withSecret(initial.secret), { accessor: initial.accessor, policies: [managementPolicyId] })
   const index = catalog.aclBootstrap.get('done')
-  await refused(
+  await assertRejected(
     catalog,
     bootstrapAcl(ids(), now),
     `Permission denied: ACL bootstrap no longer allowed (reset index: ${index})`,
     403,
   )
-  await refused(
+  await assertRejected(
     catalog,
     putLegacyToken({ id: initial.secret, name: 'x', type: '', rules: '' }, randomUUID(), now),
     'Cannot use legacy endpoint to modify a non-legacy token',
@@ -246,19 +259,24 @@ void t.test('legacy tokens are created, updated, upgraded and destroyed', async 
   t.matchStrict(catalog.tokens.withSecret('my-own-id'), { accessor: old?.accessor, rules: '' })
   await run(catalog, put({ id: 'boss', type: 'management' }))
   t.match(catalog.tokens.withSecret('boss'), { policies: [managementPolicyId] })
-  await refused(catalog, put({ id: 'x', type: 'other' }), 'Invalid ACL Type')
-  await refused(
+  await assertRejected(catalog, put({ id: 'x', type: 'other' }), 'Invalid ACL Type')
+  await assertRejected(
     catalog,
     put({ id: 'x', rules: 'key "a" { policy = "perhaps" }' }),
     'ACL rule compilation failed: Invalid key policy: "perhaps"',
   )
-  await refused(catalog, put({ id: 'manage' }), 'Permission denied: Cannot modify root ACL', 403)
+  await assertRejected(catalog, put({ id: 'manage' }), 'Permission denied: Cannot modify root ACL', 403)
   const own = old?.accessor ?? ''
-  await refused(catalog, cloneToken(own, '', ids(), now), 'Cannot clone a legacy ACL with this endpoint')
+  await assertRejected(catalog, cloneToken(own, '', ids(), now), 'Cannot clone a legacy ACL with this endpoint')
   await run(catalog, updateToken(tokenRequest({ accessor: own, description: 'moved' }), now))
   t.matchStrict(catalog.tokens.get(own), { type: '', rules: '', secret: 'my-own-id' })
-  await refused(catalog, put({ id: 'my-own-id' }), 'Cannot use legacy endpoint to modify a non-legacy token')
-  await refused(catalog, destroyLegacyToken('anonymous'), 'Permission denied: Cannot delete anonymous token', 403)
+  await assertRejected(catalog, put({ id: 'my-own-id' }), 'Cannot use legacy endpoint to modify a non-legacy token')
+  await assertRejected(
+    catalog,
+    destroyLegacyToken('anonymous'),
+    'Permission denied: Cannot delete anonymous token',
+    403,
+  )
   await run(catalog, destroyLegacyToken('my-own-id'))
   t.equal(await run(catalog, destroyLegacyToken('my-own-id')), true)
   t.equal(catalog.tokens.get(own), undefined)

@@ -1,11 +1,11 @@
 import t from 'tap'
 import { apiOrigin } from '../../../src/agent/sources/api/kind.js'
 import { LocalState } from '../../../src/agent/local-state.js'
-import { logStatusChanges, shownOutput } from '../../../src/agent/checks/status-log.js'
+import { logStatusChanges, summarizeOutput } from '../../../src/agent/checks/status-log.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { until } from '../../support/until.js'
 import { check, service } from '../definitions.js'
-import { place, startNode } from '../node.js'
+import { agentDirs, startNode } from '../node.js'
 
 t.test('each status change of a check is logged once, and an output-only change is not logged', async t => {
   const log = new RecordingLog()
@@ -74,42 +74,39 @@ t.test('each status change of a check is logged once, and an output-only change 
       `${status}: ${output}`,
     )
   }
-  t.equal(shownOutput('x'.repeat(1000)).length, 201)
+  t.equal(summarizeOutput('x'.repeat(1000)).length, 201)
 })
 
-t.test(
-  'a restart logs a TTL that expired meanwhile but no restored status, and retains status times',
-  async t => {
-    const at = place(t)
-    const lines = ({ log }: { readonly log: RecordingLog }) =>
-      log.lines
-        .filter(({ message }) => message === 'check status changed')
-        .map(({ fields }) => [fields.check, fields.old, fields.new].join(' '))
-    const first = await startNode(t, at)
-    await first.agent.registerService({
-      definition: service('web', { checks: [check('long'), check('short', { kind: { type: 'ttl', ttl: 2000 } })] }),
-      replaceExistingChecks: false,
-    })
-    await first.agent.reportTtl('long', 'passing', '')
-    await first.agent.reportTtl('short', 'passing', '')
-    await first.agent.setMaintenance('web', true, 'move')
-    t.strictSame(lines(first), ['long critical passing', 'short critical passing'])
-    t.match(
-      first.log.lines.filter(({ message }) => message === 'maintenance mode enabled'),
-      [{ level: 'info', fields: { service: 'web', reason: 'move' } }],
-    )
-    const since = (node: typeof first) =>
-      ['long', '_service_maintenance:web'].map(id => node.agent.checks().get(id)?.since)
-    const began = since(first)
-    t.ok(began.every(one => typeof one === 'number'))
-    const end = Date.now() + 2050
-    await first.stop()
-    await until('the short TTL has run out', () => Date.now() > end)
-    const second = await startNode(t, at, { catalog: first.catalog })
-    t.strictSame(lines(second), ['short passing critical'])
-    t.strictSame(since(second), began)
-    t.ok(Number(second.agent.checks().get('short')?.since) < end, 'it is critical since it ran out')
-    await second.agent.setMaintenance('web', false, '')
-    t.equal(second.log.lines.filter(({ message }) => message === 'maintenance mode disabled').length, 1)
-  },
-)
+t.test('a restart logs a TTL that expired meanwhile but no restored status, and retains status times', async t => {
+  const at = agentDirs(t)
+  const lines = ({ log }: { readonly log: RecordingLog }) =>
+    log.lines
+      .filter(({ message }) => message === 'check status changed')
+      .map(({ fields }) => [fields.check, fields.old, fields.new].join(' '))
+  const first = await startNode(t, at)
+  await first.agent.registerService({
+    definition: service('web', { checks: [check('long'), check('short', { kind: { type: 'ttl', ttl: 2000 } })] }),
+    replaceExistingChecks: false,
+  })
+  await first.agent.reportTtl('long', 'passing', '')
+  await first.agent.reportTtl('short', 'passing', '')
+  await first.agent.setMaintenance('web', true, 'move')
+  t.strictSame(lines(first), ['long critical passing', 'short critical passing'])
+  t.match(
+    first.log.lines.filter(({ message }) => message === 'maintenance mode enabled'),
+    [{ level: 'info', fields: { service: 'web', reason: 'move' } }],
+  )
+  const since = (node: typeof first) =>
+    ['long', '_service_maintenance:web'].map(id => node.agent.checks().get(id)?.since)
+  const sinceBefore = since(first)
+  t.ok(sinceBefore.every(one => typeof one === 'number'))
+  const end = Date.now() + 2050
+  await first.stop()
+  await until('the short TTL has run out', () => Date.now() > end)
+  const second = await startNode(t, at, { catalog: first.catalog })
+  t.strictSame(lines(second), ['short passing critical'])
+  t.strictSame(since(second), sinceBefore)
+  t.ok(Number(second.agent.checks().get('short')?.since) < end, 'it is critical since it ran out')
+  await second.agent.setMaintenance('web', false, '')
+  t.equal(second.log.lines.filter(({ message }) => message === 'maintenance mode disabled').length, 1)
+})

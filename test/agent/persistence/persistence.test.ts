@@ -47,7 +47,7 @@ t.test('persisted services, checks and statuses are restored, and deleted ones a
     first.putService(web),
     first.putService(service('gone')),
     first.putCheck(check('lone')),
-    first.putMark('_node_maintenance', '', 'move', 7),
+    first.putMarker('_node_maintenance', '', 'move', 7),
   ])
   await Promise.all([first.deleteService('gone'), first.deleteService('never was')])
   first.setStatus('lone', { status: 'passing', output: 'ok', reported: true, expires: 5, since: 4 })
@@ -75,7 +75,7 @@ t.test('persisted services, checks and statuses are restored, and deleted ones a
 })
 
 /** Writes a file an entry, as earlier versions did. */
-function formerEntries(directory: string, entries: Readonly<Record<string, unknown>>): void {
+function writeLegacyEntries(directory: string, entries: Readonly<Record<string, unknown>>): void {
   for (const [name, value] of Object.entries(entries)) {
     const file = path.join(directory, name)
     fs.mkdirSync(path.dirname(file), { recursive: true })
@@ -85,7 +85,7 @@ function formerEntries(directory: string, entries: Readonly<Record<string, unkno
 
 t.test('legacy registrations with one file per entry are migrated into the journal', async t => {
   const directory = temporaryDirectory(t)
-  formerEntries(directory, {
+  writeLegacyEntries(directory, {
     'services/1': { Source: 'remote', Service: service('good') },
     'services/2': { Source: 'remote', Service: service('also') },
     'checks/3': { Source: 'remote', Check: check('lone') },
@@ -123,7 +123,7 @@ t.test('legacy registrations with one file per entry are migrated into the journ
 
 t.test('legacy registration files are migrated on close if nothing else was written', async t => {
   const directory = temporaryDirectory(t)
-  formerEntries(directory, { 'services/1': { Source: 'remote', Service: service('good') } })
+  writeLegacyEntries(directory, { 'services/1': { Source: 'remote', Service: service('good') } })
   await open(directory).close()
   t.strictSame(fs.readdirSync(path.join(directory, 'services')), [])
   const again = open(directory)
@@ -305,50 +305,47 @@ class DelayClock extends FakeClock {
   }
 }
 
-t.test(
-  'a failed write of registrations is logged once and retried with backoff until it succeeds',
-  async t => {
-    const directory = temporaryDirectory(t)
-    const clock = new DelayClock()
-    const log = new RecordingLog()
-    const persistence = openPersistence(directory, clock, log)
-    await persistence.putService(service('gone'))
-    const services = path.join(directory, 'registered')
-    const away = path.join(directory, 'away')
-    fs.renameSync(services, away)
-    await t.rejects(persistence.putService(service('web', { port: 1 })), { code: 'ENOENT' })
-    await t.rejects(persistence.putService(service('web', { port: 2 })), { code: 'ENOENT' })
-    await t.rejects(persistence.putService(service('api')), { code: 'ENOENT' })
-    await t.rejects(persistence.deleteService('gone'), { code: 'ENOENT' })
-    t.equal(persistence.unsaved(), 3)
-    t.strictSame(log.messages('error'), ['failed to persist registrations; retrying'])
+t.test('a failed write of registrations is logged once and retried with backoff until it succeeds', async t => {
+  const directory = temporaryDirectory(t)
+  const clock = new DelayClock()
+  const log = new RecordingLog()
+  const persistence = openPersistence(directory, clock, log)
+  await persistence.putService(service('gone'))
+  const services = path.join(directory, 'registered')
+  const away = path.join(directory, 'away')
+  fs.renameSync(services, away)
+  await t.rejects(persistence.putService(service('web', { port: 1 })), { code: 'ENOENT' })
+  await t.rejects(persistence.putService(service('web', { port: 2 })), { code: 'ENOENT' })
+  await t.rejects(persistence.putService(service('api')), { code: 'ENOENT' })
+  await t.rejects(persistence.deleteService('gone'), { code: 'ENOENT' })
+  t.equal(persistence.unsaved(), 3)
+  t.strictSame(log.messages('error'), ['failed to persist registrations; retrying'])
 
-    for (let attempt = 1; attempt < 8; attempt++) {
-      await clock.advance(clock.delays.at(-1) ?? 0)
-      await until('the next attempt is planned', () => clock.delays.length > attempt)
-    }
-    t.strictSame(clock.delays, [1000, 2000, 4000, 8000, 10_000, 10_000, 10_000, 10_000])
-    t.equal(log.messages('error').length, 1, 'said once')
-    fs.renameSync(away, services)
-    await clock.advance(60_000)
-    await until('all is written', () => persistence.unsaved() === 0)
-    t.strictSame(log.messages('info'), ['all registrations are persisted again'])
-    const again = open(directory)
-    t.strictSame(
-      again
-        .restore()
-        .services.map(({ id, port }) => [id, port])
-        .sort(),
-      [
-        ['api', 0],
-        ['web', 2],
-      ],
-      'the newest of each, and what was removed is gone',
-    )
-    await again.close()
-    await persistence.close()
-  },
-)
+  for (let attempt = 1; attempt < 8; attempt++) {
+    await clock.advance(clock.delays.at(-1) ?? 0)
+    await until('the next attempt is planned', () => clock.delays.length > attempt)
+  }
+  t.strictSame(clock.delays, [1000, 2000, 4000, 8000, 10_000, 10_000, 10_000, 10_000])
+  t.equal(log.messages('error').length, 1, 'said once')
+  fs.renameSync(away, services)
+  await clock.advance(60_000)
+  await until('all is written', () => persistence.unsaved() === 0)
+  t.strictSame(log.messages('info'), ['all registrations are persisted again'])
+  const again = open(directory)
+  t.strictSame(
+    again
+      .restore()
+      .services.map(({ id, port }) => [id, port])
+      .sort(),
+    [
+      ['api', 0],
+      ['web', 2],
+    ],
+    'the newest of each, and what was removed is gone',
+  )
+  await again.close()
+  await persistence.close()
+})
 
 t.test('unsaved registrations are retried on close, and logged as lost if that fails', async t => {
   const directory = temporaryDirectory(t)

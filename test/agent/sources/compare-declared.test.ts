@@ -47,8 +47,8 @@ const compared = (
 const all = () => true
 const web = service('web', { checks: [check('web:1')] })
 const ofWeb = check('extra', { serviceId: 'web' })
-const places = [at(1), at(2)] as const
-const before = declared([[web, places[0]]], [[ofWeb, places[1]]])
+const origins = [at(1), at(2)] as const
+const before = declared([[web, origins[0]]], [[ofWeb, origins[1]]])
 
 t.test('a local state that matches the declarations needs no changes', t => {
   t.strictSame(compared(before, before, running(before), all), { changes: [], missing: [], moved: [] })
@@ -58,7 +58,7 @@ t.test('a local state that matches the declarations needs no changes', t => {
 t.test('a changed service is reported only as changed, even if an API client replaced it', t => {
   const local = running(before)
   local.putService(web, apiOrigin, { replaceChecks: 'none' })
-  const after = declared([[service('web', { port: 1 }), at(5)]], [[ofWeb, places[1]]])
+  const after = declared([[service('web', { port: 1 }), at(5)]], [[ofWeb, origins[1]]])
   t.strictSame(compared(before, after, local, all), { changes: ['change web'], missing: [], moved: [] })
   t.end()
 })
@@ -80,28 +80,25 @@ t.test('an entry that an API client removed or replaced is reported as missing i
   t.end()
 })
 
-t.test(
-  'a removed check is reported as missing only if its service will still exist',
-  t => {
-    const local = running(before)
-    local.removeCheck('extra')
-    const after = declared([], [[ofWeb, places[1]]])
-    t.strictSame(compared(before, after, local, all), { changes: ['remove web'], missing: [], moved: [] })
-    local.putService(web, apiOrigin, { replaceChecks: 'none' })
-    t.strictSame(compared(after, after, local, all), { changes: [], missing: ['add extra'], moved: [] })
-    t.end()
-  },
-)
+t.test('a removed check is reported as missing only if its service will still exist', t => {
+  const local = running(before)
+  local.removeCheck('extra')
+  const after = declared([], [[ofWeb, origins[1]]])
+  t.strictSame(compared(before, after, local, all), { changes: ['remove web'], missing: [], moved: [] })
+  local.putService(web, apiOrigin, { replaceChecks: 'none' })
+  t.strictSame(compared(after, after, local, all), { changes: [], missing: ['add extra'], moved: [] })
+  t.end()
+})
 
 t.test('a service is reported as missing if its check moved to a service that is being removed', t => {
   const db = service('db')
   const both = declared([
-    [web, places[0]],
-    [db, places[1]],
+    [web, origins[0]],
+    [db, origins[1]],
   ])
   const local = running(both)
   local.putCheck(check('web:1', { serviceId: 'db' }), apiOrigin)
-  t.strictSame(compared(both, declared([[web, places[0]]]), local, all), {
+  t.strictSame(compared(both, declared([[web, origins[0]]]), local, all), {
     changes: ['remove db'],
     missing: ['add web'],
     moved: [],

@@ -3,8 +3,8 @@ import { CheckStates } from '../../../src/agent/checks/check-states.js'
 import { noPersistence } from '../../../src/agent/index.js'
 import { LocalState } from '../../../src/agent/local-state.js'
 import { Registrations } from '../../../src/agent/registrations.js'
-import { originText, type ServiceSource, type UpdateSource } from '../../../src/agent/sources/source.js'
-import { Sources } from '../../../src/agent/sources/sources.js'
+import { originText, type ServiceSource, type ApplyDeclarations } from '../../../src/agent/sources/source.js'
+import { ServiceSources } from '../../../src/agent/sources/sources.js'
 import type { CheckRunner } from '../../../src/checks/index.js'
 import type { CheckDefinition, ServiceDefinition } from '../../../src/config/index.js'
 import { settingsWith } from '../../http/support/settings.js'
@@ -14,7 +14,7 @@ import { check, service } from '../definitions.js'
 
 /** A declarative source that may not run scripts, and that the test feeds through `declare`. */
 function manualSource(name: string) {
-  let update: UpdateSource | undefined
+  let update: ApplyDeclarations | undefined
   const source: ServiceSource = {
     kind: { name, isDeclarative: true, defaultToken: 'default', allowsScripts: () => false, describe: () => name },
     start: async given => {
@@ -36,7 +36,7 @@ async function twoSources() {
   const states = new CheckStates({ local, clock: new FakeClock(), save: nothing, ttlDeadline: nothing }, new Map())
   const runner = { start: nothing, stop: nothing } as unknown as CheckRunner
   const registrations = new Registrations({ local, runner, states, persistence: noPersistence(), log })
-  await new Sources([first.source, second.source], { local, registrations, settings: settingsWith, log }).start()
+  await new ServiceSources([first.source, second.source], { local, registrations, settings: settingsWith, log }).start()
   const running = () =>
     [...local.services().values()].map(one => `${one.definition.id} ${originText(one.origin)}`).sort()
   return { first, second, running, log }

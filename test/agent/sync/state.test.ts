@@ -1,7 +1,7 @@
 import t from 'tap'
-import { isWorking, next, type SyncEvent, type SyncState } from '../../../src/agent/sync/state.js'
+import { isWorking, next, type SyncEvent, type AntiEntropyState } from '../../../src/agent/sync/state.js'
 
-const states: readonly SyncState[] = ['idle', 'full', 'pushing', 'behind', 'trying', 'stopped']
+const states: readonly AntiEntropyState[] = ['idle', 'full', 'pushing', 'behind', 'trying', 'stopped']
 const events: readonly SyncEvent[] = ['full-due', 'changes-due', 'succeeded', 'failed', 'stop']
 
 t.test('the sync state machine has the expected transition for every state and event', async t => {

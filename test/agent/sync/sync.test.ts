@@ -276,21 +276,21 @@ t.test('a service with tag override adopts the tags from the catalog', async t =
 })
 
 t.test('a failed sync is retried with the next change, or by a full sync within 10 s', async t => {
-  const { catalog, clock, local, sync, fault, log } = await syncing(t)
+  const { catalog, clock, local, sync, outage, log } = await syncing(t)
   await sync.start()
-  fault.on = true
+  outage.on = true
   local.putService(service('web'), api, { replaceChecks: 'none' })
   await sync.pushed()
   t.strictSame(log.messages('error'), ['failed to sync local state to the catalog; retrying'])
   t.equal(catalog.services.get('n1', 'web'), undefined)
   await clock.advance(600_000)
-  fault.on = false
+  outage.on = false
   await clock.advance(10_000)
   await until('the retry is done', () => catalog.services.get('n1', 'web'))
-  fault.on = true
+  outage.on = true
   local.putService(service('two'), api, { replaceChecks: 'none' })
   await sync.pushed()
-  fault.on = false
+  outage.on = false
   local.putService(service('three'), api, { replaceChecks: 'none' })
   await sync.pushed()
   t.ok(catalog.services.get('n1', 'two') !== undefined && catalog.services.get('n1', 'three') !== undefined)
@@ -298,13 +298,13 @@ t.test('a failed sync is retried with the next change, or by a full sync within 
 })
 
 t.test('a check that changes before the first full sync is sent together with its service', async t => {
-  const { clock, local, sync, fault, written, log } = await syncing(t, { remote: true })
+  const { clock, local, sync, outage, written, log } = await syncing(t, { remote: true })
   local.putService(service('web'), api, { replaceChecks: 'none' })
   local.putCheck(check('up', { serviceId: 'web' }), api)
-  fault.on = true
+  outage.on = true
   const ready = sync.start()
   await clock.advance(0)
-  fault.on = false
+  outage.on = false
   local.setStatus('up', 'passing', '')
   await sync.pushed()
   t.strictSame(written(), ['web up'])
@@ -326,10 +326,10 @@ t.test('syncing a check restores its service if the catalog has lost it, without
 })
 
 t.test('pushedWithin() stops waiting once the oldest unsynced change is a second old', async t => {
-  const { clock, local, sync, fault } = await syncing(t)
+  const { clock, local, sync, outage } = await syncing(t)
   await sync.start()
   const server = deferred()
-  fault.stall = server.promise
+  outage.stall = server.promise
   const waited = async (id: string): Promise<number> => {
     const start = clock.monotonic()
     local.putService(service(id), api, { replaceChecks: 'none' })
@@ -341,17 +341,17 @@ t.test('pushedWithin() stops waiting once the oldest unsynced change is a second
 })
 
 t.test('a full sync runs within 3 s when a server appears, and on demand when the node changes', async t => {
-  const { catalog, clock, sync, fault, node } = await syncing(t)
-  fault.on = true
+  const { catalog, clock, sync, outage, node } = await syncing(t)
+  outage.on = true
   const ready = sync.start()
   await clock.advance(0)
-  fault.on = false
-  sync.soon()
+  outage.on = false
+  sync.scheduleFullSync()
   await clock.advance(3000)
   await ready
   t.ok(catalog.nodes.find('n1'))
   node.data = { ...own, meta: { rack: 'r2' } }
-  sync.compareNow()
+  sync.syncFullNow()
   await until('the node is written', () => catalog.nodes.find('n1')?.meta?.rack === 'r2')
 })
 
@@ -431,8 +431,8 @@ t.test('after a full sync the catalog equals the local state, and a second compa
             .filter(each => each.serviceId === '' || theirs.has(each.serviceId))
             .map(each => ({ node: 'n1', name: each.id, output: '', type: 'ttl', definition: {}, ...each })),
         )
-        const kept = catalog.checks.get('n1', 'serfHealth')
-        const options = { ignoreOutput: false, own: undefined }
+        const livenessBefore = catalog.checks.get('n1', 'serfHealth')
+        const options = { ignoreOutput: false, consulService: undefined }
         const { changes, tags } = compare(local, await target.read('n1', ''), own, options)
         for (const [serviceId, foreignTags] of tags) local.adoptTags(serviceId, foreignTags)
         await target.write(changes, '')
@@ -458,7 +458,7 @@ t.test('after a full sync the catalog equals the local state, and a second compa
           new Set([...local.checks().keys()].filter(each => each !== 'serfHealth')),
         )
         const liveness = catalog.checks.get('n1', 'serfHealth')
-        if (kept?.serviceId === '') t.equal(liveness?.status, kept.status)
+        if (livenessBefore?.serviceId === '') t.equal(liveness?.status, livenessBefore.status)
         catalog.close()
         await store.close()
       },

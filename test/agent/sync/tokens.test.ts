@@ -27,7 +27,7 @@ const writes = (name: string): string => `service "${name}" { policy = "write" }
 const present = (catalog: Catalog) =>
   pushNode(catalog, { node: own, put: { services: [], checks: [] }, remove: { services: [], checks: [] } })
 
-const refusals = ({ log }: Awaited<ReturnType<typeof syncing>>) =>
+const loggedDenials = ({ log }: Awaited<ReturnType<typeof syncing>>) =>
   log.lines
     .splice(0)
     .filter(({ message }) => message === 'sync of local entries was denied by ACLs')
@@ -37,45 +37,42 @@ for (const [where, remote] of [
   ['on a server', false],
   ['on a client agent', true],
 ] as const) {
-  void t.test(
-    `${where}: entries are synced in batches by their own token, or else their source's token`,
-    async t => {
-      const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
-      const tried = await syncing(t, { tokens, remote })
-      const { catalog, local, sync, sent } = tried
-      await present(catalog)
-      const agent = await tokenWith(catalog, ofAgent)
-      const files = await tokenWith(catalog, writes('filed'))
-      const web = await tokenWith(catalog, writes('web'))
-      const monitor = await tokenWith(catalog, writes('web'))
-      Object.assign(tokens, { agent: agent.secret, configFileServiceRegistration: files.secret })
-      const replaceChecks = 'none' as const
-      local.putService(service('filed', { checks: [check('filed-up')] }), file, { replaceChecks })
-      local.putService(service('web', { token: web.secret, checks: [check('web-up')] }), file, { replaceChecks })
-      local.putCheck(check('web-seen', { serviceId: 'web', token: monitor.secret }), api)
-      local.putCheck(check('disk'), file)
-      await sync.start()
-      t.strictSame(sent(), [
-        { token: agent.secret, entries: 'disk' },
-        { token: files.secret, entries: 'filed filed-up' },
-        { token: web.secret, entries: 'web web-up' },
-        { token: monitor.secret, entries: 'web-seen' },
-      ])
-      t.strictSame(refusals(tried), [])
-      t.equal(catalog.checks.ofNode('n1').length, 4)
+  void t.test(`${where}: entries are synced in batches by their own token, or else their source's token`, async t => {
+    const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
+    const tried = await syncing(t, { tokens, remote })
+    const { catalog, local, sync, sent } = tried
+    await present(catalog)
+    const agent = await tokenWith(catalog, ofAgent)
+    const files = await tokenWith(catalog, writes('filed'))
+    const web = await tokenWith(catalog, writes('web'))
+    const monitor = await tokenWith(catalog, writes('web'))
+    Object.assign(tokens, { agent: agent.secret, configFileServiceRegistration: files.secret })
+    const replaceChecks = 'none' as const
+    local.putService(service('filed', { checks: [check('filed-up')] }), file, { replaceChecks })
+    local.putService(service('web', { token: web.secret, checks: [check('web-up')] }), file, { replaceChecks })
+    local.putCheck(check('web-seen', { serviceId: 'web', token: monitor.secret }), api)
+    local.putCheck(check('disk'), file)
+    await sync.start()
+    t.strictSame(sent(), [
+      { token: agent.secret, entries: 'disk' },
+      { token: files.secret, entries: 'filed filed-up' },
+      { token: web.secret, entries: 'web web-up' },
+      { token: monitor.secret, entries: 'web-seen' },
+    ])
+    t.strictSame(loggedDenials(tried), [])
+    t.equal(catalog.checks.ofNode('n1').length, 4)
 
-      local.removeService('web')
-      local.removeService('filed')
-      await sync.pushed()
-      t.strictSame(
-        sent(),
-        [{ token: agent.secret, entries: '-web -filed -web-up -web-seen -filed-up' }],
-        'removals use the token of the agent',
-      )
-      t.strictSame(refusals(tried), [])
-      t.strictSame(catalog.services.ofNode('n1'), [])
-    },
-  )
+    local.removeService('web')
+    local.removeService('filed')
+    await sync.pushed()
+    t.strictSame(
+      sent(),
+      [{ token: agent.secret, entries: '-web -filed -web-up -web-seen -filed-up' }],
+      'removals use the token of the agent',
+    )
+    t.strictSame(loggedDenials(tried), [])
+    t.strictSame(catalog.services.ofNode('n1'), [])
+  })
 
   void t.test(
     'a denied entry is logged once with the missing rule, blocks no others, and syncs once allowed',
@@ -92,7 +89,7 @@ for (const [where, remote] of [
       const names = () => [...catalog.services.ofNode('n1')].map(({ id }) => id).sort()
       t.strictSame(names(), ['web'], 'the one with the right is there')
       const lacks = (name: string) => `lacks service:write on "${name}"; add ${writes(name)} to one of its policies`
-      t.strictSame(refusals(tried), [
+      t.strictSame(loggedDenials(tried), [
         { entries: ['service db'], reason: `token ${web.accessor} ${lacks('db')}` },
         { entries: ['service cache'], reason: `token ${web.accessor} ${lacks('cache')}` },
         {
@@ -107,7 +104,7 @@ for (const [where, remote] of [
       t.strictSame(tried.log.messages('warn'), [], 'not again for the same reason, nor is what cannot be seen put back')
 
       tokens.default = tokens.configFileServiceRegistration = (await tokenWith(catalog, writes('filed'))).secret
-      sync.compareNow()
+      sync.syncFullNow()
       await sync.pushed()
       t.strictSame(names(), ['filed', 'web'], 'another token of the agent counts at once')
       t.strictSame(tried.log.messages('info'), ['synced local entries that were previously denied'])
@@ -117,41 +114,38 @@ for (const [where, remote] of [
       await run(catalog, deleteToken(web.accessor, randomUUID()))
       local.putService(service('web', { token: web.secret, port: 81 }), api, { replaceChecks: 'none' })
       await sync.pushed()
-      t.match(refusals(tried), [
+      t.match(loggedDenials(tried), [
         { entries: ['service web'], reason: 'the token that it was registered with was deleted or has expired' },
       ])
       t.notMatch(JSON.stringify(tried.log.lines), web.secret)
     },
   )
 
-  void t.test(
-    `${where}: without node:write, the sync cannot create, change or take over a node`,
-    async t => {
-      const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
-      const tried = await syncing(t, { tokens, remote })
-      const { catalog, local, sync, node } = tried
-      const web = await tokenWith(catalog, writes('web'))
-      local.putService(service('web', { token: web.secret }), api, { replaceChecks: 'none' })
-      await sync.start()
-      t.match(refusals(tried), [{ entries: ['node n1'] }, { entries: ['service web'] }])
-      t.equal(catalog.nodes.find('n1'), undefined)
+  void t.test(`${where}: without node:write, the sync cannot create, change or take over a node`, async t => {
+    const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
+    const tried = await syncing(t, { tokens, remote })
+    const { catalog, local, sync, node } = tried
+    const web = await tokenWith(catalog, writes('web'))
+    local.putService(service('web', { token: web.secret }), api, { replaceChecks: 'none' })
+    await sync.start()
+    t.match(loggedDenials(tried), [{ entries: ['node n1'] }, { entries: ['service web'] }])
+    t.equal(catalog.nodes.find('n1'), undefined)
 
-      const theirs = { ...own, id: '11111111-2222-3333-4444-555555555555' }
-      await pushNode(catalog, { node: theirs, put: { services: [], checks: [] }, remove: { services: [], checks: [] } })
-      sync.compareNow()
-      await sync.pushed()
-      t.strictSame(catalog.services.ofNode('n1'), [], 'a node of the same name and another id is not ours')
+    const theirs = { ...own, id: '11111111-2222-3333-4444-555555555555' }
+    await pushNode(catalog, { node: theirs, put: { services: [], checks: [] }, remove: { services: [], checks: [] } })
+    sync.syncFullNow()
+    await sync.pushed()
+    t.strictSame(catalog.services.ofNode('n1'), [], 'a node of the same name and another id is not ours')
 
-      node.data = { ...theirs, meta: { rack: '7' } }
-      sync.compareNow()
-      await sync.pushed()
-      t.strictSame(
-        catalog.services.ofNode('n1').map(({ id }) => id),
-        ['web'],
-      )
-      t.strictSame(catalog.nodes.find('n1')?.meta, own.meta, 'its entry stays as it is')
-    },
-  )
+    node.data = { ...theirs, meta: { rack: '7' } }
+    sync.syncFullNow()
+    await sync.pushed()
+    t.strictSame(
+      catalog.services.ofNode('n1').map(({ id }) => id),
+      ['web'],
+    )
+    t.strictSame(catalog.nodes.find('n1')?.meta, own.meta, 'its entry stays as it is')
+  })
 }
 
 void t.test("restoring the server's consul service requires no service:write permission", async t => {
@@ -163,7 +157,7 @@ void t.test("restoring the server's consul service requires no service:write per
   await pushNode(catalog, { node: own, put: { services: [foreign], checks: [] }, remove: { services: [], checks: [] } })
   await sync.start()
   t.match(catalog.services.get('n1', 'consul'), { ...servers, tags: EmptyArray })
-  t.strictSame(refusals(tried), [])
+  t.strictSame(loggedDenials(tried), [])
 })
 
 for (const remote of [false, true]) {
@@ -228,19 +222,13 @@ for (const remote of [false, true]) {
     t.strictSame(catalog.services.ofNode('n1'), [])
   })
 
-  void t.test(
-    `${where}: without node:write, a status change is denied until the status matches again`,
-    async t => {
-      const { sync, report, revoke } = await withWeb(
-        t,
-        'node "n1" { policy = "read" } service "web" { policy = "read" }',
-      )
-      await revoke()
-      t.equal(await report('critical'), 'passing')
-      t.match(sync.denials('dc1'), [{ kind: 'check', id: 'up', service: 'web' }])
-      await report('passing')
-      await sync.retryDenied()
-      t.strictSame(sync.denials('dc1'), [])
-    },
-  )
+  void t.test(`${where}: without node:write, a status change is denied until the status matches again`, async t => {
+    const { sync, report, revoke } = await withWeb(t, 'node "n1" { policy = "read" } service "web" { policy = "read" }')
+    await revoke()
+    t.equal(await report('critical'), 'passing')
+    t.match(sync.denials('dc1'), [{ kind: 'check', id: 'up', service: 'web' }])
+    await report('passing')
+    await sync.retryDenied()
+    t.strictSame(sync.denials('dc1'), [])
+  })
 }

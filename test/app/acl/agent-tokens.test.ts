@@ -13,11 +13,11 @@ const { acl: plain } = settingsWith()
 /** Opens the agent's tokens as a start with these settings would. */
 function start(
   dataDir: string,
-  tokensKept: Acl['tokensKept'],
+  persistence: Acl['tokenPersistence'],
   tokens: Partial<Acl['tokens']> = {},
 ): { readonly tokens: AgentTokens; readonly log: RecordingLog } {
   const log = new RecordingLog()
-  const acl = { ...plain, enabled: true, tokensKept, tokens: { ...plain.tokens, ...tokens } }
+  const acl = { ...plain, enabled: true, persistence, tokens: { ...plain.tokens, ...tokens } }
   return { tokens: new AgentTokens(settingsWith({ dataDir, acl }), log), log }
 }
 
@@ -33,17 +33,17 @@ void t.test('unset agent tokens, except agent_recovery, use the default; changes
     agentRecovery,
   ]
   t.strictSame(all(tokens), ['d', 'd', 'd', ''])
-  let told = 0
-  const listening = tokens.onSet(() => told++)
+  let notifications = 0
+  const listening = tokens.onSet(() => notifications++)
   await tokens.set('agent', 'a', false)
   await tokens.set('agent', 'a', false)
   await tokens.set('default', '', false)
   t.strictSame(all(tokens), ['a', '', '', ''], 'a cleared one does not come back from the settings')
-  t.equal(told, 2, 'the same token again is no news')
+  t.equal(notifications, 2, 'the same token again is no news')
   const reloaded = (replication: string) =>
     settingsWith({ acl: { ...plain, tokens: { ...plain.tokens, default: 'd', replication } } })
   for (const secret of ['r', 'r']) tokens.update(reloaded(secret))
-  t.strictSame([tokens.replication, told], ['r', 3], 'a reload that changes one is')
+  t.strictSame([tokens.replication, notifications], ['r', 3], 'a reload that changes one is')
   let finish = (): void => undefined
   const slow = tokens.onSet(
     () =>
@@ -58,10 +58,10 @@ void t.test('unset agent tokens, except agent_recovery, use the default; changes
   finish()
   await setting
   slow.close()
-  t.equal(told, 4)
+  t.equal(notifications, 4)
   listening.close()
   tokens.update(reloaded('s'))
-  t.equal(told, 4)
+  t.equal(notifications, 4)
 })
 
 void t.test('agent tokens set through the API survive a restart and override the configured ones', async t => {
@@ -95,24 +95,24 @@ void t.test('agent tokens set through the API survive a restart and override the
 })
 
 void t.test('the token persistence setting decides which agent tokens are written to disk', async t => {
-  const keep = async (t: Test, kept: Acl['tokensKept']) => {
+  const setTokens = async (t: Test, persistence: Acl['tokenPersistence']) => {
     const dataDir = t.testdir()
-    const { tokens } = start(dataDir, kept)
-    const said = [
+    const { tokens } = start(dataDir, persistence)
+    const persisted = [
       await tokens.set('default', 'd1', false),
       await tokens.set('agent', 'a1', true),
       await tokens.set('agent', 'a2', false),
     ]
-    return { said, file: fs.existsSync(fileIn(dataDir)) ? read(dataDir) : undefined }
+    return { persisted, file: fs.existsSync(fileIn(dataDir)) ? read(dataDir) : undefined }
   }
   await t.test('with token persistence on, every agent token is persisted', async t => {
-    t.strictSame(await keep(t, 'all'), { said: [true, true, true], file: { default: 'd1', agent: 'a2' } })
+    t.strictSame(await setTokens(t, 'all'), { persisted: [true, true, true], file: { default: 'd1', agent: 'a2' } })
   })
   await t.test('by default, an agent token is persisted only on request or if it replaces a persisted one', async t => {
-    t.strictSame(await keep(t, 'asked'), { said: [false, true, true], file: { agent: 'a2' } })
+    t.strictSame(await setTokens(t, 'on-request'), { persisted: [false, true, true], file: { agent: 'a2' } })
   })
   await t.test('with token persistence off, no agent token is persisted', async t => {
-    t.strictSame(await keep(t, 'none'), { said: [false, false, false], file: undefined })
+    t.strictSame(await setTokens(t, 'none'), { persisted: [false, false, false], file: undefined })
   })
 })
 

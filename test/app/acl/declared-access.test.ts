@@ -7,11 +7,11 @@ import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 
 const management = '11111111-1111-4111-8111-111111111111'
-const [former, next] = ['22222222-2222-4222-8222-222222222222', '33333333-3333-4333-8333-333333333333']
+const [previous, next] = ['22222222-2222-4222-8222-222222222222', '33333333-3333-4333-8333-333333333333']
 
 t.test('a new secret in the secret_file of a declared token takes effect at the next reload', async t => {
   const file = path.join(temporaryDirectory(t), 'worker.token')
-  fs.writeFileSync(file, former, { mode: 0o600 })
+  fs.writeFileSync(file, previous, { mode: 0o600 })
   const declared = {
     policies: [{ name: 'worker', rules: 'key_prefix "jobs/" { policy = "write" }' }],
     tokens: [{ name: 'worker', secret_file: file, policies: ['worker'] }],
@@ -22,10 +22,10 @@ t.test('a new secret in the secret_file of a declared token takes effect at the 
   })
   const status = async (secret: string): Promise<number> =>
     (await agent.api('/v1/kv/jobs/1', { method: 'PUT', body: 'x', headers: { 'X-Consul-Token': secret } })).status
-  await until('the token is there', async () => (await status(former)) === 200)
+  await until('the token is there', async () => (await status(previous)) === 200)
   fs.writeFileSync(file, next)
   t.match(await muster(['reload', `-token=${management}`], { agent }), { code: 0 })
   // Without a reload the file is read once a minute.
   await until('the new secret counts', async () => (await status(next)) === 200, 30_000)
-  t.equal(await status(former), 403)
+  t.equal(await status(previous), 403)
 })

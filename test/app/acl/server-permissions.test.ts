@@ -9,19 +9,22 @@ import { settingsWith } from '../../http/support/settings.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
 const part = { id: 'p', policy: 'p', rules: 'key "x" { policy = "write" }', language: 'current' }
-const told = { status: 200, index: '', body: JSON.stringify({ accessor: 'a', parts: [part] }) }
+const resolved = { status: 200, index: '', body: JSON.stringify({ accessor: 'a', parts: [part] }) }
 
 /** Opens the permissions of a server in dc2, with a stub for its primary datacenter dc1. */
 async function secondary(enableTokenReplication: boolean) {
   const { catalog } = await openCatalog(t)
   await run(catalog, initializeAcls({ now }))
   const clock = new FakeClock()
-  const primary: { answer: InternalResponse | undefined; readonly asked: string[] } = { answer: told, asked: [] }
+  const primary: { response: InternalResponse | undefined; readonly requests: string[] } = {
+    response: resolved,
+    requests: [],
+  }
   const route: RequestRoute = {
     proxy: () => Promise.resolve(false),
-    ask: ({ target, headers = [] }) => {
-      primary.asked.push([target, ...headers].join(' '))
-      return Promise.resolve(primary.answer)
+    request: ({ target, headers = [] }) => {
+      primary.requests.push([target, ...headers].join(' '))
+      return Promise.resolve(primary.response)
     },
   }
   const acl = { ...settingsWith().acl, enabled: true, defaultPolicy: 'deny', enableTokenReplication } as const
@@ -29,7 +32,7 @@ async function secondary(enableTokenReplication: boolean) {
   const own = new TokenPermissions({ state: catalog, datacenter: 'dc2', defaultPolicy: 'deny', now: () => now })
   const wan = { route: () => route }
   return {
-    rights: new ServerPermissions({ settings, catalog, own, callers: own, wan, clock }),
+    permissions: new ServerPermissions({ settings, catalog, local: own, callers: own, wan, clock }),
     primary,
     clock,
     catalog,
@@ -37,29 +40,35 @@ async function secondary(enableTokenReplication: boolean) {
 }
 
 void t.test('without token replication, a secondary datacenter resolves tokens through the primary', async t => {
-  const { rights, primary, clock, catalog } = await secondary(false)
+  const { permissions, primary, clock, catalog } = await secondary(false)
   const stale = await addToken(catalog)
-  t.throws(() => rights.now(stale.secret), { code: 'ACL_NOT_FOUND' }, 'nobody has asked yet')
+  t.throws(() => permissions.ofSync(stale.secret), { code: 'ACL_NOT_FOUND' }, 'nobody has asked yet')
   await clock.advance(0)
-  t.equal(rights.now(stale.secret).token?.accessor, 'a', 'a copy from former times does not count')
-  t.strictSame(primary.asked, [`/v1/internal/acl/rights?for=dc2 x-consul-token ${stale.secret}`])
+  t.equal(permissions.ofSync(stale.secret).token?.accessor, 'a', 'a copy from former times does not count')
+  t.strictSame(primary.requests, [`/v1/internal/acl/rights?for=dc2 x-consul-token ${stale.secret}`])
   await clock.advance(60_000)
-  primary.answer = undefined
-  t.ok(rights.now(stale.secret).authorizer.allows('key', 'write', 'x'), 'who cannot wait has what was known last')
-  t.ok((await rights.of(stale.secret)).authorizer.allows('key', 'write', 'x'), 'and so have others while it is away')
+  primary.response = undefined
+  t.ok(
+    permissions.ofSync(stale.secret).authorizer.allows('key', 'write', 'x'),
+    'who cannot wait has what was known last',
+  )
+  t.ok(
+    (await permissions.of(stale.secret)).authorizer.allows('key', 'write', 'x'),
+    'and so have others while it is away',
+  )
   await clock.advance(60_000)
-  primary.answer = { status: 403, index: '', body: 'ACL not found\n' }
-  await t.rejects(async () => rights.of(stale.secret), { code: 'ACL_NOT_FOUND', message: 'ACL not found' })
-  t.throws(() => rights.now(stale.secret), { code: 'ACL_NOT_FOUND' })
+  primary.response = { status: 403, index: '', body: 'ACL not found\n' }
+  await t.rejects(async () => permissions.of(stale.secret), { code: 'ACL_NOT_FOUND', message: 'ACL not found' })
+  t.throws(() => permissions.ofSync(stale.secret), { code: 'ACL_NOT_FOUND' })
 })
 
 void t.test('with token replication, the primary is queried only until tokens have been replicated', async t => {
-  const { rights, primary, catalog } = await secondary(true)
-  t.equal((await rights.of('new')).token?.accessor, 'a')
+  const { permissions, primary, catalog } = await secondary(true)
+  t.equal((await permissions.of('new')).token?.accessor, 'a')
   const local = await addToken(catalog, { local: true })
-  t.equal(rights.now(local.secret).token?.accessor, local.accessor)
-  t.equal(primary.asked.length, 1)
+  t.equal(permissions.ofSync(local.secret).token?.accessor, local.accessor)
+  t.equal(primary.requests.length, 1)
   await run(catalog, updateReplicationState('dc1', { copiedTo: { tokens: 1 } }))
-  t.throws(() => rights.of('new'), { code: 'ACL_NOT_FOUND' })
-  t.equal(primary.asked.length, 1)
+  t.throws(() => permissions.of('new'), { code: 'ACL_NOT_FOUND' })
+  t.equal(primary.requests.length, 1)
 })

@@ -1,18 +1,18 @@
 import t from 'tap'
 import { Catalog } from '../../../src/catalog/index.js'
 import { initializeAcls, type DeclaredAclEntry } from '../../../src/acl/store/index.js'
-import { declareAccess } from '../../../src/acl/store/commands/declare.js'
+import { putDeclaredObject } from '../../../src/acl/store/commands/declare.js'
 import { deferred } from '../../../src/lib/async/deferred.js'
 import { ProblemList } from '../../../src/app/problems/problem-list.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
-import { warnOfUnappliedAcls } from '../../../src/app/acl/unapplied-acl-warning.js'
+import { warnAboutUnappliedAcls } from '../../../src/app/acl/unapplied-acl-warning.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 
 const policy = (name: string, line: number): DeclaredAclEntry => ({
   definition: { kind: 'policy', name, description: '', rules: '', datacenters: [] },
-  place: `conf/acl.hcl:${line}`,
+  location: `conf/acl.hcl:${line}`,
 })
 
 t.test('a server warns if ACL objects declared in its files do not appear in the catalog', async t => {
@@ -33,12 +33,12 @@ t.test('a server warns if ACL objects declared in its files do not appear in the
   }
   const log = new RecordingLog()
   const problems = new ProblemList(new RecordingMetrics())
-  const telling = warnOfUnappliedAcls({ catalog, declared, clock, log, problems })
+  const warning = warnAboutUnappliedAcls({ catalog, declared, clock, log, problems })
   const [ops] = declared.entries
   if (ops !== undefined)
     await catalog.execute(
-      declareAccess(ops.definition, {
-        place: ops.place,
+      putDeclaredObject(ops.definition, {
+        location: ops.location,
         server: 'another',
         now: clock.now(),
         secretOf: () => '',
@@ -58,6 +58,6 @@ t.test('a server warns if ACL objects declared in its files do not appear in the
   rewrite()
   await clock.advance(60_000)
   t.equal(problems.summary(), '')
-  telling.close()
+  warning.close()
   t.equal(log.lines.length, 1)
 })

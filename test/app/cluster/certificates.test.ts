@@ -3,43 +3,43 @@ import path from 'node:path'
 import t from 'tap'
 import { AgentCertificates } from '../../../src/app/cluster/certificates.js'
 import { settingsWith } from '../../http/support/settings.js'
-import { testAuthority, writePem } from '../../support/authority.js'
+import { testCa, writePem } from '../../support/test-ca.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 void t.test('certificate files that stay invalid are reported once, and again when they are fixed', async t => {
   const folder = temporaryDirectory(t)
-  const authority = testAuthority()
-  const files = writePem(folder, authority.sign('a.test'))
+  const ca = testCa()
+  const files = writePem(folder, ca.sign('a.test'))
   const clock = new FakeClock()
   const { tls } = settingsWith()
   const pair = { certFile: files.cert, keyFile: files.key }
   const settings = { tls: { ...tls, https: { ...tls.https, ...pair }, internalRpc: { ...tls.internalRpc, ...pair } } }
-  let told = 0
+  let reports = 0
   const at = { file: 'a.json', line: 1, column: 2 }
   const metrics = new RecordingMetrics()
   const changed = (): void => {
-    told++
+    reports++
     certificates.update(settings, () => undefined)
   }
-  const certificates = new AgentCertificates(settings, { clock, metrics, changed })
+  const certificates = new AgentCertificates(settings, { clock, metrics, onChange: changed })
   const { options } = certificates.https
   await clock.advance(5000)
-  t.equal(told, 0)
+  t.equal(reports, 0)
 
-  const renewed = authority.sign('a.test')
+  const renewed = ca.sign('a.test')
   writePem(folder, { cert: renewed.cert })
   await clock.advance(1000)
-  t.equal(told, 0, 'its key may be on its way')
+  t.equal(reports, 0, 'its key may be on its way')
   writePem(folder, { key: renewed.key })
   await clock.advance(3000)
-  t.equal(told, 0)
+  t.equal(reports, 0)
   t.not(certificates.https.options, options)
 
   fs.rmSync(files.key)
   await clock.advance(5000)
-  t.equal(told, 1)
+  t.equal(reports, 1)
   t.strictSame(
     certificates.update(settings, key => (key === 'tls.defaults.key_file' ? at : undefined)),
     [
@@ -57,7 +57,7 @@ void t.test('certificate files that stay invalid are reported once, and again wh
   t.equal(certificates.https.options.key, renewed.key, 'the last good one goes on')
   writePem(folder, { key: renewed.key })
   await clock.advance(1000)
-  t.equal(told, 2)
+  t.equal(reports, 2)
   t.ok((metrics.now('agent.tls.cert.expiry') ?? 0) > 0)
   t.strictSame(
     certificates.update(settings, () => undefined),
@@ -66,14 +66,14 @@ void t.test('certificate files that stay invalid are reported once, and again wh
   certificates.close()
   t.equal(clock.pending, 0)
   fs.rmSync(files.cert)
-  new AgentCertificates({ tls }, { clock, metrics, changed })
+  new AgentCertificates({ tls }, { clock, metrics, onChange: changed })
   t.equal(clock.pending, 0, 'without files there is nothing to look at')
-  t.throws(() => new AgentCertificates(settings, { clock, metrics, changed }), { code: 'TLS_CERT_FILE' })
+  t.throws(() => new AgentCertificates(settings, { clock, metrics, onChange: changed }), { code: 'TLS_CERT_FILE' })
 })
 
 void t.test('a certificate that is not renewed causes one warning before it expires and one after', async t => {
-  const authority = testAuthority()
-  const files = writePem(temporaryDirectory(t), authority.sign('a.test', 10))
+  const ca = testCa()
+  const files = writePem(temporaryDirectory(t), ca.sign('a.test', 10))
   const { tls } = settingsWith()
   const pair = { certFile: files.cert, keyFile: files.key }
   const settings = { tls: { ...tls, https: { ...tls.https, ...pair }, internalRpc: { ...tls.internalRpc, ...pair } } }
@@ -81,17 +81,17 @@ void t.test('a certificate that is not renewed causes one warning before it expi
   // Nine days are left of ten; then half a day; then none.
   let now = Date.now()
   const clock = { now: () => now, monotonic: () => timers.monotonic(), after: timers.after.bind(timers) }
-  const told: (readonly string[])[] = []
+  const reports: (readonly string[])[] = []
   const changed = (): void => {
     const found = certificates.update(settings, () => undefined)
-    told.push(
+    reports.push(
       found.map(
         ({ severity, key, message }) =>
           `${severity} ${key}: ${message.replace(/20\S+Z/, 'THEN').replace(files.cert, 'FILE')}`,
       ),
     )
   }
-  const certificates = new AgentCertificates(settings, { clock, metrics: new RecordingMetrics(), changed })
+  const certificates = new AgentCertificates(settings, { clock, metrics: new RecordingMetrics(), onChange: changed })
   t.teardown(() => {
     certificates.close()
   })
@@ -99,9 +99,9 @@ void t.test('a certificate that is not renewed causes one warning before it expi
     now += days * 86_400_000
     await timers.advance(5000)
   }
-  writePem(path.dirname(files.cert), authority.sign('a.test', 100))
+  writePem(path.dirname(files.cert), ca.sign('a.test', 100))
   await timers.advance(5000)
-  t.strictSame(told, [
+  t.strictSame(reports, [
     ['warning cert_file: the certificate in FILE expires at THEN'],
     ['warning cert_file: the certificate in FILE expired at THEN: peers reject it'],
     [],

@@ -21,19 +21,19 @@ t.test('"encrypt" initializes the keyring file, which takes precedence afterward
       }),
       log,
     )
-  const kept = (): unknown => JSON.parse(fs.readFileSync(file, 'utf8'))
+  const persisted = (): unknown => JSON.parse(fs.readFileSync(file, 'utf8'))
   t.equal(open(''), undefined)
   t.notOk(fs.existsSync(file))
   t.equal(open(one, true)?.keys[0].text, one)
   t.notOk(fs.existsSync(file), 'keys are in memory only')
 
   const keyring = open(one)
-  t.strictSame(kept(), [one])
+  t.strictSame(persisted(), [one])
   t.equal(fs.statSync(file).mode & 0o777, 0o600)
   keyring?.install(other)
   keyring?.use(readEncryptionKey(other).id)
   keyring?.remove(readEncryptionKey(one).id)
-  t.strictSame(kept(), [other])
+  t.strictSame(persisted(), [other])
   t.strictSame(log.messages('warn'), [])
   t.equal(open(one)?.keys[0].text, other)
   t.match(log.messages('warn'), ['using the keyring in the data directory and ignoring "encrypt"'])

@@ -8,9 +8,9 @@ import { until } from '../../support/until.js'
 
 t.test('the agent sends READY and WATCHDOG to systemd, and script checks do not inherit NOTIFY_SOCKET', async t => {
   const folder = temporaryDirectory(t)
-  const told = path.join(folder, 'told')
+  const notified = path.join(folder, 'told')
   // A stub for systemd-notify, which sends its argument to the socket.
-  const program = `#!/bin/sh\necho "$NOTIFY_SOCKET $*" >> ${told}\n`
+  const program = `#!/bin/sh\necho "$NOTIFY_SOCKET $*" >> ${notified}\n`
   fs.writeFileSync(path.join(folder, 'systemd-notify'), program, { mode: 0o755 })
   const agent = await startAgent(t, {
     conf: {
@@ -21,7 +21,7 @@ t.test('the agent sends READY and WATCHDOG to systemd, and script checks do not 
     },
     env: { PATH: `${folder}:${process.env.PATH ?? ''}`, NOTIFY_SOCKET: '/run/manager', WATCHDOG_USEC: '300000' },
   })
-  const messages = (): string[] => fs.readFileSync(told, 'utf8').trimEnd().split('\n')
+  const messages = (): string[] => fs.readFileSync(notified, 'utf8').trimEnd().split('\n')
   await until('it shows life again and again', () => messages().length > 3)
   t.strictSame(messages().slice(0, 3), ['/run/manager READY=1', '/run/manager WATCHDOG=1', '/run/manager WATCHDOG=1'])
   const output = await until('the check has run', async () => {

@@ -2,10 +2,10 @@ import t from 'tap'
 import { startAgent } from '../../support/agent-process.js'
 import { until } from '../../support/until.js'
 
-const patient = { leave_on_terminate: true, performance: { leave_drain_time: '100s' } }
+const longDrain = { leave_on_terminate: true, performance: { leave_drain_time: '100s' } }
 
 void t.test('a second SIGTERM stops the agent without waiting for leave_drain_time', async t => {
-  const agent = await startAgent(t, { conf: { 'agent.json': patient } })
+  const agent = await startAgent(t, { conf: { 'agent.json': longDrain } })
   agent.child.kill('SIGTERM')
   await until('it has left', () => agent.output().includes('left the cluster; draining'))
   t.equal((await agent.api('/v1/status/leader')).status, 200)

@@ -6,7 +6,7 @@ import path from 'node:path'
 import tls from 'node:tls'
 import t from 'tap'
 import { startAgent, writeConf, type AgentProcess } from '../../support/agent-process.js'
-import { testAuthority, writePem } from '../../support/authority.js'
+import { testCa, writePem } from '../../support/test-ca.js'
 import { muster } from '../../support/muster.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
@@ -97,11 +97,11 @@ void t.test('/v1/agent/problems and /metrics show only the services that the tok
 })
 
 void t.test('the agent reports why an external etcd is unusable, and that its CA is about to expire', async t => {
-  const etcd = tls.createServer(testAuthority('Other CA').sign('etcd')).listen(0, '127.0.0.1')
+  const etcd = tls.createServer(testCa('Other CA').sign('etcd')).listen(0, '127.0.0.1')
   t.teardown(() => etcd.close())
   await once(etcd, 'listening')
   const endpoint = `https://127.0.0.1:${(etcd.address() as AddressInfo).port}`
-  const { ca } = writePem(temporaryDirectory(t), { ca: testAuthority().ca })
+  const { ca } = writePem(temporaryDirectory(t), { ca: testCa().ca })
   const conf = { 'a.json': { store: { etcd: { endpoints: [endpoint], ca_file: ca } } } }
   const agent = await startAgent(t, { conf, flags: freePorts })
   const find = (code: string) => until(code, async () => (await problemsOf(agent)).find(({ Code }) => Code === code))

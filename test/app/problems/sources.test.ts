@@ -9,7 +9,7 @@ import { viewProblems } from '../../../src/app/problems/view-problems.js'
 import { problemSeverities, type Problem } from '../../../src/lib/problem.js'
 import { expiriesOf } from '../../../src/lib/tls/index.js'
 import { settingsWith } from '../../http/support/settings.js'
-import { testAuthority } from '../../support/authority.js'
+import { testCa } from '../../support/test-ca.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 
@@ -22,14 +22,22 @@ void t.test('docs/troubleshooting.md lists every problem code with its severity'
 
 void t.test('stale views, sync lag, etcd usage and other conditions are reported above a threshold', async t => {
   const clock = new FakeClock()
-  const facts = { state: undefined, led: true, silence: 0, loaded: true, full: false, now: 0, heard: [] }
+  const facts = {
+    state: undefined,
+    hasLeader: true,
+    msSinceQuorum: 0,
+    loaded: true,
+    isQuotaExhausted: false,
+    now: 0,
+    reachable: [],
+  }
   const server = (changed: object) => readinessProblems(() => ({ ...facts, ...changed }), 'dc1')
   const views = (age: number) => viewProblems(new Map([['', { age: () => age }]]), 'dc1', clock)
   const lag = (syncLagMs: number) => syncLagProblems({ syncLagMs, settings: settingsWith({ nodeName: 'n1' }) })
   const table = [
     [server({}), []],
-    [server({ full: true }), ['etcd-full dc1']],
-    [server({ full: true, silence: 5000 }), ['no-leader dc1']],
+    [server({ isQuotaExhausted: true }), ['etcd-full dc1']],
+    [server({ isQuotaExhausted: true, msSinceQuorum: 5000 }), ['no-leader dc1']],
     [views(9000), []],
     [views(Infinity), []],
     [views(10_000), ['views-stale dc1']],
@@ -45,7 +53,7 @@ void t.test('stale views, sync lag, etcd usage and other conditions are reported
       ['catalog-unused store'],
     ],
     [moveProblems({ last: undefined }, 'n1'), []],
-    [moveProblems({ last: { cause: '', remedy: '', wentBack: true } }, 'n1'), ['move-failed n1']],
+    [moveProblems({ last: { cause: '', remedy: '', isReverted: true } }, 'n1'), ['move-failed n1']],
     [etcdProcessProblems({ endpoint: 'e' }), []],
     [etcdProcessProblems({ endpoint: 'e', lastFailure: { reason: 'killed' } }), ['etcd-unreachable e']],
   ] as const
@@ -68,7 +76,7 @@ void t.test('etcd counts as unreachable after two seconds of failures, until any
 void t.test('certificates and CAs are reported before and after they expire', async t => {
   const day = 86_400_000
   // Both CAs expire in nine days.
-  const [own, other] = [testAuthority(), testAuthority('Other CA')]
+  const [own, other] = [testCa(), testCa('Other CA')]
   const files = { caFile: 'ca', certFile: 'cert' }
   const after = (days: number, lifetime: number, ca: readonly string[] = []) =>
     named(expiriesOf({ ca, cert: own.sign('a', lifetime).cert }, files)(Date.now() + (days - 1) * day))

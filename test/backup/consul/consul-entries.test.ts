@@ -46,7 +46,7 @@ void t.test('named ports and localities are imported from a Consul snapshot', as
 
 void t.test('tokens, roles, policies and sessions are imported from a Consul 1.10 snapshot with ACLs', async t => {
   const read = await consulEntries(await records('consul-1.10-acl'), terms)
-  t.equal(read.hasAccess, true)
+  t.equal(read.hasAcls, true)
   t.strictSame(read.agentNodes, ['old-1'])
   const catalog = await restored(t, read.entries)
   t.strictSame(
@@ -213,9 +213,9 @@ void t.test('ACL rules that Consul accepted work after an import, and unparsable
     [['policy rule set', ['broken']]],
   )
   const catalog = await restored(t, read.entries)
-  const rights = new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: Date.now })
+  const permissions = new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: Date.now })
   for (const secret of ['secret', 'legacy-secret']) {
-    const { authorizer } = rights.of(secret)
+    const { authorizer } = permissions.of(secret)
     t.strictSame(
       [
         authorizer.allows('operator', 'read'),

@@ -1,7 +1,7 @@
 import t, { type Test } from 'tap'
 import { memberAlive, type Catalog } from '../../../src/catalog/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
-import { endMirroring, mirrorConsul } from '../../../src/backup/consul/index.js'
+import { stopMirroring, mirrorConsul } from '../../../src/backup/consul/index.js'
 import { serveAcl } from '../../http/acl/served.js'
 import { serve, type Served } from '../../http/support/serve.js'
 import { until } from '../../support/until.js'
@@ -9,7 +9,7 @@ import { until } from '../../support/until.js'
 /** Mirrors one API to the catalog of another until the test ends; gives what is told, and what ends it. */
 function mirror(t: Test, source: Served, { catalog }: Served, prefixes: readonly string[] = [''], token = '') {
   const over = new AbortController()
-  const told: string[] = []
+  const events: string[] = []
   const running = mirrorConsul(
     {
       catalog,
@@ -17,16 +17,16 @@ function mirror(t: Test, source: Served, { catalog }: Served, prefixes: readonly
       prefixes,
       clock: systemClock,
       onCopied: part => {
-        told.push(`copied ${part}`)
+        events.push(`copied ${part}`)
       },
-      onFault: (part, error) => {
-        told.push(`fault ${part}: ${String(error)}`)
+      onError: (part, error) => {
+        events.push(`fault ${part}: ${String(error)}`)
       },
       onHidden: (part, hidden) => {
-        told.push(`hidden ${part}: ${hidden.join()}`)
+        events.push(`hidden ${part}: ${hidden.join()}`)
       },
       onLocked: keys => {
-        told.push(`locked ${keys.join()}`)
+        events.push(`locked ${keys.join()}`)
       },
     },
     over.signal,
@@ -36,7 +36,7 @@ function mirror(t: Test, source: Served, { catalog }: Served, prefixes: readonly
     await running
   }
   t.teardown(end)
-  return { told, end }
+  return { events, end }
 }
 
 const register = (served: Served, node: string, more: object = {}): Promise<unknown> =>
@@ -87,12 +87,12 @@ void t.test('writes and locks on mirrored keys and nodes are rejected with 409',
     JSON.parse((await target.put('/v1/session/create', { Node: 'here', NodeChecks: [] })).body) as { ID: string }
   ).ID
   t.equal((await target.put(`/v1/kv/app/held?acquire=${session}`, 'x')).body, 'true')
-  const { told } = mirror(t, source, target, ['app/'])
-  await until('all is copied', () => told.filter(line => line.startsWith('copied')).length === 2)
-  t.ok(told.includes('locked app/held'), 'locks that were taken before are told of')
+  const { events } = mirror(t, source, target, ['app/'])
+  await until('all is copied', () => events.filter(line => line.startsWith('copied')).length === 2)
+  t.ok(events.includes('locked app/held'), 'locks that were taken before are told of')
   const there = `is mirrored from http://127.0.0.1:${source.port} and is read-only here`
   const kv = (verb: string, Key: string) => ({ KV: { Verb: verb, Key, Value: 'eA==', Session: session } })
-  for (const [what, answer] of [
+  for (const [what, response] of [
     ['a write', target.put('/v1/kv/app/a', 'x')],
     ['a new key', target.put('/v1/kv/app/new', 'x')],
     ['a comparing write', target.put('/v1/kv/app/new?cas=0', 'x')],
@@ -107,7 +107,7 @@ void t.test('writes and locks on mirrored keys and nodes are rejected with 409',
       target.put('/v1/txn', [{ Service: { Verb: 'delete', Node: 'ext', Service: { ID: 'db' } } }]),
     ],
   ] as const) {
-    const { status, body } = await answer
+    const { status, body } = await response
     t.equal(status, 409, what)
     t.ok(body.includes(there), `${what}: ${body}`)
   }
@@ -135,7 +135,7 @@ void t.test('a muster agent takes over its mirrored node, and external nodes rem
   t.equal(catalog.nodes.find('agent-1')?.address, '192.0.2.50')
 
   await end()
-  await endMirroring(catalog)
+  await stopMirroring(catalog)
   t.strictSame(names(catalog), ['agent-1', 'ext'])
   t.equal(catalog.nodes.find('ext')?.origin, undefined)
   t.equal((await target.put('/v1/kv/a', 'two')).body, 'true')
@@ -150,10 +150,10 @@ void t.test('keys from a previous mirror are not deleted when a new source lacks
   const { end } = mirror(t, first, target)
   await until('the first is copied', () => catalog.kv.get('of-first') !== undefined && names(catalog).length === 1)
   await end()
-  await endMirroring(catalog)
+  await stopMirroring(catalog)
   await second.put('/v1/kv/of-second', 'two')
-  const { told } = mirror(t, second, target)
-  await until('the second is copied', () => told.includes('copied keys below ""'))
+  const { events } = mirror(t, second, target)
+  await until('the second is copied', () => events.includes('copied keys below ""'))
   t.equal(catalog.kv.get('of-first')?.value.toString(), 'one')
   t.equal(catalog.kv.get('of-second')?.value.toString(), 'two')
 })
@@ -161,13 +161,13 @@ void t.test('keys from a previous mirror are not deleted when a new source lacks
 void t.test('mirrored nodes remain while the source is unreachable or lists no nodes', async t => {
   const [source, target, empty] = await Promise.all([serve(t), serve(t), serve(t)])
   await register(source, 'ext')
-  const { told, end } = mirror(t, source, target)
+  const { events, end } = mirror(t, source, target)
   await until('it is copied', () => names(target.catalog).length === 1)
   await source.server.close()
-  await until('that is told', () => told.some(line => /fault nodes: .*does not answer/.test(line)))
+  await until('that is told', () => events.some(line => /fault nodes: .*does not answer/.test(line)))
   await end()
   const next = mirror(t, empty, target)
-  await until('that is told', () => next.told.some(line => /fault nodes: .*shows no nodes/.test(line)))
+  await until('that is told', () => next.events.some(line => /fault nodes: .*shows no nodes/.test(line)))
   t.strictSame(names(target.catalog), ['ext'])
 })
 
@@ -185,8 +185,8 @@ void t.test('the mirror retains objects that its token can no longer read, but r
     ['key', 'node', 'service'].map(kind => `${kind}_prefix "${prefix}" { policy = "read" }`).join('\n')
   const { ID } = await policy(rules(''))
   const token = await source.ok<{ SecretID: string }>('PUT', '/v1/acl/token', { Policies: [{ ID }] })
-  const { told } = mirror(t, source, target, [''], token.SecretID)
-  await until('all is copied', () => told.filter(line => line.startsWith('copied')).length === 2)
+  const { events } = mirror(t, source, target, [''], token.SecretID)
+  await until('all is copied', () => events.filter(line => line.startsWith('copied')).length === 2)
 
   await policy(`${rules('ap')}\nnode_prefix "ext" { policy = "read" }`, ID)
   for (const key of ['app/b', 'far/b']) await source.ok('DELETE', `/v1/kv/${key}`)
@@ -198,8 +198,8 @@ void t.test('the mirror retains objects that its token can no longer read, but r
   t.strictSame([...catalog.kv.keysBelow('')], ['app/a', 'far/a'])
   t.strictSame(names(catalog), ['ext-1', 'far-1'])
   t.strictSame([...catalog.services.ofNode('ext-1')].map(({ id }) => id).sort(), ['api', 'web'])
-  await until('that is told', () => told.includes('hidden keys below "": far/a'))
-  await until('that is told', () => told.includes('hidden nodes: web on ext-1,far-1'))
+  await until('that is told', () => events.includes('hidden keys below "": far/a'))
+  await until('that is told', () => events.includes('hidden nodes: web on ext-1,far-1'))
 
   // A question that waits was asked with the rights of before.
   await policy(rules(''), ID)

@@ -51,17 +51,17 @@ void t.test('a snapshot archive round-trips any records', async t => {
 
 void t.test('a truncated or modified snapshot archive is rejected', async t => {
   const bytes = await writeArchive({ meta, records: [record('kv/a', 'one'), record('kv/b', 'two')] }, at)
-  const refused = { code: 'SNAPSHOT_INVALID', status: 500 }
+  const invalid = { code: 'SNAPSHOT_INVALID', status: 500 }
   for (let length = 0; length < bytes.length; length += 7)
-    await t.rejects(readArchive(bytes.subarray(0, length), { limit }), refused, `${length} bytes of it`)
+    await t.rejects(readArchive(bytes.subarray(0, length), { limit }), invalid, `${length} bytes of it`)
   const tar = gunzipSync(bytes)
   // Every byte of the three files; what fills up the blocks between them says nothing.
   for (const { data, name } of unpackTar(tar)) {
     for (let i = 0; i < data.length; i += 3) {
       const altered = Buffer.from(tar)
-      const place = data.byteOffset - tar.byteOffset + i
-      altered[place] = (altered[place] ?? 0) ^ 1
-      await t.rejects(readArchive(gzipSync(altered), { limit }), refused, `${name} altered at ${i}`)
+      const offset = data.byteOffset - tar.byteOffset + i
+      altered[offset] = (altered[offset] ?? 0) ^ 1
+      await t.rejects(readArchive(gzipSync(altered), { limit }), invalid, `${name} altered at ${i}`)
     }
   }
 })

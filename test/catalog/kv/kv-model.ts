@@ -63,9 +63,9 @@ export class KvModel {
   }
 
   put(key: string, value: string, flags: bigint): true {
-    const standing = this.entries.get(key)
-    if (standing?.value === value && standing.flags === flags && standing.lockIndex === 0) return true
-    this.#write(key, { value, flags, lockIndex: 0, session: standing?.session ?? '' })
+    const existing = this.entries.get(key)
+    if (existing?.value === value && existing.flags === flags && existing.lockIndex === 0) return true
+    this.#write(key, { value, flags, lockIndex: 0, session: existing?.session ?? '' })
     return true
   }
 
@@ -77,20 +77,20 @@ export class KvModel {
   acquire(key: string, value: string, flags: bigint, session: string): boolean | 'refused' {
     if (this.#isDelayed(key)) return false
     if (!this.sessions.has(session)) return 'refused'
-    const standing = this.entries.get(key)
-    if (standing?.session === session) {
-      if (standing.value !== value || standing.flags !== flags) this.#write(key, { ...standing, value, flags })
+    const existing = this.entries.get(key)
+    if (existing?.session === session) {
+      if (existing.value !== value || existing.flags !== flags) this.#write(key, { ...existing, value, flags })
       return true
     }
-    if (standing !== undefined && standing.session !== '') return false
-    this.#write(key, { value, flags, session, lockIndex: (standing?.lockIndex ?? 0) + 1 })
+    if (existing !== undefined && existing.session !== '') return false
+    this.#write(key, { value, flags, session, lockIndex: (existing?.lockIndex ?? 0) + 1 })
     return true
   }
 
   release(key: string, value: string, flags: bigint, session: string): boolean {
-    const standing = this.entries.get(key)
-    if (standing?.session !== session) return false
-    this.#write(key, { ...standing, value, flags, session: '' })
+    const existing = this.entries.get(key)
+    if (existing?.session !== session) return false
+    this.#write(key, { ...existing, value, flags, session: '' })
     return true
   }
 
@@ -101,9 +101,9 @@ export class KvModel {
   }
 
   deleteCas(key: string, index: number): boolean {
-    const standing = this.entries.get(key)
-    if (standing === undefined) return true
-    return standing.modified === index && this.delete(key)
+    const existing = this.entries.get(key)
+    if (existing === undefined) return true
+    return existing.modified === index && this.delete(key)
   }
 
   deleteTree(prefix: string): true {

@@ -1,4 +1,4 @@
-import type { Batch, Store, Subscription } from '../../../src/store/index.js'
+import type { ChangeBatch, Store, Subscription } from '../../../src/store/index.js'
 
 /** A store whose watchers receive changes some event loop iterations late, like a server far from the leader. */
 export function laggingStore(store: Store, turns: () => number): Store {
@@ -13,7 +13,7 @@ export function laggingStore(store: Store, turns: () => number): Store {
     watch: (after, on): Subscription => {
       let tail = Promise.resolve()
       let closed = false
-      const deliver = async (batch: Batch): Promise<void> => {
+      const deliver = async (batch: ChangeBatch): Promise<void> => {
         for (let left = turns(); left > 0; left--)
           await new Promise(resolve => {
             setImmediate(resolve)

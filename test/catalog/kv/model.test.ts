@@ -19,7 +19,7 @@ import {
 import type { CatalogReads, Topic, TxnOp } from '../../../src/catalog/index.js'
 import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { revision } from '../../../src/store/index.js'
-import { counted, engines, type Counted, type Engine } from '../../support/engines.js'
+import { countCommits, engines, type CountedStore, type TestEngine } from '../../support/engines.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { uuid } from '../samples.js'
 import { KvModel } from './kv-model.js'
@@ -54,7 +54,7 @@ const verb = fc.constantFrom(
 )
 
 /** The possible steps. Without a fake clock, no step advances time and a delay outlasts the test. */
-const stepOn = ({ clocked }: Engine) =>
+const stepOn = ({ usesInjectedClock }: TestEngine) =>
   fc.oneof(
     fc.record({ do: fc.constant('put' as const), key, value, flags }),
     fc.record({ do: fc.constant('cas' as const), key, value, flags, index }),
@@ -69,7 +69,7 @@ const stepOn = ({ clocked }: Engine) =>
       node: fc.constantFrom(...nodeNames),
       checks: fc.subarray(checkIds),
       behavior: fc.constantFrom('release' as const, 'delete' as const),
-      lockDelay: fc.constantFrom(0, clocked ? 10_000 : 600_000),
+      lockDelay: fc.constantFrom(0, usesInjectedClock ? 10_000 : 600_000),
     }),
     fc.record({ do: fc.constant('destroy' as const), session }),
     fc.record({
@@ -83,7 +83,7 @@ const stepOn = ({ clocked }: Engine) =>
       node: fc.constantFrom(...nodeNames),
       check: fc.constantFrom('', ...checkIds),
     }),
-    clocked
+    usesInjectedClock
       ? fc.record({ do: fc.constant('pass' as const), ms: fc.constantFrom(3000, 10_000) })
       : fc.constant({ do: 'delete' as const, key: 'a' }),
     fc.record({
@@ -115,7 +115,7 @@ class Pair {
   constructor(
     readonly catalog: Catalog,
     readonly clock: FakeClock,
-    readonly written: Counted,
+    readonly written: CountedStore,
   ) {
     this.model = new KvModel(catalog.revision)
   }
@@ -283,7 +283,7 @@ for (const engine of engines(t)) {
       await fc.assert(
         fc.asyncProperty(fc.array(stepOn(engine), { minLength: 5, maxLength: 40 }), async steps => {
           const clock = new FakeClock()
-          const written = counted(await engine.open(clock))
+          const written = countCommits(await engine.open(clock))
           const { store } = written
           const catalog = await Catalog.open({ store, clock })
           const pair = new Pair(catalog, clock, written)
@@ -301,7 +301,7 @@ for (const engine of engines(t)) {
                 expected,
                 JSON.stringify(one, (_key, part: unknown) => (typeof part === 'bigint' ? String(part) : part)),
               )
-              if (engine.clocked)
+              if (engine.usesInjectedClock)
                 assert.equal(catalog.revision, model.revision, 'a revision for each change, none for nothing')
               for (const prefix of prefixes) assert.deepEqual(entriesBelow(catalog, prefix), model.below(prefix))
               assert.deepEqual(

@@ -53,9 +53,9 @@ void t.test('concurrent check-and-set increments of a counter lose no update', a
   const { catalog } = await openCatalog(t)
   const raise = async (): Promise<void> => {
     for (;;) {
-      const standing = catalog.kv.get('n')
-      const next = String(Number(standing?.value.toString() ?? '0') + 1)
-      if ((await catalog.execute(kvCas(entry('n', next), standing?.modified ?? 0))).result) return
+      const existing = catalog.kv.get('n')
+      const next = String(Number(existing?.value.toString() ?? '0') + 1)
+      if ((await catalog.execute(kvCas(entry('n', next), existing?.modified ?? 0))).result) return
     }
   }
   await Promise.all(Array.from({ length: 50 }, raise))
@@ -123,84 +123,80 @@ const step = fc.record({
   behavior: fc.constantFrom('release', 'delete'),
 })
 
-void t.test(
-  'on two lagging servers, no lock outlives its session and no session a critical check',
-  async () => {
-    await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.array(step, { minLength: 1, maxLength: 8 }), { maxLength: 8 }),
-        fc.infiniteStream(fc.nat(4)),
-        async (rounds, lags) => {
-          const clock = new FakeClock()
-          const inner = openMemoryStore({ clock })
-          const store = laggingStore(inner, () => Number(lags.next().value))
-          const servers = await Promise.all([Catalog.open({ store, clock }), Catalog.open({ store, clock })])
-          const [first] = servers
-          await first.execute(register({ node: 'n1', address: '192.0.2.1', checks: [{ id: 'c', status: 'passing' }] }))
-          const made: string[] = []
-          const take = async (one: typeof step extends fc.Arbitrary<infer Value> ? Value : never): Promise<unknown> => {
-            const catalog = servers[one.server] ?? first
-            const id = made.at(-1 - one.session) ?? randomUUID()
-            switch (one.do) {
-              case 'put':
-                return catalog.execute(kvPut(entry(one.key, randomUUID())))
-              case 'acquire':
-                return catalog.execute(kvAcquire(entry(one.key, randomUUID()), id))
-              case 'release':
-                return catalog.execute(kvRelease(entry(one.key), id))
-              case 'delete':
-                return catalog.execute(kvDelete(one.key))
-              case 'delete-tree':
-                return catalog.execute(kvDeleteTree(one.key))
-              case 'create':
-                made.push(
-                  (await catalog.execute(createSession(session(randomUUID(), ['c'], one.behavior), seconds(10))))
-                    .result,
-                )
-                return
-              case 'destroy':
-                return catalog.execute(destroySession(id))
-              case 'fail':
-              case 'pass':
-                return catalog.execute(
-                  register({
-                    node: 'n1',
-                    address: '192.0.2.1',
-                    checks: [{ id: 'c', status: one.do === 'fail' ? 'critical' : 'passing' }],
-                  }),
-                )
-              case 'remove check':
-                return catalog.execute(deregister({ node: 'n1', checkId: 'c' }))
-              case 'remove node':
-                return catalog.execute(deregister({ node: 'n1' }))
-              default:
-                return runTransaction(catalog, [
-                  { kind: 'kv', verb: 'lock', data: entry(one.key, 'txn'), index: 0, session: id },
-                  { kind: 'kv', verb: 'delete', data: entry('c'), index: 0, session: '' },
-                ])
-            }
+void t.test('on two lagging servers, no lock outlives its session and no session a critical check', async () => {
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(fc.array(step, { minLength: 1, maxLength: 8 }), { maxLength: 8 }),
+      fc.infiniteStream(fc.nat(4)),
+      async (rounds, lags) => {
+        const clock = new FakeClock()
+        const inner = openMemoryStore({ clock })
+        const store = laggingStore(inner, () => Number(lags.next().value))
+        const servers = await Promise.all([Catalog.open({ store, clock }), Catalog.open({ store, clock })])
+        const [first] = servers
+        await first.execute(register({ node: 'n1', address: '192.0.2.1', checks: [{ id: 'c', status: 'passing' }] }))
+        const made: string[] = []
+        const take = async (one: typeof step extends fc.Arbitrary<infer Value> ? Value : never): Promise<unknown> => {
+          const catalog = servers[one.server] ?? first
+          const id = made.at(-1 - one.session) ?? randomUUID()
+          switch (one.do) {
+            case 'put':
+              return catalog.execute(kvPut(entry(one.key, randomUUID())))
+            case 'acquire':
+              return catalog.execute(kvAcquire(entry(one.key, randomUUID()), id))
+            case 'release':
+              return catalog.execute(kvRelease(entry(one.key), id))
+            case 'delete':
+              return catalog.execute(kvDelete(one.key))
+            case 'delete-tree':
+              return catalog.execute(kvDeleteTree(one.key))
+            case 'create':
+              made.push(
+                (await catalog.execute(createSession(session(randomUUID(), ['c'], one.behavior), seconds(10)))).result,
+              )
+              return
+            case 'destroy':
+              return catalog.execute(destroySession(id))
+            case 'fail':
+            case 'pass':
+              return catalog.execute(
+                register({
+                  node: 'n1',
+                  address: '192.0.2.1',
+                  checks: [{ id: 'c', status: one.do === 'fail' ? 'critical' : 'passing' }],
+                }),
+              )
+            case 'remove check':
+              return catalog.execute(deregister({ node: 'n1', checkId: 'c' }))
+            case 'remove node':
+              return catalog.execute(deregister({ node: 'n1' }))
+            default:
+              return runTransaction(catalog, [
+                { kind: 'kv', verb: 'lock', data: entry(one.key, 'txn'), index: 0, session: id },
+                { kind: 'kv', verb: 'delete', data: entry('c'), index: 0, session: '' },
+              ])
           }
-          try {
-            for (const round of rounds) {
-              const outcomes = await Promise.allSettled(round.map(take))
-              for (const outcome of outcomes) {
-                if (outcome.status === 'rejected')
-                  assert.match(String(outcome.reason), /invalid session|Missing|critical state|met 10 other writes/)
-              }
-              const fresh = await Catalog.open({ store: inner, clock })
-              assertSound(fresh)
-              fresh.close()
+        }
+        try {
+          for (const round of rounds) {
+            const outcomes = await Promise.allSettled(round.map(take))
+            for (const outcome of outcomes) {
+              if (outcome.status === 'rejected')
+                assert.match(String(outcome.reason), /invalid session|Missing|critical state|met 10 other writes/)
             }
-          } finally {
-            for (const server of servers) server.close()
-            await inner.close()
+            const fresh = await Catalog.open({ store: inner, clock })
+            assertSound(fresh)
+            fresh.close()
           }
-        },
-      ),
-      { numRuns: propertyRuns(250) },
-    )
-  },
-)
+        } finally {
+          for (const server of servers) server.close()
+          await inner.close()
+        }
+      },
+    ),
+    { numRuns: propertyRuns(250) },
+  )
+})
 
 /** Invariants that must hold after any interleaving. */
 function assertSound(catalog: Catalog): void {

@@ -252,35 +252,32 @@ void t.test('a session expires after twice its TTL, counted from the last renewa
   t.equal(catalog.sessions.all().length, 2)
 })
 
-void t.test(
-  'a failed session expiry is logged and retried, and a closed reaper leaves no timer',
-  async t => {
-    const clock = new FakeClock()
-    const store = openMemoryStore({ clock })
-    const { catalog } = await openCatalog(t, { clock, store })
-    await prepare(catalog)
-    await create(catalog, { id: uuid('a'), ttl: '10s' })
-    let refusals = 2
-    const log = new RecordingLog()
-    const reaper = startSessionReaper({
-      catalog: {
-        followSessions: follower => catalog.followSessions(follower),
-        execute: command =>
-          refusals-- > 0 ? Promise.reject(new MusterError('STORE_FULL', 'the disk is full')) : catalog.execute(command),
-      },
-      clock,
-      log,
-    })
-    await clock.advance(21_000)
-    t.ok(catalog.sessions.get(uuid('a')))
-    t.equal(log.messages('warn').length, 2)
-    t.match(log.lines[0]?.fields, { session: uuid('a'), error: 'the disk is full' })
-    await clock.advance(1000)
-    t.equal(catalog.sessions.get(uuid('a')), undefined)
-    await create(catalog, { id: uuid('b'), ttl: '10s' })
-    reaper.close()
-    t.equal(clock.pending, 0)
-    await create(catalog, { id: uuid('c'), ttl: '10s' })
-    t.equal(clock.pending, 0)
-  },
-)
+void t.test('a failed session expiry is logged and retried, and a closed reaper leaves no timer', async t => {
+  const clock = new FakeClock()
+  const store = openMemoryStore({ clock })
+  const { catalog } = await openCatalog(t, { clock, store })
+  await prepare(catalog)
+  await create(catalog, { id: uuid('a'), ttl: '10s' })
+  let failures = 2
+  const log = new RecordingLog()
+  const reaper = startSessionReaper({
+    catalog: {
+      watchSessions: listener => catalog.watchSessions(listener),
+      execute: command =>
+        failures-- > 0 ? Promise.reject(new MusterError('STORE_FULL', 'the disk is full')) : catalog.execute(command),
+    },
+    clock,
+    log,
+  })
+  await clock.advance(21_000)
+  t.ok(catalog.sessions.get(uuid('a')))
+  t.equal(log.messages('warn').length, 2)
+  t.match(log.lines[0]?.fields, { session: uuid('a'), error: 'the disk is full' })
+  await clock.advance(1000)
+  t.equal(catalog.sessions.get(uuid('a')), undefined)
+  await create(catalog, { id: uuid('b'), ttl: '10s' })
+  reaper.close()
+  t.equal(clock.pending, 0)
+  await create(catalog, { id: uuid('c'), ttl: '10s' })
+  t.equal(clock.pending, 0)
+})

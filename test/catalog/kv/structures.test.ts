@@ -76,7 +76,7 @@ void t.test('PrefixSet finds every prefix of a string, longest first', async t =
 
 void t.test('KV tombstones are bounded, and dropping them never lowers an index', async t => {
   const gone = new Tombstones(4)
-  gone.begin(revision(3))
+  gone.setFloor(revision(3))
   t.equal(gone.of('never'), 3)
   for (let i = 0; i < 5; i++) gone.add(`k${i}`, revision(10 + i))
   t.equal(gone.size, 2)

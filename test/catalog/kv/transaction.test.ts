@@ -221,49 +221,46 @@ void t.test('each operation of a transaction sees the earlier ones, and all comm
   t.match(catalog.kv.get('dir/a'), { session: uuid('a'), lockIndex: 1, modified: revision + 1 })
 })
 
-void t.test(
-  'an unchanged set writes nothing, and check-and-set succeeds with the current index',
-  async t => {
-    const catalog = await prepared(t)
-    const revision = catalog.revision
-    const standing = {
-      kv: catalog.kv.get('k'),
-      service: catalog.services.get('n1', 'web'),
-      check: catalog.checks.get('n1', 'c'),
-      node: catalog.nodes.find('n1'),
-    }
-    const same = await runTransaction(catalog, [
-      kv('set', 'k', { value: 'old' }),
-      service('set', 'n1', 'web'),
-      check('set', 'n1', 'c', { status: 'passing' }),
-    ])
-    t.equal(catalog.revision, revision)
-    t.match(entriesOf(same)[0], { modified: standing.kv?.modified })
-    const changed = await runTransaction(catalog, [
-      kv('check-index', 'k', { index: standing.kv?.modified ?? 0 }),
-      kv('cas', 'k', { index: standing.kv?.modified ?? 0 }),
-      node('cas', 'n1', { address: '192.0.2.7', index: standing.node?.modified ?? 0 }),
-      service('cas', 'n1', 'web', { port: 7, index: standing.service?.modified ?? 0 }),
-      check('cas', 'n1', 'c', { status: 'warning', index: standing.check?.modified ?? 0 }),
-      kv('cas', 'k', { index: standing.kv?.modified ?? 0 }),
-    ])
-    t.strictSame(
-      errorsOf(changed).map(({ opIndex }) => opIndex),
-      [5],
-      'an index that this very transaction moved is stale',
-    )
-    const done = await runTransaction(catalog, [
-      kv('cas', 'k', { index: standing.kv?.modified ?? 0 }),
-      node('cas', 'n1', { address: '192.0.2.7', index: standing.node?.modified ?? 0 }),
-      service('delete-cas', 'n1', 'web', { index: standing.service?.modified ?? 0 }),
-      kv('cas', 'fresh'),
-      node('cas', 'n2'),
-    ])
-    t.match(entriesOf(done)[0], { created: standing.kv?.created, modified: revision + 1 })
-    t.match(entriesOf(done)[1], { created: standing.node?.created, address: '192.0.2.7', modified: revision + 1 })
-    t.strictSame(catalog.services.ofNode('n1'), [])
-  },
-)
+void t.test('an unchanged set writes nothing, and check-and-set succeeds with the current index', async t => {
+  const catalog = await prepared(t)
+  const revision = catalog.revision
+  const existing = {
+    kv: catalog.kv.get('k'),
+    service: catalog.services.get('n1', 'web'),
+    check: catalog.checks.get('n1', 'c'),
+    node: catalog.nodes.find('n1'),
+  }
+  const same = await runTransaction(catalog, [
+    kv('set', 'k', { value: 'old' }),
+    service('set', 'n1', 'web'),
+    check('set', 'n1', 'c', { status: 'passing' }),
+  ])
+  t.equal(catalog.revision, revision)
+  t.match(entriesOf(same)[0], { modified: existing.kv?.modified })
+  const changed = await runTransaction(catalog, [
+    kv('check-index', 'k', { index: existing.kv?.modified ?? 0 }),
+    kv('cas', 'k', { index: existing.kv?.modified ?? 0 }),
+    node('cas', 'n1', { address: '192.0.2.7', index: existing.node?.modified ?? 0 }),
+    service('cas', 'n1', 'web', { port: 7, index: existing.service?.modified ?? 0 }),
+    check('cas', 'n1', 'c', { status: 'warning', index: existing.check?.modified ?? 0 }),
+    kv('cas', 'k', { index: existing.kv?.modified ?? 0 }),
+  ])
+  t.strictSame(
+    errorsOf(changed).map(({ opIndex }) => opIndex),
+    [5],
+    'an index that this very transaction moved is stale',
+  )
+  const done = await runTransaction(catalog, [
+    kv('cas', 'k', { index: existing.kv?.modified ?? 0 }),
+    node('cas', 'n1', { address: '192.0.2.7', index: existing.node?.modified ?? 0 }),
+    service('delete-cas', 'n1', 'web', { index: existing.service?.modified ?? 0 }),
+    kv('cas', 'fresh'),
+    node('cas', 'n2'),
+  ])
+  t.match(entriesOf(done)[0], { created: existing.kv?.created, modified: revision + 1 })
+  t.match(entriesOf(done)[1], { created: existing.node?.created, address: '192.0.2.7', modified: revision + 1 })
+  t.strictSame(catalog.services.ofNode('n1'), [])
+})
 
 void t.test("a transaction that removes or fails a session's check or node invalidates the session", async t => {
   for (const [what, ops] of [

@@ -77,16 +77,16 @@ void t.test("?near overrides the query's own Near", async t => {
 /** Other datacenters that respond with the given number of instances, or not at all. */
 function others(
   catalog: Catalog,
-  answers: Readonly<Record<string, number | undefined>>,
-): RemoteDatacenters & { readonly asked: string[] } {
-  const asked: string[] = []
+  counts: Readonly<Record<string, number | undefined>>,
+): RemoteDatacenters & { readonly requests: string[] } {
+  const requests: string[] = []
   return {
-    asked,
+    requests,
     clock: new FakeClock(),
-    nearest: () => Object.keys(answers),
+    nearest: () => Object.keys(counts),
     remote: (datacenter, query, limit) => {
-      asked.push(`${datacenter} ${query.service} ${limit}`)
-      const count = answers[datacenter]
+      requests.push(`${datacenter} ${query.service} ${limit}`)
+      const count = counts[datacenter]
       return Promise.resolve(count === undefined ? undefined : catalog.health.instances('web').slice(0, count))
     },
   }
@@ -110,7 +110,7 @@ void t.test('a query without local results fails over to other datacenters in tu
   const some = others(catalog, { dc2: 0, dc3: undefined, dc4: 2, dc5: 1 })
   t.match(await run('absent0', some), { datacenter: 'dc4', failovers: 2, ordered: false, instances: { length: 2 } })
   t.strictSame(
-    some.asked,
+    some.requests,
     ['dc2 absent 5', 'dc4 absent 5'],
     'unknown ones are passed over, none is asked twice, and no more than needed',
   )
@@ -134,7 +134,7 @@ void t.test('a query without local results fails over to other datacenters in tu
     ),
   )
   t.match(await run('here', unneeded), { datacenter: 'dc1', failovers: 0, instances: { length: 4 } })
-  t.strictSame(unneeded.asked, [])
+  t.strictSame(unneeded.requests, [])
 })
 
 void t.test('failover targets are the nearest N datacenters, then the known named ones', t => {
@@ -156,41 +156,38 @@ void t.test('failover targets are the nearest N datacenters, then the known name
   t.end()
 })
 
-void t.test(
-  'a DNS lookup of a query returns its TTL and failover datacenter, and sorts by client subnet',
-  async t => {
-    const { catalog } = await openCatalog(t)
-    await withNodes(catalog, { near: '_ip' })
-    await catalog.execute(
-      createQuery(
-        queryData({
-          id: queryId(2),
-          name: 'tpl',
-          template: {},
-          service: { service: '${name.full}', failover: { nearestN: 1, datacenters: null } },
-        }),
-      ),
-    )
-    const queries = preparedQueries({ ...runner(catalog), nodeName: 'n1', others: others(catalog, { dc2: 1 }) })
-    const asked = await queries.resolve('Q', { address: '192.0.2.3', subnet: undefined })
-    t.match(asked, { ttl: 90_000, ordered: true })
-    t.equal(asked?.datacenter, undefined)
-    t.equal(nodesOf(asked?.instances), 'n3 n2 n4 n1')
-    t.equal(
-      nodesOf((await queries.resolve('q', { address: '192.0.2.3', subnet: '192.0.2.4' }))?.instances),
-      'n4 n2 n3 n1',
-    )
-    t.match(await queries.resolve('tpl-x', { address: '', subnet: undefined }), {
-      ttl: undefined,
-      ordered: false,
-      datacenter: 'dc2',
-      instances: { length: 1 },
-    })
-    t.equal(queries.resolve('nobody', { address: '', subnet: undefined }), undefined)
-    t.equal(
-      queries.resolve(queryId(2), { address: '', subnet: undefined }),
-      undefined,
-      'a template by its id is nothing to DNS',
-    )
-  },
-)
+void t.test('a DNS lookup of a query returns its TTL and failover datacenter, and sorts by client subnet', async t => {
+  const { catalog } = await openCatalog(t)
+  await withNodes(catalog, { near: '_ip' })
+  await catalog.execute(
+    createQuery(
+      queryData({
+        id: queryId(2),
+        name: 'tpl',
+        template: {},
+        service: { service: '${name.full}', failover: { nearestN: 1, datacenters: null } },
+      }),
+    ),
+  )
+  const queries = preparedQueries({ ...runner(catalog), nodeName: 'n1', others: others(catalog, { dc2: 1 }) })
+  const requests = await queries.resolve('Q', { address: '192.0.2.3', subnet: undefined })
+  t.match(requests, { ttl: 90_000, ordered: true })
+  t.equal(requests?.datacenter, undefined)
+  t.equal(nodesOf(requests?.instances), 'n3 n2 n4 n1')
+  t.equal(
+    nodesOf((await queries.resolve('q', { address: '192.0.2.3', subnet: '192.0.2.4' }))?.instances),
+    'n4 n2 n3 n1',
+  )
+  t.match(await queries.resolve('tpl-x', { address: '', subnet: undefined }), {
+    ttl: undefined,
+    ordered: false,
+    datacenter: 'dc2',
+    instances: { length: 1 },
+  })
+  t.equal(queries.resolve('nobody', { address: '', subnet: undefined }), undefined)
+  t.equal(
+    queries.resolve(queryId(2), { address: '', subnet: undefined }),
+    undefined,
+    'a template by its id is nothing to DNS',
+  )
+})

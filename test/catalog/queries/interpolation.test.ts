@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { parseInterpolation, type Scope } from '../../../src/catalog/queries/interpolation.js'
+import { parseInterpolation, type InterpolationScope } from '../../../src/catalog/queries/interpolation.js'
 
-const scope: Scope = {
+const scope: InterpolationScope = {
   variables: { 'name.full': 'geo-db-eu', 'name.prefix': 'geo-', 'name.suffix': 'db-eu', 'agent.segment': '' },
   match: group => ['geo-db-eu', 'db', 'eu'][group] ?? '',
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { createQuery, deleteQuery, lookUp, updateQuery } from '../../../src/catalog/index.js'
+import { createQuery, deleteQuery, resolveQuery, updateQuery } from '../../../src/catalog/index.js'
 import { openCatalog } from '../samples.js'
 import { queryData, queryId } from './samples.js'
 
@@ -19,7 +19,7 @@ void t.test('a query is resolved by ID, then by exact name, then by the longest 
   ])
     await catalog.execute(createQuery(query))
   const found = (name: string): unknown => {
-    const query = lookUp(catalog, name)
+    const query = resolveQuery(catalog, name)
     return query && [query.id.slice(7, 8), query.service.service]
   }
   t.strictSame(found(queryId(1)), ['1', 'web'])
@@ -33,7 +33,7 @@ void t.test('a query is resolved by ID, then by exact name, then by the longest 
   t.strictSame(found(queryId(9)), ['2', queryId(9)], 'what only looks like an id is a name')
   t.equal(found(''), undefined)
   t.equal(found('g'.repeat(1025)), undefined)
-  t.throws(() => lookUp(catalog, queryId(3)), {
+  t.throws(() => resolveQuery(catalog, queryId(3)), {
     code: 'QUERY_IS_TEMPLATE',
     message: 'prepared query templates can only be resolved up by name, not by ID',
   })
@@ -48,13 +48,13 @@ void t.test('query lookups match a linear search after any changes', async t => 
     fc.asyncProperty(
       fc.array(step, { maxLength: 12 }),
       fc.array(name, { minLength: 5, maxLength: 5 }),
-      async (steps, asked) => {
+      async (steps, queried) => {
         for (const { number, name, isTemplate, gone } of steps) {
           const data = isTemplate ? template(number, name) : plain(number, name)
           const taken = [...model].some(
             ([other, one]) => other !== number && one.name.toLowerCase() === name.toLowerCase(),
           )
-          const refused = gone ? !model.has(number) : (name === '' && !isTemplate) || taken
+          const rejected = gone ? !model.has(number) : (name === '' && !isTemplate) || taken
           const run = gone
             ? catalog.execute(deleteQuery(data.id))
             : model.has(number)
@@ -64,15 +64,15 @@ void t.test('query lookups match a linear search after any changes', async t => 
             () => true,
             () => false,
           )
-          if (done === refused)
+          if (done === rejected)
             throw new Error(`${done ? 'done' : 'refused'}: ${JSON.stringify({ number, name, isTemplate, gone })}`)
           if (!done) continue
           if (gone) model.delete(number)
           else model.set(number, { name, isTemplate })
         }
-        for (const one of asked) {
+        for (const one of queried) {
           const wanted = search(model, one)
-          const id = lookUp(catalog, one)?.id
+          const id = resolveQuery(catalog, one)?.id
           if (id !== (wanted === undefined ? undefined : queryId(wanted)))
             throw new Error(`${JSON.stringify(one)}: ${id}, not ${wanted}`)
         }
@@ -83,9 +83,12 @@ void t.test('query lookups match a linear search after any changes', async t => 
   t.pass('in two hundred rounds')
 })
 
-function search(model: ReadonlyMap<number, { name: string; isTemplate: boolean }>, asked: string): number | undefined {
-  if (asked === '') return undefined
-  const lower = asked.toLowerCase()
+function search(
+  model: ReadonlyMap<number, { name: string; isTemplate: boolean }>,
+  queried: string,
+): number | undefined {
+  if (queried === '') return undefined
+  const lower = queried.toLowerCase()
   const fitting = [...model]
     .filter(
       ([, { name, isTemplate }]) =>

@@ -1,7 +1,7 @@
 import type { QueryData, ServiceQuery } from '../../../src/catalog/index.js'
 
 /** Builds the service part of a query from defaults and overrides. */
-export const serviceQuery = (given: Partial<ServiceQuery> = {}): ServiceQuery => ({
+export const serviceQuery = (overrides: Partial<ServiceQuery> = {}): ServiceQuery => ({
   service: 'web',
   failover: { nearestN: 0, datacenters: null },
   onlyPassing: false,
@@ -11,16 +11,16 @@ export const serviceQuery = (given: Partial<ServiceQuery> = {}): ServiceQuery =>
   nodeMeta: null,
   serviceMeta: null,
   connect: false,
-  ...given,
+  ...overrides,
 })
 
-interface Given extends Partial<Omit<QueryData, 'template' | 'service'>> {
+interface QueryOverrides extends Partial<Omit<QueryData, 'template' | 'service'>> {
   readonly template?: Partial<QueryData['template']>
   readonly service?: Partial<ServiceQuery>
 }
 
 /** Builds a query from defaults and overrides; `template: {}` makes it a template. */
-export const queryData = ({ template, service, ...given }: Given): QueryData => ({
+export const queryData = ({ template, service, ...overrides }: QueryOverrides): QueryData => ({
   id: '11111111-0000-4000-8000-000000000000',
   name: '',
   session: '',
@@ -33,7 +33,7 @@ export const queryData = ({ template, service, ...given }: Given): QueryData => 
     ...template,
   },
   service: serviceQuery(service),
-  ...given,
+  ...overrides,
 })
 
 /** The id of a numbered query. */

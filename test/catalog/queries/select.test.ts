@@ -44,12 +44,12 @@ void t.test('a prepared query filters instances by health, tags and metadata', a
     ['service metadata', { serviceMeta: { tier: 'gold' } }, 'a'],
     ['the service mesh', { connect: true }, ''],
   ]
-  for (const [what, asked, kept] of cases) {
+  for (const [what, criteria, expected] of cases) {
     t.equal(
-      select(catalog.health.instances('web'), serviceQuery(asked))
+      select(catalog.health.instances('web'), serviceQuery(criteria))
         .map(({ node }) => node.node)
         .join(''),
-      kept,
+      expected,
       what,
     )
   }

@@ -1,10 +1,10 @@
 import t from 'tap'
-import { editionKeys, entryKeys, runKeys } from '../../../src/checks/schema/common-keys.js'
+import { enterpriseKeys, entryKeys, runKeys } from '../../../src/checks/schema/common-keys.js'
 import { checkKinds, kindsOf } from '../../../src/checks/schema/index.js'
 import { completeCheck } from '../../../src/config/complete/index.js'
 import { validateText } from '../../../src/config/index.js'
 
-const tables = [...checkKinds.map(kind => kind.keys), entryKeys, runKeys, editionKeys]
+const tables = [...checkKinds.map(kind => kind.keys), entryKeys, runKeys, enterpriseKeys]
 const rows = tables.flatMap(table => Object.entries(table))
 const keys = new Map(rows)
 
@@ -53,8 +53,12 @@ for (const kind of checkKinds) {
     t.strictSame(kindsOf(written), [kind.name], 'its targets ask for it alone')
     const options = kind.options({ ...kind.example, ...written })
     t.equal(options.type, kind.name)
-    t.strictSame(Object.keys({ type: '', ...kind.kept }).sort(), Object.keys(options).sort(), 'all of it is kept')
-    for (const [name, accepts] of Object.entries(kind.kept))
+    t.strictSame(
+      Object.keys({ type: '', ...kind.storedOptions }).sort(),
+      Object.keys(options).sort(),
+      'all of it is kept',
+    )
+    for (const [name, accepts] of Object.entries(kind.storedOptions))
       t.ok(accepts(options[name as keyof typeof options]), `${name} is accepted when it is read again`)
     const text = JSON.stringify(completeCheck({ name: 'x' }, { checkOutputMaxSize: 4096 }).problems)
     const offered = !kind.polled || kind.variantOf !== undefined || text.includes(` ${kind.targets[0]}`)

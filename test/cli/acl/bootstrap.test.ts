@@ -1,5 +1,5 @@
 import t from 'tap'
-import { startApiStub, type StubAnswer } from '../../support/api-stub.js'
+import { startApiStub, type StubResponse } from '../../support/api-stub.js'
 import { runCommand } from './command-line.js'
 
 const first = {
@@ -12,7 +12,7 @@ const first = {
   ModifyIndex: 1,
 }
 
-const answers = {
+const responses = {
   'PUT /v1/acl/bootstrap': { body: first },
   'GET /v1/agent/self': { body: { Config: { NodeName: 'n1', Datacenter: 'dc1' } } },
   'GET /v1/acl/tokens': { body: [] },
@@ -22,10 +22,10 @@ const answers = {
   'PUT /v1/agent/token/agent': {},
   'PUT /v1/agent/token/config_file_service_registration': { headers: { 'X-Muster-Warning': 'it forgets the token' } },
   'PUT /v1/agent/token/dns': { status: 404, body: 'Token "dns" is unknown' },
-} satisfies Readonly<Record<string, StubAnswer>>
+} satisfies Readonly<Record<string, StubResponse>>
 
 t.test("acl bootstrap creates and sets the agent's tokens, and prints the command for other agents", async t => {
-  const stub = await startApiStub(t, answers)
+  const stub = await startApiStub(t, responses)
   const { code, out, err } = await runCommand(stub, ['acl', 'bootstrap'])
   t.matchStrict({ code, err }, { code: 0, err: '' })
   const shown = out.slice(out.indexOf('Tokens that'))
@@ -44,7 +44,7 @@ For each other agent, create a file and copy it into its configuration directory
 `,
   )
   t.strictSame(
-    stub.asked.filter(one => one.startsWith('PUT /v1/acl/token ')),
+    stub.requests.filter(one => one.startsWith('PUT /v1/acl/token ')),
     [
       {
         Description: 'agent n1 in dc1 (muster acl agent-tokens)',
@@ -60,27 +60,27 @@ For each other agent, create a file and copy it into its configuration directory
       },
     ].map(body => `PUT /v1/acl/token ${JSON.stringify(body)}`),
   )
-  t.ok(stub.asked.includes('PUT /v1/agent/token/agent?keep= {"Token":"s1"}'))
-  t.ok(stub.asked.includes('DELETE /v1/acl/token/a1'), 'nobody would know the secret of one that was not given')
+  t.ok(stub.requests.includes('PUT /v1/agent/token/agent?keep= {"Token":"s1"}'))
+  t.ok(stub.requests.includes('DELETE /v1/acl/token/a1'), 'nobody would know the secret of one that was not given')
 })
 
 t.test('acl agent-tokens works without a bootstrap, and exits with 1 if a token could not be set', async t => {
-  const stub = await startApiStub(t, answers)
+  const stub = await startApiStub(t, responses)
   const failed = await runCommand(stub, ['acl', 'agent-tokens'])
   t.match(failed, { code: 1, out: /^Tokens that the agent n1 .*\n {3}agent +a1 /, err: /^The agent lacks a token/ })
-  const all = await startApiStub(t, { ...answers, 'PUT /v1/agent/token/dns': {} })
+  const all = await startApiStub(t, { ...responses, 'PUT /v1/agent/token/dns': {} })
   t.match(await runCommand(all, ['acl', 'agent-tokens']), { code: 0, out: /\n {3}dns +a1 / })
-  t.notOk(all.asked.includes('PUT /v1/acl/bootstrap'))
+  t.notOk(all.requests.includes('PUT /v1/acl/bootstrap'))
 })
 
 t.test('acl bootstrap prints only the management token as JSON, and -no-agent-tokens creates no others', async t => {
-  const stub = await startApiStub(t, answers)
+  const stub = await startApiStub(t, responses)
   const json = await runCommand(stub, ['acl', 'bootstrap', '-format=json'])
   t.match(JSON.parse(json.out), first)
   t.match(json.err, 'Tokens that the agent n1 now uses itself')
-  stub.asked.length = 0
+  stub.requests.length = 0
   t.equal((await runCommand(stub, ['acl', 'bootstrap', '-no-agent-tokens'])).code, 0)
-  t.strictSame(stub.asked, ['PUT /v1/acl/bootstrap'])
+  t.strictSame(stub.requests, ['PUT /v1/acl/bootstrap'])
   const bare = await startApiStub(t, { 'PUT /v1/acl/bootstrap': { body: first } })
   t.match(await runCommand(bare, ['acl', 'bootstrap']), {
     code: 0,
@@ -105,12 +105,12 @@ t.test('acl agent-tokens deletes the tokens of earlier runs for this agent, and 
   ]
   const deleted = async (datacenters: readonly string[]): Promise<readonly string[]> => {
     const stub = await startApiStub(t, {
-      ...answers,
+      ...responses,
       'GET /v1/acl/tokens': { body: tokens },
       'GET /v1/catalog/datacenters': { body: datacenters },
     })
     await runCommand(stub, ['acl', 'agent-tokens'])
-    return stub.asked.flatMap(line => /^DELETE \/v1\/acl\/token\/(\S+)/.exec(line)?.[1] ?? [])
+    return stub.requests.flatMap(line => /^DELETE \/v1\/acl\/token\/(\S+)/.exec(line)?.[1] ?? [])
   }
   t.strictSame(await deleted(['dc1']), ['a1', 'own', 'released'])
   t.strictSame(await deleted(['dc1', 'dc2']), ['a1', 'own'])

@@ -1,8 +1,8 @@
 import type { ApiStub } from '../../support/api-stub.js'
 import { commandLine } from '../../support/command-line.js'
-import type { Outcome } from '../../support/run.js'
+import type { RunResult } from '../../support/run.js'
 
 /** Runs a command line within this process, against a stub of the API. */
-export function runCommand({ port }: Pick<ApiStub, 'port'>, args: readonly string[], stdin = ''): Promise<Outcome> {
+export function runCommand({ port }: Pick<ApiStub, 'port'>, args: readonly string[], stdin = ''): Promise<RunResult> {
   return commandLine(args, { port, input: stdin })
 }

@@ -3,7 +3,7 @@ import { readRules } from '../../../src/acl/policy/index.js'
 import { startApiStub } from '../../support/api-stub.js'
 import { runCommand } from './command-line.js'
 
-const refused = [{ Resource: 'key', Segment: 'a', Access: 'read', Count: 2, LastTime: '2026-12-01T00:00:00Z' }]
+const denials = [{ Resource: 'key', Segment: 'a', Access: 'read', Count: 2, LastTime: '2026-12-01T00:00:00Z' }]
 const rule = 'key "a" { policy = "read" }'
 
 t.test('acl missing prints valid rules despite a multi-line description, and names unreachable servers', async t => {
@@ -11,11 +11,11 @@ t.test('acl missing prints valid rules despite a multi-line description, and nam
     'GET /v1/acl/missing': {
       body: {
         Tokens: [
-          { AccessorID: 'a1', Description: 'x\nacl = "write"', Refused: refused, Rules: rule, Denied: [] },
+          { AccessorID: 'a1', Description: 'x\nacl = "write"', Refused: denials, Rules: rule, Denied: [] },
           {
             AccessorID: '00000000-0000-0000-0000-000000000002',
             Description: '',
-            Refused: refused,
+            Refused: denials,
             Rules: rule,
             Denied: [],
           },

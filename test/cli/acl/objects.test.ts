@@ -1,5 +1,5 @@
 import t from 'tap'
-import { startApiStub, type StubAnswer } from '../../support/api-stub.js'
+import { startApiStub, type StubResponse } from '../../support/api-stub.js'
 import { runCommand } from './command-line.js'
 
 const accessor = 'ad313ab7-0000-4000-8000-000000000001'
@@ -58,9 +58,9 @@ const rule = {
   CreateIndex: 1,
   ModifyIndex: 2,
 }
-const missing: StubAnswer = { status: 403, body: 'ACL not found' }
+const missing: StubResponse = { status: 403, body: 'ACL not found' }
 
-const answers = {
+const responses = {
   'GET /v1/acl/tokens': { body: [token, { ...token, AccessorID: 'bbbb0000-0000-4000-8000-000000000001' }] },
   [`GET /v1/acl/token/${accessor}`]: { body: token },
   'GET /v1/acl/token/self': { body: token },
@@ -86,7 +86,7 @@ const answers = {
   'PUT /v1/acl/bootstrap': { status: 403, body: 'Permission denied: ACL bootstrap no longer allowed (reset index: 9)' },
   'PUT /v1/agent/token/agent_master': {},
   'POST /v1/acl/logout': { status: 403, body: 'ACL not found' },
-} satisfies Readonly<Record<string, StubAnswer>>
+} satisfies Readonly<Record<string, StubResponse>>
 
 const shownToken = `AccessorID:       ${accessor}
 SecretID:         ${token.SecretID}
@@ -107,7 +107,7 @@ Templated Policies:
 `
 
 t.test('acl commands print tokens, policies, roles, auth methods and binding rules as text or JSON', async t => {
-  const stub = await startApiStub(t, answers)
+  const stub = await startApiStub(t, responses)
   const rows: readonly (readonly [line: string, out: string])[] = [
     ['token read -id ad31', shownToken + shownLinks],
     [
@@ -153,7 +153,7 @@ t.test('acl commands print tokens, policies, roles, auth methods and binding rul
 })
 
 t.test('acl commands exit with 1 and a message for invalid flags, missing objects and denied requests', async t => {
-  const stub = await startApiStub(t, answers)
+  const stub = await startApiStub(t, responses)
   const rows: readonly (readonly [line: string, err: string | RegExp])[] = [
     [
       'token create',
@@ -190,16 +190,16 @@ t.test('acl commands exit with 1 and a message for invalid flags, missing object
 })
 
 t.test('acl create and update commands translate their flags into the expected API requests', async t => {
-  const stub = await startApiStub(t, answers)
-  const asked = async (line: string): Promise<unknown> => {
+  const stub = await startApiStub(t, responses)
+  const lastRequest = async (line: string): Promise<unknown> => {
     t.equal((await runCommand(stub, ['acl', ...line.split(' ')])).code, 0, line)
-    const last = stub.asked.at(-1) ?? ''
+    const last = stub.requests.at(-1) ?? ''
     return [last.split(' ').slice(0, 2).join(' '), JSON.parse(last.split(' ').slice(2).join(' '))]
   }
   const nothing = { Policies: [], Roles: [], ServiceIdentities: [], NodeIdentities: [], TemplatedPolicies: [] }
-  const { Legacy: _legacy, ...kept } = { ...token, Legacy: false }
+  const { Legacy: _legacy, ...base } = { ...token, Legacy: false }
   t.strictSame(
-    await asked('token create -policy-id ba64 -role-name r -service-identity a:dc1 -local -expires-ttl 1h'),
+    await lastRequest('token create -policy-id ba64 -role-name r -service-identity a:dc1 -local -expires-ttl 1h'),
     [
       'PUT /v1/acl/token',
       {
@@ -215,7 +215,7 @@ t.test('acl create and update commands translate their flags into the expected A
       },
     ],
   )
-  t.match(await asked('token create -templated-policy builtin/service -var name:web'), [
+  t.match(await lastRequest('token create -templated-policy builtin/service -var name:web'), [
     'PUT /v1/acl/token',
     { TemplatedPolicies: [{ TemplateName: 'builtin/service', TemplateVariables: { Name: 'web' } }] },
   ])
@@ -229,24 +229,31 @@ t.test('acl create and update commands translate their flags into the expected A
     ['-policy-name q', { ...nothing, Policies: [{ Name: 'q' }] }],
     ['-no-merge', nothing],
   ] as const)
-    t.strictSame(await asked(`token update -id ad31 ${flags}`), [update, { ...kept, Roles: [], ...changed }], flags)
-  t.strictSame(await asked('policy update -name p1 -description e'), [
+    t.strictSame(
+      await lastRequest(`token update -id ad31 ${flags}`),
+      [update, { ...base, Roles: [], ...changed }],
+      flags,
+    )
+  t.strictSame(await lastRequest('policy update -name p1 -description e'), [
     `PUT /v1/acl/policy/${policyId}`,
     { ...policy, Name: 'p1', Description: 'e' },
   ])
-  t.strictSame(await asked(`policy update -id ${policyId} -no-merge -name q`), [
+  t.strictSame(await lastRequest(`policy update -id ${policyId} -no-merge -name q`), [
     `PUT /v1/acl/policy/${policyId}`,
     { ID: policyId, Name: 'q' },
   ])
-  t.match(await asked('auth-method update -name ci -max-token-ttl 30m'), [
+  t.match(await lastRequest('auth-method update -name ci -max-token-ttl 30m'), [
     'PUT /v1/acl/auth-method/ci',
     { Type: 'jwt', MaxTokenTTL: '30m', Config: method.Config },
   ])
-  t.match(await asked('binding-rule update -id 9b01 -description u'), [
+  t.match(await lastRequest('binding-rule update -id 9b01 -description u'), [
     `PUT /v1/acl/binding-rule/${rule.ID}`,
     { BindType: 'role', BindName: 'web', Description: 'u' },
   ])
-  t.strictSame(await asked('set-agent-token master x'), ['PUT /v1/agent/token/agent_master?keep=', { Token: 'x' }])
+  t.strictSame(await lastRequest('set-agent-token master x'), [
+    'PUT /v1/agent/token/agent_master?keep=',
+    { Token: 'x' },
+  ])
 })
 
 t.test('acl translate-rules translates legacy rules without an agent', async t => {
@@ -267,9 +274,15 @@ t.test('acl translate-rules translates legacy rules without an agent', async t =
 })
 
 t.test('acl explain names the deciding policy, and exits with 0 if allowed and 2 if denied', async t => {
-  const said = { Resource: 'service', Segment: 'web', Access: 'write', AccessorID: 'a1', Description: '' }
+  const explanation = { Resource: 'service', Segment: 'web', Access: 'write', AccessorID: 'a1', Description: '' }
   const grant = { GrantedBy: 'service "web" { policy = "write" }' }
-  let body: object = { ...said, ...grant, Allow: false, Policy: 'p', Rule: 'service_prefix "" { policy = "read" }' }
+  let body: object = {
+    ...explanation,
+    ...grant,
+    Allow: false,
+    Policy: 'p',
+    Rule: 'service_prefix "" { policy = "read" }',
+  }
   const stub = await startApiStub(t, { 'GET /v1/acl/explain': () => ({ body }) })
   const explain = (...args: string[]) => runCommand(stub, ['acl', 'explain', ...args])
   t.strictSame(await explain('service:web', 'write', '-token=x'), {
@@ -281,8 +294,8 @@ t.test('acl explain names the deciding policy, and exits with 0 if allowed and 2
   this rule would allow it: service "web" { policy = "write" }
 `,
   })
-  t.equal(stub.asked.at(-1), 'GET /v1/acl/explain?resource=service&segment=web&access=write')
-  body = { ...said, ...grant, Allow: true, DefaultPolicy: 'allow', AccessorID: '' }
+  t.equal(stub.requests.at(-1), 'GET /v1/acl/explain?resource=service&segment=web&access=write')
+  body = { ...explanation, ...grant, Allow: true, DefaultPolicy: 'allow', AccessorID: '' }
   t.match(await explain('service:web', 'write'), {
     code: 0,
     out: /for requests without a token\n.*default_policy.*allow/,
@@ -307,9 +320,9 @@ t.test('acl update commands preserve unspecified fields and warn about removed o
     'removed Config "ServiceAccountJWT"\n',
   )
   await run('auth-method update -name ci -kubernetes-host https://new')
-  t.match(stub.asked.at(-1), '"Config":{"Host":"https://new","ServiceAccountJWT":"secret"}')
+  t.match(stub.requests.at(-1), '"Config":{"Host":"https://new","ServiceAccountJWT":"secret"}')
   t.equal(await run(`binding-rule update -id ${rule.ID} -description u`), '')
-  t.match(stub.asked.at(-1), '"BindType":"role"')
+  t.match(stub.requests.at(-1), '"BindType":"role"')
 })
 
 t.test('acl commands show template variables that Consul 1.21 returns in lower case', async t => {

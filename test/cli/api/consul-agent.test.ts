@@ -1,11 +1,11 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { startApiStub, type StubAnswer } from '../../support/api-stub.js'
+import { startApiStub, type StubResponse } from '../../support/api-stub.js'
 import { musterProcess as muster } from '../../support/muster.js'
 
 /** The responses of a Consul 1.10 agent. Any other request gets 404 with an empty body. */
-const consul: Readonly<Record<string, StubAnswer>> = {
+const consul: Readonly<Record<string, StubResponse>> = {
   'GET /v1/agent/self': {
     body: { Config: { Datacenter: 'dc1', NodeName: 'n1', Version: '1.10.0' }, DebugConfig: { EnableDebug: false } },
   },
@@ -36,7 +36,7 @@ const consul: Readonly<Record<string, StubAnswer>> = {
     ],
   },
 }
-const withLeader = (leader: string): Readonly<Record<string, StubAnswer>> => ({
+const withLeader = (leader: string): Readonly<Record<string, StubResponse>> => ({
   ...consul,
   'GET /v1/status/leader': { body: JSON.stringify(leader) },
 })

@@ -1,13 +1,13 @@
 import { once } from 'node:events'
 import t from 'tap'
-import type { Client, Query } from '../../../src/cli/api/client.js'
+import type { ApiClient, ApiQuery } from '../../../src/cli/api/client.js'
 import { watchRequest } from '../../../src/cli/api/watch-request.js'
 
 const { signal } = new AbortController()
 
 t.test('the CLI limits the wait of a blocking query to 45 seconds', async t => {
   const queries: unknown[] = []
-  const request = (_method: string, _path: string, query?: Query) => {
+  const request = (_method: string, _path: string, query?: ApiQuery) => {
     queries.push(query)
     return Promise.resolve({ status: 200, headers: {}, body: '' })
   }
@@ -17,7 +17,7 @@ t.test('the CLI limits the wait of a blocking query to 45 seconds', async t => {
 })
 
 t.test('a blocking query that gets no response fails shortly after its wait time', async t => {
-  const request: Client['request'] = async (_method, _path, _query, _body, limited = signal) => {
+  const request: ApiClient['request'] = async (_method, _path, _query, _body, limited = signal) => {
     await once(limited, 'abort')
     throw new Error('aborted')
   }

@@ -53,7 +53,7 @@ const entry = async (call: Promise<unknown>): Promise<Record<string, unknown>> =
   (await call) as Record<string, unknown>
 
 const cases: Cases = {
-  'the client reads the agent and its members, and sets maintenance mode': itself,
+  'the client reads the agent and its members, and sets maintenance mode': agentSelf,
   'the client registers, updates and deregisters checks': checks,
   'the client registers and deregisters services': services,
   'the client writes and reads the catalog and reads health': catalogAndHealth,
@@ -69,7 +69,7 @@ export async function npmConsul(t: Test, open: Open): Promise<void> {
   await runCases(t, open, cases)
 }
 
-async function itself(t: Test, open: Open): Promise<void> {
+async function agentSelf(t: Test, open: Open): Promise<void> {
   const { client, host, node, nodes, server, peers } = await connect(t, open)
   t.match(await client.agent.self(), {
     Config: { Datacenter: 'dc1', NodeName: node, Server: server },
@@ -87,11 +87,11 @@ async function itself(t: Test, open: Open): Promise<void> {
   t.notOk('_node_maintenance' in (await entry(client.agent.checks())))
   await t.rejects(client.agent.join('127.0.0.1:1'), 'nobody is there')
   // The client's error message has only the status; the reason is in the response body.
-  const refused = await client.agent.forceLeave('nobody').then(
+  const rejection = await client.agent.forceLeave('nobody').then(
     () => undefined,
     (error: unknown) => error as { readonly response: { readonly body: unknown } },
   )
-  t.match(String(refused?.response.body), /No node found with name 'nobody'/)
+  t.match(String(rejection?.response.body), /No node found with name 'nobody'/)
 }
 
 async function checks(t: Test, open: Open): Promise<void> {

@@ -102,14 +102,14 @@ async function semaphore(t: Test, open: Open): Promise<void> {
   let most = 0
   let turns = 0
   /** Registers as a contender, then adds itself to the holders by compare-and-set once a slot is free. */
-  const take = async (session: string): Promise<void> => {
+  const acquire = async (session: string): Promise<void> => {
     await put(agent, `${prefix}/${session}?acquire=${session}`, 'contender')
     for (;;) {
       const { keys, index } = await read(agent, `${prefix}/?recurse`)
-      const living = new Set(keys.map(key => key.Session))
+      const liveSessions = new Set(keys.map(key => key.Session))
       const lock = keys.find(key => key.Key === `${prefix}/.lock`)
       const before = lock === undefined ? [] : (JSON.parse(text(lock)) as { holders: string[] }).holders
-      const held = before.filter(one => living.has(one))
+      const held = before.filter(one => liveSessions.has(one))
       if (held.length < limit) {
         if (
           await put(
@@ -147,7 +147,7 @@ async function semaphore(t: Test, open: Open): Promise<void> {
     Array.from({ length: 5 }, async (_, number) => {
       const session = await newSession(agent, { Behavior: 'delete' })
       for (let turn = 0; turn < 2; turn++) {
-        await take(session)
+        await acquire(session)
         holders++
         most = Math.max(most, holders)
         turns++
@@ -167,9 +167,9 @@ async function semaphore(t: Test, open: Open): Promise<void> {
 /** Replays the requests that Patroni, a PostgreSQL failover manager, sends to Consul. */
 async function failover(t: Test, open: Open): Promise<void> {
   const agent = await open(t)
-  const refused = await agent.api('/v1/session/create', { method: 'PUT', body: '{"name":"main-a","ttl":"5.0s"}' })
+  const rejected = await agent.api('/v1/session/create', { method: 'PUT', body: '{"name":"main-a","ttl":"5.0s"}' })
   t.strictSame(
-    [refused.status, await refused.text()],
+    [rejected.status, await rejected.text()],
     [500, "Invalid Session TTL '5000000000', must be between [10s=24h0m0s]"],
     'by the text it knows that its TTL is too short',
   )

@@ -31,7 +31,7 @@ t.test('Raft leadership can be transferred, and a removed peer rejoins by itself
   await until('it noticed', () =>
     victim.log.messages('warn').some(message => message.includes('rejoining from scratch')),
   )
-  await servers.agree(all)
+  await servers.waitForCluster(all)
   t.equal(await victim.get('k'), 'v')
 
   const health = await until('health is known', async () => {

@@ -11,7 +11,7 @@ t.test('two servers with bootstrap_expect 2 form a cluster once one joins the ot
   t.equal(one.formation.state.phase, 'waiting')
   // A join can time out on a busy machine, so retry it.
   t.equal(await until('they have met', () => two.formation.join([one.address])), 1)
-  await servers.agree([one, two])
+  await servers.waitForCluster([one, two])
   t.equal(servers.leader([one, two]), one, 'the lowest id has founded it')
   await one.put('k', 'v')
   t.equal(await two.get('k'), 'v')
@@ -38,9 +38,9 @@ t.test('two servers with bootstrap_expect 2 form a cluster once one joins the ot
   t.test('a third server joins the cluster through an existing member', async t => {
     const three = await (await servers.make({ expect: 2, startJoin: [two.address] })).start()
     await three.formation.started
-    await servers.agree([one, two, three])
+    await servers.waitForCluster([one, two, three])
     t.equal(await three.get('k'), 'v')
-    t.equal(three.facts.cluster, one.facts.cluster)
+    t.equal(three.persisted.cluster, one.persisted.cluster)
   })
 
   t.test('a server of another datacenter cannot join the cluster', async t => {
@@ -61,10 +61,14 @@ t.test('two servers with bootstrap_expect 2 form a cluster once one joins the ot
 
   t.test('a join between two existing clusters fails with an error that names both', async t => {
     const alone = await (await servers.make({ expect: 1 })).start()
-    await servers.agree([alone])
-    const refused: unknown = await alone.formation.join([one.address]).catch((error: unknown) => error)
-    for (const part of [String(one.facts.cluster), String(alone.facts.cluster), 'two clusters cannot become one'])
-      t.match(refused, { code: 'CLUSTER_JOIN_FAILED', message: part })
+    await servers.waitForCluster([alone])
+    const rejection: unknown = await alone.formation.join([one.address]).catch((error: unknown) => error)
+    for (const part of [
+      String(one.persisted.cluster),
+      String(alone.persisted.cluster),
+      'two clusters cannot become one',
+    ])
+      t.match(rejection, { code: 'CLUSTER_JOIN_FAILED', message: part })
     await alone.stop()
   })
 
@@ -73,7 +77,7 @@ t.test('two servers with bootstrap_expect 2 form a cluster once one joins the ot
     for (const server of all) await server.stop()
     for (const server of [...all].reverse()) await server.start({ startJoin: [] })
     await Promise.all(all.map(({ formation }) => formation.started))
-    await servers.agree(all)
+    await servers.waitForCluster(all)
     t.equal(await until('the store', () => two.get('k')), 'v')
   })
 })
@@ -90,6 +94,6 @@ t.test('three servers started at once that join each other become one cluster', 
       }),
     ),
   )
-  await servers.agree(all)
-  t.equal(new Set(all.map(({ facts }) => facts.cluster)).size, 1)
+  await servers.waitForCluster(all)
+  t.equal(new Set(all.map(({ persisted }) => persisted.cluster)).size, 1)
 })

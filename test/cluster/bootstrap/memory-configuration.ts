@@ -11,7 +11,7 @@ const autopilotConfiguration: AutopilotConfiguration = {
 
 /** Stores autopilot's configuration in memory. */
 export function memoryConfiguration(initial: AutopilotConfiguration = autopilotConfiguration): ConfigurationStore {
-  let kept:
+  let stored:
     | {
         configuration: AutopilotConfiguration
         created: ReturnType<typeof revision>
@@ -20,10 +20,14 @@ export function memoryConfiguration(initial: AutopilotConfiguration = autopilotC
     | undefined
   return {
     initial,
-    read: () => Promise.resolve(kept),
+    read: () => Promise.resolve(stored),
     write: (configuration, cas) => {
-      if (cas !== undefined && cas !== (kept?.modified ?? 0)) return Promise.resolve(false)
-      kept = { configuration, created: kept?.created ?? revision(1), modified: revision((kept?.modified ?? 0) + 1) }
+      if (cas !== undefined && cas !== (stored?.modified ?? 0)) return Promise.resolve(false)
+      stored = {
+        configuration,
+        created: stored?.created ?? revision(1),
+        modified: revision((stored?.modified ?? 0) + 1),
+      }
       return Promise.resolve(true)
     },
   }

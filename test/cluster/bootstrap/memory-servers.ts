@@ -8,17 +8,17 @@ import {
 import type { FormationFiles } from '../../../src/cluster/bootstrap/files.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { MemoryEtcd, MemoryRaft, type MemoryDisk } from '../../support/memory-etcd.js'
-import { MemoryNetwork, type MemoryEnd } from '../../support/memory-rpc.js'
+import { MemoryNetwork, type MemoryEndpoint } from '../../support/memory-rpc.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { memoryConfiguration } from './memory-configuration.js'
 
-export type MemoryPlan = Partial<Omit<FormationOptions, 'self' | 'process' | 'files'>>
+export type MemoryServerOptions = Partial<Omit<FormationOptions, 'self' | 'process' | 'files'>>
 
 /** A data directory in memory. */
 class MemoryFiles implements FormationFiles {
   readonly texts = new Map<string, string>()
   /** Thrown by the next write. */
-  fault: Error | undefined
+  nextWriteError: Error | undefined
   /** The error code of writes in a subdirectory. */
   readonly readOnly = new Map<string, string>()
 
@@ -30,9 +30,9 @@ class MemoryFiles implements FormationFiles {
   }
   replace(name: string, text: string): void {
     this.#assertWritable(name)
-    const { fault } = this
-    this.fault = undefined
-    if (fault !== undefined) throw fault
+    const { nextWriteError } = this
+    this.nextWriteError = undefined
+    if (nextWriteError !== undefined) throw nextWriteError
     this.texts.set(name, text)
   }
   remove(name: string): void {
@@ -62,14 +62,14 @@ export class MemoryServer {
   formation!: OpenedFormation
   etcd!: MemoryEtcd
   exhausted: string | undefined
-  #end: MemoryEnd | undefined
+  #endpoint: MemoryEndpoint | undefined
 
   constructor(
     readonly world: MemoryServers,
     readonly name: string,
     readonly id: string,
     public host: string,
-    readonly plan: MemoryPlan,
+    readonly options: MemoryServerOptions,
   ) {}
 
   get info(): ServerInfo {
@@ -85,7 +85,7 @@ export class MemoryServer {
     }
   }
 
-  get facts(): Readonly<Record<string, unknown>> {
+  get persisted(): Readonly<Record<string, unknown>> {
     return JSON.parse(this.files.read('servers.json') ?? '{}') as Readonly<Record<string, unknown>>
   }
   get phase(): string {
@@ -95,9 +95,9 @@ export class MemoryServer {
     return this.etcd.starts
   }
 
-  start(plan: MemoryPlan = {}): this {
+  start(options: MemoryServerOptions = {}): this {
     const { clock, network, raft } = this.world
-    const end = (this.#end = network.open(`${this.host}:8301`))
+    const endpoint = (this.#endpoint = network.open(`${this.host}:8301`))
     this.etcd = new MemoryEtcd(raft, this.disk, this.id, this.host)
     let tokens = 0
     this.formation = openFormation({
@@ -123,16 +123,16 @@ export class MemoryServer {
         this.exhausted = error.message
       },
       rejoinAfterLeave: false,
-      server: end.server,
-      client: end.client,
+      server: endpoint.server,
+      client: endpoint.client,
       clock,
       log: this.log,
       configuration: memoryConfiguration(),
       holdTimeout: 3000,
       newToken: () => `${this.name}-${clock.monotonic()}-${++tokens}`,
       etcdResponds: address => Promise.resolve(this.world.etcdResponds(address)),
-      ...this.plan,
-      ...plan,
+      ...this.options,
+      ...options,
     })
     return this
   }
@@ -140,12 +140,12 @@ export class MemoryServer {
   /** Shuts down gracefully. */
   async stop(): Promise<void> {
     await this.world.settle(this.formation.close())
-    this.#end?.close()
+    this.#endpoint?.close()
   }
 
   /** Simulates kill -9 of the agent and its etcd. */
   async kill(): Promise<void> {
-    this.#end?.close()
+    this.#endpoint?.close()
     this.etcd.kill()
     await this.world.settle(this.formation.close())
   }
@@ -159,31 +159,31 @@ export class MemoryServers {
   readonly all: MemoryServer[] = []
 
   /** Creates a server without starting it. IDs ascend, so the first server bootstraps the cluster. */
-  make(plan: MemoryPlan = {}): MemoryServer {
+  make(options: MemoryServerOptions = {}): MemoryServer {
     const number = this.all.length + 1
     const server = new MemoryServer(
       this,
       `s${number}`,
       `0000000${number}-0000-0000-0000-000000000000`,
       `10.0.0.${number}`,
-      plan,
+      options,
     )
     this.all.push(server)
     return server
   }
 
   /** Starts `size` servers and waits until they form a cluster. */
-  async cluster(size: number, plan: MemoryPlan = {}): Promise<readonly MemoryServer[]> {
-    const servers = Array.from({ length: size }, () => this.make({ expect: size, ...plan }))
+  async cluster(size: number, options: MemoryServerOptions = {}): Promise<readonly MemoryServer[]> {
+    const servers = Array.from({ length: size }, () => this.make({ expect: size, ...options }))
     for (const server of servers) server.start()
     const [first] = servers
     if (first !== undefined) await this.settle(first.formation.join(servers.map(({ host }) => host)))
-    await this.agree(servers)
+    await this.waitForCluster(servers)
     return servers
   }
 
   /** Waits until all servers see the same leader and each other as voters. */
-  agree(servers: readonly MemoryServer[], ms = 60_000): Promise<void> {
+  waitForCluster(servers: readonly MemoryServer[], ms = 60_000): Promise<void> {
     const expected = servers
       .map(({ host }) => `${host}:8300`)
       .sort()
@@ -203,12 +203,14 @@ export class MemoryServers {
   }
 
   /** Advances the clock until `condition` is true. Throws if that takes more than `ms` of simulated time. */
-  async until(what: string, holds: () => boolean, ms = 60_000): Promise<void> {
-    const end = this.clock.monotonic() + ms
+  async until(description: string, condition: () => boolean, ms = 60_000): Promise<void> {
+    const deadline = this.clock.monotonic() + ms
     await this.clock.advance(0)
-    while (!holds()) {
-      if (this.clock.monotonic() >= end)
-        throw new Error(`not within ${ms} ms: ${what}; ${this.all.map(one => `${one.name} ${one.phase}`).join(', ')}`)
+    while (!condition()) {
+      if (this.clock.monotonic() >= deadline)
+        throw new Error(
+          `not within ${ms} ms: ${description}; ${this.all.map(one => `${one.name} ${one.phase}`).join(', ')}`,
+        )
       await this.clock.advance(50)
     }
   }
@@ -216,10 +218,10 @@ export class MemoryServers {
   /** Advances the clock until a promise settles, and returns its result. */
   async settle<Value>(promise: Promise<Value>, ms = 60_000): Promise<Value> {
     let settled = false
-    const over = (): void => {
+    const markSettled = (): void => {
       settled = true
     }
-    promise.then(over, over)
+    promise.then(markSettled, markSettled)
     await this.until('a promise is settled', () => settled, ms)
     return promise
   }

@@ -3,7 +3,7 @@ import path from 'node:path'
 import t from 'tap'
 import { loopbackAddress } from '../../support/loopback-address.js'
 import { until } from '../../support/until.js'
-import { keptAlone, previousCatalog } from './kept-alone.js'
+import { singleServerSnapshot, previousCatalog } from './single-server-catalog.js'
 import { TestServers, type TestServer } from './test-servers.js'
 
 function writeSurvivors(server: TestServer, text: string): string {
@@ -23,14 +23,14 @@ t.test('raft/peers.json lets the last of three servers continue as a single-memb
   const file = writeSurvivors(one, JSON.stringify([`${one.address}:8300`]))
   await one.start()
   await one.formation.started
-  await servers.agree([one])
+  await servers.waitForCluster([one])
   t.equal(await one.get('k'), 'v')
   t.equal(fs.existsSync(file), false, 'the file is deleted')
 
   t.test('a lost server that restarts after the recovery rejoins the cluster', async t => {
     await one.put('k', 'w')
     await three.start()
-    await servers.agree([one, three])
+    await servers.waitForCluster([one, three])
     t.equal(await three.get('k'), 'w')
   })
 })
@@ -48,7 +48,7 @@ t.test('with raft/peers.json, the two survivors of four servers agree on which o
   for (const server of [one, two]) writeSurvivors(server, listed)
   await two.start()
   await one.start()
-  await servers.agree([one, two])
+  await servers.waitForCluster([one, two])
   t.equal(await two.get('k'), 'v')
   t.equal(
     [one, two].filter(({ log }) =>
@@ -61,7 +61,7 @@ t.test('with raft/peers.json, the two survivors of four servers agree on which o
 t.test('an invalid raft/peers.json stops the agent with an error that locates the problem', async t => {
   const servers = new TestServers(t)
   const one = await (await servers.make({ expect: 1 })).start()
-  await servers.agree([one])
+  await servers.waitForCluster([one])
   await one.kill()
   const rows: readonly (readonly [string, RegExp])[] = [
     ['["10.0.1.8:8300",', /raft\/peers\.json:1:18: /],
@@ -87,7 +87,7 @@ t.test('a server whose address changed announces it to the others before its etc
   await one.put('k', 'v')
   three.address = await loopbackAddress()
   await three.start()
-  await servers.agree([one, two, three])
+  await servers.waitForCluster([one, two, three])
   t.equal(await three.get('k'), 'v')
   t.ok(one.formation.peers().includes(`${three.address}:8300`))
   t.equal(one.formation.servers().find(({ id }) => id === three.id)?.address, three.address)
@@ -104,13 +104,13 @@ t.test('the cluster survives when all servers change their addresses at once', a
       server.start({ retryJoin: { addresses: all.map(({ address }) => address), interval: 100, maxAttempts: 0 } }),
     ),
   )
-  await servers.agree(all)
+  await servers.waitForCluster(all)
   t.equal(await all[1]?.get('k'), 'v')
 
   t.test("the servers remember each other's new addresses after another restart", async t => {
     await Promise.all(all.map(server => server.stop()))
     await Promise.all(all.map(server => server.start()))
-    await servers.agree(all)
+    await servers.waitForCluster(all)
     t.equal(await all[2]?.get('k'), 'v')
   })
 })
@@ -123,7 +123,8 @@ t.test('the server with a single-server catalog bootstraps the cluster and impor
   const two = await servers.make({
     expect: 2,
     previous: previousCatalog({
-      read: () => (failures-- > 0 ? Promise.reject(new Error('the disk is slow')) : Promise.resolve(keptAlone)),
+      read: () =>
+        failures-- > 0 ? Promise.reject(new Error('the disk is slow')) : Promise.resolve(singleServerSnapshot),
       imported: () => {
         done++
       },
@@ -131,10 +132,10 @@ t.test('the server with a single-server catalog bootstraps the cluster and impor
   })
   await two.start()
   await two.formation.join([one.address])
-  await servers.agree([one, two])
+  await servers.waitForCluster([one, two])
   t.equal(servers.leader([one, two]), two, 'the one with the catalog founded')
   t.equal(await one.get('key249'), 'value 249')
-  t.equal((await (await one.formation.store).load()).entries.length, keptAlone.entries.length)
+  t.equal((await (await one.formation.store).load()).entries.length, singleServerSnapshot.entries.length)
   t.ok(done >= 1)
   t.equal(
     two.log.messages('warn').filter(message => message.startsWith('failed to join or maintain')).length,
@@ -157,9 +158,9 @@ t.test('a server that stopped in the middle of a bootstrap repeats it after a re
   await one.stop()
   t.equal(two.formation.state.phase, 'waiting', 'nobody enters what is not founded')
   t.strictSame(
-    { decided: (one.facts.founding as { decided?: boolean }).decided, cluster: one.facts.cluster },
+    { decided: (one.persisted.founding as { decided?: boolean }).decided, cluster: one.persisted.cluster },
     { decided: true, cluster: undefined },
   )
   await one.start({ previous: previousCatalog() })
-  await servers.agree([one, two])
+  await servers.waitForCluster([one, two])
 })

@@ -12,7 +12,7 @@ import { agentInfo, serverInfo } from '../membership/samples.js'
 const evil = 'evil\u001b[2J\nname'
 const good = agentInfo('c1', 'a')
 const server = serverInfo('s1', '1')
-const standing = {
+const raftStatus = {
   id: server.id,
   cluster: 'c',
   member: 'm',
@@ -33,7 +33,7 @@ void t.test('valid LAN handshakes, WAN handshakes and node updates are parsed un
 })
 
 // One message of each kind that carries a name or an address, each with a value that no valid configuration has.
-const refused: readonly (readonly [string, () => unknown])[] = [
+const invalidMessages: readonly (readonly [string, () => unknown])[] = [
   ['the node name of a handshake', () => readHello({ from: { ...good, name: evil } })],
   ['the server list of a handshake', () => readHello({ from: good, known: [{ ...server, name: evil }] })],
   ['the cluster ID of a handshake', () => readHello({ from: good, cluster: evil })],
@@ -42,17 +42,20 @@ const refused: readonly (readonly [string, () => unknown])[] = [
   ['the build of a handshake', () => readHello({ from: { ...good, build: evil } })],
   ['a handshake response', () => readHelloResponse({ self: { ...good, name: evil }, datacenter: 'dc1' })],
   ['a WAN handshake', () => readWanHello({ self: { ...server, name: evil } })],
-  ['the server list of a WAN handshake', () => readWanHello({ self: server, servers: [{ ...server, wanAddress: evil }] })],
+  [
+    'the server list of a WAN handshake',
+    () => readWanHello({ self: server, servers: [{ ...server, wanAddress: evil }] }),
+  ],
   ['a WAN ping response', () => readPong({ self: { ...server, name: evil } })],
   [
     'a Raft join response',
     () => readRaftJoinResponse({ cluster: 'c', members: [{ name: evil, peerUrl: 'http://192.0.2.1:8300' }] }),
   ],
-  ['a Raft status', () => readServerRaftStatus({ ...standing, leader: evil })],
+  ['a Raft status', () => readServerRaftStatus({ ...raftStatus, leader: evil })],
   ['the node name of a sync request', () => readChanges(changes({ node: evil }))],
   ['the node address of a sync request', () => readChanges(changes({ address: evil }))],
 ]
-for (const [name, read] of refused) {
+for (const [name, read] of invalidMessages) {
   void t.test(`control characters in ${name} are rejected, and escaped in the error`, t => {
     try {
       read()

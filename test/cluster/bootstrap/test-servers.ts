@@ -12,16 +12,16 @@ import { systemClock } from '../../../src/lib/async/clock.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'
 import { errorMessage } from '../../../src/lib/errors.js'
 import { openEtcdStore, type Store } from '../../../src/store/index.js'
-import { patientClock } from '../../support/hurried-clock.js'
+import { slowClock } from '../../support/scaled-clock.js'
 import { loopbackAddress } from '../../support/loopback-address.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 import { memoryConfiguration } from './memory-configuration.js'
-import { openCalls } from '../../support/open-calls.js'
+import { allowAllAuthorizer } from '../../support/rpc-without-acls.js'
 
-export type Plan = Partial<Omit<FormationOptions, 'self' | 'process'>> & {
+export type TestServerOptions = Partial<Omit<FormationOptions, 'self' | 'process'>> & {
   readonly id?: string
   readonly datacenter?: string
 }
@@ -44,16 +44,16 @@ export class TestServer {
     readonly name: string,
     readonly directory: string,
     public address: string,
-    readonly plan: Plan,
+    readonly options: TestServerOptions,
   ) {
-    this.id = plan.id ?? randomUUID()
+    this.id = options.id ?? randomUUID()
   }
 
   get info(): ServerInfo {
     return {
       id: this.id,
       name: this.name,
-      datacenter: this.plan.datacenter ?? 'dc1',
+      datacenter: this.options.datacenter ?? 'dc1',
       address: this.address,
       wanAddress: this.address,
       ports: { raft: 8300, lan: 8301, wan: 8302 },
@@ -62,24 +62,24 @@ export class TestServer {
     }
   }
 
-  get facts(): Readonly<Record<string, unknown>> {
+  get persisted(): Readonly<Record<string, unknown>> {
     return JSON.parse(fs.readFileSync(path.join(this.directory, 'servers.json'), 'utf8')) as Readonly<
       Record<string, unknown>
     >
   }
 
-  async start(plan: Plan = {}): Promise<this> {
+  async start(options: TestServerOptions = {}): Promise<this> {
     const listen = { bind: this.address, port: 8301, allowed: [] }
     const server = (this.#server = createRpcServer({
       lan: listen,
       wan: { ...listen, port: -1 },
       connectionsPerClient: 0,
       log: this.log,
-      authority: openCalls,
+      authorizer: allowAllAuthorizer,
       metrics: new RecordingMetrics(),
       clock: systemClock,
     }))
-    const client = (this.#client = createRpcClient({ clock: patientClock }))
+    const client = (this.#client = createRpcClient({ clock: slowClock }))
     this.process = openEtcdProcess({
       program: 'etcd',
       directory: path.join(this.directory, 'etcd'),
@@ -111,8 +111,8 @@ export class TestServer {
       log: this.log,
       configuration: memoryConfiguration(),
       holdTimeout: 3000,
-      ...this.plan,
-      ...plan,
+      ...this.options,
+      ...options,
     })
     this.formation.store.then(
       store => {
@@ -177,25 +177,28 @@ export class TestServers {
     })
   }
 
-  async make(plan: Plan = {}): Promise<TestServer> {
+  async make(options: TestServerOptions = {}): Promise<TestServer> {
     const number = this.all.length + 1
     const id = `0000000${number}-0000-0000-0000-000000000000`
-    const server = new TestServer(`s${number}`, temporaryDirectory(this.#t), await loopbackAddress(), { id, ...plan })
+    const server = new TestServer(`s${number}`, temporaryDirectory(this.#t), await loopbackAddress(), {
+      id,
+      ...options,
+    })
     this.all.push(server)
     return server
   }
 
   /** Starts `size` servers and waits until they form a cluster. */
-  async cluster(size: number, plan: Plan = {}): Promise<readonly TestServer[]> {
+  async cluster(size: number, options: TestServerOptions = {}): Promise<readonly TestServer[]> {
     const servers: TestServer[] = []
-    for (let i = 0; i < size; i++) servers.push(await (await this.make({ expect: size, ...plan })).start())
+    for (let i = 0; i < size; i++) servers.push(await (await this.make({ expect: size, ...options })).start())
     await servers[0]?.formation.join(servers.map(({ address }) => address))
-    await this.agree(servers)
+    await this.waitForCluster(servers)
     return servers
   }
 
   /** Waits until all servers see the same leader and each other as voters. */
-  async agree(servers: readonly TestServer[], ms = 40_000): Promise<void> {
+  async waitForCluster(servers: readonly TestServer[], ms = 40_000): Promise<void> {
     const expected = servers
       .map(({ address }) => `${address}:8300`)
       .sort()

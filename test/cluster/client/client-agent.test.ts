@@ -44,7 +44,7 @@ function calls(t: Test): RpcClient {
   return rpc
 }
 
-const placed = (info: AgentInfo, server: RpcServer): AgentInfo => ({
+const withBoundPorts = (info: AgentInfo, server: RpcServer): AgentInfo => ({
   ...info,
   address: '127.0.0.1',
   ports: { ...info.ports, lan: server.ports.lan },
@@ -56,7 +56,10 @@ async function startServer(t: Test, name = 's1', datacenter = 'dc1') {
   const catalog = await Catalog.open({ store, clock: systemClock })
   const rpc = testRpcServer()
   const client = calls(t)
-  const self = (): ServerInfo => ({ ...placed(serverInfo(name, name.slice(1), { datacenter }), rpc), server: true })
+  const self = (): ServerInfo => ({
+    ...withBoundPorts(serverInfo(name, name.slice(1), { datacenter }), rpc),
+    server: true,
+  })
   const membership = new ClusterMembership({
     self,
     expect: 1,
@@ -102,7 +105,7 @@ async function startClient(
   const rpc = calls(t)
   const server = testRpcServer()
   const { name = 'c1', digit = 'c1', known = [], datacenter = 'dc1', ...more } = given
-  const self = (): AgentInfo => placed(agentInfo(name, digit, { datacenter }), server)
+  const self = (): AgentInfo => withBoundPorts(agentInfo(name, digit, { datacenter }), server)
   const remembered: (readonly ServerInfo[])[] = []
   const pool = new ServerPool({
     agentId: uuid(digit),
@@ -119,17 +122,17 @@ async function startClient(
     self,
     pool,
     probeKey: 'key',
-    anyone: rpc,
+    anyAgent: rpc,
     server,
     port: 8301,
     startJoin: [],
     retryJoin: [],
     retryInterval: 50,
     retryMax: 0,
-    onServers: () => {
+    onConnected: () => {
       contacts++
     },
-    onAbandoned: () => undefined,
+    onJoinExhausted: () => undefined,
     clock: systemClock,
     random: Math.random,
     log,
@@ -210,7 +213,7 @@ void t.test('a client agent gives up when retry_join runs out of attempts', asyn
     retryJoin: ['127.0.0.1:1'],
     retryInterval: 5,
     retryMax: 3,
-    onAbandoned: error => {
+    onJoinExhausted: error => {
       ended = error
     },
   })
@@ -281,7 +284,7 @@ void t.test('thousands of client agents spread evenly over the servers, and a ne
   pool.failed(best)
   t.equal(pool.addresses()[0], next)
   t.equal(pool.addresses()[2], best, 'one that failed is asked last')
-  pool.worked(best)
+  pool.succeeded(best)
   t.equal(pool.addresses()[0], best)
 })
 

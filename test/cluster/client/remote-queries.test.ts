@@ -2,13 +2,13 @@ import t from 'tap'
 import { createQuery, preparedQueries, register } from '../../../src/catalog/index.js'
 import { registerQueryHandler, remoteQueries } from '../../../src/cluster/index.js'
 import type { RpcHandler } from '../../../src/cluster/rpc/index.js'
-import { End } from '../../../src/lib/async/end-signal.js'
+import { LightSignal } from '../../../src/lib/async/light-signal.js'
 import { pause } from '../../../src/lib/async/pause.js'
 import { errorCode, MusterError } from '../../../src/lib/errors.js'
 import { queryData } from '../../catalog/queries/samples.js'
 import { openCatalog } from '../../catalog/samples.js'
 import { FakeClock } from '../../support/fake-clock.js'
-import { anybody } from '../../support/open-calls.js'
+import { unrestrictedPeer } from '../../support/rpc-without-acls.js'
 
 void t.test('the last result of a prepared query is served while no server responds', async t => {
   const clock = new FakeClock()
@@ -48,23 +48,26 @@ void t.test('the last result of a prepared query is served while no server respo
   t.equal(await resolve({ error: 'CLUSTER_UNREACHABLE' }), 'CLUSTER_UNREACHABLE after 6000', 'not after a denial')
 })
 
-void t.test('a client agent learns that a DNS name is the parent of a prepared query that its token can use', async t => {
-  const { catalog } = await openCatalog(t)
-  await catalog.execute(register({ node: 'n', address: '192.0.2.1', service: { name: 'web' } }))
-  await catalog.execute(createQuery(queryData({ name: 'web.prod' })))
-  let isVisible = true
-  let handler: RpcHandler | undefined
-  registerQueryHandler({ handle: (_method, _access, given) => void (handler = given) }, nodeName =>
-    preparedQueries({ catalog, datacenter: 'dc1', nodeName, random: () => 0, sees: () => isVisible }),
-  )
-  const call = async (_method: string, body: unknown) =>
-    handler?.(body, { ...anybody, address: '', aborted: new End() })
-  const queries = remoteQueries({
-    pool: { call, isDown: false },
-    ...{ nodeName: 'c1', token: () => '', mayUseCache: () => true, clock: new FakeClock() },
-  })
-  const resolve = () => queries.resolve('prod', { address: '', subnet: undefined }, 0)
-  t.equal((await resolve())?.isParent, true)
-  isVisible = false
-  t.equal(await resolve(), undefined)
-})
+void t.test(
+  'a client agent learns that a DNS name is the parent of a prepared query that its token can use',
+  async t => {
+    const { catalog } = await openCatalog(t)
+    await catalog.execute(register({ node: 'n', address: '192.0.2.1', service: { name: 'web' } }))
+    await catalog.execute(createQuery(queryData({ name: 'web.prod' })))
+    let isVisible = true
+    let handler: RpcHandler | undefined
+    registerQueryHandler({ handle: (_method, _access, given) => void (handler = given) }, nodeName =>
+      preparedQueries({ catalog, datacenter: 'dc1', nodeName, random: () => 0, sees: () => isVisible }),
+    )
+    const call = async (_method: string, body: unknown) =>
+      handler?.(body, { ...unrestrictedPeer, address: '', aborted: new LightSignal() })
+    const queries = remoteQueries({
+      pool: { call, isDown: false },
+      ...{ nodeName: 'c1', token: () => '', mayUseCache: () => true, clock: new FakeClock() },
+    })
+    const resolve = () => queries.resolve('prod', { address: '', subnet: undefined }, 0)
+    t.equal((await resolve())?.isParent, true)
+    isVisible = false
+    t.equal(await resolve(), undefined)
+  },
+)

@@ -10,17 +10,17 @@ type Options = ConstructorParameters<typeof RemoteTokenResolver>[0]
 const reads = {
   accessor: 'a1',
   defaultPolicy: 'deny',
-  parts: [{ id: 'p1', policy: 'readers', rules: 'node_prefix "" { policy = "read" }', language: 'current' }],
+  overrides: [{ id: 'p1', policy: 'readers', rules: 'node_prefix "" { policy = "read" }', language: 'current' }],
 }
 const gone = new MusterError('CLUSTER_UNREACHABLE', 'no server answers')
 const unknown = new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 })
 
 /** Creates a token resolver and a fake server that returns or throws `server.response`. */
-function asked(parts: Partial<Options> = {}) {
+function setUp(overrides: Partial<Options> = {}) {
   const clock = new FakeClock()
   const calls: string[] = []
-  const server: { says: object; delay: number; isDown: boolean } = { says: reads, delay: 0, isDown: false }
-  const rights = new RemoteTokenResolver({
+  const server: { response: object; delay: number; isDown: boolean } = { response: reads, delay: 0, isDown: false }
+  const resolver = new RemoteTokenResolver({
     pool: {
       get isDown() {
         return server.isDown
@@ -28,46 +28,46 @@ function asked(parts: Partial<Options> = {}) {
       call: async (_method, _body, { token = '' } = {}) => {
         calls.push(token)
         await (server.delay > 0 ? pause(clock, server.delay) : Promise.resolve())
-        if (server.says instanceof Error) throw server.says
-        return server.says
+        if (server.response instanceof Error) throw server.response
+        return server.response
       },
     },
     ttl: 30_000,
     downPolicy: 'extend-cache',
     defaultPolicy: 'deny',
     clock,
-    ...parts,
+    ...overrides,
   })
   const sees = async (secret = 'x'): Promise<boolean> =>
-    (await rights.of(secret)).authorizer.allows('node', 'read', 'n1')
-  return { clock, calls, server, rights, sees }
+    (await resolver.of(secret)).authorizer.allows('node', 'read', 'n1')
+  return { clock, calls, server, resolver, sees }
 }
 
 void t.test('concurrent lookups of a token share one RPC, and the result is cached until its TTL ends', async t => {
-  const { clock, calls, rights } = asked()
-  const found = await Promise.all(Array.from({ length: 50 }, async () => rights.of('x')))
+  const { clock, calls, resolver } = setUp()
+  const found = await Promise.all(Array.from({ length: 50 }, async () => resolver.of('x')))
   t.strictSame(calls, ['x'])
   t.match(found[0], { secret: 'x', token: { accessor: 'a1' }, unrestricted: false })
   t.equal(found[0]?.authorizer.allows('node', 'read', 'n1'), true)
   t.equal(found[0]?.authorizer.allows('node', 'write', 'n1'), false)
   await clock.advance(29_000)
-  t.notOk(rights.of('x') instanceof Promise, 'it is known at once')
+  t.notOk(resolver.of('x') instanceof Promise, 'it is known at once')
   await clock.advance(2000)
-  await rights.of('x')
+  await resolver.of('x')
   t.strictSame(calls, ['x', 'x'])
 })
 
 void t.test('a deleted token stops working within the cache TTL, and an expiring one at its expiry time', async t => {
-  const { clock, server, sees } = asked()
+  const { clock, server, sees } = setUp()
   t.equal(await sees(), true)
-  server.says = unknown
+  server.response = unknown
   await clock.advance(31_000)
   await t.rejects(sees(), { code: 'ACL_NOT_FOUND' })
-  server.says = { ...reads, expires: clock.now() + 5000 }
+  server.response = { ...reads, expires: clock.now() + 5000 }
   await clock.advance(1001)
   t.equal(await sees(), true, 'one that was made since is found soon')
   await clock.advance(5000)
-  server.says = gone
+  server.response = gone
   t.equal(await sees(), false, 'no down policy makes it live longer')
 })
 
@@ -79,9 +79,9 @@ void t.test('the ACL down policy decides the permissions of a token while no ser
     { downPolicy: 'deny', known: false, fresh: false },
   ] as const
   for (const { downPolicy, known, fresh } of cases) {
-    const { clock, calls, server, sees } = asked({ downPolicy })
+    const { clock, calls, server, sees } = setUp({ downPolicy })
     await sees()
-    server.says = gone
+    server.response = gone
     await clock.advance(31_000)
     t.equal(await sees(), known, `${downPolicy}, of a token that was known`)
     t.equal(await sees('y'), fresh, `${downPolicy}, of one that was not`)
@@ -89,37 +89,37 @@ void t.test('the ACL down policy decides the permissions of a token while no ser
     await sees('y')
     t.equal(calls.length, before, 'not every request waits for servers that are away')
   }
-  const { server, sees } = asked({ defaultPolicy: 'allow' })
-  server.says = gone
+  const { server, sees } = setUp({ defaultPolicy: 'allow' })
+  server.response = gone
   t.equal(await sees(), true, 'where nothing was ever known, the default policy counts')
 })
 
 void t.test('down policy async-cache returns the cached token at once and refreshes it in the background', async t => {
-  const { clock, calls, server, rights, sees } = asked({ downPolicy: 'async-cache' })
+  const { clock, calls, server, resolver, sees } = setUp({ downPolicy: 'async-cache' })
   await sees()
-  server.says = unknown
+  server.response = unknown
   await clock.advance(31_000)
-  t.match(rights.of('x'), { token: { accessor: 'a1' } })
+  t.match(resolver.of('x'), { token: { accessor: 'a1' } })
   t.equal(calls.length, 2)
   await new Promise(setImmediate)
   await t.rejects(sees(), { code: 'ACL_NOT_FOUND' }, 'the next one hears of it')
 })
 
 void t.test('a token refresh replaces the cached permissions, unless no server responds', async t => {
-  const { server, rights, sees } = asked({ downPolicy: 'deny' })
+  const { server, resolver, sees } = setUp({ downPolicy: 'deny' })
   t.equal(await sees(), true)
-  server.says = gone
-  await rights.refresh('x')
+  server.response = gone
+  await resolver.refresh('x')
   t.equal(await sees(), true)
-  server.says = { ...reads, parts: [] }
-  await rights.refresh('x')
+  server.response = { ...reads, parts: [] }
+  await resolver.refresh('x')
   t.equal(await sees(), false)
 })
 
 void t.test('an ACL denial states that no server could resolve the token', async t => {
-  const { server, rights } = asked()
-  server.says = gone
-  const caller = await rights.of('x')
+  const { server, resolver } = setUp()
+  server.response = gone
+  const caller = await resolver.of('x')
   t.throws(
     () => {
       checkPermission(caller, 'key', 'read', 'a')
@@ -134,10 +134,10 @@ for (const [downPolicy, firstWait, isAllowed] of [
   ['deny', 9000, false],
 ] as const) {
   void t.test(`down policy ${downPolicy}: no token lookup waits once the servers are known to be down`, async t => {
-    const { clock, server, sees } = asked({ downPolicy })
+    const { clock, server, sees } = setUp({ downPolicy })
     await sees()
     await clock.advance(31_000)
-    Object.assign(server, { says: gone, delay: 9000 })
+    Object.assign(server, { response: gone, delay: 9000 })
     const timed = async (ms: number): Promise<readonly [boolean, number]> => {
       const start = clock.monotonic()
       const [result] = await Promise.all([
@@ -150,7 +150,7 @@ for (const [downPolicy, firstWait, isAllowed] of [
     server.isDown = true
     for (let i = 0; i < 30; i++) t.strictSame(await timed(700), [isAllowed, 0])
     await clock.advance(20_000)
-    Object.assign(server, { says: unknown, delay: 0, isDown: false })
+    Object.assign(server, { response: unknown, delay: 0, isDown: false })
     await sees().catch(() => undefined)
     await clock.advance(0)
     await t.rejects(sees(), { code: 'ACL_NOT_FOUND' }, 'a revocation takes effect when they are back')
@@ -158,12 +158,12 @@ for (const [downPolicy, firstWait, isAllowed] of [
 }
 
 void t.test('a token in use is refreshed before it expires', async t => {
-  const { clock, server, rights, calls } = asked({ downPolicy: 'deny' })
-  await rights.of('x')
+  const { clock, server, resolver, calls } = setUp({ downPolicy: 'deny' })
+  await resolver.of('x')
   server.delay = 2000
   for (let second = 1; second <= 90; second++) {
     await clock.advance(1000)
-    if (rights.of('x') instanceof Promise) t.fail(`a request waits after ${second} s`)
+    if (resolver.of('x') instanceof Promise) t.fail(`a request waits after ${second} s`)
   }
   t.equal(calls.length, 4)
 })
@@ -173,10 +173,10 @@ void t.test(
   async t => {
     let now = 0
     const clock = { now: () => now, monotonic: () => ++now, after: () => ({ cancel: () => undefined }) }
-    const { server, rights } = asked({ clock })
-    await rights.of('x')
+    const { server, resolver } = setUp({ clock })
+    await resolver.of('x')
     now += 31_000
-    Object.assign(server, { says: gone, isDown: true })
-    t.notOk(rights.of('x') instanceof Promise)
+    Object.assign(server, { response: gone, isDown: true })
+    t.notOk(resolver.of('x') instanceof Promise)
   },
 )

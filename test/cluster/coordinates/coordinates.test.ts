@@ -18,11 +18,11 @@ import { Neighbors } from '../../../src/cluster/coordinates/neighbors.js'
 import { movedEnough } from '../../../src/cluster/coordinates/coordinates.js'
 import type { Caller } from '../../../src/acl/model/access.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
-import { End } from '../../../src/lib/async/end-signal.js'
+import { LightSignal } from '../../../src/lib/async/light-signal.js'
 import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
-import { hurriedClock, patientClock } from '../../support/hurried-clock.js'
+import { scaledClock, slowClock } from '../../support/scaled-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
@@ -51,7 +51,7 @@ async function agents(t: Test, names: readonly string[], off: readonly string[] 
     const server = testRpcServer({
       log,
     })
-    const client = createRpcClient({ clock: patientClock })
+    const client = createRpcClient({ clock: slowClock })
     const sent: CoordinateUpdate[] = []
     const coordinates = createCoordinates({
       enabled: !off.includes(name),
@@ -64,7 +64,7 @@ async function agents(t: Test, names: readonly string[], off: readonly string[] 
         sent.push(update)
         return Promise.resolve()
       },
-      clock: hurriedClock(50),
+      clock: scaledClock(50),
       random: Math.random,
       log,
     })
@@ -84,10 +84,10 @@ void t.test('agents measure round-trip times to each other and report their coor
   const all = await agents(t, ['a', 'b', 'c', 'd'], ['d'])
   const [a, , , d] = all
   for (const { name, coordinates } of all.slice(0, 3))
-    await until(`${name} is sure of its place`, () => (coordinates.own?.error ?? 2) < 1)
+    await until(`${name} is sure of its place`, () => (coordinates.local?.error ?? 2) < 1)
   await until('it reports', () => a !== undefined && a.sent.length > 0)
   t.match(a?.sent[0], { node: 'a', coordinate: { vec: { length: 8 } } })
-  t.equal(d?.coordinates.own, undefined, 'with coordinates off there is none')
+  t.equal(d?.coordinates.local, undefined, 'with coordinates off there is none')
   t.strictSame(d?.sent, [])
 })
 
@@ -120,8 +120,8 @@ void t.test('a server writes coordinate updates in batches, and drops those abov
   const report = (body: unknown): Promise<unknown> | undefined =>
     handlers.get(coordinateUpdateMethod)?.(body, {
       address: '127.0.0.1',
-      aborted: new End(),
-      who: () => who,
+      aborted: new LightSignal(),
+      authorize: () => who,
       isServer: () => false,
       isClient: false,
     })
@@ -170,10 +170,10 @@ void t.test('an agent measures a few neighbors repeatedly, and rotates through a
   const lost: string[] = []
   const candidates = Array.from({ length: 30 }, (_, i) => ({ id: `m${i}` }))
   const neighbours = new Neighbors({
-    maxNeighbours: 4,
-    turnsPerChange: 10,
+    maxNeighbors: 4,
+    roundsPerRotation: 10,
     random: Math.random,
-    lost: id => {
+    onRemoved: id => {
       lost.push(id)
     },
   })

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { dimensions, roundTrip, startCoordinate, type Coordinate } from '../../../src/catalog/model/coordinate.js'
 import { CoordinateEstimator, median } from '../../../src/cluster/coordinates/estimator.js'
-import { moved, startPlacement, type Placement } from '../../../src/cluster/coordinates/vivaldi.js'
+import { applyMeasurement, initialVivaldiState, type VivaldiState } from '../../../src/cluster/coordinates/vivaldi.js'
 
 /** A seeded generator of numbers in [0, 1). */
 function seeded(seed: number): () => number {
@@ -19,25 +19,25 @@ function settle(
   rounds: number,
   measure: (a: number, b: number) => number,
   random: () => number,
-): readonly Placement[] {
-  const places = Array.from({ length: machines }, () => startPlacement)
+): readonly VivaldiState[] {
+  const states = Array.from({ length: machines }, () => initialVivaldiState)
   for (let round = 0; round < rounds; round++) {
     for (let one = 0; one < machines; one++) {
       const other = (one + 1 + Math.floor(random() * (machines - 1))) % machines
-      const [own, theirs] = [places[one], places[other]]
+      const [own, theirs] = [states[one], states[other]]
       if (own === undefined || theirs === undefined) continue
-      places[one] = moved(own, theirs.coordinate, measure(one, other), random) ?? own
+      states[one] = applyMeasurement(own, theirs.coordinate, measure(one, other), random) ?? own
     }
   }
-  return places
+  return states
 }
 
 /** Returns the mean relative error of the estimates. */
-function wrongness(places: readonly Placement[], measure: (a: number, b: number) => number): number {
+function relativeError(states: readonly VivaldiState[], measure: (a: number, b: number) => number): number {
   let sum = 0
   let count = 0
-  for (const [a, one] of places.entries())
-    for (const [b, other] of places.entries()) {
+  for (const [a, one] of states.entries())
+    for (const [b, other] of states.entries()) {
       if (a === b) continue
       sum += Math.abs(roundTrip(one.coordinate, other.coordinate) - measure(a, b)) / measure(a, b)
       count++
@@ -76,29 +76,29 @@ const matrices: readonly {
 
 void t.test('Vivaldi estimates converge toward the measured round-trip times', t => {
   for (const { name, machines, measure, most } of matrices) {
-    const before = wrongness(
-      Array.from({ length: machines }, () => startPlacement),
+    const before = relativeError(
+      Array.from({ length: machines }, () => initialVivaldiState),
       measure,
     )
-    const places = settle(machines, 1000, measure, seeded(7))
-    const after = wrongness(places, measure)
+    const states = settle(machines, 1000, measure, seeded(7))
+    const after = relativeError(states, measure)
     t.ok(after < most, `${name}: ${after.toFixed(3)} wrong, ${before.toFixed(3)} at the start`)
     t.ok(
-      places.every(({ coordinate }) => coordinate.error < 1),
+      states.every(({ coordinate }) => coordinate.error < 1),
       `${name}: they know that they are`,
     )
   }
   t.end()
 })
 
-void t.test('Vivaldi places machines of the same datacenter nearer than others, despite noisy measurements', t => {
+void t.test('Vivaldi puts machines of the same datacenter nearer than others, despite noisy measurements', t => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 2 ** 31 }), seed => {
       const random = seeded(seed)
-      const places = settle(12, 300, (a, b) => (a % 3 === b % 3 ? 0.002 : 0.05) * (0.8 + random() * 0.4), random)
-      return places.every((one, a) => {
+      const states = settle(12, 300, (a, b) => (a % 3 === b % 3 ? 0.002 : 0.05) * (0.8 + random() * 0.4), random)
+      return states.every((one, a) => {
         const to = (same: boolean): readonly number[] =>
-          places.flatMap((other, b) =>
+          states.flatMap((other, b) =>
             a !== b && (a % 3 === b % 3) === same ? [roundTrip(one.coordinate, other.coordinate)] : [],
           )
         return Math.max(...to(true)) < Math.min(...to(false))
@@ -125,14 +125,14 @@ void t.test('no measurement or peer coordinate, however hostile, produces an inv
   fc.assert(
     fc.property(fc.array(fc.tuple(anyCoordinate, anyNumber), { maxLength: 30 }), fc.integer(), (measures, seed) => {
       const random = seeded(seed)
-      const place = new CoordinateEstimator(random)
-      for (const [other, took] of measures) place.measured('x', took, other)
-      const { vec, error, adjustment, height } = place.coordinate
+      const estimator = new CoordinateEstimator(random)
+      for (const [other, took] of measures) estimator.observe('x', took, other)
+      const { vec, error, adjustment, height } = estimator.coordinate
       return (
         vec.length === dimensions
         && [...vec, error, adjustment, height].every(Number.isFinite)
         && height > 0
-        && Number.isFinite(roundTrip(place.coordinate, startCoordinate))
+        && Number.isFinite(roundTrip(estimator.coordinate, startCoordinate))
       )
     }),
     { numRuns: 500 },
@@ -145,23 +145,27 @@ void t.test('Vivaldi ignores invalid round-trip times and invalid peer coordinat
   const far: Coordinate = { ...startCoordinate, vec: startCoordinate.vec.map(() => 0.1) }
   const random = seeded(1)
   for (const took of [Number.NaN, Number.POSITIVE_INFINITY, -0.001, 10.001, 1e9])
-    t.equal(moved(startPlacement, far, took, random), undefined, String(took))
-  t.equal(moved(startPlacement, { ...far, vec: [1, 2] }, 0.1, random), undefined, 'another number of dimensions')
-  t.equal(moved(startPlacement, { ...far, height: Number.NaN }, 0.1, random), undefined)
-  t.ok(moved(startPlacement, far, 0, random), 'none at all is a short one')
-  t.ok(moved(startPlacement, far, 10, random))
+    t.equal(applyMeasurement(initialVivaldiState, far, took, random), undefined, String(took))
+  t.equal(
+    applyMeasurement(initialVivaldiState, { ...far, vec: [1, 2] }, 0.1, random),
+    undefined,
+    'another number of dimensions',
+  )
+  t.equal(applyMeasurement(initialVivaldiState, { ...far, height: Number.NaN }, 0.1, random), undefined)
+  t.ok(applyMeasurement(initialVivaldiState, far, 0, random), 'none at all is a short one')
+  t.ok(applyMeasurement(initialVivaldiState, far, 10, random))
   t.end()
 })
 
 void t.test('the median filter discards one outlier among three round-trip times', t => {
-  const place = new CoordinateEstimator(seeded(3))
-  for (let i = 0; i < 50; i++) place.measured('a', 0.01, startCoordinate)
-  const before = roundTrip(place.coordinate, startCoordinate)
-  place.measured('a', 5, startCoordinate)
-  t.ok(Math.abs(roundTrip(place.coordinate, startCoordinate) - before) < 0.002)
-  t.equal(place.roundTripTo('a'), 0.01)
-  place.forget('a')
-  t.equal(place.roundTripTo('a'), undefined)
+  const estimator = new CoordinateEstimator(seeded(3))
+  for (let i = 0; i < 50; i++) estimator.observe('a', 0.01, startCoordinate)
+  const before = roundTrip(estimator.coordinate, startCoordinate)
+  estimator.observe('a', 5, startCoordinate)
+  t.ok(Math.abs(roundTrip(estimator.coordinate, startCoordinate) - before) < 0.002)
+  t.equal(estimator.roundTripTo('a'), 0.01)
+  estimator.forget('a')
+  t.equal(estimator.roundTripTo('a'), undefined)
   t.end()
 })
 

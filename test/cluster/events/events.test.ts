@@ -7,7 +7,7 @@ import { acceptsEvent } from '../../../src/cluster/events/filters.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { openMemoryStore, revision, type Store } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
-import { patientClock } from '../../support/hurried-clock.js'
+import { slowClock } from '../../support/scaled-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
@@ -23,9 +23,9 @@ const event = (name: string, more: Partial<EventData> = {}): EventData => ({
 })
 
 /** Collects the names of a feed's events in order. */
-function gathered(t: Test, feed: EventFeed): string[] {
+function collectNames(t: Test, feed: EventFeed): string[] {
   const names: string[] = []
-  const subscription = feed.follow(({ name }) => {
+  const subscription = feed.subscribe(({ name }) => {
     names.push(name)
   })
   t.teardown(() => {
@@ -98,7 +98,7 @@ void t.test('an agent accepts a user event only if its node, service and tag fil
 void t.test("a server's event feed delivers new events in order, and the catalog drops old ones", async t => {
   const catalog = await opened(t)
   await catalog.execute(fireEvent(event('before')))
-  const names = gathered(t, catalogFeed(catalog, systemClock))
+  const names = collectNames(t, catalogFeed(catalog, systemClock))
   for (let i = 0; i < 20; i++) await catalog.execute(fireEvent(event(`e${i}`)))
   await until('all came', () => names.length === 20)
   t.strictSame(
@@ -122,59 +122,56 @@ void t.test("a server's event feed delivers new events in order, and the catalog
   await until('none was missed', () => names.length === 3021)
 })
 
-void t.test(
-  'a client agent receives each event once, including those fired while no server was reachable',
-  async t => {
-    const store = openMemoryStore()
-    const catalog = await opened(t, store)
-    const lost: string[] = []
-    const waits = t.capture(catalog, 'wait', catalog.wait.bind(catalog))
-    // It is not enough that the agent has sent its poll, which may still be in flight.
-    const waitsAtServer = () => until('it waits at the server', () => waits.calls.at(-1)?.args[1] === catalog.revision)
-    const start = async (port = 0) => {
-      const server = testRpcServer({
-        lan: { bind: '127.0.0.1', port, allowed: [] },
-        wan: { bind: '127.0.0.1', port: -1, allowed: [] },
-      })
-      serveEvents(server, catalog, patientClock, node => {
-        lost.push(node)
-      })
-      await server.start()
-      t.teardown(() => server.close())
-      return server
-    }
-    const first = await start()
-    const { lan: port } = first.ports
-    const client = createRpcClient({ clock: patientClock })
-    t.teardown(() => {
-      client.close()
+void t.test('a client agent receives each event once, including those fired while no server was reachable', async t => {
+  const store = openMemoryStore()
+  const catalog = await opened(t, store)
+  const lost: string[] = []
+  const waits = t.capture(catalog, 'wait', catalog.wait.bind(catalog))
+  // It is not enough that the agent has sent its poll, which may still be in flight.
+  const waitsAtServer = () => until('it waits at the server', () => waits.calls.at(-1)?.args[1] === catalog.revision)
+  const start = async (port = 0) => {
+    const server = testRpcServer({
+      lan: { bind: '127.0.0.1', port, allowed: [] },
+      wan: { bind: '127.0.0.1', port: -1, allowed: [] },
     })
-    await catalog.execute(fireEvent(event('before')))
-    const names = gathered(
-      t,
-      serverFeed({
-        node: 'n1',
-        call: (method, body, options) => client.call(`127.0.0.1:${port}`, method, body, options),
-        clock: systemClock,
-        log: new RecordingLog(),
-      }),
-    )
-    await waitsAtServer()
-    await catalog.execute(fireEvent(event('one')))
-    await until('it came', () => names.length === 1)
-    await first.close()
-    await catalog.execute(fireEvent(event('two')))
-    await catalog.execute(fireEvent(event('three')))
-    await start(port)
-    await until('they came', () => names.length === 3)
-    t.strictSame(names, ['one', 'two', 'three'])
-    await waitsAtServer()
-    const before = lost.length
+    serveEvents(server, catalog, slowClock, node => {
+      lost.push(node)
+    })
+    await server.start()
+    t.teardown(() => server.close())
+    return server
+  }
+  const first = await start()
+  const { lan: port } = first.ports
+  const client = createRpcClient({ clock: slowClock })
+  t.teardown(() => {
     client.close()
-    await until('the server is told that the agent went away', () => lost.length > before)
-    t.equal(lost.at(-1), 'n1')
-  },
-)
+  })
+  await catalog.execute(fireEvent(event('before')))
+  const names = collectNames(
+    t,
+    serverFeed({
+      node: 'n1',
+      call: (method, body, options) => client.call(`127.0.0.1:${port}`, method, body, options),
+      clock: systemClock,
+      log: new RecordingLog(),
+    }),
+  )
+  await waitsAtServer()
+  await catalog.execute(fireEvent(event('one')))
+  await until('it came', () => names.length === 1)
+  await first.close()
+  await catalog.execute(fireEvent(event('two')))
+  await catalog.execute(fireEvent(event('three')))
+  await start(port)
+  await until('they came', () => names.length === 3)
+  t.strictSame(names, ['one', 'two', 'three'])
+  await waitsAtServer()
+  const before = lost.length
+  client.close()
+  await until('the server is told that the agent went away', () => lost.length > before)
+  t.equal(lost.at(-1), 'n1')
+})
 
 void t.test('switching to a lagging server or a new store neither repeats nor loses user events', async t => {
   const at = (id: string, created: number): UserEvent => ({
@@ -183,7 +180,7 @@ void t.test('switching to a lagging server or a new store neither repeats nor lo
     created: revision(created),
     modified: revision(created),
   })
-  const answers: unknown[] = [
+  const responses: unknown[] = [
     { revision: 100, events: [] },
     { revision: 105, events: [at('a', 101), at('b', 105)] },
     // The next server lags, and reports its own revision.
@@ -192,16 +189,16 @@ void t.test('switching to a lagging server or a new store neither repeats nor lo
     'nonsense',
     { revision: 107, events: [{ id: 1 }, null, at('d', 107)] },
   ]
-  const asked: unknown[] = []
+  const requestedRevisions: unknown[] = []
   const hurried = { ...systemClock, after: (delay: number, run: () => void) => systemClock.after(delay / 100, run) }
-  const names = gathered(
+  const names = collectNames(
     t,
     serverFeed({
       node: 'n1',
       call: (_method, body, { signal }) => {
-        asked.push((body as { since?: number }).since)
-        return answers.length > 0
-          ? Promise.resolve(answers.shift())
+        requestedRevisions.push((body as { since?: number }).since)
+        return responses.length > 0
+          ? Promise.resolve(responses.shift())
           : new Promise((_resolve, reject) => {
               signal.addEventListener('abort', () => {
                 reject(new Error('aborted'))
@@ -212,9 +209,9 @@ void t.test('switching to a lagging server or a new store neither repeats nor lo
       log: new RecordingLog(),
     }),
   )
-  await until('all came', () => asked.length === 7)
+  await until('all came', () => requestedRevisions.length === 7)
   t.strictSame(names, ['a', 'b', 'c', 'd'])
-  t.strictSame(asked, [undefined, 100, 105, 90, 106, 106, 107])
+  t.strictSame(requestedRevisions, [undefined, 100, 105, 90, 106, 106, 107])
 })
 
 void t.test("an agent retains the newest 256 events, and a list's index is derived from its last event", async t => {
@@ -223,7 +220,7 @@ void t.test("an agent retains the newest 256 events, and a list's index is deriv
   const internal: string[] = []
   const log = new EventLog({
     feed: {
-      follow: on => {
+      subscribe: on => {
         fire = on
         return { close: () => undefined }
       },

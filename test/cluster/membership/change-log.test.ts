@@ -68,40 +68,40 @@ void t.test('each member change is logged on one line, and a burst of changes is
   let leader = ''
   const parts = { self: 'id-me', catalog, clock, log }
   const running = logChanges({ ...parts, membership: { members: () => members, leader: () => leader } })
-  const told = async () => {
+  const takeLogLines = async () => {
     await clock.advance(2500)
     return log.lines
       .splice(0)
       .map(({ level, message, fields }) => [level, message, fields.node ?? fields.count, fields.old, fields.new])
   }
-  t.strictSame(await told(), [], 'what is so at the start is no change')
+  t.strictSame(await takeLogLines(), [], 'what is so at the start is no change')
   members = [member('n1'), server('s1', '192.0.2.1')]
   leader = '192.0.2.1:8300'
-  t.strictSame(await told(), [
+  t.strictSame(await takeLogLines(), [
     ['info', 'the status of a member has changed', 's1', 'unknown', 'alive'],
     ['info', 'the leader has changed', 's1', '', leader],
   ])
   members = [member('n1', 'failed'), server('s1', '192.0.2.1')]
   leader = ''
-  t.strictSame(await told(), [
+  t.strictSame(await takeLogLines(), [
     ['warn', 'the status of a member has changed', 'n1', 'alive', 'failed'],
     ['warn', 'the leader has changed', 's1', '192.0.2.1:8300', ''],
   ])
   members = [...members, ...Array.from({ length: 200 }, (_, i) => member(`c${i}`))]
-  const many = await told()
+  const many = await takeLogLines()
   t.equal(many.length, 51)
   t.strictSame(many.at(-1)?.slice(0, 3), ['info', 'the status of more members has changed', 150])
   running.close()
   members = []
-  t.strictSame(await told(), [], 'closed')
+  t.strictSame(await takeLogLines(), [], 'closed')
   members = [member('me')]
   leader = '192.0.2.1:8300'
   const leaving = logChanges({ ...parts, membership: { members: () => members, leader: () => leader } })
-  await told()
+  await takeLogLines()
   members = [member('me', 'left')]
   leader = ''
   t.strictSame(
-    await told(),
+    await takeLogLines(),
     [['info', 'the status of a member has changed', 'me', 'alive', 'left']],
     'then no leader is due',
   )

@@ -4,7 +4,7 @@ import { reconcile } from '../../../src/cluster/membership/reconcile-task.js'
 import { hours, milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { RecordingLog } from '../../support/recording-log.js'
-import { agentInfo, heartbeatOf, pass, serverInfo, standing, startServer, uuid } from './samples.js'
+import { agentInfo, heartbeatOf, pass, serverInfo, memberStatuses, startServer, uuid } from './samples.js'
 
 type Started = Awaited<ReturnType<typeof startServer>>
 const method = {
@@ -60,7 +60,7 @@ void t.test('the members and the catalog track a client agent as it joins, fails
     datacenters: ['dc1'],
     membersRevision: catalog.members.topics.all().index,
   })
-  t.strictSame(standing(membership), ['c1 alive', 's1 alive'])
+  t.strictSame(memberStatuses(membership), ['c1 alive', 's1 alive'])
   t.match(membership.members()[0], {
     id: uuid('c'),
     address: '127.0.0.9',
@@ -92,7 +92,7 @@ void t.test('the members and the catalog track a client agent as it joins, fails
 
   c1.stop()
   await pass(clock, 13_000)
-  t.strictSame(standing(membership), ['c1 failed', 's1 alive'])
+  t.strictSame(memberStatuses(membership), ['c1 failed', 's1 alive'])
   t.match(catalog.checks.get('c1', 'serfHealth'), { status: 'critical', output: 'Agent not live or unreachable' })
   t.equal(catalog.checks.get('c1', 'web')?.status, 'passing', 'other checks keep their last status')
   t.equal(catalog.sessions.get(uuid('1')), undefined)
@@ -105,21 +105,21 @@ void t.test('the members and the catalog track a client agent as it joins, fails
   t.equal(catalog.members.get(uuid('c'))?.modified, catalog.kv.get('lock')?.modified)
 
   await c1.beat()
-  t.strictSame(standing(membership), ['c1 alive', 's1 alive'])
+  t.strictSame(memberStatuses(membership), ['c1 alive', 's1 alive'])
   t.equal(catalog.checks.get('c1', 'serfHealth')?.status, 'passing')
   t.ok(catalog.services.get('c1', 'web'), 'nothing lost')
 
   await calls.call(method.leave, { id: uuid('c') })
-  t.strictSame(standing(membership), ['c1 left', 's1 alive'])
+  t.strictSame(memberStatuses(membership), ['c1 left', 's1 alive'])
   t.strictSame(
     [...catalog.nodes.all()].map(({ node }) => node),
     ['s1'],
   )
   t.strictSame(catalog.services.ofNode('c1'), [])
   await pass(clock, 23 * 3_600_000)
-  t.strictSame(standing(membership), ['c1 left', 's1 alive'])
+  t.strictSame(memberStatuses(membership), ['c1 left', 's1 alive'])
   await pass(clock, 2 * 3_600_000)
-  t.strictSame(standing(membership), ['s1 alive'], 'forgotten after a day')
+  t.strictSame(memberStatuses(membership), ['s1 alive'], 'forgotten after a day')
 })
 
 void t.test('a failed member is reaped with its node, unless it returns in time', async t => {
@@ -130,12 +130,12 @@ void t.test('a failed member is reaped with its node, unless it returns in time'
   c1.stop()
   c2.stop()
   await pass(clock, 20_000)
-  t.strictSame(standing(membership), ['c1 failed', 'c2 failed', 's1 alive'])
+  t.strictSame(memberStatuses(membership), ['c1 failed', 'c2 failed', 's1 alive'])
   await pass(clock, 50 * 60_000)
   const again = client(server, 'c2', 'd')
   await again.beat()
   await pass(clock, 50 * 60_000)
-  t.strictSame(standing(membership), ['c2 alive', 's1 alive'])
+  t.strictSame(memberStatuses(membership), ['c2 alive', 's1 alive'])
   t.strictSame(
     [...catalog.nodes.all()].map(({ node }) => node),
     ['c2', 's1'],
@@ -155,7 +155,7 @@ void t.test('force-leave marks a failed member as left or prunes it, and a live 
   await membership.forceLeave('C2.dc1', true)
   await calls.call(method.forceLeave, { name: 'c3', prune: false })
   t.strictSame(
-    standing(membership),
+    memberStatuses(membership),
     ['c1 left', 'c3 leaving', 's1 alive'],
     'left, pruned, and one that lives is shown as leaving',
   )
@@ -165,13 +165,13 @@ void t.test('force-leave marks a failed member as left or prunes it, and a live 
     'agents that keep the list are not told of it',
   )
   await pass(clock, 500)
-  t.strictSame(standing(membership), ['c1 left', 'c3 alive', 's1 alive'], 'until it has refuted it')
+  t.strictSame(memberStatuses(membership), ['c1 left', 'c3 alive', 's1 alive'], 'until it has refuted it')
   t.strictSame(
     [...catalog.nodes.all()].map(({ node }) => node),
     ['c3', 's1'],
   )
   await membership.forceLeave('c1', true)
-  t.strictSame(standing(membership), ['c3 alive', 's1 alive'])
+  t.strictSame(memberStatuses(membership), ['c3 alive', 's1 alive'])
   await t.rejects(membership.forceLeave('c1', true), { code: 'CLUSTER_UNKNOWN_MEMBER' })
   await t.rejects(calls.call(method.forceLeave, { name: 'x', prune: false }), {
     message: "agent: No node found with name 'x'",
@@ -195,7 +195,7 @@ void t.test('renaming a node takes one transaction and leaves one member', async
   await renamed.beat()
   await watching
   t.strictSame(seen, ['new,s1'])
-  t.strictSame(standing(membership), ['new alive', 's1 alive'])
+  t.strictSame(memberStatuses(membership), ['new alive', 's1 alive'])
   t.match(catalog.nodes.find('new'), { id: uuid('c'), meta: { rack: 'r1' } })
   t.equal(catalog.services.ofNode('old').length, 0)
 })
@@ -204,42 +204,39 @@ void t.test('a heartbeat from a new address updates the member and its catalog n
   const server = await startServer(t, serverInfo('s1', 'a'))
   await client(server, 'c1', 'c').beat()
   await client(server, 'c1', 'c', { address: '127.0.0.10' }).beat()
-  t.strictSame(standing(server.membership), ['c1 alive', 's1 alive'])
+  t.strictSame(memberStatuses(server.membership), ['c1 alive', 's1 alive'])
   t.equal(server.catalog.nodes.find('c1')?.address, '127.0.0.10')
   t.equal(server.membership.members()[0]?.address, '127.0.0.10')
 })
 
-void t.test(
-  "a node name in use is rejected until its owner's lease expires, and can then be taken over",
-  async t => {
-    const server = await startServer(t, serverInfo('s1', 'a'))
-    const { catalog, clock, membership } = server
-    const owner = client(server, 'web', 'c')
-    await owner.beat()
-    await catalog.execute(register({ node: 'web', id: uuid('c'), address: '127.0.0.9', service: { name: 'old' } }))
-    await catalog.execute(createSession(session(uuid('1'), 'web'), seconds(10)))
-    const other = client(server, 'WEB', 'd', { address: '127.0.0.10' })
-    const revision = catalog.revision
-    await t.rejects(other.beat(), {
-      code: 'CLUSTER_NAME_TAKEN',
-      message: new RegExp(`reserved by node ${uuid('c')} with name web \\(127.0.0.9\\).*within 8 s`),
-    })
-    t.equal(catalog.revision, revision, 'nothing was written')
-    owner.stop()
-    other.stop()
-    // The lease has lapsed, and the leader has not processed that yet.
-    await pass(clock, 8500)
-    await other.beat()
-    t.strictSame(standing(membership), ['WEB alive', 's1 alive'])
-    t.match(catalog.nodes.find('web'), { id: uuid('d'), node: 'WEB', address: '127.0.0.10' })
-    t.equal(catalog.services.get('web', 'old'), undefined)
-    t.equal(catalog.sessions.get(uuid('1')), undefined, 'what the former owner held is free')
-    t.equal(catalog.checks.get('web', 'serfHealth')?.status, 'passing')
-    await t.rejects(owner.beat(), { code: 'CLUSTER_NAME_TAKEN' }, "the name is the other's now")
-    await t.rejects(client(server, 's1', 'e').beat(), { code: 'CLUSTER_NAME_TAKEN' }, "a server's own name")
-    await t.rejects(client(server, 'c9', 'a').beat(), { code: 'CLUSTER_ID_TAKEN' }, "a server's own id")
-  },
-)
+void t.test("a node name in use is rejected until its owner's lease expires, and can then be taken over", async t => {
+  const server = await startServer(t, serverInfo('s1', 'a'))
+  const { catalog, clock, membership } = server
+  const owner = client(server, 'web', 'c')
+  await owner.beat()
+  await catalog.execute(register({ node: 'web', id: uuid('c'), address: '127.0.0.9', service: { name: 'old' } }))
+  await catalog.execute(createSession(session(uuid('1'), 'web'), seconds(10)))
+  const other = client(server, 'WEB', 'd', { address: '127.0.0.10' })
+  const revision = catalog.revision
+  await t.rejects(other.beat(), {
+    code: 'CLUSTER_NAME_TAKEN',
+    message: new RegExp(`reserved by node ${uuid('c')} with name web \\(127.0.0.9\\).*within 8 s`),
+  })
+  t.equal(catalog.revision, revision, 'nothing was written')
+  owner.stop()
+  other.stop()
+  // The lease has lapsed, and the leader has not processed that yet.
+  await pass(clock, 8500)
+  await other.beat()
+  t.strictSame(memberStatuses(membership), ['WEB alive', 's1 alive'])
+  t.match(catalog.nodes.find('web'), { id: uuid('d'), node: 'WEB', address: '127.0.0.10' })
+  t.equal(catalog.services.get('web', 'old'), undefined)
+  t.equal(catalog.sessions.get(uuid('1')), undefined, 'what the former owner held is free')
+  t.equal(catalog.checks.get('web', 'serfHealth')?.status, 'passing')
+  await t.rejects(owner.beat(), { code: 'CLUSTER_NAME_TAKEN' }, "the name is the other's now")
+  await t.rejects(client(server, 's1', 'e').beat(), { code: 'CLUSTER_NAME_TAKEN' }, "a server's own name")
+  await t.rejects(client(server, 'c9', 'a').beat(), { code: 'CLUSTER_ID_TAKEN' }, "a server's own id")
+})
 
 void t.test('a hundred agents that vanish at once are marked as failed in batched writes', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
@@ -271,17 +268,20 @@ void t.test('members of a large cluster get longer leases', async t => {
   t.ok(Math.abs(dueIn - 8000) <= 800 + 256, 'about a third of the lease from now')
 })
 
-void t.test('reconciling hundreds of members yields to the event loop and does not undo concurrent changes', async t => {
-  const { catalog, calls, clock } = await startServer(t, serverInfo('s1', 'a'))
-  const beat = (i: number, address = '127.0.0.9') =>
-    calls.call(method.heartbeat, heartbeatOf(agentInfo(`c${1000 + i}`, String(1000 + i), { address })))
-  await Promise.all(Array.from({ length: 900 }, (_, i) => beat(i)))
-  const parts = { catalog, clock, countsAsAlive: () => false, reconnectTimeout: hours(72), log: new RecordingLog() }
-  const compared = reconcile(parts, new AbortController().signal).then(() => 'compared')
-  t.equal(await Promise.race([compared, beat(899, '127.0.0.10').then(() => 'moved')]), 'moved')
-  await compared
-  t.equal(catalog.members.get(uuid('1899'))?.info.address, '127.0.0.10')
-})
+void t.test(
+  'reconciling hundreds of members yields to the event loop and does not undo concurrent changes',
+  async t => {
+    const { catalog, calls, clock } = await startServer(t, serverInfo('s1', 'a'))
+    const beat = (i: number, address = '127.0.0.9') =>
+      calls.call(method.heartbeat, heartbeatOf(agentInfo(`c${1000 + i}`, String(1000 + i), { address })))
+    await Promise.all(Array.from({ length: 900 }, (_, i) => beat(i)))
+    const parts = { catalog, clock, countsAsAlive: () => false, reconnectTimeout: hours(72), log: new RecordingLog() }
+    const compared = reconcile(parts, new AbortController().signal).then(() => 'compared')
+    t.equal(await Promise.race([compared, beat(899, '127.0.0.10').then(() => 'moved')]), 'moved')
+    await compared
+    t.equal(catalog.members.get(uuid('1899'))?.info.address, '127.0.0.10')
+  },
+)
 
 void t.test('a heartbeat with changed data is written, even after heartbeats that had nothing to write', async t => {
   const { catalog, calls } = await startServer(t, serverInfo('s1', 'a'))
@@ -314,13 +314,13 @@ void t.test('a new leader waits one lease period before it marks members as fail
   await first.store.resumeLease(lease as never, ttl as never).revoke()
   const again = await startServer(t, serverInfo('s1', 'a'), { memory: first.store, fake: first.clock })
   await pass(again.clock, 7000)
-  t.strictSame(standing(again.membership), ['c1 alive', 's1 alive'])
+  t.strictSame(memberStatuses(again.membership), ['c1 alive', 's1 alive'])
   await again.calls.call(method.heartbeat, heartbeatOf(c1.info))
   await pass(again.clock, 4000)
-  t.strictSame(standing(again.membership), ['c1 alive', 's1 alive'])
+  t.strictSame(memberStatuses(again.membership), ['c1 alive', 's1 alive'])
   t.notOk(again.log.messages('warn').length)
   await pass(again.clock, 8000)
-  t.strictSame(standing(again.membership), ['c1 failed', 's1 alive'])
+  t.strictSame(memberStatuses(again.membership), ['c1 failed', 's1 alive'])
 })
 
 void t.test('invalid heartbeats and leave requests write nothing to the catalog', async t => {

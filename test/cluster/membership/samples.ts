@@ -14,12 +14,12 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import type { RpcRequirements, RpcHandler } from '../../../src/cluster/rpc/index.js'
 import { unreachable } from '../../../src/cluster/rpc/unreachable.js'
-import { anybody } from '../../support/open-calls.js'
+import { unrestrictedPeer } from '../../support/rpc-without-acls.js'
 
 /** Returns a node ID that starts with these digits. */
 export const uuid = (digit: string): string => `${digit.padStart(8, '0')}-0000-4000-8000-000000000000`
 
-export const agentInfo = (name: string, digit: string, given: Partial<AgentInfo> = {}): AgentInfo => ({
+export const agentInfo = (name: string, digit: string, overrides: Partial<AgentInfo> = {}): AgentInfo => ({
   id: uuid(digit),
   name,
   datacenter: 'dc1',
@@ -28,15 +28,15 @@ export const agentInfo = (name: string, digit: string, given: Partial<AgentInfo>
   ports: { raft: 0, lan: 8301, wan: 0 },
   build: '1.0.0',
   server: false,
-  ...given,
+  ...overrides,
 })
 
-export const serverInfo = (name: string, digit: string, given: Partial<AgentInfo> = {}): ServerInfo => ({
+export const serverInfo = (name: string, digit: string, overrides: Partial<AgentInfo> = {}): ServerInfo => ({
   ...agentInfo(name, digit, {
     address: '127.0.0.1',
     wanAddress: '127.0.0.1',
     ports: { raft: 8300, lan: 8301, wan: 8302 },
-    ...given,
+    ...overrides,
   }),
   server: true,
 })
@@ -45,9 +45,9 @@ export const serverInfo = (name: string, digit: string, given: Partial<AgentInfo
 export const heartbeatOf = (info: AgentInfo) => ({ info, tags: clientTags(info) })
 
 /** An RPC server without a network. `call` invokes a registered handler directly. */
-export function callTwin() {
+export function fakeRpcServer() {
   const handlers = new Map<string, (body: unknown) => Promise<unknown>>()
-  const caller = { ...anybody, address: '127.0.0.9', aborted: new AbortController().signal }
+  const caller = { ...unrestrictedPeer, address: '127.0.0.9', aborted: new AbortController().signal }
   return {
     call: async (method: string, body: unknown): Promise<unknown> => {
       const handler = handlers.get(method)
@@ -55,13 +55,13 @@ export function callTwin() {
       return handler(body)
     },
     server: {
-      handle: (method: string, _terms: RpcRequirements, handler: RpcHandler) => {
+      handle: (method: string, _requirements: RpcRequirements, handler: RpcHandler) => {
         handlers.set(method, body => handler(body, caller))
       },
       handleStream: () => undefined,
       update: () => undefined,
       serveApi: () => undefined,
-      divertBy: () => undefined,
+      setFailover: () => undefined,
       retire: () => Promise.resolve(),
       start: () => Promise.resolve(),
       ports: { lan: 0, wan: 0 },
@@ -71,42 +71,42 @@ export function callTwin() {
 }
 
 /** Routes RPCs between the servers of one test by cluster address. Addresses in `cut` are unreachable. */
-export function callNetwork() {
-  const places = new Map<string, ReturnType<typeof callTwin>>()
+export function fakeRpcNetwork() {
+  const endpoints = new Map<string, ReturnType<typeof fakeRpcServer>>()
   const cut = new Set<string>()
   const client = {
     call: (address: string, method: string, body: unknown): Promise<unknown> => {
-      const place = places.get(address)
-      if (place === undefined || cut.has(address))
+      const endpoint = endpoints.get(address)
+      if (endpoint === undefined || cut.has(address))
         return Promise.reject(unreachable(address, false, new Error('nobody is there')))
-      return place.call(method, body)
+      return endpoint.call(method, body)
     },
     proxy: () => Promise.resolve(false),
     stream: () => Promise.reject(new Error('no streams')),
-    ask: () => Promise.reject(new Error('no answers')),
+    request: () => Promise.reject(new Error('no answers')),
     longPolls: () => [],
     interrupt: () => undefined,
     close: () => undefined,
   }
-  return { places, cut, client }
+  return { endpoints, cut, client }
 }
 
 /** Starts one server's membership, on its own store or a shared one. */
 export async function startServer(
   t: Test,
   self: ServerInfo,
-  given: Partial<MembershipOptions> & {
+  overrides: Partial<MembershipOptions> & {
     readonly memory?: Store
     readonly fake?: FakeClock
-    readonly network?: ReturnType<typeof callNetwork>
+    readonly network?: ReturnType<typeof fakeRpcNetwork>
   } = {},
 ) {
-  const clock = given.fake ?? new FakeClock()
-  const memory = given.memory ?? openMemoryStore({ clock })
-  const catalog = given.catalog ?? (await Catalog.open({ store: memory, clock }))
-  const calls = callTwin()
-  const network = given.network ?? callNetwork()
-  network.places.set(`${self.address}:${self.ports.lan}`, calls)
+  const clock = overrides.fake ?? new FakeClock()
+  const memory = overrides.memory ?? openMemoryStore({ clock })
+  const catalog = overrides.catalog ?? (await Catalog.open({ store: memory, clock }))
+  const calls = fakeRpcServer()
+  const network = overrides.network ?? fakeRpcNetwork()
+  network.endpoints.set(`${self.address}:${self.ports.lan}`, calls)
   const log = new RecordingLog()
   const membership = new ClusterMembership({
     self: () => self,
@@ -123,7 +123,7 @@ export async function startServer(
     clock,
     random: () => 0.5,
     log,
-    ...given,
+    ...overrides,
   })
   const running = { is: true }
   const stop = async (): Promise<void> => {
@@ -132,19 +132,19 @@ export async function startServer(
     const closing = membership.close()
     await clock.advance(0)
     await closing
-    network.places.delete(`${self.address}:${self.ports.lan}`)
+    network.endpoints.delete(`${self.address}:${self.ports.lan}`)
     catalog.close()
   }
   t.teardown(async () => {
     await stop()
-    if (given.memory === undefined) await memory.close()
+    if (overrides.memory === undefined) await memory.close()
   })
   await membership.start()
   return { membership, catalog, store: memory, clock, calls, network, log, stop }
 }
 
 /** `name status` of all members. */
-export const standing = (membership: {
+export const memberStatuses = (membership: {
   members(): readonly { readonly name: string; readonly status: string }[]
 }): readonly string[] => membership.members().map(({ name, status }) => `${name} ${status}`)
 

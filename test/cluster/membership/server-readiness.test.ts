@@ -1,29 +1,39 @@
 import t from 'tap'
-import { readServerReadiness, serverReadiness, serverUnheard, type ServerFacts } from '../../../src/cluster/index.js'
-import { Quorum } from '../../../src/cluster/membership/quorum.js'
+import {
+  readServerReadiness,
+  serverReadiness,
+  serverLostContact,
+  type ServerReadinessInput,
+} from '../../../src/cluster/index.js'
+import { QuorumMonitor } from '../../../src/cluster/membership/quorum-monitor.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { serverInfo } from './samples.js'
 
 const now = Date.parse('2026-01-02T03:04:05Z')
-const facts: ServerFacts = {
+const input: ServerReadinessInput = {
   state: { phase: 'member', cluster: 'c' },
-  led: true,
-  silence: 300,
+  hasLeader: true,
+  msSinceQuorum: 300,
   loaded: true,
-  full: false,
+  isQuotaExhausted: false,
   now,
-  heard: ['a'],
+  reachable: ['a'],
 }
 
 t.test("a server's readiness reports whether it can write, and otherwise the reason and a hint", async t => {
-  const cases: readonly [what: string, facts: Partial<ServerFacts>, reason: RegExp | undefined, unheard: boolean][] = [
+  const cases: readonly [
+    what: string,
+    input: Partial<ServerReadinessInput>,
+    reason: RegExp | undefined,
+    hasLostContact: boolean,
+  ][] = [
     ['all is well', {}, undefined, false],
     [
       'it waits for others',
       {
         state: { phase: 'waiting', expect: 3, known: [serverInfo('s1', '1')] },
-        led: false,
-        silence: undefined,
+        hasLeader: false,
+        msSinceQuorum: undefined,
         loaded: false,
       },
       /1 of the 3 servers/,
@@ -31,57 +41,57 @@ t.test("a server's readiness reports whether it can write, and otherwise the rea
     ],
     [
       'it enters',
-      { state: { phase: 'entering' }, led: false, silence: undefined, loaded: false },
+      { state: { phase: 'entering' }, hasLeader: false, msSinceQuorum: undefined, loaded: false },
       /becoming part/,
       false,
     ],
-    ['it has left', { state: { phase: 'left' }, led: false }, /has left/, false],
+    ['it has left', { state: { phase: 'left' }, hasLeader: false }, /has left/, false],
     [
       'no leader, although a majority answered a moment ago',
-      { led: false },
+      { hasLeader: false },
       /no leader: a majority of the servers was last heard 2026-01-02T03:04:04\.700Z/,
       true,
     ],
-    ['its disk is full', { led: false, isDiskFull: () => true }, /the disk of the data directory is full/, true],
-    ['a leader that hears no majority', { silence: 4000 }, /last heard 2026-01-02T03:04:01\.000Z/, true],
-    ['almost', { silence: 3999 }, undefined, false],
+    ['its disk is full', { hasLeader: false, isDiskFull: () => true }, /the disk of the data directory is full/, true],
+    ['a leader that hears no majority', { msSinceQuorum: 4000 }, /last heard 2026-01-02T03:04:01\.000Z/, true],
+    ['almost', { msSinceQuorum: 3999 }, undefined, false],
     [
       'a restart without the others',
-      { led: false, silence: undefined, loaded: false },
+      { hasLeader: false, msSinceQuorum: undefined, loaded: false },
       /has not answered since the start/,
       true,
     ],
-    ["an etcd of someone else's is gone", { state: undefined, silence: 60_000 }, /the etcd was last heard/, true],
+    ["an etcd of someone else's is gone", { state: undefined, msSinceQuorum: 60_000 }, /the etcd was last heard/, true],
     ['it is about to load', { loaded: false }, /being loaded/, false],
-    ['etcd is full', { full: true }, /space quota/, false],
+    ['etcd is full', { isQuotaExhausted: true }, /space quota/, false],
   ]
-  for (const [what, given, reason, unheard] of cases) {
-    const standing = serverReadiness({ ...facts, ...given })
-    if (standing.writable) t.equal(reason, undefined, what)
+  for (const [what, overrides, reason, hasLostContact] of cases) {
+    const readiness = serverReadiness({ ...input, ...overrides })
+    if (readiness.writable) t.equal(reason, undefined, what)
     else {
-      t.match(standing.reason, reason ?? /never/, what)
-      t.ok(standing.hint.length > 10 && standing.serving === (given.loaded ?? true), `${what}: what to do`)
+      t.match(readiness.reason, reason ?? /never/, what)
+      t.ok(readiness.hint.length > 10 && readiness.serving === (overrides.loaded ?? true), `${what}: what to do`)
     }
     t.strictSame(
-      readServerReadiness(JSON.parse(JSON.stringify(standing))),
-      standing,
+      readServerReadiness(JSON.parse(JSON.stringify(readiness))),
+      readiness,
       `${what}: what another agent reads`,
     )
-    t.equal(serverUnheard({ ...facts, ...given }) !== undefined, unheard, `${what}: the members`)
+    t.equal(serverLostContact({ ...input, ...overrides }) !== undefined, hasLostContact, `${what}: the members`)
   }
-  t.strictSame(serverUnheard({ ...facts, silence: 10_000 }), { since: now - 10_000, heard: ['a'] })
+  t.strictSame(serverLostContact({ ...input, msSinceQuorum: 10_000 }), { since: now - 10_000, reachable: ['a'] })
   t.throws(() => readServerReadiness({ writable: false }), { code: 'CLUSTER_MESSAGE' })
 })
 
 t.test('the quorum is probed once a second, with at most one probe in flight', async t => {
   const clock = new FakeClock()
-  const asked: ((answered: boolean) => void)[] = []
-  const quorum = new Quorum({
+  const probes: ((succeeds: boolean) => void)[] = []
+  const quorum = new QuorumMonitor({
     clock,
-    ask: () =>
+    probe: () =>
       new Promise<void>((resolve, reject) => {
-        asked.push(answered => {
-          if (answered) resolve()
+        probes.push(succeeds => {
+          if (succeeds) resolve()
           else reject(new Error('no leader'))
         })
       }),
@@ -94,25 +104,25 @@ t.test('the quorum is probed once a second, with at most one probe in flight', a
       setImmediate(resolve)
     })
   quorum.start()
-  t.strictSame([asked.length, quorum.silence], [1, undefined])
-  asked[0]?.(true)
+  t.strictSame([probes.length, quorum.msSinceContact], [1, undefined])
+  probes[0]?.(true)
   await turn()
-  t.equal(quorum.silence, 0)
+  t.equal(quorum.msSinceContact, 0)
   await clock.advance(1000)
   await turn()
-  t.strictSame([asked.length, quorum.silence], [2, 1000])
+  t.strictSame([probes.length, quorum.msSinceContact], [2, 1000])
   await clock.advance(9000)
   await turn()
-  t.strictSame([asked.length, quorum.silence], [2, 10_000], 'nobody has answered the second')
-  asked[1]?.(false)
+  t.strictSame([probes.length, quorum.msSinceContact], [2, 10_000], 'nobody has answered the second')
+  probes[1]?.(false)
   await turn()
   await clock.advance(1000)
   await turn()
-  t.strictSame([asked.length, quorum.silence], [3, 11_000])
+  t.strictSame([probes.length, quorum.msSinceContact], [3, 11_000])
   quorum.close()
-  asked[2]?.(true)
+  probes[2]?.(true)
   await turn()
   await clock.advance(5000)
   await turn()
-  t.equal(asked.length, 3, 'closed, it asks no more')
+  t.equal(probes.length, 3, 'closed, it asks no more')
 })

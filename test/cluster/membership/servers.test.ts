@@ -6,7 +6,16 @@ import { openEtcdStore, openMemoryStore, type Store } from '../../../src/store/i
 import { startEtcd } from '../../support/etcd.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
-import { agentInfo, callNetwork, heartbeatOf, pass, serverInfo, standing, startServer, uuid } from './samples.js'
+import {
+  agentInfo,
+  fakeRpcNetwork,
+  heartbeatOf,
+  pass,
+  serverInfo,
+  memberStatuses,
+  startServer,
+  uuid,
+} from './samples.js'
 
 const session = (id: string, node: string) => ({
   id,
@@ -25,7 +34,7 @@ const at = (last: number) => ({ address: `127.0.0.${last}`, wanAddress: `127.0.0
 async function twoServers(t: Test) {
   const fake = new FakeClock()
   const memory = openMemoryStore({ clock: fake })
-  const network = callNetwork()
+  const network = fakeRpcNetwork()
   const given = { memory, fake, network, store: 'shared' as const, expect: 0 }
   const s1 = await startServer(t, serverInfo('s1', 'a', at(1)), given)
   await pass(fake, 10)
@@ -45,7 +54,7 @@ void t.test(
     const { s1, s2, fake } = await twoServers(t)
     t.strictSame([s1.membership.isTaskLeader, s2.membership.isTaskLeader], [true, false])
     for (const { membership } of [s1, s2]) {
-      t.strictSame(standing(membership), ['s1 alive', 's2 alive'])
+      t.strictSame(memberStatuses(membership), ['s1 alive', 's2 alive'])
       t.equal(membership.leader(), '127.0.0.1:8300')
       t.strictSame([...membership.peers()].sort(), ['127.0.0.1:8300', '127.0.0.2:8300'])
       t.strictSame(
@@ -63,7 +72,7 @@ void t.test(
     await pass(fake, 1000)
     t.equal(s2.membership.isTaskLeader, true)
     await pass(fake, 30_000)
-    t.strictSame(standing(s2.membership), ['s1 failed', 's2 alive'])
+    t.strictSame(memberStatuses(s2.membership), ['s1 failed', 's2 alive'])
     t.equal(s2.catalog.checks.get('s1', 'serfHealth')?.status, 'critical')
     t.strictSame(
       s2.membership.servers().map(({ name }) => name),
@@ -78,38 +87,35 @@ void t.test('a member stays alive as long as it sends heartbeats to any server',
   for (let i = 0; i < 20; i++) {
     await Promise.all([(i % 2 === 0 ? s1 : s2).calls.call('member/heartbeat', beat), pass(fake, 3000)])
   }
-  t.strictSame(standing(s2.membership), ['c1 alive', 's1 alive', 's2 alive'])
+  t.strictSame(memberStatuses(s2.membership), ['c1 alive', 's1 alive', 's2 alive'])
   t.equal([...s1.log.lines, ...s2.log.lines].filter(({ message }) => /back|failed/.test(message)).length, 0)
   await pass(fake, 20_000)
-  t.strictSame(standing(s2.membership), ['c1 failed', 's1 alive', 's2 alive'])
+  t.strictSame(memberStatuses(s2.membership), ['c1 failed', 's1 alive', 's2 alive'])
   // Heartbeats to both servers at once revive the member only once.
   await Promise.all([s1.calls.call('member/heartbeat', beat), s2.calls.call('member/heartbeat', beat), pass(fake, 100)])
-  t.strictSame(standing(s1.membership), ['c1 alive', 's1 alive', 's2 alive'])
+  t.strictSame(memberStatuses(s1.membership), ['c1 alive', 's1 alive', 's2 alive'])
 })
 
-void t.test(
-  'a session can be renewed at any server, and the renewal fails if the leader is unreachable',
-  async t => {
-    const { s1, s2, fake, network } = await twoServers(t)
-    await Promise.all([s2.catalog.execute(createSession(session(uuid('1'), 's2'), seconds(10))), pass(fake, 10)])
-    for (let i = 0; i < 6; i++) {
-      const [renewed] = await Promise.all([s2.catalog.renewSession(uuid('1')), pass(fake, 15_000)])
-      t.equal(renewed?.id, uuid('1'))
-    }
-    t.ok(s1.catalog.sessions.get(uuid('1')))
-    network.cut.add('127.0.0.1:8301')
-    const refused = t.rejects(s2.catalog.renewSession(uuid('1')), {
-      code: 'STORE_NO_LEADER',
-      message: 'No cluster leader',
-    })
-    await pass(fake, 10_000)
-    await refused
-    await pass(fake, 20_000)
-    t.equal(s2.catalog.sessions.get(uuid('1')), undefined)
-    t.equal(await s2.catalog.renewSession(uuid('1')), undefined)
-    await t.rejects(s2.calls.call('session/renew', { id: uuid('1') }), { code: 'CLUSTER_NOT_STEWARD' })
-  },
-)
+void t.test('a session can be renewed at any server, and the renewal fails if the leader is unreachable', async t => {
+  const { s1, s2, fake, network } = await twoServers(t)
+  await Promise.all([s2.catalog.execute(createSession(session(uuid('1'), 's2'), seconds(10))), pass(fake, 10)])
+  for (let i = 0; i < 6; i++) {
+    const [renewed] = await Promise.all([s2.catalog.renewSession(uuid('1')), pass(fake, 15_000)])
+    t.equal(renewed?.id, uuid('1'))
+  }
+  t.ok(s1.catalog.sessions.get(uuid('1')))
+  network.cut.add('127.0.0.1:8301')
+  const rejection = t.rejects(s2.catalog.renewSession(uuid('1')), {
+    code: 'STORE_NO_LEADER',
+    message: 'No cluster leader',
+  })
+  await pass(fake, 10_000)
+  await rejection
+  await pass(fake, 20_000)
+  t.equal(s2.catalog.sessions.get(uuid('1')), undefined)
+  t.equal(await s2.catalog.renewSession(uuid('1')), undefined)
+  await t.rejects(s2.calls.call('session/renew', { id: uuid('1') }), { code: 'CLUSTER_NOT_STEWARD' })
+})
 
 void t.test('a new leader restarts the TTL of all sessions', async t => {
   const { s1, s2, fake } = await twoServers(t)
@@ -134,7 +140,7 @@ void t.test('a server that leaves rejects member RPCs, is removed from the catal
     await t.rejects(s1.calls.call(method, body), { code: 'CLUSTER_UNREACHABLE' }, 'another server has to be asked')
   await s1.stop()
   await pass(fake, 1000)
-  t.strictSame(standing(s2.membership), ['s1 left', 's2 alive'])
+  t.strictSame(memberStatuses(s2.membership), ['s1 left', 's2 alive'])
   t.strictSame(
     [...s2.catalog.nodes.all()].map(({ node }) => node),
     ['s2'],
@@ -153,8 +159,11 @@ void t.test('with a shared etcd, a join succeeds only for addresses of existing 
     carries: false,
     servers: [serverInfo('s9', 'e')],
   }
-  network.places.set('127.0.0.3:8301', { ...s2.calls, call: () => Promise.resolve(stranger) })
-  network.places.set('127.0.0.4:8301', { ...s2.calls, call: () => Promise.resolve({ ...stranger, datacenter: 'dc2' }) })
+  network.endpoints.set('127.0.0.3:8301', { ...s2.calls, call: () => Promise.resolve(stranger) })
+  network.endpoints.set('127.0.0.4:8301', {
+    ...s2.calls,
+    call: () => Promise.resolve({ ...stranger, datacenter: 'dc2' }),
+  })
   await t.rejects(s1.membership.join(['127.0.0.3'], false), {
     code: 'CLUSTER_JOIN_FAILED',
     message: /not a member of this cluster/,
@@ -166,7 +175,7 @@ void t.test('a server has no leader and rejects heartbeats until its catalog is 
   const fake = new FakeClock()
   const memory = openMemoryStore({ clock: fake })
   const arrived: { store?: (store: Store) => void } = {}
-  const catalog = Catalog.follow({
+  const catalog = Catalog.openDeferred({
     store: new Promise<Store>(resolve => {
       arrived.store = resolve
     }),
@@ -177,58 +186,55 @@ void t.test('a server has no leader and rejects heartbeats until its catalog is 
     await server.stop()
     await memory.close()
   })
-  t.strictSame(standing(server.membership), ['s1 alive'])
+  t.strictSame(memberStatuses(server.membership), ['s1 alive'])
   t.equal(server.membership.leader(), '')
-  const refused = t.rejects(server.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c'))), {
+  const rejection = t.rejects(server.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c'))), {
     code: 'STORE_NO_LEADER',
     message: 'No cluster leader',
   })
   await pass(fake, 8000)
-  await refused
+  await rejection
   arrived.store?.(memory)
   await pass(fake, 3000)
   t.equal(server.membership.isTaskLeader, true)
   t.equal(catalog.checks.get('s1', 'serfHealth')?.status, 'passing')
 })
 
-void t.test(
-  'with two servers on one etcd, a silent client agent and a killed server are marked as failed',
-  async t => {
-    const etcd = await startEtcd(t)
-    const network = callNetwork()
-    const start = async (name: string, digit: string, last: number) => {
-      const store = openEtcdStore({
-        connection: { endpoints: [etcd.socket] },
-        prefix: 'muster/',
-        instance: uuid(digit),
-      })
-      const catalog = await Catalog.open({ store, clock: systemClock })
-      const server = await startServer(t, serverInfo(name, digit, at(last)), {
-        memory: store,
-        catalog,
-        clock: systemClock,
-        network,
-        store: 'shared',
-        expect: 0,
-      })
-      t.teardown(async () => {
-        await server.stop()
-        await store.close()
-      })
-      return server
-    }
-    const s1 = await start('s1', 'a', 1)
-    await until('the first server leads', () => s1.membership.isTaskLeader)
-    const s2 = await start('s2', 'b', 2)
-    await s2.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c')))
-    await until('all are members everywhere', () =>
-      [s1, s2].every(({ membership }) => standing(membership).join() === 'c1 alive,s1 alive,s2 alive'),
-    )
-    await s1.stop()
-    await until('both are found failed', () => standing(s2.membership).join() === 'c1 failed,s1 failed,s2 alive')
-    t.equal(s2.membership.isTaskLeader, true)
-    t.equal(s2.catalog.checks.get('c1', 'serfHealth')?.status, 'critical')
-    await s2.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c')))
-    t.strictSame(standing(s2.membership), ['c1 alive', 's1 failed', 's2 alive'])
-  },
-)
+void t.test('with two servers on one etcd, a silent client agent and a killed server are marked as failed', async t => {
+  const etcd = await startEtcd(t)
+  const network = fakeRpcNetwork()
+  const start = async (name: string, digit: string, last: number) => {
+    const store = openEtcdStore({
+      connection: { endpoints: [etcd.socket] },
+      prefix: 'muster/',
+      instance: uuid(digit),
+    })
+    const catalog = await Catalog.open({ store, clock: systemClock })
+    const server = await startServer(t, serverInfo(name, digit, at(last)), {
+      memory: store,
+      catalog,
+      clock: systemClock,
+      network,
+      store: 'shared',
+      expect: 0,
+    })
+    t.teardown(async () => {
+      await server.stop()
+      await store.close()
+    })
+    return server
+  }
+  const s1 = await start('s1', 'a', 1)
+  await until('the first server leads', () => s1.membership.isTaskLeader)
+  const s2 = await start('s2', 'b', 2)
+  await s2.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c')))
+  await until('all are members everywhere', () =>
+    [s1, s2].every(({ membership }) => memberStatuses(membership).join() === 'c1 alive,s1 alive,s2 alive'),
+  )
+  await s1.stop()
+  await until('both are found failed', () => memberStatuses(s2.membership).join() === 'c1 failed,s1 failed,s2 alive')
+  t.equal(s2.membership.isTaskLeader, true)
+  t.equal(s2.catalog.checks.get('c1', 'serfHealth')?.status, 'critical')
+  await s2.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c')))
+  t.strictSame(memberStatuses(s2.membership), ['c1 alive', 's1 failed', 's2 alive'])
+})

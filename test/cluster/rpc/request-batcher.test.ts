@@ -10,7 +10,7 @@ import {
   type RpcServer,
   type CompleteResponse,
 } from '../../../src/cluster/rpc/index.js'
-import { ask, type AskOptions } from '../../http/support/ask.js'
+import { sendRequest, type TestRequestOptions } from '../../http/support/send-request.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
 import { listening } from '../../support/listening.js'
@@ -36,7 +36,7 @@ async function open(t: Test, reader: BatchHandler): Promise<Server> {
 }
 
 /** Sends several requests to an agent, which forwards them in the same event loop turn. */
-type Get = (targets: readonly string[], options?: AskOptions) => readonly Promise<string>[]
+type Get = (targets: readonly string[], options?: TestRequestOptions) => readonly Promise<string>[]
 
 async function openAgent(t: Test, address: string): Promise<Get> {
   const client = createRpcClient({ clock: systemClock })
@@ -69,61 +69,68 @@ async function openAgent(t: Test, address: string): Promise<Get> {
   return (targets, options) => {
     awaited = targets.length
     return targets.map(async target => {
-      const { status, headers, bytes } = await ask(port, target, options)
+      const { status, headers, bytes } = await sendRequest(port, target, options)
       return [status, headers['x-agent'], headers['x-index'], bytes.toString('latin1')].join(' ')
     })
   }
 }
 
-const answer = (text: string, status = 200): CompleteResponse => {
+const textResponse = (text: string, status = 200): CompleteResponse => {
   const bytes = Buffer.from(text, 'latin1')
   return { status, headers: ['X-Index', '7', 'Content-Length', String(bytes.length)], bytes }
 }
 
-void t.test('reads from one event loop turn are forwarded in one batch, and each client gets its own response', async t => {
-  const seen = new Set<http.ServerResponse>()
-  const headers: (readonly string[])[] = []
-  const { address, alone } = await open(t, ({ target, headers: own }, { port, response }) => {
-    seen.add(response)
-    headers.push(own)
-    const number = Number(target.slice('/v1/kv/'.length))
-    const found = answer(`${port} \u00ff\n${'x'.repeat(number * 300)}${number}`, number % 2 === 0 ? 200 : 404)
-    // Some responses are ready immediately, and others later.
-    return number % 3 === 0 ? found : Promise.resolve(found)
-  })
-  const get = await openAgent(t, address)
-  const numbers = Array.from({ length: 50 }, (_, i) => i)
-  const answers = await Promise.all(
-    get(
-      numbers.map(number => `/v1/kv/${number}`),
-      {
-        headers: {
-          'X-Consul-Token': 'abc',
-          'Connection': 'close, x-mine, x-consul-token',
-          'X-Mine': '1',
-          'X-Forwarded-For': '::9',
-          'Muster-Agent': 'forged',
+void t.test(
+  'reads from one event loop turn are forwarded in one batch, and each client gets its own response',
+  async t => {
+    const seen = new Set<http.ServerResponse>()
+    const headers: (readonly string[])[] = []
+    const { address, alone } = await open(t, ({ target, headers: own }, { port, response }) => {
+      seen.add(response)
+      headers.push(own)
+      const number = Number(target.slice('/v1/kv/'.length))
+      const found = textResponse(`${port} \u00ff\n${'x'.repeat(number * 300)}${number}`, number % 2 === 0 ? 200 : 404)
+      // Some responses are ready immediately, and others later.
+      return number % 3 === 0 ? found : Promise.resolve(found)
+    })
+    const get = await openAgent(t, address)
+    const numbers = Array.from({ length: 50 }, (_, i) => i)
+    const responses = await Promise.all(
+      get(
+        numbers.map(number => `/v1/kv/${number}`),
+        {
+          headers: {
+            'X-Consul-Token': 'abc',
+            'Connection': 'close, x-mine, x-consul-token',
+            'X-Mine': '1',
+            'X-Forwarded-For': '::9',
+            'Muster-Agent': 'forged',
+          },
         },
-      },
-    ),
-  )
-  t.strictSame(
-    answers,
-    numbers.map(one => `${one % 2 === 0 ? 200 : 404} c1 7 lan \u00ff\n${'x'.repeat(one * 300)}${one}`),
-  )
-  t.equal(seen.size, 1, 'in one request')
-  const sent = ['x-consul-token', 'abc', 'x-forwarded-for', '::9, 127.0.0.1', 'muster-agent', 'c1']
-  t.strictSame(headers[0], sent, 'with the headers of their clients, but for those of the connection and of the agent')
-  t.strictSame(alone, [])
-})
+      ),
+    )
+    t.strictSame(
+      responses,
+      numbers.map(one => `${one % 2 === 0 ? 200 : 404} c1 7 lan \u00ff\n${'x'.repeat(one * 300)}${one}`),
+    )
+    t.equal(seen.size, 1, 'in one request')
+    const sent = ['x-consul-token', 'abc', 'x-forwarded-for', '::9, 127.0.0.1', 'muster-agent', 'c1']
+    t.strictSame(
+      headers[0],
+      sent,
+      'with the headers of their clients, but for those of the connection and of the agent',
+    )
+    t.strictSame(alone, [])
+  },
+)
 
 void t.test('a slow read does not delay the other reads in its batch', async t => {
   let release = (): void => undefined
   const { address } = await open(t, ({ target }) => {
-    if (target !== '/v1/kv/slow') return answer(target)
+    if (target !== '/v1/kv/slow') return textResponse(target)
     return new Promise(resolve => {
       release = () => {
-        resolve(answer('slow'))
+        resolve(textResponse('slow'))
       }
     })
   })
@@ -134,66 +141,72 @@ void t.test('a slow read does not delay the other reads in its batch', async t =
   t.equal(await slow, '200 c1 7 slow')
 })
 
-void t.test('a read that is too large, unbatchable or fails is resent separately, and skips batching next time', async t => {
-  const seen: string[] = []
-  const { address, alone } = await open(t, ({ target }) => {
-    seen.push(target)
-    if (target === '/v1/kv/failing') return Promise.reject(new Error('it failed'))
-    return target === '/v1/kv/large' ? answer('x'.repeat(20_000)) : undefined
-  })
-  const get = await openAgent(t, address)
-  const targets = ['/v1/kv/failing', '/v1/kv/large', '/v1/kv/other']
-  for (const times of [1, 2]) {
-    t.strictSame(await Promise.all(get(targets)), ['200 c1  alone', '200 c1  alone', '200 c1  alone'])
-    t.strictSame(seen.sort(), targets, 'asked for together once')
-    t.equal(alone.length, times * 3)
-  }
-})
+void t.test(
+  'a read that is too large, unbatchable or fails is resent separately, and skips batching next time',
+  async t => {
+    const seen: string[] = []
+    const { address, alone } = await open(t, ({ target }) => {
+      seen.push(target)
+      if (target === '/v1/kv/failing') return Promise.reject(new Error('it failed'))
+      return target === '/v1/kv/large' ? textResponse('x'.repeat(20_000)) : undefined
+    })
+    const get = await openAgent(t, address)
+    const targets = ['/v1/kv/failing', '/v1/kv/large', '/v1/kv/other']
+    for (const times of [1, 2]) {
+      t.strictSame(await Promise.all(get(targets)), ['200 c1  alone', '200 c1  alone', '200 c1  alone'])
+      t.strictSame(seen.sort(), targets, 'asked for together once')
+      t.equal(alone.length, times * 3)
+    }
+  },
+)
 
 void t.test('a batched read whose response is not valid HTTP is resent separately', async t => {
   const wrong: readonly CompleteResponse[] = [
-    { ...answer('a'), status: 99 },
-    { ...answer('a'), status: 101 },
-    { ...answer('a'), headers: ['a b', 'c'] },
-    { ...answer('a'), headers: ['a', 'b\nc'] },
-    { ...answer('a'), headers: ['a'] },
-    { ...answer('a'), headers: ['Content-Length', '2'] },
-    { ...answer('a'), headers: ['content-length', '0'] },
+    { ...textResponse('a'), status: 99 },
+    { ...textResponse('a'), status: 101 },
+    { ...textResponse('a'), headers: ['a b', 'c'] },
+    { ...textResponse('a'), headers: ['a', 'b\nc'] },
+    { ...textResponse('a'), headers: ['a'] },
+    { ...textResponse('a'), headers: ['Content-Length', '2'] },
+    { ...textResponse('a'), headers: ['content-length', '0'] },
   ]
   const { address } = await open(t, ({ target }) => wrong[Number(target.slice('/v1/kv/'.length))])
   const get = await openAgent(t, address)
-  const asked = get(
+  const pending = get(
     wrong.map((_, i) => `/v1/kv/${i}`),
     { signal: AbortSignal.timeout(20_000) },
   )
   t.strictSame(
-    await Promise.all(asked),
+    await Promise.all(pending),
     wrong.map(() => '200 c1  alone'),
   )
 })
 
-void t.test('when a batch connection breaks, complete responses are delivered and the rest may go elsewhere', async t => {
-  const { address, alone } = await open(t, ({ target }, { response }) => {
-    if (target === '/v1/kv/whole') return answer('whole')
-    // By then the first part has been written.
-    return new Promise(() => {
-      setImmediate(() => {
-        setImmediate(() =>
-          response.write('[{"at":1,"status":200,"headers":[],"length":4}]\nha', () => response.destroy()),
-        )
+void t.test(
+  'when a batch connection breaks, complete responses are delivered and the rest may go elsewhere',
+  async t => {
+    const { address, alone } = await open(t, ({ target }, { response }) => {
+      if (target === '/v1/kv/whole') return textResponse('whole')
+      // By then the first part has been written.
+      return new Promise(() => {
+        setImmediate(() => {
+          setImmediate(() =>
+            response.write('[{"at":1,"status":200,"headers":[],"length":4}]\nha', () => response.destroy()),
+          )
+        })
       })
     })
-  })
-  const get = await openAgent(t, address)
-  t.strictSame(await Promise.all(get(['/v1/kv/whole', '/v1/kv/half'])), ['200 c1 7 whole', '502   '])
-  t.strictSame(alone, [])
-})
+    const get = await openAgent(t, address)
+    t.strictSame(await Promise.all(get(['/v1/kv/whole', '/v1/kv/half'])), ['200 c1 7 whole', '502   '])
+    t.strictSame(alone, [])
+  },
+)
 
 void t.test('writes are batched with their method and body, unless they are large', async t => {
   const batches = new Set<http.ServerResponse>()
   const { address, alone } = await open(t, ({ method, target, body }, { response }) => {
     batches.add(response)
-    return answer(`${method} ${target} ${body.toString('hex')}`)
+    return textResponse(`${method} ${target} ${body.toString('hex')}`)
   })
   const send = await openAgent(t, address)
   const targets = ['/v1/kv/a', '/v1/kv/b']
@@ -214,9 +227,9 @@ void t.test('writes are batched with their method and body, unless they are larg
 void t.test('a batched write that may have run is never sent again', async t => {
   const { address, alone } = await open(t, ({ target }, { response }) => {
     const [, , , name] = target.split('/')
-    if (name === 'large') return answer('x'.repeat(20_000))
+    if (name === 'large') return textResponse('x'.repeat(20_000))
     if (name === 'failing') return Promise.reject(new Error('it failed'))
-    if (name === 'invalid') return { ...answer('a'), status: 99 }
+    if (name === 'invalid') return { ...textResponse('a'), status: 99 }
     if (name === 'not-run') return undefined
     setImmediate(() => (name === 'cut' ? response.destroy() : response.end()))
     return new Promise(() => undefined)
@@ -237,7 +250,7 @@ void t.test('a batched write that may have run is never sent again', async t => 
 })
 
 void t.test('batched writes that no server has received may go to another server', async t => {
-  const { address, port } = await open(t, () => answer('late'))
+  const { address, port } = await open(t, () => textResponse('late'))
   const put = { method: 'PUT', body: 'v' }
   await port.retire()
   t.strictSame(await Promise.all((await openAgent(t, address))(['/v1/kv/a', '/v1/kv/b'], put)), ['502   ', '502   '])
@@ -269,8 +282,8 @@ void t.test('a batch is canceled at the server once all its clients have disconn
   })
   const get = await openAgent(t, address)
   const gone = new AbortController()
-  const asked = get(['/v1/kv/a', '/v1/kv/b'], { signal: gone.signal })
-  const outcomes = Promise.allSettled(asked)
+  const pending = get(['/v1/kv/a', '/v1/kv/b'], { signal: gone.signal })
+  const outcomes = Promise.allSettled(pending)
   await until('both have come', () => come.length === 2)
   gone.abort()
   await outcomes
@@ -278,7 +291,7 @@ void t.test('a batch is canceled at the server once all its clients have disconn
 })
 
 void t.test('a stopping agent rejects a batch, so that its requests can go to another agent', async t => {
-  const { address, port, alone } = await open(t, () => answer('late'))
+  const { address, port, alone } = await open(t, () => textResponse('late'))
   await port.retire()
   const get = await openAgent(t, address)
   t.strictSame(await Promise.all(get(['/v1/kv/a', '/v1/kv/b'])), ['502   ', '502   '])
@@ -289,14 +302,14 @@ void t.test('batch responses are parsed at any chunk size, and malformed batches
   const parts = [
     encodePart(
       new Map([
-        [2, answer('two')],
+        [2, textResponse('two')],
         [0, undefined],
       ]),
     ),
     encodePart(
       new Map([
-        [1, answer('\n[\u00ff')],
-        [3, answer('')],
+        [1, textResponse('\n[\u00ff')],
+        [3, textResponse('')],
       ]),
     ),
   ]
@@ -321,7 +334,7 @@ void t.test('batch responses are parsed at any chunk size, and malformed batches
     t.throws(() => {
       reader.read(Buffer.from(`${line}\n`))
     }, line)
-  const { address } = await open(t, () => answer('one'))
+  const { address } = await open(t, () => textResponse('one'))
   const port = Number(address.split(':')[1])
   const tooMany = Array.from({ length: 65 }, () => ['/v1/kv/a', []])
   for (const body of [
@@ -333,7 +346,11 @@ void t.test('batch responses are parsed at any chunk size, and malformed batches
     [['/v1/kv/a', [], 'PUT', '']],
     tooMany,
   ]) {
-    const refused = await ask(port, '/rpc/reads', { method: 'POST', body, headers: { 'muster-protocol': '1-1' } })
-    t.equal(refused.status, 400, JSON.stringify(body).slice(0, 50))
+    const rejected = await sendRequest(port, '/rpc/reads', {
+      method: 'POST',
+      body,
+      headers: { 'muster-protocol': '1-1' },
+    })
+    t.equal(rejected.status, 400, JSON.stringify(body).slice(0, 50))
   }
 })

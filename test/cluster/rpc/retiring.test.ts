@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
 import { createRpcClient, isUnreachable, type RpcClient, type RpcServer } from '../../../src/cluster/rpc/index.js'
-import { ask } from '../../http/support/ask.js'
+import { sendRequest } from '../../http/support/send-request.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
 
@@ -72,7 +72,7 @@ void t.test('a request that a stopping agent rejects is run by another agent, ex
     client.close()
   })
   const port = await openAgent(t, client, [one, two])
-  const put = (body: string) => ask(port, '/v1/kv/a', { method: 'PUT', body })
+  const put = (body: string) => sendRequest(port, '/v1/kv/a', { method: 'PUT', body })
 
   const early = put('early')
   await until('it is under way', () => one.seen.length === 1)
@@ -83,7 +83,7 @@ void t.test('a request that a stopping agent rejects is run by another agent, ex
   t.equal((await put('late')).body, 'two')
   const long = 'x'.repeat(600_000)
   t.equal((await put(long)).body, 'two')
-  t.equal((await ask(port, '/v1/kv/a')).body, 'two')
+  t.equal((await sendRequest(port, '/v1/kv/a')).body, 'two')
   t.strictSame(two.seen, ['PUT late', `PUT ${long}`, 'GET '])
   t.notOk(isDone, 'what it has taken it still does')
   one.release()
@@ -91,8 +91,8 @@ void t.test('a request that a stopping agent rejects is run by another agent, ex
   await retired
   t.strictSame(one.seen, ['PUT early'])
 
-  const asked = client.ask(one.address, { method: 'GET', target: '/v1/kv/a' }, new AbortController().signal)
-  t.ok(await asked.then(() => false, isUnreachable), 'its own requests go elsewhere, too')
+  const pending = client.request(one.address, { method: 'GET', target: '/v1/kv/a' }, new AbortController().signal)
+  t.ok(await pending.then(() => false, isUnreachable), 'its own requests go elsewhere, too')
   await two.port.retire()
   t.equal((await put('nobody')).status, 502)
 })

@@ -15,10 +15,10 @@ import {
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { nextTurn } from '../../../src/lib/async/next-turn.js'
-import { ask } from '../../http/support/ask.js'
+import { sendRequest } from '../../http/support/send-request.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
-import { openTerms } from '../../support/open-calls.js'
+import { noRequirements } from '../../support/rpc-without-acls.js'
 import { failure } from './failure.js'
 
 const loopback = { bind: '127.0.0.1', port: 0, allowed: [] }
@@ -71,9 +71,9 @@ async function front(t: Test, client: RpcClient, target: () => string): Promise<
 
 void t.test('an RPC delivers its body to the handler and returns the response', async t => {
   const { lan } = await open(t, {}, server => {
-    server.handle('test/echo', openTerms, body => Promise.resolve(body))
-    server.handle('test/nothing', openTerms, () => Promise.resolve(undefined))
-    server.handle('test/who', openTerms, (_body, caller) => Promise.resolve(caller.address))
+    server.handle('test/echo', noRequirements, body => Promise.resolve(body))
+    server.handle('test/nothing', noRequirements, () => Promise.resolve(undefined))
+    server.handle('test/who', noRequirements, (_body, caller) => Promise.resolve(caller.address))
   })
   const client = calls(t)
   t.strictSame(await client.call(lan, 'test/echo', { a: [1, 'ä', null] }), { a: [1, 'ä', null] })
@@ -87,12 +87,12 @@ void t.test('an RPC delivers its body to the handler and returns the response', 
 
 void t.test('an RPC error reaches the caller with its code, status, message and hint', async t => {
   const { lan, wan } = await open(t, {}, server => {
-    server.handle('test/refuse', openTerms, () =>
+    server.handle('test/refuse', noRequirements, () =>
       Promise.reject(new MusterError('X_REFUSED', 'no such thing "x"', { status: 404, hint: 'make one' })),
     )
-    server.handle('test/break', openTerms, () => Promise.reject(new TypeError('oops')))
-    server.handle('test/small', { ...openTerms, bodyLimit: 10 }, body => Promise.resolve(body))
-    server.handle('test/both', { ...openTerms, wan: true }, () => Promise.resolve('both'))
+    server.handle('test/break', noRequirements, () => Promise.reject(new TypeError('oops')))
+    server.handle('test/small', { ...noRequirements, bodyLimit: 10 }, body => Promise.resolve(body))
+    server.handle('test/both', { ...noRequirements, wan: true }, () => Promise.resolve('both'))
   })
   const client = calls(t)
   t.match(await failure(client.call(lan, 'test/refuse', {})), {
@@ -117,16 +117,19 @@ void t.test('an RPC error reaches the caller with its code, status, message and 
 
 void t.test('a peer with an incompatible protocol version is rejected with a clear error on both sides', async t => {
   const { server, lan } = await open(t, {}, server => {
-    server.handle('test/echo', openTerms, body => Promise.resolve(body))
+    server.handle('test/echo', noRequirements, body => Promise.resolve(body))
   })
   const { port } = new URL(`http://${lan}`)
-  const stranger = await ask(Number(port), '/v1/agent/self')
+  const stranger = await sendRequest(Number(port), '/v1/agent/self')
   t.equal(stranger.status, 400)
   t.match(stranger.body, /the HTTP API is on port 8500/)
-  const newer = await ask(Number(port), '/rpc/test/echo', { method: 'POST', headers: { 'muster-protocol': '7-9' } })
+  const newer = await sendRequest(Number(port), '/rpc/test/echo', {
+    method: 'POST',
+    headers: { 'muster-protocol': '7-9' },
+  })
   t.match(newer.json(), { code: 'CLUSTER_PROTOCOL', message: /speaks versions 7 to 9 .* this one 1 to 1/ })
   t.equal(
-    (await ask(Number(port), '/rpc/ping', { headers: { 'muster-protocol': '1-9' } })).status,
+    (await sendRequest(Number(port), '/rpc/ping', { headers: { 'muster-protocol': '1-9' } })).status,
     204,
     'ranges with a version in common',
   )
@@ -147,15 +150,15 @@ void t.test('a peer with an incompatible protocol version is rejected with a cle
 
 void t.test('an RPC that was never sent is distinguished from one that got no response', async t => {
   const { server, lan } = await open(t, {}, server => {
-    server.handle('test/echo', openTerms, body => Promise.resolve(body))
-    server.handle('test/hang', openTerms, () => new Promise(() => undefined))
+    server.handle('test/echo', noRequirements, body => Promise.resolve(body))
+    server.handle('test/hang', noRequirements, () => new Promise(() => undefined))
   })
   const client = calls(t)
   const closed = await open(t)
   await closed.server.close()
-  const refused = await failure(client.call(closed.lan, 'test/echo', 1))
-  t.ok(isUnreachable(refused))
-  t.ok(wasNotSent(refused), 'a closed port')
+  const rejected = await failure(client.call(closed.lan, 'test/echo', 1))
+  t.ok(isUnreachable(rejected))
+  t.ok(wasNotSent(rejected), 'a closed port')
   await client.call(lan, 'test/echo', 1)
   const slow = await failure(client.call(lan, 'test/hang', 1, { timeout: 200 }))
   t.ok(isUnreachable(slow))
@@ -168,15 +171,15 @@ void t.test('an RPC that was never sent is distinguished from one that got no re
 })
 
 void t.test('an RPC handler is notified when its caller disconnects', async t => {
-  let begun = 0
+  let startedCalls = 0
   let gone = 0
   const { lan } = await open(t, {}, server => {
     server.handle(
       'test/wait',
-      openTerms,
+      noRequirements,
       (_body, { aborted }) =>
         new Promise(resolve => {
-          begun++
+          startedCalls++
           aborted.addEventListener('abort', () => {
             gone++
             resolve(0)
@@ -186,7 +189,7 @@ void t.test('an RPC handler is notified when its caller disconnects', async t =>
   })
   const controller = new AbortController()
   const call = failure(calls(t).call(lan, 'test/wait', 1, { signal: controller.signal, timeout: 60_000 }))
-  await until('it has begun', () => begun === 1)
+  await until('it has begun', () => startedCalls === 1)
   controller.abort()
   await call
   await until('it has noticed', () => gone === 1)
@@ -197,7 +200,7 @@ void t.test('the cluster ports accept only allowed networks, and limit the conne
     t,
     { wan: { ...loopback, allowed: ['10.0.0.0/8'] }, connectionsPerClient: 3 },
     server => {
-      server.handle('test/both', { ...openTerms, wan: true }, () => Promise.resolve('both'))
+      server.handle('test/both', { ...noRequirements, wan: true }, () => Promise.resolve('both'))
     },
   )
   const client = calls(t)
@@ -215,8 +218,8 @@ void t.test('the cluster ports accept only allowed networks, and limit the conne
   server.update(0)
   const another = net.connect(Number(lan.split(':')[1]), '127.0.0.1')
   another.write('GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n')
-  const [answer] = (await once(another, 'data')) as [Buffer]
-  t.match(answer.toString(), /^HTTP/, 'without a limit all are served')
+  const [firstChunk] = (await once(another, 'data')) as [Buffer]
+  t.match(firstChunk.toString(), /^HTTP/, 'without a limit all are served')
   another.destroy()
   for (const socket of sockets) socket.destroy()
 })
@@ -259,8 +262,8 @@ void t.test('API requests are forwarded to another agent, and their responses ar
   })
   const client = calls(t)
   const port = await front(t, client, () => lan)
-  t.equal((await ask(port, '/v1/kv/a?b=%20c')).body, 'GET /v1/kv/a?b=%20c')
-  const upload = await ask(port, '/v1/upload', {
+  t.equal((await sendRequest(port, '/v1/kv/a?b=%20c')).body, 'GET /v1/kv/a?b=%20c')
+  const upload = await sendRequest(port, '/v1/upload', {
     method: 'PUT',
     body: Buffer.alloc(3_000_000),
     headers: {
@@ -281,7 +284,7 @@ void t.test('API requests are forwarded to another agent, and their responses ar
   t.equal(seen.at(-1)?.['x-mine'], undefined, 'what Connection names is not handed on')
 
   const chunked = http.request({ host: '127.0.0.1', port, path: '/v1/upload', method: 'PUT', agent: false })
-  const answered = new Promise<string>(resolve =>
+  const responseBody = new Promise<string>(resolve =>
     chunked.on('response', response => {
       response.on('data', (chunk: Buffer) => {
         resolve(chunk.toString())
@@ -290,11 +293,11 @@ void t.test('API requests are forwarded to another agent, and their responses ar
   )
   chunked.write('12345')
   chunked.end('67')
-  t.equal(await answered, '7', 'a body of unknown length')
+  t.equal(await responseBody, '7', 'a body of unknown length')
 
-  const got = await client.ask(lan, { method: 'GET', target: '/v1/upload' }, new AbortController().signal)
+  const got = await client.request(lan, { method: 'GET', target: '/v1/upload' }, new AbortController().signal)
   t.strictSame(got, { status: 201, index: '7', body: '0' })
-  const put = await client.ask(
+  const put = await client.request(
     lan,
     { method: 'PUT', target: '/v1/upload', body: Buffer.from('12345') },
     new AbortController().signal,
@@ -329,35 +332,35 @@ void t.test('a forwarded stream arrives as it is written, and ends when the clie
   await until('the far end has noticed', () => closed)
 })
 
-void t.test(
-  'a forwarded write may go to another server only if the first one never received it',
-  async t => {
-    const dead = await open(t)
-    await dead.server.close()
-    const port = await front(t, calls(t), () => dead.lan)
-    const refused = await ask(port, '/v1/kv/a', { method: 'PUT', body: 'value' })
-    t.strictSame([refused.status, refused.body], [502, 'untouched'])
+void t.test('a forwarded write may go to another server only if the first one never received it', async t => {
+  const dead = await open(t)
+  await dead.server.close()
+  const port = await front(t, calls(t), () => dead.lan)
+  const rejected = await sendRequest(port, '/v1/kv/a', { method: 'PUT', body: 'value' })
+  t.strictSame([rejected.status, rejected.body], [502, 'untouched'])
 
-    const breaking = await open(t, {}, server => {
-      server.serveApi((request, response) => {
-        request.resume().on('end', () => {
-          if (request.url === '/v1/half') {
-            response.writeHead(200, { 'content-length': 10 }).write('half')
-            setImmediate(() => {
-              response.destroy()
-            })
-          } else response.destroy()
-        })
+  const breaking = await open(t, {}, server => {
+    server.serveApi((request, response) => {
+      request.resume().on('end', () => {
+        if (request.url === '/v1/half') {
+          response.writeHead(200, { 'content-length': 10 }).write('half')
+          setImmediate(() => {
+            response.destroy()
+          })
+        } else response.destroy()
       })
     })
-    const second = await front(t, calls(t), () => breaking.lan)
-    t.equal((await ask(second, '/v1/kv/a')).status, 502, 'a GET changes nothing and may be asked again')
-    const lost = await ask(second, '/v1/kv/a', { method: 'PUT', body: 'value' })
-    t.equal(lost.status, 500)
-    t.match(lost.body, /before it responded/)
-    await t.rejects(ask(second, '/v1/half', { method: 'PUT', body: 'value' }), 'a broken answer is seen to be broken')
-  },
-)
+  })
+  const second = await front(t, calls(t), () => breaking.lan)
+  t.equal((await sendRequest(second, '/v1/kv/a')).status, 502, 'a GET changes nothing and may be asked again')
+  const lost = await sendRequest(second, '/v1/kv/a', { method: 'PUT', body: 'value' })
+  t.equal(lost.status, 500)
+  t.match(lost.body, /before it responded/)
+  await t.rejects(
+    sendRequest(second, '/v1/half', { method: 'PUT', body: 'value' }),
+    'a broken answer is seen to be broken',
+  )
+})
 
 void t.test('a forwarded response arrives byte for byte, whatever its length', async t => {
   const bodies = new Map<string, Buffer>([
@@ -374,7 +377,7 @@ void t.test('a forwarded response arrives byte for byte, whatever its length', a
   })
   const port = await front(t, calls(t), () => lan)
   for (const [path, body] of bodies) {
-    const reply = await ask(port, path)
+    const reply = await sendRequest(port, path)
     t.ok(reply.bytes.equals(body), path)
     t.equal(reply.headers['content-length'], String(body.length), path)
     t.equal(reply.headers['x-name'], 'caf\u00e9', path)
@@ -391,7 +394,7 @@ void t.test('a forwarding loop is stopped with status 508 after four agents', as
   })
   lan = opened.lan
   const port = await front(t, client, () => lan)
-  const reply = await ask(port, '/v1/kv/a')
+  const reply = await sendRequest(port, '/v1/kv/a')
   t.equal(reply.status, 508)
   t.match(reply.body, /more than 4 agents/)
 })
@@ -412,7 +415,7 @@ void t.test('after an idle period, a forwarded request reuses the heartbeat conn
     server.close()
   })
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`
-  const get = (target: string) => client.ask(address, { method: 'GET', target }, new AbortController().signal)
+  const get = (target: string) => client.request(address, { method: 'GET', target }, new AbortController().signal)
   await client.call(address, 'test/beat', 1)
   for (let i = 0; i < 3; i++) {
     // A connection can be used again from the next turn on.

@@ -22,10 +22,10 @@ import {
   type Trusted,
 } from '../../../src/lib/tls/index.js'
 import { secureConnector } from '../../../src/cluster/rpc/secure-connector.js'
-import { testAuthority } from '../../support/authority.js'
+import { testCa } from '../../support/test-ca.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { testIdentity, testKeys } from '../../support/identity.js'
-import { openTerms } from '../../support/open-calls.js'
+import { noRequirements } from '../../support/rpc-without-acls.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
@@ -43,9 +43,9 @@ async function open(t: Test, identity: ClusterIdentity | undefined, handshakeMs 
     log,
     ...(identity !== undefined && { secured: { identity, handshakeMs } }),
   })
-  server.handle('test/echo', { ...openTerms, wan: true }, body => Promise.resolve(body))
-  server.handle('test/secret', { ...openTerms, from: 'servers' }, () => Promise.resolve('secret'))
-  server.handle('test/who', openTerms, (_body, { isClient, isServer }) =>
+  server.handle('test/echo', { ...noRequirements, wan: true }, body => Promise.resolve(body))
+  server.handle('test/secret', { ...noRequirements, from: 'servers' }, () => Promise.resolve('secret'))
+  server.handle('test/who', noRequirements, (_body, { isClient, isServer }) =>
     Promise.resolve({ isClient, isServer: isServer() }),
   )
   await server.start()
@@ -84,9 +84,9 @@ void t.test('agents with the same encryption key can call each other, and server
 void t.test('a client agent that poses as a server receives no RPC that is meant for a server', async t => {
   const { lan } = await open(t, testIdentity({ keys: [joinKey], kind: 'client' }))
   const identity = testIdentity({ keys: [joinKey], kind: 'client' })
-  const refused = await failure(calls(t, identity).call(lan, 'test/echo', 'a token'))
-  t.match(refused, { message: /it is a client agent, but only servers are accepted here/ })
-  t.ok(wasNotSent(refused))
+  const rejection = await failure(calls(t, identity).call(lan, 'test/echo', 'a token'))
+  t.match(rejection, { message: /it is a client agent, but only servers are accepted here/ })
+  t.ok(wasNotSent(rejection))
   t.equal(await calls(t, identity, 'agents').call(lan, 'test/echo', 'a ping'), 'a ping')
 })
 
@@ -99,7 +99,7 @@ void t.test('a certificate signed with a join key is never accepted as that of a
   // An intermediate CA, signed by the member CA, that has the name of the server CA.
   const between = createCertificate({
     ...common,
-    kind: 'authority',
+    kind: 'ca',
     commonName: 'muster servers 75a3283d',
     issuer: members.issuer,
   })
@@ -120,9 +120,9 @@ void t.test('a certificate signed with a join key is never accepted as that of a
   t.teardown(() => poser.close())
   const { port } = poser.address() as AddressInfo
   for (const trusted of ['servers', 'agents'] as const) {
-    const refused = await failure(calls(t, testIdentity(), trusted).call(`127.0.0.1:${port}`, 'test/echo', 'a token'))
-    t.match(refused.message, /its certificate cannot be verified/)
-    t.ok(wasNotSent(refused))
+    const rejection = await failure(calls(t, testIdentity(), trusted).call(`127.0.0.1:${port}`, 'test/echo', 'a token'))
+    t.match(rejection.message, /its certificate cannot be verified/)
+    t.ok(wasNotSent(rejection))
   }
 })
 
@@ -139,10 +139,10 @@ void t.test('an agent from outside the cluster is rejected, and both sides repor
     ['a clock that is ahead', testIdentity({ hours: 48 }), undefined, /its certificate is not valid before /],
     ['no key', undefined, undefined, /it does not encrypt/],
   ]
-  for (const [name, identity, told, logged] of cases) {
+  for (const [name, identity, callerMessage, logged] of cases) {
     const error = await failure(calls(t, identity).call(lan, 'test/echo', 1))
     t.ok(isUnreachable(error), name)
-    if (told !== undefined) t.match(error.message, told, name)
+    if (callerMessage !== undefined) t.match(error.message, callerMessage, name)
     await until(`${name} is logged`, () => log.lines.some(({ fields }) => logged.test(String(fields.reason))))
   }
 })
@@ -152,19 +152,19 @@ void t.test('the cluster port closes plaintext, silent and untrusted connections
   const port = Number(lan.split(':')[1])
   const ended = (bytes: string): Promise<Buffer> =>
     new Promise((resolve, reject) => {
-      const heard: Buffer[] = []
+      const received: Buffer[] = []
       const socket = net.connect(port, '127.0.0.1', () => socket.write(bytes))
       socket
-        .on('data', (chunk: Buffer) => heard.push(chunk))
+        .on('data', (chunk: Buffer) => received.push(chunk))
         .on('error', reject)
         .on('close', () => {
-          resolve(Buffer.concat(heard))
+          resolve(Buffer.concat(received))
         })
     })
   t.equal((await ended('GET /v1/agent/self HTTP/1.1\r\nHost: x\r\n\r\n')).length, 0, 'clear text')
   t.equal((await ended('')).length, 0, 'silence')
   t.equal((await ended('\x16\x03\x01')).length, 0, 'a handshake that is not gone on with')
-  const stranger = testAuthority().sign('n1')
+  const stranger = testCa().sign('n1')
   const socket = tls.connect({ port, host: '127.0.0.1', ...stranger, rejectUnauthorized: false })
   socket.on('error', () => undefined)
   await once(socket, 'close')
@@ -225,8 +225,8 @@ void t.test('RPCs continue during a key rotation, and connections that use a rem
   const called = testIdentity()
   const { server, lan } = await open(t, called, 5000, clock)
   const [soon, never] = [deferred(), deferred()]
-  server.handle('test/soon', openTerms, () => soon.promise)
-  server.handle('test/never', openTerms, () => never.promise)
+  server.handle('test/soon', noRequirements, () => soon.promise)
+  server.handle('test/never', noRequirements, () => never.promise)
   const caller = testIdentity()
   const client = calls(t, caller, 'servers', clock)
   const [busy, hanging] = ['soon', 'never'].map(name => client.call(lan, `test/${name}`, {}, { timeout: 0 }))

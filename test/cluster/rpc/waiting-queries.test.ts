@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import t from 'tap'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { createRpcClient } from '../../../src/cluster/rpc/index.js'
-import { ask } from '../../http/support/ask.js'
+import { sendRequest } from '../../http/support/send-request.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
 
@@ -27,9 +27,9 @@ void t.test('many pending blocking queries do not delay other reads and writes',
     await server.close()
   })
   const { port } = agent.address() as AddressInfo
-  for (let i = 0; i < 1100; i++) void ask(port, '/v1/kv/a?index=1').catch(() => undefined)
+  for (let i = 0; i < 1100; i++) void sendRequest(port, '/v1/kv/a?index=1').catch(() => undefined)
   await until('as many wait as can', () => waiting >= 1024)
-  for (const method of ['GET', 'PUT']) t.equal((await ask(port, '/v1/kv/a', { method })).body, 'at once')
+  for (const method of ['GET', 'PUT']) t.equal((await sendRequest(port, '/v1/kv/a', { method })).body, 'at once')
 })
 
 void t.test('an interrupt fails the blocking queries at an address, and lets writes finish', async t => {
@@ -44,8 +44,8 @@ void t.test('an interrupt fails the blocking queries at an address, and lets wri
   })
   const address = `127.0.0.1:${server.ports.lan}`
   const { signal } = new AbortController()
-  const query = client.ask(address, { method: 'GET', target: '/v1/kv/a?index=1' }, signal)
-  const write = client.ask(address, { method: 'PUT', target: '/v1/kv/a?index=1' }, signal)
+  const query = client.request(address, { method: 'GET', target: '/v1/kv/a?index=1' }, signal)
+  const write = client.request(address, { method: 'PUT', target: '/v1/kv/a?index=1' }, signal)
   await until('both have arrived', () => held.length === 2)
   t.strictSame(client.longPolls(), [address])
   client.interrupt(address)

@@ -3,15 +3,15 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t from 'tap'
 import { writeLines } from '../../../src/cluster/rpc/write-lines.js'
-import { anybody } from '../../support/open-calls.js'
+import { unrestrictedPeer } from '../../support/rpc-without-acls.js'
 
 t.test('a stream that repeatedly waits for a slow reader leaks no event listeners', async t => {
   const aborted = new AbortController()
   const line = Buffer.from(`${'x'.repeat(1 << 20)}\n`)
   let waits = 0
-  const answered: Promise<void>[] = []
+  const writes: Promise<void>[] = []
   const server = http.createServer((_request, response) => {
-    answered.push(
+    writes.push(
       writeLines(
         response,
         async (_body, _caller, sink) => {
@@ -24,7 +24,7 @@ t.test('a stream that repeatedly waits for a slow reader leaks no event listener
           t.equal(response.listenerCount('drain'), 0)
         },
         undefined,
-        { ...anybody, address: '', aborted: aborted.signal },
+        { ...unrestrictedPeer, address: '', aborted: aborted.signal },
       ),
     )
   })
@@ -34,9 +34,9 @@ t.test('a stream that repeatedly waits for a slow reader leaks no event listener
   t.teardown(() => {
     server.close()
   })
-  const answer = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
-  const body = await answer.arrayBuffer()
-  await Promise.all(answered)
+  const fetched = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  const body = await fetched.arrayBuffer()
+  await Promise.all(writes)
   t.equal(body.byteLength % line.length, 0)
   t.equal(waits, 30)
 })

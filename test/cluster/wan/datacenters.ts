@@ -15,7 +15,7 @@ import { createRpcClient, type RpcClient, type RpcServer } from '../../../src/cl
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { hours, seconds } from '../../../src/lib/time/duration.js'
 import { openMemoryStore, type Store } from '../../../src/store/index.js'
-import { hurriedClock, patientClock } from '../../support/hurried-clock.js'
+import { scaledClock, slowClock } from '../../support/scaled-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
@@ -53,20 +53,20 @@ export class TestDatacenter {
     name: string,
     options: Partial<WanOptions> & { readonly id?: string; readonly port?: number; readonly rules?: boolean } = {},
   ): Promise<TestServer> {
-    const { id = randomUUID(), port = 0, rules = false, ...more } = options
+    const { id = randomUUID(), port = 0, rules = false, ...overrides } = options
     const log = new RecordingLog()
     const listen = { bind: this.host, port, allowed: [] }
-    const access = new RpcAccess({ isOn: true, key: { isKnown: true, proves: () => false } })
+    const access = new RpcAccess({ aclsEnabled: true, key: { isKnown: true, verify: () => false } })
     const rpc = testRpcServer({
       lan: { ...listen, port: 0 },
       wan: listen,
       log,
-      ...(rules && { authority: access }),
+      ...(rules && { authorizer: access }),
     })
-    const client = createRpcClient({ clock: patientClock })
+    const client = createRpcClient({ clock: slowClock })
     const catalog = await Catalog.open({ store: this.store, clock: systemClock })
     const now = (): number => systemClock.now()
-    access.decideBy(new TokenPermissions({ state: catalog, datacenter: this.name, defaultPolicy: 'deny', now }))
+    access.setResolver(new TokenPermissions({ state: catalog, datacenter: this.name, defaultPolicy: 'deny', now }))
     const info = (): ServerInfo => ({
       id,
       name,
@@ -93,10 +93,10 @@ export class TestDatacenter {
       retryInterval: seconds(1),
       retryMax: 0,
       reconnectTimeout: hours(72),
-      clock: hurriedClock(20),
+      clock: scaledClock(20),
       random: Math.random,
       log,
-      ...more,
+      ...overrides,
     })
     await rpc.start()
     const stop = async (): Promise<void> => {
@@ -133,7 +133,7 @@ export class TestDatacenter {
 }
 
 /** `name status` of all members, in order. */
-export const shown = ({ wan }: TestServer): readonly string[] =>
+export const memberStatuses = ({ wan }: TestServer): readonly string[] =>
   wan.members().map(({ name, status }) => `${name} ${status}`)
 
 /** Datacenters on loopback addresses of their own, closed at the test's end. */
@@ -145,13 +145,13 @@ export function datacenters(t: Test, ...names: readonly string[]): TestDatacente
 
 export const alive = (...names: readonly string[]): string[] => names.map(name => `${name} alive`)
 
-export async function sees(server: TestServer, ...expected: readonly string[]): Promise<void> {
+export async function waitForMembers(server: TestServer, ...expected: readonly string[]): Promise<void> {
   await until(
     `${server.info().name} sees ${expected.join(', ')}`,
     () =>
-      shown(server).join() === [...expected].join()
+      memberStatuses(server).join() === [...expected].join()
       || (() => {
-        throw new Error(shown(server).join())
+        throw new Error(memberStatuses(server).join())
       })(),
   )
 }

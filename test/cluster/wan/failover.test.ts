@@ -7,10 +7,10 @@ import { unreachable } from '../../../src/cluster/rpc/unreachable.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { queryData } from '../../catalog/queries/samples.js'
 import { FakeClock } from '../../support/fake-clock.js'
-import { patientClock } from '../../support/hurried-clock.js'
+import { slowClock } from '../../support/scaled-clock.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
-import { alive, datacenters, sees, shown, type TestDatacenter } from './datacenters.js'
+import { alive, datacenters, waitForMembers, memberStatuses, type TestDatacenter } from './datacenters.js'
 
 const hang = (): Promise<never> => new Promise(() => undefined)
 
@@ -21,9 +21,9 @@ const hang = (): Promise<never> => new Promise(() => undefined)
 async function federation(t: Test) {
   const [dc1, dc2, dc3] = datacenters(t, 'dc1', 'dc2', 'dc3') as [TestDatacenter, TestDatacenter, TestDatacenter]
   const clock = new FakeClock()
-  const faults = new Map<string, () => Promise<never>>()
+  const failures = new Map<string, () => Promise<never>>()
   const sent: string[] = []
-  const real = createRpcClient({ clock: patientClock })
+  const real = createRpcClient({ clock: slowClock })
   t.teardown(() => {
     real.close()
   })
@@ -35,11 +35,11 @@ async function federation(t: Test) {
     close: () => undefined,
     call: (address, method, ...rest) => {
       if (method === 'wan/query') sent.push(address)
-      return faults.get(address)?.() ?? real.call(address, method, ...rest)
+      return failures.get(address)?.() ?? real.call(address, method, ...rest)
     },
-    ask: (address, ...rest) => {
+    request: (address, ...rest) => {
       sent.push(address)
-      return faults.get(address)?.() ?? real.ask(address, ...rest)
+      return failures.get(address)?.() ?? real.request(address, ...rest)
     },
   }
   const e1 = await dc1.start('e1', { clock, client })
@@ -47,7 +47,7 @@ async function federation(t: Test) {
   const start = async (datacenter: TestDatacenter, name: string) => {
     let own = ''
     const call: RpcClient['call'] = (address, ...rest) =>
-      address === e1.address && faults.has(own)
+      address === e1.address && failures.has(own)
         ? Promise.reject(unreachable(address, false, 'timeout'))
         : real.call(address, ...rest)
     const server = await datacenter.start(name, { client: { ...client, call } })
@@ -59,7 +59,7 @@ async function federation(t: Test) {
   const s1 = await start(dc3, 's1')
   for (const { catalog } of [w1, s1])
     await catalog.execute(register({ node: 'n', address: '192.0.2.1', service: { name: 'db', port: 5432 } }))
-  await sees(w1, ...alive('w1.dc2', 'w2.dc2', 'w3.dc2'))
+  await waitForMembers(w1, ...alive('w1.dc2', 'w2.dc2', 'w3.dc2'))
   await e1.wan.join([w1.address, s1.address])
 
   const queries = preparedQueries({
@@ -72,7 +72,7 @@ async function federation(t: Test) {
   return {
     e1,
     clock,
-    faults,
+    failures,
     sent,
     dc3: s1.address,
     /** The addresses of the servers of `dc2`, in the order in which `e1` tries them. */
@@ -84,10 +84,11 @@ async function federation(t: Test) {
     },
     /** Makes these servers unreachable, and waits until they are listed as failed. */
     fail: async (addresses: readonly string[]) => {
-      for (const address of addresses) faults.set(address, () => Promise.reject(unreachable(address, false, 'timeout')))
+      for (const address of addresses)
+        failures.set(address, () => Promise.reject(unreachable(address, false, 'timeout')))
       await until('they are listed as failed', async () => {
         await clock.advance(500)
-        return shown(e1).filter(line => line.endsWith('failed')).length === addresses.length
+        return memberStatuses(e1).filter(line => line.endsWith('failed')).length === addresses.length
       })
     },
   }
@@ -98,36 +99,36 @@ const read = { method: 'GET', target: '/v1/x' } as const
 const { signal } = new AbortController()
 
 void t.test('no request goes to a datacenter whose servers are listed as failed, until one is back', async t => {
-  const { e1, clock, faults, sent, dc2, dc3, query, fail } = await federation(t)
+  const { e1, clock, failures, sent, dc2, dc3, query, fail } = await federation(t)
   const run = await query(named)
   await fail(dc2)
   t.equal(await run(), 'dc3')
-  t.equal(await e1.wan.route('dc2')?.ask(read, signal), undefined)
+  t.equal(await e1.wan.route('dc2')?.request(read, signal), undefined)
   t.strictSame(sent, [dc3])
   t.equal(e1.wan.servers('dc2').length, 3, 'views and the keyring can still try them')
 
-  faults.clear()
+  failures.clear()
   await clock.advance(500)
-  await sees(e1, ...alive('e1.dc1', 's1.dc3', 'w1.dc2', 'w2.dc2', 'w3.dc2'))
+  await waitForMembers(e1, ...alive('e1.dc1', 's1.dc3', 'w1.dc2', 'w2.dc2', 'w3.dc2'))
   t.equal(await run(), 'dc2')
 })
 
 void t.test('a failed datacenter does not count toward NearestN in a prepared query failover', async t => {
-  const { e1, faults, dc2, dc3, query, fail } = await federation(t)
+  const { e1, failures, dc2, dc3, query, fail } = await federation(t)
   const run = await query({ nearestN: 1, datacenters: null })
   t.strictSame(e1.wan.remote.nearest(), ['dc2', 'dc3'])
   // A response to a ping would give dc3 a distance, and so put it first.
-  faults.set(dc3, hang)
+  failures.set(dc3, hang)
   await fail(dc2)
-  faults.delete(dc3)
+  failures.delete(dc3)
   t.equal(await run(), 'dc3')
   t.strictSame(e1.wan.remote.nearest(), ['dc3', 'dc2'])
 })
 
 void t.test('a prepared query failover skips three silent servers that are not yet listed as failed', async t => {
-  const { clock, faults, sent, dc2, dc3, query } = await federation(t)
+  const { clock, failures, sent, dc2, dc3, query } = await federation(t)
   const run = await query(named)
-  for (const address of dc2) faults.set(address, hang)
+  for (const address of dc2) failures.set(address, hang)
   const result = run()
   await clock.advance(800)
   t.strictSame(sent, [...dc2, dc3])
@@ -135,11 +136,11 @@ void t.test('a prepared query failover skips three silent servers that are not y
 })
 
 void t.test('a prepared query failover stays in a datacenter that has one working server', async t => {
-  const { clock, faults, sent, dc2, query } = await federation(t)
+  const { clock, failures, sent, dc2, query } = await federation(t)
   const run = await query(named)
   const [silent = '', leaderless = ''] = dc2
-  faults.set(silent, hang)
-  faults.set(leaderless, () => Promise.reject(new MusterError('STORE_NO_LEADER', 'No cluster leader')))
+  failures.set(silent, hang)
+  failures.set(leaderless, () => Promise.reject(new MusterError('STORE_NO_LEADER', 'No cluster leader')))
   const result = run()
   await clock.advance(300)
   t.strictSame(sent, dc2)
@@ -147,13 +148,13 @@ void t.test('a prepared query failover stays in a datacenter that has one workin
 })
 
 void t.test('only non-blocking reads are also sent to a second remote server while the first is silent', async t => {
-  const { e1, clock, faults, sent, dc2 } = await federation(t)
+  const { e1, clock, failures, sent, dc2 } = await federation(t)
   const [silent = '', next] = dc2
-  faults.set(silent, hang)
+  failures.set(silent, hang)
   const route = e1.wan.route('dc2')
-  void route?.ask({ method: 'PUT', target: '/v1/x' }, signal)
-  void route?.ask({ method: 'GET', target: '/v1/x?index=7' }, signal)
-  const response = route?.ask(read, signal)
+  void route?.request({ method: 'PUT', target: '/v1/x' }, signal)
+  void route?.request({ method: 'GET', target: '/v1/x?index=7' }, signal)
+  const response = route?.request(read, signal)
   await clock.advance(300)
   t.strictSame(sent, [silent, silent, silent, next])
   t.match(await response, { status: 200 })
@@ -161,7 +162,7 @@ void t.test('only non-blocking reads are also sent to a second remote server whi
 
 void t.test('a server responds to WAN pings while it cannot resolve tokens', async t => {
   const [dc1] = datacenters(t, 'dc1') as [TestDatacenter]
-  const server = testRpcServer({ authority: { admit: hang, isServer: () => false } })
+  const server = testRpcServer({ authorizer: { admit: hang, isServer: () => false } })
   const e1 = await dc1.start('e1', { server })
   await server.start()
   t.teardown(() => server.close())
@@ -184,7 +185,7 @@ void t.test('requests and blocking queries move away from a remote server that i
   }
   await e1.wan.join(remote.map(({ address }) => address))
   const read = async (target: string) =>
-    (await e1.wan.route('dc2')?.ask({ method: 'GET', target }, AbortSignal.timeout(60_000)))?.body
+    (await e1.wan.route('dc2')?.request({ method: 'GET', target }, AbortSignal.timeout(60_000)))?.body
   const blocking = read('/v1/kv/a?index=1')
   await until('the query waits', () => state.isWaiting)
   state.cutOff = e1.wan.servers('dc2')[0]?.name ?? ''

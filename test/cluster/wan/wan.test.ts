@@ -6,50 +6,55 @@ import { seconds } from '../../../src/lib/time/duration.js'
 import { initializeAcls } from '../../../src/acl/store/index.js'
 import { register, type ServiceQuery } from '../../../src/catalog/index.js'
 import { until } from '../../support/until.js'
-import { alive, datacenters, sees, shown, type TestDatacenter, type TestServer } from './datacenters.js'
+import {
+  alive,
+  datacenters,
+  waitForMembers,
+  memberStatuses,
+  type TestDatacenter,
+  type TestServer,
+} from './datacenters.js'
 
-void t.test(
-  'a WAN join makes all servers of all datacenters known to each other, also after a restart',
-  async t => {
-    const [east, west, south] = datacenters(t, 'east', 'west', 'south') as [
-      TestDatacenter,
-      TestDatacenter,
-      TestDatacenter,
-    ]
-    const [e1, e2] = [await east.start('e1'), await east.start('e2')]
-    const [w1, w2] = [await west.start('w1'), await west.start('w2')]
-    const s1 = await south.start('s1')
-    await sees(e1, ...alive('e1.east', 'e2.east'))
-    t.strictSame(e1.wan.datacenters(), ['east'])
+void t.test('a WAN join makes all servers of all datacenters known to each other, also after a restart', async t => {
+  const [east, west, south] = datacenters(t, 'east', 'west', 'south') as [
+    TestDatacenter,
+    TestDatacenter,
+    TestDatacenter,
+  ]
+  const [e1, e2] = [await east.start('e1'), await east.start('e2')]
+  const [w1, w2] = [await west.start('w1'), await west.start('w2')]
+  const s1 = await south.start('s1')
+  await waitForMembers(e1, ...alive('e1.east', 'e2.east'))
+  t.strictSame(e1.wan.datacenters(), ['east'])
 
-    t.equal(await w1.wan.join([e1.address]), 1)
-    for (const server of [e1, e2, w1, w2]) await sees(server, ...alive('e1.east', 'e2.east', 'w1.west', 'w2.west'))
-    t.equal(await s1.wan.join([w2.address]), 1, 'a third, through the second')
-    for (const server of [e1, e2, w1, w2, s1])
-      await sees(server, ...alive('e1.east', 'e2.east', 's1.south', 'w1.west', 'w2.west'))
-    t.strictSame([...e2.wan.datacenters()].sort(), ['east', 'south', 'west'])
-    t.equal(e2.wan.datacenters()[0], 'east', 'the own one first')
-    const member = e1.wan.members().find(({ name }) => name === 'w1.west')
-    t.match(member, {
-      address: '127.0.12.1',
-      port: w1.rpc.ports.wan,
-      tags: { role: 'consul', dc: 'west', id: w1.info().id },
-    })
+  t.equal(await w1.wan.join([e1.address]), 1)
+  for (const server of [e1, e2, w1, w2])
+    await waitForMembers(server, ...alive('e1.east', 'e2.east', 'w1.west', 'w2.west'))
+  t.equal(await s1.wan.join([w2.address]), 1, 'a third, through the second')
+  for (const server of [e1, e2, w1, w2, s1])
+    await waitForMembers(server, ...alive('e1.east', 'e2.east', 's1.south', 'w1.west', 'w2.west'))
+  t.strictSame([...e2.wan.datacenters()].sort(), ['east', 'south', 'west'])
+  t.equal(e2.wan.datacenters()[0], 'east', 'the own one first')
+  const member = e1.wan.members().find(({ name }) => name === 'w1.west')
+  t.match(member, {
+    address: '127.0.12.1',
+    port: w1.rpc.ports.wan,
+    tags: { role: 'consul', dc: 'west', id: w1.info().id },
+  })
 
-    await until(
-      'the servers are kept',
-      () => e1.catalog.wanServers.all().length === 3 && s1.catalog.wanServers.all().length === 4,
-    )
-    await e2.crash()
-    east.servers.splice(east.servers.indexOf(e2), 1)
-    const again = await east.start('e2', { id: e2.info().id })
-    await sees(again, ...alive('e1.east', 'e2.east', 's1.south', 'w1.west', 'w2.west'))
-    await until(
-      'the others know where it is by now',
-      () => w1.wan.members().find(({ name }) => name === 'e2.east')?.port === again.rpc.ports.wan,
-    )
-  },
-)
+  await until(
+    'the servers are kept',
+    () => e1.catalog.wanServers.all().length === 3 && s1.catalog.wanServers.all().length === 4,
+  )
+  await e2.crash()
+  east.servers.splice(east.servers.indexOf(e2), 1)
+  const again = await east.start('e2', { id: e2.info().id })
+  await waitForMembers(again, ...alive('e1.east', 'e2.east', 's1.south', 'w1.west', 'w2.west'))
+  await until(
+    'the others know where it is by now',
+    () => w1.wan.members().find(({ name }) => name === 'e2.east')?.port === again.rpc.ports.wan,
+  )
+})
 
 void t.test('a WAN join fails for a duplicate datacenter name, a bad address or a disabled WAN port', async t => {
   const [east, twin] = datacenters(t, 'east', 'East') as [TestDatacenter, TestDatacenter]
@@ -59,7 +64,7 @@ void t.test('a WAN join fails for a duplicate datacenter name, a bad address or 
     message: /belongs to a different datacenter that is also named 'East'/,
     hint: /two datacenters need two names/,
   })
-  t.strictSame(shown(e1), alive('e1.east'))
+  t.strictSame(memberStatuses(e1), alive('e1.east'))
   t.equal(await e1.wan.join([e1.address]), 1, 'itself')
   t.equal(await e1.wan.join([e1.address.replace(/:\d+$/, '')]), 1, 'without a port: the one that it has itself')
   t.equal(await e1.wan.join([e1.address, '127.0.11.1:1']), 1, 'one of two')
@@ -84,14 +89,14 @@ void t.test('retry_join_wan resolves host names, and joins a datacenter once it 
   })
   await until('it was tried in vain', () => w1.log.messages('warn').includes('failed to join other datacenters'))
   await east.start('e1', { port })
-  await sees(w1, ...alive('e1.east', 'w1.west'))
+  await waitForMembers(w1, ...alive('e1.east', 'w1.west'))
 
   let gaveUp: Error | undefined
   const given = await west.start('w2', {
     retryJoin: ['127.0.11.1:1'],
     retryMax: 2,
     retryInterval: seconds(1),
-    gaveUp: error => {
+    onJoinExhausted: error => {
       gaveUp = error
     },
   })
@@ -131,37 +136,41 @@ async function gateway(t: Test, server: TestServer, datacenter: string): Promise
 void t.test('requests to another datacenter are routed to one of its live servers', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const [e1, w1, w2] = [await east.start('e1'), await west.start('w1'), await west.start('w2')]
-  const ask = await gateway(t, e1, 'WEST')
-  t.equal(await ask(), 'not known')
+  const sendRequest = await gateway(t, e1, 'WEST')
+  t.equal(await sendRequest(), 'not known')
   await e1.wan.join([w1.address])
-  await sees(e1, ...alive('e1.east', 'w1.west', 'w2.west'))
-  const first = await ask()
+  await waitForMembers(e1, ...alive('e1.east', 'w1.west', 'w2.west'))
+  const first = await sendRequest()
   t.match(first, /^w[12] GET \/v1\/x\?dc=WEST$/)
-  t.equal(await ask(), first, 'the same one for a while')
-  t.match(await ask('PUT'), /^w[12] PUT/)
+  t.equal(await sendRequest(), first, 'the same one for a while')
+  t.match(await sendRequest('PUT'), /^w[12] PUT/)
   const get = (): Promise<unknown> =>
-    Promise.resolve(e1.wan.route('west')?.ask({ method: 'GET', target: '/v1/y' }, AbortSignal.timeout(5000)))
+    Promise.resolve(e1.wan.route('west')?.request({ method: 'GET', target: '/v1/y' }, AbortSignal.timeout(5000)))
   t.match(await get(), { status: 200, index: '7', body: /^w[12] GET \/v1\/y$/ })
 
   const [used, other] = first.startsWith('w1') ? [w1, w2] : [w2, w1]
   await used.crash()
   for (const method of ['PUT', 'GET', 'PUT', 'GET'])
-    t.match(await ask(method), new RegExp(`^${other.info().name} ${method}`), 'the loss of a server is not noticed')
-  await until('it counts as failed', () => shown(e1).includes(`${used.info().name}.west failed`))
+    t.match(
+      await sendRequest(method),
+      new RegExp(`^${other.info().name} ${method}`),
+      'the loss of a server is not noticed',
+    )
+  await until('it counts as failed', () => memberStatuses(e1).includes(`${used.info().name}.west failed`))
   t.match(await get(), { body: new RegExp(`^${other.info().name}`) })
 
   await other.crash()
-  t.equal(await ask(), 'nobody there')
-  t.equal(await ask('PUT'), 'nobody there')
+  t.equal(await sendRequest(), 'nobody there')
+  t.equal(await sendRequest('PUT'), 'nobody there')
   t.equal(await get(), undefined)
   t.strictSame(e1.wan.datacenters(), ['east', 'west'], 'it is still known')
   t.equal(e1.wan.route('north'), undefined)
-  await until('both failed', () => shown(e1).join() === 'e1.east alive,w1.west failed,w2.west failed')
+  await until('both failed', () => memberStatuses(e1).join() === 'e1.east alive,w1.west failed,w2.west failed')
 
   const back = await west.start(used.info().name, { id: used.info().id, port: Number(used.address.split(':')[1]) })
   west.servers.splice(0, 2)
-  await until('one is back', () => shown(e1).includes(`${back.info().name}.west alive`))
-  t.match(await ask(), new RegExp(`^${back.info().name} GET`))
+  await until('one is back', () => memberStatuses(e1).includes(`${back.info().name}.west alive`))
+  t.match(await sendRequest(), new RegExp(`^${back.info().name} GET`))
 })
 
 void t.test('a WAN server that leaves or is force-left is removed from the members and the catalog', async t => {
@@ -172,26 +181,27 @@ void t.test('a WAN server that leaves or is force-left is removed from the membe
   ]
   const [w1, w2, w3] = [await west.start('w1'), await west.start('w2'), await west.start('w3')]
   await w1.wan.join([e1.address])
-  for (const server of [e1, e2]) await sees(server, ...alive('e1.east', 'e2.east', 'w1.west', 'w2.west', 'w3.west'))
+  for (const server of [e1, e2])
+    await waitForMembers(server, ...alive('e1.east', 'e2.east', 'w1.west', 'w2.west', 'w3.west'))
   await until('all are kept', () => e1.catalog.wanServers.all().length === 3)
 
   await w2.leave()
-  for (const server of [e1, e2]) await until('it left', () => shown(server).includes('w2.west left'))
+  for (const server of [e1, e2]) await until('it left', () => memberStatuses(server).includes('w2.west left'))
   await until('it is not kept', () => e1.catalog.wanServers.all().length === 2)
   for (const server of [e1, e2])
-    await until('it is forgotten', () => !shown(server).some(line => line.startsWith('w2')))
+    await until('it is forgotten', () => !memberStatuses(server).some(line => line.startsWith('w2')))
 
   t.equal(await e1.wan.forceLeave('w3.west', false), true, 'of a living one')
-  t.ok(shown(e1).includes('w3.west alive'))
+  t.ok(memberStatuses(e1).includes('w3.west alive'))
   t.equal(await e1.wan.forceLeave('w9.west', false), false)
   west.servers.splice(west.servers.indexOf(w3), 1)
   await w3.crash()
-  await until('it failed', () => shown(e1).includes('w3.west failed'))
+  await until('it failed', () => memberStatuses(e1).includes('w3.west failed'))
   t.equal(await e1.wan.forceLeave('W3.west', true), true)
-  t.notOk(shown(e1).some(line => line.startsWith('w3')))
+  t.notOk(memberStatuses(e1).some(line => line.startsWith('w3')))
   await until('it is not kept', () => e1.catalog.wanServers.all().length === 1)
-  await until('the other server does not list it', () => !shown(e2).some(line => line.startsWith('w3')))
-  t.ok(shown(e2).includes('w1.west alive'))
+  await until('the other server does not list it', () => !memberStatuses(e2).some(line => line.startsWith('w3')))
+  t.ok(memberStatuses(e2).includes('w1.west alive'))
 })
 
 void t.test('the catalog record of a live WAN server is written again if it expires', async t => {
@@ -202,7 +212,7 @@ void t.test('the catalog record of a live WAN server is written again if it expi
   await east.store.commit({ when: [], then: [{ kind: 'delete', key: `wan/west/${w1.info().id}` }] })
   t.strictSame(e1.catalog.wanServers.all(), [])
   await until('it is kept again', () => e1.catalog.wanServers.all().length === 1)
-  t.strictSame(shown(e1), alive('e1.east', 'w1.west'))
+  t.strictSame(memberStatuses(e1), alive('e1.east', 'w1.west'))
 })
 
 const plain: ServiceQuery = {
@@ -221,7 +231,7 @@ void t.test('a prepared query runs in another datacenter', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const [e1, w1] = [await east.start('e1'), await west.start('w1')]
   await e1.wan.join([w1.address])
-  await sees(e1, ...alive('e1.east', 'w1.west'))
+  await waitForMembers(e1, ...alive('e1.east', 'w1.west'))
   for (const [node, status] of [
     ['a', 'passing'],
     ['b', 'warning'],
@@ -295,7 +305,7 @@ void t.test('malformed WAN RPCs are rejected and change nothing', async t => {
   await t.rejects(e1.client.call(e1.address, 'wan/hello', { self: good, servers: [{ id: 'x' }] }), {
     code: 'CLUSTER_MESSAGE',
   })
-  t.strictSame(shown(e1), alive('e1.east'))
+  t.strictSame(memberStatuses(e1), alive('e1.east'))
   const many = Array.from({ length: 1500 }, (_, i) => ({
     ...good,
     id: `id${i}`,
@@ -306,29 +316,32 @@ void t.test('malformed WAN RPCs are rejected and change nothing', async t => {
   t.ok(e1.wan.members().length <= 1025, 'no more than are good for anything')
 })
 
-void t.test('with ACLs, an untrusted WAN caller gets a response, but the servers that it reports are ignored', async t => {
-  const [east, west, south] = datacenters(t, 'east', 'west', 'south') as [
-    TestDatacenter,
-    TestDatacenter,
-    TestDatacenter,
-  ]
-  const secret = randomUUID()
-  const e1 = await east.start('e1', { rules: true })
-  await e1.catalog.execute(initializeAcls({ now: 0, initial: { accessor: randomUUID(), secret } }))
-  const w1 = await west.start('w1', { token: () => secret })
-  const s1 = await south.start('s1', { token: () => 'unknown' })
-  t.equal(await w1.wan.join([e1.address]), 1)
-  for (const server of [e1, w1]) await sees(server, ...alive('e1.east', 'w1.west'))
-  t.equal(await s1.wan.join([e1.address]), 1)
-  await sees(s1, ...alive('e1.east', 's1.south'))
-  t.equal(await s1.wan.join([e1.address]), 1, 'again')
-  t.strictSame(shown(e1), alive('e1.east', 'w1.west'), 'it is not taken in, nor hears of others')
-  t.strictSame(
-    e1.log.lines.filter(({ level }) => level === 'warn').map(({ fields }) => fields.server),
-    ['s1.south'],
-    'which is said once',
-  )
-  await s1.leave()
-  await w1.leave()
-  await sees(e1, 'e1.east alive', 'w1.west left')
-})
+void t.test(
+  'with ACLs, an untrusted WAN caller gets a response, but the servers that it reports are ignored',
+  async t => {
+    const [east, west, south] = datacenters(t, 'east', 'west', 'south') as [
+      TestDatacenter,
+      TestDatacenter,
+      TestDatacenter,
+    ]
+    const secret = randomUUID()
+    const e1 = await east.start('e1', { rules: true })
+    await e1.catalog.execute(initializeAcls({ now: 0, initial: { accessor: randomUUID(), secret } }))
+    const w1 = await west.start('w1', { token: () => secret })
+    const s1 = await south.start('s1', { token: () => 'unknown' })
+    t.equal(await w1.wan.join([e1.address]), 1)
+    for (const server of [e1, w1]) await waitForMembers(server, ...alive('e1.east', 'w1.west'))
+    t.equal(await s1.wan.join([e1.address]), 1)
+    await waitForMembers(s1, ...alive('e1.east', 's1.south'))
+    t.equal(await s1.wan.join([e1.address]), 1, 'again')
+    t.strictSame(memberStatuses(e1), alive('e1.east', 'w1.west'), 'it is not taken in, nor hears of others')
+    t.strictSame(
+      e1.log.lines.filter(({ level }) => level === 'warn').map(({ fields }) => fields.server),
+      ['s1.south'],
+      'which is said once',
+    )
+    await s1.leave()
+    await w1.leave()
+    await waitForMembers(e1, 'e1.east alive', 'w1.west left')
+  },
+)

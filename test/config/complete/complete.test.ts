@@ -1,6 +1,6 @@
 import t from 'tap'
 import { completeCheck, completeService } from '../../../src/config/complete/index.js'
-import type { Problem, WrittenCheck, WrittenService } from '../../../src/config/complete/index.js'
+import type { DeclarationProblem, WrittenCheck, WrittenService } from '../../../src/config/complete/index.js'
 import type { CheckDefinition, ServiceDefinition } from '../../../src/config/types.js'
 
 const limits = { checkOutputMaxSize: 4096 }
@@ -338,7 +338,7 @@ t.test('an invalid service field gives exactly one error or warning, at the offe
   const cases: readonly (readonly [
     Partial<WrittenService>,
     path: string,
-    severity: Problem['severity'],
+    severity: DeclarationProblem['severity'],
     code: string,
     message: RegExp,
   ])[] = [
@@ -412,7 +412,7 @@ t.test('all problems of a declaration are found in one pass', async t => {
 })
 
 t.test('a name or ID that is too long for the catalog is an error in its declaration', async t => {
-  const errors = ({ problems }: { readonly problems: readonly Problem[] }) =>
+  const errors = ({ problems }: { readonly problems: readonly DeclarationProblem[] }) =>
     problems.map(({ path, code, severity }) => `${path.join('.')} ${severity} ${code}`)
   t.strictSame(errors(completeService({ name: 'n'.repeat(1001) }, limits)), ['name error too-long'])
   t.strictSame(errors(completeService({ name: 'a', id: 'i'.repeat(1001) }, limits)), ['id error too-long'])

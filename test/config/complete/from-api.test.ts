@@ -6,7 +6,7 @@ import { EmptyArray, EmptyObject } from '../../support/empty.js'
 
 const limits = { checkOutputMaxSize: 4096 }
 
-function refusal(run: () => unknown): MusterError | undefined {
+function rejectionOf(run: () => unknown): MusterError | undefined {
   try {
     run()
     return undefined
@@ -111,7 +111,7 @@ t.test('null and empty fields count as omitted, and service mesh fields are reta
   )
   t.notOk('mesh' in serviceFromApi({ Name: 'a', Proxy: {}, Connect: null }, limits), 'what says nothing is not kept')
   t.equal(
-    refusal(() => serviceFromApi({ Name: 'a', Proxy: 'x' }, limits))?.message,
+    rejectionOf(() => serviceFromApi({ Name: 'a', Proxy: 'x' }, limits))?.message,
     'Request decode failed: json: Proxy must be an object, found a text',
   )
   t.match(
@@ -246,12 +246,12 @@ t.test('an invalid service registration is rejected with status 400 and the expe
     [undefined, /the body must be an object/],
   ]
   for (const [body, text] of cases) {
-    const found = refusal(() => serviceFromApi(body, limits))
+    const found = rejectionOf(() => serviceFromApi(body, limits))
     t.equal(found?.status, 400, JSON.stringify(body))
     if (typeof text === 'string') t.equal(found?.message, text)
     else t.match(found?.message, text)
   }
-  t.equal(refusal(() => serviceFromApi({ Name: 'a', Check: { ID: 'x' } }, limits))?.hint, 'write CheckID')
+  t.equal(rejectionOf(() => serviceFromApi({ Name: 'a', Check: { ID: 'x' } }, limits))?.hint, 'write CheckID')
 })
 
 t.test("an invalid check registration is rejected with status 400 and Consul's message", async t => {
@@ -283,7 +283,7 @@ t.test("an invalid check registration is rejected with status 400 and Consul's m
   ]
   for (const [body, text] of cases)
     t.match(
-      refusal(() => checkFromApi(body, limits)),
+      rejectionOf(() => checkFromApi(body, limits)),
       { status: 400, message: text },
       JSON.stringify(body),
     )
@@ -315,9 +315,9 @@ t.test('any request body yields either a definition or a 400 error', async t => 
   )
   fc.assert(
     fc.property(body, fc.boolean(), (given, named) => {
-      const whole = JSON.parse(JSON.stringify(named ? { ...given, Name: 'a' } : given)) as unknown
+      const json = JSON.parse(JSON.stringify(named ? { ...given, Name: 'a' } : given)) as unknown
       for (const read of [serviceFromApi, checkFromApi]) {
-        const found = refusal(() => read(whole, limits))
+        const found = rejectionOf(() => read(json, limits))
         if (found !== undefined && found.status !== 400) return false
       }
       return true
@@ -327,23 +327,20 @@ t.test('any request body yields either a definition or a 400 error', async t => 
   t.equal(({} as { TTL?: string }).TTL, undefined)
 })
 
-t.test(
-  'a name or ID that is too long for the catalog is rejected at registration',
-  async t => {
-    const check = { TTL: '1h' }
-    const refused: [unknown, RegExp][] = [
-      [{ Name: 'n'.repeat(1001) }, /^service name "n{40}…" is 1001 bytes long, at most 1000 are allowed$/],
-      [{ Name: 'a', ID: 'é'.repeat(501) }, /^service id .* is 1002 bytes long/],
-      [{ Name: 'a', Check: { ...check, CheckID: 'c'.repeat(1025) } }, /^check id .* is 1025 bytes long, at most 1024 /],
-    ]
-    for (const [body, message] of refused) {
-      const error = refusal(() => serviceFromApi(body, limits))
-      t.match(error?.message, message)
-      t.equal(error?.status, 400)
-    }
-    t.equal(refusal(() => checkFromApi({ Name: 'c'.repeat(1025), ...check }, limits))?.status, 400)
-    const longest = serviceFromApi({ Name: 'n'.repeat(1000), Checks: [check, check] }, limits)
-    for (const id of [...longest.checks.map(({ id }) => id), `_service_maintenance:${longest.id}`])
-      t.ok(Buffer.byteLength(id) <= 1024, 'ids made of it fit')
-  },
-)
+t.test('a name or ID that is too long for the catalog is rejected at registration', async t => {
+  const check = { TTL: '1h' }
+  const tooLong: [unknown, RegExp][] = [
+    [{ Name: 'n'.repeat(1001) }, /^service name "n{40}…" is 1001 bytes long, at most 1000 are allowed$/],
+    [{ Name: 'a', ID: 'é'.repeat(501) }, /^service id .* is 1002 bytes long/],
+    [{ Name: 'a', Check: { ...check, CheckID: 'c'.repeat(1025) } }, /^check id .* is 1025 bytes long, at most 1024 /],
+  ]
+  for (const [body, message] of tooLong) {
+    const error = rejectionOf(() => serviceFromApi(body, limits))
+    t.match(error?.message, message)
+    t.equal(error?.status, 400)
+  }
+  t.equal(rejectionOf(() => checkFromApi({ Name: 'c'.repeat(1025), ...check }, limits))?.status, 400)
+  const longest = serviceFromApi({ Name: 'n'.repeat(1000), Checks: [check, check] }, limits)
+  for (const id of [...longest.checks.map(({ id }) => id), `_service_maintenance:${longest.id}`])
+    t.ok(Buffer.byteLength(id) <= 1024, 'ids made of it fit')
+})

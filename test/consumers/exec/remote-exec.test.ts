@@ -66,7 +66,7 @@ function start(t: Test, kv: Kv): { readonly exec: RemoteExec; readonly log: Reco
   const log = new RecordingLog()
   const exec = new RemoteExec({ api: kv, node: 'n1', clock: systemClock, log })
   t.teardown(() => exec.close())
-  exec.take(toJob)
+  exec.handleEvent(toJob)
   return { exec, log }
 }
 
@@ -111,9 +111,9 @@ t.test('a job survives a short server outage, ignores duplicate events and is ki
   const kv = new Kv({ Command: `echo >> ${file}; echo $$; sleep 1000`, Wait: 2e9 })
   kv.away = 2
   const { exec } = start(t, kv)
-  exec.take(toJob)
+  exec.handleEvent(toJob)
   await until('it runs', () => kv.output !== '')
-  exec.take(toJob)
+  exec.handleEvent(toJob)
   const pid = Number(kv.output.trim())
   await exec.close()
   t.notOk(isRunning(pid))

@@ -3,7 +3,7 @@ import path from 'node:path'
 import type { Test } from 'tap'
 import { completeTemplate, type DeclaredTemplate } from '../../../src/config/index.js'
 import type { TemplateStatus } from '../../../src/consumers/model/templates.js'
-import { Templates, type ApiResponse, type TemplateApi } from '../../../src/consumers/template/index.js'
+import { Templates, type TemplateApiResponse, type TemplateApi } from '../../../src/consumers/template/index.js'
 import type { WrittenTemplate } from '../../../src/generated/types.js'
 import { commandClock } from '../../../src/lib/async/clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
@@ -14,10 +14,10 @@ import { until } from '../../support/until.js'
 class FakeApi {
   /** The paths with an open blocking request. */
   readonly blocked = new Map<() => void, string>()
-  readonly #responses = new Map<string, ApiResponse>()
+  readonly #responses = new Map<string, TemplateApiResponse>()
   #index = 1
 
-  set(target: string, body: unknown, more: Partial<ApiResponse> = {}): void {
+  set(target: string, body: unknown, more: Partial<TemplateApiResponse> = {}): void {
     const text = typeof body === 'string' ? body : JSON.stringify(body)
     this.#responses.set(target, { status: 200, index: String(++this.#index), body: text, ...more })
     for (const [wake, waiting] of this.blocked) if (waiting === target) wake()
@@ -29,7 +29,7 @@ class FakeApi {
 
   readonly get: TemplateApi = async (request, _token, signal) => {
     const [, target = request, index] = /^(.*)[?&]index=(\d+)&wait=5m$/.exec(request) ?? []
-    const current = (): ApiResponse => this.#responses.get(target) ?? { status: 404, index: '1', body: '' }
+    const current = (): TemplateApiResponse => this.#responses.get(target) ?? { status: 404, index: '1', body: '' }
     if (current().index === index)
       await new Promise<void>(resolve => {
         const wake = (): void => {

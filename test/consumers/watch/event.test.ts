@@ -29,7 +29,7 @@ void t.test('an event watch runs once for existing events, then for new ones onl
   })
 
   const event = (id: string) => ({ ID: id, Name: 'deploy' })
-  let answers = [
+  let responses = [
     [event('a'), event('b')],
     [event('a'), event('b'), event('c')],
     [event('b'), event('c')],
@@ -42,10 +42,10 @@ void t.test('an event watch runs once for existing events, then for new ones onl
     source: {
       get: (path, signal) => {
         paths.push(path)
-        const [next, ...rest] = answers
-        answers = rest
+        const [next, ...rest] = responses
+        responses = rest
         if (next !== undefined)
-          return Promise.resolve({ status: 200, index: String(100 - answers.length), body: JSON.stringify(next) })
+          return Promise.resolve({ status: 200, index: String(100 - responses.length), body: JSON.stringify(next) })
         return new Promise((_resolve, reject) => {
           signal.addEventListener('abort', () => {
             reject(new Error('aborted'))

@@ -18,7 +18,7 @@ interface Seen {
 /** A server that keeps what it was asked. */
 async function listener(
   t: Test,
-  answer: (request: IncomingMessage, response: ServerResponse) => void,
+  respond: (request: IncomingMessage, response: ServerResponse) => void,
 ): Promise<{ readonly url: string; readonly seen: Seen[] }> {
   const seen: Seen[] = []
   const server = http.createServer((request, response) => {
@@ -30,7 +30,7 @@ async function listener(
       })
       .on('end', () => {
         seen.push({ method: request.method, url: request.url, headers: request.rawHeaders, body })
-        answer(request, response)
+        respond(request, response)
       })
   })
   await new Promise<void>(resolve => {
@@ -87,32 +87,29 @@ void t.test(
   },
 )
 
-void t.test(
-  'an HTTP handler follows redirects, and reports an error status or a timeout',
-  async t => {
-    const { url, seen } = await listener(t, (request, response) => {
-      if (request.url === '/silent') return
-      if (request.url === '/moved') response.writeHead(307, { location: '/here' })
-      if (request.url?.startsWith('/on/') === true) response.writeHead(307, { location: `${request.url}1` })
-      if (request.url === '/bad?key=secret') response.writeHead(503)
-      response.end('why')
-    })
-    await call({ path: `${url}/moved` })
-    t.match(seen.at(-1), { method: 'POST', url: '/here', body: '{"a":1}' })
-    await t.rejects(call({ path: `${url}/on/` }), {
-      code: 'WATCH_HANDLER',
-      message: `${url} responded with status 307`,
-    })
-    t.equal(seen.length, 13, 'it is not followed for ever')
-    await t.rejects(call({ path: `${url.replace('//', '//user:secret@')}/bad?key=secret` }), {
-      message: `${url} responded with status 503`,
-      hint: 'why',
-    })
-    await t.rejects(call({ path: `${url}/silent`, timeout: '200ms' }), {
-      message: `${url} did not answer within 200ms`,
-    })
-  },
-)
+void t.test('an HTTP handler follows redirects, and reports an error status or a timeout', async t => {
+  const { url, seen } = await listener(t, (request, response) => {
+    if (request.url === '/silent') return
+    if (request.url === '/moved') response.writeHead(307, { location: '/here' })
+    if (request.url?.startsWith('/on/') === true) response.writeHead(307, { location: `${request.url}1` })
+    if (request.url === '/bad?key=secret') response.writeHead(503)
+    response.end('why')
+  })
+  await call({ path: `${url}/moved` })
+  t.match(seen.at(-1), { method: 'POST', url: '/here', body: '{"a":1}' })
+  await t.rejects(call({ path: `${url}/on/` }), {
+    code: 'WATCH_HANDLER',
+    message: `${url} responded with status 307`,
+  })
+  t.equal(seen.length, 13, 'it is not followed for ever')
+  await t.rejects(call({ path: `${url.replace('//', '//user:secret@')}/bad?key=secret` }), {
+    message: `${url} responded with status 503`,
+    hint: 'why',
+  })
+  await t.rejects(call({ path: `${url}/silent`, timeout: '200ms' }), {
+    message: `${url} did not answer within 200ms`,
+  })
+})
 
 void t.test('an HTTP handler sends no credentials or data to another origin after a redirect', async t => {
   const other = await listener(t, (_request, response) => {
@@ -156,13 +153,13 @@ void t.test('changes during a handler run are coalesced into one run with the la
     waiting.push(response)
   })
   let index = 1
-  let asked = 0
+  let queries = 0
   const watches = new Watches({
     clock: systemClock,
     log: new RecordingLog(),
     source: {
       get: async (path, signal) => {
-        asked++
+        queries++
         await until('something changes', () => signal.aborted || !path.includes(`index=${index}&`))
         signal.throwIfAborted()
         return { status: 200, index: String(index), body: JSON.stringify([{ Key: 'k', ModifyIndex: index }]) }
@@ -181,7 +178,7 @@ void t.test('changes during a handler run are coalesced into one run with the la
     await new Promise(resolve => {
       setImmediate(resolve)
     })
-  t.equal(asked, 1, 'nobody asks meanwhile')
+  t.equal(queries, 1, 'nobody asks meanwhile')
   waiting.shift()?.end()
   await until('it runs again', () => waiting.length === 1)
   t.strictSame(

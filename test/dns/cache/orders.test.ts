@@ -29,7 +29,7 @@ const setOf = (count: number, shuffled = true): AnswerSet => ({
  * Answers that say nothing but their order, as a packet of the given size. Unless told otherwise, a second passes each
  * time that somebody looks.
  */
-function keep(count: number, size = 200, now?: () => number): CachedAnswer {
+function cachedAnswer(count: number, size = 200, now?: () => number): CachedAnswer {
   let seconds = 0
   const write = (order: readonly number[]): Buffer => Buffer.alloc(size, Buffer.from(order.slice(0, 16)))
   const monotonic = now ?? (() => ++seconds * 1000)
@@ -40,13 +40,13 @@ void t.test('in one round of record orders, each unit takes each position once',
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 40 }), fc.integer({ min: 1, max: 3 }), (count, rounds) => {
       const orders = new Orders(count, false, Math.random)
-      const places = Array.from({ length: count }, () => new Map<number, number>())
+      const positions = Array.from({ length: count }, () => new Map<number, number>())
       for (let turn = 0; turn < count * rounds; turn++) {
         const order = orders.next()
         t.equal(new Set(order).size, count)
-        order.forEach((unit, place) => places[place]?.set(unit, (places[place]?.get(unit) ?? 0) + 1))
+        order.forEach((unit, position) => positions[position]?.set(unit, (positions[position]?.get(unit) ?? 0) + 1))
       }
-      for (const place of places) for (let unit = 0; unit < count; unit++) t.equal(place.get(unit), rounds)
+      for (const position of positions) for (let unit = 0; unit < count; unit++) t.equal(position.get(unit), rounds)
     }),
     { numRuns: 30 },
   )
@@ -73,11 +73,11 @@ void t.test('cached answers list each instance first about equally often', async
     [100, 1600],
     [100, 60_000],
   ] as const) {
-    const kept = keep(count, size)
+    const cached = cachedAnswer(count, size)
     const firsts = new Map<number, number>()
     const queries = count * 2000
     for (let i = 0; i < queries; i++) {
-      const first = kept.take()[0] ?? -1
+      const first = cached.nextPacket()[0] ?? -1
       firsts.set(first, (firsts.get(first) ?? 0) + 1)
     }
     t.equal(firsts.size, count, `all ${count} come first at some time`)
@@ -89,19 +89,19 @@ void t.test('cached answers list each instance first about equally often', async
 })
 
 void t.test('600 cached answers list at least 50 of 60 instances first', async t => {
-  const kept = keep(60, 100)
-  const firsts = new Set(Array.from({ length: 600 }, () => kept.take()[0]))
+  const cached = cachedAnswer(60, 100)
+  const firsts = new Set(Array.from({ length: 600 }, () => cached.nextPacket()[0]))
   t.ok(firsts.size >= 50, `${firsts.size} of 60 came first in 600 answers`)
 })
 
 void t.test('under load, a cached answer is re-encoded only at a bounded rate', async t => {
   let now = 0
-  const kept = keep(100, 4000, () => now)
+  const cached = cachedAnswer(100, 4000, () => now)
   const packets = new Set<Buffer>()
   const firsts = new Map<number, number>()
   for (let i = 0; i < 100_000; i++) {
     now = i / 40
-    const packet = kept.take()
+    const packet = cached.nextPacket()
     packets.add(packet)
     firsts.set(packet[0] ?? -1, (firsts.get(packet[0] ?? -1) ?? 0) + 1)
   }
@@ -112,10 +112,10 @@ void t.test('under load, a cached answer is re-encoded only at a bounded rate', 
 
 void t.test('the answer cache respects its limits and retains entries in use during a flood', async t => {
   const cache = new AnswerCache({ entries: 100, bytes: 1_000_000 })
-  const hot = keep(3)
+  const hot = cachedAnswer(3)
   cache.put('hot', hot)
   for (let i = 0; i < 10_000; i++) {
-    cache.put(`cold-${i}`, keep(1))
+    cache.put(`cold-${i}`, cachedAnswer(1))
     if (i % 50 === 0) t.equal(cache.get('hot'), hot)
     if (cache.size > 200) t.fail(`${cache.size} entries`)
   }
@@ -126,8 +126,8 @@ void t.test('the answer cache respects its limits and retains entries in use dur
 
 void t.test('the answer cache is also limited by bytes', async t => {
   const cache = new AnswerCache({ entries: 1000, bytes: 10_000 })
-  for (let i = 0; i < 100; i++) cache.put(`big-${i}`, keep(1, 1000))
+  for (let i = 0; i < 100; i++) cache.put(`big-${i}`, cachedAnswer(1, 1000))
   t.ok(cache.size <= 20, `${cache.size} answers of 1000 bytes`)
-  cache.put('huge', keep(1, 20_000))
+  cache.put('huge', cachedAnswer(1, 20_000))
   t.equal(cache.get('huge'), undefined, 'what is larger than the whole is not kept')
 })

@@ -59,10 +59,10 @@ export function encodeQuestion({ name, type = 'A', edns = 0, rd = true, subnet }
 }
 
 /** Long enough for a busy machine; it only ends tests that hang. */
-const patience = 60_000
+const timeoutMs = 60_000
 
 /** Sends a query over a real socket. Rejects on timeout. */
-export async function ask(port: number, question: Question): Promise<Reply> {
+export async function queryDns(port: number, question: Question): Promise<Reply> {
   const query = encodeQuestion(question)
   const answer = await (question.transport === 'tcp'
     ? exchangeTcp(port, query, question.host)
@@ -94,15 +94,15 @@ export function readReply(answer: Buffer): Reply {
 }
 
 /** Sends raw bytes and resolves with the first reply. */
-export function exchangeUdp(port: number, bytes: Buffer, host = '127.0.0.1', ms = patience): Promise<Buffer> {
+export function exchangeUdp(port: number, bytes: Buffer, host = '127.0.0.1', ms = timeoutMs): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const socket = createSocket('udp4')
-    const late = setTimeout(() => {
+    const timer = setTimeout(() => {
       socket.close()
       reject(new Error('no DNS answer'))
     }, ms)
     socket.on('message', message => {
-      clearTimeout(late)
+      clearTimeout(timer)
       socket.close()
       resolve(message)
     })
@@ -116,15 +116,15 @@ export function exchangeTcp(port: number, bytes: Buffer, host = '127.0.0.1'): Pr
     const socket = connect(port, host, () => {
       socket.write(framed(bytes))
     })
-    const late = setTimeout(() => {
+    const timer = setTimeout(() => {
       socket.destroy()
       reject(new Error('no DNS answer'))
-    }, patience)
+    }, timeoutMs)
     let seen: Buffer = Buffer.alloc(0)
     socket.on('data', data => {
       seen = Buffer.concat([seen, data])
       if (seen.length < 2 || seen.length < 2 + seen.readUInt16BE(0)) return
-      clearTimeout(late)
+      clearTimeout(timer)
       socket.destroy()
       resolve(seen.subarray(2))
     })

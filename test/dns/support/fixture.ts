@@ -5,7 +5,7 @@ import { createDnsServer, type DnsServer, type DnsServerDeps } from '../../../sr
 import { openMemoryStore } from '../../../src/store/index.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
-import { ask, type Question, type Reply } from './dns-client.js'
+import { queryDns, type Question, type Reply } from './dns-client.js'
 import { dnsSettings, type DnsChanges } from './settings.js'
 
 /** A DNS server with its own catalog. Both close when the test ends. */
@@ -16,7 +16,7 @@ export interface DnsFixture {
   readonly log: RecordingLog
   readonly metrics: RecordingMetrics
   register(...requests: readonly RegisterRequest[]): Promise<void>
-  ask(question: Question | string): Promise<Reply>
+  query(question: Question | string): Promise<Reply>
   update(changes: DnsChanges): void
 }
 
@@ -72,8 +72,8 @@ export async function startDns(
     register: async (...requests) => {
       for (const request of requests) await catalog.execute(register(request))
     },
-    ask: async question => {
-      return ask(port, typeof question === 'string' ? { name: question } : question)
+    query: async question => {
+      return queryDns(port, typeof question === 'string' ? { name: question } : question)
     },
     update: changes => {
       server.update(dnsSettings(changes))

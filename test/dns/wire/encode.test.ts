@@ -2,18 +2,18 @@ import packet from 'dns-packet'
 import fc from 'fast-check'
 import t from 'tap'
 import { encodeMessage, uncompressedSize, type Message } from '../../../src/dns/wire/encode.js'
-import { scanQuery, newLayout, readQuery, type Query } from '../../../src/dns/wire/query.js'
+import { scanQuery, newLayout, readQuery, type DnsQuery } from '../../../src/dns/wire/query.js'
 import type { DnsRecord } from '../../../src/dns/records/records.js'
 import { encodeQuestion, readReply } from '../support/dns-client.js'
 
-const queryOf = (name: string, edns = 0): Query => {
+const queryOf = (name: string, edns = 0): DnsQuery => {
   const bytes = encodeQuestion({ name, type: 'SRV', edns })
   const layout = newLayout()
   if (!scanQuery(bytes, layout)) throw new Error('not a query')
   return readQuery(bytes, layout)
 }
 
-const message = (query: Query, answers: readonly DnsRecord[], additional: readonly DnsRecord[] = []): Message => ({
+const message = (query: DnsQuery, answers: readonly DnsRecord[], additional: readonly DnsRecord[] = []): Message => ({
   query,
   rcode: 0,
   authoritative: true,

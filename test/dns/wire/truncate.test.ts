@@ -24,26 +24,26 @@ void t.test('udp_answer_limit caps plain UDP answers; TC is set for addresses on
       dns.update({ dns: { udpAnswerLimit, enableTruncate } })
       const tc = enableTruncate === true
       const what = `udp_answer_limit ${udpAnswerLimit}, enable_truncate ${enableTruncate ?? 'not given'}`
-      t.match(await dns.ask('many.service.consul'), { tc, answers: { length: count } }, what)
+      t.match(await dns.query('many.service.consul'), { tc, answers: { length: count } }, what)
       t.match(
-        await dns.ask({ name: 'many.service.consul', edns: 512 }),
+        await dns.query({ name: 'many.service.consul', edns: 512 }),
         { tc, answers: { length: count } },
         `the same with EDNS 512`,
       )
       t.match(
-        await dns.ask({ name: 'many.service.consul', edns: 100 }),
+        await dns.query({ name: 'many.service.consul', edns: 100 }),
         { tc, answers: { length: count } },
         `less than 512 counts as 512`,
       )
       t.equal(
-        (await dns.ask({ name: 'many.service.consul', type: 'SRV' })).tc,
+        (await dns.query({ name: 'many.service.consul', type: 'SRV' })).tc,
         enableTruncate !== false,
         `SRV, ${what}`,
       )
     }
   }
   dns.update({ dns: { udpAnswerLimit: 8 } })
-  const srv = await dns.ask({ name: 'many.service.consul', type: 'SRV' })
+  const srv = await dns.query({ name: 'many.service.consul', type: 'SRV' })
   t.match(srv, { tc: true, answers: { length: 5 }, additionals: { length: 5 } }, 'measured without compression 5 fit')
   t.ok(
     srv.answers.every(answer =>
@@ -55,17 +55,17 @@ void t.test('udp_answer_limit caps plain UDP answers; TC is set for addresses on
 
 void t.test('an EDNS answer has as many records as fit the advertised size', async t => {
   const dns = await startDns(t, { entries: many(60) })
-  const whole = await dns.ask({ name: 'many.service.consul', edns: 1232 })
+  const whole = await dns.query({ name: 'many.service.consul', edns: 1232 })
   t.match(whole, { tc: false, answers: { length: 60 } })
   t.equal(whole.size, 1008, 'as measured')
-  const srv = await dns.ask({ name: 'many.service.consul', type: 'SRV', edns: 1232 })
+  const srv = await dns.query({ name: 'many.service.consul', type: 'SRV', edns: 1232 })
   t.match(srv, { tc: true, answers: { length: 21 }, additionals: { length: 21 } }, 'as measured')
   for (let size = 513; size < 3000; size += 97) {
-    const cut = await dns.ask({ name: 'many.service.consul', type: 'SRV', edns: size })
+    const cut = await dns.query({ name: 'many.service.consul', type: 'SRV', edns: size })
     t.ok(cut.size <= size - 7, `${cut.size} bytes for ${size}`)
     t.ok(cut.size > size - 7 - 75, `not a whole record less than there is room for: ${cut.size} of ${size}`)
   }
-  t.match(await dns.ask({ name: 'many.service.consul', type: 'SRV', edns: 4096 }), {
+  t.match(await dns.query({ name: 'many.service.consul', type: 'SRV', edns: 4096 }), {
     tc: false,
     answers: { length: 60 },
   })
@@ -73,7 +73,7 @@ void t.test('an EDNS answer has as many records as fit the advertised size', asy
 
 void t.test('a TCP answer has all instances', async t => {
   const dns = await startDns(t, { entries: many(60, { rack: 'r1' }) })
-  t.match(await dns.ask({ name: 'many.service.consul', type: 'SRV', transport: 'tcp' }), {
+  t.match(await dns.query({ name: 'many.service.consul', type: 'SRV', transport: 'tcp' }), {
     tc: false,
     answers: { length: 60 },
     additionals: { length: 120 },
@@ -82,21 +82,21 @@ void t.test('a TCP answer has all instances', async t => {
 
 void t.test('a TCP answer is limited to the maximum message size', async t => {
   const dns = await startDns(t, { entries: many(1200, { text: 'x'.repeat(40) }) })
-  const srv = await dns.ask({ name: 'many.service.consul', type: 'SRV', transport: 'tcp' })
+  const srv = await dns.query({ name: 'many.service.consul', type: 'SRV', transport: 'tcp' })
   t.equal(srv.tc, true)
   t.ok(
     srv.size <= 65_523 && srv.answers.length > 900 && srv.answers.length <= 1024,
     `${srv.answers.length} answers, ${srv.size} bytes`,
   )
-  t.match(await dns.ask({ name: 'many.service.consul', transport: 'tcp' }), { tc: false, answers: { length: 1200 } })
+  t.match(await dns.query({ name: 'many.service.consul', transport: 'tcp' }), { tc: false, answers: { length: 1200 } })
 })
 
 void t.test('a_record_limit caps address records on every transport without TC, but not SRV records', async t => {
   const dns = await startDns(t, { entries: many(20), settings: { dns: { aRecordLimit: 2 } } })
   for (const transport of ['udp', 'tcp'] as const)
-    t.match(await dns.ask({ name: 'many.service.consul', transport }), { tc: false, answers: { length: 2 } })
-  t.match(await dns.ask({ name: 'many.service.consul', edns: 4096 }), { tc: false, answers: { length: 2 } })
-  t.match(await dns.ask({ name: 'many.service.consul', type: 'SRV', edns: 4096 }), {
+    t.match(await dns.query({ name: 'many.service.consul', transport }), { tc: false, answers: { length: 2 } })
+  t.match(await dns.query({ name: 'many.service.consul', edns: 4096 }), { tc: false, answers: { length: 2 } })
+  t.match(await dns.query({ name: 'many.service.consul', type: 'SRV', edns: 4096 }), {
     tc: false,
     answers: { length: 20 },
   })
@@ -104,9 +104,9 @@ void t.test('a_record_limit caps address records on every transport without TC, 
 
 void t.test('TC is set when addresses do not fit, unless enable_truncate is false', async t => {
   const dns = await startDns(t, { entries: many(100) })
-  t.match(await dns.ask({ name: 'many.service.consul', edns: 1232 }), { tc: true, answers: { length: 73 } })
+  t.match(await dns.query({ name: 'many.service.consul', edns: 1232 }), { tc: true, answers: { length: 73 } })
   dns.update({ dns: { enableTruncate: false } })
-  t.match(await dns.ask({ name: 'many.service.consul', edns: 1232 }), { tc: false, answers: { length: 73 } })
+  t.match(await dns.query({ name: 'many.service.consul', edns: 1232 }), { tc: false, answers: { length: 73 } })
 })
 
 void t.test('udp_answer_size caps UDP answers, whatever size the client advertises', async t => {
@@ -120,21 +120,21 @@ void t.test('udp_answer_size caps UDP answers, whatever size the client advertis
   ] as const) {
     dns.update({ dns: { udpAnswerSize } })
     const size = Math.min(udpAnswerSize, edns)
-    const reply = await dns.ask({ name: 'many.service.consul', type, edns })
+    const reply = await dns.query({ name: 'many.service.consul', type, edns })
     t.ok(reply.size <= size, `${reply.size} bytes with ${udpAnswerSize}, ${type}, ${edns}`)
     // With 512 bytes, plain UDP's rules hold.
     t.ok(size === 512 || reply.size > size - 90, `${reply.size} bytes: as much as fits`)
     t.equal(reply.tc, true)
   }
-  t.match(await dns.ask({ name: 'many.service.consul', transport: 'tcp' }), { tc: false, answers: { length: 600 } })
+  t.match(await dns.query({ name: 'many.service.consul', transport: 'tcp' }), { tc: false, answers: { length: 600 } })
 })
 
 void t.test('a single record larger than udp_answer_size is omitted', async t => {
   const entries: RegisterRequest[] = [{ node: 'n', address: '10.0.0.1', meta: { big: 'v'.repeat(600) } }]
   const dns = await startDns(t, { entries, settings: { dns: { udpAnswerSize: 512 } } })
-  const reply = await dns.ask({ name: 'n.node.consul', type: 'TXT', edns: 4096 })
+  const reply = await dns.query({ name: 'n.node.consul', type: 'TXT', edns: 4096 })
   t.match(reply, { tc: true, answers: { length: 0 } })
-  t.match(await dns.ask({ name: 'n.node.consul', type: 'TXT', transport: 'tcp' }), {
+  t.match(await dns.query({ name: 'n.node.consul', type: 'TXT', transport: 'tcp' }), {
     tc: false,
     answers: { length: 1 },
   })
@@ -142,12 +142,12 @@ void t.test('a single record larger than udp_answer_size is omitted', async t =>
 
 void t.test('additional TXT records are dropped before answers, without setting TC', async t => {
   const dns = await startDns(t, { entries: many(2, { text: 'x'.repeat(300) }) })
-  t.match(await dns.ask({ name: 'many.service.consul', type: 'SRV' }), {
+  t.match(await dns.query({ name: 'many.service.consul', type: 'SRV' }), {
     tc: false,
     answers: { length: 2 },
     additionals: [/ A /, / A /],
   })
-  t.match(await dns.ask({ name: 'many.service.consul', type: 'SRV', edns: 4096 }), {
+  t.match(await dns.query({ name: 'many.service.consul', type: 'SRV', edns: 4096 }), {
     tc: false,
     additionals: { length: 4 },
   })
@@ -157,35 +157,35 @@ void t.test('a node with more metadata than a packet holds still resolves', asyn
   const meta = Object.fromEntries(Array.from({ length: 64 }, (_, i) => [`key-${i}`, 'v'.repeat(500)]))
   const dns = await startDns(t, { entries: [{ node: 'n', address: '10.0.0.1', meta }] })
   for (const edns of [0, 1232]) {
-    const reply = await dns.ask({ name: 'n.node.consul', edns })
+    const reply = await dns.query({ name: 'n.node.consul', edns })
     t.match(reply, { tc: false, answers: ['n.node.consul 0 A 10.0.0.1'] })
     t.ok(reply.size <= Math.max(512, edns))
   }
-  t.match(await dns.ask({ name: 'n.node.consul', type: 'TXT', edns: 600 }), { tc: true, answers: { length: 1 } })
-  t.match(await dns.ask({ name: 'n.node.consul', transport: 'tcp' }), { tc: false, additionals: { length: 64 } })
+  t.match(await dns.query({ name: 'n.node.consul', type: 'TXT', edns: 600 }), { tc: true, answers: { length: 1 } })
+  t.match(await dns.query({ name: 'n.node.consul', transport: 'tcp' }), { tc: false, additionals: { length: 64 } })
 })
 
 void t.test('udp_answer_limit does not apply to the TXT records of a node', async t => {
   const meta = { a: '1', b: '2', c: '3', d: '4' }
   const dns = await startDns(t, { entries: [{ node: 'n', address: '10.0.0.1', meta }] })
-  t.match(await dns.ask({ name: 'n.node.consul', type: 'TXT' }), { tc: false, answers: { length: 4 } })
-  t.match(await dns.ask({ name: 'n.node.consul', type: 'ANY' }), { tc: false, answers: { length: 5 } })
+  t.match(await dns.query({ name: 'n.node.consul', type: 'TXT' }), { tc: false, answers: { length: 4 } })
+  t.match(await dns.query({ name: 'n.node.consul', type: 'ANY' }), { tc: false, answers: { length: 5 } })
 })
 
 void t.test("one record is returned even if it exceeds the client's size", async t => {
   const dns = await startDns(t, {
     entries: [{ node: 'n', address: '10.0.0.1', meta: { big: 'v'.repeat(600), small: 'x' } }],
   })
-  const reply = await dns.ask({ name: 'n.node.consul', type: 'TXT' })
+  const reply = await dns.query({ name: 'n.node.consul', type: 'TXT' })
   t.match(reply, { tc: true, answers: { length: 1 } })
   t.ok(reply.size > 512)
 })
 
 void t.test('disable_compression writes every name in full', async t => {
   const dns = await startDns(t, { entries: many(10) })
-  const packed = await dns.ask({ name: 'many.service.consul', edns: 4096 })
+  const packed = await dns.query({ name: 'many.service.consul', edns: 4096 })
   dns.update({ dns: { disableCompression: true } })
-  const plain = await dns.ask({ name: 'many.service.consul', edns: 4096 })
+  const plain = await dns.query({ name: 'many.service.consul', edns: 4096 })
   t.strictSame(plain.answers, packed.answers)
   t.equal(plain.size - packed.size, 10 * ('many.service.consul'.length + 2 - 2))
 })
@@ -194,7 +194,7 @@ void t.test('truncated answers include each instance about equally often', async
   const dns = await startDns(t, { entries: many(20) })
   const seen = new Map<string, number>()
   for (let i = 0; i < 600; i++)
-    for (const answer of (await dns.ask('many.service.consul')).answers) seen.set(answer, (seen.get(answer) ?? 0) + 1)
+    for (const answer of (await dns.query('many.service.consul')).answers) seen.set(answer, (seen.get(answer) ?? 0) + 1)
   t.equal(seen.size, 20, 'every instance is given at some time')
   for (const [answer, times] of seen) t.ok(times > 45 && times < 180, `${answer}: ${times} times, 90 on average`)
 })

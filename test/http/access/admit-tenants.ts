@@ -1,5 +1,5 @@
 import type { Question, Reply as DnsReply } from '../../dns/support/dns-client.js'
-import type { AskOptions, Reply } from '../support/ask.js'
+import type { TestRequestOptions, Reply } from '../support/send-request.js'
 import type { SharedAgent } from './leaks.js'
 import { commonNode, tenants, type Tenant } from './tenants.js'
 
@@ -16,7 +16,7 @@ export type Manage = (path: string, body: object) => Promise<Reply>
 
 /** Returns a {@link Manage} that sends its requests through `get`. */
 export const manageBy =
-  (get: (path: string, options: AskOptions) => Promise<Reply>): Manage =>
+  (get: (path: string, options: TestRequestOptions) => Promise<Reply>): Manage =>
   async (path, body) => {
     const reply = await get(path, { method: 'PUT', body, headers: { 'X-Consul-Token': manager } })
     if (reply.status !== 200) throw new Error(`PUT ${path}: ${reply.status} ${reply.body}`)
@@ -36,15 +36,15 @@ export async function admitTenants(put: Manage): Promise<(tenant: Tenant) => str
 }
 
 /** Queries DNS as a tenant, after setting the agent's DNS token to the tenant's. */
-export function askDnsAs(
+export function queryDnsAs(
   put: Manage,
   secretOf: (tenant: Tenant) => string,
-  ask: (question: Question) => Promise<DnsReply>,
+  query: (dnsQuery: Question) => Promise<DnsReply>,
 ): SharedAgent['dns'][number] {
-  let answeredBy: Tenant | undefined
-  return async (tenant, question) => {
-    if (tenant !== answeredBy) await put('/v1/agent/token/dns', { Token: secretOf(tenant) })
-    answeredBy = tenant
-    return ask(question)
+  let currentTenant: Tenant | undefined
+  return async (tenant, dnsQuery) => {
+    if (tenant !== currentTenant) await put('/v1/agent/token/dns', { Token: secretOf(tenant) })
+    currentTenant = tenant
+    return query(dnsQuery)
   }
 }

@@ -6,7 +6,7 @@ import { milliseconds } from '../../../src/lib/time/duration.js'
 import { addToken } from '../../acl/store/requests.js'
 import { commandLine } from '../../support/command-line.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
-import { operatorIds } from '../support/operator-twin.js'
+import { operatorIds } from '../support/fake-operator.js'
 import { allBut, only } from './holders.js'
 import { ids, startWorld } from './world.js'
 
@@ -14,7 +14,7 @@ import { ids, startWorld } from './world.js'
  * What a command is given (PORT is that of the API), the rights that it takes, and what it then says where it does not
  * simply end with 0.
  */
-type Expected = readonly [args: readonly string[], takes: readonly string[], says?: RegExp]
+type Expected = readonly [args: readonly string[], requires: readonly string[], output?: RegExp]
 
 const agentRead = 'agent:read n1'
 
@@ -140,7 +140,7 @@ void t.test('the table of required permissions lists exactly the existing CLI co
   t.strictSame(commands.map(({ name }) => name).sort(), [...Object.keys(expected), ...free].sort())
 })
 
-for (const [name, [args, takes, says]] of Object.entries(expected))
+for (const [name, [args, requires, output]] of Object.entries(expected))
   void t.test(`muster ${name} requires exactly the listed permissions`, async t => {
     const world = await startWorld(t)
     const alive = { id: serfHealthCheckId, name: 'alive', status: 'passing' } as const
@@ -154,20 +154,20 @@ for (const [name, [args, takes, says]] of Object.entries(expected))
       const flags = token === '' ? [] : [`-token=${token}`]
       const { code, out, err } = await commandLine([...name.split(' '), ...flags, ...given], { port: world.port, cwd })
       for (const secret of [token, ids.unknown].filter(one => one !== '')) t.notMatch(err, secret, 'no secret is shown')
-      return [says === undefined ? code === 0 : says.test(out + err), `${code} ${out}${err}`]
+      return [output === undefined ? code === 0 : output.test(out + err), `${code} ${out}${err}`]
     }
     const { secret: expired } = await addToken(world.catalog, { expirationTtl: milliseconds(3_600_000) })
-    const refused = [
+    const deniedCallers = [
       ['nobody', ''],
       ['unknown', ids.unknown],
       ['expired', expired],
-      ...(await Promise.all(takes.map(async right => [`lacking ${right}`, await world.holder(allBut(right))]))),
+      ...(await Promise.all(requires.map(async right => [`lacking ${right}`, await world.holder(allBut(right))]))),
     ] as const
-    for (const [who, token] of refused) {
-      const [done, said] = await works(token ?? '')
-      t.notOk(done, `${who}: ${said}`)
+    for (const [who, token] of deniedCallers) {
+      const [done, output] = await works(token ?? '')
+      t.notOk(done, `${who}: ${output}`)
     }
     if (name in slow) return
-    const [done, said] = await works(await world.holder(only(takes)))
-    t.ok(done, `with nothing but the rights: ${said}`)
+    const [done, reply] = await works(await world.holder(only(requires)))
+    t.ok(done, `with nothing but the rights: ${reply}`)
   })

@@ -48,9 +48,9 @@ const holder = fc.record({
 const key = name.filter(text => text !== '')
 const wanted = fc.record({
   keys: fc.uniqueArray(key, { maxLength: 6 }),
-  asked: fc.array(key, { minLength: 1, maxLength: 4 }),
+  testedKeys: fc.array(key, { minLength: 1, maxLength: 4 }),
   prefixes: fc.array(name, { minLength: 1, maxLength: 4 }),
-  questions: fc.array(
+  checks: fc.array(
     fc.tuple(fc.constantFrom('key', ...named), fc.constantFrom('read', 'write'), fc.oneof(name, fc.constant('web'))),
     { maxLength: 8 },
   ),
@@ -60,94 +60,91 @@ const path = (text: string): string => `/v1/kv/${encodeURIComponent(text)}`
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
 for (const lists of [false, true])
-  void t.test(
-    `ACL decisions match a reference model, ${lists ? 'with' : 'without'} the key list policy`,
-    async t => {
-      const { acl } = settingsWith()
-      const served = await serve(t, { acl: { ...acl, enableKeyListPolicy: lists } }, { acl: true })
-      const { catalog, get } = served
-      let made = 0
-      const policiesOf = (lists: readonly (readonly PlainRule[])[]): Promise<readonly string[]> =>
-        Promise.all(
-          lists.map(async rules => {
-            const name = `p${made++}`
-            await addPolicy(catalog, name, rulesText(rules))
-            return name
-          }),
-        )
-      await fc.assert(
-        fc.asyncProperty(holder, wanted, async ({ policies, ofRole, isWeb }, { keys, asked, prefixes, questions }) => {
-          const role = `r${made++}`
-          await addRole(catalog, role, { policies: (await policiesOf(ofRole)).map(byName) })
-          const { secret } = await addToken(catalog, {
-            policies: (await policiesOf(policies)).map(byName),
-            roles: [byName(role)],
-            serviceIdentities: isWeb ? [{ service: 'web', datacenters: [] }] : [],
-          })
-          const reference = new Reference([...policies.flat(), ...ofRole.flat(), ...(isWeb ? identity : [])])
-          const may = (access: string, one: string): boolean => reference.allows('key', access, one)
-          const call = (target: string, method = 'GET', body?: unknown) =>
-            get(target, { method, body, headers: { 'X-Consul-Token': secret } })
-          const present = new Set(keys)
-          const fill = async (): Promise<void> => {
-            await catalog.execute(kvDeleteTree(''))
-            for (const one of present) await catalog.execute(kvPut({ key: one, value: Buffer.from('x'), flags: 0n }))
-          }
-          await fill()
-
-          for (const prefix of prefixes) {
-            const seen = [...present].filter(one => one.startsWith(prefix) && may('read', one)).sort()
-            const refused = lists && !may('list', prefix)
-            const whole = await call(`${path(prefix)}?recurse`)
-            const shown = whole.status === 200 ? (whole.json() as { Key: string }[]).map(({ Key }) => Key).sort() : []
-            assert.equal(whole.status, refused ? 403 : seen.length > 0 ? 200 : 404, `recurse ${prefix}`)
-            if (!refused) assert.deepEqual(shown, seen, `recurse ${prefix}`)
-            const names = await call(`${path(prefix)}?keys`)
-            if (refused) assert.equal(names.status, 403, `keys ${prefix}`)
-            else assert.deepEqual(names.status === 200 ? (names.json() as string[]).sort() : [], seen, `keys ${prefix}`)
-          }
-          for (const one of asked) {
-            assert.equal(
-              (await call(path(one))).status,
-              !may('read', one) ? 403 : present.has(one) ? 200 : 404,
-              `get ${one}`,
-            )
-            assert.equal((await call(path(one), 'PUT', 'y')).status, may('write', one) ? 200 : 403, `put ${one}`)
-            if (may('write', one)) present.add(one)
-          }
-          const operations = [
-            ...asked.map(Key => ({ denied: !may('write', Key), KV: { Verb: 'set', Key, Value: base64('z') } })),
-            ...asked.map(Key => ({ denied: !may('read', Key), KV: { Verb: 'check-session', Key, Session: '' } })),
-            ...prefixes.map(Key => ({ denied: !reference.deletesTree(Key), KV: { Verb: 'delete-tree', Key } })),
-          ]
-          const transaction = await call(
-            '/v1/txn',
-            'PUT',
-            operations.map(({ KV }) => ({ KV })),
-          )
-          const { Errors } = transaction.json() as { Errors: { OpIndex: number; What: string }[] | null }
-          assert.deepEqual(
-            (Errors ?? []).filter(({ What }) => What === 'Permission denied').map(({ OpIndex }) => OpIndex),
-            operations.flatMap(({ denied }, at) => (denied ? [at] : [])),
-            'transaction',
-          )
-          await fill()
-          for (const prefix of prefixes) {
-            const { status } = await call(`${path(prefix)}?recurse`, 'DELETE')
-            assert.equal(status, reference.deletesTree(prefix) ? 200 : 403, `delete below ${prefix}`)
-          }
-          const answers = await call(
-            '/v1/internal/acl/authorize',
-            'POST',
-            questions.map(([Resource, Access, Segment]) => ({ Resource, Access, Segment })),
-          )
-          assert.deepEqual(
-            (answers.json() as { Allow: boolean }[]).map(({ Allow }) => Allow),
-            questions.map(([resource, access, of]) => reference.allows(resource, access, of)),
-            JSON.stringify(questions),
-          )
+  void t.test(`ACL decisions match a reference model, ${lists ? 'with' : 'without'} the key list policy`, async t => {
+    const { acl } = settingsWith()
+    const served = await serve(t, { acl: { ...acl, enableKeyListPolicy: lists } }, { acl: true })
+    const { catalog, get } = served
+    let made = 0
+    const policiesOf = (lists: readonly (readonly PlainRule[])[]): Promise<readonly string[]> =>
+      Promise.all(
+        lists.map(async rules => {
+          const name = `p${made++}`
+          await addPolicy(catalog, name, rulesText(rules))
+          return name
         }),
-        { numRuns: 60 },
       )
-    },
-  )
+    await fc.assert(
+      fc.asyncProperty(holder, wanted, async ({ policies, ofRole, isWeb }, { keys, testedKeys, prefixes, checks }) => {
+        const role = `r${made++}`
+        await addRole(catalog, role, { policies: (await policiesOf(ofRole)).map(byName) })
+        const { secret } = await addToken(catalog, {
+          policies: (await policiesOf(policies)).map(byName),
+          roles: [byName(role)],
+          serviceIdentities: isWeb ? [{ service: 'web', datacenters: [] }] : [],
+        })
+        const reference = new Reference([...policies.flat(), ...ofRole.flat(), ...(isWeb ? identity : [])])
+        const may = (access: string, one: string): boolean => reference.allows('key', access, one)
+        const call = (target: string, method = 'GET', body?: unknown) =>
+          get(target, { method, body, headers: { 'X-Consul-Token': secret } })
+        const present = new Set(keys)
+        const fill = async (): Promise<void> => {
+          await catalog.execute(kvDeleteTree(''))
+          for (const one of present) await catalog.execute(kvPut({ key: one, value: Buffer.from('x'), flags: 0n }))
+        }
+        await fill()
+
+        for (const prefix of prefixes) {
+          const seen = [...present].filter(one => one.startsWith(prefix) && may('read', one)).sort()
+          const isDenied = lists && !may('list', prefix)
+          const whole = await call(`${path(prefix)}?recurse`)
+          const shown = whole.status === 200 ? (whole.json() as { Key: string }[]).map(({ Key }) => Key).sort() : []
+          assert.equal(whole.status, isDenied ? 403 : seen.length > 0 ? 200 : 404, `recurse ${prefix}`)
+          if (!isDenied) assert.deepEqual(shown, seen, `recurse ${prefix}`)
+          const names = await call(`${path(prefix)}?keys`)
+          if (isDenied) assert.equal(names.status, 403, `keys ${prefix}`)
+          else assert.deepEqual(names.status === 200 ? (names.json() as string[]).sort() : [], seen, `keys ${prefix}`)
+        }
+        for (const one of testedKeys) {
+          assert.equal(
+            (await call(path(one))).status,
+            !may('read', one) ? 403 : present.has(one) ? 200 : 404,
+            `get ${one}`,
+          )
+          assert.equal((await call(path(one), 'PUT', 'y')).status, may('write', one) ? 200 : 403, `put ${one}`)
+          if (may('write', one)) present.add(one)
+        }
+        const operations = [
+          ...testedKeys.map(Key => ({ denied: !may('write', Key), KV: { Verb: 'set', Key, Value: base64('z') } })),
+          ...testedKeys.map(Key => ({ denied: !may('read', Key), KV: { Verb: 'check-session', Key, Session: '' } })),
+          ...prefixes.map(Key => ({ denied: !reference.deletesTree(Key), KV: { Verb: 'delete-tree', Key } })),
+        ]
+        const transaction = await call(
+          '/v1/txn',
+          'PUT',
+          operations.map(({ KV }) => ({ KV })),
+        )
+        const { Errors } = transaction.json() as { Errors: { OpIndex: number; What: string }[] | null }
+        assert.deepEqual(
+          (Errors ?? []).filter(({ What }) => What === 'Permission denied').map(({ OpIndex }) => OpIndex),
+          operations.flatMap(({ denied }, at) => (denied ? [at] : [])),
+          'transaction',
+        )
+        await fill()
+        for (const prefix of prefixes) {
+          const { status } = await call(`${path(prefix)}?recurse`, 'DELETE')
+          assert.equal(status, reference.deletesTree(prefix) ? 200 : 403, `delete below ${prefix}`)
+        }
+        const results = await call(
+          '/v1/internal/acl/authorize',
+          'POST',
+          checks.map(([Resource, Access, Segment]) => ({ Resource, Access, Segment })),
+        )
+        assert.deepEqual(
+          (results.json() as { Allow: boolean }[]).map(({ Allow }) => Allow),
+          checks.map(([resource, access, of]) => reference.allows(resource, access, of)),
+          JSON.stringify(checks),
+        )
+      }),
+      { numRuns: 60 },
+    )
+  })

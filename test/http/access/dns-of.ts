@@ -14,7 +14,7 @@ export async function startDnsOf(
   token: () => string,
   onDenied: DnsDenialListener = () => undefined,
 ): Promise<number> {
-  const rights = new TokenPermissions({
+  const permissions = new TokenPermissions({
     state: catalog,
     datacenter: 'dc1',
     defaultPolicy: 'deny',
@@ -24,13 +24,13 @@ export async function startDnsOf(
   const server = createDnsServer({
     settings: dnsSettings(),
     catalog,
-    access: new DnsPermissions({ rights, token, onDenied }),
+    access: new DnsPermissions({ permissions, token, onDenied }),
     queries: preparedQueries({
       catalog,
       datacenter: 'dc1',
       nodeName: 'n1',
       random,
-      sees: queryResultFilter(rights, token),
+      sees: queryResultFilter(permissions, token),
     }),
     ready: () => true,
     log: new RecordingLog(),

@@ -1,9 +1,9 @@
 import t from 'tap'
 import { milliseconds } from '../../../src/lib/time/duration.js'
 import { addToken } from '../../acl/store/requests.js'
-import type { Reply } from '../support/ask.js'
+import type { Reply } from '../support/send-request.js'
 import { registered } from '../support/registered.js'
-import { expected, type Expected, type Told } from './expected.js'
+import { expected, type Expected, type ExpectedReply } from './expected.js'
 import { allBut, only } from './holders.js'
 import { ids, startWorld } from './world.js'
 
@@ -12,36 +12,40 @@ void t.test('the table of required permissions lists exactly the registered rout
 })
 
 /** What is wrong with an answer; '' when nothing is. */
-function fault({ status, body }: Reply, told: Told): string {
+function mismatch({ status, body }: Reply, expectedReply: ExpectedReply): string {
   const text = body.trim()
-  const isAsTold =
-    status === told.status
-    && (told.body === undefined || (typeof told.body === 'string' ? text === told.body : told.body.test(text)))
-    && told.hides?.test(text) !== true
-  return isAsTold ? '' : `${status} ${text.slice(0, 300)}`
+  const isAsExpected =
+    status === expectedReply.status
+    && (expectedReply.body === undefined
+      || (typeof expectedReply.body === 'string' ? text === expectedReply.body : expectedReply.body.test(text)))
+    && expectedReply.hides?.test(text) !== true
+  return isAsExpected ? '' : `${status} ${text.slice(0, 300)}`
 }
 
-const notFound: Told = { status: 403, body: 'ACL not found' }
+const notFound: ExpectedReply = { status: 403, body: 'ACL not found' }
 
 /** Everybody who asks, with the answer that they get; who is allowed comes last, since that may change things. */
-const askers = ({ takes, gives = { status: 200 } }: Expected): readonly (readonly [string, Told])[] => {
-  const strangers = (told: Told): readonly (readonly [string, Told])[] => [
-    ['unknown', told],
-    ['expired', told],
+const callers = ({
+  requires,
+  whenAllowed = { status: 200 },
+}: Expected): readonly (readonly [string, ExpectedReply])[] => {
+  const strangers = (expectedReply: ExpectedReply): readonly (readonly [string, ExpectedReply])[] => [
+    ['unknown', expectedReply],
+    ['expired', expectedReply],
   ]
-  switch (takes) {
+  switch (requires) {
     case 'nothing':
-      return [...strangers(gives), ['none', gives]]
+      return [...strangers(whenAllowed), ['none', whenAllowed]]
     case 'anybody':
-      return [...strangers(notFound), ['none', gives]]
+      return [...strangers(notFound), ['none', whenAllowed]]
     case 'a token':
-      return [...strangers(notFound), ['none', notFound], ['only', gives]]
+      return [...strangers(notFound), ['none', notFound], ['only', whenAllowed]]
     default:
       return [
         ...strangers(notFound),
-        ['none', Object.values(takes)[0] ?? gives],
-        ...Object.entries(takes).map(([right, told]) => [right, told] as const),
-        ['only', gives],
+        ['none', Object.values(requires)[0] ?? whenAllowed],
+        ...Object.entries(requires).map(([right, expectedReply]) => [right, expectedReply] as const),
+        ['only', whenAllowed],
       ]
   }
 }
@@ -51,26 +55,28 @@ for (const [endpoint, requests] of Object.entries(expected)) {
     const [method = '', path = ''] = endpoint.split(' ')
     for (const request of requests) {
       const world = await startWorld(t)
-      const { ask = path, body, takes } = request
+      const { target = path, body, requires } = request
       const { secret: expired } = await addToken(world.catalog, { expirationTtl: milliseconds(3_600_000) })
       const secretOf = (who: string): string | Promise<string> =>
         who === 'unknown'
           ? ids.unknown
           : who === 'expired'
             ? expired
-            : world.holder(who === 'only' ? only(typeof takes === 'string' ? [] : Object.keys(takes)) : allBut(who))
-      for (const [who, told] of askers(request)) {
+            : world.holder(
+                who === 'only' ? only(typeof requires === 'string' ? [] : Object.keys(requires)) : allBut(who),
+              )
+      for (const [who, expectedReply] of callers(request)) {
         const headers = {
           ...(who !== 'none' && { 'X-Consul-Token': await secretOf(who) }),
           // Node does not say by itself how long the body of a DELETE is.
           ...(method === 'DELETE' && body !== undefined && { 'Content-Length': JSON.stringify(body).length }),
         }
         const before = world.state()
-        const reply = await world.get(ask, { method, body, headers })
-        const what = `${method} ${ask} ${body === undefined ? '' : JSON.stringify(body)}`
+        const reply = await world.get(target, { method, body, headers })
+        const what = `${method} ${target} ${body === undefined ? '' : JSON.stringify(body)}`
         t.equal(
           // The answer to HEAD has no body.
-          fault(reply, method === 'HEAD' ? { status: told.status } : told),
+          mismatch(reply, method === 'HEAD' ? { status: expectedReply.status } : expectedReply),
           '',
           `${what}, ${who === 'only' ? 'with nothing but the rights' : `lacking: ${who}`}`,
         )

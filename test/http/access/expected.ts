@@ -1,260 +1,267 @@
 import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
 import { ids } from './world.js'
+import type { Expected, ExpectedAccess, ExpectedReply } from './expected-types.js'
+
+export type { Expected, ExpectedAccess, ExpectedReply }
 
 /** A status, and a body that equals or matches `body` and does not match `hides`. */
-export interface Told {
-  readonly status: number
-  readonly body?: string | RegExp
-  readonly hides?: RegExp
-}
-
-/**
- * The permissions that a request requires, each with the response to a token that lacks it. A request without a token
- * gets the first response. `a token`: any existing token. `anybody`: no token is required, but one that is sent must
- * exist. `nothing`: the token is ignored.
- */
-export type Takes = Readonly<Record<string, Told>> | 'a token' | 'anybody' | 'nothing'
-
-/**
- * A request to a {@link World} and its required permissions, written like `service:read web`. A trailing `*` marks a
- * name prefix, and `|` separates alternatives.
- */
-export interface Expected {
-  /** Path and query string; defaults to the path of the route. */
-  readonly ask?: string
-  readonly body?: unknown
-  readonly takes: Takes
-  /** The response to a token with exactly these permissions; defaults to 200. */
-  readonly gives?: Told
-}
-
-const denied: Told = { status: 403, body: 'Permission denied' }
+const denied: ExpectedReply = { status: 403, body: 'Permission denied' }
 /** The name is omitted if the caller neither sent it nor may read it. */
-const missing = (access: string, name: string): Told => ({
+const missing = (access: string, name: string): ExpectedReply => ({
   status: 403,
   body: new RegExp(`^Permission denied: Missing ${access}(?: on ${name})?$`),
 })
-const left = (body: string): Told => ({ status: 200, body })
-const without = (hides: RegExp): Told => ({ status: 200, hides })
-const shows = (body: RegExp): Told => ({ status: 200, body })
-const told = (status: number, body?: RegExp): Told => ({ status, ...(body && { body }) })
+const filteredTo = (body: string): ExpectedReply => ({ status: 200, body })
+const without = (hides: RegExp): ExpectedReply => ({ status: 200, hides })
+const shows = (body: RegExp): ExpectedReply => ({ status: 200, body })
+const replyWith = (status: number, body?: RegExp): ExpectedReply => ({ status, ...(body && { body }) })
 
 /** Permissions whose absence causes Consul's plain `Permission denied`. */
-const may = (...rights: readonly string[]): Readonly<Record<string, Told>> =>
-  Object.fromEntries(rights.map(right => [right, denied]))
-const mayWrite = (...rights: readonly string[]): Readonly<Record<string, Told>> =>
-  Object.fromEntries(rights.map(right => [right, missing(...(right.split(' ') as [string, string]))]))
+const may = (...permissions: readonly string[]): Readonly<Record<string, ExpectedReply>> =>
+  Object.fromEntries(permissions.map(permission => [permission, denied]))
+const mayWrite = (...permissions: readonly string[]): Readonly<Record<string, ExpectedReply>> =>
+  Object.fromEntries(
+    permissions.map(permission => [permission, missing(...(permission.split(' ') as [string, string]))]),
+  )
 
-const noOperation: Told = {
+const noOperation: ExpectedReply = {
   status: 409,
   body: '{"Results":null,"Errors":[{"OpIndex":0,"What":"Permission denied"}]}',
 }
-const operation = (kind: string, given: object, ...rights: readonly string[]): Expected => ({
-  body: [{ [kind]: given }],
-  takes: Object.fromEntries(rights.map(right => [right, noOperation])),
+const operation = (kind: string, input: object, ...permissions: readonly string[]): Expected => ({
+  body: [{ [kind]: input }],
+  requires: Object.fromEntries(permissions.map(permission => [permission, noOperation])),
 })
 /** A read-only transaction, whose response also has query metadata. */
-const checking = (given: object, right: string, gives?: Told): Expected => ({
-  body: [{ KV: given }],
-  takes: { [right]: told(409, /^{"Results":null,"Errors":\[{"OpIndex":0,"What":"Permission denied"}\],/) },
-  ...(gives && { gives }),
+const checking = (input: object, permission: string, whenAllowed?: ExpectedReply): Expected => ({
+  body: [{ KV: input }],
+  requires: { [permission]: replyWith(409, /^{"Results":null,"Errors":\[{"OpIndex":0,"What":"Permission denied"}\],/) },
+  ...(whenAllowed && { whenAllowed }),
 })
-const reading = (kind: string, given: object, right: string, body: RegExp): Expected => ({
-  body: [{ [kind]: given }],
-  takes: { [right]: shows(/"Results":\[\]/) },
-  gives: shows(body),
+const reading = (kind: string, input: object, permission: string, body: RegExp): Expected => ({
+  body: [{ [kind]: input }],
+  requires: { [permission]: shows(/"Results":\[\]/) },
+  whenAllowed: shows(body),
 })
 
 const nodeMeta = { Node: 'box', ID: ids.node, Address: '192.0.2.1' }
 const secondNode = 'd00d0000-0000-4000-8000-000000000001'
 const service = (name: string, id = name): object => ({ Service: name, ID: id })
 const rules = { Name: 'new', Rules: '' }
-const autopilot = (access: string): Takes => ({
+const autopilot = (access: string): ExpectedAccess => ({
   [`operator:${access}`]: { status: 403, body: `Permission denied: Missing operator:${access} permissions` },
 })
-const keyringRead: Takes = { 'keyring:read': { status: 500, body: 'Reading keyring denied by ACLs' } }
-const noKeyring = told(500, /^Keyring is empty/)
+const keyringRead: ExpectedAccess = { 'keyring:read': { status: 500, body: 'Reading keyring denied by ACLs' } }
+const noKeyring = replyWith(500, /^Keyring is empty/)
 const keyringWrite: Expected = {
   body: { Key: 'x' },
-  takes: { 'keyring:write': { status: 500, body: 'Modifying keyring denied due to ACLs' } },
-  gives: noKeyring,
+  requires: { 'keyring:write': { status: 500, body: 'Modifying keyring denied due to ACLs' } },
+  whenAllowed: noKeyring,
 }
-const instance: Takes = { 'node:read box': left('[]'), 'service:read web': left('[]') }
-const aclRead: Expected = { takes: may('acl:read') }
-const noProfile: Expected = { takes: may('operator:read'), gives: told(404) }
+const instance: ExpectedAccess = { 'node:read box': filteredTo('[]'), 'service:read web': filteredTo('[]') }
+const aclRead: Expected = { requires: may('acl:read') }
+const noProfile: Expected = { requires: may('operator:read'), whenAllowed: replyWith(404) }
 
 const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
-  'GET /v1/agent/self': [{ takes: may('agent:read n1') }],
-  'GET /v1/agent/members': [{ takes: { 'node:read n1': left('[]') }, gives: shows(/n1/) }],
-  'GET /v1/agent/host': [{ takes: may('operator:read') }],
-  'GET /v1/agent/version': [{ takes: 'nothing' }],
-  'GET /v1/agent/ready': [{ takes: 'nothing' }],
-  'GET /v1/agent/services': [{ takes: { 'service:read api': left('{}') }, gives: shows(/api-1/) }],
+  'GET /v1/agent/self': [{ requires: may('agent:read n1') }],
+  'GET /v1/agent/members': [{ requires: { 'node:read n1': filteredTo('[]') }, whenAllowed: shows(/n1/) }],
+  'GET /v1/agent/host': [{ requires: may('operator:read') }],
+  'GET /v1/agent/version': [{ requires: 'nothing' }],
+  'GET /v1/agent/ready': [{ requires: 'nothing' }],
+  'GET /v1/agent/services': [{ requires: { 'service:read api': filteredTo('{}') }, whenAllowed: shows(/api-1/) }],
   'PUT /v1/agent/service/register': [
-    { body: { ID: 'api-1', Name: 'api' }, takes: mayWrite('service:write api') },
-    { body: { ID: 'api-1', Name: 'other' }, takes: mayWrite('service:write other', 'service:write api') },
+    { body: { ID: 'api-1', Name: 'api' }, requires: mayWrite('service:write api') },
+    { body: { ID: 'api-1', Name: 'other' }, requires: mayWrite('service:write other', 'service:write api') },
     {
       body: { Name: 'other', Check: { CheckID: 'beat', TTL: '1s' } },
-      takes: mayWrite('service:write other', 'service:write api'),
+      requires: mayWrite('service:write other', 'service:write api'),
     },
     {
       body: { Name: 'other', Checks: [{ CheckID: 'ssd', TTL: '1s' }] },
-      takes: mayWrite('service:write other', 'node:write n1'),
+      requires: mayWrite('service:write other', 'node:write n1'),
     },
     // An alias check reveals the output of its target.
     {
       body: { Name: 'other', Check: { AliasService: 'api-1' } },
-      takes: { ...mayWrite('service:write other'), ...may('service:read api') },
+      requires: { ...mayWrite('service:write other'), ...may('service:read api') },
     },
-    { body: { ID: 'new', Name: 'new', Check: { AliasService: 'new' } }, takes: mayWrite('service:write new') },
+    { body: { ID: 'new', Name: 'new', Check: { AliasService: 'new' } }, requires: mayWrite('service:write new') },
   ],
   'PUT /v1/agent/service/deregister/*': [
-    { ask: '/v1/agent/service/deregister/api-1', takes: mayWrite('service:write api') },
+    { target: '/v1/agent/service/deregister/api-1', requires: mayWrite('service:write api') },
   ],
   'PUT /v1/agent/service/maintenance/*': [
-    { ask: '/v1/agent/service/maintenance/api-1?enable=true', takes: mayWrite('service:write api') },
+    { target: '/v1/agent/service/maintenance/api-1?enable=true', requires: mayWrite('service:write api') },
   ],
-  'GET /v1/agent/service/*': [{ ask: '/v1/agent/service/api-1', takes: may('service:read api') }],
+  'GET /v1/agent/service/*': [{ target: '/v1/agent/service/api-1', requires: may('service:read api') }],
   'GET /v1/agent/checks': [
-    { takes: { 'service:read api': without(/beat/) }, gives: shows(/beat/) },
-    { takes: { 'node:read n1': without(/ssd/) }, gives: shows(/ssd/) },
+    { requires: { 'service:read api': without(/beat/) }, whenAllowed: shows(/beat/) },
+    { requires: { 'node:read n1': without(/ssd/) }, whenAllowed: shows(/ssd/) },
   ],
-  'GET /v1/agent/sync': [{ takes: 'anybody' }],
+  'GET /v1/agent/sync': [{ requires: 'anybody' }],
   'PUT /v1/agent/check/register': [
-    { body: { Name: 'new', ServiceID: 'api-1', TTL: '1s' }, takes: mayWrite('service:write api') },
-    { body: { Name: 'new', TTL: '1s' }, takes: mayWrite('node:write n1') },
-    { body: { Name: 'beat', TTL: '1s' }, takes: mayWrite('node:write n1', 'service:write api') },
+    { body: { Name: 'new', ServiceID: 'api-1', TTL: '1s' }, requires: mayWrite('service:write api') },
+    { body: { Name: 'new', TTL: '1s' }, requires: mayWrite('node:write n1') },
+    { body: { Name: 'beat', TTL: '1s' }, requires: mayWrite('node:write n1', 'service:write api') },
     {
       body: { Name: 'new', ServiceID: 'api-1', AliasNode: 'BOX', AliasService: 'web-1' },
-      takes: { ...mayWrite('service:write api'), ...may('node:read box', 'service:read web') },
+      requires: { ...mayWrite('service:write api'), ...may('node:read box', 'service:read web') },
     },
   ],
   'PUT /v1/agent/check/deregister/*': [
-    { ask: '/v1/agent/check/deregister/beat', takes: mayWrite('service:write api') },
-    { ask: '/v1/agent/check/deregister/ssd', takes: mayWrite('node:write n1') },
+    { target: '/v1/agent/check/deregister/beat', requires: mayWrite('service:write api') },
+    { target: '/v1/agent/check/deregister/ssd', requires: mayWrite('node:write n1') },
   ],
-  'PUT /v1/agent/maintenance': [{ ask: '/v1/agent/maintenance?enable=true', takes: may('node:write n1') }],
-  'PUT /v1/agent/check/pass/*': [{ ask: '/v1/agent/check/pass/beat', takes: mayWrite('service:write api') }],
-  'PUT /v1/agent/check/warn/*': [{ ask: '/v1/agent/check/warn/ssd', takes: mayWrite('node:write n1') }],
-  'PUT /v1/agent/check/fail/*': [{ ask: '/v1/agent/check/fail/beat', takes: mayWrite('service:write api') }],
+  'PUT /v1/agent/maintenance': [{ target: '/v1/agent/maintenance?enable=true', requires: may('node:write n1') }],
+  'PUT /v1/agent/check/pass/*': [{ target: '/v1/agent/check/pass/beat', requires: mayWrite('service:write api') }],
+  'PUT /v1/agent/check/warn/*': [{ target: '/v1/agent/check/warn/ssd', requires: mayWrite('node:write n1') }],
+  'PUT /v1/agent/check/fail/*': [{ target: '/v1/agent/check/fail/beat', requires: mayWrite('service:write api') }],
   'PUT /v1/agent/check/update/*': [
-    { ask: '/v1/agent/check/update/beat', body: { Status: 'passing' }, takes: mayWrite('service:write api') },
+    { target: '/v1/agent/check/update/beat', body: { Status: 'passing' }, requires: mayWrite('service:write api') },
   ],
-  'GET /v1/agent/health/service/id/*': [{ ask: '/v1/agent/health/service/id/api-1', takes: may('service:read api') }],
-  'GET /v1/agent/health/service/name/*': [{ ask: '/v1/agent/health/service/name/api', takes: may('service:read api') }],
-  'PUT /v1/agent/join/*': [{ ask: '/v1/agent/join/192.0.2.9', takes: may('agent:write n1') }],
-  'PUT /v1/agent/leave': [{ takes: may('agent:write n1') }],
-  'PUT /v1/agent/force-leave/*': [{ ask: '/v1/agent/force-leave/box', takes: may('operator:write') }],
-  'PUT /v1/agent/reload': [{ takes: may('agent:write n1') }],
-  'GET /v1/agent/plan': [{ takes: may('agent:read n1') }],
-  'GET /v1/agent/templates': [{ takes: may('agent:read n1') }],
-  'GET /v1/agent/dns': [{ takes: may('agent:read n1') }],
+  'GET /v1/agent/health/service/id/*': [
+    { target: '/v1/agent/health/service/id/api-1', requires: may('service:read api') },
+  ],
+  'GET /v1/agent/health/service/name/*': [
+    { target: '/v1/agent/health/service/name/api', requires: may('service:read api') },
+  ],
+  'PUT /v1/agent/join/*': [{ target: '/v1/agent/join/192.0.2.9', requires: may('agent:write n1') }],
+  'PUT /v1/agent/leave': [{ requires: may('agent:write n1') }],
+  'PUT /v1/agent/force-leave/*': [{ target: '/v1/agent/force-leave/box', requires: may('operator:write') }],
+  'PUT /v1/agent/reload': [{ requires: may('agent:write n1') }],
+  'GET /v1/agent/plan': [{ requires: may('agent:read n1') }],
+  'GET /v1/agent/templates': [{ requires: may('agent:read n1') }],
+  'GET /v1/agent/dns': [{ requires: may('agent:read n1') }],
   // test/cli/explain-verdicts.test.ts covers its filtering.
-  'GET /v1/agent/dns/verdict': [{ ask: '/v1/agent/dns/verdict?name=web', takes: 'anybody', gives: told(404) }],
-  'GET /v1/agent/problems': [{ takes: may('agent:read n1') }],
-  'GET /v1/agent/sources': [{ takes: may('agent:read n1') }],
-  'GET /v1/agent/config': [{ takes: may('agent:read n1') }],
-  'GET /v1/agent/config/file': [{ takes: may('agent:read n1'), gives: told(404) }],
-  'GET /v1/agent/config/settings': [{ takes: may('agent:read n1') }],
+  'GET /v1/agent/dns/verdict': [
+    { target: '/v1/agent/dns/verdict?name=web', requires: 'anybody', whenAllowed: replyWith(404) },
+  ],
+  'GET /v1/agent/problems': [{ requires: may('agent:read n1') }],
+  'GET /v1/agent/sources': [{ requires: may('agent:read n1') }],
+  'GET /v1/agent/config': [{ requires: may('agent:read n1') }],
+  'GET /v1/agent/config/file': [{ requires: may('agent:read n1'), whenAllowed: replyWith(404) }],
+  'GET /v1/agent/config/settings': [{ requires: may('agent:read n1') }],
   // Each watched request is authorized separately; see stream.test.ts.
-  'GET /v1/agent/stream': [{ takes: 'nothing', gives: told(400) }],
+  'GET /v1/agent/stream': [{ requires: 'nothing', whenAllowed: replyWith(400) }],
   'GET /v1/agent/check/history/*': [
-    { ask: '/v1/agent/check/history/beat', takes: may('service:read api') },
-    { ask: '/v1/agent/check/history/ssd', takes: may('node:read n1') },
+    { target: '/v1/agent/check/history/beat', requires: may('service:read api') },
+    { target: '/v1/agent/check/history/ssd', requires: may('node:read n1') },
   ],
-  'PUT /v1/agent/token/*': [{ ask: '/v1/agent/token/default', body: { Token: '' }, takes: may('agent:write n1') }],
+  'PUT /v1/agent/token/*': [
+    { target: '/v1/agent/token/default', body: { Token: '' }, requires: may('agent:write n1') },
+  ],
   // A valid request would stream forever.
-  'GET /v1/agent/monitor': [{ ask: '/v1/agent/monitor?loglevel=x', takes: may('agent:read n1'), gives: told(400) }],
-  'GET /v1/agent/metrics': [{ takes: may('agent:read n1') }],
-  'GET /v1/agent/metrics/stream': [
-    { ask: '/v1/agent/metrics/stream?format=prometheus', takes: may('agent:read n1'), gives: told(400) },
+  'GET /v1/agent/monitor': [
+    { target: '/v1/agent/monitor?loglevel=x', requires: may('agent:read n1'), whenAllowed: replyWith(400) },
   ],
-  'GET /metrics': [{ takes: may('agent:read n1') }],
+  'GET /v1/agent/metrics': [{ requires: may('agent:read n1') }],
+  'GET /v1/agent/metrics/stream': [
+    {
+      target: '/v1/agent/metrics/stream?format=prometheus',
+      requires: may('agent:read n1'),
+      whenAllowed: replyWith(400),
+    },
+  ],
+  'GET /metrics': [{ requires: may('agent:read n1') }],
 }
 
 const ofCatalog: Readonly<Record<string, readonly Expected[]>> = {
-  'GET /v1/catalog/datacenters': [{ takes: 'nothing' }],
-  'GET /v1/catalog/nodes': [{ takes: { 'node:read box': left('[]') }, gives: shows(/box/) }],
-  'GET /v1/catalog/services': [{ takes: { 'service:read web': left('{}') }, gives: shows(/web/) }],
-  'GET /v1/catalog/service/*': [{ ask: '/v1/catalog/service/web', takes: instance, gives: shows(/web-1/) }],
+  'GET /v1/catalog/datacenters': [{ requires: 'nothing' }],
+  'GET /v1/catalog/nodes': [{ requires: { 'node:read box': filteredTo('[]') }, whenAllowed: shows(/box/) }],
+  'GET /v1/catalog/services': [{ requires: { 'service:read web': filteredTo('{}') }, whenAllowed: shows(/web/) }],
+  'GET /v1/catalog/service/*': [{ target: '/v1/catalog/service/web', requires: instance, whenAllowed: shows(/web-1/) }],
   'GET /v1/catalog/node/*': [
     {
-      ask: '/v1/catalog/node/box',
-      takes: { 'node:read box': left('null'), 'service:read web': without(/web/) },
-      gives: shows(/web-1/),
+      target: '/v1/catalog/node/box',
+      requires: { 'node:read box': filteredTo('null'), 'service:read web': without(/web/) },
+      whenAllowed: shows(/web-1/),
     },
   ],
   'GET /v1/catalog/node-services/*': [
     {
-      ask: '/v1/catalog/node-services/box',
-      takes: { 'node:read box': left('{"Node":null,"Services":null}'), 'service:read web': without(/web/) },
-      gives: shows(/web-1/),
+      target: '/v1/catalog/node-services/box',
+      requires: { 'node:read box': filteredTo('{"Node":null,"Services":null}'), 'service:read web': without(/web/) },
+      whenAllowed: shows(/web-1/),
     },
   ],
   'PUT /v1/catalog/register': [
-    { body: { Node: 'new', Address: '192.0.2.2' }, takes: may('node:write new') },
-    { body: { ...nodeMeta, Address: '192.0.2.2' }, takes: may('node:write box') },
-    { body: { ...nodeMeta, Service: service('new') }, takes: may('service:write new') },
-    { body: { ...nodeMeta, Service: service('new', 'web-1') }, takes: may('service:write new', 'service:write web') },
-    { body: { ...nodeMeta, Check: { Name: 'new', ServiceID: 'web-1' } }, takes: may('service:write web') },
-    { body: { ...nodeMeta, Check: { Name: 'new' } }, takes: may('node:write box') },
-    { body: { ...nodeMeta, Check: { Name: 'up' } }, takes: may('node:write box', 'service:write web') },
+    { body: { Node: 'new', Address: '192.0.2.2' }, requires: may('node:write new') },
+    { body: { ...nodeMeta, Address: '192.0.2.2' }, requires: may('node:write box') },
+    { body: { ...nodeMeta, Service: service('new') }, requires: may('service:write new') },
+    {
+      body: { ...nodeMeta, Service: service('new', 'web-1') },
+      requires: may('service:write new', 'service:write web'),
+    },
+    { body: { ...nodeMeta, Check: { Name: 'new', ServiceID: 'web-1' } }, requires: may('service:write web') },
+    { body: { ...nodeMeta, Check: { Name: 'new' } }, requires: may('node:write box') },
+    { body: { ...nodeMeta, Check: { Name: 'up' } }, requires: may('node:write box', 'service:write web') },
     // The ID selects the node, so this renames it and removes its entries.
-    { body: { ...nodeMeta, Node: 'new' }, takes: may('node:write new', 'node:write box') },
+    { body: { ...nodeMeta, Node: 'new' }, requires: may('node:write new', 'node:write box') },
   ],
   'PUT /v1/catalog/deregister': [
-    { body: { Node: 'box' }, takes: may('node:write box') },
+    { body: { Node: 'box' }, requires: may('node:write box') },
     ...['service:write web|node:write box', 'node:write box|service:write web'].flatMap(either => [
-      { body: { Node: 'box', ServiceID: 'web-1' }, takes: may(either) },
-      { body: { Node: 'box', CheckID: 'up' }, takes: may(either) },
+      { body: { Node: 'box', ServiceID: 'web-1' }, requires: may(either) },
+      { body: { Node: 'box', CheckID: 'up' }, requires: may(either) },
     ]),
-    { body: { Node: 'box', CheckID: 'disk' }, takes: may('node:write box') },
+    { body: { Node: 'box', CheckID: 'disk' }, requires: may('node:write box') },
   ],
-  'GET /v1/coordinate/datacenters': [{ takes: 'nothing' }],
-  'GET /v1/coordinate/nodes': [{ takes: { 'node:read box': left('[]') }, gives: shows(/box/) }],
-  'GET /v1/coordinate/node/*': [{ ask: '/v1/coordinate/node/box', takes: may('node:read box'), gives: shows(/box/) }],
+  'GET /v1/coordinate/datacenters': [{ requires: 'nothing' }],
+  'GET /v1/coordinate/nodes': [{ requires: { 'node:read box': filteredTo('[]') }, whenAllowed: shows(/box/) }],
+  'GET /v1/coordinate/node/*': [
+    { target: '/v1/coordinate/node/box', requires: may('node:read box'), whenAllowed: shows(/box/) },
+  ],
   'PUT /v1/coordinate/update': [
     {
       body: { Node: 'box', Coord: { Vec: startCoordinate.vec, Error: 1, Height: 0.5 } },
-      takes: may('node:write box'),
+      requires: may('node:write box'),
     },
   ],
-  'PUT /v1/event/fire/*': [{ ask: '/v1/event/fire/deploy', takes: may('event:write deploy') }],
-  'GET /v1/event/list': [{ takes: { 'event:read deploy': left('[]') }, gives: shows(/deploy/) }],
+  'PUT /v1/event/fire/*': [{ target: '/v1/event/fire/deploy', requires: may('event:write deploy') }],
+  'GET /v1/event/list': [{ requires: { 'event:read deploy': filteredTo('[]') }, whenAllowed: shows(/deploy/) }],
   'GET /v1/health/node/*': [
     {
-      ask: '/v1/health/node/box',
-      takes: { 'node:read box': left('[]'), 'service:read web': without(/"up"/) },
-      gives: shows(/"up"/),
+      target: '/v1/health/node/box',
+      requires: { 'node:read box': filteredTo('[]'), 'service:read web': without(/"up"/) },
+      whenAllowed: shows(/"up"/),
     },
   ],
-  'GET /v1/health/checks/*': [{ ask: '/v1/health/checks/web', takes: instance, gives: shows(/"up"/) }],
+  'GET /v1/health/checks/*': [{ target: '/v1/health/checks/web', requires: instance, whenAllowed: shows(/"up"/) }],
   'GET /v1/health/state/*': [
     {
-      ask: '/v1/health/state/any',
-      takes: { 'node:read box': left('[]'), 'service:read web': without(/"up"/) },
-      gives: shows(/"up"/),
+      target: '/v1/health/state/any',
+      requires: { 'node:read box': filteredTo('[]'), 'service:read web': without(/"up"/) },
+      whenAllowed: shows(/"up"/),
     },
   ],
-  'GET /v1/health/service/*': [{ ask: '/v1/health/service/web', takes: instance, gives: shows(/web-1/) }],
+  'GET /v1/health/service/*': [{ target: '/v1/health/service/web', requires: instance, whenAllowed: shows(/web-1/) }],
   'GET /v1/internal/ui/nodes': [
-    { takes: { 'node:read box': left('[]'), 'service:read web': without(/web/) }, gives: shows(/web/) },
+    { requires: { 'node:read box': filteredTo('[]'), 'service:read web': without(/web/) }, whenAllowed: shows(/web/) },
   ],
   'GET /v1/internal/ui/node/*': [
     {
-      ask: '/v1/internal/ui/node/box',
-      takes: { 'node:read box': { status: 404, body: '' }, 'service:read web': without(/web/) },
-      gives: shows(/web/),
+      target: '/v1/internal/ui/node/box',
+      requires: { 'node:read box': { status: 404, body: '' }, 'service:read web': without(/web/) },
+      whenAllowed: shows(/web/),
     },
   ],
-  'GET /v1/internal/ui/counts': [{ takes: { 'node:read box': without(/"Nodes":[1-9]/) }, gives: shows(/"Nodes":1/) }],
+  'GET /v1/internal/ui/counts': [
+    { requires: { 'node:read box': without(/"Nodes":[1-9]/) }, whenAllowed: shows(/"Nodes":1/) },
+  ],
   'GET /v1/internal/ui/sessions': [
-    { takes: { 'session:read box': left('[]'), 'key:read lock': without(/lock"/) }, gives: shows(/"lock"/) },
+    {
+      requires: { 'session:read box': filteredTo('[]'), 'key:read lock': without(/lock"/) },
+      whenAllowed: shows(/"lock"/),
+    },
   ],
   'GET /v1/internal/ui/dns': [
-    { ask: '/v1/internal/ui/dns?name=web.service.consul', takes: may('agent:read n1'), gives: told(404) },
+    {
+      target: '/v1/internal/ui/dns?name=web.service.consul',
+      requires: may('agent:read n1'),
+      whenAllowed: replyWith(404),
+    },
   ],
-  'GET /v1/internal/ui/services': [{ takes: instance, gives: shows(/web/) }],
+  'GET /v1/internal/ui/services': [{ requires: instance, whenAllowed: shows(/web/) }],
 }
 
 const inTransactions: readonly Expected[] = [
@@ -263,20 +270,20 @@ const inTransactions: readonly Expected[] = [
   checking(
     { Verb: 'check-session', Key: 'app/key', Session: ids.session },
     'key:read app/key',
-    told(409, /session check/),
+    replyWith(409, /session check/),
   ),
-  checking({ Verb: 'check-index', Key: 'app/key', Index: 1 }, 'key:read app/key', told(409, /failed index check/)),
+  checking({ Verb: 'check-index', Key: 'app/key', Index: 1 }, 'key:read app/key', replyWith(409, /failed index check/)),
   checking({ Verb: 'check-not-exists', Key: 'app/new' }, 'key:write app/new'),
   ...['set', 'delete'].map(Verb => operation('KV', { Verb, Key: 'app/key' }, 'key:write app/key')),
   operation('KV', { Verb: 'lock', Key: 'app/key', Session: ids.session }, 'key:write app/key'),
   operation('KV', { Verb: 'delete-tree', Key: 'app/' }, 'key:write app/*'),
   ...['cas', 'delete-cas'].map(Verb => ({
     ...operation('KV', { Verb, Key: 'app/key', Index: 1 }, 'key:write app/key'),
-    gives: told(409, /index is stale/),
+    whenAllowed: replyWith(409, /index is stale/),
   })),
   {
     ...operation('KV', { Verb: 'unlock', Key: 'app/key', Session: ids.session }, 'key:write app/key'),
-    gives: told(409, /failed to unlock/),
+    whenAllowed: replyWith(409, /failed to unlock/),
   },
   reading('Node', { Verb: 'get', Node: { Node: 'box' } }, 'node:read box', /box/),
   operation('Node', { Verb: 'set', Node: { Node: 'box', Address: '192.0.2.3' } }, 'node:write box'),
@@ -306,90 +313,101 @@ const inTransactions: readonly Expected[] = [
 
 const ofKeys: Readonly<Record<string, readonly Expected[]>> = {
   'GET /v1/kv/*': [
-    { ask: '/v1/kv/app/key', takes: may('key:read app/key') },
-    { ask: '/v1/kv/app/absent', takes: may('key:read app/absent'), gives: told(404) },
-    { ask: '/v1/kv/app/?recurse', takes: { 'key:read app/key': { status: 404, body: '' } }, gives: shows(/app\/key/) },
-    { ask: '/v1/kv/app/?keys', takes: { 'key:read app/key': left('[]') }, gives: shows(/app\/key/) },
+    { target: '/v1/kv/app/key', requires: may('key:read app/key') },
+    { target: '/v1/kv/app/absent', requires: may('key:read app/absent'), whenAllowed: replyWith(404) },
+    {
+      target: '/v1/kv/app/?recurse',
+      requires: { 'key:read app/key': { status: 404, body: '' } },
+      whenAllowed: shows(/app\/key/),
+    },
+    { target: '/v1/kv/app/?keys', requires: { 'key:read app/key': filteredTo('[]') }, whenAllowed: shows(/app\/key/) },
   ],
   'PUT /v1/kv/*': [
-    { ask: '/v1/kv/app/key', body: 'x', takes: may('key:write app/key') },
-    { ask: `/v1/kv/app/key?acquire=${ids.session}`, body: 'x', takes: may('key:write app/key') },
+    { target: '/v1/kv/app/key', body: 'x', requires: may('key:write app/key') },
+    { target: `/v1/kv/app/key?acquire=${ids.session}`, body: 'x', requires: may('key:write app/key') },
   ],
   'DELETE /v1/kv/*': [
-    { ask: '/v1/kv/app/key', takes: may('key:write app/key') },
-    { ask: '/v1/kv/app/?recurse', takes: may('key:write app/*') },
+    { target: '/v1/kv/app/key', requires: may('key:write app/key') },
+    { target: '/v1/kv/app/?recurse', requires: may('key:write app/*') },
   ],
   'PUT /v1/txn': inTransactions,
-  'PUT /v1/session/create': [{ body: { Node: 'box', Checks: [] }, takes: may('session:write box') }],
-  'PUT /v1/session/destroy/*': [{ ask: `/v1/session/destroy/${ids.session}`, takes: may('session:write box') }],
-  'PUT /v1/session/renew/*': [{ ask: `/v1/session/renew/${ids.session}`, takes: may('session:write box') }],
+  'PUT /v1/session/create': [{ body: { Node: 'box', Checks: [] }, requires: may('session:write box') }],
+  'PUT /v1/session/destroy/*': [{ target: `/v1/session/destroy/${ids.session}`, requires: may('session:write box') }],
+  'PUT /v1/session/renew/*': [{ target: `/v1/session/renew/${ids.session}`, requires: may('session:write box') }],
   'GET /v1/session/info/*': [
-    { ask: `/v1/session/info/${ids.session}`, takes: { 'session:read box': left('[]') }, gives: shows(/box/) },
+    {
+      target: `/v1/session/info/${ids.session}`,
+      requires: { 'session:read box': filteredTo('[]') },
+      whenAllowed: shows(/box/),
+    },
   ],
   'GET /v1/session/node/*': [
-    { ask: '/v1/session/node/box', takes: { 'session:read box': left('[]') }, gives: shows(/box/) },
+    { target: '/v1/session/node/box', requires: { 'session:read box': filteredTo('[]') }, whenAllowed: shows(/box/) },
   ],
-  'GET /v1/session/list': [{ takes: { 'session:read box': left('[]') }, gives: shows(/box/) }],
+  'GET /v1/session/list': [{ requires: { 'session:read box': filteredTo('[]') }, whenAllowed: shows(/box/) }],
   'GET /v1/query': [
-    { takes: { 'query:read geo|acl:write': without(/geo/) }, gives: shows(/geo/) },
-    { takes: { 'acl:write': without(new RegExp(ids.unnamedQuery)) }, gives: shows(new RegExp(ids.unnamedQuery)) },
+    { requires: { 'query:read geo|acl:write': without(/geo/) }, whenAllowed: shows(/geo/) },
+    {
+      requires: { 'acl:write': without(new RegExp(ids.unnamedQuery)) },
+      whenAllowed: shows(new RegExp(ids.unnamedQuery)),
+    },
   ],
   'POST /v1/query': [
-    { body: { Name: 'new', Service: { Service: 'web' } }, takes: may('query:write new') },
+    { body: { Name: 'new', Service: { Service: 'web' } }, requires: may('query:write new') },
     {
       body: { Name: '', Template: { Type: 'name_prefix_match' }, Service: { Service: 'web' } },
-      takes: may('query:write '),
+      requires: may('query:write '),
     },
-    { body: { Session: ids.session, Service: { Service: 'web' } }, takes: 'anybody' },
+    { body: { Session: ids.session, Service: { Service: 'web' } }, requires: 'anybody' },
   ],
   'GET /v1/query/*': [
-    { ask: `/v1/query/${ids.query}`, takes: may('query:read geo|acl:write'), gives: shows(/geo/) },
-    { ask: `/v1/query/${ids.unnamedQuery}`, takes: 'anybody' },
+    { target: `/v1/query/${ids.query}`, requires: may('query:read geo|acl:write'), whenAllowed: shows(/geo/) },
+    { target: `/v1/query/${ids.unnamedQuery}`, requires: 'anybody' },
   ],
   'PUT /v1/query/*': [
     {
-      ask: `/v1/query/${ids.query}`,
+      target: `/v1/query/${ids.query}`,
       body: { Name: 'new', Service: { Service: 'web' } },
-      takes: may('query:write geo', 'query:write new'),
+      requires: may('query:write geo', 'query:write new'),
     },
   ],
   'DELETE /v1/query/*': [
-    { ask: `/v1/query/${ids.query}`, takes: may('query:write geo') },
-    { ask: `/v1/query/${ids.unnamedQuery}`, takes: 'anybody' },
+    { target: `/v1/query/${ids.query}`, requires: may('query:write geo') },
+    { target: `/v1/query/${ids.unnamedQuery}`, requires: 'anybody' },
   ],
   'GET /v1/query/*/execute': [
     {
-      ask: '/v1/query/geo/execute',
-      takes: { 'node:read box': shows(/"Nodes":\[\]/), 'service:read web': shows(/"Nodes":\[\]/) },
-      gives: shows(/web-1/),
+      target: '/v1/query/geo/execute',
+      requires: { 'node:read box': shows(/"Nodes":\[\]/), 'service:read web': shows(/"Nodes":\[\]/) },
+      whenAllowed: shows(/web-1/),
     },
   ],
   'GET /v1/query/*/explain': [
-    { ask: '/v1/query/geo/explain', takes: may('query:read geo|acl:write'), gives: shows(/geo/) },
-    { ask: `/v1/query/${ids.unnamedQuery}/explain`, takes: may('acl:write') },
+    { target: '/v1/query/geo/explain', requires: may('query:read geo|acl:write'), whenAllowed: shows(/geo/) },
+    { target: `/v1/query/${ids.unnamedQuery}/explain`, requires: may('acl:write') },
   ],
 }
 
 const ofOperators: Readonly<Record<string, readonly Expected[]>> = {
-  'GET /': [{ takes: 'nothing' }],
-  'HEAD /': [{ takes: 'nothing' }],
-  'GET /v1/status/leader': [{ takes: 'nothing' }],
-  'GET /v1/status/peers': [{ takes: 'nothing' }],
-  'GET /v1/snapshot': [{ takes: may('acl:write') }],
-  'PUT /v1/snapshot': [{ body: 'no archive', takes: may('acl:write'), gives: told(500) }],
-  'GET /v1/operator/raft/configuration': [{ takes: may('operator:read') }],
-  'DELETE /v1/operator/raft/peer': [{ takes: may('operator:write'), gives: told(400) }],
-  'POST /v1/operator/raft/transfer-leader': [{ takes: may('operator:write') }],
-  'PUT /v1/operator/raft/transfer-leader': [{ takes: may('operator:write') }],
-  'GET /v1/operator/autopilot/configuration': [{ takes: autopilot('read') }],
-  'PUT /v1/operator/autopilot/configuration': [{ body: {}, takes: autopilot('write') }],
-  'GET /v1/operator/autopilot/health': [{ takes: autopilot('read') }],
-  'GET /v1/operator/autopilot/state': [{ takes: autopilot('read') }],
-  'GET /v1/operator/keyring': [{ takes: keyringRead, gives: noKeyring }],
+  'GET /': [{ requires: 'nothing' }],
+  'HEAD /': [{ requires: 'nothing' }],
+  'GET /v1/status/leader': [{ requires: 'nothing' }],
+  'GET /v1/status/peers': [{ requires: 'nothing' }],
+  'GET /v1/snapshot': [{ requires: may('acl:write') }],
+  'PUT /v1/snapshot': [{ body: 'no archive', requires: may('acl:write'), whenAllowed: replyWith(500) }],
+  'GET /v1/operator/raft/configuration': [{ requires: may('operator:read') }],
+  'DELETE /v1/operator/raft/peer': [{ requires: may('operator:write'), whenAllowed: replyWith(400) }],
+  'POST /v1/operator/raft/transfer-leader': [{ requires: may('operator:write') }],
+  'PUT /v1/operator/raft/transfer-leader': [{ requires: may('operator:write') }],
+  'GET /v1/operator/autopilot/configuration': [{ requires: autopilot('read') }],
+  'PUT /v1/operator/autopilot/configuration': [{ body: {}, requires: autopilot('write') }],
+  'GET /v1/operator/autopilot/health': [{ requires: autopilot('read') }],
+  'GET /v1/operator/autopilot/state': [{ requires: autopilot('read') }],
+  'GET /v1/operator/keyring': [{ requires: keyringRead, whenAllowed: noKeyring }],
   'POST /v1/operator/keyring': [keyringWrite],
   'PUT /v1/operator/keyring': [keyringWrite],
   'DELETE /v1/operator/keyring': [keyringWrite],
-  'GET /v1/operator/usage': [{ takes: may('operator:read') }],
+  'GET /v1/operator/usage': [{ requires: may('operator:read') }],
   'GET /debug/pprof/profile': [noProfile],
   'GET /debug/pprof/heap': [noProfile],
   'GET /debug/pprof/trace': [noProfile],
@@ -400,30 +418,30 @@ const ofOperators: Readonly<Record<string, readonly Expected[]>> = {
   'HEAD /debug/pprof/goroutine': [noProfile],
 }
 
-const onAcl = (ask: string, body?: unknown, right = 'acl:write'): readonly Expected[] => [
-  { ask: `/v1/acl/${ask}`, ...(body !== undefined && { body }), takes: may(right) },
+const onAcl = (target: string, body?: unknown, permission = 'acl:write'): readonly Expected[] => [
+  { target: `/v1/acl/${target}`, ...(body !== undefined && { body }), requires: may(permission) },
 ]
-const seen = (ask: string): readonly Expected[] => onAcl(ask, undefined, 'acl:read')
+const seen = (target: string): readonly Expected[] => onAcl(target, undefined, 'acl:read')
 
 const ofAccessControl: Readonly<Record<string, readonly Expected[]>> = {
-  'PUT /v1/acl/bootstrap': [{ takes: 'nothing', gives: told(403, /ACL bootstrap no longer allowed/) }],
-  'GET /v1/acl/replication': [{ takes: 'nothing' }],
-  'GET /v1/internal/acl/rights': [{ takes: 'anybody' }],
+  'PUT /v1/acl/bootstrap': [{ requires: 'nothing', whenAllowed: replyWith(403, /ACL bootstrap no longer allowed/) }],
+  'GET /v1/acl/replication': [{ requires: 'nothing' }],
+  'GET /v1/internal/acl/rights': [{ requires: 'anybody' }],
   'GET /v1/internal/acl/copies/policies': [aclRead],
   'GET /v1/internal/acl/copies/roles': [aclRead],
-  'GET /v1/internal/acl/copies/tokens': [{ takes: may('acl:write') }],
+  'GET /v1/internal/acl/copies/tokens': [{ requires: may('acl:write') }],
   'POST /v1/acl/login': [
-    { body: { AuthMethod: 'x' }, takes: 'nothing', gives: told(403, /auth method "x" not found/) },
+    { body: { AuthMethod: 'x' }, requires: 'nothing', whenAllowed: replyWith(403, /auth method "x" not found/) },
   ],
   // Only a token from a login can log out.
-  'POST /v1/acl/logout': [{ takes: 'a token', gives: denied }],
-  'GET /v1/acl/token/self': [{ takes: 'a token' }],
-  'POST /v1/internal/acl/authorize': [{ body: [], takes: 'anybody' }],
+  'POST /v1/acl/logout': [{ requires: 'a token', whenAllowed: denied }],
+  'GET /v1/acl/token/self': [{ requires: 'a token' }],
+  'POST /v1/internal/acl/authorize': [{ body: [], requires: 'anybody' }],
   'GET /v1/acl/explain': [
-    { ask: '/v1/acl/explain?resource=key&segment=a&access=read', takes: 'anybody' },
+    { target: '/v1/acl/explain?resource=key&segment=a&access=read', requires: 'anybody' },
     {
-      ask: `/v1/acl/explain?resource=key&segment=a&access=read&accessor=${ids.token}`,
-      takes: may('acl:read'),
+      target: `/v1/acl/explain?resource=key&segment=a&access=read&accessor=${ids.token}`,
+      requires: may('acl:read'),
     },
   ],
   'GET /v1/acl/tokens': [aclRead],
@@ -445,10 +463,17 @@ const ofAccessControl: Readonly<Record<string, readonly Expected[]>> = {
   'DELETE /v1/acl/role/*': onAcl(`role/${ids.role}`),
   'GET /v1/acl/role/name/*': seen('role/name/crew'),
   'GET /v1/acl/auth-methods': [aclRead],
-  'PUT /v1/acl/auth-method': [{ body: { Name: 'new', Type: 'x' }, takes: may('acl:write'), gives: told(500) }],
+  'PUT /v1/acl/auth-method': [
+    { body: { Name: 'new', Type: 'x' }, requires: may('acl:write'), whenAllowed: replyWith(500) },
+  ],
   'GET /v1/acl/auth-method/*': seen('auth-method/door'),
   'PUT /v1/acl/auth-method/*': [
-    { ask: '/v1/acl/auth-method/door', body: { Name: 'door', Type: 'x' }, takes: may('acl:write'), gives: told(500) },
+    {
+      target: '/v1/acl/auth-method/door',
+      body: { Name: 'door', Type: 'x' },
+      requires: may('acl:write'),
+      whenAllowed: replyWith(500),
+    },
   ],
   'DELETE /v1/acl/auth-method/*': onAcl('auth-method/door'),
   'GET /v1/acl/binding-rules': [aclRead],
@@ -468,7 +493,7 @@ const ofAccessControl: Readonly<Record<string, readonly Expected[]>> = {
   'PUT /v1/acl/clone/*': onAcl('clone/old'),
   'PUT /v1/acl/destroy/*': onAcl('destroy/old'),
   // The ID in the path is the secret.
-  'GET /v1/acl/info/*': [{ ask: '/v1/acl/info/old', takes: 'nothing', gives: shows(/"old"/) }],
+  'GET /v1/acl/info/*': [{ target: '/v1/acl/info/old', requires: 'nothing', whenAllowed: shows(/"old"/) }],
   'GET /v1/acl/list': onAcl('list'),
   'GET /v1/acl/missing': seen('missing'),
   'POST /v1/acl/rules/translate': onAcl('rules/translate', 'key "a" { policy = "read" }', 'acl:read'),

@@ -1,10 +1,10 @@
 import t from 'tap'
 import { register } from '../../../src/catalog/index.js'
 import { addPolicy, addToken, byName } from '../../acl/store/requests.js'
-import { ask as askDns } from '../../dns/support/dns-client.js'
+import { queryDns as askDns } from '../../dns/support/dns-client.js'
 import { serve } from '../support/serve.js'
 import { startDnsOf } from './dns-of.js'
-import { leakRun, leakSeconds, lookForLeaks, type SharedAgent } from './leaks.js'
+import { leakRun, leakSeconds, checkForLeaks, type SharedAgent } from './leaks.js'
 import { commonNode, tenants, type Tenant } from './tenants.js'
 
 t.setTimeout((leakSeconds + 120) * 1000)
@@ -21,12 +21,12 @@ void t.test(`two tenants never see each other's data (${leakRun})`, async t => {
   }
   const secretOf = (tenant: Tenant): string => secrets.get(tenant) ?? ''
   const startDns = async (): Promise<SharedAgent['dns'][number]> => {
-    let asker = tenants[0]
-    const port = await startDnsOf(t, catalog, () => secretOf(asker))
-    return (tenant, question) => {
-      asker = tenant
-      return askDns(port, question)
+    let sender = tenants[0]
+    const port = await startDnsOf(t, catalog, () => secretOf(sender))
+    return (tenant, dnsQuery) => {
+      sender = tenant
+      return askDns(port, dnsQuery)
     }
   }
-  await lookForLeaks(t, { get: served.get, secretOf, dns: [await startDns(), await startDns()] })
+  await checkForLeaks(t, { get: served.get, secretOf, dns: [await startDns(), await startDns()] })
 })

@@ -1,11 +1,19 @@
 import type { Test } from 'tap'
-import type { Deps } from '../../../src/http/deps.js'
+import type { RouteDeps } from '../../../src/http/deps.js'
 import { allRoutes } from '../../../src/http/routes/index.js'
 import type { Question, Reply as DnsReply } from '../../dns/support/dns-client.js'
 import { seeded } from '../../support/seeded.js'
-import type { AskOptions, Reply } from '../support/ask.js'
+import type { TestRequestOptions, Reply } from '../support/send-request.js'
 import { settingsWith } from '../support/settings.js'
-import { belongings, keptNames, Requests, said, tenants, type Request, type Tenant } from './tenants.js'
+import {
+  permanentEntries,
+  permanentNames,
+  Requests,
+  responseText,
+  tenants,
+  type Request,
+  type Tenant,
+} from './tenants.js'
 
 /** Duration of the random search for leaks. `seed` determines its requests. */
 export const leakSeconds = Number(process.env.LEAK_SECONDS ?? 5)
@@ -17,10 +25,10 @@ export const leakRun = `LEAK_SEED=${seed}, ${leakSeconds} s`
 /** An agent that tenants share. `ofOthers`: paths that never return tenant data. */
 export interface SharedAgent {
   readonly ofOthers?: readonly string[]
-  readonly get: (path: string, options: AskOptions) => Promise<Reply>
+  readonly get: (path: string, options: TestRequestOptions) => Promise<Reply>
   readonly secretOf: (tenant: Tenant) => string
   /** Each sends a DNS query that is filtered by a tenant's token, one query at a time. */
-  readonly dns: readonly ((asker: Tenant, question: Question) => Promise<DnsReply>)[]
+  readonly dns: readonly ((sender: Tenant, dnsQuery: Question) => Promise<DnsReply>)[]
 }
 
 /** Empty here, since the tokens of tenants may write their services. */
@@ -33,17 +41,17 @@ const dnsVerdict = '/v1/agent/dns/verdict'
 const ownRules = '/v1/internal/acl/rights'
 
 /** Paths that can be read, and whether their answers are filtered. */
-const readable = allRoutes({ settings: () => settingsWith() } as Deps)
-  .flatMap(({ path, GET, endings = {} }) => [
+const readable = allRoutes({ settings: () => settingsWith() } as RouteDeps)
+  .flatMap(({ path, GET, suffixes = {} }) => [
     { path, GET },
-    ...Object.entries(endings).map(([ending, endpoint]) => ({ path: path + ending, GET: endpoint.GET })),
+    ...Object.entries(suffixes).map(([ending, endpoint]) => ({ path: path + ending, GET: endpoint.GET })),
   ])
   .flatMap(({ path, GET }) =>
-    GET === undefined || path === ownRules ? [] : [{ path, isFiltered: GET.shows !== 'nothing secret' }],
+    GET === undefined || path === ownRules ? [] : [{ path, isFiltered: GET.filtersBy !== 'nothing secret' }],
   )
 
 /** Two tenants write, read, block and query DNS at random, and must never see each other's data. */
-export async function lookForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] }: SharedAgent): Promise<void> {
+export async function checkForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] }: SharedAgent): Promise<void> {
   const random = seeded(seed)
   const requests = new Requests(
     random,
@@ -51,19 +59,19 @@ export async function lookForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] 
   )
   const leaks: string[] = []
   const ids: string[] = []
-  let answers = 0
+  let responses = 0
   let own = 0
 
   /** Sends a request as a tenant or anonymously, and checks the response for another tenant's data. */
-  const ask = async (tenant: Tenant | undefined, { path, named, ...options }: Request) => {
+  const send = async (tenant: Tenant | undefined, { path, named, ...options }: Request) => {
     const headers = { ...options.headers, ...(tenant && { 'X-Consul-Token': secretOf(tenant) }) }
     const reply = await get(path, { ...options, headers })
-    const text = said(reply, named)
+    const text = responseText(reply, named)
     for (const other of tenants)
       if (other !== tenant && other.theirs.test(text))
         leaks.push(`${tenant?.word ?? 'nobody'} saw ${other.word}: ${options.method ?? 'GET'} ${path}\n${text}`)
-    answers++
-    const isOwn = reply.status === 200 && tenant?.theirs.test(said(reply, [])) === true
+    responses++
+    const isOwn = reply.status === 200 && tenant?.theirs.test(responseText(reply, [])) === true
     if (isOwn) own++
     if (options.method !== undefined && reply.status === 200) {
       const id = /^\{"ID":"([0-9a-f-]{36})"\}$/.exec(reply.body)?.[1]
@@ -72,13 +80,13 @@ export async function lookForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] 
     return { isOwn, index: reply.headers['x-consul-index']?.toString() }
   }
 
-  const begun = performance.now()
-  const running = (): boolean => performance.now() - begun < leakSeconds * 1000 && leaks.length === 0
+  const startedAt = performance.now()
+  const running = (): boolean => performance.now() - startedAt < leakSeconds * 1000 && leaks.length === 0
   const write = async (tenant: Tenant): Promise<void> => {
-    while (running()) await ask(tenant, requests.write(tenant, ids))
+    while (running()) await send(tenant, requests.write(tenant, ids))
   }
   const read = async (tenant: Tenant | undefined): Promise<void> => {
-    while (running()) await ask(tenant, requests.read(ids))
+    while (running()) await send(tenant, requests.read(ids))
   }
   /** Sends blocking queries to every filtered list. */
   const watch = async (tenant: Tenant): Promise<void> => {
@@ -86,43 +94,46 @@ export async function lookForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] 
     const seen = new Map<string, string>()
     for (let at = 0; running(); at++) {
       const { path = '' } = lists[at % lists.length] ?? {}
-      const { index = '1' } = await ask(tenant, { path: `${path}?index=${seen.get(path) ?? '1'}&wait=50ms`, named: [] })
+      const { index = '1' } = await send(tenant, {
+        path: `${path}?index=${seen.get(path) ?? '1'}&wait=50ms`,
+        named: [],
+      })
       seen.set(path, index)
     }
   }
-  const askDns = async (answer: SharedAgent['dns'][number]): Promise<void> => {
+  const queryDnsLoop = async (resolveAs: SharedAgent['dns'][number]): Promise<void> => {
     while (running()) {
       // The DNS token changes constantly.
-      const asker = random() < 0.5 ? tenants[0] : tenants[1]
-      const question = questionAbout(random() < 0.5 ? tenants[0] : tenants[1], random)
-      const text = JSON.stringify(await answer(asker, question)).replaceAll(question.name, '')
-      answers++
+      const sender = random() < 0.5 ? tenants[0] : tenants[1]
+      const dnsQuery = randomDnsQuery(random() < 0.5 ? tenants[0] : tenants[1], random)
+      const text = JSON.stringify(await resolveAs(sender, dnsQuery)).replaceAll(dnsQuery.name, '')
+      responses++
       for (const other of tenants)
-        if (other !== asker && other.theirs.test(text))
-          leaks.push(`${asker.word} saw ${other.word}: ${question.type} ${question.name}\n${text}`)
+        if (other !== sender && other.theirs.test(text))
+          leaks.push(`${sender.word} saw ${other.word}: ${dnsQuery.type} ${dnsQuery.name}\n${text}`)
     }
   }
   await Promise.all([
     ...tenants.flatMap(tenant => [write(tenant), read(tenant), read(tenant), watch(tenant)]),
-    ...dns.map(askDns),
+    ...dns.map(queryDnsLoop),
     read(undefined),
   ])
-  for (const tenant of tenants) for (const request of belongings(tenant)) await ask(tenant, request)
+  for (const tenant of tenants) for (const request of permanentEntries(tenant)) await send(tenant, request)
   for (const { path, isFiltered } of readable) {
     // Counts hold no names to recognise.
     if (!isFiltered || [deniedSyncs, dnsVerdict].includes(path) || ofOthers.includes(path) || path.endsWith('/counts'))
       continue
     const shows = async (name: string): Promise<boolean> => {
       const request = { path: `${path.replace('*', name)}?recurse`, named: [name] }
-      return (await ask(tenants[0], request)).isOwn || (await ask(tenants[1], request)).isOwn
+      return (await send(tenants[0], request)).isOwn || (await send(tenants[1], request)).isOwn
     }
-    const names = path.includes('*') ? keptNames(ids) : ['']
+    const names = path.includes('*') ? permanentNames(ids) : ['']
     let seen = false
     for (const name of names) if ((seen = await shows(name))) break
     t.ok(seen, `${path} shows tenants what is theirs`)
   }
   t.strictSame(leaks.slice(0, 3), [])
-  t.comment(`${answers} answers, ${own} of them with something that the caller may see`)
+  t.comment(`${responses} answers, ${own} of them with something that the caller may see`)
 }
 
 const kinds = [
@@ -133,7 +144,7 @@ const kinds = [
 const types = ['A', 'SRV', 'ANY', 'TXT', 'PTR'] as const
 
 /** Returns a random query for one of a tenant's names. */
-function questionAbout({ word }: Tenant, random: () => number): Question {
+function randomDnsQuery({ word }: Tenant, random: () => number): Question {
   const [kind, zone] = kinds[Math.floor(random() * kinds.length)] ?? []
   const name = random() < 0.1 ? '1.2.0.192.in-addr.arpa' : `${word}${kind}-${Math.floor(random() * 4)}.${zone}.consul`
   return { name, type: types[Math.floor(random() * types.length)] ?? 'A', edns: 4096 }

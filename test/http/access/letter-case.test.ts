@@ -20,7 +20,7 @@ void t.test('changing the letter case of a name does not bypass a denial', async
   )
   const coordinate = { Node: 'BOX', Coord: { Vec: [0, 0, 0, 0, 0, 0, 0, 0], Error: 1, Height: 0.5 } }
   const before = catalog.revision
-  for (const [method, path, body, refusal] of [
+  for (const [method, path, body, denial] of [
     ['GET', '/v1/coordinate/node/BOX', undefined, denied],
     ['PUT', '/v1/coordinate/update', coordinate, denied],
     ['PUT', '/v1/session/create', { Node: 'BOX', Checks: [] }, denied],
@@ -29,14 +29,14 @@ void t.test('changing the letter case of a name does not bypass a denial', async
     ['PUT', '/v1/txn', [{ Node: { Verb: 'delete', Node: { Node: 'BOX' } } }], deniedInTransaction],
     ['PUT', '/v1/txn', [{ Check: { Verb: 'set', Check: { Node: 'BOX', Name: 'x' } } }], deniedInTransaction],
   ] as const)
-    t.match(await call(withoutNode, method, path, body), refusal, `${method} ${path}`)
+    t.match(await call(withoutNode, method, path, body), denial, `${method} ${path}`)
 
   const withoutService = await world.holder(`${everything} service "web" { policy = "read" }`)
   const service = { Service: 'WEB', Port: 1 }
-  for (const [path, body, refusal] of [
+  for (const [path, body, denial] of [
     ['/v1/catalog/register', { Node: 'mine', Address: '192.0.2.66', Service: service }, denied],
     ['/v1/txn', [{ Service: { Verb: 'set', Node: 'box', Service: service } }], deniedInTransaction],
   ] as const)
-    t.match(await call(withoutService, 'PUT', path, body), refusal, `nobody else answers for web: ${path}`)
+    t.match(await call(withoutService, 'PUT', path, body), denial, `nobody else answers for web: ${path}`)
   t.equal(catalog.revision - before, 2, 'nothing was written but a policy and its token')
 })

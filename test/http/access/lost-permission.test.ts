@@ -1,6 +1,6 @@
 import t from 'tap'
 import { until } from '../../support/until.js'
-import { follow } from '../support/follow.js'
+import { openStream } from '../support/open-stream.js'
 import { ids, startWorld, type World } from './world.js'
 
 const rules = ['agent', 'event', 'key', 'node', 'service', 'session']
@@ -26,7 +26,7 @@ async function acl({ put }: World, path: string, body: object): Promise<Created>
 }
 
 /** A token that has `rules` through a role, and long-lived requests of every kind with it. */
-async function waitingToken(t: Parameters<typeof follow>[0], anonymous = false) {
+async function waitingToken(t: Parameters<typeof openStream>[0], anonymous = false) {
   const world = await startWorld(t)
   const policy = await acl(world, 'policy', { Name: 'reader', Rules: rules })
   const role = await acl(world, 'role', { Name: 'reader', Policies: [{ Name: 'reader' }] })
@@ -43,7 +43,7 @@ async function waitingToken(t: Parameters<typeof follow>[0], anonymous = false) 
     start(name, `?index=${name === '/v1/acl/policies' ? 1_000_000 : String(index)}`)
   }
   start('/v1/agent/monitor', '')
-  const streams = ['/v1/kv/app/key', '/v1/agent/self'].map(watch => follow(t, world, [watch], headers))
+  const streams = ['/v1/kv/app/key', '/v1/agent/self'].map(watch => openStream(t, world, [watch], headers))
   await until('all wait', () => world.metrics.values.get('http.blocked_queries') === 5)
   await until('the streams have started', () => streams.every(({ events }) => events.length === 1))
   return { world, policy, role, token, ended, streams }

@@ -7,7 +7,7 @@ const paths = ['/v1/kv/app/key', '/v1/health/service/web', '/v1/session/list', '
 void t.test('deleting a token immediately denies its blocking queries, and no others', async t => {
   const { catalog, get, put, holder, metrics } = await startWorld(t)
   const rules = ['agent', 'key', 'service'].map(word => `${word}_prefix "" { policy = "read" }`).join(' ')
-  const [lost, kept] = [await holder(rules), await holder(rules)]
+  const [lost, valid] = [await holder(rules), await holder(rules)]
   const asManager = { headers: { 'X-Consul-Token': ids.manager } }
   const accessor = catalog.tokens.withSecret(lost)?.accessor ?? ''
   const wait = async (secret: string, path: string): Promise<number> => {
@@ -18,7 +18,7 @@ void t.test('deleting a token immediately denies its blocking queries, and no ot
   const log = get('/v1/agent/monitor', { headers: { 'X-Consul-Token': lost } })
   let others = 0
   const waiting = paths.map(path => wait(lost, path))
-  const patient = wait(kept, '/v1/kv/app/key').then(status => {
+  const patient = wait(valid, '/v1/kv/app/key').then(status => {
     others++
     return status
   })

@@ -32,9 +32,9 @@ void t.test('a token secret in any part of a request never appears in the log or
 })
 
 void t.test('a denied request is recorded without the secret in its path', async t => {
-  const { refusals, put } = await startWorld(t)
-  if (refusals === undefined) throw new Error('ACLs are disabled')
-  const notes = t.capture(refusals, 'note')
+  const { denials, put } = await startWorld(t)
+  if (denials === undefined) throw new Error('ACLs are disabled')
+  const notes = t.capture(denials, 'recordError')
   t.equal((await put('/v1/acl/destroy/two%20words')).status, 403)
   t.strictSame(
     notes.args().map(([, where]) => where),

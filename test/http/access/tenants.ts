@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib'
 import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
-import type { AskOptions, Reply } from '../support/ask.js'
+import type { TestRequestOptions, Reply } from '../support/send-request.js'
 
 /**
  * A tenant whose names and values all start with `word`. One tenant's word is a prefix of the other's, to provoke
@@ -33,7 +33,7 @@ export const tenants: readonly [Tenant, Tenant] = [
 const kinds = ['node', 'web', 'key', 'query', 'api', 'event']
 
 /** An API request, and the names in it that the response may therefore repeat. */
-export interface Request extends AskOptions {
+export interface Request extends TestRequestOptions {
   readonly path: string
   readonly named: readonly string[]
 }
@@ -44,12 +44,12 @@ export type Ids = readonly string[]
 /** Number of entries of each kind that are written and deleted at random. */
 const count = 4
 /** Name suffix of the entries that random writes never touch, so that some data remains at the end. */
-const kept = 9
+const permanentNumber = 9
 
 /** Names and IDs of {@link permanentEntries}, newest IDs first. */
-export const keptNames = (ids: Ids): readonly string[] => [
+export const permanentNames = (ids: Ids): readonly string[] => [
   'any',
-  ...tenants.flatMap(({ word }) => kinds.map(kind => `${word}${kind}-${kept}`)),
+  ...tenants.flatMap(({ word }) => kinds.map(kind => `${word}${kind}-${permanentNumber}`)),
   ...ids.slice(-2 * count).reverse(),
 ]
 
@@ -77,7 +77,7 @@ export class Requests {
   /** Candidates for the `*` of a route. */
   names(ids: Ids): readonly string[] {
     const ofTenants = tenants.flatMap(({ word }) =>
-      kinds.flatMap(kind => [...Array(count).keys(), kept].map(number => `${word}${kind}-${number}`)),
+      kinds.flatMap(kind => [...Array(count).keys(), permanentNumber].map(number => `${word}${kind}-${number}`)),
     )
     return ['', 'any', commonNode, 'kim-', 'kim-o-', ...ofTenants, ...ids.slice(-count)]
   }
@@ -182,14 +182,19 @@ function writes({ word }: Tenant, { node, web, key, query, api, event, number, i
 }
 
 /** Requests that create one entry of each kind for a tenant, with IDs that no other request uses. */
-export const belongings = (tenant: Tenant): readonly Request[] => {
-  const name = (kind: string): string => `${tenant.word}${kind}-${kept}`
+export const permanentEntries = (tenant: Tenant): readonly Request[] => {
+  const name = (kind: string): string => `${tenant.word}${kind}-${permanentNumber}`
   const named = { node: name('node'), web: name('web'), key: name('key'), query: name('query'), api: name('api') }
-  return writes(tenant, { ...named, event: name('event'), number: kept + tenants.indexOf(tenant), id: '' }).slice(0, 15)
+  return writes(tenant, {
+    ...named,
+    event: name('event'),
+    number: permanentNumber + tenants.indexOf(tenant),
+    id: '',
+  }).slice(0, 15)
 }
 
 /** Returns the headers and body of a response, with base64 values decoded and the names from the request removed. */
-export function said({ headers, bytes }: Reply, named: readonly string[]): string {
+export function responseText({ headers, bytes }: Reply, named: readonly string[]): string {
   const body = (headers['content-encoding'] === 'gzip' ? gunzipSync(bytes) : bytes).toString()
   const encoded = [...body.matchAll(/"(?:Value|Payload)":\s*"([^"]+)"/g)].map(([, text = '']) =>
     Buffer.from(text, 'base64').toString(),

@@ -16,7 +16,7 @@ import {
   kvPut,
   register,
   updateCoordinates,
-  type Command,
+  type CatalogCommand,
 } from '../../../src/catalog/index.js'
 import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'
@@ -33,7 +33,7 @@ import {
   tokenRequest,
 } from '../../acl/store/requests.js'
 import { queryData } from '../../catalog/queries/samples.js'
-import { OperatorTwin } from '../support/operator-twin.js'
+import { FakeOperator } from '../support/fake-operator.js'
 import { serve, type Served } from '../support/serve.js'
 
 const id = (number: number): string => `c0ffee00-0000-4000-8000-${String(number).padStart(12, '0')}`
@@ -68,7 +68,7 @@ export interface World extends Served {
   readonly state: () => string
 }
 
-const commands: readonly Command<unknown>[] = [
+const commands: readonly CatalogCommand<unknown>[] = [
   initializeAcls({ now, initial: { accessor: id(10), secret: ids.manager } }),
   register({
     node: 'box',
@@ -112,7 +112,7 @@ const commands: readonly Command<unknown>[] = [
 export async function startWorld(t: Test, { debug = false } = {}): Promise<World> {
   const served = await serve(t, {}, { acl: true, debug })
   const { agent, catalog, membership, settings } = served
-  const operator = new OperatorTwin()
+  const operator = new FakeOperator()
   membership.operator = operator
   for (const command of commands) await catalog.execute(command)
   await agent.registerService({
@@ -137,9 +137,9 @@ export async function startWorld(t: Test, { debug = false } = {}): Promise<World
     state: () =>
       JSON.stringify([
         catalog.revision,
-        agent.told,
-        membership.told,
-        operator.told,
+        agent.calls,
+        membership.calls,
+        operator.calls,
         operator.modified,
         agent.services().changes,
         agent.checks().changes,

@@ -16,12 +16,12 @@ void t.test('the read-only policy reads everything, writes nothing and cannot be
     ['read', true],
     ['write', false],
   ] as const) {
-    const asked = 'acl agent event intention key keyring mesh node operator peering query service session'
+    const checks = 'acl agent event intention key keyring mesh node operator peering query service session'
       .split(' ')
       .map(Resource => ({ Resource, Segment: 'x', Access }))
     t.strictSame(
-      await ok('POST', '/v1/internal/acl/authorize', asked, SecretID),
-      asked.map(one => ({ ...one, Allow })),
+      await ok('POST', '/v1/internal/acl/authorize', checks, SecretID),
+      checks.map(one => ({ ...one, Allow })),
     )
   }
   const policy = await ok('GET', `/v1/acl/policy/name/${readOnly}`)

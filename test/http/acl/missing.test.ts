@@ -1,6 +1,6 @@
 import t from 'tap'
 import { recordDnsDenial } from '../../../src/app/acl/acl-denials.js'
-import { ask } from '../../dns/support/dns-client.js'
+import { queryDns } from '../../dns/support/dns-client.js'
 import { startDnsOf } from '../access/dns-of.js'
 import { serveAcl } from './served.js'
 
@@ -62,12 +62,12 @@ void t.test('/v1/acl/missing returns rules that make the denied requests succeed
 })
 
 void t.test('/v1/acl/missing also returns rules for entries that ACLs hid from DNS', async t => {
-  const { ok, call, catalog, refusals } = await serveAcl(t)
+  const { ok, call, catalog, denials } = await serveAcl(t)
   await call('PUT', '/v1/catalog/register', { Node: 'n9', Address: '192.0.2.9', Service: { Service: 'web' } })
   const { AccessorID: accessor = '', SecretID: secret = '' } = await ok('PUT', '/v1/acl/token', { Description: 'dns' })
-  const port = await startDnsOf(t, catalog, () => secret, refusals && recordDnsDenial(refusals))
-  const answers = async (): Promise<number> => (await ask(port, { name: 'web.service.consul' })).answers.length
-  t.equal(await answers(), 0)
+  const port = await startDnsOf(t, catalog, () => secret, denials && recordDnsDenial(denials))
+  const recordCount = async (): Promise<number> => (await queryDns(port, { name: 'web.service.consul' })).answers.length
+  t.equal(await recordCount(), 0)
   const [missing] = (await ok<Found>('GET', `/v1/acl/missing?accessor=${accessor}`)).Tokens
   t.strictSame(missing?.Rules.split('\n').sort(), [
     'node "n9" { policy = "read" }',
@@ -75,5 +75,5 @@ void t.test('/v1/acl/missing also returns rules for entries that ACLs hid from D
   ])
   await ok('PUT', '/v1/acl/policy', { Name: 'dns', Rules: missing?.Rules })
   await ok('PUT', `/v1/acl/token/${accessor}`, { Description: 'dns', Policies: [{ Name: 'dns' }] })
-  t.equal(await answers(), 1)
+  t.equal(await recordCount(), 1)
 })

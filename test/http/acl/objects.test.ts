@@ -118,19 +118,19 @@ void t.test('/v1/internal/acl/authorize returns one decision for each permission
   await ok('PUT', '/v1/acl/policy', { Name: 'p', Rules: 'key_prefix "a/" { policy = "write" }' })
   const { SecretID: secret } = await ok('PUT', '/v1/acl/token', { Policies: [{ Name: 'p' }] })
   const path = '/v1/internal/acl/authorize'
-  const ask = [
+  const checks = [
     { Resource: 'key', Segment: 'a/b', Access: 'write' },
     { Resource: 'key', Segment: 'b', Access: 'read' },
     { Resource: 'operator', Access: 'read' },
   ]
-  t.strictSame(await ok('POST', path, ask, secret), [
+  t.strictSame(await ok('POST', path, checks, secret), [
     { Resource: 'key', Segment: 'a/b', Access: 'write', Allow: true },
     { Resource: 'key', Segment: 'b', Access: 'read', Allow: false },
     { Resource: 'operator', Access: 'read', Allow: false },
   ])
   t.equal((await call('POST', path, [{ Resource: 'nope', Access: 'read' }], secret)).status, 400)
-  t.equal((await call('POST', path, Array(65).fill(ask[0]), secret)).status, 400)
-  t.equal((await call('POST', path, ask, '')).status, 200, 'without a token too')
+  t.equal((await call('POST', path, Array(65).fill(checks[0]), secret)).status, 400)
+  t.equal((await call('POST', path, checks, '')).status, 200, 'without a token too')
 })
 
 void t.test('policy templates can be listed, read and previewed', async t => {
@@ -185,7 +185,7 @@ void t.test('/v1/acl/explain reports why a permission is granted or denied', asy
   const { ok, call } = await serveAcl(t)
   await ok('PUT', '/v1/acl/policy', { Name: 'readers', Rules: 'service_prefix "" { policy = "read" }' })
   const token = await ok('PUT', '/v1/acl/token', { Description: 'd', Policies: [{ Name: 'readers' }] })
-  const why = (question: string, secret = token.SecretID) => ok('GET', `/v1/acl/explain?${question}`, undefined, secret)
+  const why = (search: string, secret = token.SecretID) => ok('GET', `/v1/acl/explain?${search}`, undefined, secret)
   t.strictSame(await why('resource=service&segment=web&access=write'), {
     Resource: 'service',
     Segment: 'web',

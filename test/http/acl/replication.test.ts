@@ -3,13 +3,13 @@ import { replicatedKinds, type Catalog, type ReplicatedKind } from '../../../src
 import { replicateFromPrimary } from '../../../src/acl/replication/index.js'
 import { errorMessage } from '../../../src/lib/errors.js'
 import { openCatalog } from '../../catalog/samples.js'
-import { hurriedClock } from '../../support/hurried-clock.js'
+import { scaledClock } from '../../support/scaled-clock.js'
 import { until } from '../../support/until.js'
-import { ask } from '../support/ask.js'
+import { sendRequest } from '../support/send-request.js'
 import { master, serveAcl, type ServedAcl } from './served.js'
 
 /** Copies from an API to a catalog until the test ends, and gathers what goes wrong. */
-async function follow(
+async function replicate(
   t: Test,
   { port }: ServedAcl,
   catalog: Catalog,
@@ -19,21 +19,24 @@ async function follow(
   }: { readonly token?: string; readonly kinds?: readonly ReplicatedKind[] } = {},
 ) {
   const closed = new AbortController()
-  const faults = new Set<string>()
+  const errors = new Set<string>()
   const line = { cut: false }
   const running = replicateFromPrimary(
     {
       catalog,
       source: 'dc1',
       kinds,
-      ask: async (target, signal) => {
+      request: async (target, signal) => {
         if (line.cut) return undefined
-        const { status, headers, body } = await ask(port, target, { headers: { 'X-Consul-Token': token }, signal })
+        const { status, headers, body } = await sendRequest(port, target, {
+          headers: { 'X-Consul-Token': token },
+          signal,
+        })
         return { status, index: String(headers['x-consul-index']), body }
       },
-      clock: hurriedClock(50),
-      onCopied: () => undefined,
-      onFault: (kind, error) => faults.add(`${kind}: ${errorMessage(error)}`),
+      clock: scaledClock(50),
+      onReplicated: () => undefined,
+      onError: (kind, error) => errors.add(`${kind}: ${errorMessage(error)}`),
     },
     closed.signal,
   )
@@ -41,13 +44,13 @@ async function follow(
     closed.abort()
     await running
   })
-  return { faults, line }
+  return { errors, line }
 }
 
 void t.test('ACL changes are replicated to a secondary datacenter immediately', async t => {
   const primary = await serveAcl(t)
   const { catalog } = await openCatalog(t)
-  const { faults, line } = await follow(t, primary, catalog)
+  const { errors, line } = await replicate(t, primary, catalog)
   await until('what is builtin is there', () => catalog.tokens.withSecret(master))
   const policy = await primary.ok('PUT', '/v1/acl/policy', { Name: 'web', Rules: 'service "web" { policy = "read" }' })
   const token = await primary.ok('PUT', '/v1/acl/token', { Policies: [{ Name: 'web' }] })
@@ -57,13 +60,16 @@ void t.test('ACL changes are replicated to a secondary datacenter immediately', 
   t.strictSame(copied.policies, [policy.ID])
   await primary.ok('PUT', `/v1/acl/policy/${policy.ID}`, { Name: 'web', Rules: 'service "api" { policy = "read" }' })
   await until('it says the new', () => catalog.policies.named('web')?.rules.includes('api'))
-  t.matchStrict(catalog.aclCopies.get('dc1'), { isRunning: true, reason: '' })
-  t.ok((catalog.aclCopies.get('dc1')?.copiedTo.policies ?? 0) > 0)
+  t.matchStrict(catalog.aclReplication.get('dc1'), { isRunning: true, reason: '' })
+  t.ok((catalog.aclReplication.get('dc1')?.copiedTo.policies ?? 0) > 0)
 
   line.cut = true
   await primary.ok('PUT', `/v1/acl/token/${token.AccessorID}`, { Description: 'x' })
-  await until('it is noted that the primary is away', () => catalog.aclCopies.get('dc1')?.reason)
-  t.strictSame([...new Set([...faults].map(fault => fault.replace(/^\w+: /, '')))], ['no server of dc1 can be reached'])
+  await until('it is noted that the primary is away', () => catalog.aclReplication.get('dc1')?.reason)
+  t.strictSame(
+    [...new Set([...errors].map(message => message.replace(/^\w+: /, '')))],
+    ['no server of dc1 can be reached'],
+  )
   t.not(catalog.tokens.withSecret(token.SecretID ?? ''), undefined, 'which changes nothing')
   line.cut = false
   await primary.ok('DELETE', `/v1/acl/token/${token.AccessorID}`)
@@ -76,14 +82,14 @@ void t.test('replication with an insufficient token reports the missing permissi
   const { ID: policy } = await primary.ok('PUT', '/v1/acl/policy', { Name: 'reader', Rules: 'acl = "read"' })
   const { SecretID: token = '' } = await primary.ok('PUT', '/v1/acl/token', { Policies: [{ ID: policy }] })
   const { catalog } = await openCatalog(t)
-  const { faults } = await follow(t, primary, catalog, { token })
+  const { errors } = await replicate(t, primary, catalog, { token })
   await until('policies are copied all the same', () => catalog.policies.named('reader'))
-  await until('tokens are not', () => faults.size > 0)
-  const refusal = 'the replication token needs acl:write in dc1 to replicate tokens'
-  t.strictSame([...faults], [`tokens: ${refusal}`])
-  await until('everybody is told', () => catalog.aclCopies.get('dc1')?.reason === refusal)
+  await until('tokens are not', () => errors.size > 0)
+  const denial = 'the replication token needs acl:write in dc1 to replicate tokens'
+  t.strictSame([...errors], [`tokens: ${denial}`])
+  await until('everybody is told', () => catalog.aclReplication.get('dc1')?.reason === denial)
   t.strictSame(catalog.tokens.all(), [])
-  const { faults: unknown } = await follow(t, primary, catalog, { token: 'x', kinds: ['roles'] })
+  const { errors: unknown } = await replicate(t, primary, catalog, { token: 'x', kinds: ['roles'] })
   await until('one that there is not', () => unknown.size > 0)
   t.strictSame([...unknown], ['roles: dc1 does not know the replication token'])
 })
@@ -93,14 +99,20 @@ void t.test('/v1/acl/replication reports the replication status', async t => {
   const off = { Enabled: false, Running: false, SourceDatacenter: '', ReplicationType: '', LastSuccess: none }
   t.match(await (await serveAcl(t)).ok('GET', '/v1/acl/replication'), off)
   const second = await serveAcl(t, { datacenter: 'dc2', primaryDatacenter: 'dc1' })
-  const { faults } = await follow(t, await serveAcl(t), second.catalog, { kinds: ['policies'] })
-  const told = await until('it has copied', async () => {
+  const { errors } = await replicate(t, await serveAcl(t), second.catalog, { kinds: ['policies'] })
+  const response = await until('it has copied', async () => {
     const state = await second.ok<Record<string, unknown>>('GET', '/v1/acl/replication')
     return state.LastSuccess !== none && state
   })
-  t.match(told, { Enabled: true, Running: true, SourceDatacenter: 'dc1', ReplicationType: 'policies', LastError: none })
-  t.ok(Number(told.ReplicatedIndex) > 0)
-  t.strictSame([...faults], [])
+  t.match(response, {
+    Enabled: true,
+    Running: true,
+    SourceDatacenter: 'dc1',
+    ReplicationType: 'policies',
+    LastError: none,
+  })
+  t.ok(Number(response.ReplicatedIndex) > 0)
+  t.strictSame([...errors], [])
   t.match(await second.call('GET', '/v1/internal/acl/copies/policies'), {
     status: 503,
     body: 'ACLs are replicated from dc1, not from dc2',
@@ -115,12 +127,12 @@ void t.test('a token resolves to the policies that apply in the requesting datac
   const Policies = [{ Name: 'everywhere' }, { Name: 'here' }]
   const token = await primary.ok('PUT', '/v1/acl/token', { Policies })
   const local = await primary.ok('PUT', '/v1/acl/token', { Policies, Local: true })
-  const told = (datacenter: string, secret = '') =>
+  const response = (datacenter: string, secret = '') =>
     primary.call('GET', `/v1/internal/acl/rights?for=${datacenter}`, undefined, secret)
-  t.match((await told('dc1', token.SecretID)).json(), { accessor: token.AccessorID, parts: [Object, Object] })
-  t.match((await told('dc2', token.SecretID)).json(), { parts: [{ policy: 'everywhere', rules }] })
-  t.equal((await told('dc1', local.SecretID)).status, 200)
-  t.match(await told('dc2', local.SecretID), {
+  t.match((await response('dc1', token.SecretID)).json(), { accessor: token.AccessorID, parts: [Object, Object] })
+  t.match((await response('dc2', token.SecretID)).json(), { parts: [{ policy: 'everywhere', rules }] })
+  t.equal((await response('dc1', local.SecretID)).status, 200)
+  t.match(await response('dc2', local.SecretID), {
     status: 403,
     body: 'Permission denied: This is a local token in datacenter "dc1"',
   })

@@ -1,8 +1,8 @@
 import type { Test } from 'tap'
 import { initializeAcls } from '../../../src/acl/store/index.js'
 import type { Settings } from '../../../src/config/index.js'
-import type { Reply } from '../support/ask.js'
-import { ask } from '../support/ask.js'
+import type { Reply } from '../support/send-request.js'
+import { sendRequest } from '../support/send-request.js'
 import { serve, type Served } from '../support/serve.js'
 
 /** Secret of the management token. */
@@ -26,7 +26,7 @@ export async function serveAcl(t: Test, settings: Partial<Settings> = {}, withMa
   const initial = { accessor: 'aaaaaaaa-1111-4111-8111-000000000001', secret: master }
   await served.catalog.execute(initializeAcls({ now: Date.now(), ...(withMaster && { initial }) }))
   const call: ServedAcl['call'] = (method, path, body, token = master) =>
-    ask(served.port, path, { method, body, headers: token === '' ? {} : { 'X-Consul-Token': token } })
+    sendRequest(served.port, path, { method, body, headers: token === '' ? {} : { 'X-Consul-Token': token } })
   return {
     ...served,
     call,

@@ -78,21 +78,25 @@ void t.test('invalid session bodies and IDs are rejected', async t => {
   }
   t.equal((await served.put('/v1/session/create', { Name: 'x'.repeat(70_000) })).status, 413)
   for (const path of ['destroy', 'renew', 'info']) {
-    const ask = (id: string) => served.get(`/v1/session/${path}/${id}`, { method: path === 'info' ? 'GET' : 'PUT' })
-    t.strictSame([(await ask('')).status, (await ask('')).body], [400, 'Missing session'])
+    const send = (id: string) => served.get(`/v1/session/${path}/${id}`, { method: path === 'info' ? 'GET' : 'PUT' })
+    t.strictSame([(await send('')).status, (await send('')).body], [400, 'Missing session'])
     t.strictSame(
-      [(await ask('x')).status, (await ask('x')).body],
+      [(await send('x')).status, (await send('x')).body],
       [500, 'failed session lookup: index error: UUID must be 36 characters'],
     )
     t.strictSame(
-      (await ask(`${'1'.repeat(35)}z`)).body,
+      (await send(`${'1'.repeat(35)}z`)).body,
       "failed session lookup: index error: Invalid UUID: encoding/hex: invalid byte: U+007A 'z'",
     )
     t.strictSame(
-      (await ask(`${'1'.repeat(35)}-`)).body,
+      (await send(`${'1'.repeat(35)}-`)).body,
       'failed session lookup: index error: Input (without hyphens) must be even length',
     )
-    t.strictSame((await ask('1'.repeat(36))).status, path === 'renew' ? 404 : 200, 'where hyphens stand does not count')
+    t.strictSame(
+      (await send('1'.repeat(36))).status,
+      path === 'renew' ? 404 : 200,
+      'where hyphens stand does not count',
+    )
   }
   const absent = '11111111-2222-3333-4444-555555555555'
   t.strictSame(

@@ -1,5 +1,5 @@
 import t from 'tap'
-import type { Reply } from '../support/ask.js'
+import type { Reply } from '../support/send-request.js'
 import { serve } from '../support/serve.js'
 import { settingsWith } from '../support/settings.js'
 

@@ -3,7 +3,7 @@ import { createQuery, preparedQueries } from '../../../src/catalog/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { createDnsServer } from '../../../src/dns/index.js'
 import { queryData, queryId } from '../../catalog/queries/samples.js'
-import { ask } from '../../dns/support/dns-client.js'
+import { queryDns } from '../../dns/support/dns-client.js'
 import { openCatalog } from '../../dns/support/fixture.js'
 import { dnsSettings, ttls } from '../../dns/support/settings.js'
 import { EmptyArray } from '../../support/empty.js'
@@ -65,7 +65,7 @@ void t.test('stored prepared queries resolve over DNS', async t => {
   t.teardown(() => server.close())
   const port = server.addresses[0]?.port ?? 0
 
-  const answers: [string, readonly string[]][] = [
+  const cases: [string, readonly string[]][] = [
     ['all.query.consul', ['all.query.consul 7 A 192.0.2.1', 'all.query.consul 7 A 192.0.2.2']],
     ['ALL.query.dc1.consul', ['ALL.query.dc1.consul 7 A 192.0.2.1', 'ALL.query.dc1.consul 7 A 192.0.2.2']],
     [
@@ -76,25 +76,26 @@ void t.test('stored prepared queries resolve over DNS', async t => {
     ['dotted.name.query.consul', ['dotted.name.query.consul 5 A 192.0.2.2']],
     ['tpl-v1.query.consul', ['tpl-v1.query.consul 5 A 192.0.2.1']],
   ]
-  for (const [name, wanted] of answers) t.match(await ask(port, { name }), { rcode: 'NOERROR', answers: wanted }, name)
-  t.strictSame((await ask(port, { name: 'all.query.consul', type: 'SRV' })).answers, [
+  for (const [name, wanted] of cases)
+    t.match(await queryDns(port, { name }), { rcode: 'NOERROR', answers: wanted }, name)
+  t.strictSame((await queryDns(port, { name: 'all.query.consul', type: 'SRV' })).answers, [
     'all.query.consul 7 SRV 1 1 80 a.node.dc1.consul',
     'all.query.consul 7 SRV 1 1 81 b.node.dc1.consul',
   ])
   // A parent may also be a query or match a template without results.
   for (const parent of ['name', 'prod', 'eu.prod', 'eu.prod._tcp', 'tpl-v8'])
-    t.match(await ask(port, { name: `${parent}.query.consul` }), { rcode: 'NOERROR', answers: EmptyArray }, parent)
+    t.match(await queryDns(port, { name: `${parent}.query.consul` }), { rcode: 'NOERROR', answers: EmptyArray }, parent)
   for (const name of ['nobody', 'absent', 'eu', 'idle', 'prod.query.dc2', 'tpl-v9', queryId(4), 'all.query.dc2'].map(
     label => (label.includes('.') ? `${label}.consul` : `${label}.query.consul`),
   )) {
-    t.match(await ask(port, { name }), { rcode: 'NXDOMAIN', answers: EmptyArray }, name)
+    t.match(await queryDns(port, { name }), { rcode: 'NXDOMAIN', answers: EmptyArray }, name)
   }
 
   const firsts = async (name: string, subnet?: string): Promise<readonly string[]> => {
     const seen = new Set<string>()
     for (let i = 0; i < 20; i++)
       seen.add(
-        (await ask(port, { name, edns: 1232, ...(subnet !== undefined && { subnet }) })).ordered[0]?.split(' ')[3]
+        (await queryDns(port, { name, edns: 1232, ...(subnet !== undefined && { subnet }) })).ordered[0]?.split(' ')[3]
           ?? '',
       )
     return [...seen].sort()
@@ -109,7 +110,7 @@ void t.test('stored prepared queries resolve over DNS', async t => {
 
   await catalog.execute(createQuery(queryData({ id: queryId(8), name: 'absent', service: { tags: ['v1'] } })))
   t.strictSame(
-    (await ask(port, { name: 'absent.query.consul' })).answers,
+    (await queryDns(port, { name: 'absent.query.consul' })).answers,
     ['absent.query.consul 5 A 192.0.2.1'],
     'a query that has just been made',
   )

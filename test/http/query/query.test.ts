@@ -4,7 +4,7 @@ import { createSession, destroySession, register } from '../../../src/catalog/in
 import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { EmptyArray, EmptyObject } from '../../support/empty.js'
 import { until } from '../../support/until.js'
-import type { AskOptions } from '../support/ask.js'
+import type { TestRequestOptions } from '../support/send-request.js'
 import { serve, type Served } from '../support/serve.js'
 
 const missing = '11111111-2222-3333-4444-555555555555'
@@ -99,7 +99,7 @@ void t.test('a prepared query reads back as written, with defaults for omitted f
 void t.test('invalid prepared query requests are rejected', async t => {
   const served = await serve(t)
   await post(served, { Name: 'taken', Service: { Service: 'web' } })
-  const cases: [string, AskOptions, number, string | RegExp][] = [
+  const cases: [string, TestRequestOptions, number, string | RegExp][] = [
     ['', { method: 'POST', body: '{' }, 400, /^Request decode failed: 1:2 /],
     ['', { method: 'POST', body: { Nmae: 'x' } }, 400, 'Request decode failed: json: unknown field "Nmae"'],
     ['', { method: 'POST', body: { Name: 'x', Service: { Tags: 'v1' } } }, 400, /Service\.Tags: expected a list/],

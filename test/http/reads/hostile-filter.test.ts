@@ -86,7 +86,7 @@ t.test('identical concurrent requests share one filter evaluation of one catalog
   const served = await serve(t)
   await populated(served)
   const path = filtered('Service.Meta.k matches "(a|b)*a(a|b){11}Z" or Service.ID matches "^(web|new)-"')
-  const asked = Array.from({ length: 5 }, () => served.get(path))
+  const pending = Array.from({ length: 5 }, () => served.get(path))
   await served.get('/v1/status/leader')
   await served.put('/v1/catalog/register', {
     Node: 'n0',
@@ -94,7 +94,7 @@ t.test('identical concurrent requests share one filter evaluation of one catalog
     Service: { ID: 'new-1', Service: 'web' },
   })
   await served.put('/v1/catalog/deregister', { Node: 'n0', ServiceID: 'web-0' })
-  const replies = await Promise.all(asked)
+  const replies = await Promise.all(pending)
   t.equal(new Set(replies.map(({ body }) => body)).size, 1)
   const [first] = replies
   const ids = (first?.json() as { Service: { ID: string } }[]).map(({ Service }) => Service.ID)

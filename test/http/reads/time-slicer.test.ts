@@ -79,9 +79,9 @@ t.test('a task that throws does not affect other tasks', async t => {
 })
 
 /** A clock that moves on by so many milliseconds whenever it is looked at; the processor is busy all the while. */
-function ticking(step: number): Pick<FilterWork, 'now' | 'processorTime'> {
+function ticking(step: number): Pick<FilterWork, 'now' | 'cpuTime'> {
   let now = 0
-  return { now: () => (now += step), processorTime: () => now * 1000 }
+  return { now: () => (now += step), cpuTime: () => now * 1000 }
 }
 
 const item = (text: string) => ({ Output: text })
@@ -92,52 +92,49 @@ const letters = (length: number): string =>
     (seed = (Math.imul(seed, 1103515245) + 12345) & 0x7fffffff) > 0x3fffffff ? 'a' : 'b',
   ).join('')
 
-t.test(
-  'a filter over thousands of items runs in slices and does not block other filters',
-  async t => {
-    const { turns, turn, toTheEnd } = handCranked()
-    const items = Array.from({ length: 2000 }, (_, i) => item(`Z${letters(500)}${i === 7 ? 'Z' : ''}`))
-    let [largest, before, seen] = [0, 0, 0]
-    const filter = new ItemFilter(hostile, 'check', { turns, ...ticking(0.1) })
-    const found = filter.keep(
-      items,
-      one => {
-        seen++
-        return one
-      },
-      () => true,
-    )
-    for (;;) {
-      largest = Math.max(largest, seen - before)
-      before = seen
-      if (!(await turn())) break
-    }
-    t.equal((await found).length, 1)
-    t.ok(largest >= 50 && largest <= 51, `${largest} texts in one turn, at a tenth of a millisecond each`)
-    const again = filter.keep(
-      items,
-      one => one,
-      () => true,
-    )
-    const short = new ItemFilter('Output == x', 'check', { turns, ...ticking(0.1) }).keep(
-      [item('x'), item('y')],
-      one => one,
-      () => true,
-    )
-    await turn()
-    await turn()
-    t.strictSame(await short, [item('x')], 'while the other is under way')
-    await toTheEnd()
-    t.equal((await again).length, 1, 'it may cost as much again when it is asked again')
-  },
-)
+t.test('a filter over thousands of items runs in slices and does not block other filters', async t => {
+  const { turns, turn, toTheEnd } = handCranked()
+  const items = Array.from({ length: 2000 }, (_, i) => item(`Z${letters(500)}${i === 7 ? 'Z' : ''}`))
+  let [largest, before, seen] = [0, 0, 0]
+  const filter = new ItemFilter(hostile, 'check', { slicer: turns, ...ticking(0.1) })
+  const found = filter.apply(
+    items,
+    one => {
+      seen++
+      return one
+    },
+    () => true,
+  )
+  for (;;) {
+    largest = Math.max(largest, seen - before)
+    before = seen
+    if (!(await turn())) break
+  }
+  t.equal((await found).length, 1)
+  t.ok(largest >= 50 && largest <= 51, `${largest} texts in one turn, at a tenth of a millisecond each`)
+  const again = filter.apply(
+    items,
+    one => one,
+    () => true,
+  )
+  const short = new ItemFilter('Output == x', 'check', { slicer: turns, ...ticking(0.1) }).apply(
+    [item('x'), item('y')],
+    one => one,
+    () => true,
+  )
+  await turn()
+  await turn()
+  t.strictSame(await short, [item('x')], 'while the other is under way')
+  await toTheEnd()
+  t.equal((await again).length, 1, 'it may cost as much again when it is asked again')
+})
 
 t.test('the filter work of one request is limited, whatever the size of the catalog', async t => {
   const { turns, toTheEnd } = handCranked()
   const outcome = async (expression: string, items: readonly object[], perItem: number): Promise<unknown> => {
     let seen = 0
-    const kept = new ItemFilter(expression, 'check', { turns, ...ticking(perItem) })
-      .keep(
+    const matching = new ItemFilter(expression, 'check', { slicer: turns, ...ticking(perItem) })
+      .apply(
         items,
         one => {
           seen++
@@ -147,7 +144,7 @@ t.test('the filter work of one request is limited, whatever the size of the cata
       )
       .catch((error: unknown) => (error instanceof MusterError ? [error.code, error.status, seen] : error))
     await toTheEnd()
-    return await kept
+    return await matching
   }
   const texts = Array.from({ length: 20_000 }, () => item('a'))
   const [code, status, seen] = (await outcome('Output == b', texts, 0.1)) as [string, number, number]
@@ -190,7 +187,7 @@ t.test('the filter work of one request is limited, whatever the size of the cata
 t.test('filter evaluation stops for disconnected clients', async t => {
   const { turns, turn, toTheEnd } = handCranked()
   let wanted = true
-  const outcome = new ItemFilter(hostile, 'check', { turns, ...ticking(0.1) }).keep(
+  const outcome = new ItemFilter(hostile, 'check', { slicer: turns, ...ticking(0.1) }).apply(
     Array.from({ length: 2000 }, () => item(letters(500))),
     one => one,
     () => wanted,

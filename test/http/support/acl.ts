@@ -6,7 +6,7 @@ import { collectDenials } from '../../../src/cluster/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import type { Settings } from '../../../src/config/index.js'
 import type { HttpServerOptions } from '../../../src/http/index.js'
-import { ask, Logins } from '../../../src/acl/auth/index.js'
+import { providerFetch, Logins } from '../../../src/acl/auth/index.js'
 
 const nobody = { call: () => Promise.reject(new Error('there is no other agent')) }
 
@@ -22,17 +22,17 @@ export function aclFor(
   })
   const now = (): number => systemClock.now()
   const defaultPolicy = acl.enabled ? acl.defaultPolicy : 'deny'
-  const rights = new TokenPermissions({ state: catalog, datacenter, defaultPolicy, now })
-  const refusals = new DenialTracker(now, () => undefined)
+  const permissions = new TokenPermissions({ state: catalog, datacenter, defaultPolicy, now })
+  const denials = new DenialTracker(now, () => undefined)
   return {
     acl: {
-      rights,
-      refused: accessor =>
-        collectDenials({ own: refusals, servers: () => [], id: '', rpc: nobody, clock: systemClock }, accessor),
-      logins: new Logins({ catalog, datacenter, ask, clock: systemClock, closing: closing.signal }),
+      permissions,
+      collectDenials: accessor =>
+        collectDenials({ local: denials, servers: () => [], id: '', rpc: nobody, clock: systemClock }, accessor),
+      logins: new Logins({ catalog, datacenter, providerFetch, clock: systemClock, closing: closing.signal }),
       defaultPolicy: 'deny',
       downPolicy: 'extend-cache',
     },
-    access: { rights, refusals, nodeName: 'n1', tokens: { ...acl.tokens, set: () => Promise.resolve(false) } },
+    access: { permissions, denials, nodeName: 'n1', tokens: { ...acl.tokens, set: () => Promise.resolve(false) } },
   }
 }

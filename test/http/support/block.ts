@@ -1,5 +1,5 @@
 import { until } from '../../support/until.js'
-import type { Reply } from './ask.js'
+import type { Reply } from './send-request.js'
 import type { Served } from './serve.js'
 
 /** Returns the `X-Consul-Index` of a response. */
@@ -12,9 +12,9 @@ export async function block(
 ): Promise<{ readonly reply: Promise<Reply>; readonly done: () => boolean }> {
   const before = served.metrics.values.get('http.blocked_queries') ?? 0
   let done = false
-  const reply = served.get(path).then(answer => {
+  const reply = served.get(path).then(response => {
     done = true
-    return answer
+    return response
   })
   await until(`${path} blocks`, () => (served.metrics.values.get('http.blocked_queries') ?? 0) > before)
   return { reply, done: () => done }

@@ -1,14 +1,14 @@
-import type { Deps } from '../../../src/http/deps.js'
+import type { RouteDeps } from '../../../src/http/deps.js'
 import { methods, type Operation } from '../../../src/http/route.js'
 import { allRoutes } from '../../../src/http/routes/index.js'
 import { settingsWith } from './settings.js'
 
 /** The operations of the route table by method and path, as `GET /v1/kv/*`. */
 export function operations(): ReadonlyMap<string, Operation> {
-  const deps = { settings: () => settingsWith() } as Deps
+  const deps = { settings: () => settingsWith() } as RouteDeps
   const endpoints = allRoutes(deps).flatMap(route => [
     { path: route.path, endpoint: route },
-    ...Object.entries(route.endings ?? {}).map(([ending, endpoint]) => ({ path: route.path + ending, endpoint })),
+    ...Object.entries(route.suffixes ?? {}).map(([ending, endpoint]) => ({ path: route.path + ending, endpoint })),
   ])
   return new Map(
     endpoints.flatMap(({ path, endpoint }) =>

@@ -1,6 +1,6 @@
 import type { Test } from 'tap'
 import type { ListenerTls } from '../../../src/lib/net/certificates/tls-settings.js'
-import { testAuthority, writePem, type TestAuthority } from '../../support/authority.js'
+import { testCa, writePem, type TestCa } from '../../support/test-ca.js'
 import { run } from '../../support/run.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { serve, type Served } from './serve.js'
@@ -11,7 +11,7 @@ export const leader = '/v1/status/leader'
 
 interface Secured extends Served {
   readonly folder: string
-  readonly authority: TestAuthority
+  readonly testCa: TestCa
   /** Port of the HTTPS API. */
   readonly secure: number
   /** Runs curl against the HTTPS API and returns its exit code and output. */
@@ -21,7 +21,7 @@ interface Secured extends Served {
 /** Starts the API with an HTTPS port. */
 export async function serveSecurely(t: Test, more: Partial<ListenerTls> = {}, limits = {}): Promise<Secured> {
   const folder = temporaryDirectory(t)
-  const authority = testAuthority()
+  const authority = testCa()
   const { cert, key } = authority.sign('api.test')
   const files = writePem(folder, { ca: authority.ca, cert, key })
   const usual = settingsWith()
@@ -45,5 +45,5 @@ export async function serveSecurely(t: Test, more: Partial<ListenerTls> = {}, li
     ])
     return { code, out }
   }
-  return { ...served, folder, authority, secure, curl }
+  return { ...served, folder, testCa: authority, secure, curl }
 }

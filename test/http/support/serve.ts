@@ -7,33 +7,33 @@ import type { Settings } from '../../../src/config/index.js'
 import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../../src/http/index.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
-import { AgentTwin } from './agent-twin.js'
-import { ask, type AskOptions, type Reply } from './ask.js'
+import { FakeAgentApi } from './fake-agent.js'
+import { sendRequest, type TestRequestOptions, type Reply } from './send-request.js'
 import { TestLogHub } from './log-hub.js'
-import { MembershipTwin } from './membership-twin.js'
+import { FakeMembership } from './fake-membership.js'
 import { settingsWith } from './settings.js'
 
 /** A running HTTP API over a real catalog, with a fake agent and membership. */
 export interface Served {
   readonly server: HttpServer
-  readonly agent: AgentTwin
+  readonly agent: FakeAgentApi
   readonly catalog: Catalog
-  readonly membership: MembershipTwin
+  readonly membership: FakeMembership
   readonly logs: TestLogHub
   readonly metrics: RecordingMetrics
   readonly settings: Settings
   readonly port: number
   /** Undefined if ACLs are disabled. */
-  readonly refusals: DenialTracker | undefined
-  readonly get: (path: string, options?: AskOptions) => Promise<Reply>
+  readonly denials: DenialTracker | undefined
+  readonly get: (path: string, options?: TestRequestOptions) => Promise<Reply>
   /** Sends a PUT. Bodies other than strings and Buffers are sent as JSON. */
-  readonly put: (path: string, body?: unknown, options?: AskOptions) => Promise<Reply>
+  readonly put: (path: string, body?: unknown, options?: TestRequestOptions) => Promise<Reply>
 }
 
 /** Starts the API on a free port. It closes when the test ends. */
 export async function serve(
   t: Test,
-  parts: Partial<Settings> = {},
+  overrides: Partial<Settings> = {},
   options: Partial<
     Pick<
       HttpServerOptions,
@@ -42,18 +42,18 @@ export async function serve(
       | 'lastContact'
       | 'alwaysCurrent'
       | 'random'
-      | 'places'
-      | 'others'
+      | 'coordinates'
+      | 'datacenters'
       | 'keyrings'
       | 'unreadLimits'
     >
   > & { readonly acl?: boolean; readonly debug?: boolean } = {},
 ): Promise<Served> {
-  const settings = settingsWith(parts)
+  const settings = settingsWith(overrides)
   const store = openMemoryStore({ clock: systemClock })
   const catalog = await Catalog.open({ store, clock: systemClock })
-  const agent = new AgentTwin(settings)
-  const membership = new MembershipTwin()
+  const agent = new FakeAgentApi(settings)
+  const membership = new FakeMembership()
   const logs = new TestLogHub(options.debug)
   const metrics = new RecordingMetrics()
   const access = options.acl === true ? aclFor(t, catalog, settings) : {}
@@ -68,8 +68,8 @@ export async function serve(
     clock: options.clock ?? systemClock,
     random: options.random ?? (() => 0),
     alwaysCurrent: options.alwaysCurrent ?? true,
-    places: options.places,
-    others: options.others,
+    coordinates: options.coordinates,
+    datacenters: options.datacenters,
     keyrings: options.keyrings,
     unreadLimits: options.unreadLimits,
     ...(options.forward && { forward: options.forward }),
@@ -91,8 +91,8 @@ export async function serve(
     metrics,
     settings,
     port,
-    refusals: access.access?.refusals,
-    get: (path, more) => ask(port, path, more),
-    put: (path, body, more) => ask(port, path, { method: 'PUT', body, ...more }),
+    denials: access.access?.denials,
+    get: (path, more) => sendRequest(port, path, more),
+    put: (path, body, more) => sendRequest(port, path, { method: 'PUT', body, ...more }),
   }
 }

@@ -11,7 +11,7 @@ export interface TestServer extends Served {
   readonly hub: ViewHub
   readonly address: string
   /** The targets of the requests that were forwarded to this server. */
-  readonly asked: () => readonly string[]
+  readonly forwarded: () => readonly string[]
   stop(): Promise<void>
   start(): Promise<void>
 }
@@ -21,11 +21,11 @@ export async function server(
   t: Test,
   at = 0,
   options: Parameters<typeof serve>[2] = {},
-  parts: Partial<Settings> = {},
+  overrides: Partial<Settings> = {},
 ): Promise<TestServer> {
-  const served = await serve(t, parts, options)
+  const served = await serve(t, overrides, options)
   const hub = new ViewHub({ catalog: served.catalog, clock: systemClock })
-  const asked: string[] = []
+  const forwarded: string[] = []
   let port = at
   let rpc: RpcServer | undefined
   const start = async (): Promise<void> => {
@@ -34,7 +34,7 @@ export async function server(
     })
     hub.register(rpc)
     rpc.serveApi((request, response, from) => {
-      asked.push(request.url ?? '')
+      forwarded.push(request.url ?? '')
       served.server.serve(request, response, from)
     })
     await rpc.start()
@@ -45,10 +45,10 @@ export async function server(
   const stop = async (): Promise<void> => {
     await rpc?.close()
   }
-  return { ...served, hub, address: `127.0.0.1:${port}`, asked: () => asked, stop, start }
+  return { ...served, hub, address: `127.0.0.1:${port}`, forwarded: () => forwarded, stop, start }
 }
 
-const clientParts: Partial<Settings> = { nodeName: 'c1', server: false, engine: 'none', lone: false }
+const clientSettings: Partial<Settings> = { nodeName: 'c1', server: false, engine: 'none', hasNoRole: false }
 
 /** Starts a client agent that uses the servers at these addresses. */
 export async function client(
@@ -56,10 +56,10 @@ export async function client(
   addresses: readonly string[],
   {
     maxExactViews,
-    pace,
+    rateLimit,
     clock = systemClock,
-    ...parts
-  }: Partial<Settings> & Partial<Pick<ViewsOptions, 'maxExactViews' | 'pace' | 'clock'>> = {},
+    ...overrides
+  }: Partial<Settings> & Partial<Pick<ViewsOptions, 'maxExactViews' | 'rateLimit' | 'clock'>> = {},
 ): Promise<Served & { readonly views: Views }> {
   const rpc = createRpcClient({ clock: systemClock })
   const servers = { addresses: () => addresses }
@@ -69,9 +69,13 @@ export async function client(
     clock,
     log: new RecordingLog(),
     ...(maxExactViews !== undefined && { maxExactViews }),
-    ...(pace && { pace }),
+    ...(rateLimit && { rateLimit }),
   })
-  const served = await serve(t, { ...clientParts, ...parts }, { forward: { servers: upstreams(rpc, servers), views } })
+  const served = await serve(
+    t,
+    { ...clientSettings, ...overrides },
+    { forward: { servers: upstreams(rpc, servers), views } },
+  )
   t.teardown(() => {
     views.close()
     rpc.close()

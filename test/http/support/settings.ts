@@ -15,7 +15,7 @@ const noCertificates: TlsSettings = {
 }
 
 /** Returns the settings of server n1 in dc1 on a free loopback port, with overrides. */
-export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
+export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
   datacenter: 'dc1',
   primaryDatacenter: 'dc1',
   nodeName: 'n1',
@@ -30,7 +30,7 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
   dev: false,
   server: true,
   engine: 'lmdb',
-  lone: true,
+  hasNoRole: true,
   bootstrap: true,
   bootstrapExpect: 1,
   domain: 'consul',
@@ -51,7 +51,7 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
     ttl: seconds(30),
     enableKeyListPolicy: false,
     enableTokenReplication: false,
-    tokensKept: 'none',
+    tokenPersistence: 'none',
     tokens: {
       initialManagement: '',
       default: '',
@@ -183,5 +183,5 @@ export const settingsWith = (parts: Partial<Settings> = {}): Settings => ({
   },
   sources: { docker: { enabled: false, host: '', registerAll: false, internal: false, tags: [], token: '' } },
   mirror: { address: '', token: '', caFile: '', kvPrefixes: [''], allowUnprotected: false },
-  ...parts,
+  ...overrides,
 })

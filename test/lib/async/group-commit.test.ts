@@ -96,15 +96,15 @@ async function comeOneByOne(commits: GroupCommit<number, number>, count: number)
 /** Batches of these sizes have run; the last is still in flight. */
 async function afterGroups(...sizes: readonly number[]) {
   const { groups, gates, commits } = gated()
-  const answered: number[] = []
+  const results: number[] = []
   for (const size of sizes) {
     gates.at(-1)?.()
     await settled()
-    for (let request = 0; request < size; request++) void commits.submit(request).then(result => answered.push(result))
+    for (let request = 0; request < size; request++) void commits.submit(request).then(result => results.push(result))
     await settled()
   }
   const laterSizes = (): number[] => groups.slice(sizes.length).map(({ length }) => length)
-  return { commits, answered, laterSizes, endGroup: () => gates.at(-1)?.() }
+  return { commits, results, laterSizes, endGroup: () => gates.at(-1)?.() }
 }
 
 /** No batch waits for more event loop iterations than this. */
@@ -137,11 +137,11 @@ void t.test('a small batch waits for the clients that were just served, and star
     { comeBack: 60, travels: 32 },
     { comeBack: 0, travels: 4 },
   ]) {
-    const { commits, answered, laterSizes, endGroup } = await afterGroups(4, 60)
+    const { commits, results, laterSizes, endGroup } = await afterGroups(4, 60)
     await comeOneByOne(commits, 4)
     endGroup()
     await turn()
-    t.strictSame([answered.length, laterSizes()], [64, []], 'the large group is answered, and the small one waits')
+    t.strictSame([results.length, laterSizes()], [64, []], 'the large group is answered, and the small one waits')
     await comeOneByOne(commits, comeBack)
     await settled()
     t.strictSame(laterSizes(), [travels], `${comeBack} come back`)

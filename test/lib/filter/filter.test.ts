@@ -29,7 +29,7 @@ const entry = {
   ],
 }
 
-const keeps = (expression: string, item: object = entry, tree: SelectorTree = selectors.healthEntry): boolean =>
+const matches = (expression: string, item: object = entry, tree: SelectorTree = selectors.healthEntry): boolean =>
   compileFilter(expression, tree, new Meter())(item)
 
 void t.test('each filter operator matches the expected entries', t => {
@@ -121,14 +121,14 @@ void t.test('each filter operator matches the expected entries', t => {
     'Service.Port == 80 and not Service.Service == web',
     'Node.Address matches "^92"',
   ]
-  for (const expression of yes) t.equal(keeps(expression), true, expression)
-  for (const expression of no) t.equal(keeps(expression), false, expression)
+  for (const expression of yes) t.equal(matches(expression), true, expression)
+  for (const expression of no) t.equal(matches(expression), false, expression)
   t.equal(
-    keeps('Checks.Status != passing', { ...entry, Checks: [] }),
+    matches('Checks.Status != passing', { ...entry, Checks: [] }),
     false,
     'no element, no match, whatever the operator',
   )
-  t.equal(keeps('not Checks.Status == critical', { ...entry, Checks: null }), true)
+  t.equal(matches('not Checks.Status == critical', { ...entry, Checks: null }), true)
   t.end()
 })
 
@@ -196,7 +196,7 @@ void t.test('an invalid filter is rejected with FILTER_INVALID and the reason', 
 /** An expression and, computed independently, whether it matches the item {@link small}. */
 interface Sample {
   readonly text: string
-  readonly kept: boolean
+  readonly isMatch: boolean
 }
 
 const small = { A: 'x', N: 5, L: ['p', 'q'] }
@@ -204,30 +204,33 @@ const smallTree = { A: 'string', N: 'number', L: 'strings' } as const
 
 void t.test('filter precedence is parentheses, then "not", then "and", then "or"', t => {
   const leaf: fc.Arbitrary<Sample> = fc.oneof(
-    fc.constantFrom('x', 'y').map(value => ({ text: `A == ${value}`, kept: value === 'x' })),
-    fc.constantFrom(5, 6).map(value => ({ text: `N != ${value}`, kept: value !== 5 })),
-    fc.constantFrom('p', 'r').map(value => ({ text: `"${value}" in L`, kept: value === 'p' })),
+    fc.constantFrom('x', 'y').map(value => ({ text: `A == ${value}`, isMatch: value === 'x' })),
+    fc.constantFrom(5, 6).map(value => ({ text: `N != ${value}`, isMatch: value !== 5 })),
+    fc.constantFrom('p', 'r').map(value => ({ text: `"${value}" in L`, isMatch: value === 'p' })),
   )
   // Each level holds only what binds tighter, so that the text needs no brackets to mean what `isMatch` says.
   const { or } = fc.letrec<{ or: Sample; and: Sample; not: Sample; atom: Sample }>(tie => ({
     or: fc
       .array(tie('and'), { minLength: 1, maxLength: 3 })
-      .map(all => ({ text: all.map(({ text }) => text).join(' or '), kept: all.some(({ kept }) => kept) })),
+      .map(all => ({ text: all.map(({ text }) => text).join(' or '), isMatch: all.some(({ isMatch }) => isMatch) })),
     and: fc
       .array(tie('not'), { minLength: 1, maxLength: 3 })
-      .map(all => ({ text: all.map(({ text }) => text).join(' and '), kept: all.every(({ kept }) => kept) })),
+      .map(all => ({ text: all.map(({ text }) => text).join(' and '), isMatch: all.every(({ isMatch }) => isMatch) })),
     not: fc
       .tuple(fc.nat(2), tie('atom'))
-      .map(([nots, { text, kept }]) => ({ text: 'not '.repeat(nots) + text, kept: nots === 1 ? !kept : kept })),
+      .map(([nots, { text, isMatch }]) => ({
+        text: 'not '.repeat(nots) + text,
+        isMatch: nots === 1 ? !isMatch : isMatch,
+      })),
     atom: fc.oneof(
       { maxDepth: 3, depthIdentifier: 'atom' },
       leaf,
-      tie('or').map(({ text, kept }) => ({ text: `(${text})`, kept })),
+      tie('or').map(({ text, isMatch }) => ({ text: `(${text})`, isMatch })),
     ),
   }))
   fc.assert(
-    fc.property(or, ({ text, kept }) => {
-      t.equal(keeps(text, small, smallTree), kept, text)
+    fc.property(or, ({ text, isMatch }) => {
+      t.equal(matches(text, small, smallTree), isMatch, text)
     }),
     { numRuns: 300 },
   )
@@ -273,7 +276,7 @@ void t.test('any string compiles as a filter or is rejected with FILTER_INVALID'
       ),
       text => {
         try {
-          t.type(keeps(text, small, smallTree), 'boolean')
+          t.type(matches(text, small, smallTree), 'boolean')
         } catch (error) {
           t.match(error, { code: 'FILTER_INVALID' }, text)
         }

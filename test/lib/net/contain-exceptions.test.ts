@@ -5,7 +5,7 @@ import tls from 'node:tls'
 import t, { type Test } from 'tap'
 import { containExceptions } from '../../../src/lib/net/contain-exceptions.js'
 import { TlsAcceptor } from '../../../src/lib/tls/index.js'
-import { testAuthority } from '../../support/authority.js'
+import { testCa } from '../../support/test-ca.js'
 
 function fail(): never {
   throw new Error('broken')
@@ -33,8 +33,8 @@ for (const [listener, server] of [
     t.strictSame(await reported(t, server(), port => net.connect(port, '127.0.0.1')), ['broken', 'broken'])
   })
 
-const authority = testAuthority()
-const options = authority.sign('a.test')
+const issuer = testCa()
+const options = issuer.sign('a.test')
 
 for (const [when, certificates] of [
   ['before', Object.defineProperty({ options }, 'options', { get: fail })],
@@ -45,15 +45,15 @@ for (const [when, certificates] of [
     const acceptor = new TlsAcceptor({
       certificates,
       handshakeMs: 60_000,
-      enter: fail,
-      clearText: fail,
-      failed: () => undefined,
-      threw: error => errors.push(error),
+      onConnection: fail,
+      onPlaintext: fail,
+      onHandshakeError: () => undefined,
+      onException: error => errors.push(error),
     })
     const server = net.createServer(socket => {
-      acceptor.take(socket)
+      acceptor.accept(socket)
     })
-    const connect = (port: number): Socket => tls.connect({ port, host: '127.0.0.1', ca: authority.ca })
+    const connect = (port: number): Socket => tls.connect({ port, host: '127.0.0.1', ca: issuer.ca })
     t.strictSame(await reported(t, server, connect, errors), ['broken', 'broken'])
   })
 

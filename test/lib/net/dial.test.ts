@@ -10,10 +10,10 @@ import { kinds } from '../../../src/checks/index.js'
 import { addressOf } from '../../../src/lib/http/connector.js'
 import { dialRequest, KeepAliveAgent } from '../../../src/lib/http/dial-request.js'
 import { dial, type DialTarget } from '../../../src/lib/net/dial.js'
-import { targetOf } from '../../../src/store/etcd/client/link.js'
+import { dialTargetOf } from '../../../src/store/etcd/client/endpoint-connection.js'
 import { isListenable } from '../../../src/store/etcd/supervisor/peers/can-listen.js'
 import { context } from '../../checks/definition.js'
-import { testAuthority } from '../../support/authority.js'
+import { testCa } from '../../support/test-ca.js'
 import { listening } from '../../support/listening.js'
 import { loopbackAddress } from '../../support/loopback-address.js'
 
@@ -100,9 +100,9 @@ t.test('KeepAliveAgent reuses its connection', async t => {
 })
 
 t.test('an IP address is verified against the certificate, but never sent as the server name', async t => {
-  const authority = testAuthority()
+  const issuer = testCa()
   const host = await loopbackAddress()
-  const server = createTlsServer(authority.sign('app.test'), socket => socket.end(String(socket.servername)))
+  const server = createTlsServer(issuer.sign('app.test'), socket => socket.end(String(socket.servername)))
   const port = await listening(t, server, host)
   const cases = [
     ['127.0.0.1', 'false'],
@@ -112,17 +112,17 @@ t.test('an IP address is verified against the certificate, but never sent as the
     ['', 'ERR_TLS_CERT_ALTNAME_INVALID'],
   ] as const
   for (const [serverName, wanted] of cases) {
-    const outcome = await dialed(t, { host, port, tls: { ca: authority.ca, serverName } })
+    const outcome = await dialed(t, { host, port, tls: { ca: issuer.ca, serverName } })
     const found = outcome instanceof Error ? (outcome as NodeJS.ErrnoException).code : await once(outcome, 'data')
     t.equal(String(found), wanted, serverName)
   }
 })
 
 t.test('every kind of check accepts an IP address as tls_server_name', async t => {
-  const authority = testAuthority()
+  const issuer = testCa()
   const host = await loopbackAddress()
   const names = new Set<unknown>()
-  const server = createSecureServer({ ...authority.sign('app.test'), allowHTTP1: true }, (request, response) => {
+  const server = createSecureServer({ ...issuer.sign('app.test'), allowHTTP1: true }, (request, response) => {
     if (request.method === 'GET') response.end()
     else {
       response.setHeader('content-type', 'application/grpc')
@@ -132,7 +132,7 @@ t.test('every kind of check accepts an IP address as tls_server_name', async t =
   })
   server.on('secureConnection', (socket: TLSSocket) => names.add(socket.servername))
   const address = `${host}:${await listening(t, server, host)}`
-  const run = context(4096, { context: () => createSecureContext({ ca: authority.ca }), serverName: () => '' })
+  const run = context(4096, { context: () => createSecureContext({ ca: issuer.ca }), serverName: () => '' })
   const common = {
     address,
     useTls: true,
@@ -154,8 +154,8 @@ t.test('every kind of check accepts an IP address as tls_server_name', async t =
 })
 
 t.test("a port that is the scheme's default is not replaced", async t => {
-  t.match(targetOf('https://etcd.test:443', undefined), { host: 'etcd.test', port: 443 })
-  t.match(targetOf('http://[fd00::1]:80', undefined), { host: 'fd00::1', port: 80 })
+  t.match(dialTargetOf('https://etcd.test:443', undefined), { host: 'etcd.test', port: 443 })
+  t.match(dialTargetOf('http://[fd00::1]:80', undefined), { host: 'fd00::1', port: 80 })
   t.strictSame(addressOf({ hostname: 'a', port: '', protocol: 'http:' }), { host: 'a', port: 80 })
   const host = await loopbackAddress()
   // Either this server has the port, or the user may not listen on it.

@@ -14,7 +14,7 @@ const fine = [
   'a-1.b',
   `${'a'.repeat(63)}.de`,
 ]
-const faulty: readonly (readonly [address: string, why: string, hint: string])[] = [
+const invalid: readonly (readonly [address: string, why: string, hint: string])[] = [
   ['10.1.2.3:80', 'it has a port', 'write "address": "10.1.2.3", "port": 80'],
   ['web.example:8080', 'it has a port', 'write "address": "web.example", "port": 8080'],
   ['[fd00::1]', 'it has brackets', 'write "address": "fd00::1"'],
@@ -45,7 +45,7 @@ t.test('IP addresses and host names can be served over DNS', t => {
 })
 
 t.test('an address that DNS cannot serve is reported with the reason and a hint', t => {
-  for (const [address, why, hint] of faulty) {
+  for (const [address, why, hint] of invalid) {
     const found = dnsAddressError(address)
     t.ok(found?.text.endsWith(` cannot be served over DNS: ${why}`), `${address}: ${found?.text ?? 'fine'}`)
     t.equal(found?.hint, hint)
@@ -53,7 +53,7 @@ t.test('an address that DNS cannot serve is reported with the reason and a hint'
   t.end()
 })
 
-const circles: readonly (readonly [
+const cycles: readonly (readonly [
   name: string,
   targets: Readonly<Record<string, readonly string[]>>,
   found: readonly (readonly string[])[],
@@ -75,20 +75,20 @@ const circles: readonly (readonly [
 ]
 
 t.test('cycles of alias checks are detected', t => {
-  for (const [name, targets, found] of circles) t.strictSame(aliasCycles(new Map(Object.entries(targets))), found, name)
+  for (const [name, targets, found] of cycles) t.strictSame(aliasCycles(new Map(Object.entries(targets))), found, name)
   t.end()
 })
 
 t.test('cycle detection takes linear time on a long chain of alias checks', t => {
-  let looks = 0
+  let lookups = 0
   const targets = new Map<string, readonly string[]>(Array.from({ length: 20_000 }, (_, i) => [`s${i}`, [`s${i + 1}`]]))
   const counting = new (class extends Map<string, readonly string[]> {
     override get(key: string): readonly string[] | undefined {
-      looks++
+      lookups++
       return super.get(key)
     }
   })(targets)
   t.strictSame(aliasCycles(counting), [])
-  t.ok(looks <= 50_000, `${looks} looks`)
+  t.ok(lookups <= 50_000, `${lookups} looks`)
   t.end()
 })

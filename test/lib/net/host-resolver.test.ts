@@ -40,10 +40,10 @@ t.test('names resolve through hosts and resolv.conf, and an unresponsive lookup 
   const files = { hosts: path.join(directory, 'hosts'), nameServers: path.join(directory, 'resolv.conf') }
   fs.writeFileSync(files.hosts, '127.0.0.1 localhost\n192.0.2.9 Printer p # upstairs\n')
   fs.writeFileSync(files.nameServers, `nameserver 127.0.0.1:${port}\nsearch corp.example\n`)
-  const { lookUp } = new HostResolver(files)
+  const { lookupHost } = new HostResolver(files)
   const find = (host: string, options: LookupOptions = { all: true }): Promise<string> =>
     new Promise(resolve => {
-      lookUp(host, options, (error, found, family) => {
+      lookupHost(host, options, (error, found, family) => {
         const all: readonly LookupAddress[] =
           typeof found === 'string' ? [{ address: found, family: family ?? 0 }] : found
         resolve(error?.code ?? all.map(one => `${one.address} ${one.family}`).join())

@@ -1,9 +1,9 @@
 import t from 'tap'
 import { listenErrorHint } from '../../../src/lib/net/listen-hint.js'
 
-const place = { host: '192.0.2.77', addressKeys: 'client_addr (-client)', portKey: 'ports.dns (-dns-port)' }
+const context = { host: '192.0.2.77', addressKeys: 'client_addr (-client)', portKey: 'ports.dns (-dns-port)' }
 
-for (const [code, says] of [
+for (const [code, expected] of [
   [
     'EADDRNOTAVAIL',
     /^192\.0\.2\.77 is not one of this machine's addresses .*: set client_addr \(-client\) to one that is$/,
@@ -18,7 +18,7 @@ for (const [code, says] of [
   ['EMFILE', /^set client_addr \(-client\) and ports\.dns \(-dns-port\)/],
 ] as const) {
   void t.test(`the hint for the listen error ${code} names the setting to change`, t => {
-    t.match(listenErrorHint(Object.assign(new Error(code), { code }), place), says)
+    t.match(listenErrorHint(Object.assign(new Error(code), { code }), context), expected)
     t.end()
   })
 }

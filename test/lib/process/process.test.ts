@@ -6,8 +6,8 @@ import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 async function shell(script: string, more: Partial<ProcessLimits> = {}) {
   const limits = { signal: new AbortController().signal, timeout: 30_000, outputMaxSize: 100, usesPipes: true }
-  const { how, output } = await runProcess(['/bin/sh', '-c', script], { ...limits, ...more })
-  return [how, output.text()]
+  const { outcome, output } = await runProcess(['/bin/sh', '-c', script], { ...limits, ...more })
+  return [outcome, output.text()]
 }
 
 const success = { type: 'exit', code: 0 }

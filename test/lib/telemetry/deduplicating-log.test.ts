@@ -13,7 +13,7 @@ const made = () => {
 void t.test('a repeated reason is logged once, and then once a minute with its count', async t => {
   const { clock, repeats, shown } = made()
   for (let attempt = 1; attempt <= 185; attempt++) {
-    repeats.tell('warn', 'join failed', 'refused', { attempt })
+    repeats.log('warn', 'join failed', 'refused', { attempt })
     await clock.advance(1000)
   }
   t.strictSame(shown(), [
@@ -26,24 +26,24 @@ void t.test('a repeated reason is logged once, and then once a minute with its c
 
 void t.test('a new reason is logged immediately, and alternating ones are not repeated', t => {
   const { repeats, shown } = made()
-  for (const reason of ['a', 'b', 'a', 'b', 'c', 'a']) repeats.tell('error', 'failed', reason, { reason })
+  for (const reason of ['a', 'b', 'a', 'b', 'c', 'a']) repeats.log('error', 'failed', reason, { reason })
   t.strictSame(
     shown().map(([, , fields]) => fields),
     [{ reason: 'a' }, { reason: 'b' }, { reason: 'c' }],
   )
-  repeats.over()
-  repeats.tell('error', 'failed', 'a', { reason: 'again' })
+  repeats.reset()
+  repeats.log('error', 'failed', 'a', { reason: 'again' })
   t.strictSame(shown().at(-1), ['error', 'failed', { reason: 'again' }])
   t.end()
 })
 
 void t.test('the deduplicating log evicts its oldest reasons, so its memory is bounded', t => {
   const { repeats, log } = made()
-  for (let i = 0; i < 100; i++) repeats.tell('warn', 'failed', String(i))
+  for (let i = 0; i < 100; i++) repeats.log('warn', 'failed', String(i))
   t.equal(log.lines.length, 100)
-  repeats.tell('warn', 'failed', '99')
+  repeats.log('warn', 'failed', '99')
   t.equal(log.lines.length, 100, 'the newest are known')
-  repeats.tell('warn', 'failed', '0')
+  repeats.log('warn', 'failed', '0')
   t.equal(log.lines.length, 101, 'the oldest are forgotten')
   t.end()
 })

@@ -64,14 +64,14 @@ void t.test('the log file rotates once it reaches the age limit', async t => {
 })
 
 void t.test('rotation retains the configured number of old log files and deletes no others', t => {
-  for (const [keep, expected] of [
+  for (const [maxFiles, expected] of [
     [0, 10],
     [2, 3],
     [-1, 1],
   ] as const) {
     const { make, files } = setup(t.testdir({ 'app-notes.log': 'mine', 'other-1.log': 'not ours' }), {
       rotateBytes: 1,
-      rotateMaxFiles: keep,
+      rotateMaxFiles: maxFiles,
     })
     const file = make()
     for (let i = 0; i < 10; i++) file.write(`${i}\n`)

@@ -118,53 +118,53 @@ void t.test('a change of the log level also applies to existing loggers', async 
 void t.test('log listeners receive lines asynchronously', t => {
   void t.test('a log listener has its own level, and gets each line as text and JSON', async t => {
     const { hub, lines } = setup()
-    const heard: LogLine[] = []
+    const received: LogLine[] = []
     const subscription = hub.subscribe('debug', line => {
-      heard.push(line)
+      received.push(line)
     })
     const part = hub.root.child('part')
     part.trace('no')
     part.debug('yes', { n: 1 })
-    t.strictSame(heard, [], 'never from within the logging call')
-    await until('heard', () => heard.length === 1)
-    t.match(heard[0], { level: 'debug', text: `${time} [DEBUG] part: yes: n=1` })
-    t.match(JSON.parse(heard[0]?.json ?? ''), { '@message': 'yes', 'n': 1 })
+    t.strictSame(received, [], 'never from within the logging call')
+    await until('heard', () => received.length === 1)
+    t.match(received[0], { level: 'debug', text: `${time} [DEBUG] part: yes: n=1` })
+    t.match(JSON.parse(received[0]?.json ?? ''), { '@message': 'yes', 'n': 1 })
     t.strictSame(lines, [], 'and the log itself stays at its level')
     part.debug('on its way')
     subscription.close()
     part.debug('after')
     await new Promise(setImmediate)
     await new Promise(setImmediate)
-    t.equal(heard.length, 1)
+    t.equal(received.length, 1)
     await hub.close()
   })
   void t.test('a log listener loses lines beyond its backlog, and is notified how many', async t => {
     const { hub } = setup({ level: 'error' })
-    const heard: LogLine[] = []
+    const received: LogLine[] = []
     hub.subscribe('info', line => {
-      heard.push(line)
+      received.push(line)
     })
     for (let i = 0; i < 2000; i++) hub.root.info(String(i))
-    await until('heard', () => heard.length > 0)
-    t.equal(heard.length, 1025)
-    t.match(heard.at(-1), { level: 'warn', text: /left out.*count=976$/ })
+    await until('heard', () => received.length > 0)
+    t.equal(received.length, 1025)
+    t.match(received.at(-1), { level: 'warn', text: /left out.*count=976$/ })
     hub.root.info('next')
-    await until('heard again', () => heard.length === 1026)
+    await until('heard again', () => received.length === 1026)
     await hub.close()
   })
   void t.test('a log listener that logs does not hang the process', async t => {
     const { hub } = setup({ level: 'error' })
-    let heard = 0
+    let received = 0
     hub.subscribe('info', () => {
-      heard++
+      received++
       hub.root.info('echo')
     })
     hub.root.info('first')
-    await until('it went round', () => heard > 5)
+    await until('it went round', () => received > 5)
     await hub.close()
-    const after = heard
+    const after = received
     await new Promise(setImmediate)
-    t.equal(heard, after)
+    t.equal(received, after)
   })
   t.end()
 })

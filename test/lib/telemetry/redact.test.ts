@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import type { Deps } from '../../../src/http/deps.js'
+import type { RouteDeps } from '../../../src/http/deps.js'
 import { allRoutes } from '../../../src/http/routes/index.js'
 import { cleanFields, scrub } from '../../../src/lib/telemetry/redact.js'
 import { settingsWith } from '../../http/support/settings.js'
@@ -29,7 +29,7 @@ void t.test('secrets in URLs and headers are masked in log messages, and long me
 })
 
 void t.test('the path of every route that takes a secret is masked', async t => {
-  const routes = allRoutes({ settings: () => settingsWith() } as Deps).filter(({ secretRest }) => secretRest)
+  const routes = allRoutes({ settings: () => settingsWith() } as RouteDeps).filter(({ secretRest }) => secretRest)
   t.ok(routes.length >= 5)
   for (const { path } of routes) t.equal(scrub(path.replace('*', 's3cret')), path.replace('*', '<hidden>'))
 })

@@ -1,7 +1,7 @@
 import dgram from 'node:dgram'
 import { once } from 'node:events'
 import t from 'tap'
-import type { lookUpOne } from '../../../src/lib/net/host-resolver.js'
+import type { lookupFirst } from '../../../src/lib/net/host-resolver.js'
 import { createMetrics, StatsdSink } from '../../../src/lib/telemetry/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
@@ -93,11 +93,11 @@ t.test('the statsd sink skips intervals while a DNS lookup is pending', async t 
   const server = dgram.createSocket('udp4')
   server.bind(0, '127.0.0.1')
   await once(server, 'listening')
-  const searches: Parameters<typeof lookUpOne>[2][] = []
-  const faults: string[] = []
+  const searches: Parameters<typeof lookupFirst>[2][] = []
+  const errors: string[] = []
   const sink = new StatsdSink(
     { host: 'metrics.example', port: server.address().port, dialect: 'statsd', tags: [], hostname: '' },
-    ({ message }) => faults.push(message),
+    ({ message }) => errors.push(message),
     (_host, _options, found) => searches.push(found),
   )
   t.teardown(() => server.close())
@@ -107,7 +107,7 @@ t.test('the statsd sink skips intervals while a DNS lookup is pending', async t 
   for (const value of [1, 2, 3]) send(value)
   t.equal(searches.length, 1)
   searches[0]?.(new Error('nobody knows it'), '', 0)
-  t.strictSame(faults, ['nobody knows it'])
+  t.strictSame(errors, ['nobody knows it'])
   send(4)
   const packet = once(server, 'message') as Promise<[Buffer]>
   searches[1]?.(null, '127.0.0.1', 4)
@@ -115,5 +115,5 @@ t.test('the statsd sink skips intervals while a DNS lookup is pending', async t 
   send(5)
   sink.close()
   searches[2]?.(null, '127.0.0.1', 4)
-  t.equal(faults.length, 1, 'what is found after the end is sent nowhere')
+  t.equal(errors.length, 1, 'what is found after the end is sent nowhere')
 })

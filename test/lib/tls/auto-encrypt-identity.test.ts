@@ -1,15 +1,15 @@
 import t from 'tap'
 import { AutoEncryptIdentity } from '../../../src/lib/tls/index.js'
-import { testAuthority } from '../../support/authority.js'
+import { testCa } from '../../support/test-ca.js'
 
 void t.test('an address that issues no certificate does not fail the calls to other addresses', async t => {
-  const authority = testAuthority()
+  const issuer = testCa()
   const requested: string[] = []
   const identity = new AutoEncryptIdentity(
     address => {
       requested.push(address)
       if (address === 'down') return Promise.reject(new Error('connection refused'))
-      return Promise.resolve({ ...authority.sign('c1'), servers: authority.ca, members: authority.ca })
+      return Promise.resolve({ ...issuer.sign('c1'), servers: issuer.ca, members: issuer.ca })
     },
     () => 0,
   )

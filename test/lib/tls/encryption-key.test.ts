@@ -2,7 +2,7 @@ import { createHash, X509Certificate } from 'node:crypto'
 import path from 'node:path'
 import t from 'tap'
 import { createAgentCertificate, readEncryptionKey } from '../../../src/lib/tls/index.js'
-import { writePem } from '../../support/authority.js'
+import { writePem } from '../../support/test-ca.js'
 import { run } from '../../support/run.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 

@@ -5,7 +5,7 @@ import t from 'tap'
 import { Agent } from '../../../client/src/agent.js'
 import { certificateChain, trustAnchors } from '../../../src/lib/text/pem-certificates.js'
 import { validateText } from '../../../src/config/index.js'
-import { ask } from '../../../src/acl/auth/fetch.js'
+import { providerFetch } from '../../../src/acl/auth/fetch.js'
 import { startAgent, writeConf } from '../../support/agent-process.js'
 import { muster } from '../../support/muster.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
@@ -39,11 +39,11 @@ void t.test('an intermediate CA is a trust anchor, and its siblings are not trus
   const address = `https://127.0.0.1:${/HTTPS: (\d+)/.exec(agent.output())?.[1] ?? ''}`
 
   const client = new Agent(address, undefined, read('issuing.pem'))
-  t.match(await client.ask('kv/a', { method: 'PUT', body: 'b' }), { body: true }, 'client package')
-  t.match(await client.ask('kv/a'), { body: [{ Value: 'Yg==' }] })
-  await t.rejects(new Agent(address, undefined, read('sibling.pem')).ask('kv/a'), /unable to get local issuer/)
+  t.match(await client.request('kv/a', { method: 'PUT', body: 'b' }), { body: true }, 'client package')
+  t.match(await client.request('kv/a'), { body: [{ Value: 'Yg==' }] })
+  await t.rejects(new Agent(address, undefined, read('sibling.pem')).request('kv/a'), /unable to get local issuer/)
   const request = { url: `${address}/v1/status/leader`, caCert: read('issuing.pem') }
-  t.match(await ask(request, new AbortController().signal), { status: 200 }, 'auth methods')
+  t.match(await providerFetch(request, new AbortController().signal), { status: 200 }, 'auth methods')
 
   const members = async (ca: string, name: string): Promise<number | null> => {
     const flags = [`-ca-file=${ca}.pem`, `-client-cert=${name}.pem`, `-client-key=${name}.key`]

@@ -4,7 +4,7 @@ import { tlsFileFindings } from '../../../src/config/tls-file-findings.js'
 import { noTlsFiles, tlsVersions } from '../../../src/lib/net/certificates/tls-settings.js'
 import { CertificateReloader, createCertificate, readTlsFiles } from '../../../src/lib/tls/index.js'
 import { settingsWith } from '../../http/support/settings.js'
-import { testAuthority, writePem } from '../../support/authority.js'
+import { testCa, writePem } from '../../support/test-ca.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 /** Every supported Node.js version parses an RSA key of 512 bits, and none accepts it for TLS. */
@@ -20,7 +20,7 @@ const weak = {
     notAfter: Date.now() + 86_400_000,
   }),
 }
-const good = testAuthority().sign('a.test')
+const good = testCa().sign('a.test')
 const rejected = /OpenSSL rejects the certificate in .*cert\.pem: .*key too small/
 
 function write(folder: string, pair: typeof weak) {
@@ -37,7 +37,7 @@ for (const [what, pair] of [
     const reloader = new CertificateReloader(write(folder, good))
     const files = write(folder, pair)
     t.throws(() => readTlsFiles(files), { code: 'TLS_CERT_FILE', message: rejected })
-    t.match(reloader.look(), { code: 'TLS_CERT_FILE', message: rejected })
+    t.match(reloader.reloadIfChanged(), { code: 'TLS_CERT_FILE', message: rejected })
     t.equal(reloader.options.cert, good.cert, 'the previous certificate stays in use')
     const settings = settingsWith()
     const tls = { ...settings.tls, internalRpc: { ...settings.tls.internalRpc, ...files } }

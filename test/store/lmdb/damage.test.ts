@@ -152,12 +152,12 @@ void t.test('a corrupt lock.mdb or leftover temporary files do not prevent openi
 
 /** Writes one text over every place where another one stands; gives how many there were. */
 function spoil(bytes: Buffer, whole: string, spoilt: string): number {
-  let places = 0
+  let count = 0
   for (let at = bytes.indexOf(whole); at >= 0; at = bytes.indexOf(whole, at + 1)) {
     bytes.write(spoilt, at)
-    places++
+    count++
   }
-  return places
+  return count
 }
 
 void t.test('a record with a bad checksum is reported by key, and dropped if the drop-damaged file exists', async t => {
@@ -198,7 +198,7 @@ void t.test('a record with a bad checksum is reported by key, and dropped if the
 })
 
 /** A record as the first format has it: no checksum. */
-function formerRecord(
+function format1Record(
   created: number,
   modified: number,
   value: string,
@@ -225,21 +225,21 @@ const openRaw = (directory: string) =>
     eventTurnBatching: false,
   })
 
-async function formerStore(directory: string, records: number): Promise<void> {
+async function writeFormat1Store(directory: string, records: number): Promise<void> {
   const database = openRaw(directory)
   await database.batch(() => {
     void database.put(Buffer.from('mformat'), Buffer.from('muster-store-1'))
     void database.put(Buffer.from('mrevision'), Buffer.from([0, 0, 0, 0, 0xff, 0xff]))
     for (let i = 0; i < records; i++)
-      void database.put(Buffer.from(`kold/${i}`), formerRecord(2 + i, 2 + i, `value ${i}`))
-    void database.put(Buffer.from('kleased'), formerRecord(7, 9, 'with a lease', { id: 'the-lease', ttl: 15_000 }))
+      void database.put(Buffer.from(`kold/${i}`), format1Record(2 + i, 2 + i, `value ${i}`))
+    void database.put(Buffer.from('kleased'), format1Record(7, 9, 'with a lease', { id: 'the-lease', ttl: 15_000 }))
   })
   await database.close()
 }
 
 void t.test('a migration from format 1 that was interrupted resumes', async t => {
   const directory = temporaryDirectory(t)
-  await formerStore(directory, 3)
+  await writeFormat1Store(directory, 3)
   const database = openRaw(directory)
   const key = Buffer.from('kold/0')
   const state = { created: toRevision(2), modified: toRevision(2), lease: undefined }
@@ -253,7 +253,7 @@ void t.test('a migration from format 1 that was interrupted resumes', async t =>
 
 void t.test('opening a format 1 LMDB store adds checksums and changes no entries', async t => {
   const directory = temporaryDirectory(t)
-  await formerStore(directory, 12_000)
+  await writeFormat1Store(directory, 12_000)
   const clock = new FakeClock()
   for (const time of ['first', 'second']) {
     const store = await openLmdbStore({ directory, clock })
@@ -292,8 +292,8 @@ void t.test(
     const store = await openLmdbStore({
       directory,
       clock,
-      report: fault => {
-        reports.push(fault?.message)
+      report: error => {
+        reports.push(error?.message)
       },
     })
     await store.commit(always(put('a')))

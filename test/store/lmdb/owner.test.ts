@@ -1,12 +1,12 @@
 import t from 'tap'
-import { becomeOwner, isHeld, parseOwner, release, systemProcesses } from '../../../src/store/lmdb/owner.js'
+import { createOwner, isHeld, parseOwner, release, systemProcesses } from '../../../src/store/lmdb/owner.js'
 import type { Owner, ProcessTable } from '../../../src/store/lmdb/owner.js'
 
 const table = (overrides: Partial<ProcessTable>): ProcessTable => ({
   pid: 10,
   boot: () => 'boot-1',
   started: () => '500',
-  lives: () => true,
+  isAlive: () => true,
   ...overrides,
 })
 
@@ -14,7 +14,7 @@ void t.test('a directory lock is held only while the process that wrote it is st
   const record: Owner = { pid: 20, token: 'x', boot: 'boot-1', started: '500' }
   const cases: [string, Owner, ProcessTable, boolean][] = [
     ['a living process', record, table({}), true],
-    ['a dead one', record, table({ lives: () => false }), false],
+    ['a dead one', record, table({ isAlive: () => false }), false],
     ['another one with its pid', record, table({ started: () => '501' }), false],
     ['one of before the last boot', record, table({ boot: () => 'boot-2' }), false],
     ['an earlier one with our own pid', { ...record, pid: 10 }, table({}), false],
@@ -30,14 +30,14 @@ void t.test('a directory lock is held only while the process that wrote it is st
 })
 
 void t.test('this process holds its own directory lock until it releases it', t => {
-  const owner = becomeOwner(systemProcesses)
+  const owner = createOwner(systemProcesses)
   t.equal(owner.pid, process.pid)
   t.equal(isHeld(owner, systemProcesses), true)
   t.strictSame(parseOwner(JSON.stringify(owner)), owner)
   release(owner)
   t.equal(isHeld(owner, systemProcesses), false)
-  t.equal(systemProcesses.lives(process.pid), true)
-  t.equal(systemProcesses.lives(2 ** 30), false)
+  t.equal(systemProcesses.isAlive(process.pid), true)
+  t.equal(systemProcesses.isAlive(2 ** 30), false)
   t.end()
 })
 

@@ -2,7 +2,7 @@ import type { Browser, Page } from 'playwright-core'
 import type { Test } from 'tap'
 import { signed, signingKey } from '../../acl/auth/signing.js'
 import { startAgent } from '../../support/agent-process.js'
-import { barriers, picture, visit } from '../support/browser.js'
+import { accessibilityViolations, screenshot, visit } from '../support/browser.js'
 
 const secret = '0d7b4d0a-6f0e-4f9b-9f0a-6d1f5a3c2b10'
 
@@ -28,7 +28,7 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await put('/v1/acl/policy', { Name: 'web-team', Rules: rules })
   await put('/v1/acl/role', { Name: 'web-team', Policies: [{ Name: 'web-team' }] })
   await put('/v1/acl/binding-rule', { AuthMethod: 'ci', BindType: 'role', BindName: 'web-team' })
-  const { page, faults, go } = await visit(browser, agent)
+  const { page, errors, go } = await visit(browser, agent)
   await page.getByText('You do not have permission to view this').first().waitFor()
   await go('#/files')
   await page.getByText('You do not have permission to do this').waitFor()
@@ -41,8 +41,8 @@ export async function access(t: Test, browser: Browser): Promise<void> {
     .getByLabel('JWT')
     .last()
     .fill(await signed({ exp: Math.floor(Date.now() / 1000) + 60 }, key))
-  t.strictSame(await barriers(page), [], 'login')
-  await picture(page, 'login')
+  t.strictSame(await accessibilityViolations(page), [], 'login')
+  await screenshot(page, 'login')
   await page.getByRole('button', { name: 'Log in' }).last().click()
   await page.getByText('service "web"').first().waitFor()
   await go('#/services')
@@ -62,8 +62,8 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await page.getByText('ACL not found').waitFor()
   await logIn(page, secret)
   await page.getByText('global-management').waitFor()
-  t.strictSame(await barriers(page), [], 'oneself')
-  await picture(page, 'access')
+  t.strictSame(await accessibilityViolations(page), [], 'oneself')
+  await screenshot(page, 'access')
   for (const hash of ['#/', '#/services']) {
     await go(hash)
     const notice = page.getByRole('alert').filter({ hasText: 'tokenless' })
@@ -76,7 +76,7 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await makeToken(t, page, go)
   // The browser console logs every denied request, including the one with the wrong secret.
   t.strictSame(
-    faults.filter(fault => !fault.includes('status of 403')),
+    errors.filter(error => !error.includes('status of 403')),
     [],
   )
 }
@@ -98,14 +98,14 @@ async function makeToken(t: Test, page: Page, go: (hash: string) => Promise<void
   for (const [kind, shown] of kinds) {
     await go(`#/access/${kind}`)
     await page.getByText(shown).first().waitFor()
-    t.strictSame(await barriers(page), [], kind)
-    await picture(page, kind)
+    t.strictSame(await accessibilityViolations(page), [], kind)
+    await screenshot(page, kind)
   }
   await go('#/access/policies?new=1')
   await page.getByLabel('Name').fill('web-read')
   await page.getByRole('textbox', { name: 'Rules' }).fill('service "web" { policy = "read" }')
-  t.strictSame(await barriers(page), [], 'a policy')
-  await picture(page, 'policy')
+  t.strictSame(await accessibilityViolations(page), [], 'a policy')
+  await screenshot(page, 'policy')
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByRole('link', { name: 'web-read' }).waitFor()
   await go('#/access/tokens?new=1')

@@ -12,7 +12,7 @@ export async function containers(t: Test, browser: Browser): Promise<void> {
     dev: true,
     conf: { 'agent.json': { sources: { docker: { host: engine.host } } } },
   })
-  const { page, faults, go } = await visit(browser, agent)
+  const { page, errors, go } = await visit(browser, agent)
   engine.start('typo', { labels: { 'muster.nmae': 'x' } })
   await page.getByRole('link', { name: /docker:typo.*Did you mean "name"/ }).waitFor()
   await engine.close()
@@ -20,5 +20,5 @@ export async function containers(t: Test, browser: Browser): Promise<void> {
   await go('/services/shop')
   await page.getByText('docker:shop-1').first().waitFor()
   t.equal(await page.getByRole('link', { name: 'docker:shop-1' }).count(), 0, 'the origin is not a link to a file')
-  t.strictSame(faults, [])
+  t.strictSame(errors, [])
 }

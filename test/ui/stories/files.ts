@@ -12,7 +12,7 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
   const file = path.join(agent.conf, 'web3.json')
   const declaration = (name: string): string =>
     `{\n  service: {\n    ${name}: "web3", port: 8080,\n    check: { http: "http://127.0.0.1:${web.port}/", interval: "1s" },\n  },\n}\n`
-  const { page, faults, go } = await visit(browser, agent)
+  const { page, errors, go } = await visit(browser, agent)
   await page.getByText('it declares nothing').waitFor()
   t.match(page.url(), /\/ui\/$/, 'the root leads to it')
 
@@ -38,7 +38,7 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
   t.match(await page.locator('.history li').allTextContents(), [/critical.*refused/, /passing/, /critical/])
   await web.open()
   await page.locator('.answer').getByText('127.0.0.1').first().waitFor()
-  t.strictSame(faults, [])
+  t.strictSame(errors, [])
 
   await agent.stop('SIGKILL')
   await page.getByText('The agent has not responded since').waitFor()
@@ -49,8 +49,8 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
   await go('#/')
   await page.getByText('Nothing needs attention').waitFor()
   t.strictSame(
-    faults.filter(
-      fault => !/ERR_(CONNECTION_REFUSED|INCOMPLETE_CHUNKED_ENCODING|EMPTY_RESPONSE|CONNECTION_RESET)/.test(fault),
+    errors.filter(
+      error => !/ERR_(CONNECTION_REFUSED|INCOMPLETE_CHUNKED_ENCODING|EMPTY_RESPONSE|CONNECTION_RESET)/.test(error),
     ),
     [],
   )

@@ -10,7 +10,7 @@ export async function keyConflict(t: Test, browser: Browser): Promise<void> {
   const put = (value: string): Promise<Response> => agent.api('/v1/kv/app/limit', { method: 'PUT', body: value })
   const value = async (): Promise<string> => (await agent.api('/v1/kv/app/limit?raw')).text()
   await put('10')
-  const { page, faults, go } = await visit(browser, agent)
+  const { page, errors, go } = await visit(browser, agent)
   await go('#/kv?key=app/limit')
   const field = page.getByRole('textbox', { name: 'Value' })
   await field.fill('20')
@@ -37,5 +37,5 @@ export async function keyConflict(t: Test, browser: Browser): Promise<void> {
   await page.getByRole('heading', { name: 'Delete 1 key below app/?' }).waitFor()
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
   await page.getByText('No key begins with app/').waitFor()
-  t.strictSame(faults, [])
+  t.strictSame(errors, [])
 }

@@ -2,7 +2,7 @@ import path from 'node:path'
 import type { Browser } from 'playwright-core'
 import type { Test } from 'tap'
 import { startAgent, writeConf } from '../../support/agent-process.js'
-import { barriers, visit } from '../support/browser.js'
+import { accessibilityViolations, visit } from '../support/browser.js'
 
 /** With 5,000 services, only visible rows are in the DOM, a change appears, and keyboard navigation works. */
 export async function manyServices(t: Test, browser: Browser): Promise<void> {
@@ -15,7 +15,7 @@ export async function manyServices(t: Test, browser: Browser): Promise<void> {
   const agent = await startAgent(t, {
     conf: { 'many.json': { services }, 'one.json': { service: { name: 'changing' } } },
   })
-  const { page, faults, go } = await visit(browser, agent)
+  const { page, errors, go } = await visit(browser, agent)
   await go('#/services')
   await page.getByText('5,002 services').waitFor()
   const rows = page.getByRole('listitem')
@@ -33,7 +33,7 @@ export async function manyServices(t: Test, browser: Browser): Promise<void> {
   await page.keyboard.press('Escape')
   await page.keyboard.press('?')
   await page.getByRole('dialog', { name: 'Keys' }).waitFor()
-  t.strictSame(await barriers(page), [], 'the list of keys')
+  t.strictSame(await accessibilityViolations(page), [], 'the list of keys')
   await page.keyboard.press('Escape')
   await page.keyboard.press('j')
   await page.keyboard.press('Enter')
@@ -50,5 +50,5 @@ export async function manyServices(t: Test, browser: Browser): Promise<void> {
   await page.keyboard.press('g')
   await page.keyboard.press('n')
   await page.getByRole('heading', { name: 'Nodes' }).waitFor()
-  t.strictSame(faults, [])
+  t.strictSame(errors, [])
 }

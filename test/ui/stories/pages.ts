@@ -3,10 +3,10 @@ import type { Browser } from 'playwright-core'
 import type { Test } from 'tap'
 import { version } from '../../../src/version.js'
 import { startAgent, writeConf, type AgentProcess } from '../../support/agent-process.js'
-import { testAuthority } from '../../support/authority.js'
+import { testCa } from '../../support/test-ca.js'
 import { loopbackAddress } from '../../support/loopback-address.js'
 import { startWebServer } from '../../support/web-server.js'
-import { barriers, picture, visit } from '../support/browser.js'
+import { accessibilityViolations, screenshot, visit } from '../support/browser.js'
 
 /** Each page's name, its URL fragment, and a text that it shows once it has loaded. */
 const pages = [
@@ -42,7 +42,7 @@ const widthOfNextFrame = `new Promise(resolve => {
  */
 export async function allPages(t: Test, browser: Browser): Promise<void> {
   const { agent, client } = await busyAgents(t)
-  const { page, faults, go } = await visit(browser, agent)
+  const { page, errors, go } = await visit(browser, agent)
   await page.getByText(/the certificate in conf\/n1.pem expires at/).waitFor()
   await page.getByText(/cart on n1/).waitFor()
   for (const [noun, path] of [
@@ -61,12 +61,12 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   for (const [name, hash, shown] of pages) {
     await go(hash)
     await page.getByText(shown).first().waitFor()
-    t.strictSame(await barriers(page), [], name)
-    await picture(page, name)
+    t.strictSame(await accessibilityViolations(page), [], name)
+    await screenshot(page, name)
     await page.setViewportSize(narrow)
     const width = await page.evaluate<number>(widthOfNextFrame)
     t.ok(width <= narrow.width, `${name} fits into a narrow window: ${width}`)
-    await picture(page, `${name}-narrow`, ['light'])
+    await screenshot(page, `${name}-narrow`, ['light'])
     await page.setViewportSize(wide)
   }
 
@@ -84,7 +84,7 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   t.match(page.url(), /dc=dc2$/)
   await page.getByRole('link', { name: 'Overview' }).click()
   await page.getByRole('link', { name: /reports on far.*connection refused/ }).waitFor()
-  t.strictSame(faults, [])
+  t.strictSame(errors, [])
 }
 
 /** An agent with something on each page, a client agent that has joined it, and another datacenter. */
@@ -92,7 +92,7 @@ async function busyAgents(t: Test): Promise<{ readonly agent: AgentProcess; read
   const web = await startWebServer(t)
   const address = await loopbackAddress()
   // Valid since yesterday, so less than a tenth of its lifetime remains.
-  const { cert, key } = testAuthority().sign('n1', 1.05)
+  const { cert, key } = testCa().sign('n1', 1.05)
   const agent = await startAgent(t, {
     shortPaths: true,
     flags: [`-bind=${address}`],

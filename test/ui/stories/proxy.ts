@@ -8,7 +8,7 @@ import { visit } from '../support/browser.js'
 /** Behind a proxy that serves the agent under a path prefix, the UI finds the API and shows changes. */
 export async function belowPath(t: Test, browser: Browser): Promise<void> {
   const agent = await startAgent(t, { dev: true })
-  const { page, faults } = await visit(
+  const { page, errors } = await visit(
     browser,
     { http: await startProxy(t, agent, '/muster') },
     { path: '/muster/ui/' },
@@ -18,7 +18,7 @@ export async function belowPath(t: Test, browser: Browser): Promise<void> {
   await agent.api('/v1/agent/service/register', { method: 'PUT', body: '{"Name": "web"}' })
   await page.getByRole('link', { name: 'web' }).waitFor()
   t.match(page.url(), /\/muster\/ui\/#\/services$/)
-  t.strictSame(faults, [])
+  t.strictSame(errors, [])
 }
 
 /** Forwards requests under `path` without that prefix, and responds 404 to others. Resolves with its port. */
@@ -31,9 +31,9 @@ async function startProxy(t: Test, agent: AgentProcess, path: string): Promise<n
     }
     const onward = http.request(
       { host: '127.0.0.1', port: agent.http, method, headers, path: url.slice(path.length) },
-      answer => {
-        response.writeHead(answer.statusCode ?? 502, answer.headers)
-        answer.pipe(response)
+      upstream => {
+        response.writeHead(upstream.statusCode ?? 502, upstream.headers)
+        upstream.pipe(response)
       },
     )
     onward.on('error', () => response.destroy())

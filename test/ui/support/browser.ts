@@ -8,10 +8,10 @@ import type { Test } from 'tap'
 import type { AgentProcess } from '../../support/agent-process.js'
 
 /** The directory for screenshots. Without `SCREENSHOTS`, none are taken. */
-const pictures = process.env.SCREENSHOTS ?? ''
+const screenshotDir = process.env.SCREENSHOTS ?? ''
 
 /** How long an element may take to appear. It is generous, since it only has to catch hangs. */
-const patience = 120_000
+const timeoutMs = 120_000
 
 /** Starts Debian's browser. */
 export const launchBrowser = (): Promise<Browser> =>
@@ -19,7 +19,7 @@ export const launchBrowser = (): Promise<Browser> =>
     executablePath: '/usr/bin/chromium',
     // Root can run Chromium only without its sandbox, and containers have little shared memory.
     args: ['--no-sandbox', '--disable-dev-shm-usage', '--disable-gpu'],
-    timeout: patience,
+    timeout: timeoutMs,
   })
 
 /** Starts the browser and closes it after the test. */
@@ -35,8 +35,8 @@ export async function startBrowser(t: Test): Promise<Browser> {
  */
 async function openWindow(context: BrowserContext): Promise<Page> {
   const waited = new AbortController()
-  const late = setTimeout(patience, undefined, { signal: waited.signal }).then(() => {
-    throw new Error(`the browser has opened no window in ${patience / 1000} s: has somebody killed a process of it?`)
+  const late = setTimeout(timeoutMs, undefined, { signal: waited.signal }).then(() => {
+    throw new Error(`the browser has opened no window in ${timeoutMs / 1000} s: has somebody killed a process of it?`)
   })
   try {
     return await Promise.race([context.newPage(), late])
@@ -50,7 +50,7 @@ async function openWindow(context: BrowserContext): Promise<Page> {
 export interface Visit {
   readonly page: Page
   /** Console errors and warnings, uncaught errors, and requests to other origins. */
-  readonly faults: string[]
+  readonly errors: string[]
   /** Navigates to a route such as `#/services`. */
   readonly go: (hash: string) => Promise<void>
 }
@@ -62,21 +62,21 @@ export async function visit(
   { path: start = '' }: { readonly path?: string } = {},
 ): Promise<Visit> {
   const context = await browser.newContext({ viewport: { width: 1280, height: 860 }, reducedMotion: 'reduce' })
-  context.setDefaultTimeout(patience)
+  context.setDefaultTimeout(timeoutMs)
   const page = await openWindow(context)
   const home = `http://127.0.0.1:${agent.http}/`
-  const faults: string[] = []
+  const errors: string[] = []
   page.on('console', message => {
-    if (['error', 'warning'].includes(message.type())) faults.push(`${message.text()} (${message.location().url})`)
+    if (['error', 'warning'].includes(message.type())) errors.push(`${message.text()} (${message.location().url})`)
   })
-  page.on('pageerror', error => faults.push(String(error)))
+  page.on('pageerror', error => errors.push(String(error)))
   page.on('request', request => {
-    if (!request.url().startsWith(home) && !request.url().startsWith('data:')) faults.push(`asks ${request.url()}`)
+    if (!request.url().startsWith(home) && !request.url().startsWith('data:')) errors.push(`asks ${request.url()}`)
   })
   await page.goto(new URL(start, home).href)
   return {
     page,
-    faults,
+    errors,
     go: async hash => {
       await page.goto(`${home}ui/${hash}`)
     },
@@ -84,7 +84,7 @@ export async function visit(
 }
 
 /** Returns the serious and critical violations that axe finds on the current page. */
-export async function barriers(page: Page): Promise<readonly string[]> {
+export async function accessibilityViolations(page: Page): Promise<readonly string[]> {
   // axe stays loaded across routes, since they do not load a new document.
   if (!(await page.evaluate<boolean>("'axe' in window"))) await page.evaluate(axe.source)
   // Wait for animations, since an element that fades in has low contrast.
@@ -96,16 +96,16 @@ export async function barriers(page: Page): Promise<readonly string[]> {
 }
 
 /** Takes a screenshot of the window in each color scheme. */
-export async function picture(
+export async function screenshot(
   page: Page,
   name: string,
   schemes: readonly ('light' | 'dark')[] = ['light', 'dark'],
 ): Promise<void> {
-  if (pictures === '') return
-  fs.mkdirSync(pictures, { recursive: true })
+  if (screenshotDir === '') return
+  fs.mkdirSync(screenshotDir, { recursive: true })
   for (const colorScheme of schemes) {
     await page.emulateMedia({ colorScheme })
-    await page.screenshot({ path: path.join(pictures, `${name}-${colorScheme}.png`) })
+    await page.screenshot({ path: path.join(screenshotDir, `${name}-${colorScheme}.png`) })
   }
   await page.emulateMedia({ colorScheme: 'light' })
 }

@@ -12,7 +12,7 @@ export const invalidConfig = (problem: string): MusterError =>
 const maxConfigBytes = 256 * 1024
 
 /** Reads config keys case-insensitively. Rejects unknown keys and values of the wrong type. */
-export class ConfigReader {
+export class AuthConfigReader {
   readonly #values = new Map<string, readonly [key: string, value: unknown]>()
 
   /** @throws MusterError ACL_INVALID if a key is not in `known` or the config is too large */
@@ -72,7 +72,7 @@ export class ConfigReader {
 const undecodable = (what: string): MusterError =>
   invalidConfig(`error decoding config: 1 error(s) decoding:\n\n* ${what}`)
 
-const mistyped = (key: string, wanted: string, found: unknown): MusterError =>
+const mistyped = (key: string, expected: string, found: unknown): MusterError =>
   undecodable(
-    `'${key}' expected type '${wanted}', got unconvertible type '${Array.isArray(found) ? 'list' : typeof found}'`,
+    `'${key}' expected type '${expected}', got unconvertible type '${Array.isArray(found) ? 'list' : typeof found}'`,
   )

@@ -1,7 +1,7 @@
 import type { KeyObject } from 'node:crypto'
 import { milliseconds, seconds, type Duration } from '../../../lib/time/duration.js'
 import { assertCertificates, readPublicKey } from './certificates.js'
-import { ConfigReader, invalidConfig, type RawAuthConfig } from './config-reader.js'
+import { AuthConfigReader, invalidConfig, type RawAuthConfig } from './config-reader.js'
 
 /** Source of the keys that verify bearer tokens. `caCert` is PEM, or '' for the system's root CAs. */
 export type KeySource =
@@ -54,11 +54,11 @@ const defaultClockSkew = seconds(60)
  * @throws MusterError ACL_INVALID with Consul's message
  */
 export function readJwtConfig(config: RawAuthConfig): JwtConfig {
-  const reader = new ConfigReader(config, keys)
+  const reader = new AuthConfigReader(config, keys)
   const source = sourceOf(reader)
   const supported = reader.texts('JWTSupportedAlgs')
-  const wrong = supported.find(algorithm => !algorithms.includes(algorithm))
-  if (wrong !== undefined) throw invalidConfig(`Invalid supported algorithm: ${wrong}`)
+  const unsupported = supported.find(algorithm => !algorithms.includes(algorithm))
+  if (unsupported !== undefined) throw invalidConfig(`Invalid supported algorithm: ${unsupported}`)
   return {
     type: 'jwt',
     source,
@@ -73,10 +73,10 @@ export function readJwtConfig(config: RawAuthConfig): JwtConfig {
   }
 }
 
-function sourceOf(reader: ConfigReader): KeySource {
-  const written = reader.texts('JWTValidationPubKeys')
+function sourceOf(reader: AuthConfigReader): KeySource {
+  const publicKeys = reader.texts('JWTValidationPubKeys')
   const [jwks, discovery] = [reader.text('JWKSURL'), reader.text('OIDCDiscoveryURL')]
-  if ([written.length > 0, jwks !== '', discovery !== ''].filter(Boolean).length !== 1)
+  if ([publicKeys.length > 0, jwks !== '', discovery !== ''].filter(Boolean).length !== 1)
     throw invalidConfig(
       `exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`,
     )
@@ -84,10 +84,10 @@ function sourceOf(reader: ConfigReader): KeySource {
   const discoveryCert = certificatesFor(reader, 'OIDCDiscoveryURL', 'OIDCDiscoveryCACert')
   if (jwks !== '') return { from: 'jwks', url: jwks, caCert: jwksCert }
   if (discovery !== '') return { from: 'discovery', url: discovery, caCert: discoveryCert }
-  return { from: 'config', keys: written.map(readPublicKey) }
+  return { from: 'config', keys: publicKeys.map(readPublicKey) }
 }
 
-function certificatesFor(reader: ConfigReader, url: string, key: string): string {
+function certificatesFor(reader: AuthConfigReader, url: string, key: string): string {
   const pem = reader.text(key)
   if (pem === '') return ''
   if (reader.text(url) === '') throw invalidConfig(`'${key}' should not be set unless '${url}' is set`)
@@ -96,13 +96,14 @@ function certificatesFor(reader: ConfigReader, url: string, key: string): string
 }
 
 /** Rejects two claims that map to the same name. */
-function mappings(reader: ConfigReader, key: string): ReadonlyMap<string, string> {
+function mappings(reader: AuthConfigReader, key: string): ReadonlyMap<string, string> {
   const map = reader.textMap(key)
   const names = [...map.values()]
-  const twice = names.find((name, i) => names.indexOf(name) !== i)
-  if (twice !== undefined) throw invalidConfig(`${key} contains multiple mappings for key ${JSON.stringify(twice)}`)
+  const duplicate = names.find((name, i) => names.indexOf(name) !== i)
+  if (duplicate !== undefined)
+    throw invalidConfig(`${key} contains multiple mappings for key ${JSON.stringify(duplicate)}`)
   return map
 }
 
-const leeway = (written: Duration, otherwise: Duration): Duration =>
-  written === 0 ? otherwise : milliseconds(Math.max(written, 0))
+const leeway = (configured: Duration, fallback: Duration): Duration =>
+  configured === 0 ? fallback : milliseconds(Math.max(configured, 0))

@@ -1,5 +1,5 @@
 import { assertCertificates } from './certificates.js'
-import { ConfigReader, invalidConfig, type RawAuthConfig } from './config-reader.js'
+import { AuthConfigReader, invalidConfig, type RawAuthConfig } from './config-reader.js'
 import { tryParseJson } from '../../../lib/data/plain-data.js'
 
 /** How to reach the Kubernetes API server that verifies bearer tokens. */
@@ -16,7 +16,7 @@ export interface KubernetesConfig {
  * @throws MusterError ACL_INVALID with Consul's message
  */
 export function readKubernetesConfig(config: RawAuthConfig): KubernetesConfig {
-  const reader = new ConfigReader(config, ['Host', 'CACert', 'ServiceAccountJWT'])
+  const reader = new AuthConfigReader(config, ['Host', 'CACert', 'ServiceAccountJWT'])
   const host = required(reader, 'Host')
   const caCert = required(reader, 'CACert')
   assertCertificates('CACert', caCert)
@@ -25,7 +25,7 @@ export function readKubernetesConfig(config: RawAuthConfig): KubernetesConfig {
   return { type: 'kubernetes', host, caCert, serviceAccountJwt }
 }
 
-function required(reader: ConfigReader, key: string): string {
+function required(reader: AuthConfigReader, key: string): string {
   const value = reader.text(key)
   if (value === '') throw invalidConfig(`Config.${key} is required`)
   return value

@@ -1,9 +1,9 @@
-import { keepNewest } from '../../../lib/data/keep-newest.js'
+import { evictOldest } from '../../../lib/data/evict-oldest.js'
 import type { MissingPermission } from './missing-permission.js'
 
 /** A denied permission and how often it was denied. */
 export interface DenialRecord {
-  readonly lacked: MissingPermission
+  readonly permission: MissingPermission
   readonly count: number
   /** Time of the last denial, in Unix milliseconds. */
   readonly last: number
@@ -21,7 +21,7 @@ export const maxNameLength = 1024
 
 /** The denials of the last hour, with one entry per token and permission. Evicts the oldest entries when full. */
 export class DenialHistory {
-  readonly #holders = new Map<string, Map<string, DenialRecord>>()
+  readonly #byAccessor = new Map<string, Map<string, DenialRecord>>()
   readonly #now: () => number
 
   /** @param now returns Unix milliseconds */
@@ -30,24 +30,24 @@ export class DenialHistory {
   }
 
   /** Records a denial, adding to the count for the same permission. */
-  add(accessor: string, { lacked, count, last }: DenialRecord): void {
-    if ((lacked.name ?? '').length > maxNameLength) return
-    const permissions = this.#holders.get(accessor) ?? new Map<string, DenialRecord>()
-    const key = JSON.stringify([lacked.resource, lacked.access, lacked.isPrefix, lacked.name])
+  add(accessor: string, { permission, count, last }: DenialRecord): void {
+    if ((permission.name ?? '').length > maxNameLength) return
+    const permissions = this.#byAccessor.get(accessor) ?? new Map<string, DenialRecord>()
+    const key = JSON.stringify([permission.resource, permission.access, permission.isPrefix, permission.name])
     const known = permissions.get(key)
-    const sum = { lacked, count: count + (known?.count ?? 0), last: Math.max(last, known?.last ?? 0) }
-    renew(permissions, key, sum, maxDenialsPerToken)
-    renew(this.#holders, accessor, permissions, maxTokens)
+    const sum = { permission, count: count + (known?.count ?? 0), last: Math.max(last, known?.last ?? 0) }
+    setAsNewest(permissions, key, sum, maxDenialsPerToken)
+    setAsNewest(this.#byAccessor, accessor, permissions, maxTokens)
   }
 
   /** Returns the denials of the last hour, least recently updated first. */
   recent(): DenialsByAccessor {
     const since = this.#now() - retentionMs
     const recent = new Map<string, readonly DenialRecord[]>()
-    for (const [accessor, rights] of this.#holders) {
-      for (const [key, { last }] of rights) if (last < since) rights.delete(key)
-      if (rights.size === 0) this.#holders.delete(accessor)
-      else recent.set(accessor, [...rights.values()])
+    for (const [accessor, permissions] of this.#byAccessor) {
+      for (const [key, { last }] of permissions) if (last < since) permissions.delete(key)
+      if (permissions.size === 0) this.#byAccessor.delete(accessor)
+      else recent.set(accessor, [...permissions.values()])
     }
     return recent
   }
@@ -55,15 +55,15 @@ export class DenialHistory {
 
 /** Merges the denials from several agents, summing the counts for the same permission. */
 export function mergeDenials(lists: readonly DenialsByAccessor[], now: () => number): DenialsByAccessor {
-  const memory = new DenialHistory(now)
-  const all = lists.flatMap(list => [...list].flatMap(([accessor, refused]) => refused.map(one => ({ accessor, one }))))
-  for (const { accessor, one } of all.sort((a, b) => a.one.last - b.one.last)) memory.add(accessor, one)
-  return memory.recent()
+  const history = new DenialHistory(now)
+  const all = lists.flatMap(list => [...list].flatMap(([accessor, denials]) => denials.map(one => ({ accessor, one }))))
+  for (const { accessor, one } of all.sort((a, b) => a.one.last - b.one.last)) history.add(accessor, one)
+  return history.recent()
 }
 
 /** Sets an entry as the newest and evicts the oldest beyond `max`. */
-function renew<Value>(kept: Map<string, Value>, key: string, value: Value, max: number): void {
-  kept.delete(key)
-  kept.set(key, value)
-  keepNewest(kept, max)
+function setAsNewest<Value>(entries: Map<string, Value>, key: string, value: Value, max: number): void {
+  entries.delete(key)
+  entries.set(key, value)
+  evictOldest(entries, max)
 }

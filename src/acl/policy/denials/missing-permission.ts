@@ -1,4 +1,4 @@
-import type { LackedPermission } from '../../../consul-version.js'
+import type { DeniedPermission } from '../../../consul-version.js'
 import { anonymousAccessor, type Access, type Caller, type Resource } from '../../model/access.js'
 import { MusterError } from '../../../lib/errors.js'
 
@@ -12,11 +12,11 @@ export interface MissingPermission {
 
 /** A permission denied error that records the missing permission. */
 export class AccessDenied extends MusterError {
-  readonly lacked: MissingPermission
+  readonly missing: MissingPermission
   /** Accessor ID of the caller's token, or '' if there is none. */
   readonly accessor: string
   /** What a response may disclose about the denial. */
-  readonly disclosed: LackedPermission
+  readonly disclosed: DeniedPermission
 
   constructor(
     message: string,
@@ -26,7 +26,7 @@ export class AccessDenied extends MusterError {
     disclosedName: string | undefined,
   ) {
     super('ACL_DENIED', message, options)
-    this.lacked = missing
+    this.missing = missing
     this.accessor = token?.accessor ?? ''
     this.disclosed = {
       accessor: secret === '' || this.accessor === anonymousAccessor ? undefined : this.accessor,

@@ -2,7 +2,7 @@ import { Authorizer, type DefaultPolicy } from '../authorizer.js'
 import { CompiledPolicy } from '../compiled-policy.js'
 import type { MissingPermission } from './missing-permission.js'
 import type { PolicyRules } from '../merge.js'
-import { grants } from '../name-rulings.js'
+import { grants } from '../rule-table.js'
 import { grantingRule } from './rule-for.js'
 import { ruleText } from '../rules/rule-text.js'
 import type { Level, NamedRule, Rule } from '../rules/types.js'
@@ -10,11 +10,11 @@ import type { Level, NamedRule, Rule } from '../rules/types.js'
 /** The rules needed to grant a set of denied permissions. */
 export interface MissingRules {
   /** The permissions that are still missing. */
-  readonly lacked: readonly MissingPermission[]
+  readonly missing: readonly MissingPermission[]
   /** A minimal set of rules that grants them, in policy syntax, to add to the token's existing policies. */
   readonly rules: readonly string[]
   /** Permissions that a rule explicitly denies, which no other rule can override. */
-  readonly denied: readonly { readonly right: MissingPermission; readonly policy: string; readonly rule: string }[]
+  readonly denied: readonly { readonly permission: MissingPermission; readonly policy: string; readonly rule: string }[]
 }
 
 /**
@@ -23,33 +23,38 @@ export interface MissingRules {
  */
 export function missingRules(
   missing: readonly MissingPermission[],
-  own: readonly PolicyRules[],
+  existingPolicies: readonly PolicyRules[],
   defaultPolicy: DefaultPolicy,
 ): MissingRules {
-  const compiled = own.map(policy => new CompiledPolicy(policy))
+  const compiled = existingPolicies.map(policy => new CompiledPolicy(policy))
   const withRules = (rules: readonly Rule[]): Authorizer =>
     new Authorizer([...compiled, { policy: 'what is missing', rules }], defaultPolicy)
   const present = withRules([])
   const needed = missing.filter(permission => !isGranted(present, permission))
-  const held = own.flatMap(({ rules }) => rules)
-  const wanted = (permissions: readonly MissingPermission[]): readonly Rule[] => {
+  const existingRules = existingPolicies.flatMap(({ rules }) => rules)
+  const rulesFor = (permissions: readonly MissingPermission[]): readonly Rule[] => {
     const granting = permissions.map(grantingRule)
-    return joined([...granting, ...permissions.flatMap(permission => lifted(permission, [...held, ...granting]))])
+    return mergeByName([
+      ...granting,
+      ...permissions.flatMap(permission => raisedRules(permission, [...existingRules, ...granting])),
+    ])
   }
-  const full = withRules(wanted(needed))
+  const full = withRules(rulesFor(needed))
   const possible = needed.filter(permission => isGranted(full, permission))
-  const mayAllBeLeftOut = defaultPolicy === 'allow' || possible.some(({ isPrefix }) => isPrefix)
+  const tryEveryRule = defaultPolicy === 'allow' || possible.some(({ isPrefix }) => isPrefix)
   return {
-    lacked: needed,
-    rules: fewest(wanted(possible), mayAllBeLeftOut, rules => {
+    missing: needed,
+    rules: minimize(rulesFor(possible), tryEveryRule, rules => {
       const authorizer = withRules(rules)
       return possible.every(permission => isGranted(authorizer, permission))
     }).map(ruleText),
-    denied: needed.flatMap(right => {
-      const reason = isGranted(full, right) ? undefined : full.explain(right.resource, right.access, right.name)
+    denied: needed.flatMap(permission => {
+      const reason = isGranted(full, permission)
+        ? undefined
+        : full.explain(permission.resource, permission.access, permission.name)
       return reason === undefined || !('rule' in reason)
         ? []
-        : [{ right, policy: reason.policy, rule: ruleText(reason.rule) }]
+        : [{ permission, policy: reason.policy, rule: ruleText(reason.rule) }]
     }),
   }
 }
@@ -67,29 +72,32 @@ function isGranted(authorizer: Authorizer, { resource, access, name, isPrefix }:
 }
 
 /** For a permission on a prefix, raises the level of weaker rules under that prefix. */
-function lifted({ resource, access, name = '', isPrefix }: MissingPermission, rules: readonly Rule[]): readonly Rule[] {
+function raisedRules(
+  { resource, access, name = '', isPrefix }: MissingPermission,
+  rules: readonly Rule[],
+): readonly Rule[] {
   if (!isPrefix) return []
-  const isLess = (rule: Rule): rule is NamedRule =>
+  const isWeaker = (rule: Rule): rule is NamedRule =>
     rule.match !== 'whole'
     && rule.resource === resource
     && rule.name.startsWith(name)
     && rule.level !== 'deny'
     && !grants(rule.level, access)
-  return rules.filter(isLess).map(rule => ({ ...rule, level: access }))
+  return rules.filter(isWeaker).map(rule => ({ ...rule, level: access }))
 }
 
 /** Merges rules for the same name, keeping the highest level. */
-function joined(rules: readonly Rule[]): readonly Rule[] {
-  const byPlace = new Map<string, Rule>()
+function mergeByName(rules: readonly Rule[]): readonly Rule[] {
+  const byName = new Map<string, Rule>()
   for (const rule of rules) {
     const key = JSON.stringify([rule.resource, rule.match, rule.match === 'whole' ? '' : rule.name])
-    const standing = byPlace.get(key)
-    byPlace.set(key, standing === undefined ? rule : more(standing, rule))
+    const existing = byName.get(key)
+    byName.set(key, existing === undefined ? rule : strongerRule(existing, rule))
   }
-  return [...byPlace.values()]
+  return [...byName.values()]
 }
 
-function more(a: Rule, b: Rule): Rule {
+function strongerRule(a: Rule, b: Rule): Rule {
   const level = greater(a.level, b.level)
   if (a.match === 'whole' || b.match === 'whole') return { ...a, level }
   const intentions = a.intentions === undefined ? b.intentions : greater(a.intentions, b.intentions ?? a.intentions)
@@ -103,23 +111,23 @@ const greater = (a: Level, b: Level): Level => (b !== 'deny' && !grants(a, b) ? 
  * @param tryEveryRule also try rules that no broader rule covers: the default policy may be allow, or the token may
  * lack only a few names under a prefix
  */
-function fewest(
+function minimize(
   rules: readonly Rule[],
-  mayAllBeLeftOut: boolean,
+  tryEveryRule: boolean,
   isEnough: (rules: readonly Rule[]) => boolean,
 ): readonly Rule[] {
-  let left = rules
+  let remaining = rules
   let before: number
   // Removing one rule can make another redundant.
   do {
-    before = left.length
-    for (const rule of left) {
-      if (!mayAllBeLeftOut && !left.some(other => other !== rule && includes(other, rule))) continue
-      const without = left.filter(other => other !== rule)
-      if (isEnough(without)) left = without
+    before = remaining.length
+    for (const rule of remaining) {
+      if (!tryEveryRule && !remaining.some(other => other !== rule && includes(other, rule))) continue
+      const without = remaining.filter(other => other !== rule)
+      if (isEnough(without)) remaining = without
     }
-  } while (left.length < before)
-  return left
+  } while (remaining.length < before)
+  return remaining
 }
 
 const includes = (wide: Rule, narrow: Rule): boolean =>

@@ -50,15 +50,15 @@ export function nodeIdentityError({ node, datacenter }: NodeIdentity, holder: 't
 }
 
 /** Deduplicates service identities, merging their datacenters. */
-export function joinServiceIdentities(identities: readonly ServiceIdentity[]): readonly ServiceIdentity[] {
-  const joined = new Map<string, readonly string[]>()
+export function mergeServiceIdentities(identities: readonly ServiceIdentity[]): readonly ServiceIdentity[] {
+  const merged = new Map<string, readonly string[]>()
   for (const { service, datacenters } of identities)
-    joined.set(service, joinDatacenters(joined.get(service), datacenters))
-  return [...joined].map(([service, datacenters]) => ({ service, datacenters }))
+    merged.set(service, mergeDatacenters(merged.get(service), datacenters))
+  return [...merged].map(([service, datacenters]) => ({ service, datacenters }))
 }
 
 /** Returns the union of two datacenter lists. An empty list means all datacenters. */
-export function joinDatacenters(
+export function mergeDatacenters(
   others: readonly string[] | undefined,
   datacenters: readonly string[],
 ): readonly string[] {
@@ -67,7 +67,7 @@ export function joinDatacenters(
 }
 
 /** Deduplicates node identities. */
-export function joinNodeIdentities(identities: readonly NodeIdentity[]): readonly NodeIdentity[] {
-  const joined = new Map(identities.map(identity => [`${identity.node}\0${identity.datacenter}`, identity]))
-  return [...joined.values()]
+export function mergeNodeIdentities(identities: readonly NodeIdentity[]): readonly NodeIdentity[] {
+  const merged = new Map(identities.map(identity => [`${identity.node}\0${identity.datacenter}`, identity]))
+  return [...merged.values()]
 }

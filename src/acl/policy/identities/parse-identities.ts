@@ -13,8 +13,8 @@ export function readServiceIdentity(text: string): ServiceIdentity | undefined {
  * @param datacenter the default datacenter; if omitted, the string must specify one
  */
 export function readNodeIdentity(text: string, datacenter = ''): NodeIdentity | undefined {
-  const [node = '', place = datacenter, ...more] = text.split(':')
-  return node === '' || place === '' || more.length > 0 ? undefined : { node, datacenter: place }
+  const [node = '', nodeDatacenter = datacenter, ...more] = text.split(':')
+  return node === '' || nodeDatacenter === '' || more.length > 0 ? undefined : { node, datacenter: nodeDatacenter }
 }
 
 /** Parses `builtin/dns` or `builtin/service:web`. */

@@ -1,4 +1,4 @@
-import { joinDatacenters, nodeRules, serviceRules } from './identities.js'
+import { mergeDatacenters, nodeRules, serviceRules } from './identities.js'
 import { isIdentityName } from '../../model/identity-names.js'
 
 export interface PolicyTemplate {
@@ -90,11 +90,11 @@ export function templatedPolicyError(
 }
 
 /** Deduplicates templated policies, merging their datacenters. */
-export function joinTemplatedPolicies(uses: readonly TemplatedPolicy[]): readonly TemplatedPolicy[] {
-  const joined = new Map<string, TemplatedPolicy>()
+export function mergeTemplatedPolicies(uses: readonly TemplatedPolicy[]): readonly TemplatedPolicy[] {
+  const merged = new Map<string, TemplatedPolicy>()
   for (const use of uses) {
     const key = `${use.template}\0${use.name}`
-    joined.set(key, { ...use, datacenters: joinDatacenters(joined.get(key)?.datacenters, use.datacenters) })
+    merged.set(key, { ...use, datacenters: mergeDatacenters(merged.get(key)?.datacenters, use.datacenters) })
   }
-  return [...joined.values()]
+  return [...merged.values()]
 }

@@ -1,18 +1,18 @@
 import type { NamedResource, WholeResource } from '../../model/access.js'
 
-export type RuleWord =
+export type RuleKeyword =
   | { readonly word: string; readonly match: 'whole'; readonly resource: WholeResource }
   | { readonly word: string; readonly match: 'exact' | 'prefix'; readonly resource: NamedResource }
 
-const whole = (resource: WholeResource): RuleWord => ({ word: resource, match: 'whole', resource })
+const whole = (resource: WholeResource): RuleKeyword => ({ word: resource, match: 'whole', resource })
 
-const named = (resource: NamedResource): readonly RuleWord[] => [
+const named = (resource: NamedResource): readonly RuleKeyword[] => [
   { word: resource, match: 'exact', resource },
   { word: `${resource}_prefix`, match: 'prefix', resource },
 ]
 
 /** Rule keywords in the order that Consul validates them, which determines the error that is reported first. */
-export const ruleWords: readonly RuleWord[] = [
+export const ruleKeywords: readonly RuleKeyword[] = [
   whole('acl'),
   ...named('agent'),
   ...named('key'),
@@ -27,7 +27,7 @@ export const ruleWords: readonly RuleWord[] = [
 ]
 
 /** Keywords of legacy token rules. Named resources always match by prefix. */
-export const legacyWords: readonly RuleWord[] = ruleWords.flatMap((rule): readonly RuleWord[] => {
+export const legacyKeywords: readonly RuleKeyword[] = ruleKeywords.flatMap((rule): readonly RuleKeyword[] => {
   if (rule.match === 'exact') return [{ ...rule, match: 'prefix' }]
   return rule.word === 'keyring' || rule.word === 'operator' ? [rule] : []
 })

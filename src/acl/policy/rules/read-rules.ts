@@ -3,7 +3,7 @@ import { SyntaxProblemError } from '../../../lib/syntax/syntax-problem.js'
 import { LineMap } from '../../../lib/syntax/line-map.js'
 import { parseHclItems, type HclItem, type HclValue } from '../../../lib/hcl/parser.js'
 import type { Level, Rule } from './types.js'
-import { legacyWords, ruleWords, type RuleWord } from './keywords.js'
+import { legacyKeywords, ruleKeywords, type RuleKeyword } from './keywords.js'
 
 /** Rules are stored in a single write, and every store accepts this size. */
 const maxRulesBytes = 512 * 1024
@@ -38,7 +38,7 @@ type Repeats = 'reject' | 'last'
 function read(text: string, language: 'current' | 'legacy', repeats: Repeats): readonly Rule[] {
   const reader = new RuleReader(new LineMap(text), repeats)
   const items = reader.items(text)
-  return (language === 'legacy' ? legacyWords : ruleWords).flatMap(word => reader.rules(items, word))
+  return (language === 'legacy' ? legacyKeywords : ruleKeywords).flatMap(word => reader.rules(items, word))
 }
 
 class RuleReader {
@@ -55,12 +55,12 @@ class RuleReader {
       return parseHclItems(text, this.#lines)
     } catch (error) {
       if (!(error instanceof SyntaxProblemError)) throw error
-      const { at, message, hint } = error.fault
+      const { at, message, hint } = error.problem
       throw parseError(`At ${this.#lines.label(at)}: ${message}`, hint)
     }
   }
 
-  rules(items: readonly HclItem[], word: RuleWord): readonly Rule[] {
+  rules(items: readonly HclItem[], word: RuleKeyword): readonly Rule[] {
     const written = items.filter(({ key }) => key.text.toLowerCase() === word.word)
     if (word.match !== 'whole') return written.flatMap(item => this.#named(item, word))
     const item = this.#single(written)
@@ -68,8 +68,8 @@ class RuleReader {
     return level === undefined ? [] : [{ match: 'whole', resource: word.resource, level }]
   }
 
-  #named(item: HclItem, word: Extract<RuleWord, { match: 'exact' | 'prefix' }>): readonly Rule[] {
-    return blocksOf(item, this.#refuse).map(({ name, at, fields }): Rule => {
+  #named(item: HclItem, word: Extract<RuleKeyword, { match: 'exact' | 'prefix' }>): readonly Rule[] {
+    return blocksOf(item, this.#reject).map(({ name, at, fields }): Rule => {
       const where = ` of ${word.word} ${JSON.stringify(name)}`
       const policy = this.#field(fields, 'policy')
       const level = policy === undefined ? undefined : this.#level(policy, word.word, word.resource === 'key', where)
@@ -95,7 +95,7 @@ class RuleReader {
     if (this.#repeats === 'last') return items.at(-1)
     const [first, second] = items
     if (first !== undefined && second !== undefined)
-      this.#refuse({ at: second.key.at, problem: `${first.key.text} is written twice` })
+      this.#reject({ at: second.key.at, problem: `${first.key.text} is written twice` })
     return first
   }
 
@@ -103,14 +103,14 @@ class RuleReader {
   #level(value: HclValue, what: string, mayList: boolean, where = ''): Level | undefined {
     if (value.type === 'null') return undefined
     if (value.type !== 'string' && value.type !== 'number')
-      return this.#refuse({ at: value.at, problem: `the policy${where} is not a string` })
+      return this.#reject({ at: value.at, problem: `the policy${where} is not a string` })
     const word = String(value.value).toLowerCase()
     if (word === '') return undefined
     if (word === 'deny' || word === 'read' || word === 'write' || (mayList && word === 'list')) return word
     throw invalid(`${what} policy`, String(value.value), this.#lines.label(value.at), mayList)
   }
 
-  readonly #refuse = ({ at, problem }: BlockError): never => {
+  readonly #reject = ({ at, problem }: BlockError): never => {
     throw parseError(`At ${this.#lines.label(at)}: ${problem}`, 'write e.g. key_prefix "a/" { policy = "read" }')
   }
 }
@@ -118,9 +118,9 @@ class RuleReader {
 const parseError = (problem: string, hint?: string): MusterError =>
   new MusterError('ACL_RULES_INVALID', `Failed to parse ACL rules: ${problem}`, hint === undefined ? {} : { hint })
 
-const invalid = (what: string, found: string, place: string, mayList: boolean): MusterError =>
+const invalid = (what: string, found: string, location: string, mayList: boolean): MusterError =>
   new MusterError('ACL_RULES_INVALID', `Invalid ${what}: ${JSON.stringify(found)}`, {
-    hint: `at ${place}: write one of "read",${mayList ? ' "list",' : ''} "write" and "deny"`,
+    hint: `at ${location}: write one of "read",${mayList ? ' "list",' : ''} "write" and "deny"`,
   })
 
 /** A named rule block: `key "a" { ... }` or its JSON equivalent. */
@@ -140,28 +140,28 @@ interface BlockError {
  * objects.
  * @throws via `reject` if the item has any other form
  */
-function blocksOf(item: HclItem, refuse: (misplaced: BlockError) => never): readonly Block[] {
-  const [label, surplus] = item.labels
-  if (surplus !== undefined) return refuse({ at: surplus.at, problem: `${item.key.text} takes one name` })
-  if (label === undefined) return namedBelow(item.key.text, item.value, refuse)
-  return [{ name: label.text, at: label.at, fields: fieldsOf(item.key.text, item.value, refuse) }]
+function blocksOf(item: HclItem, reject: (error: BlockError) => never): readonly Block[] {
+  const [label, extra] = item.labels
+  if (extra !== undefined) return reject({ at: extra.at, problem: `${item.key.text} takes one name` })
+  if (label === undefined) return namedBelow(item.key.text, item.value, reject)
+  return [{ name: label.text, at: label.at, fields: fieldsOf(item.key.text, item.value, reject) }]
 }
 
-function namedBelow(word: string, value: HclValue, refuse: (misplaced: BlockError) => never): readonly Block[] {
+function namedBelow(word: string, value: HclValue, reject: (error: BlockError) => never): readonly Block[] {
   if (value.type === 'null') return []
-  if (value.type === 'list') return value.elements.flatMap(element => namedBelow(word, element, refuse))
-  if (value.type !== 'object') return refuse({ at: value.at, problem: `${word} takes a name and a block` })
+  if (value.type === 'list') return value.elements.flatMap(element => namedBelow(word, element, reject))
+  if (value.type !== 'object') return reject({ at: value.at, problem: `${word} takes a name and a block` })
   return value.items.flatMap(inner => {
-    if (inner.labels.length > 0) return refuse({ at: inner.key.at, problem: `${word} takes one name` })
+    if (inner.labels.length > 0) return reject({ at: inner.key.at, problem: `${word} takes one name` })
     const bodies = inner.value.type === 'list' ? inner.value.elements : [inner.value]
     return bodies.map((body): Block => ({
       name: inner.key.text,
       at: inner.key.at,
-      fields: fieldsOf(word, body, refuse),
+      fields: fieldsOf(word, body, reject),
     }))
   })
 }
 
-function fieldsOf(word: string, value: HclValue, refuse: (misplaced: BlockError) => never): readonly HclItem[] {
-  return value.type === 'object' ? value.items : refuse({ at: value.at, problem: `${word} takes a block` })
+function fieldsOf(word: string, value: HclValue, reject: (error: BlockError) => never): readonly HclItem[] {
+  return value.type === 'object' ? value.items : reject({ at: value.at, problem: `${word} takes a block` })
 }

@@ -3,10 +3,10 @@ import { SyntaxProblemError } from '../../../lib/syntax/syntax-problem.js'
 import type { HclComment } from '../../../lib/hcl/lexer.js'
 import { LineMap } from '../../../lib/syntax/line-map.js'
 import { parseHclItems, type HclItem, type HclValue } from '../../../lib/hcl/parser.js'
-import { legacyWords } from './keywords.js'
+import { legacyKeywords } from './keywords.js'
 
 const renamed: ReadonlyMap<string, string> = new Map(
-  legacyWords.filter(({ match }) => match === 'prefix').map(({ word }) => [word, `${word}_prefix`]),
+  legacyKeywords.filter(({ match }) => match === 'prefix').map(({ word }) => [word, `${word}_prefix`]),
 )
 
 /**
@@ -22,7 +22,7 @@ export function translateLegacyRules(text: string): string {
     return new Printer(text, lines, comments).file(items.flatMap(flattened).map(inCurrentSyntax))
   } catch (error) {
     if (!(error instanceof SyntaxProblemError)) throw error
-    const { at, message, hint } = error.fault
+    const { at, message, hint } = error.problem
     throw new MusterError('ACL_RULES_INVALID', `Failed to parse rules: At ${lines.label(at)}: ${message}`, {
       status: 400,
       ...(hint !== undefined && { hint }),
@@ -73,7 +73,7 @@ class Printer {
       item.value.type === 'object'
         ? `${head} ${this.#block(item.value, item.end, indent)}`
         : `${head.padEnd(width)} = ${this.#text.slice(item.value.at, item.end)}`
-    return `${before.join('')}${indent}${body}${this.#commentBehind(item.end, nextAt)}`
+    return `${before.join('')}${indent}${body}${this.#trailingComment(item.end, nextAt)}`
   }
 
   #block({ items }: Extract<HclValue, { type: 'object' }>, end: number, indent: string): string {
@@ -98,10 +98,10 @@ class Printer {
     return found
   }
 
-  #commentBehind(end: number, nextAt: number): string {
+  #trailingComment(end: number, nextAt: number): string {
     const comment = this.#comments[this.#next]
     if (comment === undefined || comment.at < end || comment.at >= nextAt) return ''
-    if (this.#lines.place(comment.at).line !== this.#lines.place(end).line) return ''
+    if (this.#lines.position(comment.at).line !== this.#lines.position(end).line) return ''
     this.#next++
     return ` ${comment.text}`
   }

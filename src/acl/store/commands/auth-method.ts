@@ -4,7 +4,7 @@ import { encodeAuthMethod } from '../../../catalog/acl/acl-codec.js'
 import { assertNamed, invalidAcl } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'
 import type { AuthMethodData } from '../../../catalog/acl/types.js'
-import type { CatalogReads, Command } from '../../../catalog/api.js'
+import type { CatalogReads, CatalogCommand } from '../../../catalog/api.js'
 import { withoutRevisions } from '../../../catalog/fields.js'
 import { aclBindingRuleKey, aclBindingRulesRange, aclMethodKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
@@ -35,10 +35,10 @@ export function readAuthMethod(
 ): Omit<AuthMethodData, 'instance'> {
   assertNamed('Auth Method', request.name, request.description)
   const existing = state.authMethods.get(request.name)
-  const written = request.type === '' && existing !== undefined ? existing.type : request.type
-  if (existing !== undefined && written !== existing.type)
+  const requestedType = request.type === '' && existing !== undefined ? existing.type : request.type
+  if (existing !== undefined && requestedType !== existing.type)
     throw invalidAcl('the Type field of an Auth Method is immutable')
-  const type = authMethodTypes.find(known => known === written)
+  const type = authMethodTypes.find(known => known === requestedType)
   if (type === undefined) throw invalidAcl(`Invalid Auth Method: Type should be one of: [${authMethodTypes.join(' ')}]`)
   assertMaxTokenTtl(request.maxTokenTtl, maxTokenLifetime)
   const { tokenLocality } = request
@@ -49,7 +49,7 @@ export function readAuthMethod(
 }
 
 /** {@link putAuthMethod} for the API. Also rejects a method declared in a config file. */
-export const setAuthMethod = (request: AuthMethodRequest, instance: string): Command<string> =>
+export const setAuthMethod = (request: AuthMethodRequest, instance: string): CatalogCommand<string> =>
   unlessDeclared('auth-method', request.name, putAuthMethod(request, instance))
 
 /**
@@ -58,7 +58,7 @@ export const setAuthMethod = (request: AuthMethodRequest, instance: string): Com
  * @param instance distinguishes a new method from deleted ones with the same name
  */
 export const putAuthMethod =
-  (request: AuthMethodRequest, instance: string): Command<string> =>
+  (request: AuthMethodRequest, instance: string): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       const existing = state.authMethods.get(request.name)
@@ -68,13 +68,13 @@ export const putAuthMethod =
         instance: existing?.instance ?? instance,
       }
       if (existing !== undefined && sameData(withoutRevisions(existing), data)) return data.name
-      draft.relyOnKey(aclMethodKey(data.name), existing?.modified)
+      draft.requireUnchanged(aclMethodKey(data.name), existing?.modified)
       draft.put(aclMethodKey(data.name), encodeAuthMethod(data))
       return data.name
     })(state)
 
 /** {@link removeAuthMethod} for the API. Also rejects a method declared in a config file. */
-export const deleteAuthMethod = (name: string): Command<boolean> =>
+export const deleteAuthMethod = (name: string): CatalogCommand<boolean> =>
   unlessDeclared('auth-method', name, removeAuthMethod(name))
 
 /**
@@ -82,15 +82,15 @@ export const deleteAuthMethod = (name: string): Command<boolean> =>
  * are left for the reaper.
  */
 export const removeAuthMethod =
-  (name: string): Command<boolean> =>
+  (name: string): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       const existing = state.authMethods.get(name)
       if (existing === undefined) return false
-      draft.relyOnKey(aclMethodKey(existing.name), existing.modified)
+      draft.requireUnchanged(aclMethodKey(existing.name), existing.modified)
       draft.delete(aclMethodKey(existing.name))
       // Fail if another server adds a binding rule at the same time: it would refer to a deleted method.
-      draft.relyOnQuiet(aclBindingRulesRange)
+      draft.requireNoWrites(aclBindingRulesRange)
       for (const rule of state.bindingRules.all())
         if (rule.authMethod === existing.name) draft.delete(aclBindingRuleKey(rule.id))
       const tokens = state.tokens.all().filter(({ login }) => login?.instance === existing.instance)

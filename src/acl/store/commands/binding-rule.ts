@@ -5,7 +5,7 @@ import { encodeBindingRule } from '../../../catalog/acl/acl-codec.js'
 import { assertDescription, invalidAcl } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'
 import type { AuthMethod, BindingRule, BindingRuleData } from '../../../catalog/acl/types.js'
-import type { CatalogReads, Command } from '../../../catalog/api.js'
+import type { CatalogReads, CatalogCommand } from '../../../catalog/api.js'
 import { withoutRevisions } from '../../../catalog/fields.js'
 import { aclBindingRuleKey, aclMethodKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
@@ -23,7 +23,7 @@ export type AssertSelector = (selector: string, method: AuthMethod) => void
 
 /** Creates a binding rule and returns its ID. Rejects with ACL_INVALID. */
 export const createBindingRule =
-  (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
+  (request: BindingRuleRequest, assertSelector: AssertSelector): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       putRule(draft, state, request, undefined, assertSelector)
@@ -35,7 +35,7 @@ export const createBindingRule =
  * {@link createBindingRule}.
  */
 export const putBindingRule =
-  (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
+  (request: BindingRuleRequest, assertSelector: AssertSelector): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       putRule(draft, state, request, state.bindingRules.get(request.id), assertSelector)
@@ -43,15 +43,17 @@ export const putBindingRule =
     })(state)
 
 /** {@link replaceBindingRule} for the API. Also rejects a rule declared in a config file. */
-export const updateBindingRule = (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
-  unlessDeclared('binding-rule', request.id, replaceBindingRule(request, assertSelector))
+export const updateBindingRule = (
+  request: BindingRuleRequest,
+  assertSelector: AssertSelector,
+): CatalogCommand<string> => unlessDeclared('binding-rule', request.id, replaceBindingRule(request, assertSelector))
 
 /**
  * Replaces a binding rule, whose auth method cannot change. Writes only if it differs. Rejects with ACL_INVALID and
  * Consul's message.
  */
 const replaceBindingRule =
-  (request: BindingRuleRequest, assertSelector: AssertSelector): Command<string> =>
+  (request: BindingRuleRequest, assertSelector: AssertSelector): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       if (!isUuid(request.id)) throw invalidAcl('Binding Rule ID invalid UUID')
@@ -64,16 +66,16 @@ const replaceBindingRule =
     })(state)
 
 /** {@link removeBindingRule} for the API. Also rejects a rule declared in a config file. */
-export const deleteBindingRule = (id: string): Command<boolean> =>
+export const deleteBindingRule = (id: string): CatalogCommand<boolean> =>
   unlessDeclared('binding-rule', id, removeBindingRule(id))
 
 export const removeBindingRule =
-  (id: string): Command<boolean> =>
+  (id: string): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       const existing = state.bindingRules.get(id)
       if (existing === undefined) return false
-      draft.relyOnKey(aclBindingRuleKey(existing.id), existing.modified)
+      draft.requireUnchanged(aclBindingRuleKey(existing.id), existing.modified)
       draft.delete(aclBindingRuleKey(existing.id))
       return true
     })(state)
@@ -94,8 +96,8 @@ function putRule(
   assertDescription('Binding Rule', data.description)
   if (existing !== undefined && sameData(withoutRevisions(existing), data)) return
   // The bind name was validated against this version of the method.
-  draft.relyOnKey(aclMethodKey(method.name), method.modified)
-  draft.relyOnKey(aclBindingRuleKey(data.id), existing?.modified)
+  draft.requireUnchanged(aclMethodKey(method.name), method.modified)
+  draft.requireUnchanged(aclBindingRuleKey(data.id), existing?.modified)
   draft.put(aclBindingRuleKey(data.id), encodeBindingRule(data))
 }
 

@@ -4,7 +4,7 @@ import { anonymousAccessor } from '../../model/access.js'
 import { anonymousSecret, managementPolicyId, type TokenData } from '../../../catalog/acl/types.js'
 import { consulVersions, type ConsulVersion } from '../../../consul-version.js'
 import type { Revision } from '../../../store/index.js'
-import type { CatalogReads, Command } from '../../../catalog/api.js'
+import type { CatalogReads, CatalogCommand } from '../../../catalog/api.js'
 import { noValue } from '../../../catalog/fields.js'
 import { aclBootstrapKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
@@ -18,22 +18,22 @@ import { assertFreeId, putToken, type TokenIds } from './token-writes.js'
  * @param resetIndex the content of the `acl-bootstrap-reset` file, or undefined if there is none
  */
 export const bootstrapAcl =
-  (made: TokenIds, now: number, resetIndex?: number): Command<string> =>
+  (ids: TokenIds, now: number, resetIndex?: number): CatalogCommand<string> =>
   state =>
     drafted(draft => {
-      const done = state.aclBootstrap.get('done')
-      if (done !== undefined && resetIndex === undefined)
+      const bootstrapIndex = state.aclBootstrap.get('done')
+      if (bootstrapIndex !== undefined && resetIndex === undefined)
         throw permissionDenied(
-          `ACL bootstrap no longer allowed (reset index: ${done})`,
-          `if the first token is lost, write ${done} into the file acl-bootstrap-reset in the server's data directory, and try again`,
+          `ACL bootstrap no longer allowed (reset index: ${bootstrapIndex})`,
+          `if the first token is lost, write ${bootstrapIndex} into the file acl-bootstrap-reset in the server's data directory, and try again`,
         )
-      if (done !== undefined && resetIndex !== done)
-        throw invalidAcl(`Invalid bootstrap reset index (specified ${resetIndex}, reset index: ${done})`)
+      if (bootstrapIndex !== undefined && resetIndex !== bootstrapIndex)
+        throw invalidAcl(`Invalid bootstrap reset index (specified ${resetIndex}, reset index: ${bootstrapIndex})`)
       // Checked last, so that a repeated bootstrap reports that instead of a secret conflict with the first token.
-      assertFreeId(state, 'SecretID', made.secret)
-      markBootstrapped(draft, done)
-      putToken(draft, managementToken(made, 'Bootstrap Token (Global Management)', now))
-      return made.accessor
+      assertFreeId(state, 'SecretID', ids.secret)
+      markBootstrapped(draft, bootstrapIndex)
+      putToken(draft, managementToken(ids, 'Bootstrap Token (Global Management)', now))
+      return ids.accessor
     })(state)
 
 export interface AclInitOptions {
@@ -51,7 +51,7 @@ export interface AclInitOptions {
  * written.
  */
 export const initializeAcls =
-  ({ now, initial, consul = consulVersions['1.10'] }: AclInitOptions): Command<boolean> =>
+  ({ now, initial, consul = consulVersions['1.10'] }: AclInitOptions): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       putBuiltinPolicies(draft, state)
@@ -64,7 +64,7 @@ export const initializeAcls =
     })(state)
 
 /** Adds the built-in policies that a snapshot of an earlier release lacks. Does nothing if it had no ACL objects. */
-export const completeBuiltinPolicies: Command<true> = state =>
+export const completeBuiltinPolicies: CatalogCommand<true> = state =>
   drafted(draft => {
     if (state.policies.get(managementPolicyId) !== undefined) putBuiltinPolicies(draft, state)
     return true as const
@@ -80,14 +80,14 @@ function putBuiltinPolicies(draft: KeyDraft, state: CatalogReads): void {
 }
 
 /** Marks the ACL system as bootstrapped, which prevents another bootstrap. */
-export const closeBootstrap: Command<true> = state =>
+export const closeBootstrap: CatalogCommand<true> = state =>
   drafted(draft => {
     if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
     return true as const
   })(state)
 
-function markBootstrapped(draft: KeyDraft, done: Revision | undefined): void {
-  draft.relyOnKey(aclBootstrapKey, done)
+function markBootstrapped(draft: KeyDraft, bootstrapIndex: Revision | undefined): void {
+  draft.requireUnchanged(aclBootstrapKey, bootstrapIndex)
   draft.put(aclBootstrapKey, noValue)
 }
 

@@ -1,23 +1,23 @@
 import { createHash, randomUUID } from 'node:crypto'
-import type { DeclaredAccess, DeclaredToken } from '../../policy/index.js'
+import type { DeclaredAclObject, DeclaredToken } from '../../policy/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { uuidOf } from '../../../lib/text/uuid.js'
 import { encodeAclOrigin } from '../../../catalog/acl/acl-codec.js'
 import type { AclOrigin, AclOriginData } from '../../../catalog/acl/types.js'
-import type { CatalogReads, Command, PlannedWrite } from '../../../catalog/api.js'
+import type { CatalogReads, CatalogCommand, PlannedWrite } from '../../../catalog/api.js'
 import { withoutRevisions } from '../../../catalog/fields.js'
 import { aclOriginKey, declaredKey } from '../../../catalog/keys.js'
 import { sameData } from '../../../lib/data/plain-data.js'
 import { putAuthMethod, removeAuthMethod } from './auth-method.js'
 import { putBindingRule, removeBindingRule, type AssertSelector } from './binding-rule.js'
-import type { GrantsRequest, Link } from './grants.js'
+import type { GrantsRequest, AclLink } from './grants.js'
 import { createPolicy, removePolicy, replacePolicy } from './policy.js'
 import { createRole, removeRole, replaceRole } from './role.js'
 import { putDeclaredToken, removeDeclaredToken } from './token.js'
 
 export interface DeclareAclDeps {
   /** Position of the declaration, such as `conf/acl.hcl:4`. */
-  readonly place: string
+  readonly location: string
   /** Node ID of the server that writes it. */
   readonly server: string
   readonly assertSelector: AssertSelector
@@ -34,7 +34,7 @@ export interface DeclareAclDeps {
  * Derives a declared object's ID from its name, so that it is the same on all servers and after the object is
  * recreated. An auth method's ID is its name.
  */
-export function declaredId(definition: DeclaredAccess): string {
+export function declaredId(definition: DeclaredAclObject): string {
   const { kind, name } = definition
   if (kind === 'auth-method') return name
   if (kind === 'token' && definition.accessor !== '') return definition.accessor.toLowerCase()
@@ -45,43 +45,43 @@ export function declaredId(definition: DeclaredAccess): string {
  * Writes a declared object and records its origin. Returns whether the object itself changed. Rejects with
  * ACL_NAME_TAKEN if an object with that name was created through the API, and otherwise validates as the API does.
  */
-export const declareAccess =
-  (definition: DeclaredAccess, deps: DeclareAclDeps): Command<boolean> =>
+export const putDeclaredObject =
+  (definition: DeclaredAclObject, deps: DeclareAclDeps): CatalogCommand<boolean> =>
   state => {
     const { kind, name } = definition
     const id = declaredId(definition)
     const key = declaredKey({ kind, id })
-    const noted = state.aclOrigins.get(key)
-    if (noted === undefined && isTaken(state, definition, id)) return { refusal: nameTakenError(definition) }
+    const origin = state.aclOrigins.get(key)
+    if (origin === undefined && isTaken(state, definition, id)) return { rejection: nameTakenError(definition) }
     const plan = writeCommand(state, definition, id, deps)(state)
-    if ('refusal' in plan) return plan
+    if ('rejection' in plan) return plan
     const result = plan.then.length > 0
-    const note: AclOriginData = { kind, id, name, place: deps.place, server: deps.server }
-    if (noted !== undefined && sameData(withoutRevisions(noted), note)) return { ...plan, result }
-    const put: PlannedWrite = { kind: 'put', key: aclOriginKey(key), value: encodeAclOrigin(note) }
-    return { when: [...plan.when, originUnchanged(key, noted)], then: [...plan.then, put], result }
+    const newOrigin: AclOriginData = { kind, id, name, location: deps.location, server: deps.server }
+    if (origin !== undefined && sameData(withoutRevisions(origin), newOrigin)) return { ...plan, result }
+    const put: PlannedWrite = { kind: 'put', key: aclOriginKey(key), value: encodeAclOrigin(newOrigin) }
+    return { when: [...plan.when, originUnchanged(key, origin)], then: [...plan.then, put], result }
   }
 
 /** Deletes an object that is no longer declared in any file. */
-export const withdrawAccess =
-  (noted: AclOrigin): Command<boolean> =>
+export const removeDeclaredObject =
+  (origin: AclOrigin): CatalogCommand<boolean> =>
   state => {
-    const plan = removeCommand(noted)(state)
-    if ('refusal' in plan) return plan
-    const key = declaredKey(noted)
+    const plan = removeCommand(origin)(state)
+    if ('rejection' in plan) return plan
+    const key = declaredKey(origin)
     return {
       ...plan,
-      when: [...plan.when, originUnchanged(key, noted)],
+      when: [...plan.when, originUnchanged(key, origin)],
       then: [...plan.then, { kind: 'delete', key: aclOriginKey(key) }],
     }
   }
 
-const originUnchanged = (key: string, noted: AclOrigin | undefined) =>
-  noted === undefined
+const originUnchanged = (key: string, origin: AclOrigin | undefined) =>
+  origin === undefined
     ? ({ test: 'absent', key: aclOriginKey(key) } as const)
-    : ({ test: 'unmodified', key: aclOriginKey(key), modified: noted.modified } as const)
+    : ({ test: 'unmodified', key: aclOriginKey(key), modified: origin.modified } as const)
 
-function isTaken(state: CatalogReads, { kind, name }: DeclaredAccess, id: string): boolean {
+function isTaken(state: CatalogReads, { kind, name }: DeclaredAclObject, id: string): boolean {
   switch (kind) {
     case 'policy':
       return state.policies.named(name) !== undefined
@@ -96,14 +96,14 @@ function isTaken(state: CatalogReads, { kind, name }: DeclaredAccess, id: string
   }
 }
 
-const nameTakenError = ({ kind, name }: DeclaredAccess): MusterError =>
+const nameTakenError = ({ kind, name }: DeclaredAclObject): MusterError =>
   new MusterError(
     'ACL_NAME_TAKEN',
     `there is already a ${kind.replace('-', ' ')} ${JSON.stringify(name)}, which was created through the API`,
     { hint: 'delete the existing one, or rename the one in the file' },
   )
 
-const byName = (names: readonly string[]): readonly Link[] => names.map(name => ({ id: '', name }))
+const byName = (names: readonly string[]): readonly AclLink[] => names.map(name => ({ id: '', name }))
 
 const grantsOf = (
   definition: Omit<GrantsRequest, 'policies'> & { readonly policies: readonly string[] },
@@ -116,10 +116,10 @@ const grantsOf = (
 
 function writeCommand(
   state: CatalogReads,
-  definition: DeclaredAccess,
+  definition: DeclaredAclObject,
   id: string,
   { assertSelector, secretOf, now }: DeclareAclDeps,
-): Command<unknown> {
+): CatalogCommand<unknown> {
   const { name, description } = definition
   switch (definition.kind) {
     case 'policy': {
@@ -150,7 +150,7 @@ function writeCommand(
   }
 }
 
-function removeCommand({ kind, id }: AclOrigin): Command<boolean> {
+function removeCommand({ kind, id }: AclOrigin): CatalogCommand<boolean> {
   switch (kind) {
     case 'policy':
       return removePolicy(id)

@@ -1,7 +1,7 @@
 import {
-  joinNodeIdentities,
-  joinServiceIdentities,
-  joinTemplatedPolicies,
+  mergeNodeIdentities,
+  mergeServiceIdentities,
+  mergeTemplatedPolicies,
   nodeIdentityError,
   serviceIdentityError,
   templatedPolicyError,
@@ -14,14 +14,14 @@ import { invalidAcl } from '../../../catalog/acl/names.js'
 import type { Grants } from '../../../catalog/acl/types.js'
 
 /** A reference to a policy or role: by ID, or by name if the ID is ''. */
-export interface Link {
+export interface AclLink {
   readonly id: string
   readonly name: string
 }
 
 /** The policies and identities requested for a token or role. */
 export interface GrantsRequest {
-  readonly policies: readonly Link[]
+  readonly policies: readonly AclLink[]
   readonly serviceIdentities: readonly ServiceIdentity[]
   readonly nodeIdentities: readonly NodeIdentity[]
   readonly templatedPolicies: readonly TemplatedPolicy[]
@@ -47,12 +47,12 @@ export function resolveIdentities(
   throwFirstError(serviceIdentities.map(identity => serviceIdentityError(identity, holder, isLocal)))
   throwFirstError(nodeIdentities.map(identity => nodeIdentityError(identity, holder)))
   throwFirstError(templatedPolicies.map(use => templatedPolicyError(use, holder, isLocal)))
-  const joined = {
-    serviceIdentities: joinServiceIdentities(serviceIdentities),
-    nodeIdentities: joinNodeIdentities(nodeIdentities),
-    templatedPolicies: joinTemplatedPolicies(templatedPolicies),
+  const merged = {
+    serviceIdentities: mergeServiceIdentities(serviceIdentities),
+    nodeIdentities: mergeNodeIdentities(nodeIdentities),
+    templatedPolicies: mergeTemplatedPolicies(templatedPolicies),
   }
-  return retainsOrder ? joined : { ...joined, ...sorted(joined) }
+  return retainsOrder ? merged : { ...merged, ...sorted(merged) }
 }
 
 const sorted = ({ serviceIdentities, nodeIdentities }: Omit<Grants, 'policies'>) => ({
@@ -69,32 +69,32 @@ const sorted = ({ serviceIdentities, nodeIdentities }: Omit<Grants, 'policies'>)
  * @throws MusterError ACL_INVALID with Consul's message if a target does not exist
  */
 export function resolveLinks(
-  what: 'policy' | 'role',
-  links: readonly Link[],
-  there: {
+  kind: 'policy' | 'role',
+  links: readonly AclLink[],
+  table: {
     get(id: string): { readonly id: string } | undefined
     named(name: string): { readonly id: string } | undefined
   },
 ): readonly string[] {
-  assertWithinLimit(what === 'policy' ? 'policies' : 'roles', links)
+  assertWithinLimit(kind === 'policy' ? 'policies' : 'roles', links)
   const ids = links.map(({ id, name }) => {
-    const found = id === '' ? there.named(name) : there.get(id)
+    const found = id === '' ? table.named(name) : table.get(id)
     if (found !== undefined) return found.id
     throw invalidAcl(
       id === ''
-        ? `No such ACL ${what} with name ${JSON.stringify(name)}`
-        : `No such ACL ${what} with ID ${JSON.stringify(id)}`,
-      `run "muster acl ${what} list" to see the existing ones`,
+        ? `No such ACL ${kind} with name ${JSON.stringify(name)}`
+        : `No such ACL ${kind} with ID ${JSON.stringify(id)}`,
+      `run "muster acl ${kind} list" to see the existing ones`,
     )
   })
   return [...new Set(ids)]
 }
 
-function throwFirstError(faults: readonly (string | undefined)[]): void {
-  const fault = faults.find(text => text !== undefined)
-  if (fault !== undefined) throw invalidAcl(fault, 'identity names must be lowercase; use a policy for other names')
+function throwFirstError(errors: readonly (string | undefined)[]): void {
+  const message = errors.find(text => text !== undefined)
+  if (message !== undefined) throw invalidAcl(message, 'identity names must be lowercase; use a policy for other names')
 }
 
-function assertWithinLimit(what: string, list: readonly unknown[]): void {
-  if (list.length > maxLinks) throw invalidAcl(`${list.length} ${what} are given, at most ${maxLinks} are allowed`)
+function assertWithinLimit(kind: string, list: readonly unknown[]): void {
+  if (list.length > maxLinks) throw invalidAcl(`${list.length} ${kind} are given, at most ${maxLinks} are allowed`)
 }

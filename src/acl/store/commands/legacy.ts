@@ -4,7 +4,7 @@ import { sameData } from '../../../lib/data/plain-data.js'
 import { invalidAcl, isRootName, permissionDenied } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'
 import { anonymousSecret, managementPolicyId, type TokenData } from '../../../catalog/acl/types.js'
-import type { Command } from '../../../catalog/api.js'
+import type { CatalogCommand } from '../../../catalog/api.js'
 import { withoutRevisions } from '../../../catalog/fields.js'
 import { drafted } from '../../../catalog/commands/draft.js'
 import { isLegacy } from './token.js'
@@ -25,7 +25,7 @@ export interface LegacyTokenRequest {
  * @param parse validates the rules
  */
 export const putLegacyToken =
-  (request: LegacyTokenRequest, accessor: string, now: number, parse = readRules): Command<string> =>
+  (request: LegacyTokenRequest, accessor: string, now: number, parse = readRules): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       const { id, name, rules } = request
@@ -59,12 +59,12 @@ export const putLegacyToken =
  * file.
  */
 export const destroyLegacyToken =
-  (id: string): Command<true> =>
+  (id: string): CatalogCommand<true> =>
   state =>
     unlessDeclared('token', state.tokens.withSecret(id)?.accessor ?? '', destroyToken(id))(state)
 
 const destroyToken =
-  (id: string): Command<true> =>
+  (id: string): CatalogCommand<true> =>
   state =>
     drafted(draft => {
       if (id === anonymousSecret) throw permissionDenied('Cannot delete anonymous token')

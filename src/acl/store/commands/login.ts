@@ -2,7 +2,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { isLive } from '../../../catalog/acl/token-validity.js'
 import { permissionDenied, unknownSecret } from '../../../catalog/acl/names.js'
 import type { Grants, TokenData } from '../../../catalog/acl/types.js'
-import type { Command } from '../../../catalog/api.js'
+import type { CatalogCommand } from '../../../catalog/api.js'
 import { aclMethodKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
 import { resolveIdentities } from './grants.js'
@@ -23,12 +23,12 @@ export interface LoginRequest extends Omit<Grants, 'policies'> {
  * with ACL_DENIED (403) if nothing is bound.
  */
 export const createLoginToken =
-  (request: LoginRequest, made: TokenIds, now: number): Command<string> =>
+  (request: LoginRequest, ids: TokenIds, now: number): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       const method = state.authMethods.get(request.method)
       if (method === undefined) throw methodNotFound(request.method)
-      draft.relyOnKey(aclMethodKey(method.name), method.modified)
+      draft.requireUnchanged(aclMethodKey(method.name), method.modified)
       const roles = request.roles.flatMap(name => state.roles.named(name)?.id ?? [])
       const policies = request.policies.flatMap(name => state.policies.named(name)?.id ?? [])
       const { serviceIdentities, nodeIdentities, templatedPolicies } = request
@@ -36,7 +36,7 @@ export const createLoginToken =
         throw permissionDenied()
       const local = method.tokenLocality !== 'global'
       const data: TokenData = {
-        ...made,
+        ...ids,
         description: request.description,
         policies: [...new Set(policies)],
         ...resolveIdentities(request, 'token', local),
@@ -57,7 +57,7 @@ export const createLoginToken =
  * ACL_DENIED (403) if it was not created by a login.
  */
 export const logout =
-  (secret: string, now: number): Command<true> =>
+  (secret: string, now: number): CatalogCommand<true> =>
   state =>
     drafted(draft => {
       const token = state.tokens.withSecret(secret)

@@ -16,7 +16,7 @@ export interface NamedWrites<Data extends Named> {
    * Applies replicated upserts and deletes. The primary datacenter decides which object has a name: a local object
    * that still has it is deleted, and is recreated when it is replicated itself.
    */
-  copy(draft: KeyDraft, there: ExistingObjects, wanted: readonly Data[], surplus: readonly string[]): void
+  replicate(draft: KeyDraft, table: ExistingObjects, upserts: readonly Data[], deletes: readonly string[]): void
 }
 
 interface ExistingObjects {
@@ -31,28 +31,28 @@ export const namedWrites = <Data extends Named>(
   encode: (data: Data) => Uint8Array,
 ): NamedWrites<Data> => ({
   put(draft, data, existing) {
-    draft.relyOnKey(keyOf(data.id), existing?.modified)
+    draft.requireUnchanged(keyOf(data.id), existing?.modified)
     draft.put(keyOf(data.id), encode(data))
     const wanted = nameKeyOf(data.name)
-    const held = existing === undefined ? undefined : nameKeyOf(existing.name)
-    if (wanted === held) return
-    draft.relyOnKey(wanted, undefined)
+    const oldNameKey = existing === undefined ? undefined : nameKeyOf(existing.name)
+    if (wanted === oldNameKey) return
+    draft.requireUnchanged(wanted, undefined)
     draft.put(wanted, Buffer.from(data.id))
-    if (held !== undefined) draft.delete(held)
+    if (oldNameKey !== undefined) draft.delete(oldNameKey)
   },
   remove(draft, existing) {
-    draft.relyOnKey(keyOf(existing.id), existing.modified)
+    draft.requireUnchanged(keyOf(existing.id), existing.modified)
     draft.delete(keyOf(existing.id))
     draft.delete(nameKeyOf(existing.name))
   },
-  copy(draft, there, wanted, surplus) {
+  replicate(draft, table, wanted, deletes) {
     const copied = new Set(wanted.map(({ id }) => id))
-    const holders = wanted.flatMap(({ name }) => there.named(name) ?? []).filter(({ id }) => !copied.has(id))
-    for (const existing of [...surplus.flatMap(id => there.get(id) ?? []), ...holders]) this.remove(draft, existing)
+    const holders = wanted.flatMap(({ name }) => table.named(name) ?? []).filter(({ id }) => !copied.has(id))
+    for (const existing of [...deletes.flatMap(id => table.get(id) ?? []), ...holders]) this.remove(draft, existing)
     const named: Data[] = []
     for (const data of wanted) {
-      const existing = there.get(data.id)
-      draft.relyOnKey(keyOf(data.id), existing?.modified)
+      const existing = table.get(data.id)
+      draft.requireUnchanged(keyOf(data.id), existing?.modified)
       draft.put(keyOf(data.id), encode(data))
       if (existing !== undefined && nameKeyOf(existing.name) === nameKeyOf(data.name)) continue
       if (existing !== undefined) draft.delete(nameKeyOf(existing.name))

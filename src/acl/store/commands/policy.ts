@@ -6,7 +6,7 @@ import { assertNamed, invalidAcl } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'
 import { builtinPolicy } from '../../../catalog/acl/management.js'
 import type { Policy, PolicyData } from '../../../catalog/acl/types.js'
-import type { Command } from '../../../catalog/api.js'
+import type { CatalogCommand } from '../../../catalog/api.js'
 import { withoutRevisions } from '../../../catalog/fields.js'
 import { aclPolicyKey, aclPolicyNameKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
@@ -14,7 +14,7 @@ import { namedWrites } from './named.js'
 
 /** Creates a policy and returns its ID. Rejects with ACL_INVALID or ACL_RULES_INVALID and Consul's message. */
 export const createPolicy =
-  (data: PolicyData): Command<string> =>
+  (data: PolicyData): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       assertNamed('Policy', data.name, data.description)
@@ -27,7 +27,7 @@ export const createPolicy =
     })(state)
 
 /** {@link replacePolicy} for the API. Also rejects a policy declared in a config file. */
-export const updatePolicy = (data: PolicyData): Command<string> =>
+export const updatePolicy = (data: PolicyData): CatalogCommand<string> =>
   unlessDeclared('policy', data.id, replacePolicy(data))
 
 /**
@@ -35,7 +35,7 @@ export const updatePolicy = (data: PolicyData): Command<string> =>
  * exist or the rules or datacenters of a built-in policy would change.
  */
 export const replacePolicy =
-  (data: PolicyData): Command<string> =>
+  (data: PolicyData): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       assertNamed('Policy', data.name, data.description)
@@ -55,11 +55,11 @@ export const replacePolicy =
     })(state)
 
 /** {@link removePolicy} for the API. Also rejects a policy declared in a config file. */
-export const deletePolicy = (id: string): Command<boolean> => unlessDeclared('policy', id, removePolicy(id))
+export const deletePolicy = (id: string): CatalogCommand<boolean> => unlessDeclared('policy', id, removePolicy(id))
 
 /** Deletes a policy and returns whether it existed. Remaining links to it have no effect. Rejects a built-in policy. */
 export const removePolicy =
-  (id: string): Command<boolean> =>
+  (id: string): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       const builtin = builtinPolicy(id)

@@ -4,7 +4,7 @@ import { encodeRole } from '../../../catalog/acl/acl-codec.js'
 import { assertNamed, invalidAcl } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'
 import type { RoleData } from '../../../catalog/acl/types.js'
-import type { CatalogReads, Command } from '../../../catalog/api.js'
+import type { CatalogReads, CatalogCommand } from '../../../catalog/api.js'
 import { withoutRevisions } from '../../../catalog/fields.js'
 import { aclRoleKey, aclRoleNameKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
@@ -19,7 +19,7 @@ export interface RoleRequest extends GrantsRequest {
 
 /** Creates a role and returns its ID. Rejects with ACL_INVALID and Consul's message. */
 export const createRole =
-  (request: RoleRequest): Command<string> =>
+  (request: RoleRequest): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       assertNamed('Role', request.name, request.description)
@@ -30,12 +30,12 @@ export const createRole =
     })(state)
 
 /** {@link replaceRole} for the API. Also rejects a role declared in a config file. */
-export const updateRole = (request: RoleRequest): Command<string> =>
+export const updateRole = (request: RoleRequest): CatalogCommand<string> =>
   unlessDeclared('role', request.id, replaceRole(request))
 
 /** Replaces a role. Writes only if it differs. Rejects like {@link createRole}, and also if the role does not exist. */
 export const replaceRole =
-  (request: RoleRequest): Command<string> =>
+  (request: RoleRequest): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       assertNamed('Role', request.name, request.description)
@@ -51,11 +51,11 @@ export const replaceRole =
     })(state)
 
 /** {@link removeRole} for the API. Also rejects a role declared in a config file. */
-export const deleteRole = (id: string): Command<boolean> => unlessDeclared('role', id, removeRole(id))
+export const deleteRole = (id: string): CatalogCommand<boolean> => unlessDeclared('role', id, removeRole(id))
 
 /** Deletes a role and returns whether it existed. Remaining links to it have no effect. */
 export const removeRole =
-  (id: string): Command<boolean> =>
+  (id: string): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       const existing = state.roles.get(id)

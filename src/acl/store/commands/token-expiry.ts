@@ -25,9 +25,9 @@ export function expiryOf(
   const at = ttl === undefined ? expirationTime : now + ttl
   if (at === undefined) return undefined
   if (at < now) throw invalidAcl('ExpirationTime cannot be before CreateTime')
-  const life = milliseconds(at - now)
-  if (life > maxLifetime) throw outOfBounds('more', milliseconds(maxLifetime), life)
-  if (life < minTokenLifetime) throw outOfBounds('less', minTokenLifetime, life)
+  const lifetime = milliseconds(at - now)
+  if (lifetime > maxLifetime) throw outOfBounds('more', milliseconds(maxLifetime), lifetime)
+  if (lifetime < minTokenLifetime) throw outOfBounds('less', minTokenLifetime, lifetime)
   return at
 }
 
@@ -39,8 +39,8 @@ export function assertMaxTokenTtl(ttl: Duration, maxLifetime: number): void {
   if (ttl !== 0 && ttl < minTokenLifetime) throw invalidAcl(`${named} less than ${formatDuration(minTokenLifetime)}`)
 }
 
-const outOfBounds = (than: 'more' | 'less', bound: Duration, life: Duration): Error =>
+const outOfBounds = (than: 'more' | 'less', bound: Duration, lifetime: Duration): Error =>
   invalidAcl(
-    `ExpirationTime cannot be ${than} than ${formatDuration(bound)} in the future (was ${formatDuration(life)})`,
+    `ExpirationTime cannot be ${than} than ${formatDuration(bound)} in the future (was ${formatDuration(lifetime)})`,
     than === 'more' ? laterVersionHint : undefined,
   )

@@ -15,31 +15,31 @@ export interface TokenIds {
 
 /** Writes a token and claims its new IDs, which no other token may have. */
 export function putToken(draft: KeyDraft, data: TokenData, existing?: Token): void {
-  draft.relyOnKey(aclTokenKey(data.accessor), existing?.modified)
+  draft.requireUnchanged(aclTokenKey(data.accessor), existing?.modified)
   draft.put(aclTokenKey(data.accessor), encodeToken(data))
   if (existing?.secret === data.secret) return
-  const held = existing === undefined ? [] : claimsOf(existing)
-  const wanted = claimsOf(data)
-  for (const key of held) if (!wanted.includes(key)) draft.delete(key)
-  for (const key of wanted) {
-    if (held.includes(key)) continue
-    draft.relyOnKey(key, undefined)
+  const oldClaims = existing === undefined ? [] : claimsOf(existing)
+  const newClaims = claimsOf(data)
+  for (const key of oldClaims) if (!newClaims.includes(key)) draft.delete(key)
+  for (const key of newClaims) {
+    if (oldClaims.includes(key)) continue
+    draft.requireUnchanged(key, undefined)
     draft.put(key, noValue)
   }
 }
 
 /** Deletes a token, provided it is unmodified, and releases its IDs. */
 export function removeToken(draft: KeyDraft, token: Token): void {
-  draft.relyOnKey(aclTokenKey(token.accessor), token.modified)
+  draft.requireUnchanged(aclTokenKey(token.accessor), token.modified)
   draft.delete(aclTokenKey(token.accessor))
   for (const key of claimsOf(token)) draft.delete(key)
 }
 
 /** @throws MusterError ACL_INVALID with Consul's message if a requested ID is invalid, in use or reserved */
-export function assertFreeId(state: CatalogReads, what: 'AccessorID' | 'SecretID', id: string): void {
-  if (!isUuid(id)) throw invalidAcl(`Invalid Token: ${what} is not a valid UUID`)
+export function assertFreeId(state: CatalogReads, field: 'AccessorID' | 'SecretID', id: string): void {
+  if (!isUuid(id)) throw invalidAcl(`Invalid Token: ${field} is not a valid UUID`)
   if (state.tokens.get(id) !== undefined || state.tokens.withSecret(id) !== undefined)
-    throw invalidAcl(`Invalid Token: ${what} is already in use`)
+    throw invalidAcl(`Invalid Token: ${field} is already in use`)
   if (id.startsWith(reservedPrefix))
     throw invalidAcl(`Invalid Token: UUIDs with the prefix ${JSON.stringify(reservedPrefix)} are reserved`)
 }

@@ -5,11 +5,11 @@ import { isLive } from '../../../catalog/acl/token-validity.js'
 import { aclNotFound, assertDescription, invalidAcl } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'
 import type { Grants, Token, TokenData } from '../../../catalog/acl/types.js'
-import type { CatalogReads, Command } from '../../../catalog/api.js'
+import type { CatalogReads, CatalogCommand } from '../../../catalog/api.js'
 import { withoutRevisions } from '../../../catalog/fields.js'
 import { uuidError } from '../../../catalog/uuid-error.js'
 import { drafted } from '../../../catalog/commands/draft.js'
-import { resolveIdentities, resolveLinks, type GrantsRequest, type Link } from './grants.js'
+import { resolveIdentities, resolveLinks, type GrantsRequest, type AclLink } from './grants.js'
 import { expiryOf, type ExpiryRequest } from './token-expiry.js'
 import { assertFreeId, putToken, removeToken, type TokenIds } from './token-writes.js'
 
@@ -18,7 +18,7 @@ export interface TokenRequest extends GrantsRequest, ExpiryRequest {
   readonly accessor: string
   readonly secret: string
   readonly description: string
-  readonly roles: readonly Link[]
+  readonly roles: readonly AclLink[]
   readonly local: boolean
   /** Must be '' outside of a login. */
   readonly authMethod: string
@@ -32,7 +32,7 @@ export interface TokenRequest extends GrantsRequest, ExpiryRequest {
  * @param now Unix milliseconds
  */
 export const createToken =
-  (request: TokenRequest, made: TokenIds, now: number, maxLifetime = Infinity): Command<string> =>
+  (request: TokenRequest, generated: TokenIds, now: number, maxLifetime = Infinity): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       if (request.accessor !== '') assertFreeId(state, 'AccessorID', request.accessor)
@@ -40,8 +40,8 @@ export const createToken =
       const expirationTime = expiryOf(request, now, maxLifetime)
       if (request.authMethod !== '') throw invalidAcl('AuthMethod field is disallowed outside of Login')
       const data: TokenData = {
-        accessor: request.accessor === '' ? made.accessor : request.accessor,
-        secret: request.secret === '' ? made.secret : request.secret,
+        accessor: request.accessor === '' ? generated.accessor : request.accessor,
+        secret: request.secret === '' ? generated.secret : request.secret,
         ...contentOf(state, request),
         local: request.local,
         createTime: now,
@@ -52,7 +52,7 @@ export const createToken =
     })(state)
 
 /** {@link replaceToken} for the API. Also rejects a token declared in a config file. */
-export const updateToken = (request: TokenRequest, now: number): Command<string> =>
+export const updateToken = (request: TokenRequest, now: number): CatalogCommand<string> =>
   unlessDeclared('token', request.accessor, replaceToken(request, now))
 
 /**
@@ -60,12 +60,12 @@ export const updateToken = (request: TokenRequest, now: number): Command<string>
  * legacy token. Rejects with ACL_INVALID and Consul's message.
  */
 const replaceToken =
-  (request: TokenRequest, now: number): Command<string> =>
+  (request: TokenRequest, now: number): CatalogCommand<string> =>
   state =>
     drafted(draft => {
-      const fault = uuidError(request.accessor)
-      if (fault !== undefined)
-        throw invalidAcl(`Failed acl token lookup by accessor: failed acl token lookup: ${fault}`)
+      const problem = uuidError(request.accessor)
+      if (problem !== undefined)
+        throw invalidAcl(`Failed acl token lookup by accessor: failed acl token lookup: ${problem}`)
       const existing = state.tokens.get(request.accessor)
       if (existing === undefined || !isLive(state, existing, now))
         throw invalidAcl(`Cannot find token ${JSON.stringify(request.accessor)}`)
@@ -83,24 +83,24 @@ const replaceToken =
  * @param description '' keeps the original description
  */
 export const cloneToken =
-  (accessor: string, description: string, made: TokenIds, now: number): Command<string> =>
+  (accessor: string, description: string, generated: TokenIds, now: number): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       const original = liveToken(state, accessor, now)
       if (original.login !== undefined) throw invalidAcl('Cannot clone a token created from an auth method')
       if (isLegacy(original)) throw invalidAcl('Cannot clone a legacy ACL with this endpoint')
-      const { expirationTime: ends, ...data } = withoutRevisions(original)
-      const expirationTime = expiryOf(ends === undefined ? {} : { expirationTime: ends }, now)
+      const { expirationTime: originalExpiry, ...data } = withoutRevisions(original)
+      const expirationTime = expiryOf(originalExpiry === undefined ? {} : { expirationTime: originalExpiry }, now)
       assertDescription('Token', description)
       putToken(draft, {
         ...data,
-        ...made,
+        ...generated,
         description: description === '' ? data.description : description,
         type: '',
         createTime: now,
         ...(expirationTime !== undefined && { expirationTime }),
       })
-      return made.accessor
+      return generated.accessor
     })(state)
 
 /**
@@ -108,7 +108,7 @@ export const cloneToken =
  * ACL_INVALID, and also tokens declared in a config file.
  * @param ownSecret the caller's secret
  */
-export const deleteToken = (accessor: string, ownSecret: string): Command<boolean> =>
+export const deleteToken = (accessor: string, ownSecret: string): CatalogCommand<boolean> =>
   unlessDeclared('token', accessor, state =>
     drafted(draft => {
       if (!isUuid(accessor)) throw invalidAcl('Accessor ID is missing or an invalid UUID')
@@ -129,7 +129,7 @@ export const deleteToken = (accessor: string, ownSecret: string): Command<boolea
  * @param now Unix milliseconds
  */
 export const putDeclaredToken =
-  (request: TokenRequest, now: number): Command<string> =>
+  (request: TokenRequest, now: number): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       const { secret, local } = request
@@ -145,7 +145,7 @@ export const putDeclaredToken =
     })(state)
 
 export const removeDeclaredToken =
-  (accessor: string): Command<boolean> =>
+  (accessor: string): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       const existing = state.tokens.get(accessor)
@@ -158,13 +158,13 @@ export const removeDeclaredToken =
  * @param now Unix milliseconds
  */
 export const reapTokens =
-  (tokens: readonly Token[], now: number): Command<number> =>
+  (tokens: readonly Token[], now: number): CatalogCommand<number> =>
   state =>
     drafted(draft => {
-      const gone = tokens.flatMap(({ accessor }) => state.tokens.get(accessor) ?? [])
-      const over = gone.filter(token => !isLive(state, token, now))
-      for (const token of over) removeToken(draft, token)
-      return over.length
+      const current = tokens.flatMap(({ accessor }) => state.tokens.get(accessor) ?? [])
+      const invalid = current.filter(token => !isLive(state, token, now))
+      for (const token of invalid) removeToken(draft, token)
+      return invalid.length
     })(state)
 
 /**
@@ -183,8 +183,8 @@ export function findLiveToken(
   accessor: string,
   now: number,
 ): Token | undefined {
-  const fault = uuidError(accessor)
-  if (fault !== undefined) throw invalidAcl(`failed acl token lookup: ${fault}`)
+  const problem = uuidError(accessor)
+  if (problem !== undefined) throw invalidAcl(`failed acl token lookup: ${problem}`)
   const found = state.tokens.get(accessor)
   return found !== undefined && isLive(state, found, now) ? found : undefined
 }

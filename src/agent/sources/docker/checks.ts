@@ -4,7 +4,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { portOf, readHttpUrl } from '../../../lib/http/http-url.js'
 import { hostPort } from '../../../lib/net/host-port.js'
 import type { Container } from './container.js'
-import { isOwnTarget, type Network } from './placement.js'
+import { isContainerTarget, type ContainerNetwork } from './endpoint.js'
 
 /** Returns where the agent reaches a port inside the container, or the service's port. */
 export type Locate = (inner: number | undefined, protocol?: string) => { readonly host: string; readonly port: number }
@@ -39,7 +39,7 @@ export function locateCheck(check: WrittenCheck, locate: Locate): WrittenCheck {
  * A plain GET may go anywhere, but its response body is not recorded. Any other request must go to the container.
  * @throws MusterError if the check needs `enable_script_checks`
  */
-export function confineCheck(check: CheckDefinition, network: Network): CheckDefinition {
+export function confineCheck(check: CheckDefinition, network: ContainerNetwork): CheckDefinition {
   const { kind } = check
   if (startsProgram(kind.type))
     throw new MusterError('scripts-disabled', 'script checks from containers require enable_script_checks', {
@@ -57,8 +57,9 @@ export function confineCheck(check: CheckDefinition, network: Network): CheckDef
     && Object.keys(kind.header).length === 0
     && (body ?? headers ?? json) === undefined
   const url = readHttpUrl(kind.url)
-  const isOwn = url !== undefined && isOwnTarget(network, url.host, portOf(url))
-  if (isOwn && (!isPlain || kind.disableRedirects)) return { ...check, kind: { ...kind, disableRedirects: true } }
+  const targetsContainer = url !== undefined && isContainerTarget(network, url.host, portOf(url))
+  if (targetsContainer && (!isPlain || kind.disableRedirects))
+    return { ...check, kind: { ...kind, disableRedirects: true } }
   if (isPlain) return { ...check, outputMaxSize: 0 }
   throw new MusterError(
     'foreign-target',

@@ -4,7 +4,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { isPrintable } from '../../../lib/text/printable.js'
 import { sameName } from '../../../lib/text/same-name.js'
 
-type Texts = Readonly<Record<string, readonly (string | undefined)[]>>
+type FieldValues = Readonly<Record<string, readonly (string | undefined)[]>>
 
 /**
  * Rejects a service that would let an image add lines to a rendered file, or take the traffic of other instances.
@@ -13,13 +13,13 @@ type Texts = Readonly<Record<string, readonly (string | undefined)[]>>
 export function assertHarmless(service: ServiceDefinition): void {
   const { name, checks, tagChecks = [], ports = [], locality, priority = defaultPriority } = service
   const tagged = service.taggedAddresses ?? {}
-  const words: Texts = {
+  const words: FieldValues = {
     'the service ID': [service.id],
     'a check ID': checks.map(check => check.id),
     'the address': [service.address, service.socketPath],
     'a tagged address': Object.entries(tagged).flatMap(([tag, { address }]) => [tag, address]),
   }
-  const lines: Texts = {
+  const lines: FieldValues = {
     'the name': [name],
     ...words,
     'the kind': [service.kind],
@@ -42,7 +42,7 @@ export function assertHarmless(service: ServiceDefinition): void {
 }
 
 /** Names the character and not the value, which may be long or secret. */
-function reject(fields: Texts, isBad: (char: string) => boolean, kind: string, hint: string): void {
+function reject(fields: FieldValues, isBad: (char: string) => boolean, kind: string, hint: string): void {
   for (const [field, values] of Object.entries(fields)) {
     const found = values
       .join('')

@@ -7,7 +7,7 @@ import { containerKind } from './kind.js'
 
 const maxServices = 10_000
 
-export interface Settled extends Declarations {
+export interface AcceptedDeclarations extends Declarations {
   /** One for each service that was left out. */
   readonly diagnostics: readonly Diagnostic[]
 }
@@ -17,26 +17,30 @@ export interface Settled extends Declarations {
  * registered it first, or an earlier one of `candidates`.
  * @param retainedIds the IDs that containers retain even if an API client has registered them since
  */
-export function settle(wanted: readonly ContainerService[], local: LocalReads, held: ReadonlySet<string>): Settled {
+export function resolveConflicts(
+  candidates: readonly ContainerService[],
+  local: LocalReads,
+  retainedIds: ReadonlySet<string>,
+): AcceptedDeclarations {
   const services = new Map<string, DeclaredService>()
   const checks = new Map<string, DeclaredCheck>()
   const checkOwners = new Map<string, string>()
   const diagnostics: Diagnostic[] = []
-  for (const { service, health } of wanted) {
+  for (const { service, health } of candidates) {
     const { definition, origin } = service
     const ownerOf = (kind: 'service' | 'check', id: string): string | undefined => {
       const known = (kind === 'service' ? local.services() : local.checks()).get(id)?.origin
       if (isReserved(kind, id)) return 'the cluster'
       const isForeign = known !== undefined && known.source !== containerKind
-      if (isForeign && (known.source.isDeclarative || !held.has(definition.id))) return originText(known)
+      if (isForeign && (known.source.isDeclarative || !retainedIds.has(definition.id))) return originText(known)
       return kind === 'service' ? services.get(id)?.origin.file : checkOwners.get(id)
     }
     const checkIds = [...definition.checks.map(({ id }) => id), `container:${definition.id}`]
-    const taken = [['service', definition.id] as const, ...checkIds.map(id => ['check', id] as const)].find(
+    const conflict = [['service', definition.id] as const, ...checkIds.map(id => ['check', id] as const)].find(
       ([kind, id]) => ownerOf(kind, id) !== undefined,
     )
-    if (taken !== undefined) {
-      const message = `the ${taken[0]} id ${JSON.stringify(taken[1])} belongs to ${ownerOf(taken[0], taken[1]) ?? ''}`
+    if (conflict !== undefined) {
+      const message = `the ${conflict[0]} id ${JSON.stringify(conflict[1])} belongs to ${ownerOf(conflict[0], conflict[1]) ?? ''}`
       diagnostics.push({
         severity: 'error',
         code: 'duplicate-id',

@@ -16,7 +16,7 @@ export interface Attachment {
 }
 
 /** The state of a HEALTHCHECK. */
-interface Health {
+interface HealthcheckState {
   readonly status: string
   readonly output: string
   /** The last runs, oldest first, with their start in Unix milliseconds. Some may precede the container's start. */
@@ -42,7 +42,7 @@ export interface Container {
   readonly ports: readonly ContainerPort[]
   readonly state: 'running' | 'paused' | 'stopping'
   /** Undefined without a HEALTHCHECK. */
-  readonly health: Health | undefined
+  readonly health: HealthcheckState | undefined
   /** In Unix milliseconds, by the engine's clock; 0 if unknown. */
   readonly startedAt: number
   readonly stopSignal: number
@@ -123,7 +123,7 @@ const portsOf = (ports: Fields): readonly ContainerPort[] =>
     .filter(({ port }) => port > 0)
     .sort((a, b) => a.port - b.port || Number(a.protocol !== 'tcp') - Number(b.protocol !== 'tcp'))
 
-function healthOf(config: Fields, state: Fields): Health | undefined {
+function healthOf(config: Fields, state: Fields): HealthcheckState | undefined {
   const { Status, Log } = fieldsOf(state.Health)
   const { Test: test, Retries } = fieldsOf(config.Healthcheck)
   const isConfigured = Array.isArray(test) && test.length > 0 && test[0] !== 'NONE'
@@ -143,8 +143,8 @@ function healthOf(config: Fields, state: Fields): Health | undefined {
 const firstRealTimeSignal = 34
 
 /** Reads a signal as engines write it: `15`, `TERM`, `SIGTERM` or `SIGRTMIN+3`. */
-export function signalNumber(written: unknown): number | undefined {
-  const name = (typeof written === 'number' ? String(written) : textOf(written)).toUpperCase().replace(/^SIG/, '')
+export function signalNumber(value: unknown): number | undefined {
+  const name = (typeof value === 'number' ? String(value) : textOf(value)).toUpperCase().replace(/^SIG/, '')
   if (/^\d+$/.test(name)) return Number(name) || undefined
   if (/^RTMIN(?:\+\d+)?$/.test(name)) return firstRealTimeSignal + Number(name.slice('RTMIN'.length))
   return Object.entries(constants.signals).find(([known]) => known === `SIG${name}`)?.[1]

@@ -18,16 +18,16 @@ import { assertHarmless } from './confine-service.js'
 import { composeServiceLabel, type Container } from './container.js'
 import { containerKind } from './kind.js'
 import { flagLabel, flatService, overlay, portProtocol, serviceLabel } from './labels.js'
-import { publishedPorts, type Network } from './placement.js'
+import { publishedPorts, type ContainerNetwork } from './endpoint.js'
 import {
   imageName,
   isIgnored,
   knownVariables,
   registratorServices,
   unknownCheckKeys,
-  type Draft,
+  type ServiceDraft,
 } from './registrator.js'
-import { candidatePorts, placeService } from './service-address.js'
+import { candidatePorts, locateService } from './service-address.js'
 
 const maxLabelBytes = 64 * 1024
 const maxLabels = 512
@@ -91,9 +91,9 @@ export function declareContainer(container: Container, owner: Container, setting
   }
 }
 
-interface Context {
+interface DeclareContext {
   readonly container: Container
-  readonly network: Network
+  readonly network: ContainerNetwork
   readonly settings: Settings
   readonly diagnostics: Diagnostic[]
   readonly counted: { expressions: number }
@@ -113,22 +113,27 @@ function attempt<Item>(diagnostics: Diagnostic[], work: () => readonly Item[]): 
   }
 }
 
-function assertAtMost(found: number, limit: number, what: string): void {
+function assertAtMost(found: number, limit: number, subject: string): void {
   if (found > limit)
-    throw new MusterError('too-large', `the container declares ${found} ${what}, at most ${limit} are allowed`)
+    throw new MusterError('too-large', `the container declares ${found} ${subject}, at most ${limit} are allowed`)
 }
 
 /** Our labels declare one service, and `SERVICE_*` one for each port. Flat labels amend both. */
-function draftsOf({ container, network, settings, diagnostics }: Context): readonly Draft[] {
+function draftsOf({ container, network, settings, diagnostics }: DeclareContext): readonly ServiceDraft[] {
   const pairs = [...Object.entries(container.labels), ...knownVariables(container).map(one => [one.name, one.value])]
   assertAtMost(pairs.length, maxLabels, 'labels and variables')
   assertAtMost(Buffer.byteLength(pairs.flat().join('')), maxLabelBytes, 'bytes of labels and variables')
   const flat = flatService(container)
-  const amended = (value: Fields): Fields => overlay(value, flat)
+  const withFlatLabels = (value: Fields): Fields => overlay(value, flat)
   const label = serviceLabel(container)
   diagnostics.push(...label.diagnostics)
   if (label.value !== undefined)
-    return [{ value: flat.check === undefined ? amended(label.value) : polled(amended(label.value)) }]
+    return [
+      {
+        value:
+          flat.check === undefined ? withFlatLabels(label.value) : withDefaultInterval(withFlatLabels(label.value)),
+      },
+    ]
   if (label.diagnostics.length > 0) return []
   if (flat.name === undefined && flat.port === undefined) {
     const candidates = candidatePorts(network)
@@ -137,20 +142,28 @@ function draftsOf({ container, network, settings, diagnostics }: Context): reado
     assertAtMost(drafts.length, maxServices, 'services')
     if (drafts.length > 0) diagnostics.push(...unknownCheckKeys(container))
     if (drafts.length > 0 || Object.keys(flat).length === 0 || isIgnored(container, candidates))
-      return drafts.map(build => build()).map(draft => ({ ...draft, value: polled(amended(draft.value)) }))
+      return drafts
+        .map(build => build())
+        .map(draft => ({ ...draft, value: withDefaultInterval(withFlatLabels(draft.value)) }))
   }
-  return [{ value: polled(amended({ name: container.labels[composeServiceLabel] ?? imageName(container.image) })) }]
+  return [
+    {
+      value: withDefaultInterval(
+        withFlatLabels({ name: container.labels[composeServiceLabel] ?? imageName(container.image) }),
+      ),
+    },
+  ]
 }
 
 /** Gives the check an interval if it needs one. */
-function polled(service: Fields): Fields {
+function withDefaultInterval(service: Fields): Fields {
   const { check } = service
   if (!isObject(check) || (check.interval ?? check.ttl ?? check.alias_service ?? check.alias_node) !== undefined)
     return service
   return { ...service, check: { ...check, interval: '10s' } }
 }
 
-function define(draft: Draft, context: Context) {
+function define(draft: ServiceDraft, context: DeclareContext) {
   const { container, settings, network, diagnostics } = context
   const { value, protocol = portProtocol(container) } = draft
   const defined = defineService(value, written => adapt(written, protocol, context), settings, maxDiagnostics)
@@ -168,7 +181,7 @@ function define(draft: Draft, context: Context) {
 }
 
 /** Fills in what only the engine and the agent know: the ID, the address, the ports on the host, and the token. */
-function adapt(written: WrittenService, protocol: string | undefined, context: Context): WrittenService {
+function adapt(written: WrittenService, protocol: string | undefined, context: DeclareContext): WrittenService {
   const { container, settings, diagnostics, counted } = context
   const { tags, token } = settings.sources.docker
   const tagged = Object.entries(written.tags_from_checks ?? {})
@@ -184,11 +197,11 @@ function adapt(written: WrittenService, protocol: string | undefined, context: C
       message: 'a token in a label has no effect',
       hint: 'set sources.docker.token',
     })
-  const { placed, locate } = placeService(written, protocol, context.network)
+  const { location, locate } = locateService(written, protocol, context.network)
   const adaptCheck = (check: WrittenCheck): WrittenCheck => ({ ...locateCheck(check, locate), token })
   return {
     ...written,
-    ...placed,
+    ...location,
     id: (written.id ?? '') || `${written.name}:${container.name}`,
     tags: [...new Set([...(written.tags ?? []), ...tags])],
     token,

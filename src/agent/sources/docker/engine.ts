@@ -22,15 +22,15 @@ export interface ContainerEvent {
 const irrelevant = /^(?:exec|attach|detach|resize|top|copy|archive-path|extract-to-dir|export|commit|create)/
 
 /** The requests that the source makes, in the API version that was negotiated. All end when `signal` aborts. */
-export class Engine {
+export class DockerEngine {
   private constructor(
     readonly endpoint: DockerEndpoint,
     readonly prefix: string,
     readonly signal: AbortSignal,
   ) {}
 
-  static async connect(endpoint: DockerEndpoint, signal: AbortSignal): Promise<Engine> {
-    return new Engine(endpoint, versionPrefix(await get(endpoint, '/version', signal)), signal)
+  static async connect(endpoint: DockerEndpoint, signal: AbortSignal): Promise<DockerEngine> {
+    return new DockerEngine(endpoint, versionPrefix(await get(endpoint, '/version', signal)), signal)
   }
 
   /** Resolves once the engine has accepted the subscription. */
@@ -59,8 +59,8 @@ export class Engine {
   }
 }
 
-async function get(endpoint: DockerEndpoint, path: string, ended: AbortSignal): Promise<unknown> {
-  const { signal, release } = limitedSignal(ended, requestTimeoutMs)
+async function get(endpoint: DockerEndpoint, path: string, parentSignal: AbortSignal): Promise<unknown> {
+  const { signal, release } = limitedSignal(parentSignal, requestTimeoutMs)
   try {
     return await dockerJson(endpoint, path, { signal })
   } catch (error) {

@@ -12,13 +12,13 @@ export interface InnerPort {
 }
 
 /** A service before validation. Its port and check targets are those inside the container. */
-export interface Draft {
+export interface ServiceDraft {
   readonly value: Fields
   readonly protocol?: string
 }
 
 /** One `SERVICE_[PORT[-PORT]_[PROTOCOL_]]KEY`. */
-interface Setting {
+interface RegistratorSetting {
   readonly name: string
   readonly port: number | undefined
   /** The end of a range, or else `port`. */
@@ -30,7 +30,7 @@ interface Setting {
   readonly value: string
 }
 
-type Values = Readonly<Record<string, string | undefined>>
+type RegistratorValues = Readonly<Record<string, string | undefined>>
 
 /** The keys that opt a port in. */
 const declaring = /^(?:name|id|tags|check_\w+)$/
@@ -40,36 +40,36 @@ const checkKeys =
 const noPort: InnerPort = { port: 0, protocol: 'tcp' }
 
 /** Applications have variables of their own, such as SERVICE_TOKEN, which must not reach the catalog as metadata. */
-export const knownVariables = ({ variables }: Container): readonly Setting[] =>
+export const knownVariables = ({ variables }: Container): readonly RegistratorSetting[] =>
   settingsIn(variables).filter(({ key }) => declaring.test(key) || otherKnown.test(key))
 
 /** Later ones override earlier ones, and a label replaces the variable of its name. */
-const settingsOf = (container: Container): readonly Setting[] => [
+const settingsOf = (container: Container): readonly RegistratorSetting[] => [
   ...knownVariables(container).filter(({ name }) => !Object.hasOwn(container.labels, name)),
   ...settingsIn(container.labels),
 ]
 
-const namesPort = (setting: Setting, { port, protocol }: InnerPort): boolean =>
+const namesPort = (setting: RegistratorSetting, { port, protocol }: InnerPort): boolean =>
   port >= (setting.port ?? Infinity) && port <= (setting.lastPort ?? 0) && (setting.protocol ?? protocol) === protocol
 
 /** Returns a test for whether one key has a value for a port. It scans no settings, since ports can be many. */
-function hasValue(settings: readonly Setting[]): (port: InnerPort) => boolean {
+function hasValue(settings: readonly RegistratorSetting[]): (port: InnerPort) => boolean {
   const general = Number((settings.findLast(({ port }) => port === undefined)?.value ?? '') !== '')
   const specific = settings.filter(({ port }) => port !== undefined)
   if (specific.length === 0) return () => general === 1
   const tables = new Map<string, Uint8Array>()
-  const tableOf = (wanted: string): Uint8Array => {
+  const tableOf = (forProtocol: string): Uint8Array => {
     const table = new Uint8Array(100_000).fill(general)
-    for (const { port, lastPort = 0, protocol = wanted, value } of specific)
-      if (protocol === wanted) table.fill(Number(value !== ''), port, lastPort + 1)
-    tables.set(wanted, table)
+    for (const { port, lastPort = 0, protocol = forProtocol, value } of specific)
+      if (protocol === forProtocol) table.fill(Number(value !== ''), port, lastPort + 1)
+    tables.set(forProtocol, table)
     return table
   }
   return ({ port, protocol }) => (tables.get(protocol) ?? tableOf(protocol))[port] === 1
 }
 
 /** Returns a test for whether a port has a key that opts it in. Misspelled keys count as one, which bounds the work. */
-function optInTest(settings: readonly Setting[]): (port: InnerPort) => boolean {
+function optInTest(settings: readonly RegistratorSetting[]): (port: InnerPort) => boolean {
   const byKey = grouped(
     settings.filter(({ key }) => declaring.test(key)),
     ({ key }) => (isMisspelled(key) ? '' : key),
@@ -109,7 +109,7 @@ export function registratorServices(
   container: Container,
   candidates: readonly InnerPort[],
   { all, node }: { readonly all: boolean; readonly node: string },
-): readonly (() => Draft)[] {
+): readonly (() => ServiceDraft)[] {
   const settings = settingsOf(container)
   const ports = [...candidates]
   const numbers = new Set(ports.map(({ port }) => port))
@@ -119,13 +119,13 @@ export function registratorServices(
     ports.push({ port, protocol: protocol ?? 'tcp' })
   }
   const general = settings.filter(({ port }) => port === undefined)
-  const build = ({ port, protocol }: InnerPort, index: number): Draft => {
-    const own = settings.filter(one => namesPort(one, { port, protocol }))
-    const values = valuesOf([...general, ...own])
+  const build = ({ port, protocol }: InnerPort, index: number): ServiceDraft => {
+    const portSettings = settings.filter(one => namesPort(one, { port, protocol }))
+    const values = valuesOf([...general, ...portSettings])
     const portPart = `${port === 0 ? '' : `:${port}`}${protocol === 'tcp' ? '' : `:${protocol}`}`
     // registrator skips a port that is only named, so such a port must not change the names and IDs of the others.
     const isGroup = (index < candidates.length ? candidates : ports).length > 1
-    const isShared = (key: string): boolean => isGroup && !own.some(one => one.key === key)
+    const isShared = (key: string): boolean => isGroup && !portSettings.some(one => one.key === key)
     const value = {
       name: `${values.name ?? imageName(container.image)}${isShared('name') ? `-${port}` : ''}`,
       id:
@@ -145,7 +145,7 @@ export function registratorServices(
   )
 }
 
-const settingsIn = (pairs: Readonly<Record<string, string>>): readonly Setting[] =>
+const settingsIn = (pairs: Readonly<Record<string, string>>): readonly RegistratorSetting[] =>
   Object.entries(pairs).flatMap(([name, value]) => {
     if (!name.startsWith('SERVICE_')) return []
     const [, first, last = first, protocol, key] =
@@ -154,10 +154,10 @@ const settingsIn = (pairs: Readonly<Record<string, string>>): readonly Setting[]
     return key === undefined ? [] : [{ name, port, lastPort, protocol, key, value }]
   })
 
-const valuesOf = (settings: readonly Setting[]): Values =>
+const valuesOf = (settings: readonly RegistratorSetting[]): RegistratorValues =>
   Object.fromEntries([...new Map(settings.map(({ key, value }) => [key, value]))].filter(([, value]) => value !== ''))
 
-function checkOf(values: Values): Fields | undefined {
+function checkOf(values: RegistratorValues): Fields | undefined {
   const target = targetOf(values)
   if (target === undefined) return undefined
   return {
@@ -171,7 +171,7 @@ function checkOf(values: Values): Fields | undefined {
 }
 
 /** The first kind that is set wins, in registrator's order. */
-function targetOf(values: Values): Fields | undefined {
+function targetOf(values: RegistratorValues): Fields | undefined {
   const { check_http: http, check_https: https, check_script: script, check_ttl: ttl } = values
   const url = (scheme: string, path: string): string => `${scheme}://${path.replace(/^\/?/, '/')}`
   if (http !== undefined) return { http: url('http', http), method: values.check_http_method }

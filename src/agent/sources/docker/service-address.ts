@@ -2,12 +2,12 @@ import type { WrittenService } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Locate } from './checks.js'
 import { networkOwnerOf } from './container.js'
-import { place, publishedPorts, unknownIpv6, type Network } from './placement.js'
+import { resolveEndpoint, publishedPorts, unknownIpv6, type ContainerNetwork } from './endpoint.js'
 import { portIndex } from './port-index.js'
 import type { InnerPort } from './registrator.js'
 
 /** The container's own ports that can be a service without being named. The owner of its network publishes them. */
-export function candidatePorts({ container, owner, internal }: Network): readonly InnerPort[] {
+export function candidatePorts({ container, owner, internal }: ContainerNetwork): readonly InnerPort[] {
   const keyOf = ({ port, protocol }: InnerPort): string => `${port}/${protocol}`
   const onHost = new Set(publishedPorts(owner).map(keyOf))
   const published = container.ports.filter(one => onHost.has(keyOf(one)))
@@ -15,40 +15,40 @@ export function candidatePorts({ container, owner, internal }: Network): readonl
 }
 
 /** Returns the address and ports of a service as clients reach it, and where its checks reach the container. */
-export function placeService(
+export function locateService(
   written: WrittenService,
   protocol: string | undefined,
-  given: Network,
-): { placed: Partial<WrittenService>; locate: Locate } {
+  containerNetwork: ContainerNetwork,
+): { location: Partial<WrittenService>; locate: Locate } {
   const { address = '', socket_path: socket = '' } = written
-  const isOwnAddress = given.owner.attachments.some(
+  const isContainerAddress = containerNetwork.owner.attachments.some(
     ({ ipv4, ipv6 }) => address !== '' && [ipv4, ipv6].includes(address),
   )
-  const network = { ...given, declared: address, internal: given.internal || isOwnAddress }
+  const network = { ...containerNetwork, declared: address, internal: containerNetwork.internal || isContainerAddress }
   const named = (written.ports ?? []).map(one => ({ ...one, port: innerPort(one.port, network) }))
   const declared = written.port ?? (named.find(one => one.default === true) ?? named[0])?.port
   const port = socket === '' ? innerPort(declared ?? onlyPort(network), network) : 0
-  const placement = place(
+  const endpoint = resolveEndpoint(
     network,
     [port, ...named.map(one => one.port)].filter(one => one !== 0),
     protocol,
   )
   const locate: Locate = (inner, kind) => {
-    const where = inner === undefined ? placement : place(network, [inner], kind)
-    return { host: where.checkAddress, port: where.portOf(inner ?? port) }
+    const target = inner === undefined ? endpoint : resolveEndpoint(network, [inner], kind)
+    return { host: target.checkAddress, port: target.portOf(inner ?? port) }
   }
-  if (socket !== '') return { placed: {}, locate }
-  if (address === '' && placement.address === unknownIpv6)
+  if (socket !== '') return { location: {}, locate }
+  if (address === '' && endpoint.address === unknownIpv6)
     throw new MusterError('no-address', `port ${port} is published only on IPv6, and the node has no IPv6 address`, {
       hint: "set the agent's advertise_addr_ipv6 or the label muster.address, or publish the port on IPv4 too",
     })
-  const ipv6 = address === '' ? placement.ipv6 : undefined
+  const ipv6 = address === '' ? endpoint.ipv6 : undefined
   return {
-    placed: {
-      address: address || placement.address,
+    location: {
+      address: address || endpoint.address,
       ...(named.length === 0
-        ? { port: placement.portOf(port) }
-        : { ports: named.map(one => ({ ...one, port: placement.portOf(one.port) })) }),
+        ? { port: endpoint.portOf(port) }
+        : { ports: named.map(one => ({ ...one, port: endpoint.portOf(one.port) })) }),
       ...(ipv6 !== undefined && {
         tagged_addresses: { lan_ipv6: { address: ipv6, port }, ...written.tagged_addresses },
       }),
@@ -58,13 +58,13 @@ export function placeService(
 }
 
 /** Maps a declared host port to the inner port that is published there, if that port belongs to this container. */
-function innerPort(port: number, { container, owner }: Network): number {
-  const [own, { byInner, byHost }] = [portIndex(container).byInner, portIndex(owner)]
-  if (own.has(port) || byInner.has(port)) return port
-  return byHost.get(port)?.find(({ inner }) => own.has(inner.port))?.inner.port ?? port
+function innerPort(port: number, { container, owner }: ContainerNetwork): number {
+  const [containerPorts, { byInner, byHost }] = [portIndex(container).byInner, portIndex(owner)]
+  if (containerPorts.has(port) || byInner.has(port)) return port
+  return byHost.get(port)?.find(({ inner }) => containerPorts.has(inner.port))?.inner.port ?? port
 }
 
-function onlyPort(network: Network): number {
+function onlyPort(network: ContainerNetwork): number {
   const [only = 0, ...others] = new Set(candidatePorts(network).map(one => one.port))
   // The owner is unknown if it is not running.
   const absent = networkOwnerOf(network.owner)

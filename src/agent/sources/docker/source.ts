@@ -5,8 +5,8 @@ import { dockerHost } from '../../../lib/docker/endpoint.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
 import type { ContainerMaintenance } from '../../checks/container-maintenance.js'
 import type { LocalState } from '../../local-state.js'
-import type { ServiceSource, SourceStatus, UpdateSource } from '../source.js'
-import { settle, type Settled } from './conflicts.js'
+import type { ServiceSource, SourceStatus, ApplyDeclarations } from '../source.js'
+import { resolveConflicts, type AcceptedDeclarations } from './conflicts.js'
 import { networkOwnerOf, type Container } from './container.js'
 import { declareContainer, originOf, type ContainerDeclarations } from './declare.js'
 import { containerKind } from './kind.js'
@@ -43,10 +43,10 @@ export class DockerSource implements ServiceSource {
   /** Containers that were inspected since the last update, which restores their entries if a client removed them. */
   readonly #inspected = new Set<string>()
   #watcher: ContainerWatcher | undefined
-  #update: UpdateSource | undefined
+  #update: ApplyDeclarations | undefined
   #subscription: { close(): void } | undefined
   #scheduled: NodeJS.Immediate | undefined
-  #settled: Settled = { services: new Map(), checks: new Map(), diagnostics: [] }
+  #accepted: AcceptedDeclarations = { services: new Map(), checks: new Map(), diagnostics: [] }
   #diagnostics: readonly Diagnostic[] = []
 
   constructor(deps: DockerSourceDeps) {
@@ -54,7 +54,7 @@ export class DockerSource implements ServiceSource {
     const { metrics } = deps
     const ifEnabled = (read: () => number) => () => (this.#watcher === undefined ? NaN : read())
     const isUp = () => Number(this.#watcher?.failure === undefined)
-    const services = () => this.#settled.services.size
+    const services = () => this.#accepted.services.size
     const errors = () => this.#diagnostics.filter(({ severity }) => severity === 'error').length
     metrics.gauge('sources.docker.up', '1 if the container engine is reachable, else 0', ifEnabled(isUp))
     metrics.gauge('sources.docker.services', 'services that containers declare', ifEnabled(services))
@@ -70,11 +70,11 @@ export class DockerSource implements ServiceSource {
     return this.#watcher && this.#awaitLoaded(this.#watcher)
   }
 
-  start(update: UpdateSource): Promise<void> {
+  start(update: ApplyDeclarations): Promise<void> {
     this.#update = update
     // An ID that a container is waiting for may have become free.
-    this.#subscription = this.#deps.local.subscribe(({ what }) => {
-      if (what === 'gone' && this.#settled.diagnostics.length > 0) this.#schedule()
+    this.#subscription = this.#deps.local.subscribe(({ op }) => {
+      if (op === 'gone' && this.#accepted.diagnostics.length > 0) this.#schedule()
     })
     this.#publish()
     return Promise.resolve()
@@ -92,7 +92,7 @@ export class DockerSource implements ServiceSource {
     if (this.#watcher === undefined) return undefined
     const { host: endpoint, failure } = this.#watcher
     const diagnostics = this.#diagnostics.slice(0, maxReportedDiagnostics)
-    return { name: 'docker', endpoint, failure, services: this.#settled.services.size, diagnostics }
+    return { name: 'docker', endpoint, failure, services: this.#accepted.services.size, diagnostics }
   }
 
   async close(): Promise<void> {
@@ -143,7 +143,7 @@ export class DockerSource implements ServiceSource {
     // A disabled source must not add to the cost of a reload.
     if (
       this.#update === undefined
-      || (this.#watcher === undefined && this.#settled.services.size + this.#diagnostics.length === 0)
+      || (this.#watcher === undefined && this.#accepted.services.size + this.#diagnostics.length === 0)
     )
       return
     // If two containers declare the same service ID, the older one wins until it receives its stop signal.
@@ -152,24 +152,24 @@ export class DockerSource implements ServiceSource {
       .map(container => this.#translate(container))
       .sort((a, b) => Number(a.isStopping) - Number(b.isStopping))
     // A container that is stopping must not take an ID back from a client, only to remove the service.
-    const held = all
+    const retainedIds = all
       .flatMap(({ services, isStopping }) => (isStopping ? [] : services.map(({ service }) => service.definition.id)))
-      .filter(id => this.#settled.services.has(id))
-    this.#settled = settle(
+      .filter(id => this.#accepted.services.has(id))
+    this.#accepted = resolveConflicts(
       all.flatMap(({ services }) => services),
       this.#deps.local,
-      new Set(held),
+      new Set(retainedIds),
     )
     const inspected = new Set([...this.#inspected].map(id => this.#originOf(id).file))
     this.#inspected.clear()
-    this.#update(this.#settled, file => inspected.has(file))
+    this.#update(this.#accepted, file => inspected.has(file))
     const failed = [...(this.#watcher?.errors ?? [])].map(([id, reason]): Diagnostic => ({
       severity: 'warning',
       code: 'inspect-failed',
       at: this.#originOf(id),
       message: `cannot inspect the container: ${reason}`,
     }))
-    this.#report([...all.flatMap(({ diagnostics }) => diagnostics), ...this.#settled.diagnostics, ...failed])
+    this.#report([...all.flatMap(({ diagnostics }) => diagnostics), ...this.#accepted.diagnostics, ...failed])
   }
 
   #originOf(id: string) {

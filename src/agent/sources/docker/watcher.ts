@@ -9,7 +9,7 @@ import { errorMessage } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import type { SourceStatus } from '../source.js'
 import type { Container } from './container.js'
-import { Engine, type ContainerEvent } from './engine.js'
+import { DockerEngine, type ContainerEvent } from './engine.js'
 import { restoreHealth } from './health.js'
 
 const reconnectDelays = { min: 100, max: 2000 }
@@ -52,7 +52,7 @@ export class ContainerWatcher {
   readonly #queued = new Set<string>()
   readonly #inspecting = new Set<string>()
   #listed: ReadonlyMap<string, string> = new Map()
-  #engine: Engine | undefined
+  #engine: DockerEngine | undefined
   #inspectsAll = true
   /** Interrupts the wait for the next list. */
   #wake = new AbortController()
@@ -93,14 +93,14 @@ export class ContainerWatcher {
   async #run(): Promise<void> {
     const { clock, log, host } = this.#deps
     for (let failures = 1; ; failures++) {
-      const began = clock.monotonic()
+      const startedAt = clock.monotonic()
       const reason = await this.#watch().catch(errorMessage)
       if (this.#closing.signal.aborted) return
       if (this.failure?.reason !== reason)
         log.warn('the container engine is unreachable; its services stay', { host, error: reason })
       this.failure = { reason, since: this.failure?.since ?? clock.now() }
       this.#loaded.resolve()
-      if (clock.monotonic() - began > reconnectDelays.max) failures = 1
+      if (clock.monotonic() - startedAt > reconnectDelays.max) failures = 1
       await pause(clock, retryDelay(reconnectDelays, failures), this.#closing.signal)
     }
   }
@@ -108,27 +108,27 @@ export class ContainerWatcher {
   /** Watches the engine until the connection fails. Subscribes before it lists, so that no change is missed. */
   async #watch(): Promise<never> {
     const session = new AbortController()
-    const end = (): void => {
+    const abort = (): void => {
       session.abort()
       this.#wake.abort()
     }
     setMaxListeners(2 * concurrentInspections, session.signal)
     this.#closing.signal.throwIfAborted()
-    this.#closing.signal.addEventListener('abort', end)
+    this.#closing.signal.addEventListener('abort', abort)
     try {
-      const engine = await Engine.connect(dockerEndpoint(this.host), session.signal)
+      const engine = await DockerEngine.connect(dockerEndpoint(this.host), session.signal)
       const events = engine.events()
       await Promise.race([events, pause(this.#deps.clock, subscribeWaitMs, session.signal)])
       this.#engine = engine
       this.#inspectsAll = true
-      return await Promise.race([this.#follow(events), this.#listRepeatedly(engine)])
+      return await Promise.race([this.#consumeEvents(events), this.#listRepeatedly(engine)])
     } finally {
-      this.#closing.signal.removeEventListener('abort', end)
-      end()
+      this.#closing.signal.removeEventListener('abort', abort)
+      abort()
     }
   }
 
-  async #follow(events: Promise<AsyncIterable<ContainerEvent>>): Promise<never> {
+  async #consumeEvents(events: Promise<AsyncIterable<ContainerEvent>>): Promise<never> {
     const subscribed = await events
     try {
       for await (const event of subscribed) this.#handle(event)
@@ -153,7 +153,7 @@ export class ContainerWatcher {
     this.#inspectQueued()
   }
 
-  async #listRepeatedly(engine: Engine): Promise<never> {
+  async #listRepeatedly(engine: DockerEngine): Promise<never> {
     const { containers, stopped, clock, log, host } = this.#deps
     for (let isFirst = true; ; isFirst = false) {
       const wake = (this.#wake = new AbortController())
@@ -190,7 +190,7 @@ export class ContainerWatcher {
     if (this.#inspecting.size === 0 && !this.#inspectsAll) this.#loaded.resolve()
   }
 
-  async #inspect(engine: Engine, id: string): Promise<void> {
+  async #inspect(engine: DockerEngine, id: string): Promise<void> {
     const found = await engine.inspect(id).catch(errorMessage)
     if (engine.signal.aborted) return
     const { containers, stopped, clock, onChange } = this.#deps

@@ -19,18 +19,18 @@ export class ChangeDebouncer {
   #removalTimer: Timer | undefined
 
   /** `exists` is called for removed files when their grace period ends. */
-  constructor(clock: Clock, exists: (path: string) => boolean, hand: (changed: ReadonlySet<string>) => void) {
+  constructor(clock: Clock, exists: (path: string) => boolean, onChange: (changed: ReadonlySet<string>) => void) {
     this.#clock = clock
     this.#exists = exists
-    this.#onChange = hand
+    this.#onChange = onChange
   }
 
   add(path: string): void {
     if (this.#changed.size === 0) this.#since = this.#clock.monotonic()
     this.#changed.add(path)
     this.#quietTimer?.cancel()
-    const left = this.#since + maxBurstMs - this.#clock.monotonic()
-    this.#quietTimer = this.#clock.after(Math.max(0, Math.min(quietMs, left)), () => {
+    const remainingMs = this.#since + maxBurstMs - this.#clock.monotonic()
+    this.#quietTimer = this.#clock.after(Math.max(0, Math.min(quietMs, remainingMs)), () => {
       this.#flush()
     })
   }

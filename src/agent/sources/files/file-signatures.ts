@@ -38,7 +38,7 @@ export class FileSignatures {
   }
 
   /** Checks a file. A new file is `changed`. A removed file is `gone` once, then `same`. */
-  look(path: string): FileChangeKind {
+  check(path: string): FileChangeKind {
     const stat = statOf(path)
     const known = this.#known.get(path)
     if (stat === undefined) {

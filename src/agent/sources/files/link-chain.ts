@@ -11,9 +11,9 @@ export interface LinkEntry {
  * The resolved path, and every entry whose replacement would change it. `real` is undefined if the path does not
  * resolve.
  */
-export interface Chain {
+export interface LinkChain {
   readonly real: string | undefined
-  readonly holders: readonly LinkEntry[]
+  readonly entries: readonly LinkEntry[]
 }
 
 /** Maximum symlinks in one path, as in Linux. More counts as a loop. */
@@ -23,27 +23,27 @@ const maxLinks = 40
  * Resolves a path through its symlinks, any of which may be replaced at any time (`ln -sfn`, or the `..data` link of a
  * mounted ConfigMap). Share `memo` between related calls, since paths in one directory have most components in common.
  */
-export function followLinks(path: string, memo = new Map<string, Chain>(), links = 0): Chain {
+export function followLinks(path: string, memo = new Map<string, LinkChain>(), links = 0): LinkChain {
   const absolute = resolve(path)
   const known = memo.get(absolute)
   if (known !== undefined) return known
-  const chain = follow(absolute, memo, links)
+  const chain = resolveChain(absolute, memo, links)
   memo.set(absolute, chain)
   return chain
 }
 
-function follow(path: string, memo: Map<string, Chain>, links: number): Chain {
+function resolveChain(path: string, memo: Map<string, LinkChain>, links: number): LinkChain {
   const parentPath = dirname(path)
-  if (parentPath === path) return { real: path, holders: [] }
+  if (parentPath === path) return { real: path, entries: [] }
   const parent = followLinks(parentPath, memo, links)
   if (parent.real === undefined) return parent
-  const holder = { directory: parent.real, name: basename(path) }
-  const here = join(holder.directory, holder.name)
-  const target = linkTarget(here)
-  if (target === 'missing' || links >= maxLinks) return { real: undefined, holders: [...parent.holders, holder] }
-  if (target === 'no link') return { real: here, holders: parent.holders }
-  const rest = followLinks(resolve(holder.directory, target.path), memo, links + 1)
-  return { real: rest.real, holders: [...parent.holders, holder, ...rest.holders] }
+  const entry = { directory: parent.real, name: basename(path) }
+  const entryPath = join(entry.directory, entry.name)
+  const target = linkTarget(entryPath)
+  if (target === 'missing' || links >= maxLinks) return { real: undefined, entries: [...parent.entries, entry] }
+  if (target === 'no link') return { real: entryPath, entries: parent.entries }
+  const rest = followLinks(resolve(entry.directory, target.path), memo, links + 1)
+  return { real: rest.real, entries: [...parent.entries, entry, ...rest.entries] }
 }
 
 function linkTarget(path: string): { readonly path: string } | 'no link' | 'missing' {

@@ -14,15 +14,15 @@ export interface SettingsUpdate {
 /** Applies the reloadable settings and leaves the rest unchanged until a restart. */
 export function applyLiveSettings(
   running: Settings,
-  wanted: Settings,
+  reloaded: Settings,
   origin: (key: string) => Origin | undefined,
 ): SettingsUpdate {
-  const { live, needsRestart } = settingsDifference(running, wanted, origin)
+  const { live, needsRestart } = settingsDifference(running, reloaded, origin)
   if (live.length === 0) return { settings: running, live, needsRestart }
-  if (needsRestart.length === 0) return { settings: wanted, live, needsRestart }
+  if (needsRestart.length === 0) return { settings: reloaded, live, needsRestart }
   let settings = running
-  for (const path of differingPaths(running, wanted, [])) {
-    const trial = withValue(settings, path, valueAt(wanted, path)) as Settings
+  for (const path of differingPaths(running, reloaded, [])) {
+    const trial = withValue(settings, path, valueAt(reloaded, path)) as Settings
     // Try each difference separately, since only `config` knows which settings need a restart.
     if (settingsDifference(settings, trial, () => undefined).needsRestart.length === 0) settings = Object.freeze(trial)
   }

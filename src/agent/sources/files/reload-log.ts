@@ -5,7 +5,7 @@ import type { ReloadReport } from '../../api.js'
 import { diagnosticIdentity, pendingRestartIdentity } from './first-seen.js'
 
 /** Totals of a load that its report does not include. */
-export interface Loaded {
+export interface LoadTotals {
   readonly services: number
   readonly checks: number
   readonly files: readonly Pick<LoadedFile, 'path'>[]
@@ -18,27 +18,27 @@ export interface Loaded {
 export class ReloadLog {
   readonly #log: Logger
   readonly #failures: Counter
-  readonly #older: Gauge
+  readonly #olderConfig: Gauge
   /** Diagnostics of the last load, by {@link diagnosticIdentity}. */
   #known: ReadonlyMap<string, Diagnostic> = new Map()
   /** Settings that needed a restart (with their new values) and files with pending removals, as of the last load. */
-  #waiting: ReadonlySet<string> = new Set()
+  #pending: ReadonlySet<string> = new Set()
 
   constructor(log: Logger, metrics: Metrics) {
     this.#log = log
     this.#failures = metrics.counter('reload.failures', 'reloads that could not apply all of the configuration')
-    this.#older = metrics.gauge(
+    this.#olderConfig = metrics.gauge(
       'reload.older_config',
       '1 while the running configuration is older than the config files',
     )
-    this.#older.set(0)
+    this.#olderConfig.set(0)
   }
 
   /** Call once per report. */
-  tell(report: ReloadReport, loaded: Loaded): void {
+  record(report: ReloadReport, totals: LoadTotals): void {
     if (report.outcome !== 'applied') this.#failures.add()
-    this.#older.set(report.outcome === 'applied' ? 0 : 1)
-    this.#logDiagnostics(report, loaded)
+    this.#olderConfig.set(report.outcome === 'applied' ? 0 : 1)
+    this.#logDiagnostics(report, totals)
     this.#logPending(report)
     if (
       report.cause === 'file'
@@ -52,8 +52,8 @@ export class ReloadLog {
       this.#log.info('configuration loaded', {
         outcome,
         took: seconds(took),
-        services: loaded.services,
-        checks: loaded.checks,
+        services: totals.services,
+        checks: totals.checks,
       })
     else
       this.#log.info('configuration reloaded', {
@@ -66,7 +66,7 @@ export class ReloadLog {
       })
   }
 
-  #logDiagnostics({ diagnostics, cause }: ReloadReport, { files }: Loaded): void {
+  #logDiagnostics({ diagnostics, cause }: ReloadReport, { files }: LoadTotals): void {
     const before = this.#known
     this.#known = new Map(diagnostics.map(diagnostic => [diagnosticIdentity(diagnostic), diagnostic]))
     for (const [key, diagnostic] of this.#known) {
@@ -90,8 +90,8 @@ export class ReloadLog {
   }
 
   #logPending({ needsRestart, removalsWait }: ReloadReport): void {
-    const before = this.#waiting
-    this.#waiting = new Set([...needsRestart.map(pendingRestartIdentity), ...removalsWait])
+    const before = this.#pending
+    this.#pending = new Set([...needsRestart.map(pendingRestartIdentity), ...removalsWait])
     for (const setting of needsRestart) {
       const { key, running, written, at } = setting
       if (!before.has(pendingRestartIdentity(setting)))

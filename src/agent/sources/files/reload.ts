@@ -8,9 +8,9 @@ import type { AgentApi, ReloadReport, ReloadSummary } from '../../api.js'
 import { compareDeclared } from '../compare-declared.js'
 import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
 import type { LocalState } from '../../local-state.js'
-import { ReloadLog, type Loaded } from './reload-log.js'
+import { ReloadLog, type LoadTotals } from './reload-log.js'
 import { fileKind } from './kind.js'
-import type { UpdateSource } from '../source.js'
+import type { ApplyDeclarations } from '../source.js'
 import { diagnosticIdentity, FirstSeenTracker, pendingRestartIdentity } from './first-seen.js'
 
 const maxReloads = 20
@@ -36,7 +36,7 @@ class RecentReloads {
 }
 
 /** The part of `ConfigSource` that reloads use. */
-export interface ConfigReader {
+export interface ReloadSource {
   /** `now` is in monotonic milliseconds and delays removals from changed HCL files; see {@link ConfigLoad.waiting}. */
   load(changed?: ReadonlySet<string>, now?: number): ConfigLoad
   /** Like `load`, but does not update the last valid content of any file. */
@@ -54,7 +54,7 @@ export interface InitialLoad {
 export type NamedFiles = (settings: Settings, origin: (key: string) => Origin | undefined) => readonly Diagnostic[]
 
 export interface ReloaderDependencies {
-  readonly source: ConfigReader
+  readonly source: ReloadSource
   readonly initial: InitialLoad
   readonly local: LocalState
   /** The initial settings. The daemon may have filled in values, such as ports that the OS assigned. */
@@ -77,14 +77,14 @@ export interface ReloaderDependencies {
 
 type Cause = ReloadReport['cause']
 
-interface Request {
+interface ReloadRequest {
   cause: Cause
   changed: Set<string> | 'everything'
   readonly done: Deferred<ReloadReport>
 }
 
 /** An invalid file modified within this many milliseconds may be partially written. */
-const writingMs = 100
+const partialWriteMs = 100
 /** Maximum reads of a file that keeps changing before its errors are reported. */
 const maxReadAttempts = 10
 
@@ -95,28 +95,28 @@ const maxReadAttempts = 10
 export class Reloader {
   readonly #deps: ReloaderDependencies
   readonly #log: ReloadLog
-  #update: UpdateSource = () => []
+  #update: ApplyDeclarations = () => []
   #load: ConfigLoad
   #settings: Settings
   /** The initially loaded settings. Getting the same object again means that no file changed them. */
-  #compared: Settings | undefined
+  #initialSettings: Settings | undefined
   #last: ReloadReport
   readonly #recent = new RecentReloads()
   readonly #diagnostics = new FirstSeenTracker(diagnosticIdentity)
   readonly #restarts = new FirstSeenTracker(pendingRestartIdentity)
-  #waiting: Request | undefined
+  #waiting: ReloadRequest | undefined
   #working: Promise<unknown> = Promise.resolve()
   #busy = false
   #closed = false
   /** Timer for pending removals from HCL files. */
-  #settling: Timer | undefined
+  #removalTimer: Timer | undefined
 
   constructor(deps: ReloaderDependencies) {
     this.#deps = deps
     this.#log = new ReloadLog(deps.log, deps.metrics)
     this.#load = deps.initial.load
     this.#settings = deps.settings
-    this.#compared = deps.initial.load.settings
+    this.#initialSettings = deps.initial.load.settings
     this.#last = this.#report(1, 'start', deps.initial.at, deps.initial.took, this.#load, [], unchanged(this.#settings))
     this.#recent.add(this.#last)
     measureBrokenFiles(deps.metrics, deps.clock, () => this.#last)
@@ -140,10 +140,10 @@ export class Reloader {
   }
 
   /** Declares the current entries through `update`, and those of every later reload. */
-  start(update: UpdateSource): void {
+  start(update: ApplyDeclarations): void {
     this.#update = update
     update(this.#load.declared)
-    this.#log.tell(this.#last, loadedBy(this.#load))
+    this.#log.record(this.#last, totalsOf(this.#load))
   }
 
   /**
@@ -171,7 +171,7 @@ export class Reloader {
   async plan(): ReturnType<AgentApi['plan']> {
     await this.#working
     const load = this.#deps.source.preview()
-    const { live, needsRestart } = this.#step(load)
+    const { live, needsRestart } = this.#settingsUpdate(load)
     const { changes, missing } = compareDeclared(
       fileKind,
       this.#load.declared,
@@ -193,7 +193,7 @@ export class Reloader {
   /** Stops starting reloads and resolves when the current one has finished. */
   async close(): Promise<void> {
     this.#closed = true
-    this.#settling?.cancel()
+    this.#removalTimer?.cancel()
     this.#waiting?.done.resolve(Promise.resolve(this.#last))
     this.#waiting = undefined
     await this.#working
@@ -214,26 +214,26 @@ export class Reloader {
       })
   }
 
-  async #perform({ cause, changed }: Request): Promise<ReloadReport> {
+  async #perform({ cause, changed }: ReloadRequest): Promise<ReloadReport> {
     const { clock, pushed } = this.#deps
     const at = clock.now()
     const started = clock.monotonic()
     const paths = changed === 'everything' ? undefined : changed
-    const load = paths === undefined ? this.#deps.source.load() : await this.#loadWritten(paths)
-    const step = this.#step(load)
+    const load = paths === undefined ? this.#deps.source.load() : await this.#loadChanged(paths)
+    const update = this.#settingsUpdate(load)
     const changes = this.#update(load.declared, file => paths?.has(file) ?? true)
     this.#load = load
-    this.#settleLater(load)
-    if (step.settings !== this.#settings) {
-      this.#settings = step.settings
-      this.#deps.onSettings(step.settings)
+    this.#schedulePendingRemovals(load)
+    if (update.settings !== this.#settings) {
+      this.#settings = update.settings
+      this.#deps.onSettings(update.settings)
     }
-    const further = this.#deps.readNamedFiles?.(step.settings, key => load.settingOrigin(key)) ?? []
+    const extraDiagnostics = this.#deps.readNamedFiles?.(update.settings, key => load.settingOrigin(key)) ?? []
     const took = clock.monotonic() - started
-    const report = this.#report(this.#last.number + 1, cause, at, took, load, changes, step, further)
+    const report = this.#report(this.#last.number + 1, cause, at, took, load, changes, update, extraDiagnostics)
     this.#last = report
     this.#recent.add(report)
-    this.#log.tell(report, loadedBy(load))
+    this.#log.record(report, totalsOf(load))
     this.#deps.onReload?.(report)
     // Only an explicit reload waits for the sync. The next file change may arrive before a slow catalog responds.
     if (cause !== 'file') await pushed()
@@ -244,30 +244,30 @@ export class Reloader {
    * Reads changed files. An invalid file that was just modified may be partially written, so it is read again before
    * its error is reported.
    */
-  async #loadWritten(paths: ReadonlySet<string>): Promise<ConfigLoad> {
-    for (let looks = 1; ; looks++) {
+  async #loadChanged(paths: ReadonlySet<string>): Promise<ConfigLoad> {
+    for (let attempt = 1; ; attempt++) {
       const load = this.#deps.source.load(paths, this.#deps.clock.monotonic())
-      const young = Math.max(
+      const remainingMs = Math.max(
         ...load.diagnostics.flatMap(({ severity, at }) =>
-          severity === 'error' && at !== undefined && paths.has(at.file) ? writingMs - this.#age(at.file) : [],
+          severity === 'error' && at !== undefined && paths.has(at.file) ? partialWriteMs - this.#age(at.file) : [],
         ),
         0,
       )
-      if (young <= 0 || looks >= maxReadAttempts || this.#closed) return load
+      if (remainingMs <= 0 || attempt >= maxReadAttempts || this.#closed) return load
       await new Promise<void>(resolve => {
-        this.#deps.clock.after(young, resolve)
+        this.#deps.clock.after(remainingMs, resolve)
       })
     }
   }
 
   /** Schedules another reload for when the pending removals are due. */
-  #settleLater({ waiting }: ConfigLoad): void {
+  #schedulePendingRemovals({ waiting }: ConfigLoad): void {
     const { clock } = this.#deps
-    this.#settling?.cancel()
-    this.#settling = undefined
+    this.#removalTimer?.cancel()
+    this.#removalTimer = undefined
     if (waiting.length === 0 || this.#closed) return
     const due = Math.min(...waiting.map(({ at }) => at))
-    this.#settling = clock.after(Math.max(due - clock.monotonic(), 1), () => {
+    this.#removalTimer = clock.after(Math.max(due - clock.monotonic(), 1), () => {
       this.reloadInBackground(new Set(waiting.map(({ path }) => path)))
     })
   }
@@ -275,20 +275,20 @@ export class Reloader {
   #age(file: string): number {
     const written = statSync(file, { throwIfNoEntry: false })?.mtimeMs
     // A modification time in the future comes from a wrong clock, not from a file being written.
-    const age = written === undefined ? writingMs : this.#deps.clock.now() - written
-    return age < 0 ? writingMs : age
+    const age = written === undefined ? partialWriteMs : this.#deps.clock.now() - written
+    return age < 0 ? partialWriteMs : age
   }
 
-  #step(load: ConfigLoad): SettingsUpdate {
-    if (load.settings === undefined || load.settings === this.#compared) return unchanged(this.#settings)
-    const step = applyLiveSettings(this.#settings, load.settings, key => load.settingOrigin(key))
+  #settingsUpdate(load: ConfigLoad): SettingsUpdate {
+    if (load.settings === undefined || load.settings === this.#initialSettings) return unchanged(this.#settings)
+    const update = applyLiveSettings(this.#settings, load.settings, key => load.settingOrigin(key))
     const masked = (value: unknown): unknown => load.secrets.maskAll(value, { numbers: true })
-    const needsRestart = step.needsRestart.map(one => ({
+    const needsRestart = update.needsRestart.map(one => ({
       ...one,
       running: masked(one.running),
       written: masked(one.written),
     }))
-    return { ...step, needsRestart }
+    return { ...update, needsRestart }
   }
 
   #report(
@@ -298,12 +298,12 @@ export class Reloader {
     took: number,
     load: ConfigLoad,
     changes: readonly DeclaredChange[],
-    step: SettingsUpdate,
-    further: readonly Diagnostic[] = [],
+    update: SettingsUpdate,
+    extraDiagnostics: readonly Diagnostic[] = [],
   ): ReloadReport {
     const diagnostics = [
       ...load.diagnostics,
-      ...further.map(one => ({ ...one, message: load.secrets.mask(one.message) })),
+      ...extraDiagnostics.map(one => ({ ...one, message: load.secrets.mask(one.message) })),
     ]
     const failed = diagnostics.some(({ severity }) => severity === 'error')
     return {
@@ -311,18 +311,18 @@ export class Reloader {
       cause,
       at,
       took,
-      outcome: load.settingsRefused ? 'refused' : failed ? 'partly' : 'applied',
+      outcome: load.settingsRejected ? 'refused' : failed ? 'partly' : 'applied',
       changes,
-      settings: step.live,
-      needsRestart: this.#restarts.look(step.needsRestart, at),
-      diagnostics: this.#diagnostics.look(diagnostics, at),
+      settings: update.live,
+      needsRestart: this.#restarts.track(update.needsRestart, at),
+      diagnostics: this.#diagnostics.track(diagnostics, at),
       files: load.files,
       removalsWait: load.waiting.map(({ path }) => path),
     }
   }
 }
 
-const loadedBy = ({ files }: ConfigLoad): Loaded => ({
+const totalsOf = ({ files }: ConfigLoad): LoadTotals => ({
   files,
   services: files.reduce((sum, { services }) => sum + services, 0),
   checks: files.reduce((sum, { checks }) => sum + checks, 0),
@@ -330,7 +330,7 @@ const loadedBy = ({ files }: ConfigLoad): Loaded => ({
 
 const unchanged = (settings: Settings): SettingsUpdate => ({ settings, live: [], needsRestart: [] })
 
-const request = (cause: Cause): Request => ({ cause, changed: new Set(), done: deferred() })
+const request = (cause: Cause): ReloadRequest => ({ cause, changed: new Set(), done: deferred() })
 
 /** Registers gauges for the number of config files with errors and the age of the oldest error. */
 function measureBrokenFiles(metrics: Metrics, clock: Clock, last: () => ReloadReport): void {

@@ -1,10 +1,10 @@
 import type { Clock } from '../../../lib/async/clock.js'
 import { pause } from '../../../lib/async/pause.js'
-import { isConfigFile, isNoLeftover, type WatchTargets } from '../../../config/index.js'
+import { isConfigFile, isNotTemporaryFile, type WatchTargets } from '../../../config/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import type { InitialLoad, Reloader } from './reload.js'
 import { ConfigWatcher, type WatchTarget } from './watcher.js'
-import type { ServiceSource, UpdateSource } from '../source.js'
+import type { ServiceSource, ApplyDeclarations } from '../source.js'
 import { fileKind } from './kind.js'
 
 /** Milliseconds after which files are watched even if the first sync has not finished. */
@@ -33,7 +33,7 @@ export class FileSource implements ServiceSource {
     this.#deps = deps
   }
 
-  async start(update: UpdateSource): Promise<void> {
+  async start(update: ApplyDeclarations): Promise<void> {
     const { reloader, firstSync, clock } = this.#deps
     reloader.start(update)
     if (!reloader.settings.autoReloadConfig) return
@@ -55,7 +55,7 @@ export class FileSource implements ServiceSource {
     const folders = new Set(source.watchTargets.folders)
     this.#watcher = new ConfigWatcher({
       targets: configPaths.map((path): WatchTarget => ({ path, kind: folders.has(path) ? 'directory' : 'file' })),
-      isConfigFile: readsAnyName ? isNoLeftover : isConfigFile,
+      isConfigFile: readsAnyName ? isNotTemporaryFile : isConfigFile,
       clock,
       log,
       onChange: changed => {

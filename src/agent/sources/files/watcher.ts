@@ -8,8 +8,8 @@ import type { Logger } from '../../../lib/telemetry/index.js'
 import { ChangeDebouncer } from './change-debouncer.js'
 import { watchDirectory, type DirectoryWatch } from './directory-watch.js'
 import { FileSignatures } from './file-signatures.js'
-import { followLinks, type Chain } from './link-chain.js'
-import { FilePoller } from './file-poller.js'
+import { followLinks, type LinkChain } from './link-chain.js'
+import { ConfigFilePoller } from './file-poller.js'
 
 /** A config file, or a directory of config files (not recursive). */
 export interface WatchTarget {
@@ -45,9 +45,9 @@ export class ConfigWatcher {
   #linkEntries = new Map<string, Set<string>>()
   /** Target directories by real path. */
   #directories = new Map<string, string[]>()
-  #chains = new Map<string, Chain>()
-  #recheckDue: Timer | undefined
-  #poller: FilePoller | undefined
+  #chains = new Map<string, LinkChain>()
+  #recheckTimer: Timer | undefined
+  #poller: ConfigFilePoller | undefined
   #staleWatches = new Set<string>()
   #started = false
   #closed = false
@@ -63,9 +63,9 @@ export class ConfigWatcher {
    */
   async start(read: Iterable<string>, since: number): Promise<void> {
     await this.#inSlices(this.#everyFile(), path => {
-      this.#signatures.look(path)
+      this.#signatures.check(path)
     })
-    this.#rewire()
+    this.#updateWatches()
     await Promise.all([...this.#watches.values()].map(watch => watch.ready))
     const before = new Set(read)
     await this.#inSlices(new Set([...this.#everyFile(), ...before, ...this.#signatures.known.keys()]), path => {
@@ -76,12 +76,12 @@ export class ConfigWatcher {
     })
     this.#started = true
     if (this.#closed) return
-    this.#poller = new FilePoller(this.#deps.clock, {
+    this.#poller = new ConfigFilePoller(this.#deps.clock, {
       known: this.#signatures.known,
-      look: path => {
+      check: path => {
         this.#checkFile(path)
       },
-      roundEnded: () => {
+      onRoundEnd: () => {
         for (const path of this.#everyFile()) if (!this.#signatures.has(path)) this.#checkFile(path)
         this.#recheckMoved()
       },
@@ -90,7 +90,7 @@ export class ConfigWatcher {
 
   async close(): Promise<void> {
     this.#closed = true
-    this.#recheckDue?.cancel()
+    this.#recheckTimer?.cancel()
     this.#poller?.close()
     this.#debouncer.close()
     const watches = [...this.#watches.values()]
@@ -111,19 +111,19 @@ export class ConfigWatcher {
   #event(directory: string, name: string | undefined): void {
     if (this.#closed) return
     const targets = this.#directories.get(directory) ?? []
-    const isHolder = name === undefined || this.#linkEntries.get(directory)?.has(name) === true
+    const isLinkEntry = name === undefined || this.#linkEntries.get(directory)?.has(name) === true
     if (name !== undefined && this.#deps.isConfigFile(name))
       for (const target of targets) this.#checkFile(join(target, name))
     // inotify reports the directory's own name when it is deleted or moved.
-    if (isHolder || (targets.length > 0 && name === basename(directory))) this.#recheckSoon()
+    if (isLinkEntry || (targets.length > 0 && name === basename(directory))) this.#recheckSoon()
   }
 
   /** Checks a file and queues any change. Returns whether it changed. */
   #checkFile(path: string): boolean {
     const wasLink = this.#signatures.isLink(path)
-    const verdict = this.#signatures.look(path)
-    if (verdict === 'same') return false
-    if (verdict === 'gone') this.#debouncer.remove(path)
+    const change = this.#signatures.check(path)
+    if (change === 'same') return false
+    if (change === 'gone') this.#debouncer.remove(path)
     else this.#debouncer.add(path)
     if (wasLink || this.#signatures.isLink(path)) this.#recheckSoon()
     return true
@@ -131,8 +131,8 @@ export class ConfigWatcher {
 
   /** Schedules a recheck after a symlink or directory was replaced. A burst of events causes only one. */
   #recheckSoon(): void {
-    this.#recheckDue ??= this.#deps.clock.after(2, () => {
-      this.#recheckDue = undefined
+    this.#recheckTimer ??= this.#deps.clock.after(2, () => {
+      this.#recheckTimer = undefined
       this.#recheck()
     })
   }
@@ -140,7 +140,7 @@ export class ConfigWatcher {
   #recheck(): void {
     const before = this.#chains
     const renewed = this.#staleWatches.size > 0
-    this.#rewire()
+    this.#updateWatches()
     const moved =
       renewed || this.#deps.targets.some(({ path }) => before.get(path)?.real !== this.#chains.get(path)?.real)
     if (moved) this.#checkAllFiles()
@@ -148,41 +148,41 @@ export class ConfigWatcher {
   }
 
   /** Adds the watches that are needed and removes the rest. */
-  #rewire(): void {
+  #updateWatches(): void {
     if (this.#closed) return
-    const memo = new Map<string, Chain>()
+    const memo = new Map<string, LinkChain>()
     this.#linkEntries = new Map()
     this.#directories = new Map()
     this.#chains = new Map(this.#deps.targets.map(({ path }) => [path, followLinks(path, memo)]))
     for (const { path, kind } of this.#deps.targets) {
       const chain = this.#chains.get(path)
       if (chain === undefined) continue
-      this.#hold(chain, kind)
+      this.#addLinkEntries(chain, kind)
       if (kind === 'directory' && chain.real !== undefined) addTo(this.#directories, chain.real, path)
     }
     for (const path of this.#linkedFiles())
-      if (this.#linkEntries.size < maxLinkDirectories) this.#hold(followLinks(path, memo), 'file')
-    const wanted = new Set([...this.#linkEntries.keys(), ...this.#directories.keys()])
+      if (this.#linkEntries.size < maxLinkDirectories) this.#addLinkEntries(followLinks(path, memo), 'file')
+    const needed = new Set([...this.#linkEntries.keys(), ...this.#directories.keys()])
     for (const [directory, watch] of this.#watches) {
       // A watch follows the inode: a directory that was deleted and created again needs a new one.
-      if (wanted.has(directory) && !this.#staleWatches.has(directory)) continue
+      if (needed.has(directory) && !this.#staleWatches.has(directory)) continue
       this.#watches.delete(directory)
       watch.close().catch((error: unknown) => {
         this.#deps.log.debug('closing a watch failed', { directory, error: errorMessage(error) })
       })
     }
     this.#staleWatches.clear()
-    for (const directory of wanted) if (!this.#watches.has(directory)) this.#watch(directory)
+    for (const directory of needed) if (!this.#watches.has(directory)) this.#watch(directory)
   }
 
-  #hold(chain: Chain, kind: WatchTarget['kind']): void {
-    const ends =
+  #addLinkEntries(chain: LinkChain, kind: WatchTarget['kind']): void {
+    const targetEntries =
       chain.real === undefined
         ? []
         : kind === 'file'
           ? [{ directory: dirname(chain.real), name: basename(chain.real) }]
           : []
-    for (const { directory, name } of [...chain.holders, ...ends]) {
+    for (const { directory, name } of [...chain.entries, ...targetEntries]) {
       const names = this.#linkEntries.get(directory)
       if (names === undefined) this.#linkEntries.set(directory, new Set([name]))
       else names.add(name)
@@ -220,7 +220,7 @@ export class ConfigWatcher {
    * created.
    */
   #recheckMoved(): void {
-    const memo = new Map<string, Chain>()
+    const memo = new Map<string, LinkChain>()
     const moved = this.#deps.targets.some(({ path }) => followLinks(path, memo).real !== this.#chains.get(path)?.real)
     if (moved) this.#recheck()
   }

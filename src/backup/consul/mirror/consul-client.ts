@@ -23,7 +23,7 @@ export interface ConsulResponse {
 }
 
 /** The blocking wait in seconds, and the extra time allowed for the response in milliseconds. */
-const longestWait = 60
+const blockingWaitSeconds = 60
 const responseTimeoutMs = 60_000
 /** Maximum response size; below the maximum string length. */
 const maxBytes = 400 * 1024 * 1024
@@ -46,8 +46,8 @@ export const noNodesError = ({ address }: ConsulApi): MusterError =>
   })
 
 /** @throws MusterError MIRROR_UNREACHABLE */
-export const postWithoutToken = (api: ConsulApi, path: string, body: string, closing: AbortSignal) =>
-  send({ ...api, token: '' }, { method: 'POST', path, body, timeoutMs: responseTimeoutMs }, closing)
+export const postWithoutToken = (api: ConsulApi, path: string, body: string, signal: AbortSignal) =>
+  send({ ...api, token: '' }, { method: 'POST', path, body, timeoutMs: responseTimeoutMs }, signal)
 
 /**
  * Runs a blocking query that returns once there is data newer than `index`.
@@ -57,11 +57,15 @@ export async function queryConsul(
   api: ConsulApi,
   path: string,
   index: number,
-  closing: AbortSignal,
+  signal: AbortSignal,
 ): Promise<ConsulResponse> {
-  const waiting = index > 0 ? `${path.includes('?') ? '&' : '?'}index=${index}&wait=${longestWait}s` : ''
-  const question = { method: 'GET', path: path + waiting, timeoutMs: longestWait * 1000 + responseTimeoutMs } as const
-  const { status, index: newest, body } = await send(api, question, closing)
+  const waiting = index > 0 ? `${path.includes('?') ? '&' : '?'}index=${index}&wait=${blockingWaitSeconds}s` : ''
+  const request = {
+    method: 'GET',
+    path: path + waiting,
+    timeoutMs: blockingWaitSeconds * 1000 + responseTimeoutMs,
+  } as const
+  const { status, index: newest, body } = await send(api, request, signal)
   if (status !== 200 && status !== 404) throw statusError(api.address, path, status, body)
   return { index: newest, body: status === 200 ? body : undefined }
 }
@@ -73,11 +77,11 @@ export async function queryConsul(
 export async function findMissingObjects(
   api: ConsulApi,
   operations: readonly Fields[],
-  closing: AbortSignal,
+  signal: AbortSignal,
 ): Promise<ReadonlySet<number>> {
   const path = '/v1/txn'
-  const question = { method: 'PUT', path, body: JSON.stringify(operations), timeoutMs: responseTimeoutMs } as const
-  const { status, body } = await send(api, question, closing)
+  const request = { method: 'PUT', path, body: JSON.stringify(operations), timeoutMs: responseTimeoutMs } as const
+  const { status, body } = await send(api, request, signal)
   if (status === 200) return new Set()
   if (status !== 409) throw statusError(api.address, path, status, body)
   const { Errors: errors } = JSON.parse(body) as { readonly Errors: readonly Fields[] }
@@ -89,11 +93,11 @@ export async function findMissingObjects(
 async function send(
   { address, token, caCert }: ConsulApi,
   { method, path, body: sent, timeoutMs }: ConsulRequest,
-  closing: AbortSignal,
+  signal: AbortSignal,
 ): Promise<{ readonly status: number; readonly index: number; readonly body: string }> {
   const { Agent, connector, request } = await import('../../../lib/http/http-client.js')
   const agent = new Agent({ connect: connector(caCert === '' ? {} : { ca: caCert }) })
-  const limit = limitedSignal(closing, timeoutMs)
+  const limit = limitedSignal(signal, timeoutMs)
   try {
     const { statusCode, headers, body } = await request(address.replace(/\/$/, '') + path, {
       method,

@@ -1,10 +1,10 @@
 import {
-  beginMirror,
-  endMirror,
-  isOwnNode,
+  startMirror,
+  stopMirror,
+  isLocalNode,
   mirrorKeys,
   mirrorNode,
-  ownKeys,
+  adoptKeys,
   releaseNode,
   completeCheck,
   completeService,
@@ -29,21 +29,21 @@ import { nodeFields } from '../../../catalog/model/node-fields.js'
  * Builds the sync request that makes the local copy match a Consul node with its services and checks. The copy has no
  * node ID, so a muster agent can take over the name at any time.
  */
-function mirrorRequest(shown: Fields, origin: string, state: CatalogReads): SyncRequest {
-  const node = text(shown.Node)
+function mirrorRequest(remote: Fields, origin: string, state: CatalogReads): SyncRequest {
+  const node = text(remote.Node)
   // Skip service mesh services, which have a kind.
-  const services = objectsOf(shown.Services)
+  const services = objectsOf(remote.Services)
     .filter(({ Kind }) => ['', 'typical'].includes(text(Kind)))
     .map(service => ({ ...completeService(serviceOf(service)), node }))
   const ids = new Set(['', ...services.map(({ id }) => id)])
-  const checks = objectsOf(shown.Checks)
+  const checks = objectsOf(remote.Checks)
     .filter(({ ServiceID }) => ids.has(text(ServiceID)))
     .map(check => completeCheck(checkOf(check), node))
   const present = new Set([...services.map(({ id }) => `service ${id}`), ...checks.map(({ id }) => `check ${id}`)])
   const gone = (kind: string, rows: readonly { readonly id: string }[]): readonly string[] =>
     rows.map(({ id }) => id).filter(id => !present.has(`${kind} ${id}`))
   return {
-    node: { ...nodeFields.fromApi(shown), id: '', origin },
+    node: { ...nodeFields.fromApi(remote), id: '', origin },
     put: { services, checks },
     remove: {
       services: gone('service', state.services.ofNode(node)),
@@ -53,15 +53,15 @@ function mirrorRequest(shown: Fields, origin: string, state: CatalogReads): Sync
 }
 
 /** Returns the request without the removal of the `retained` services and their checks. */
-const keepServices = (
+const withoutRemovals = (
   request: SyncRequest,
-  kept: ReadonlySet<string>,
+  retained: ReadonlySet<string>,
   { checks }: Pick<CatalogReads, 'checks'>,
 ): SyncRequest => ({
   ...request,
   remove: {
-    services: request.remove.services.filter(id => !kept.has(id)),
-    checks: request.remove.checks.filter(id => !kept.has(checks.get(request.node.node, id)?.serviceId ?? '')),
+    services: request.remove.services.filter(id => !retained.has(id)),
+    checks: request.remove.checks.filter(id => !retained.has(checks.get(request.node.node, id)?.serviceId ?? '')),
   },
 })
 
@@ -98,14 +98,14 @@ async function filterExisting<Row extends Unlisted>(
   unlisted: readonly Row[],
   closing: AbortSignal,
 ): Promise<readonly Row[]> {
-  const there: Row[] = []
+  const present: Row[] = []
   for (let start = 0; start < unlisted.length; start += maxOperations) {
-    const portion = unlisted.slice(start, start + maxOperations)
-    const operations = portion.map(({ operation }) => operation)
+    const batch = unlisted.slice(start, start + maxOperations)
+    const operations = batch.map(({ operation }) => operation)
     const absent = await findMissingObjects(api, operations, closing)
-    there.push(...portion.filter((_, place) => !absent.has(place)))
+    present.push(...batch.filter((_, index) => !absent.has(index)))
   }
-  return there
+  return present
 }
 
 export interface MirrorDeps {
@@ -120,7 +120,7 @@ export interface MirrorDeps {
    */
   readonly onCopied: (part: string, counts: { readonly objects: number; readonly left: number }) => void
   /** Called when copying a part fails. The copy is retried. */
-  readonly onFault: (part: string, error: unknown) => void
+  readonly onError: (part: string, error: unknown) => void
   /**
    * Called after each round with the objects that exist in the source but that the token cannot read. Their copies stay
    * unchanged. The list is usually empty.
@@ -147,8 +147,8 @@ export async function mirrorConsul(deps: MirrorDeps, closed: AbortSignal): Promi
   // Take ownership of keys left by a previous mirror, so they are not deleted just because this source lacks them.
   if (catalog.mirror.get() === undefined)
     for (const copies of inBatches(copiesBelow(catalog, '')))
-      await catalog.execute(ownKeys(copies.map(({ key }) => key)))
-  await catalog.execute(beginMirror({ address: source.address, prefixes }))
+      await catalog.execute(adoptKeys(copies.map(({ key }) => key)))
+  await catalog.execute(startMirror({ address: source.address, prefixes }))
   const locked = prefixes.flatMap(prefix =>
     [...catalog.kv.keysBelow(prefix)].filter(key => (catalog.locks.get(key)?.session ?? '') !== ''),
   )
@@ -168,21 +168,21 @@ export async function mirrorConsul(deps: MirrorDeps, closed: AbortSignal): Promi
 }
 
 /** Stops mirroring. Removes the copies of agent nodes and retains everything else as local data. */
-export async function endMirroring(catalog: Catalog): Promise<void> {
+export async function stopMirroring(catalog: Catalog): Promise<void> {
   for (const { node, origin } of [...catalog.nodes.all()])
     if (origin !== undefined) await catalog.execute(releaseNode(node))
-  if (catalog.mirror.get() !== undefined) await catalog.execute(endMirror)
+  if (catalog.mirror.get() !== undefined) await catalog.execute(stopMirror)
 }
 
-type Counts = Parameters<MirrorDeps['onCopied']>[1]
+type MirrorCounts = Parameters<MirrorDeps['onCopied']>[1]
 
 interface RoundResult {
-  readonly counts: Counts
+  readonly counts: MirrorCounts
   readonly hidden: readonly Unlisted[]
 }
 
 async function replicate(
-  { source, clock, onCopied, onFault, onHidden }: MirrorDeps,
+  { source, clock, onCopied, onError, onHidden }: MirrorDeps,
   part: string,
   path: string,
   copy: (body: string | undefined) => Promise<RoundResult>,
@@ -190,23 +190,23 @@ async function replicate(
 ): Promise<void> {
   let index = 0
   let failures = 0
-  let isTold = false
-  let looksAgain = false
+  let isReported = false
+  let isConfirming = false
   while (!closed.aborted) {
-    let rest: number
+    let delayMs: number
     try {
       const response = await queryConsul(source, path, index, closed)
       const startedAt = clock.monotonic()
       const { counts, hidden } = await copy(response.body)
-      rest = Math.max(minPause, pauseFactor * (clock.monotonic() - startedAt))
+      delayMs = Math.max(minPause, pauseFactor * (clock.monotonic() - startedAt))
       // A listing reflects the permissions at the time of the request, so confirm hidden objects with a second one.
-      looksAgain = hidden.length > 0 && !looksAgain
+      isConfirming = hidden.length > 0 && !isConfirming
       // An index that went backward means that Consul was reset; start over.
-      index = response.index >= index && !looksAgain ? response.index : 0
+      index = response.index >= index && !isConfirming ? response.index : 0
       failures = 0
-      if (!isTold) onCopied(part, counts)
-      isTold = true
-      if (!looksAgain)
+      if (!isReported) onCopied(part, counts)
+      isReported = true
+      if (!isConfirming)
         onHidden(
           part,
           hidden.map(({ name }) => name),
@@ -214,37 +214,37 @@ async function replicate(
     } catch (error) {
       if (closed.aborted) return
       index = 0
-      isTold = false
-      onFault(part, error)
-      rest = retryDelay(retries, ++failures)
+      isReported = false
+      onError(part, error)
+      delayMs = retryDelay(retries, ++failures)
     }
-    await pause(clock, rest, closed)
+    await pause(clock, delayMs, closed)
   }
 }
 
 async function copyNodes({ catalog, source }: MirrorDeps, closed: AbortSignal, body = '[]'): Promise<RoundResult> {
-  const shown = JSON.parse(body) as readonly Fields[]
-  if (shown.length === 0) throw noNodesError(source)
+  const remote = JSON.parse(body) as readonly Fields[]
+  if (remote.length === 0) throw noNodesError(source)
   const hidden: Unlisted[] = []
   let left = 0
-  for (const node of shown) {
-    if (isOwnNode(catalog, text(node.Node))) left++
+  for (const node of remote) {
+    if (isLocalNode(catalog, text(node.Node))) left++
     else {
       const request = mirrorRequest(node, source.address, catalog)
       const gone = request.remove.services.map(id => ({ id, ...unlistedService(request.node.node, id) }))
-      const kept = await filterExisting(source, gone, closed)
-      hidden.push(...kept)
-      await push(catalog, keepServices(request, new Set(kept.map(({ id }) => id)), catalog))
+      const retained = await filterExisting(source, gone, closed)
+      hidden.push(...retained)
+      await push(catalog, withoutRemovals(request, new Set(retained.map(({ id }) => id)), catalog))
     }
     await nextTurn()
   }
-  const there = new Set(shown.map(({ Node }) => text(Node).toLowerCase()))
+  const present = new Set(remote.map(({ Node }) => text(Node).toLowerCase()))
   const gone = [...catalog.nodes.all()]
-    .filter(({ node, origin }) => origin !== undefined && !there.has(node.toLowerCase()))
+    .filter(({ node, origin }) => origin !== undefined && !present.has(node.toLowerCase()))
     .map(({ node }) => unlistedNode(node))
-  const kept = new Set(await filterExisting(source, gone, closed))
-  for (const node of gone) if (!kept.has(node)) await catalog.execute(releaseNode(node.name, true))
-  return { counts: { objects: shown.length - left, left }, hidden: [...hidden, ...kept] }
+  const retained = new Set(await filterExisting(source, gone, closed))
+  for (const node of gone) if (!retained.has(node)) await catalog.execute(releaseNode(node.name, true))
+  return { counts: { objects: remote.length - left, left }, hidden: [...hidden, ...retained] }
 }
 
 async function push(catalog: Catalog, request: SyncRequest): Promise<void> {
@@ -257,25 +257,25 @@ async function copyKeys(
   closed: AbortSignal,
   body = '[]',
 ): Promise<RoundResult> {
-  const pairs = (parseExactly(body) as readonly Fields[]).map((shown): KvData => ({
-    key: text(shown.Key),
-    flags: readUint64(shown.Flags) ?? 0n,
-    value: Buffer.from(text(shown.Value), 'base64'),
+  const pairs = (parseExactly(body) as readonly Fields[]).map((remote): KvData => ({
+    key: text(remote.Key),
+    flags: readUint64(remote.Flags) ?? 0n,
+    value: Buffer.from(text(remote.Value), 'base64'),
   }))
   const differs = ({ key, flags, value }: KvData): boolean => {
     const existing = catalog.kv.get(key)
     return existing?.flags !== flags || !existing.value.equals(value) || !catalog.kv.isMirrored(key)
   }
   for (const put of inBatches(pairs.filter(differs))) await catalog.execute(mirrorKeys({ put, remove: [] }))
-  const there = new Set(pairs.map(({ key }) => key))
-  const missing = copiesBelow(catalog, prefix).filter(({ key }) => !there.has(key))
+  const present = new Set(pairs.map(({ key }) => key))
+  const missing = copiesBelow(catalog, prefix).filter(({ key }) => !present.has(key))
   const hidden = await filterExisting(
     source,
     missing.map(({ key }) => unlistedKey(key)),
     closed,
   )
-  const kept = new Set(hidden.map(({ name }) => name))
-  for (const copies of inBatches(missing.filter(({ key }) => !kept.has(key))))
+  const retained = new Set(hidden.map(({ name }) => name))
+  for (const copies of inBatches(missing.filter(({ key }) => !retained.has(key))))
     await catalog.execute(mirrorKeys({ put: [], remove: copies.map(({ key }) => key) }))
   return { counts: { objects: pairs.length, left: 0 }, hidden }
 }
@@ -285,15 +285,15 @@ const copiesBelow = ({ kv }: Catalog, prefix: string): readonly KvEntry[] =>
   [...kv.keysBelow(prefix)].filter(key => kv.isMirrored(key)).flatMap(key => kv.get(key) ?? [])
 
 function* inBatches<Row extends KvData>(rows: readonly Row[]): Iterable<readonly Row[]> {
-  let portion: Row[] = []
+  let batch: Row[] = []
   let bytes = 0
   for (const row of rows) {
-    portion.push(row)
+    batch.push(row)
     bytes += row.value.length
-    if (portion.length < maxKeys && bytes < enoughBytes) continue
-    yield portion
-    portion = []
+    if (batch.length < maxKeys && bytes < enoughBytes) continue
+    yield batch
+    batch = []
     bytes = 0
   }
-  if (portion.length > 0) yield portion
+  if (batch.length > 0) yield batch
 }

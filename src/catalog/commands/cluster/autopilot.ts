@@ -1,5 +1,5 @@
 import { sameData } from '../../../lib/data/plain-data.js'
-import type { Command } from '../../api.js'
+import type { CatalogCommand } from '../../api.js'
 import { autopilotKey } from '../../keys.js'
 import { encodeAutopilot } from '../../members/member-codec.js'
 import type { AutopilotConfiguration } from '../../model/autopilot.js'
@@ -10,13 +10,13 @@ import { drafted } from '../draft.js'
  * revision (0 if there is none). Returns false if that check fails.
  */
 export const setAutopilot =
-  (configuration: AutopilotConfiguration, cas?: number): Command<boolean> =>
+  (configuration: AutopilotConfiguration, cas?: number): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       const existing = state.autopilot.get()
       if (cas !== undefined) {
         if ((existing?.modified ?? 0) !== cas) return false
-        draft.relyOnKey(autopilotKey, existing?.modified)
+        draft.requireUnchanged(autopilotKey, existing?.modified)
       }
       if (existing === undefined || !sameData(existing.configuration, configuration))
         draft.put(autopilotKey, encodeAutopilot(configuration))
@@ -25,11 +25,11 @@ export const setAutopilot =
 
 /** Sets the initial autopilot configuration unless there is one. Returns whether it was written. */
 export const initializeAutopilot =
-  (configuration: AutopilotConfiguration): Command<boolean> =>
+  (configuration: AutopilotConfiguration): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       if (state.autopilot.get() !== undefined) return false
-      draft.relyOnKey(autopilotKey, undefined)
+      draft.requireUnchanged(autopilotKey, undefined)
       draft.put(autopilotKey, encodeAutopilot(configuration))
       return true
     })(state)

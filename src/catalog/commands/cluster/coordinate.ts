@@ -1,6 +1,6 @@
 import { coordinateError, sameCoordinate, type Coordinate } from '../../model/coordinate.js'
 import { MusterError } from '../../../lib/errors.js'
-import type { Command } from '../../api.js'
+import type { CatalogCommand } from '../../api.js'
 import { coordinateKey } from '../../keys.js'
 import { encodeCoordinate } from '../../tables/coordinates.js'
 import { drafted } from '../draft.js'
@@ -15,12 +15,12 @@ export interface CoordinateUpdate {
  * Rejects with COORDINATE_INVALID if any coordinate is invalid.
  */
 export const updateCoordinates =
-  (updates: readonly CoordinateUpdate[]): Command<number> =>
+  (updates: readonly CoordinateUpdate[]): CatalogCommand<number> =>
   state =>
     drafted(draft => {
       for (const { node, coordinate } of new Map(updates.map(update => [update.node.toLowerCase(), update])).values()) {
-        const fault = coordinateError(coordinate)
-        if (fault !== undefined) throw new MusterError('COORDINATE_INVALID', fault)
+        const problem = coordinateError(coordinate)
+        if (problem !== undefined) throw new MusterError('COORDINATE_INVALID', problem)
         const found = draft.nodeNamed(node)
         if (found === undefined) continue
         const existing = state.coordinates.get(found.node)

@@ -4,13 +4,13 @@ import { serfHealthCheckId, silentAgentOutput } from '../../model/health.js'
 import { sameData } from '../../../lib/data/plain-data.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import type { Revision } from '../../../store/index.js'
-import type { CatalogReads, Command } from '../../api.js'
+import type { CatalogReads, CatalogCommand } from '../../api.js'
 import { noValue } from '../../fields.js'
 import { aliveKey, assertId, memberKey, reapKey, leaderKey } from '../../keys.js'
 import { encodeLeaseMark, encodeMember } from '../../members/member-codec.js'
 import type { Absence, AgentInfo, LeaseMarkData, MemberData, MemberRecord } from '../../members/types.js'
 import type { Node, ServiceData } from '../../types.js'
-import { drafted, type Draft } from '../draft.js'
+import { drafted, type CatalogDraft } from '../draft.js'
 import { upsertNode } from '../upsert-node.js'
 import { localityField } from '../../model/locality.js'
 
@@ -50,31 +50,31 @@ const liveness = {
  * name, with CLUSTER_ID_TAKEN, and like {@link upsertNode}.
  */
 export const memberAlive =
-  (arrival: MemberArrival): Command<boolean> =>
+  (arrival: MemberArrival): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       const { info, tags, probeKey, mark, service, now, countsAsAlive = () => false } = arrival
-      const lives = (id: string): boolean =>
+      const isAlive = (id: string): boolean =>
         state.aliveMarks.get(id) !== undefined || state.members.get(id)?.absence !== undefined || countsAsAlive(id)
       assertId('node id', info.id)
       const existing = state.members.get(info.id)
-      if (existing?.info.server === true && !info.server && lives(info.id)) throw idTaken(info, existing)
+      if (existing?.info.server === true && !info.server && isAlive(info.id)) throw idTaken(info, existing)
       const superseded = state.members
         .named(info.name)
         .filter(other => other.info.id.toLowerCase() !== info.id.toLowerCase())
       for (const other of superseded) {
-        if (other.state !== 'left' && lives(other.info.id))
+        if (other.state !== 'left' && isAlive(other.info.id))
           throw nameTaken(info, other, state.aliveMarks.get(other.info.id)?.ttl)
-        draft.relyOnKey(aliveKey(other.info.id), undefined)
-        forget(draft, state, other)
+        draft.requireUnchanged(aliveKey(other.info.id), undefined)
+        deleteMember(draft, state, other)
       }
-      draft.relyOnKey(memberKey(info.id), existing?.modified)
+      draft.requireUnchanged(memberKey(info.id), existing?.modified)
       const node = upsertMemberNode(
         draft,
         info,
         superseded.some(other => nodeOf(draft, other.info) !== undefined),
       )
-      if (service !== undefined && mayPlace(service, state.services.get(node, service.id)))
+      if (service !== undefined && mayOverwrite(service, state.services.get(node, service.id)))
         draft.putService({ ...service, node })
       draft.putCheck({ ...liveness.passing, node, ...(now !== undefined && { since: now }) })
       putMember(draft, existing, { info, tags, probeKey, state: 'alive' })
@@ -90,8 +90,8 @@ const serverMark = 'raft_version'
 export const isServerService = ({ meta }: Pick<ServiceData, 'meta'>): boolean => meta !== null && serverMark in meta
 
 /** A service that a server declares under this id takes precedence over the generated one. */
-const mayPlace = (service: Omit<ServiceData, 'node'>, there: ServiceData | undefined): boolean =>
-  there === undefined || !isServerService(service) || isServerService(there)
+const mayOverwrite = (service: Omit<ServiceData, 'node'>, existing: ServiceData | undefined): boolean =>
+  existing === undefined || !isServerService(service) || isServerService(existing)
 
 /**
  * Marks members whose leases have lapsed as failed, which turns their liveness checks critical and invalidates
@@ -101,7 +101,7 @@ const mayPlace = (service: Omit<ServiceData, 'node'>, there: ServiceData | undef
  * @param now Unix milliseconds, recorded as the time of the status change
  */
 export const membersFailed =
-  (ids: readonly string[], reapAfter: Duration, now?: number): Command<readonly string[]> =>
+  (ids: readonly string[], reapAfter: Duration, now?: number): CatalogCommand<readonly string[]> =>
   state =>
     drafted(draft => {
       const failed: string[] = []
@@ -128,7 +128,7 @@ export const membersFailed =
  * @param now Unix milliseconds
  */
 export const membersSilent =
-  (ids: readonly string[], now: number): Command<readonly string[]> =>
+  (ids: readonly string[], now: number): CatalogCommand<readonly string[]> =>
   state =>
     drafted(draft =>
       ids.flatMap(id => {
@@ -146,28 +146,28 @@ export const membersSilent =
 
 /** Records that a live member stops for a restart. Its next heartbeat ends the absence. */
 export const memberRestarting =
-  (id: string, absence: Extract<Absence, { reason: 'restarting' }>): Command<void> =>
+  (id: string, absence: Extract<Absence, { reason: 'restarting' }>): CatalogCommand<void> =>
   state =>
     drafted(draft => {
       const record = state.members.get(id)
       if (record?.state !== 'alive') return
-      draft.relyOnKey(memberKey(id), record.modified)
+      draft.requireUnchanged(memberKey(id), record.modified)
       putMember(draft, record, { ...record, absence })
     })(state)
 
 /** Returns a member that has neither a lease nor a restart's grace, and makes the draft depend on that. */
-function lapsedMember(draft: Draft, state: CatalogReads, id: string, now = Infinity): MemberRecord | undefined {
+function lapsedMember(draft: CatalogDraft, state: CatalogReads, id: string, now = Infinity): MemberRecord | undefined {
   const record = state.members.get(id)
   if (record === undefined || record.state === 'left' || state.aliveMarks.get(id) !== undefined) return undefined
   if (record.absence?.reason === 'restarting' && now < record.absence.until) return undefined
-  draft.relyOnKey(aliveKey(id), undefined)
-  draft.relyOnKey(memberKey(id), record.modified)
+  draft.requireUnchanged(aliveKey(id), undefined)
+  draft.requireUnchanged(memberKey(id), record.modified)
   return record
 }
 
 /** Writes the alive markers of live members that lost theirs with a lease. */
 export const restoreAliveMarks =
-  (ids: readonly string[], mark: LeaseMarkData): Command<void> =>
+  (ids: readonly string[], mark: LeaseMarkData): CatalogCommand<void> =>
   state =>
     drafted(draft => {
       for (const id of ids) {
@@ -181,12 +181,12 @@ export const restoreAliveMarks =
  * @param marks the last seen revision of each member's marker
  */
 export const expireAliveMarks =
-  (marks: ReadonlyMap<string, Revision>): Command<void> =>
+  (marks: ReadonlyMap<string, Revision>): CatalogCommand<void> =>
   state =>
     drafted(draft => {
       for (const [id, modified] of marks) {
         if (state.aliveMarks.get(id)?.modified !== modified) continue
-        draft.relyOnKey(aliveKey(id), modified)
+        draft.requireUnchanged(aliveKey(id), modified)
         draft.delete(aliveKey(id))
       }
     })(state)
@@ -197,12 +197,12 @@ export const expireAliveMarks =
  * @param forgetAfter how long it stays listed; undefined removes it immediately
  */
 export const memberLeft =
-  (id: string, forgetAfter: Duration | undefined): Command<boolean> =>
+  (id: string, forgetAfter: Duration | undefined): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       const record = state.members.get(id)
       if (record === undefined) return false
-      draft.relyOnKey(memberKey(id), record.modified)
+      draft.requireUnchanged(memberKey(id), record.modified)
       const node = nodeOf(draft, record.info)
       if (node !== undefined) draft.deleteNode(node)
       if (state.aliveMarks.get(id) !== undefined) draft.delete(aliveKey(id))
@@ -218,7 +218,7 @@ export const memberLeft =
 
 /** Removes a failed or left member whose reap time has passed, along with its node. Returns whether it did. */
 export const reapMember =
-  (id: string): Command<boolean> =>
+  (id: string): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       const record = state.members.get(id)
@@ -229,37 +229,37 @@ export const reapMember =
         || state.reapMarks.get(id) !== undefined
       )
         return false
-      draft.relyOnKey(reapKey(id), undefined)
-      draft.relyOnKey(aliveKey(id), undefined)
-      forget(draft, state, record)
+      draft.requireUnchanged(reapKey(id), undefined)
+      draft.requireUnchanged(aliveKey(id), undefined)
+      deleteMember(draft, state, record)
       return true
     })(state)
 
 /** Makes this server the leader if there is none. Returns whether it did. */
 export const becomeLeader =
-  (mark: LeaseMarkData): Command<boolean> =>
+  (mark: LeaseMarkData): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       if (state.steward.get() !== undefined) return false
-      draft.relyOnKey(leaderKey, undefined)
+      draft.requireUnchanged(leaderKey, undefined)
       draft.put(leaderKey, encodeLeaseMark(mark), { lease: mark.lease })
       return true
     })(state)
 
-function putMember(draft: Draft, existing: MemberRecord | undefined, data: MemberData): void {
+function putMember(draft: CatalogDraft, existing: MemberRecord | undefined, data: MemberData): void {
   const fields = ['state', 'info', 'tags', 'probeKey', 'absence'] as const
   if (existing !== undefined && fields.every(field => sameData(existing[field], data[field]))) return
   draft.put(memberKey(data.info.id), encodeMember(data))
 }
 
 /** Returns a member's node, ignoring a node with the same name but another ID. */
-function nodeOf(draft: Draft, info: AgentInfo): Node | undefined {
+function nodeOf(draft: CatalogDraft, info: AgentInfo): Node | undefined {
   const node = draft.nodeNamed(info.name)
   return node !== undefined && sameName(node.id, info.id) ? node : undefined
 }
 
-function forget(draft: Draft, state: CatalogReads, record: MemberRecord): void {
-  draft.relyOnKey(memberKey(record.info.id), record.modified)
+function deleteMember(draft: CatalogDraft, state: CatalogReads, record: MemberRecord): void {
+  draft.requireUnchanged(memberKey(record.info.id), record.modified)
   draft.delete(memberKey(record.info.id))
   if (state.reapMarks.get(record.info.id) !== undefined) draft.delete(reapKey(record.info.id))
   const node = nodeOf(draft, record.info)
@@ -270,28 +270,35 @@ function forget(draft: Draft, state: CatalogReads, record: MemberRecord): void {
  * Writes the member's node if its ID, name or address changed. Keeps its meta and locality, and its tagged addresses
  * unless the address changed.
  */
-function upsertMemberNode(draft: Draft, { id, name, address }: AgentInfo, takenOver: boolean): string {
-  const own = draft.nodeWithId(id)
-  const taggedAddresses = own?.address === address ? own.taggedAddresses : null
-  const wanted = { node: name, id, address, taggedAddresses, meta: own?.meta ?? null, ...localityField(own?.locality) }
-  if (!takenOver) return upsertNode(draft, wanted)
-  if (own !== undefined) draft.deleteNode(own)
-  draft.putNode(wanted)
+function upsertMemberNode(draft: CatalogDraft, { id, name, address }: AgentInfo, takenOver: boolean): string {
+  const existing = draft.nodeWithId(id)
+  const taggedAddresses = existing?.address === address ? existing.taggedAddresses : null
+  const data = {
+    node: name,
+    id,
+    address,
+    taggedAddresses,
+    meta: existing?.meta ?? null,
+    ...localityField(existing?.locality),
+  }
+  if (!takenOver) return upsertNode(draft, data)
+  if (existing !== undefined) draft.deleteNode(existing)
+  draft.putNode(data)
   return name
 }
 
-const nameTaken = (wanted: AgentInfo, { info }: MemberRecord, ttl: Duration | undefined): MusterError =>
+const nameTaken = (joining: AgentInfo, { info }: MemberRecord, ttl: Duration | undefined): MusterError =>
   new MusterError(
     'CLUSTER_NAME_TAKEN',
-    `Node name ${wanted.name} is reserved by node ${info.id} with name ${info.name} (${info.address})`
+    `Node name ${joining.name} is reserved by node ${info.id} with name ${info.name} (${info.address})`
       + (ttl === undefined
         ? ''
         : `: it is alive, and if it is gone the name is free within ${Math.ceil(ttl / 1000)} s`),
     { status: 409, hint: 'choose another node_name, or stop the other agent' },
   )
 
-const idTaken = (wanted: AgentInfo, { info }: MemberRecord): MusterError =>
-  new MusterError('CLUSTER_ID_TAKEN', `Node id ${wanted.id} is that of server ${info.name} (${info.address})`, {
+const idTaken = (joining: AgentInfo, { info }: MemberRecord): MusterError =>
+  new MusterError('CLUSTER_ID_TAKEN', `Node id ${joining.id} is that of server ${info.name} (${info.address})`, {
     status: 409,
     hint: 'each agent needs a unique node ID; if the data directory was copied, delete its node-id file',
   })

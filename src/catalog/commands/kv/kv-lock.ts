@@ -3,7 +3,7 @@ import { noValue } from '../../fields.js'
 import { kvKey, lockDelayKey, lockKey, mirrorKey, sessionGuardKey, sessionKey } from '../../keys.js'
 import { encodeKv } from '../../kv/kv-codec.js'
 import { encodeLock } from '../../kv/lock-codec.js'
-import { assertKeyIsOwn } from '../../mirrored.js'
+import { assertKeyNotMirrored } from '../../mirrored.js'
 import type { KvData, LockData } from '../../kv/types.js'
 import { uuidError } from '../../uuid-error.js'
 import type { Session } from '../../sessions/types.js'
@@ -19,16 +19,16 @@ export type LockOutcome = 'taken' | 'held by another' | 'delayed'
  */
 export function acquireKv(draft: KeyDraft, data: KvData, sessionId: string): LockOutcome {
   const { key } = data
-  assertKeyIsOwn(draft.state, key)
+  assertKeyNotMirrored(draft.state, key)
   // Another server may start mirroring the key concurrently.
-  draft.relyOnKey(mirrorKey, draft.state.mirror.get()?.modified)
+  draft.requireUnchanged(mirrorKey, draft.state.mirror.get()?.modified)
   if (draft.state.lockDelays.has(key)) return 'delayed'
-  const session = livingSession(draft, sessionId)
-  draft.relyOnKey(lockDelayKey(key), undefined)
-  draft.relyOnKey(sessionKey(session.id), session.modified)
+  const session = requireSession(draft, sessionId)
+  draft.requireUnchanged(lockDelayKey(key), undefined)
+  draft.requireUnchanged(sessionKey(session.id), session.modified)
   const lock = draft.state.locks.get(key)
   if (lock !== undefined && lock.session !== '' && lock.session !== session.id) return 'held by another'
-  draft.relyOnKey(lockKey(key), lock?.modified)
+  draft.requireUnchanged(lockKey(key), lock?.modified)
   if (lock?.session === session.id) {
     const existing = draft.state.kv.get(key)
     if (existing === undefined || !sameContent(existing, data)) draft.put(kvKey(key), encodeKv(data))
@@ -48,7 +48,7 @@ export function releaseKv(draft: KeyDraft, data: KvData, sessionId: string): boo
   if (sessionId === '') throw missingSession()
   const lock = draft.state.locks.get(data.key)
   if (lock?.session !== sessionId.toLowerCase()) return false
-  draft.relyOnKey(lockKey(data.key), lock.modified)
+  draft.requireUnchanged(lockKey(data.key), lock.modified)
   draft.put(kvKey(data.key), encodeKv(data))
   releaseLock(draft, data.key, lock.lockIndex)
   return true
@@ -57,10 +57,10 @@ export function releaseKv(draft: KeyDraft, data: KvData, sessionId: string): boo
 /** Copies an entry's lock from another catalog. The lock is left unheld if its session does not exist here. */
 export function copyLock(draft: KeyDraft, key: string, { session: id, lockIndex }: LockData): void {
   const session = draft.state.sessions.get(id)
-  draft.relyOnKey(lockKey(key), draft.state.locks.get(key)?.modified)
+  draft.requireUnchanged(lockKey(key), draft.state.locks.get(key)?.modified)
   draft.put(lockKey(key), encodeLock({ session: session?.id ?? '', lockIndex }))
   if (session === undefined) return
-  draft.relyOnKey(sessionKey(session.id), session.modified)
+  draft.requireUnchanged(sessionKey(session.id), session.modified)
   draft.put(sessionGuardKey(session.id, key), noValue)
 }
 
@@ -70,10 +70,10 @@ export function releaseLock(draft: KeyDraft, key: string, lockIndex: number): vo
   else draft.put(lockKey(key), encodeLock({ session: '', lockIndex }))
 }
 
-function livingSession(draft: KeyDraft, id: string): Session {
+function requireSession(draft: KeyDraft, id: string): Session {
   if (id === '') throw missingSession()
-  const fault = uuidError(id)
-  if (fault !== undefined) throw rejection(`failed session lookup: ${fault}`)
+  const problem = uuidError(id)
+  if (problem !== undefined) throw rejection(`failed session lookup: ${problem}`)
   const session = draft.state.sessions.get(id)
   if (session === undefined) throw rejection(`invalid session ${JSON.stringify(id)}`)
   return session

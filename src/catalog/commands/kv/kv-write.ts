@@ -3,7 +3,7 @@ import type { PlannedWrite } from '../../api.js'
 import { kvKey, lockKey, prefixRange } from '../../keys.js'
 import { encodeKv } from '../../kv/kv-codec.js'
 import { encodeLock } from '../../kv/lock-codec.js'
-import { assertKeyIsOwn } from '../../mirrored.js'
+import { assertKeyNotMirrored } from '../../mirrored.js'
 import type { KvData } from '../../kv/types.js'
 import type { DraftReads, KeyDraft } from './key-draft.js'
 
@@ -20,9 +20,9 @@ export const plainPut = (state: DraftReads, data: KvData): readonly PlannedWrite
  * never locked is written unconditionally, so concurrent writers do not conflict.
  */
 export function setKv(draft: KeyDraft, data: KvData): void {
-  assertKeyIsOwn(draft.state, data.key)
+  assertKeyNotMirrored(draft.state, data.key)
   const lock = draft.state.locks.get(data.key)
-  if (lock !== undefined) draft.relyOnKey(lockKey(data.key), lock.modified)
+  if (lock !== undefined) draft.requireUnchanged(lockKey(data.key), lock.modified)
   const lockIndex = lock?.lockIndex ?? 0
   if (lockIndex === 0 && isUnchanged(draft.state, data)) return
   draft.put(kvKey(data.key), encodeKv(data))
@@ -42,7 +42,7 @@ export function casKv(draft: KeyDraft, data: KvData, index: number): boolean {
 
 /** Deletes an entry, even if it is locked. */
 export function deleteKv(draft: KeyDraft, key: string): void {
-  assertKeyIsOwn(draft.state, key)
+  assertKeyNotMirrored(draft.state, key)
   if (draft.state.kv.get(key) === undefined) return
   draft.delete(kvKey(key))
   // Delete the lock key even if it does not exist, so that a concurrent acquire conflicts with this write and waits for
@@ -53,7 +53,7 @@ export function deleteKv(draft: KeyDraft, key: string): void {
 /** Deletes an entry if its ModifyIndex matches. Returns false on a mismatch, and true if the key does not exist. */
 export function deleteCasKv(draft: KeyDraft, key: string, index: number): boolean {
   if (draft.state.kv.get(key) === undefined) {
-    draft.relyOnKey(kvKey(key), undefined)
+    draft.requireUnchanged(kvKey(key), undefined)
     return true
   }
   if (index === 0 || !matchesIndex(draft, key, index)) return false
@@ -63,7 +63,7 @@ export function deleteCasKv(draft: KeyDraft, key: string, index: number): boolea
 
 /** Deletes all entries under a prefix, even locked ones, including any written concurrently. */
 export function deleteTreeKv(draft: KeyDraft, prefix: string): void {
-  assertKeyIsOwn(draft.state, prefix, true)
+  assertKeyNotMirrored(draft.state, prefix, true)
   const keys = [...draft.state.kv.keysBelow(prefix)]
   if (keys.length === 0) return
   draft.deleteRange(prefixRange(kvKey(prefix)), keys.map(kvKey))
@@ -78,6 +78,6 @@ function isUnchanged(state: DraftReads, data: KvData): boolean {
 function matchesIndex(draft: KeyDraft, key: string, index: number): boolean {
   const existing: Revision | undefined = draft.state.kv.get(key)?.modified
   if ((existing ?? 0) !== index) return false
-  draft.relyOnKey(kvKey(key), existing)
+  draft.requireUnchanged(kvKey(key), existing)
   return true
 }

@@ -1,5 +1,5 @@
 import { MusterError } from '../../../lib/errors.js'
-import type { Command } from '../../api.js'
+import type { CatalogCommand } from '../../api.js'
 import { assertKvKey, isKvKey } from '../../keys.js'
 import type { KvData, LockData } from '../../kv/types.js'
 import { drafted } from '../draft.js'
@@ -8,7 +8,7 @@ import { casKv, deleteCasKv, deleteKv, deleteTreeKv, plainPut, setKv } from './k
 
 /** Writes a KV entry, unless its flags, value and lock are all unchanged. */
 export const kvPut =
-  (data: KvData): Command<true> =>
+  (data: KvData): CatalogCommand<true> =>
   state => {
     // Fast path for entries that were never locked. A draft would dominate the cost of a small write.
     if (state.locks.get(data.key) === undefined && isKvKey(data.key) && !state.mirror.covers(data.key))
@@ -16,7 +16,7 @@ export const kvPut =
     return lockedPut(data)(state)
   }
 
-const lockedPut = (data: KvData): Command<true> =>
+const lockedPut = (data: KvData): CatalogCommand<true> =>
   drafted(draft => {
     assertKvKey(data.key)
     setKv(draft, data)
@@ -27,7 +27,7 @@ const lockedPut = (data: KvData): Command<true> =>
  * Check-and-set: writes if the ModifyIndex equals `index`, or with 0 if the key does not exist. Returns whether it
  * matched.
  */
-export const kvCas = (data: KvData, index: number): Command<boolean> =>
+export const kvCas = (data: KvData, index: number): CatalogCommand<boolean> =>
   drafted(draft => {
     assertKvKey(data.key)
     return casKv(draft, data, index)
@@ -37,14 +37,14 @@ export const kvCas = (data: KvData, index: number): Command<boolean> =>
  * Writes an entry and acquires its lock. Returns false if another session holds it or its lock delay has not passed.
  * Rejects with KV_SESSION without a valid session.
  */
-export const kvAcquire = (data: KvData, session: string): Command<boolean> =>
+export const kvAcquire = (data: KvData, session: string): CatalogCommand<boolean> =>
   drafted(draft => {
     assertKvKey(data.key)
-    return applied(() => acquireKv(draft, data, session)) === 'taken'
+    return withRaftErrorPrefix(() => acquireKv(draft, data, session)) === 'taken'
   })
 
 /** Copies an entry from another catalog with its LockIndex, and with its lock holder if that session exists here. */
-export const kvCopy = (data: KvData, { session, lockIndex }: LockData): Command<true> =>
+export const kvCopy = (data: KvData, { session, lockIndex }: LockData): CatalogCommand<true> =>
   drafted(draft => {
     assertKvKey(data.key)
     setKv(draft, data)
@@ -56,32 +56,32 @@ export const kvCopy = (data: KvData, { session, lockIndex }: LockData): Command<
  * Writes an entry and releases its lock. Returns false if the session does not hold it. Rejects with KV_SESSION without
  * a session.
  */
-export const kvRelease = (data: KvData, session: string): Command<boolean> =>
+export const kvRelease = (data: KvData, session: string): CatalogCommand<boolean> =>
   drafted(draft => {
     assertKvKey(data.key)
-    return applied(() => releaseKv(draft, data, session))
+    return withRaftErrorPrefix(() => releaseKv(draft, data, session))
   })
 
 /** Deletes a KV entry if it exists. */
-export const kvDelete = (key: string): Command<true> =>
+export const kvDelete = (key: string): CatalogCommand<true> =>
   drafted(draft => {
     deleteKv(draft, key)
     return true
   })
 
 /** Deletes a KV entry if its ModifyIndex equals `index`. Returns false on a mismatch. */
-export const kvDeleteCas = (key: string, index: number): Command<boolean> =>
+export const kvDeleteCas = (key: string, index: number): CatalogCommand<boolean> =>
   drafted(draft => deleteCasKv(draft, key, index))
 
 /** Deletes all KV entries under `prefix` in one transaction. */
-export const kvDeleteTree = (prefix: string): Command<true> =>
+export const kvDeleteTree = (prefix: string): CatalogCommand<true> =>
   drafted(draft => {
     deleteTreeKv(draft, prefix)
     return true
   })
 
 /** Adds the prefix that Consul puts on lock errors outside of transactions. */
-function applied<Result>(run: () => Result): Result {
+function withRaftErrorPrefix<Result>(run: () => Result): Result {
   try {
     return run()
   } catch (error) {

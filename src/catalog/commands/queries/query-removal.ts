@@ -3,18 +3,18 @@ import { isTemplate, type PreparedQuery, type QueryData } from '../../queries/ty
 import type { KeyDraft } from '../kv/key-draft.js'
 
 /** Returns the key that reserves a query's name, or undefined if it has none. */
-export const heldName = (query: Pick<QueryData, 'name' | 'template'>): string | undefined =>
+export const reservedNameKey = (query: Pick<QueryData, 'name' | 'template'>): string | undefined =>
   query.name !== '' || isTemplate(query) ? queryNameKey(query.name) : undefined
 
 /** Deletes a prepared query, provided it is unmodified, and releases its name. */
 export function removeQuery(draft: KeyDraft, query: PreparedQuery): void {
-  draft.relyOnKey(queryKey(query.id), query.modified)
+  draft.requireUnchanged(queryKey(query.id), query.modified)
   draft.delete(queryKey(query.id))
-  const held = heldName(query)
-  if (held !== undefined) draft.delete(held)
+  const nameKey = reservedNameKey(query)
+  if (nameKey !== undefined) draft.delete(nameKey)
 }
 
 /** Deletes the prepared queries bound to a session. The session's guard detects a query that is bound concurrently. */
-export function endQueries(draft: KeyDraft, session: { readonly id: string }): void {
+export function removeSessionQueries(draft: KeyDraft, session: { readonly id: string }): void {
   for (const query of draft.state.queries.ofSession(session.id)) removeQuery(draft, query)
 }

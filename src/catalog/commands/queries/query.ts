@@ -1,12 +1,12 @@
 import { sameData } from '../../../lib/data/plain-data.js'
-import type { CatalogReads, Command } from '../../api.js'
+import type { CatalogReads, CatalogCommand } from '../../api.js'
 import { noValue } from '../../fields.js'
 import { queryKey, sessionGuardKey, sessionKey, assertId } from '../../keys.js'
 import { encodeQuery } from '../../queries/query-codec.js'
 import { isUuid } from '../../../lib/text/uuid.js'
 import { isTemplate, type PreparedQuery, type QueryData, type ServiceQuery } from '../../queries/types.js'
-import { drafted, type Draft } from '../draft.js'
-import { heldName, removeQuery } from './query-removal.js'
+import { drafted, type CatalogDraft } from '../draft.js'
+import { reservedNameKey, removeQuery } from './query-removal.js'
 import { parseDuration } from '../../../lib/time/duration.js'
 import { MusterError } from '../../../lib/errors.js'
 import { goDurationError } from '../../../lib/time/go-duration.js'
@@ -37,19 +37,19 @@ function assertQuery(data: QueryData): void {
 function assertService({ service, failover, nodeMeta, serviceMeta }: ServiceQuery): void {
   if (service === '') throw invalid('Must provide a Service name to query')
   if (failover.nearestN < 0) throw invalid(`Bad NearestN '${failover.nearestN}', must be >= 0`)
-  for (const [what, meta] of [
+  for (const [field, meta] of [
     ['NodeMeta', nodeMeta],
     ['ServiceMeta', serviceMeta],
   ] as const) {
-    const fault = meta === null ? undefined : metaError(meta, true)
-    if (fault !== undefined) throw invalid(`Invalid ${what} filters: ${fault.text}`)
+    const problem = meta === null ? undefined : metaError(meta, true)
+    if (problem !== undefined) throw invalid(`Invalid ${field} filters: ${problem.text}`)
   }
 }
 
 function assertTtl(ttl: string): void {
   if (ttl === '') return
-  const fault = goDurationError(ttl)
-  if (fault !== undefined) throw invalid(`Bad DNS TTL '${ttl}': ${fault}`)
+  const problem = goDurationError(ttl)
+  if (problem !== undefined) throw invalid(`Bad DNS TTL '${ttl}': ${problem}`)
   const length = parseDuration(ttl) ?? 0
   if (length < 0) throw invalid(`DNS TTL '${Math.round(length * 1e6)}', must be >=0`)
 }
@@ -71,11 +71,11 @@ const invalid = (message: string): MusterError => invalidQuery(`Invalid prepared
 
 /** Creates a prepared query and returns its ID. Rejects with QUERY_INVALID or QUERY_TEMPLATE and Consul's message. */
 export const createQuery =
-  (data: QueryData): Command<string> =>
+  (data: QueryData): CatalogCommand<string> =>
   state =>
     drafted(draft => {
       assertQuery(data)
-      draft.relyOnKey(queryKey(data.id), undefined)
+      draft.requireUnchanged(queryKey(data.id), undefined)
       putQuery(draft, state, data, undefined)
       return data.id
     })(state)
@@ -85,19 +85,19 @@ export const createQuery =
  * not exist.
  */
 export const updateQuery =
-  (data: QueryData): Command<true> =>
+  (data: QueryData): CatalogCommand<true> =>
   state =>
     drafted(draft => {
-      const standing = existing(state, data.id)
+      const current = existing(state, data.id)
       assertQuery(data)
-      draft.relyOnKey(queryKey(standing.id), standing.modified)
-      putQuery(draft, state, { ...data, id: standing.id }, standing)
+      draft.requireUnchanged(queryKey(current.id), current.modified)
+      putQuery(draft, state, { ...data, id: current.id }, current)
       return true as const
     })(state)
 
 /** Deletes a prepared query. Rejects if it does not exist. */
 export const deleteQuery =
-  (id: string): Command<true> =>
+  (id: string): CatalogCommand<true> =>
   state =>
     drafted(draft => {
       removeQuery(draft, existing(state, id))
@@ -110,7 +110,12 @@ function existing(state: CatalogReads, id: string): PreparedQuery {
   return found
 }
 
-function putQuery(draft: Draft, state: CatalogReads, data: QueryData, existing: PreparedQuery | undefined): void {
+function putQuery(
+  draft: CatalogDraft,
+  state: CatalogReads,
+  data: QueryData,
+  existing: PreparedQuery | undefined,
+): void {
   if (existing !== undefined && sameQuery(existing, data)) return
   claimName(draft, state, data, existing)
   if (data.session !== '') bind(draft, data)
@@ -118,9 +123,14 @@ function putQuery(draft: Draft, state: CatalogReads, data: QueryData, existing: 
 }
 
 /** Names must be unique and must not equal another query's ID, since lookups accept both. */
-function claimName(draft: Draft, state: CatalogReads, data: QueryData, existing: PreparedQuery | undefined): void {
-  const wanted = heldName(data)
-  const held = existing === undefined ? undefined : heldName(existing)
+function claimName(
+  draft: CatalogDraft,
+  state: CatalogReads,
+  data: QueryData,
+  existing: PreparedQuery | undefined,
+): void {
+  const newNameKey = reservedNameKey(data)
+  const oldNameKey = existing === undefined ? undefined : reservedNameKey(existing)
   const holder =
     data.name !== '' ? state.queries.named(data.name) : isTemplate(data) ? state.queries.templateFor('') : undefined
   if (holder !== undefined && holder.id !== existing?.id) {
@@ -133,21 +143,21 @@ function claimName(draft: Draft, state: CatalogReads, data: QueryData, existing:
   if (isUuid(data.name)) {
     if (state.queries.get(data.name) !== undefined)
       throw invalidQuery(`raft apply failed: name '${data.name}' aliases an existing query ID`)
-    draft.relyOnKey(queryKey(data.name), undefined)
+    draft.requireUnchanged(queryKey(data.name), undefined)
   }
-  if (wanted === held) return
-  if (wanted !== undefined) {
-    draft.relyOnKey(wanted, undefined)
-    draft.put(wanted, Buffer.from(data.id))
+  if (newNameKey === oldNameKey) return
+  if (newNameKey !== undefined) {
+    draft.requireUnchanged(newNameKey, undefined)
+    draft.put(newNameKey, Buffer.from(data.id))
   }
-  if (held !== undefined) draft.delete(held)
+  if (oldNameKey !== undefined) draft.delete(oldNameKey)
 }
 
 /** Requires that the session exists at commit, and writes its guard so that a concurrent invalidation conflicts. */
-function bind(draft: Draft, { id: queryId, session: id }: QueryData): void {
+function bind(draft: CatalogDraft, { id: queryId, session: id }: QueryData): void {
   const session = draft.state.sessions.get(id)
   if (session === undefined) throw invalidQuery(`raft apply failed: invalid session ${JSON.stringify(id)}`)
-  draft.relyOnKey(sessionKey(session.id), session.modified)
+  draft.requireUnchanged(sessionKey(session.id), session.modified)
   draft.put(sessionGuardKey(session.id, queryId), noValue)
 }
 

@@ -5,15 +5,15 @@ import type { AliasedCheck, AliasSource, CheckResult } from '../../types.js'
 import { redefine } from '../../redefine.js'
 
 /** Aliases are evaluated at this interval even without a reported change. */
-const sweepEvery = 60_000
+const sweepIntervalMs = 60_000
 
-interface Target {
+interface AliasTarget {
   readonly service: string
   readonly node: string
 }
 interface Alias {
   definition: CheckDefinition
-  readonly target: Target
+  readonly target: AliasTarget
   last: CheckResult | undefined
 }
 
@@ -27,7 +27,7 @@ export class AliasChecks {
   readonly #report: (definition: CheckDefinition, result: CheckResult) => void
   readonly #checks = new Map<string, Alias>()
   #subscription: { close(): void } | undefined
-  #soon: Timer | undefined
+  #pendingRound: Timer | undefined
   #sweep: Timer | undefined
 
   constructor(clock: Clock, source: AliasSource, report: (definition: CheckDefinition, result: CheckResult) => void) {
@@ -36,7 +36,7 @@ export class AliasChecks {
     this.#report = report
   }
 
-  start(definition: CheckDefinition, target: Target): void {
+  start(definition: CheckDefinition, target: AliasTarget): void {
     this.#checks.set(definition.id, { definition, target, last: undefined })
     this.#subscription ??= this.#source.onChange(() => {
       this.#scheduleRound()
@@ -56,20 +56,20 @@ export class AliasChecks {
   close(): void {
     this.#checks.clear()
     this.#subscription?.close()
-    this.#soon?.cancel()
+    this.#pendingRound?.cancel()
     this.#sweep?.cancel()
-    this.#subscription = this.#soon = this.#sweep = undefined
+    this.#subscription = this.#pendingRound = this.#sweep = undefined
   }
 
   #scheduleRound(): void {
-    this.#soon ??= this.#clock.after(0, () => {
-      this.#soon = undefined
+    this.#pendingRound ??= this.#clock.after(0, () => {
+      this.#pendingRound = undefined
       this.#evaluate()
     })
   }
 
   #scheduleSweep(): void {
-    this.#sweep ??= this.#clock.after(sweepEvery, () => {
+    this.#sweep ??= this.#clock.after(sweepIntervalMs, () => {
       this.#sweep = undefined
       this.#evaluate()
       if (this.#checks.size > 0) this.#scheduleSweep()
@@ -91,7 +91,7 @@ export class AliasChecks {
 /** Returns the worst status among the target's checks. */
 function aliasResult(
   id: string,
-  target: Target,
+  target: AliasTarget,
   found: readonly AliasedCheck[] | 'absent',
   outputMaxSize: number,
 ): CheckResult {

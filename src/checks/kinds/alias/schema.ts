@@ -24,14 +24,14 @@ export const alias: KindOf<AliasOptions> = {
     },
   },
   polled: false,
-  judge(written, findings) {
+  validate(written, diagnostics) {
     if (durationOf(written.interval) === undefined) return
-    findings.warning(
+    diagnostics.warning(
       ['interval'],
       'no-effect',
       'interval has no effect: an alias check updates as soon as its target changes',
     )
   },
   options: written => ({ type: 'alias', service: written.alias_service ?? '', node: written.alias_node ?? '' }),
-  kept: { service: isString, node: isString },
+  storedOptions: { service: isString, node: isString },
 }

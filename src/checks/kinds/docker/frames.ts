@@ -3,31 +3,31 @@
  * 32-bit big-endian length) and a payload. Payloads are passed on without buffering.
  */
 export class DockerFrames {
-  readonly #on: (chunk: Buffer) => void
+  readonly #onPayload: (chunk: Buffer) => void
   readonly #header = Buffer.alloc(8)
   #headerFilled = 0
-  #left = 0
+  #remaining = 0
 
-  constructor(on: (chunk: Buffer) => void) {
-    this.#on = on
+  constructor(onPayload: (chunk: Buffer) => void) {
+    this.#onPayload = onPayload
   }
 
   push(chunk: Buffer): void {
     let at = 0
     while (at < chunk.length) {
-      if (this.#left > 0) {
-        const piece = chunk.subarray(at, at + this.#left)
-        this.#left -= piece.length
-        at += piece.length
-        this.#on(piece)
+      if (this.#remaining > 0) {
+        const payload = chunk.subarray(at, at + this.#remaining)
+        this.#remaining -= payload.length
+        at += payload.length
+        this.#onPayload(payload)
         continue
       }
-      const taken = chunk.copy(this.#header, this.#headerFilled, at, at + 8 - this.#headerFilled)
-      this.#headerFilled += taken
-      at += taken
+      const copied = chunk.copy(this.#header, this.#headerFilled, at, at + 8 - this.#headerFilled)
+      this.#headerFilled += copied
+      at += copied
       if (this.#headerFilled === 8) {
         this.#headerFilled = 0
-        this.#left = this.#header.readUInt32BE(4)
+        this.#remaining = this.#header.readUInt32BE(4)
       }
     }
   }

@@ -18,8 +18,8 @@ export const docker: PolledKind<'docker'> = {
   type: 'docker',
   async run(options, { signal, outputMaxSize, secrets }) {
     const stop = new AbortController()
-    const ended = await withDeadline<CheckResult>(signal, options.timeout, done => {
-      attempt(options, new TailBuffer(outputMaxSize, secrets), stop.signal).then(done, (error: unknown) => {
+    const outcome = await withDeadline<CheckResult>(signal, options.timeout, done => {
+      execInContainer(options, new TailBuffer(outputMaxSize, secrets), stop.signal).then(done, (error: unknown) => {
         done({
           status: 'critical',
           output: `docker: ${errorMessage(error)}`,
@@ -29,13 +29,13 @@ export const docker: PolledKind<'docker'> = {
         stop.abort()
       }
     })
-    if (ended !== 'timeout' && ended !== 'aborted') return ended
+    if (outcome !== 'timeout' && outcome !== 'aborted') return outcome
     const after = formatDuration(milliseconds(options.timeout))
     return { status: 'critical', output: `Timed out (${after}) running check in container ${options.containerId}` }
   },
 }
 
-async function attempt(options: Options, output: TailBuffer, signal: AbortSignal): Promise<CheckResult> {
+async function execInContainer(options: Options, output: TailBuffer, signal: AbortSignal): Promise<CheckResult> {
   const endpoint = dockerEndpoint(process.env.DOCKER_HOST)
   const exec = await createExec(endpoint, options, signal)
   const frames = new DockerFrames(chunk => {

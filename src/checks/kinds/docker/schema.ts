@@ -1,9 +1,9 @@
 import { isString, isStringArray } from '../../../lib/data/type-checks.js'
 import { isNonEmpty } from '../../../lib/data/non-empty.js'
-import type { KindOf, Timed } from '../../schema/kind.js'
-import { timed, timedValidators } from '../../schema/options.js'
+import type { KindOf, PollTiming } from '../../schema/kind.js'
+import { pollTiming, timingValidators } from '../../schema/options.js'
 
-export interface DockerOptions extends Timed {
+export interface DockerOptions extends PollTiming {
   readonly type: 'docker'
   readonly containerId: string
   /** '' for none. */
@@ -34,10 +34,10 @@ export const docker: KindOf<DockerOptions> = {
   polled: true,
   startsProgram: true,
   variantOf: 'script',
-  isAsked: says => says('docker_container_id') && says('args'),
-  judgeIncomplete({ docker_container_id: container }, findings) {
+  isSelected: isKeySet => isKeySet('docker_container_id') && isKeySet('args'),
+  validateIncomplete({ docker_container_id: container }, diagnostics) {
     if (!isNonEmpty(container)) return false
-    findings.error(
+    diagnostics.error(
       [],
       'missing-args',
       'the check names a container but no program to run in it',
@@ -50,7 +50,7 @@ export const docker: KindOf<DockerOptions> = {
     containerId: written.docker_container_id ?? '',
     shell: written.shell ?? '',
     args: written.args ?? noArgs,
-    ...timed(written),
+    ...pollTiming(written),
   }),
-  kept: { containerId: isString, shell: isString, args: isStringArray, ...timedValidators },
+  storedOptions: { containerId: isString, shell: isString, args: isStringArray, ...timingValidators },
 }

@@ -1,9 +1,9 @@
 import { isIPv6 } from 'node:net'
-import { Call } from '../../../lib/grpc/call.js'
+import { GrpcCall } from '../../../lib/grpc/call.js'
 import { GrpcConnection } from '../../../lib/grpc/connection.js'
-import { GrpcFault, grpcCode, grpcCodeName } from '../../../lib/grpc/fault.js'
+import { GrpcError, grpcCode, grpcCodeName } from '../../../lib/grpc/grpc-error.js'
 import { bracketed, type HostPort } from '../../../lib/net/host-port.js'
-import { MalformedMessage, Reader, Writer } from '../../../lib/data/protobuf.js'
+import { MalformedMessage, ProtobufReader, ProtobufWriter } from '../../../lib/data/protobuf.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
 import { containerMessageBytes } from '../../container-limits.js'
@@ -16,7 +16,7 @@ import type { RunContext, PolledKind } from '../../types.js'
  */
 
 export function encodeHealthRequest(service: string): Buffer {
-  const writer = new Writer()
+  const writer = new ProtobufWriter()
   writer.text(1, service)
   return writer.finish()
 }
@@ -29,7 +29,7 @@ const statusTag = 0x08
  * @throws MalformedMessage
  */
 export function decodeServingStatus(bytes: Buffer): number {
-  const reader = new Reader(bytes)
+  const reader = new ProtobufReader(bytes)
   let status = 0
   while (reader.more) {
     const tag = reader.tag()
@@ -52,14 +52,14 @@ const defaultMessageBytes = 4 * 1024 * 1024
 export const grpc: PolledKind<'grpc'> = {
   type: 'grpc',
   async run(options, context) {
-    const at = await readAddress(options.address, 'tcp')
-    if (typeof at === 'string') return { status: 'critical', output: at }
+    const endpoint = await readAddress(options.address, 'tcp')
+    if (typeof endpoint === 'string') return { status: 'critical', output: endpoint }
     const target = options.service === '' ? options.address : `${options.address}/${options.service}`
-    const ended = await withDeadline<number | GrpcFault>(context.signal, options.timeout, done =>
-      checkHealth(options, at, context, done),
+    const outcome = await withDeadline<number | GrpcError>(context.signal, options.timeout, done =>
+      checkHealth(options, endpoint, context, done),
     )
-    if (ended === 1) return { status: 'passing', output: `gRPC check ${target}: success` }
-    const result = typeof ended === 'string' ? new GrpcFault(grpcCode.deadline, 'timed out') : ended
+    if (outcome === 1) return { status: 'passing', output: `gRPC check ${target}: success` }
+    const result = typeof outcome === 'string' ? new GrpcError(grpcCode.deadline, 'timed out') : outcome
     const reason =
       typeof result === 'number'
         ? servingStatusName(result)
@@ -71,40 +71,45 @@ export const grpc: PolledKind<'grpc'> = {
 /** Requests the serving status over a new connection. Returns a function that closes the connection. */
 function checkHealth(
   options: Options,
-  at: HostPort,
-  { tls, ofContainer = false }: RunContext,
-  done: (result: number | GrpcFault) => void,
+  endpoint: HostPort,
+  { tls, isContainerCheck = false }: RunContext,
+  done: (result: number | GrpcError) => void,
 ): () => void {
   const secure = options.useTls ? checkTls(options, tls, 'h2') : undefined
   const name = secure?.serverName ?? options.tlsServerName
   // The check's own deadline comes first, so that every timeout has the same output.
   const timeout = Math.min(options.timeout + 1000, 2 ** 31 - 1)
   const origin = `${options.useTls ? 'https' : 'http'}://localhost`
-  const connection = new GrpcConnection(dialTarget(at, secure), { name: options.address, origin, timeoutMs: timeout })
+  const connection = new GrpcConnection(dialTarget(endpoint, secure), {
+    name: options.address,
+    origin,
+    timeoutMs: timeout,
+  })
   const metadata = {
-    ':authority': (isIPv6(name) ? bracketed(name) : name) || `${bracketed(at.host.replace(/%.*/, ''))}:${at.port}`,
+    ':authority':
+      (isIPv6(name) ? bracketed(name) : name) || `${bracketed(endpoint.host.replace(/%.*/, ''))}:${endpoint.port}`,
     // The header allows eight digits.
     'grpc-timeout': `${Math.min(Math.ceil(options.timeout), 99_999_999)}m`,
   }
-  const maxMessageBytes = ofContainer ? containerMessageBytes : defaultMessageBytes
+  const maxMessageBytes = isContainerCheck ? containerMessageBytes : defaultMessageBytes
   let status: number | undefined
-  new Call(
+  new GrpcCall(
     connection,
     { path: '/grpc.health.v1.Health/Check', metadata, timeout, maxMessageBytes },
     {
-      begun: call => {
+      opened: call => {
         call.write(encodeHealthRequest(options.service), true)
       },
       message: bytes => {
-        if (status !== undefined) throw new GrpcFault(grpcCode.unimplemented, 'Too many responses received')
+        if (status !== undefined) throw new GrpcError(grpcCode.unimplemented, 'Too many responses received')
         try {
           status = decodeServingStatus(bytes)
         } catch (error) {
-          throw error instanceof MalformedMessage ? new GrpcFault(grpcCode.internal, error.message) : error
+          throw error instanceof MalformedMessage ? new GrpcError(grpcCode.internal, error.message) : error
         }
       },
-      end: fault => {
-        done(fault ?? status ?? new GrpcFault(grpcCode.unimplemented, 'No message received'))
+      end: error => {
+        done(error ?? status ?? new GrpcError(grpcCode.unimplemented, 'No message received'))
       },
     },
   )

@@ -1,9 +1,9 @@
 import { isBoolean, isString } from '../../../lib/data/type-checks.js'
 import { validateAddress } from '../../schema/validate.js'
-import type { KindOf, Timed, Tls } from '../../schema/kind.js'
-import { timed, timedValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
+import type { KindOf, PollTiming, Tls } from '../../schema/kind.js'
+import { pollTiming, timingValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
 
-export interface GrpcOptions extends Timed, Tls {
+export interface GrpcOptions extends PollTiming, Tls {
   readonly type: 'grpc'
   readonly address: string
   /** '' for the whole server. */
@@ -26,8 +26,8 @@ export const grpc: KindOf<GrpcOptions> = {
     },
   },
   polled: true,
-  judge(written, findings) {
-    validateAddress('grpc', split(written.grpc ?? '')[0], findings)
+  validate(written, diagnostics) {
+    validateAddress('grpc', split(written.grpc ?? '')[0], diagnostics)
   },
   options: written => {
     const [address, service] = split(written.grpc ?? '')
@@ -36,11 +36,11 @@ export const grpc: KindOf<GrpcOptions> = {
       address,
       service,
       useTls: written.grpc_use_tls ?? false,
-      ...timed(written),
+      ...pollTiming(written),
       ...tlsOptions(written),
     }
   },
-  kept: { address: isString, service: isString, useTls: isBoolean, ...timedValidators, ...tlsValidators },
+  storedOptions: { address: isString, service: isString, useTls: isBoolean, ...timingValidators, ...tlsValidators },
 }
 
 /** Splits `host:port/service` at the first slash. The service is '' if there is none. */

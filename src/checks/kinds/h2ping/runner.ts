@@ -11,45 +11,48 @@ import { withDeadline } from '../../../lib/async/with-deadline.js'
 export const h2ping: PolledKind<'h2ping'> = {
   type: 'h2ping',
   async run(options, { signal, tls }) {
-    const at = await readAddress(options.address, 'tcp')
-    if (typeof at === 'string') return { status: 'critical', output: at }
+    const endpoint = await readAddress(options.address, 'tcp')
+    if (typeof endpoint === 'string') return { status: 'critical', output: endpoint }
     let connected = false
-    const ended = await withDeadline<CheckResult>(signal, options.timeout, done => {
+    const outcome = await withDeadline<CheckResult>(signal, options.timeout, done => {
       let session: ClientHttp2Session | undefined
-      const failed = (error: unknown): void => {
-        const what = connected ? 'Failed to send HTTP2 ping' : `Failed to dial to ${options.address}`
-        done({ status: 'critical', output: `${what}: ${networkReason(error)}` })
+      const onError = (error: unknown): void => {
+        const prefix = connected ? 'Failed to send HTTP2 ping' : `Failed to dial to ${options.address}`
+        done({ status: 'critical', output: `${prefix}: ${networkReason(error)}` })
       }
-      const hangUp = dial(dialTarget(at, options.useTls ? checkTls(options, tls, 'h2') : undefined), socket => {
-        if (socket instanceof Error) {
-          failed(socket)
-          return
-        }
-        // The URL is a placeholder, since a ping sends no `:authority`.
-        session = connect('http://localhost', { createConnection: () => socket })
-        session.on('error', failed)
-        session.on('close', () => {
-          failed(new Error('the server closed the connection'))
-        })
-        // Wait for the server's SETTINGS frame, which proves that it speaks HTTP/2.
-        session.once('remoteSettings', () => {
-          connected = true
-          session?.ping(error => {
-            if (error === null) done({ status: 'passing', output: 'HTTP2 ping was successful' })
-            else failed(error)
+      const disconnect = dial(
+        dialTarget(endpoint, options.useTls ? checkTls(options, tls, 'h2') : undefined),
+        socket => {
+          if (socket instanceof Error) {
+            onError(socket)
+            return
+          }
+          // The URL is a placeholder, since a ping sends no `:authority`.
+          session = connect('http://localhost', { createConnection: () => socket })
+          session.on('error', onError)
+          session.on('close', () => {
+            onError(new Error('the server closed the connection'))
           })
-        })
-      })
+          // Wait for the server's SETTINGS frame, which proves that it speaks HTTP/2.
+          session.once('remoteSettings', () => {
+            connected = true
+            session?.ping(error => {
+              if (error === null) done({ status: 'passing', output: 'HTTP2 ping was successful' })
+              else onError(error)
+            })
+          })
+        },
+      )
       return () => {
         session?.destroy()
-        hangUp()
+        disconnect()
       }
     })
-    if (ended !== 'timeout' && ended !== 'aborted') return ended
-    const doing = connected ? 'waiting for the ping response of' : 'connecting to'
+    if (outcome !== 'timeout' && outcome !== 'aborted') return outcome
+    const phase = connected ? 'waiting for the ping response of' : 'connecting to'
     return {
       status: 'critical',
-      output: `timed out after ${formatDuration(milliseconds(options.timeout))} ${doing} ${options.address}`,
+      output: `timed out after ${formatDuration(milliseconds(options.timeout))} ${phase} ${options.address}`,
     }
   },
 }

@@ -1,9 +1,9 @@
 import { isBoolean, isString } from '../../../lib/data/type-checks.js'
 import { validateAddress } from '../../schema/validate.js'
-import type { KindOf, Timed, Tls } from '../../schema/kind.js'
-import { timed, timedValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
+import type { KindOf, PollTiming, Tls } from '../../schema/kind.js'
+import { pollTiming, timingValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
 
-export interface H2pingOptions extends Timed, Tls {
+export interface H2pingOptions extends PollTiming, Tls {
   readonly type: 'h2ping'
   readonly address: string
   readonly useTls: boolean
@@ -19,15 +19,15 @@ export const h2ping: KindOf<H2pingOptions> = {
     h2ping_use_tls: { value: 'flag', description: 'HTTP/2 ping with TLS.', default: true, api: ['H2PingUseTLS'] },
   },
   polled: true,
-  judge(written, findings) {
-    validateAddress('h2ping', written.h2ping ?? '', findings)
+  validate(written, diagnostics) {
+    validateAddress('h2ping', written.h2ping ?? '', diagnostics)
   },
   options: written => ({
     type: 'h2ping',
     address: written.h2ping ?? '',
     useTls: written.h2ping_use_tls ?? true,
-    ...timed(written),
+    ...pollTiming(written),
     ...tlsOptions(written),
   }),
-  kept: { address: isString, useTls: isBoolean, ...timedValidators, ...tlsValidators },
+  storedOptions: { address: isString, useTls: isBoolean, ...timingValidators, ...tlsValidators },
 }

@@ -29,7 +29,7 @@ export const acceptsStatus = (status: readonly string[], code: number): boolean 
 export const needsBody = ({ body, json }: Expectations): boolean => body !== undefined || json !== undefined
 
 /** Describes the first expectation that a response fails, and the actual value. */
-export function missedExpectation(
+export function findMismatch(
   expect: Expectations,
   response: ReceivedResponse,
   secrets = noSecrets,
@@ -46,20 +46,20 @@ export function missedExpectation(
   if (response.latency > maxLatency)
     return `expected max_latency ${duration(maxLatency)}, found ${duration(Math.ceil(response.latency))}`
   return (
-    missedHeader(expect, response, secrets)
-    ?? missedBody(expect, response, secrets)
-    ?? missedJson(expect, response, secrets)
+    headerMismatch(expect, response, secrets)
+    ?? bodyMismatch(expect, response, secrets)
+    ?? jsonMismatch(expect, response, secrets)
   )
 }
 
-function missedHeader(expect: Expectations, { headers }: ReceivedResponse, secrets: SecretMask): string | undefined {
+function headerMismatch(expect: Expectations, { headers }: ReceivedResponse, secrets: SecretMask): string | undefined {
   for (const [name, pattern] of Object.entries(expect.headers ?? {})) {
     const values = Object.hasOwn(headers, name.toLowerCase()) ? (headers[name.toLowerCase()] ?? []) : []
     if (values.length === 0) return `expected header ${name}, found none`
     // Equality comes first, because values such as `application/health+json` do not match themselves.
     const regex = regexOf(expect, pattern)
-    const share = searchLength(regex) / values.length
-    if (values.some(value => value === pattern || regex.test(value.slice(0, share)))) continue
+    const lengthPerValue = searchLength(regex) / values.length
+    if (values.some(value => value === pattern || regex.test(value.slice(0, lengthPerValue)))) continue
     return new RegExp(secretWords, 'i').test(name)
       ? `expected header ${name} to match, found another value`
       : `expected header ${name} to match ${quoted(pattern, secrets)}, found ${quoted(values.join(', '), secrets)}`
@@ -67,18 +67,19 @@ function missedHeader(expect: Expectations, { headers }: ReceivedResponse, secre
   return undefined
 }
 
-function missedBody(expect: Expectations, { body }: ReceivedResponse, secrets: SecretMask): string | undefined {
+function bodyMismatch(expect: Expectations, { body }: ReceivedResponse, secrets: SecretMask): string | undefined {
   if (expect.body === undefined) return undefined
   const regex = regexOf(expect, expect.body)
   const length = searchLength(regex)
-  const isCut = body.length > length
-  if ((isCut ? beforeTheEnd(expect, expect.body) : regex).test(body.toString('utf8', 0, length + 1))) return undefined
-  const part = isCut ? `the first ${length} bytes of the body` : 'body'
+  const isTruncated = body.length > length
+  if ((isTruncated ? withTrailingCharacter(expect, expect.body) : regex).test(body.toString('utf8', 0, length + 1)))
+    return undefined
+  const part = isTruncated ? `the first ${length} bytes of the body` : 'body'
   return `expected ${part} to match ${quoted(expect.body, secrets)}, found ${quoted(body.toString(), secrets)}`
 }
 
 /** Requires a character after the match, so that `$` does not match where the body was truncated. */
-function beforeTheEnd(expect: Expectations, pattern: string): Regex {
+function withTrailingCharacter(expect: Expectations, pattern: string): Regex {
   try {
     return regexOf(expect, `(?:${pattern})(?s:.)`)
   } catch {
@@ -87,16 +88,16 @@ function beforeTheEnd(expect: Expectations, pattern: string): Regex {
   }
 }
 
-function missedJson({ json }: Expectations, { body }: ReceivedResponse, secrets: SecretMask): string | undefined {
+function jsonMismatch({ json }: Expectations, { body }: ReceivedResponse, secrets: SecretMask): string | undefined {
   if (json === undefined) return undefined
   if (body.length > maxBodyBytes) return `expected json of at most ${maxBodyBytes} bytes, found a longer body`
   const text = new TextDecoder().decode(body)
   const document = tryParseJson(text)
   if (document === undefined) return `expected json, found ${quoted(text, secrets)}`
-  for (const [pointer, wanted] of Object.entries(json)) {
-    const found = valueAt(document, pointer)
-    if (!sameData(wanted, found))
-      return `expected json ${pointer} to be ${quoted(wanted, secrets)}, found ${described(found, secrets)}`
+  for (const [pointer, expected] of Object.entries(json)) {
+    const actual = valueAt(document, pointer)
+    if (!sameData(expected, actual))
+      return `expected json ${pointer} to be ${quoted(expected, secrets)}, found ${describe(actual, secrets)}`
   }
   return undefined
 }
@@ -113,7 +114,7 @@ const valueAt = (document: unknown, pointer: string): unknown =>
     }, document)
 
 /** Does not serialize objects and lists, which the checked server may nest to any depth. */
-function described(value: unknown, secrets: SecretMask): string {
+function describe(value: unknown, secrets: SecretMask): string {
   if (value === undefined) return 'nothing'
   if (Array.isArray(value)) return `a list of length ${value.length}`
   return isObject(value) ? 'an object' : quoted(value, secrets)

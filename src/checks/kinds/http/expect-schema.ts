@@ -17,7 +17,7 @@ export interface Expectations {
   readonly maxLatency?: number
 }
 
-type Written = NonNullable<WrittenCheck['expect']>
+type WrittenExpectations = NonNullable<WrittenCheck['expect']>
 
 /** Maximum entries in each of `status`, `headers` and `json`. */
 const maxEntries = 32
@@ -55,7 +55,13 @@ export const expectKey: CheckKey = {
   },
 }
 
-export function expectationsOf({ status, body, headers, json, max_latency: latency }: Written): Expectations {
+export function expectationsOf({
+  status,
+  body,
+  headers,
+  json,
+  max_latency: latency,
+}: WrittenExpectations): Expectations {
   const maxLatency = durationOf(latency)
   return {
     ...(status !== undefined && { status: status.map(one => String(one).toLowerCase()) }),
@@ -68,11 +74,11 @@ export function expectationsOf({ status, body, headers, json, max_latency: laten
 
 export function validateExpectations(
   { expect, http = '', method = '' }: WrittenCheck,
-  findings: CheckDiagnostics,
+  diagnostics: CheckDiagnostics,
 ): void {
   if (expect === undefined) return
-  const report: Report = (path, message, hint) => {
-    findings.error(['expect', ...path], 'bad-expect', message, hint)
+  const report: ReportError = (path, message, hint) => {
+    diagnostics.error(['expect', ...path], 'bad-expect', message, hint)
   }
   if (http === '') report([], 'only an http check has a response to compare', 'remove expect')
   const { status, body, headers = {}, json = {}, max_latency: latency } = expect
@@ -94,16 +100,16 @@ export function validateExpectations(
     report([], 'the response to a HEAD request has no body to compare', 'remove method, or body and json')
 }
 
-type Report = (path: readonly (string | number)[], message: string, hint?: string) => void
+type ReportError = (path: readonly (string | number)[], message: string, hint?: string) => void
 
-function validateStatus(status: readonly unknown[], report: Report): void {
+function validateStatus(status: readonly unknown[], report: ReportError): void {
   if (status.length === 0) report(['status'], 'expect.status is empty, so no response can pass', 'write ["2xx"]')
   for (const [at, one] of status.entries())
     if (typeof one === 'object' || !/^[1-5](\d\d|xx)$/i.test(typeof one === 'string' ? one : JSON.stringify(one)))
       report(['status', at], `${JSON.stringify(one)} is not a status code or class`, 'write it like 401 or "2xx"')
 }
 
-function validateRegex(path: readonly string[], pattern: string, report: Report): void {
+function validateRegex(path: readonly string[], pattern: string, report: ReportError): void {
   try {
     compileRegex(pattern)
   } catch (error) {

@@ -18,7 +18,7 @@ export class ResponseBody {
   /** Completes "a response that ...". Undefined once the response, or the compared part of it, is complete. */
   defect: string | undefined = 'did not end'
   readonly #expect: Expectations
-  readonly #ofContainer: boolean
+  readonly #isContainerCheck: boolean
   readonly #tail: TailBuffer
   /** A single buffer, since each separate chunk has hundreds of bytes of overhead. */
   #start = Buffer.alloc(0)
@@ -27,9 +27,9 @@ export class ResponseBody {
   #isClosed = false
   #decoder: Transform | undefined
 
-  constructor(expect: Expectations, { outputMaxSize, secrets, ofContainer = false }: RunContext) {
+  constructor(expect: Expectations, { outputMaxSize, secrets, isContainerCheck = false }: RunContext) {
     this.#expect = expect
-    this.#ofContainer = ofContainer
+    this.#isContainerCheck = isContainerCheck
     this.#tail = new TailBuffer(outputMaxSize, secrets)
   }
 
@@ -49,7 +49,7 @@ export class ResponseBody {
     this.#decoder?.destroy()
   }
 
-  brokeOff(): void {
+  markInterrupted(): void {
     if (!this.#isClosed) this.defect = 'broke off'
   }
 
@@ -68,7 +68,8 @@ export class ResponseBody {
       received += chunk.length
       if (decoder === undefined) this.#add(chunk)
       if (received <= maxBodyBytes) return
-      if (this.#ofContainer) end(isTimed || decoder !== undefined ? `is longer than ${maxBodyBytes} bytes` : undefined)
+      if (this.#isContainerCheck)
+        end(isTimed || decoder !== undefined ? `is longer than ${maxBodyBytes} bytes` : undefined)
       else if (decoder === undefined && needsBody(this.#expect) && !isTimed) end()
     })
     response.on('end', () => {

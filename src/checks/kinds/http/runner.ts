@@ -17,7 +17,7 @@ import { dialError, networkReason } from '../../../lib/net/dial-error.js'
 import { containerHeaderBytes } from '../../container-limits.js'
 import { checkTls, dialTarget } from '../../dial-target.js'
 import type { CheckResult, PolledKind, RunContext } from '../../types.js'
-import { acceptsStatus, missedExpectation } from './compare-response.js'
+import { acceptsStatus, findMismatch } from './compare-response.js'
 import { ResponseBody } from './response-body.js'
 
 type Options = Parameters<PolledKind<'http'>['run']>[0]
@@ -39,34 +39,37 @@ interface StatusLine {
 export const http: PolledKind<'http'> = {
   type: 'http',
   async run(options, context) {
-    const what = `HTTP ${options.method} ${redactUrl(options.url)}:`
-    const exchange = new Exchange(options, context)
+    const prefix = `HTTP ${options.method} ${redactUrl(options.url)}:`
+    const probe = new HttpProbe(options, context)
     const started = performance.now()
-    const ended = await withDeadline<Ended>(context.signal, options.timeout, done => exchange.start(done))
-    const { answer } = exchange
-    if (answer !== undefined) {
-      const { status, note } = evaluate(options, context, answer, exchange.body, performance.now() - started)
-      return { status, output: `${what} ${answer.code} ${answer.phrase}${note} Output: ${exchange.body.tail()}` }
-    }
-    if (ended === 'timeout' || ended === 'aborted') {
+    const outcome = await withDeadline<ProbeOutcome>(context.signal, options.timeout, done => probe.start(done))
+    const { responseStatus } = probe
+    if (responseStatus !== undefined) {
+      const { status, note } = evaluate(options, context, responseStatus, probe.body, performance.now() - started)
       return {
-        status: 'critical',
-        output: `${what} timed out after ${formatDuration(milliseconds(options.timeout))} waiting for the response`,
+        status,
+        output: `${prefix} ${responseStatus.code} ${responseStatus.phrase}${note} Output: ${probe.body.tail()}`,
       }
     }
-    return { status: 'critical', output: `${what} ${ended.message ?? 'no answer'}` }
+    if (outcome === 'timeout' || outcome === 'aborted') {
+      return {
+        status: 'critical',
+        output: `${prefix} timed out after ${formatDuration(milliseconds(options.timeout))} waiting for the response`,
+      }
+    }
+    return { status: 'critical', output: `${prefix} ${outcome.message ?? 'no answer'}` }
   },
 }
 
 /** `message` gives the reason if there was no response. */
-interface Ended {
+interface ProbeOutcome {
   readonly message?: string
 }
 
 /** Returns the status of a response, and a note about the expectations for the output. */
 function evaluate(
   { expect }: Options,
-  { ofContainer = false, secrets }: RunContext,
+  { isContainerCheck = false, secrets }: RunContext,
   { code, headers = {} }: StatusLine,
   body: ResponseBody,
   latency: number,
@@ -75,11 +78,11 @@ function evaluate(
   if (expect === undefined || status !== 'passing') return { status, note: '' }
   const response = { code, headers, body: body.start(), defect: body.defect, latency }
   // Expressions are cached by this object, and grow with what they search. A copy is freed after the run.
-  const missed = missedExpectation(ofContainer ? { ...expect } : expect, response, secrets)
+  const mismatch = findMismatch(isContainerCheck ? { ...expect } : expect, response, secrets)
   const keys = Object.keys(expect).join(', ').replace('maxLatency', 'max_latency')
-  return missed === undefined
+  return mismatch === undefined
     ? { status, note: keys && `, as expected (${keys}).` }
-    : { status: 'critical', note: `, ${missed}.` }
+    : { status: 'critical', note: `, ${mismatch}.` }
 }
 
 function statusOf(code: number): CheckResult['status'] {
@@ -88,11 +91,11 @@ function statusOf(code: number): CheckResult['status'] {
 }
 
 /** One run: sends the request, follows redirects and collects the body of the final response. */
-class Exchange {
+class HttpProbe {
   readonly #options: Options
   readonly #context: RunContext
   readonly body: ResponseBody
-  answer: StatusLine | undefined
+  responseStatus: StatusLine | undefined
   #current: ClientRequest | undefined
   #response: IncomingMessage | undefined
 
@@ -103,7 +106,7 @@ class Exchange {
   }
 
   /** Calls `done` when the body ends or the request fails. Returns a function that cancels the run. */
-  start(done: (ended: Ended) => void): () => void {
+  start(done: (outcome: ProbeOutcome) => void): () => void {
     // Node throws on invalid URLs, header names and header values.
     const attempt = (run: () => void): void => {
       try {
@@ -117,8 +120,8 @@ class Exchange {
       // A request that was replaced by a redirect may still emit an error.
       request.on('error', error => {
         // A reset or garbage may follow a complete response before its body has been read for the expectations.
-        const isWhole = this.#options.expect !== undefined && this.#response?.complete === true
-        if (request === this.#current && !isWhole) done(this.#broken(hop, error))
+        const isComplete = this.#options.expect !== undefined && this.#response?.complete === true
+        if (request === this.#current && !isComplete) done(this.#onRequestError(hop, error))
       })
       request.on('response', response => {
         attempt(() => {
@@ -146,10 +149,10 @@ class Exchange {
     }
   }
 
-  #collect(response: IncomingMessage, done: (ended: Ended) => void): void {
+  #collect(response: IncomingMessage, done: (outcome: ProbeOutcome) => void): void {
     const { expect = {} } = this.#options
     this.#response = response
-    this.answer = {
+    this.responseStatus = {
       code: response.statusCode ?? 0,
       phrase: response.statusMessage ?? '',
       ...(expect.headers !== undefined && { headers: response.headersDistinct }),
@@ -163,25 +166,25 @@ class Exchange {
    * Handles a broken connection or a response that even the lenient parser rejects. In that case only the status line
    * is used.
    */
-  #broken(hop: Hop, error: Error): Ended {
+  #onRequestError(hop: Hop, error: Error): ProbeOutcome {
     if (errorCode(error) === 'HPE_HEADER_OVERFLOW')
       return { message: `the response headers are larger than ${headerLimit(this.#context)} bytes` }
-    this.answer ??= statusLine(error)
-    this.body.brokeOff()
+    this.responseStatus ??= parseStatusLine(error)
+    this.body.markInterrupted()
     return { message: errorWithoutHost(this.#options.url, error) ?? requestError(hop, error) }
   }
 }
 
 /** Extracts the status line from the raw packet that Node attaches to a parse error. */
-function statusLine(error: Error): StatusLine | undefined {
+function parseStatusLine(error: Error): StatusLine | undefined {
   if (!('rawPacket' in error) || !Buffer.isBuffer(error.rawPacket)) return undefined
   const [, code, phrase = ''] =
     /^HTTP\/1\.[01] ([1-5]\d\d)(?: ([^\r\n]*))?\r?\n/.exec(error.rawPacket.toString('latin1', 0, 1024)) ?? []
   return code === undefined ? undefined : { code: Number(code), phrase }
 }
 
-const headerLimit = ({ ofContainer = false }: RunContext): number =>
-  ofContainer ? containerHeaderBytes : maxHeaderSize
+const headerLimit = ({ isContainerCheck = false }: RunContext): number =>
+  isContainerCheck ? containerHeaderBytes : maxHeaderSize
 
 /**
  * Each run has a new connection: keep-alive would hide a server that no longer accepts connections, and a resumed TLS

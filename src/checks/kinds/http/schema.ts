@@ -1,12 +1,12 @@
 import { isBoolean, isMapOf, isString, isStringArray } from '../../../lib/data/type-checks.js'
 import { isNonEmpty } from '../../../lib/data/non-empty.js'
 import { readHttpUrl } from '../../../lib/http/http-url.js'
-import type { KindOf, Timed, Tls } from '../../schema/kind.js'
-import { timed, timedValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
+import type { KindOf, PollTiming, Tls } from '../../schema/kind.js'
+import { pollTiming, timingValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
 import { isObject } from '../../../lib/data/plain-data.js'
 import { expectationsOf, expectKey, type Expectations } from './expect-schema.js'
 
-export interface HttpOptions extends Timed, Tls {
+export interface HttpOptions extends PollTiming, Tls {
   readonly type: 'http'
   readonly url: string
   readonly method: string
@@ -46,10 +46,10 @@ export const http: KindOf<HttpOptions> = {
     expect: expectKey,
   },
   polled: true,
-  judge({ http: url = '' }, findings) {
+  validate({ http: url = '' }, diagnostics) {
     if (readHttpUrl(url) !== undefined) return
     const hint = url.includes('://') ? undefined : `write http: "http://${url}"`
-    findings.error(['http'], 'bad-url', `"${url}" is not an http or https URL`, hint)
+    diagnostics.error(['http'], 'bad-url', `"${url}" is not an http or https URL`, hint)
   },
   options: written => ({
     type: 'http',
@@ -59,17 +59,17 @@ export const http: KindOf<HttpOptions> = {
     body: written.body ?? '',
     disableRedirects: written.disable_redirects ?? false,
     ...(written.expect !== undefined && { expect: expectationsOf(written.expect) }),
-    ...timed(written),
+    ...pollTiming(written),
     ...tlsOptions(written),
   }),
-  kept: {
+  storedOptions: {
     url: isString,
     method: isString,
     header: isMapOf(isStringArray),
     body: isString,
     disableRedirects: isBoolean,
     expect: value => value === undefined || isObject(value),
-    ...timedValidators,
+    ...timingValidators,
     ...tlsValidators,
   },
 }

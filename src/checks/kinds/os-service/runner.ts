@@ -13,15 +13,15 @@ export const osService: PolledKind<'os_service'> = {
   type: 'os_service',
   async run(options, { signal, outputMaxSize, secrets }) {
     const command = ['systemctl', 'is-active', '--', options.service]
-    const { how, output } = await runProcess(command, { signal, outputMaxSize, secrets, timeout: options.timeout })
-    switch (how.type) {
+    const { outcome, output } = await runProcess(command, { signal, outputMaxSize, secrets, timeout: options.timeout })
+    switch (outcome.type) {
       case 'exit':
-        return byState(options.service, output.text().trim())
+        return resultForState(options.service, output.text().trim())
       case 'signal':
-        return critical(`systemctl was ended by signal ${how.signal}`)
+        return critical(`systemctl was ended by signal ${outcome.signal}`)
       case 'no-start':
         return {
-          ...critical(`cannot ask systemd about "${options.service}": ${reason(how.error)}`),
+          ...critical(`cannot ask systemd about "${options.service}": ${reason(outcome.error)}`),
           bypassThresholds: true,
         }
       case 'timeout':
@@ -37,9 +37,9 @@ const critical = (output: string): CheckResult => ({ status: 'critical', output 
 const reason = (error: Error): string =>
   errorCode(error) === 'ENOENT' ? 'there is no systemctl in $PATH' : `systemctl does not start: ${error.message}`
 
-function byState(service: string, state: string): CheckResult {
+function resultForState(service: string, state: string): CheckResult {
   // Anything but a single word is an error from systemctl, such as systemd not running.
-  const said = /^[a-z-]+$/.test(state) ? ` is ${state}` : `: ${state === '' ? 'no answer' : state}`
-  const output = `Service "${service}"${said}`
+  const detail = /^[a-z-]+$/.test(state) ? ` is ${state}` : `: ${state === '' ? 'no answer' : state}`
+  const output = `Service "${service}"${detail}`
   return { status: state === 'active' ? 'passing' : transient.has(state) ? 'warning' : 'critical', output }
 }

@@ -1,8 +1,8 @@
 import { isString } from '../../../lib/data/type-checks.js'
-import type { KindOf, Timed } from '../../schema/kind.js'
-import { timed, timedValidators } from '../../schema/options.js'
+import type { KindOf, PollTiming } from '../../schema/kind.js'
+import { pollTiming, timingValidators } from '../../schema/options.js'
 
-export interface OsServiceOptions extends Timed {
+export interface OsServiceOptions extends PollTiming {
   readonly type: 'os_service'
   readonly service: string
 }
@@ -19,6 +19,6 @@ export const osService: KindOf<OsServiceOptions> = {
     },
   },
   polled: true,
-  options: written => ({ type: 'os_service', service: written.os_service ?? '', ...timed(written) }),
-  kept: { service: isString, ...timedValidators },
+  options: written => ({ type: 'os_service', service: written.os_service ?? '', ...pollTiming(written) }),
+  storedOptions: { service: isString, ...timingValidators },
 }

@@ -8,17 +8,20 @@ export const script: PolledKind<'script'> = {
   type: 'script',
   async run(options, { signal, outputMaxSize, secrets }) {
     const limits = { signal, outputMaxSize, secrets, timeout: options.timeout, usesPipes: true }
-    const { how, output } = await runProcess(options.args, limits)
-    switch (how.type) {
+    const { outcome, output } = await runProcess(options.args, limits)
+    switch (outcome.type) {
       case 'exit':
         return {
-          status: how.code === 0 ? 'passing' : how.code === 1 ? 'warning' : 'critical',
+          status: outcome.code === 0 ? 'passing' : outcome.code === 1 ? 'warning' : 'critical',
           output: output.markedText(),
         }
       case 'signal':
-        return { status: 'critical', output: output.total > 0 ? output.markedText() : `ended by signal ${how.signal}` }
+        return {
+          status: 'critical',
+          output: output.total > 0 ? output.markedText() : `ended by signal ${outcome.signal}`,
+        }
       case 'no-start':
-        return { status: 'critical', output: cannotStart(options.args[0] ?? '', how.error), bypassThresholds: true }
+        return { status: 'critical', output: cannotStart(options.args[0] ?? '', outcome.error), bypassThresholds: true }
       case 'timeout': {
         const first = `Timed out (${formatDuration(milliseconds(options.timeout))}) running check`
         const text = output.markedText({ hasEnded: false })

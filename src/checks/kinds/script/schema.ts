@@ -1,8 +1,8 @@
 import { isStringArray } from '../../../lib/data/type-checks.js'
-import type { KindOf, Timed } from '../../schema/kind.js'
-import { timed, timedValidators } from '../../schema/options.js'
+import type { KindOf, PollTiming } from '../../schema/kind.js'
+import { pollTiming, timingValidators } from '../../schema/options.js'
 
-export interface ScriptOptions extends Timed {
+export interface ScriptOptions extends PollTiming {
   readonly type: 'script'
   readonly args: readonly string[]
 }
@@ -33,7 +33,7 @@ export const script: KindOf<ScriptOptions> = {
   },
   polled: true,
   startsProgram: true,
-  isAsked: says => says('args') && !says('docker_container_id'),
-  options: written => ({ type: 'script', args: written.args ?? noArgs, ...timed(written, scriptTimeout) }),
-  kept: { args: isStringArray, ...timedValidators },
+  isSelected: isKeySet => isKeySet('args') && !isKeySet('docker_container_id'),
+  options: written => ({ type: 'script', args: written.args ?? noArgs, ...pollTiming(written, scriptTimeout) }),
+  storedOptions: { args: isStringArray, ...timingValidators },
 }

@@ -1,9 +1,9 @@
 import { isBoolean, isString } from '../../../lib/data/type-checks.js'
 import { validateAddress } from '../../schema/validate.js'
-import type { KindOf, Timed, Tls } from '../../schema/kind.js'
-import { timed, timedValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
+import type { KindOf, PollTiming, Tls } from '../../schema/kind.js'
+import { pollTiming, timingValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
 
-export interface TcpOptions extends Timed, Tls {
+export interface TcpOptions extends PollTiming, Tls {
   readonly type: 'tcp'
   readonly address: string
   readonly useTls: boolean
@@ -18,15 +18,15 @@ export const tcp: KindOf<TcpOptions> = {
     tcp_use_tls: { value: 'flag', description: 'TCP check with TLS.', default: false, api: ['TCPUseTLS'] },
   },
   polled: true,
-  judge(written, findings) {
-    validateAddress('tcp', written.tcp ?? '', findings)
+  validate(written, diagnostics) {
+    validateAddress('tcp', written.tcp ?? '', diagnostics)
   },
   options: written => ({
     type: 'tcp',
     address: written.tcp ?? '',
     useTls: written.tcp_use_tls ?? false,
-    ...timed(written),
+    ...pollTiming(written),
     ...tlsOptions(written),
   }),
-  kept: { address: isString, useTls: isBoolean, ...timedValidators, ...tlsValidators },
+  storedOptions: { address: isString, useTls: isBoolean, ...timingValidators, ...tlsValidators },
 }

@@ -30,18 +30,18 @@ interface HandshakeResult {
 export const tls: PolledKind<'tls'> = {
   type: 'tls',
   async run(options, { signal, secrets = noSecrets, tls: agentTls }) {
-    const at = await readAddress(options.address, 'tcp')
-    if (typeof at === 'string') return critical(at)
-    const ended = await withDeadline<HandshakeResult | { readonly error: unknown }>(signal, options.timeout, done =>
+    const endpoint = await readAddress(options.address, 'tcp')
+    if (typeof endpoint === 'string') return critical(endpoint)
+    const result = await withDeadline<HandshakeResult | { readonly error: unknown }>(signal, options.timeout, done =>
       // Accept an untrusted certificate here, so that the output can name it.
-      dial(dialTarget(at, { ...checkTls(options, agentTls), rejectUnauthorized: false }), outcome => {
+      dial(dialTarget(endpoint, { ...checkTls(options, agentTls), rejectUnauthorized: false }), outcome => {
         done(outcome instanceof Error ? { error: outcome } : handshakeResult(outcome as TLSSocket))
       }),
     )
-    if (ended === 'timeout' || ended === 'aborted')
+    if (result === 'timeout' || result === 'aborted')
       return critical(`dial tcp ${options.address}: timed out after ${formatDuration(milliseconds(options.timeout))}`)
-    if ('error' in ended) return critical(dialError('tcp', options.address, ended.error))
-    return evaluateCertificate(ended, options, secrets, Date.now())
+    if ('error' in result) return critical(dialError('tcp', options.address, result.error))
+    return evaluateCertificate(result, options, secrets, Date.now())
   },
 }
 
@@ -60,17 +60,23 @@ function evaluateCertificate(
   secrets: SecretMask,
   now: number,
 ): CheckResult {
-  const end = Date.parse(certificate.valid_to)
-  const what = `The certificate "${nameOf(certificate, secrets)}" of ${options.address}`
-  if (Number.isNaN(end)) return critical(`${what} does not say when it expires`)
-  const until = new Date(end).toISOString().slice(0, 10)
-  if (end <= now) return critical(`${what} expired on ${until}`)
+  const expiresAt = Date.parse(certificate.valid_to)
+  const prefix = `The certificate "${nameOf(certificate, secrets)}" of ${options.address}`
+  if (Number.isNaN(expiresAt)) return critical(`${prefix} does not say when it expires`)
+  const expiryDate = new Date(expiresAt).toISOString().slice(0, 10)
+  if (expiresAt <= now) return critical(`${prefix} expired on ${expiryDate}`)
   if (trustError !== undefined && !options.tlsSkipVerify)
-    return critical(`${what}, which expires on ${until}, is not trusted: ${certificateError(trustError) ?? trustError}`)
-  const left = end - now
+    return critical(
+      `${prefix}, which expires on ${expiryDate}, is not trusted: ${certificateError(trustError) ?? trustError}`,
+    )
+  const remainingMs = expiresAt - now
   const status =
-    left < options.criticalDays * day ? 'critical' : left < options.warningDays * day ? 'warning' : 'passing'
-  return { status, output: `${what} expires on ${until}, ${inDays(Math.floor(left / day))}` }
+    remainingMs < options.criticalDays * day
+      ? 'critical'
+      : remainingMs < options.warningDays * day
+        ? 'warning'
+        : 'passing'
+  return { status, output: `${prefix} expires on ${expiryDate}, ${inDays(Math.floor(remainingMs / day))}` }
 }
 
 const inDays = (days: number): string =>

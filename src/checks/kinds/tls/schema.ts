@@ -1,9 +1,9 @@
 import { isNumber, isString } from '../../../lib/data/type-checks.js'
 import { validateAddress } from '../../schema/validate.js'
-import type { KindOf, Timed, Tls } from '../../schema/kind.js'
-import { timed, timedValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
+import type { KindOf, PollTiming, Tls } from '../../schema/kind.js'
+import { pollTiming, timingValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
 
-export interface TlsCheckOptions extends Timed, Tls {
+export interface TlsCheckOptions extends PollTiming, Tls {
   readonly type: 'tls'
   readonly address: string
   /** Warn if the certificate expires in fewer days than this. */
@@ -43,11 +43,11 @@ export const tls: KindOf<TlsCheckOptions> = {
     },
   },
   polled: true,
-  judge(written, findings) {
-    validateAddress('tls', written.tls ?? '', findings)
+  validate(written, diagnostics) {
+    validateAddress('tls', written.tls ?? '', diagnostics)
     const { tls_warning_days: warning, tls_critical_days: critical = defaultCriticalDays } = written
     if (warning !== undefined && warning < critical) {
-      findings.error(
+      diagnostics.error(
         ['tls_warning_days'],
         'out-of-range',
         `tls_warning_days is ${warning}, below tls_critical_days, which is ${critical}`,
@@ -62,9 +62,15 @@ export const tls: KindOf<TlsCheckOptions> = {
       address: written.tls ?? '',
       warningDays: Math.max(written.tls_warning_days ?? defaultWarningDays, criticalDays),
       criticalDays,
-      ...timed(written),
+      ...pollTiming(written),
       ...tlsOptions(written),
     }
   },
-  kept: { address: isString, warningDays: isNumber, criticalDays: isNumber, ...timedValidators, ...tlsValidators },
+  storedOptions: {
+    address: isString,
+    warningDays: isNumber,
+    criticalDays: isNumber,
+    ...timingValidators,
+    ...tlsValidators,
+  },
 }

@@ -7,9 +7,9 @@ import type { CheckResult, ResumedState } from '../../types.js'
 import { redefine } from '../../redefine.js'
 import { firstBytes } from '../../../lib/http/first-bytes.js'
 
-class Ttl implements Scheduled {
+class TtlCheck implements Scheduled {
   due = 0
-  place = -1
+  heapIndex = -1
   definition: CheckDefinition
   readonly ttl: number
   lastOutput: string
@@ -24,23 +24,23 @@ class Ttl implements Scheduled {
 export class TtlChecks {
   readonly #clock: Clock
   readonly #report: (definition: CheckDefinition, result: CheckResult) => void
-  readonly #checks = new Map<string, Ttl>()
-  readonly #schedule: Schedule<Ttl>
+  readonly #checks = new Map<string, TtlCheck>()
+  readonly #schedule: Schedule<TtlCheck>
 
   constructor(clock: Clock, report: (definition: CheckDefinition, result: CheckResult) => void) {
     this.#clock = clock
     this.#report = report
-    this.#schedule = new Schedule<Ttl>(clock, check => {
+    this.#schedule = new Schedule<TtlCheck>(clock, check => {
       report(check.definition, { status: 'critical', output: expiredOutput(check.lastOutput) })
     })
   }
 
   /** The check expires after `ttl`, or at the restored deadline if that is earlier. */
   start(definition: CheckDefinition, ttl: number, resume: ResumedState | undefined): void {
-    const check = new Ttl(definition, ttl, resume?.output ?? '')
+    const check = new TtlCheck(definition, ttl, resume?.output ?? '')
     this.#checks.set(definition.id, check)
-    const left = resume?.ttlExpires === undefined ? ttl : Math.min(ttl, resume.ttlExpires - this.#clock.now())
-    this.#schedule.set(check, this.#clock.monotonic() + left)
+    const remainingMs = resume?.ttlExpires === undefined ? ttl : Math.min(ttl, resume.ttlExpires - this.#clock.now())
+    this.#schedule.set(check, this.#clock.monotonic() + remainingMs)
   }
 
   redefine(definition: CheckDefinition): void {
@@ -70,7 +70,7 @@ export class TtlChecks {
   /** Returns the deadline in Unix milliseconds, or undefined if the check has expired or does not exist. */
   deadline(id: string): number | undefined {
     const check = this.#checks.get(id)
-    if (check === undefined || check.place < 0) return undefined
+    if (check === undefined || check.heapIndex < 0) return undefined
     return Math.round(this.#clock.now() + check.due - this.#clock.monotonic())
   }
 

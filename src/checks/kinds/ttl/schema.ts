@@ -21,12 +21,12 @@ export const ttl: KindOf<TtlOptions> = {
     },
   },
   polled: false,
-  judge(written, findings) {
-    const time = validateDuration(written, 'ttl', findings)
+  validate(written, diagnostics) {
+    const time = validateDuration(written, 'ttl', diagnostics)
     if (time !== undefined && time <= 0)
-      findings.error(['ttl'], 'bad-duration', `ttl is ${written.ttl ?? ''}, it must be above 0`)
+      diagnostics.error(['ttl'], 'bad-duration', `ttl is ${written.ttl ?? ''}, it must be above 0`)
     if (durationOf(written.interval) !== undefined) {
-      findings.error(
+      diagnostics.error(
         ['interval'],
         'ttl-and-interval',
         'a ttl check has no interval: the application reports by itself',
@@ -35,5 +35,5 @@ export const ttl: KindOf<TtlOptions> = {
     }
   },
   options: written => ({ type: 'ttl', ttl: durationOf(written.ttl) ?? 0 }),
-  kept: { ttl: isNumber },
+  storedOptions: { ttl: isNumber },
 }

@@ -1,5 +1,5 @@
 import { createSocket } from 'node:dgram'
-import { lookUpOne } from '../../../lib/net/host-resolver.js'
+import { lookupFirst } from '../../../lib/net/host-resolver.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { dialError } from '../../../lib/net/dial-error.js'
 import type { PolledKind } from '../../types.js'
@@ -12,14 +12,14 @@ import { withDeadline } from '../../../lib/async/with-deadline.js'
 export const udp: PolledKind<'udp'> = {
   type: 'udp',
   async run(options, { signal }) {
-    const at = await readAddress(options.address, 'udp')
-    if (typeof at === 'string') return { status: 'critical', output: at }
+    const endpoint = await readAddress(options.address, 'udp')
+    if (typeof endpoint === 'string') return { status: 'critical', output: endpoint }
     let sent = false
-    const ended = await withDeadline<{ error?: unknown }>(signal, options.timeout, done => {
+    const outcome = await withDeadline<{ error?: unknown }>(signal, options.timeout, done => {
       let release: (() => void) | undefined
-      let over = false
-      lookUpOne(at.host, {}, (error, address, family) => {
-        if (over) return
+      let isCancelled = false
+      lookupFirst(endpoint.host, {}, (error, address, family) => {
+        if (isCancelled) return
         if (error !== null) {
           done({ error })
           return
@@ -35,22 +35,22 @@ export const udp: PolledKind<'udp'> = {
           done({})
         })
         // Only a connected socket receives the ICMP error of a closed port.
-        socket.connect(at.port, address, () => {
-          socket.send('\n', failed => {
-            if (failed === null) sent = true
-            else done({ error: failed })
+        socket.connect(endpoint.port, address, () => {
+          socket.send('\n', sendError => {
+            if (sendError === null) sent = true
+            else done({ error: sendError })
           })
         })
       })
       return () => {
-        over = true
+        isCancelled = true
         release?.()
       }
     })
-    if (ended !== 'timeout' && ended !== 'aborted' && 'error' in ended) {
-      return { status: 'critical', output: dialError('udp', options.address, ended.error) }
+    if (outcome !== 'timeout' && outcome !== 'aborted' && 'error' in outcome) {
+      return { status: 'critical', output: dialError('udp', options.address, outcome.error) }
     }
-    if (!sent && ended === 'timeout')
+    if (!sent && outcome === 'timeout')
       return { status: 'critical', output: `dial udp ${options.address}: name resolution timed out` }
     return { status: 'passing', output: `UDP connect ${options.address}: Success` }
   },

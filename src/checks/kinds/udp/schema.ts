@@ -1,9 +1,9 @@
 import { isString } from '../../../lib/data/type-checks.js'
 import { validateAddress } from '../../schema/validate.js'
-import type { KindOf, Timed } from '../../schema/kind.js'
-import { timed, timedValidators } from '../../schema/options.js'
+import type { KindOf, PollTiming } from '../../schema/kind.js'
+import { pollTiming, timingValidators } from '../../schema/options.js'
 
-export interface UdpOptions extends Timed {
+export interface UdpOptions extends PollTiming {
   readonly type: 'udp'
   readonly address: string
 }
@@ -14,9 +14,9 @@ export const udp: KindOf<UdpOptions> = {
   example: { udp: '127.0.0.1:27015', interval: '10s' },
   keys: { udp: { value: 'text', description: 'UDP check: `host:port` must not reject a datagram.', api: ['UDP'] } },
   polled: true,
-  judge(written, findings) {
-    validateAddress('udp', written.udp ?? '', findings)
+  validate(written, diagnostics) {
+    validateAddress('udp', written.udp ?? '', diagnostics)
   },
-  options: written => ({ type: 'udp', address: written.udp ?? '', ...timed(written) }),
-  kept: { address: isString, ...timedValidators },
+  options: written => ({ type: 'udp', address: written.udp ?? '', ...pollTiming(written) }),
+  storedOptions: { address: isString, ...timingValidators },
 }

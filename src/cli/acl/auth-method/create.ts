@@ -6,11 +6,11 @@ import { objectFlags, stringFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
 import type { AuthMethod } from '../objects.js'
 import { authMethodLines } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl auth-method create [options]',
   description: 'Creates an auth method, which verifies the identity of clients that log in.',
   examples: [
@@ -28,7 +28,7 @@ export const command: Command = {
       if (type === '') throw aclCommandError("Missing required '-type' flag")
       if (name === '') throw aclCommandError("Missing required '-name' flag")
       const body = { Name: name, Type: type, ...(await authMethodFromFlags(flags, io)) }
-      const client = await Client.connect(flags, io)
+      const client = await ApiClient.connect(flags, io)
       printObjects(io, flags, await putObject<AuthMethod>(client, '/v1/acl/auth-method', body), authMethodLines)
     }),
 }

@@ -4,13 +4,13 @@ import { bindingRuleFlags, bindingRuleFromFlags } from '../binding-rule-flags.js
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { objectFlags, stringFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import type { BindingRule } from '../objects.js'
+import type { ApiBindingRule } from '../objects.js'
 import { bindingRuleLines } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl binding-rule create [options]',
   description:
     'Creates a binding rule, which grants a role, policy or identity to clients that log in with an auth method.',
@@ -27,8 +27,8 @@ export const command: Command = {
       const method = flagValue(flags, 'method') ?? ''
       if (method === '') throw aclCommandError("Missing required '-method' flag")
       if ((flagValue(flags, 'bind-name') ?? '') === '') throw aclCommandError("Missing required '-bind-name' flag")
-      const client = await Client.connect(flags, io)
+      const client = await ApiClient.connect(flags, io)
       const body = { AuthMethod: method, BindType: 'service', ...bindingRuleFromFlags(flags) }
-      printObjects(io, flags, await putObject<BindingRule>(client, '/v1/acl/binding-rule', body), bindingRuleLines)
+      printObjects(io, flags, await putObject<ApiBindingRule>(client, '/v1/acl/binding-rule', body), bindingRuleLines)
     }),
 }

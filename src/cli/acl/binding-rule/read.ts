@@ -1,28 +1,28 @@
 import { flagValue } from '../../../lib/process/flags.js'
-import { fullId, readObject } from '../api.js'
+import { resolveId, readObject } from '../api.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { idFlag, objectFlags } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import type { BindingRule } from '../objects.js'
+import type { ApiBindingRule } from '../objects.js'
 import { bindingRuleLines } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl binding-rule read [options]',
   description: 'Shows a binding rule.',
   examples: [['muster acl binding-rule read -id 9b01', 'by ID prefix']],
   flags: [idFlag('binding rule'), ...objectFlags],
   run: async (flags, io) => {
-    const beginning = flagValue(flags, 'id') ?? ''
-    return runWithErrorPrefix(io, `Error reading binding rule ${JSON.stringify(beginning)}`, async () => {
+    const idPrefix = flagValue(flags, 'id') ?? ''
+    return runWithErrorPrefix(io, `Error reading binding rule ${JSON.stringify(idPrefix)}`, async () => {
       wantsJson(flags)
-      if (beginning === '') throw aclCommandError('Must specify the -id parameter')
-      const client = await Client.connect(flags, io)
-      const id = await fullId(client, 'rule', beginning)
+      if (idPrefix === '') throw aclCommandError('Must specify the -id parameter')
+      const client = await ApiClient.connect(flags, io)
+      const id = await resolveId(client, 'rule', idPrefix)
       const missing = `Binding rule not found with ID ${JSON.stringify(id)}`
-      const rule = await readObject<BindingRule>(client, `/v1/acl/binding-rule/${id}`, missing)
+      const rule = await readObject<ApiBindingRule>(client, `/v1/acl/binding-rule/${id}`, missing)
       printObjects(io, flags, rule, bindingRuleLines)
     })
   },

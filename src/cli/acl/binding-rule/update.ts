@@ -1,17 +1,17 @@
 import { flagIsSet, flagValue } from '../../../lib/process/flags.js'
-import { fullId, putObject, readObject } from '../api.js'
+import { resolveId, putObject, readObject } from '../api.js'
 import { bindingRuleFlags, bindingRuleFromFlags } from '../binding-rule-flags.js'
-import { warnOfDropped } from '../dropped.js'
+import { warnAboutDropped } from '../dropped.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { idFlag, objectFlags, boolFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import type { BindingRule } from '../objects.js'
+import type { ApiBindingRule } from '../objects.js'
 import { bindingRuleLines } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl binding-rule update [options]',
   description: 'Changes a binding rule: what is given takes the place of what there was, all else stays.',
   examples: [['muster acl binding-rule update -id 9b01 -bind-type role -bind-name deploy', 'bind a different role']],
@@ -22,21 +22,21 @@ export const command: Command = {
     ...objectFlags,
   ],
   run: async (flags, io) => {
-    const beginning = flagValue(flags, 'id') ?? ''
-    return runWithErrorPrefix(io, `Error updating binding rule ${JSON.stringify(beginning)}`, async () => {
+    const idPrefix = flagValue(flags, 'id') ?? ''
+    return runWithErrorPrefix(io, `Error updating binding rule ${JSON.stringify(idPrefix)}`, async () => {
       wantsJson(flags)
-      if (beginning === '') throw aclCommandError('Cannot update a binding rule without specifying the -id parameter')
-      const client = await Client.connect(flags, io)
-      const id = await fullId(client, 'rule', beginning)
+      if (idPrefix === '') throw aclCommandError('Cannot update a binding rule without specifying the -id parameter')
+      const client = await ApiClient.connect(flags, io)
+      const id = await resolveId(client, 'rule', idPrefix)
       const missing = `Binding rule not found with ID ${JSON.stringify(id)}`
-      const before = await readObject<BindingRule>(client, `/v1/acl/binding-rule/${id}`, missing)
-      const kept = flagIsSet(flags, 'no-merge')
+      const before = await readObject<ApiBindingRule>(client, `/v1/acl/binding-rule/${id}`, missing)
+      const base = flagIsSet(flags, 'no-merge')
         ? { ID: id, AuthMethod: before.AuthMethod, BindType: 'service' }
         : before
-      const body = { ...kept, ...bindingRuleFromFlags(flags) }
-      const rule = await putObject<BindingRule>(client, `/v1/acl/binding-rule/${id}`, body)
+      const body = { ...base, ...bindingRuleFromFlags(flags) }
+      const rule = await putObject<ApiBindingRule>(client, `/v1/acl/binding-rule/${id}`, body)
       printObjects(io, flags, rule, bindingRuleLines)
-      warnOfDropped(io, before, rule, 'without -no-merge, fields that are not given stay')
+      warnAboutDropped(io, before, rule, 'without -no-merge, fields that are not given stay')
     })
   },
 }

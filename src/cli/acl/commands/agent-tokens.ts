@@ -3,10 +3,10 @@ import { agentTokensFile } from '../agent-tokens-file.js'
 import { provisionAgentTokens } from '../agent-tokens.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { agentFlags, boolFlag, stringFlag } from '../flags.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl agent-tokens [options]',
   description:
     'Creates the tokens that an agent needs when the default policy is deny: one for its node, one for the services in its config files, and one for DNS. The shared policy config-file-services also covers services that are added later. Without -node, the command sets them on the agent that it contacts, which persists them, and deletes its previous ones. With -node, it prints them as a configuration file for that node, so the management token never reaches its machine.',
@@ -24,7 +24,7 @@ export const command: Command = {
     runWithErrorPrefix(io, 'Failed to set the agent tokens', async () => {
       const node = flagValue(flags, 'node')
       if (node === '') throw aclCommandError('-node is empty', 'pass the name that "muster members" shows')
-      const client = await Client.connect(flags, io)
+      const client = await ApiClient.connect(flags, io)
       if (node !== undefined) {
         io.out(await agentTokensFile(client, node, flagIsSet(flags, 'replace')))
         return

@@ -5,15 +5,15 @@ import { putObject } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { objectFlags, boolFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import type { Token } from '../objects.js'
+import type { ApiToken } from '../objects.js'
 import { tokenLines } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { readDataText } from '../../input/data-argument.js'
 import { wantsJson } from '../../output/format.js'
 import type { Io } from '../../output/io.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl bootstrap [options] [FILE]',
   description:
     'Creates the initial management token and prints its secret once. Then creates and sets the tokens that the target agent needs under a default-deny policy: for its node, for the services in its configuration files, and for DNS. FILE, or - for stdin, contains the secret to use for the management token.',
@@ -29,14 +29,14 @@ export const command: Command = {
       const [file, ...more] = flags.positional
       if (more.length > 0) throw new MusterError('USAGE', `too many arguments: ${more.join(' ')}`)
       const secret = file === undefined ? '' : await readSecret(file === '-' ? file : `@${file}`, io)
-      const client = await Client.connect(flags, io)
+      const client = await ApiClient.connect(flags, io)
       const body = secret === '' ? undefined : { BootstrapSecret: secret }
-      const token = await putObject<Token>(client, '/v1/acl/bootstrap', body)
+      const token = await putObject<ApiToken>(client, '/v1/acl/bootstrap', body)
       printObjects(io, flags, token, tokenLines)
       if (flagIsSet(flags, 'no-agent-tokens')) return
       // Avoid printing the secret again if it is in a file.
       const credential = file === undefined || file === '-' ? `-token ${token.SecretID}` : `-token-file ${file}`
-      await showAgentTokens(client.holding(token.SecretID), credential, flags, io)
+      await showAgentTokens(client.withToken(token.SecretID), credential, flags, io)
     }),
 }
 
@@ -44,12 +44,12 @@ export const command: Command = {
  * The management token already exists, so failures here are only reported. With JSON output, writes to stderr so that
  * stdout contains only that token.
  */
-async function showAgentTokens(client: Client, credential: string, flags: ParsedFlags, io: Io): Promise<void> {
+async function showAgentTokens(client: ApiClient, credential: string, flags: ParsedFlags, io: Io): Promise<void> {
   try {
     const { lines } = await provisionAgentTokens(client)
-    const said = ['', ...lines, ...otherAgentsHint(credential)].map(line => `${line}\n`).join('')
-    if (wantsJson(flags)) io.err(said)
-    else io.out(said)
+    const text = ['', ...lines, ...otherAgentsHint(credential)].map(line => `${line}\n`).join('')
+    if (wantsJson(flags)) io.err(text)
+    else io.out(text)
   } catch (error) {
     io.err(`Failed to create the agent tokens: ${errorMessage(error)}\n`)
   }

@@ -1,10 +1,10 @@
 import { MusterError } from '../../../lib/errors.js'
 import { flagValue } from '../../../lib/process/flags.js'
-import { fullId } from '../api.js'
+import { resolveId } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags, stringFlag } from '../flags.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
 
 /** The response of `/v1/acl/explain`. */
@@ -21,7 +21,7 @@ interface ExplainResponse {
   readonly GrantedBy: string
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl explain [options] RESOURCE[:NAME] read|list|write',
   description:
     'Reports whether the current token has a permission, which policy decides it, and which rule would allow it.',
@@ -42,23 +42,23 @@ export const command: Command = {
   ],
   interspersed: true,
   async run(flags, io) {
-    const [what = '', access = '', ...more] = flags.positional
-    if (what === '' || access === '' || more.length > 0)
+    const [target = '', access = '', ...more] = flags.positional
+    if (target === '' || access === '' || more.length > 0)
       throw new MusterError('USAGE', 'a resource and an access level are required', { hint: 'e.g. service:web write' })
-    const colon = what.indexOf(':')
-    const [resource, segment] = colon < 0 ? [what, ''] : [what.slice(0, colon), what.slice(colon + 1)]
+    const colon = target.indexOf(':')
+    const [resource, segment] = colon < 0 ? [target, ''] : [target.slice(0, colon), target.slice(colon + 1)]
     const isJson = wantsJson(flags)
     let isAllowed = true
     const code = await runWithErrorPrefix(io, 'Error checking permissions', async () => {
-      const client = await Client.connect(flags, io)
-      const beginning = flagValue(flags, 'accessor')
-      const accessor = beginning === undefined ? undefined : await fullId(client, 'token', beginning)
-      const said = await client.get<ExplainResponse>('/v1/acl/explain', { resource, segment, access, accessor })
-      isAllowed = said.Allow
-      if (isJson) printJson(io, said)
+      const client = await ApiClient.connect(flags, io)
+      const idPrefix = flagValue(flags, 'accessor')
+      const accessor = idPrefix === undefined ? undefined : await resolveId(client, 'token', idPrefix)
+      const result = await client.get<ExplainResponse>('/v1/acl/explain', { resource, segment, access, accessor })
+      isAllowed = result.Allow
+      if (isJson) printJson(io, result)
       else
         io.out(
-          explanation(said)
+          explanation(result)
             .map(line => `${line}\n`)
             .join(''),
         )
@@ -67,15 +67,15 @@ export const command: Command = {
   },
 }
 
-function explanation(said: ExplainResponse): readonly string[] {
-  const name = said.Segment === '' ? '' : ` on ${JSON.stringify(said.Segment)}`
-  const description = said.Description === '' ? '' : ` (${said.Description})`
+function explanation(result: ExplainResponse): readonly string[] {
+  const name = result.Segment === '' ? '' : ` on ${JSON.stringify(result.Segment)}`
+  const description = result.Description === '' ? '' : ` (${result.Description})`
   return [
-    `${said.Allow ? 'allowed' : 'denied'}: ${said.Resource}:${said.Access}${name}`,
-    said.AccessorID === '' ? '  for requests without a token' : `  for token ${said.AccessorID}${description}`,
-    said.Rule === undefined
-      ? `  no rule matches, so acl.default_policy applies: ${said.DefaultPolicy ?? ''}`
-      : `  policy ${JSON.stringify(said.Policy)} says: ${said.Rule}`,
-    ...(said.Allow ? [] : [`  this rule would allow it: ${said.GrantedBy}`]),
+    `${result.Allow ? 'allowed' : 'denied'}: ${result.Resource}:${result.Access}${name}`,
+    result.AccessorID === '' ? '  for requests without a token' : `  for token ${result.AccessorID}${description}`,
+    result.Rule === undefined
+      ? `  no rule matches, so acl.default_policy applies: ${result.DefaultPolicy ?? ''}`
+      : `  policy ${JSON.stringify(result.Policy)} says: ${result.Rule}`,
+    ...(result.Allow ? [] : [`  this rule would allow it: ${result.GrantedBy}`]),
   ]
 }

@@ -6,13 +6,13 @@ import { errorMessage } from '../../../lib/errors.js'
 import { flagValue } from '../../../lib/process/flags.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { agentFlags, stringFlag } from '../flags.js'
-import type { Token } from '../objects.js'
-import { Client, unexpected } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import type { ApiToken } from '../objects.js'
+import { ApiClient, unexpected } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import type { Io } from '../../output/io.js'
 import { pairs } from '../../input/pairs.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'login [options]',
   description:
     'Exchanges a bearer token that an auth method can verify, such as a JWT from a build server, for an ACL token. Writes the secret to a file that only its owner can read.',
@@ -35,11 +35,11 @@ export const command: Command = {
       if (method === '') throw aclCommandError("Missing required '-method' flag")
       if (sink === '') throw aclCommandError("Missing required '-token-sink-file' flag")
       const bearer = await bearerOf(flagValue(flags, 'bearer-token-file') ?? '', io)
-      const client = await Client.connect(flags, io)
+      const client = await ApiClient.connect(flags, io)
       const body = JSON.stringify({ AuthMethod: method, BearerToken: bearer, Meta: pairs(flags, 'meta') })
       const response = await client.request('POST', '/v1/acl/login', {}, body)
       if (response.status !== 200) throw unexpected(response)
-      await replaceFile(path.resolve(io.cwd, sink), (JSON.parse(response.body) as Token).SecretID)
+      await replaceFile(path.resolve(io.cwd, sink), (JSON.parse(response.body) as ApiToken).SecretID)
     }),
 }
 

@@ -1,12 +1,12 @@
 import { anonymousAccessor } from '../../../acl/model/access.js'
 import { flagValue } from '../../../lib/process/flags.js'
 import { printable } from '../../../lib/text/printable.js'
-import { fullId } from '../api.js'
+import { resolveId } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags, stringFlag } from '../flags.js'
 import { formatGoTime } from '../format-fields.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
 
 interface Permission {
@@ -29,7 +29,7 @@ interface DenialReport {
   readonly Unanswered: readonly string[]
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl missing [options]',
   description:
     'Lists the permissions that were denied in the last hour and are still missing, by token, as rules that you can paste into a policy. All other output is comments. Covers all agents in the datacenter.',
@@ -45,36 +45,36 @@ export const command: Command = {
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Error listing denials', async () => {
       const isJson = wantsJson(flags)
-      const client = await Client.connect(flags, io)
-      const beginning = flagValue(flags, 'accessor')
-      const accessor = beginning === undefined ? undefined : await fullId(client, 'token', beginning)
-      const found = await client.get<DenialReport>('/v1/acl/missing', { accessor })
-      if (isJson) printJson(io, found)
-      else io.out(`${textOf(found)}\n`)
+      const client = await ApiClient.connect(flags, io)
+      const idPrefix = flagValue(flags, 'accessor')
+      const accessor = idPrefix === undefined ? undefined : await resolveId(client, 'token', idPrefix)
+      const report = await client.get<DenialReport>('/v1/acl/missing', { accessor })
+      if (isJson) printJson(io, report)
+      else io.out(`${textOf(report)}\n`)
     }),
 }
 
-function textOf({ Tokens: tokens, Unanswered: unanswered }: DenialReport): string {
+function textOf({ Tokens: tokens, Unanswered: unreachable }: DenialReport): string {
   const sections =
     tokens.length === 0 ? ['# No permission that was denied in the last hour is still missing.'] : tokens.map(section)
   return [
-    ...(unanswered.length === 0 ? [] : [`# Denials from ${unanswered.join(', ')} are not included: no response.`]),
+    ...(unreachable.length === 0 ? [] : [`# Denials from ${unreachable.join(', ')} are not included: no response.`]),
     ...sections,
   ].join('\n\n')
 }
 
-function section({ AccessorID: accessor, Description, Refused, Rules, Denied }: TokenDenials): string {
-  const times = Refused.reduce((sum, { Count }) => sum + Count, 0)
+function section({ AccessorID: accessor, Description, Refused: denials, Rules, Denied }: TokenDenials): string {
+  const times = denials.reduce((sum, { Count }) => sum + Count, 0)
   const last =
-    Refused.map(({ LastTime }) => LastTime)
+    denials.map(({ LastTime }) => LastTime)
       .sort()
       .at(-1) ?? ''
-  const whose =
+  const subject =
     accessor === anonymousAccessor
       ? `requests without a token (${accessor})`
       : `token ${accessor} (${printable(Description)})`
   return [
-    `# ${whose}: denied ${times === 1 ? 'once' : `${times} times`}, last at ${formatGoTime(last)}`,
+    `# ${subject}: denied ${times === 1 ? 'once' : `${times} times`}, last at ${formatGoTime(last)}`,
     ...(accessor === anonymousAccessor && Rules !== ''
       ? ['# These rules would apply to all anonymous requests. Prefer giving the client or agent its own token.']
       : []),

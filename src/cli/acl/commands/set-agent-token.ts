@@ -1,9 +1,9 @@
 import { MusterError } from '../../../lib/errors.js'
 import { setAgentToken } from '../agent-tokens.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
-import { Client } from '../../api/client.js'
+import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
-import type { Command } from '../../command.js'
+import type { CliCommand } from '../../command.js'
 
 /** Maps the TYPE argument to the token's name in the agent API. */
 const kinds: ReadonlyMap<string, string> = new Map([
@@ -16,7 +16,7 @@ const kinds: ReadonlyMap<string, string> = new Map([
   ['dns', 'dns'],
 ])
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl set-agent-token [options] TYPE TOKEN',
   description: `Sets a token that the agent uses for its own requests. The token persists across restarts unless the agent has token persistence disabled. TYPE is one of ${[...kinds.keys()].join(', ')}. An empty TOKEN ("") clears it.`,
   examples: [
@@ -38,7 +38,7 @@ export const command: Command = {
           `Unknown token type ${JSON.stringify(type)}`,
           `use one of ${[...kinds.keys()].join(', ')}`,
         )
-      const client = await Client.connect(flags, io)
+      const client = await ApiClient.connect(flags, io)
       const warning = await setAgentToken(client, kind, token)
       io.out(`ACL token "${type}" set successfully\n`)
       if (warning !== undefined) io.err(`  warning: ${warning}\n`)

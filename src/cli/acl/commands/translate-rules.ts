@@ -1,14 +1,14 @@
 import { MusterError } from '../../../lib/errors.js'
 import { flagValue } from '../../../lib/process/flags.js'
 import { translateLegacyRules } from '../../../acl/policy/index.js'
-import { accessorOf, fullId } from '../api.js'
+import { accessorOf, resolveId } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags, stringFlag } from '../flags.js'
-import { Client, unexpected } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient, unexpected } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { readDataText } from '../../input/data-argument.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl translate-rules [options] RULES',
   description:
     'Translates legacy ACL rules to the current syntax. RULES is @FILE, - for stdin, or the rules themselves. Contacts an agent only if you specify a token.',
@@ -31,9 +31,9 @@ export const command: Command = {
         io.out(`${translateLegacyRules(await readDataText(rules, io))}\n`)
         return
       }
-      const client = await Client.connect(flags, io)
+      const client = await ApiClient.connect(flags, io)
       const id =
-        accessor === undefined ? await accessorOf(client, secret ?? '') : await fullId(client, 'token', accessor)
+        accessor === undefined ? await accessorOf(client, secret ?? '') : await resolveId(client, 'token', accessor)
       const response = await client.request('GET', `/v1/acl/rules/translate/${id}`)
       if (response.status !== 200) throw unexpected(response)
       io.out(`${response.body}\n`)

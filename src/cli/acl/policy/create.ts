@@ -1,16 +1,16 @@
 import { flagIsSet, flagValue, type ParsedFlags } from '../../../lib/process/flags.js'
 import { errorMessage } from '../../../lib/errors.js'
-import { accessorOf, fullId, putPolicy } from '../api.js'
+import { accessorOf, resolveId, putPolicy } from '../api.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { objectFlags, stringFlag, boolFlag } from '../flags.js'
 import { printPolicy } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { readDataText } from '../../input/data-argument.js'
 import { wantsJson } from '../../output/format.js'
 import type { Io } from '../../output/io.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl policy create [options]',
   description: 'Creates a policy: a named set of rules that tokens and roles can link to.',
   examples: [
@@ -34,7 +34,7 @@ export const command: Command = {
       wantsJson(flags)
       const name = flagValue(flags, 'name') ?? ''
       if (name === '') throw aclCommandError("Missing required '-name' flag")
-      const client = await Client.connect(flags, io)
+      const client = await ApiClient.connect(flags, io)
       const policy = await putPolicy(client, io, '/v1/acl/policy', {
         Name: name,
         Description: flagValue(flags, 'description') ?? '',
@@ -45,14 +45,14 @@ export const command: Command = {
     }),
 }
 
-async function rulesOf(client: Client, flags: ParsedFlags, io: Io): Promise<string> {
-  const [written, token] = [flagValue(flags, 'rules'), flagValue(flags, 'from-token')]
-  if (written !== undefined && token !== undefined) throw aclCommandError('Cannot specify both -rules and -from-token')
-  if (token === undefined) return written === undefined ? '' : await readDataText(written, io)
+async function rulesOf(client: ApiClient, flags: ParsedFlags, io: Io): Promise<string> {
+  const [rules, token] = [flagValue(flags, 'rules'), flagValue(flags, 'from-token')]
+  if (rules !== undefined && token !== undefined) throw aclCommandError('Cannot specify both -rules and -from-token')
+  if (token === undefined) return rules === undefined ? '' : await readDataText(rules, io)
   try {
     const accessor = flagIsSet(flags, 'token-secret')
       ? await accessorOf(client, token)
-      : await fullId(client, 'token', token)
+      : await resolveId(client, 'token', token)
     const response = await client.request('GET', `/v1/acl/rules/translate/${accessor}`)
     if (response.status === 200) return response.body
     throw aclCommandError(`Unexpected response code: ${response.status} (${response.body.trim()})`)

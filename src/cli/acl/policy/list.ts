@@ -1,13 +1,13 @@
 import { runWithErrorPrefix } from '../command-errors.js'
 import { objectFlags } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import type { Policy } from '../objects.js'
+import type { ApiPolicy } from '../objects.js'
 import { policyEntry } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl policy list [options]',
   description: 'Lists all policies, without their rules.',
   examples: [['muster acl policy list', 'all policies']],
@@ -15,7 +15,7 @@ export const command: Command = {
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Failed to retrieve the policy list', async () => {
       wantsJson(flags)
-      const client = await Client.connect(flags, io)
-      printObjects(io, flags, await client.get<readonly Policy[]>('/v1/acl/policies'), policyEntry)
+      const client = await ApiClient.connect(flags, io)
+      printObjects(io, flags, await client.get<readonly ApiPolicy[]>('/v1/acl/policies'), policyEntry)
     }),
 }

@@ -1,16 +1,16 @@
 import { flagIsSet, flagValue } from '../../../lib/process/flags.js'
-import { fullId, namedId, putPolicy } from '../api.js'
-import { warnOfDropped } from '../dropped.js'
+import { resolveId, idFromFlags, putPolicy } from '../api.js'
+import { warnAboutDropped } from '../dropped.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { idFlag, objectFlags, stringFlag, boolFlag } from '../flags.js'
-import type { Policy } from '../objects.js'
+import type { ApiPolicy } from '../objects.js'
 import { printPolicy } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { readDataText } from '../../input/data-argument.js'
 import { wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl policy update [options]',
   description: 'Updates a policy. Fields that you do not specify are unchanged.',
   examples: [
@@ -30,27 +30,33 @@ export const command: Command = {
     ...objectFlags,
   ],
   run: async (flags, io) => {
-    const [beginning = '', name = ''] = [flagValue(flags, 'id'), flagValue(flags, 'name')]
+    const [idPrefix = '', name = ''] = [flagValue(flags, 'id'), flagValue(flags, 'name')]
     return runWithErrorPrefix(
       io,
-      `Error updating policy ${JSON.stringify(beginning === '' ? name : beginning)}`,
+      `Error updating policy ${JSON.stringify(idPrefix === '' ? name : idPrefix)}`,
       async () => {
         wantsJson(flags)
-        if (beginning === '' && name === '') throw aclCommandError('Must specify either the -id or -name parameters')
-        const client = await Client.connect(flags, io)
-        const id = beginning === '' ? await namedId(client, 'policy', flags) : await fullId(client, 'policy', beginning)
+        if (idPrefix === '' && name === '') throw aclCommandError('Must specify either the -id or -name parameters')
+        const client = await ApiClient.connect(flags, io)
+        const id =
+          idPrefix === '' ? await idFromFlags(client, 'policy', flags) : await resolveId(client, 'policy', idPrefix)
         const rules = flagValue(flags, 'rules')
-        const given = {
+        const changes = {
           ...(name !== '' && { Name: name }),
           ...(flagValue(flags, 'description') !== undefined && { Description: flagValue(flags, 'description') }),
           ...(rules !== undefined && { Rules: await readDataText(rules, io) }),
           ...(flags.values.has('valid-datacenter') && { Datacenters: flags.values.get('valid-datacenter') }),
         }
-        const before = await client.get<Policy>(`/v1/acl/policy/${id}`)
-        const body = { ...(!flagIsSet(flags, 'no-merge') && before), ...given, ID: id }
+        const before = await client.get<ApiPolicy>(`/v1/acl/policy/${id}`)
+        const body = { ...(!flagIsSet(flags, 'no-merge') && before), ...changes, ID: id }
         const policy = await putPolicy(client, io, `/v1/acl/policy/${id}`, body)
         printPolicy(io, flags, policy)
-        warnOfDropped(io, before, policy, '-valid-datacenter replaces the list, and -no-merge clears what is not given')
+        warnAboutDropped(
+          io,
+          before,
+          policy,
+          '-valid-datacenter replaces the list, and -no-merge clears what is not given',
+        )
       },
     )
   },

@@ -4,13 +4,13 @@ import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { objectFlags, stringFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
 import { linksFromFlags, grantFlags, hasNoLinks } from '../link-flags.js'
-import type { Role } from '../objects.js'
+import type { ApiRole } from '../objects.js'
 import { roleLines } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl role create [options]',
   description: 'Creates a role: a named set of policies and identities that tokens can link to.',
   examples: [
@@ -27,13 +27,13 @@ export const command: Command = {
       wantsJson(flags)
       const name = flagValue(flags, 'name') ?? ''
       if (name === '') throw aclCommandError("Missing required '-name' flag")
-      const client = await Client.connect(flags, io)
+      const client = await ApiClient.connect(flags, io)
       const { Roles: _none, ...links } = await linksFromFlags(client, flags, io)
       if (hasNoLinks({ ...links, Roles: [] }))
         throw aclCommandError(
           'Cannot create a role without specifying -policy-name, -policy-id, -service-identity, or -node-identity at least once',
         )
       const body = { Name: name, Description: flagValue(flags, 'description') ?? '', ...links }
-      printObjects(io, flags, await putObject<Role>(client, '/v1/acl/role', body), roleLines)
+      printObjects(io, flags, await putObject<ApiRole>(client, '/v1/acl/role', body), roleLines)
     }),
 }

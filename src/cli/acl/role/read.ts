@@ -1,33 +1,33 @@
 import { flagValue } from '../../../lib/process/flags.js'
-import { fullId, readObject } from '../api.js'
+import { resolveId, readObject } from '../api.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { idFlag, nameFlag, objectFlags } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import type { Role } from '../objects.js'
+import type { ApiRole } from '../objects.js'
 import { roleLines } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl role read [options]',
   description: 'Shows a role.',
   examples: [['muster acl role read -name web', 'by name']],
   flags: [idFlag('role'), nameFlag('role'), ...objectFlags],
   run: async (flags, io) => {
-    const [beginning = '', name = ''] = [flagValue(flags, 'id'), flagValue(flags, 'name')]
+    const [idPrefix = '', name = ''] = [flagValue(flags, 'id'), flagValue(flags, 'name')]
     return runWithErrorPrefix(
       io,
-      `Error reading role ${JSON.stringify(beginning === '' ? name : beginning)}`,
+      `Error reading role ${JSON.stringify(idPrefix === '' ? name : idPrefix)}`,
       async () => {
         wantsJson(flags)
-        if (beginning === '' && name === '') throw aclCommandError('Must specify either the -id or -name parameters')
-        const client = await Client.connect(flags, io)
+        if (idPrefix === '' && name === '') throw aclCommandError('Must specify either the -id or -name parameters')
+        const client = await ApiClient.connect(flags, io)
         const [path, missing] =
-          beginning === ''
+          idPrefix === ''
             ? [`name/${encodeURIComponent(name)}`, `Role not found with name ${JSON.stringify(name)}`]
-            : [await fullId(client, 'role', beginning), `Role not found with ID ${JSON.stringify(beginning)}`]
-        printObjects(io, flags, await readObject<Role>(client, `/v1/acl/role/${path}`, missing), roleLines)
+            : [await resolveId(client, 'role', idPrefix), `Role not found with ID ${JSON.stringify(idPrefix)}`]
+        printObjects(io, flags, await readObject<ApiRole>(client, `/v1/acl/role/${path}`, missing), roleLines)
       },
     )
   },

@@ -1,11 +1,11 @@
 import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags } from '../flags.js'
-import type { PolicyTemplate } from '../objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import type { ApiPolicyTemplate } from '../objects.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl templated-policy list [options]',
   description: 'Lists the built-in policy templates.',
   examples: [['muster acl templated-policy list', 'list their names']],
@@ -13,8 +13,8 @@ export const command: Command = {
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Failed to retrieve the templated policies list', async () => {
       const isJson = wantsJson(flags)
-      const client = await Client.connect(flags, io)
-      const all = await client.get<Readonly<Record<string, PolicyTemplate>>>('/v1/acl/templated-policies')
+      const client = await ApiClient.connect(flags, io)
+      const all = await client.get<Readonly<Record<string, ApiPolicyTemplate>>>('/v1/acl/templated-policies')
       if (isJson) printJson(io, all)
       else
         io.out(

@@ -2,13 +2,13 @@ import { flagValue } from '../../../lib/process/flags.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { objectFlags, stringFlag } from '../flags.js'
 import { linksFromFlags } from '../link-flags.js'
-import type { Policy } from '../objects.js'
+import type { ApiPolicy } from '../objects.js'
 import { printPolicy } from '../format-objects.js'
-import { Client, unexpected } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient, unexpected } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl templated-policy preview [options]',
   description: 'Shows the policy that a policy template generates.',
   examples: [['muster acl templated-policy preview -name builtin/service -var name:web', 'for the service web']],
@@ -34,14 +34,14 @@ export const command: Command = {
     const name = flagValue(flags, 'templated-policy') ?? ''
     return runWithErrorPrefix(io, `Failed to generate the templated policy preview ${name}`.trimEnd(), async () => {
       wantsJson(flags)
-      const client = await Client.connect(flags, io)
-      const [use, another] = (await linksFromFlags(client, flags, io)).TemplatedPolicies
-      if (use === undefined) throw aclCommandError('Must specify the -name or -file parameter')
+      const client = await ApiClient.connect(flags, io)
+      const [templated, another] = (await linksFromFlags(client, flags, io)).TemplatedPolicies
+      if (templated === undefined) throw aclCommandError('Must specify the -name or -file parameter')
       if (another !== undefined) throw aclCommandError('Can only preview a single templated policy at a time.')
-      const path = `/v1/acl/templated-policy/preview/${encodeURIComponent(use.TemplateName)}`
-      const response = await client.request('POST', path, {}, JSON.stringify(use.TemplateVariables ?? {}))
+      const path = `/v1/acl/templated-policy/preview/${encodeURIComponent(templated.TemplateName)}`
+      const response = await client.request('POST', path, {}, JSON.stringify(templated.TemplateVariables ?? {}))
       if (response.status !== 200) throw unexpected(response)
-      printPolicy(io, flags, JSON.parse(response.body) as Policy)
+      printPolicy(io, flags, JSON.parse(response.body) as ApiPolicy)
     })
   },
 }

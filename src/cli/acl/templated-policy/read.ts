@@ -3,13 +3,13 @@ import { readObject } from '../api.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { agentFlags, boolFlag, nameFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import type { PolicyTemplate } from '../objects.js'
+import type { ApiPolicyTemplate } from '../objects.js'
 import { templateLines } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { formatFlag, wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl templated-policy read [options]',
   description: 'Shows a policy template with its variables and rules.',
   examples: [['muster acl templated-policy read -name builtin/service', 'by name']],
@@ -24,10 +24,10 @@ export const command: Command = {
     return runWithErrorPrefix(io, `Error reading templated policy ${JSON.stringify(name)}`, async () => {
       wantsJson(flags)
       if (name === '') throw aclCommandError('Must specify the -name parameter')
-      const client = await Client.connect(flags, io)
+      const client = await ApiClient.connect(flags, io)
       const missing = `Templated policy not found with name ${JSON.stringify(name)}`
       const path = `/v1/acl/templated-policy/name/${encodeURIComponent(name)}`
-      printObjects(io, flags, await readObject<PolicyTemplate>(client, path, missing), templateLines)
+      printObjects(io, flags, await readObject<ApiPolicyTemplate>(client, path, missing), templateLines)
     })
   },
 }

@@ -7,13 +7,13 @@ import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { objectFlags, stringFlag, boolFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
 import { linksFromFlags, grantFlags, roleFlags, hasNoLinks } from '../link-flags.js'
-import type { Token } from '../objects.js'
+import type { ApiToken } from '../objects.js'
 import { tokenLines } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl token create [options]',
   description: 'Creates a token with the specified policies, roles and identities, and shows it with its secret.',
   examples: [
@@ -38,14 +38,14 @@ export const command: Command = {
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Failed to create new token', async () => {
       wantsJson(flags)
-      const client = await Client.connect(flags, io)
+      const client = await ApiClient.connect(flags, io)
       const links = await linksFromFlags(client, flags, io)
       if (hasNoLinks(links))
         throw aclCommandError(
           'Cannot create a token without specifying -policy-name, -policy-id, -role-name, -role-id, -service-identity, or -node-identity at least once',
         )
       const ttl = flagValue(flags, 'expires-ttl')
-      const token = await putObject<Token>(client, '/v1/acl/token', {
+      const token = await putObject<ApiToken>(client, '/v1/acl/token', {
         AccessorID: flagValue(flags, 'accessor') ?? '',
         SecretID: flagValue(flags, 'secret') ?? '',
         Description: flagValue(flags, 'description') ?? '',
@@ -60,7 +60,7 @@ export const command: Command = {
 }
 
 /** Deletes the token if its secret cannot be written, since nobody could use it. */
-async function writeSecret(client: Client, { AccessorID, SecretID }: Token, file: string): Promise<void> {
+async function writeSecret(client: ApiClient, { AccessorID, SecretID }: ApiToken, file: string): Promise<void> {
   try {
     await replaceFile(file, SecretID)
   } catch (error) {

@@ -1,13 +1,13 @@
 import { runWithErrorPrefix } from '../command-errors.js'
 import { objectFlags } from '../flags.js'
 import { printObjects } from '../format-fields.js'
-import type { Token } from '../objects.js'
+import type { ApiToken } from '../objects.js'
 import { tokenEntry } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl token list [options]',
   description: 'Lists all tokens. Secrets are shown only with acl:write permission.',
   examples: [['muster acl token list', 'all tokens']],
@@ -15,7 +15,7 @@ export const command: Command = {
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Failed to retrieve the token list', async () => {
       wantsJson(flags)
-      const client = await Client.connect(flags, io)
-      printObjects(io, flags, await client.get<readonly Token[]>('/v1/acl/tokens'), tokenEntry, '\n')
+      const client = await ApiClient.connect(flags, io)
+      printObjects(io, flags, await client.get<readonly ApiToken[]>('/v1/acl/tokens'), tokenEntry, '\n')
     }),
 }

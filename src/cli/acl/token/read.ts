@@ -1,18 +1,18 @@
 import { flagIsSet, flagValue } from '../../../lib/process/flags.js'
-import { fullId, readObject } from '../api.js'
+import { resolveId, readObject } from '../api.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { objectFlags, tokenIdFlag, boolFlag } from '../flags.js'
 import { printObjects, indented, lines } from '../format-fields.js'
 import { tokenLines } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
-import type { Policy, Role, Token } from '../objects.js'
+import type { ApiPolicy, ApiRole, ApiToken } from '../objects.js'
 
 /** A token with its resolved policies and roles, and the agent's ACL defaults. */
-interface ExpandedToken extends Token {
-  readonly ExpandedPolicies?: readonly Policy[]
-  readonly ExpandedRoles?: readonly Role[]
+interface ExpandedToken extends ApiToken {
+  readonly ExpandedPolicies?: readonly ApiPolicy[]
+  readonly ExpandedRoles?: readonly ApiRole[]
   readonly AgentACLDefaultPolicy: string
   readonly AgentACLDownPolicy: string
   readonly ResolvedByAgent: string
@@ -40,7 +40,7 @@ function expandedLines(token: ExpandedToken, withMeta: boolean): readonly string
   ]
 }
 
-const policyLines = (policy: Policy): readonly string[] => [
+const policyLines = (policy: ApiPolicy): readonly string[] => [
   `Policy Name: ${policy.Name}`,
   ...[
     ...lines(14, [
@@ -52,7 +52,7 @@ const policyLines = (policy: Policy): readonly string[] => [
   ].map(indented),
 ]
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl token read [options]',
   description: 'Shows a token, either by accessor ID or the one used for this request.',
   examples: [
@@ -68,12 +68,12 @@ export const command: Command = {
   ],
   run: async (flags, io) => {
     const [id = '', isSelf] = [flagValue(flags, 'id'), flagIsSet(flags, 'self')]
-    const tried = isSelf ? 'Error reading token' : `Error reading token ${JSON.stringify(id)}`
-    return runWithErrorPrefix(io, tried, async () => {
+    const errorPrefix = isSelf ? 'Error reading token' : `Error reading token ${JSON.stringify(id)}`
+    return runWithErrorPrefix(io, errorPrefix, async () => {
       wantsJson(flags)
       if (!isSelf && id === '') throw aclCommandError('Must specify the -id parameter')
-      const client = await Client.connect(flags, io)
-      const path = `/v1/acl/token/${isSelf ? 'self' : await fullId(client, 'token', id)}`
+      const client = await ApiClient.connect(flags, io)
+      const path = `/v1/acl/token/${isSelf ? 'self' : await resolveId(client, 'token', id)}`
       const isExpanded = flagIsSet(flags, 'expanded')
       const missing = `Token not found with ID ${JSON.stringify(id)}`
       const token = await readObject<ExpandedToken>(client, path, missing, isExpanded ? { expanded: 'true' } : {})

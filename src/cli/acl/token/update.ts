@@ -1,7 +1,7 @@
 import { flagIsSet, flagValue, type ParsedFlags } from '../../../lib/process/flags.js'
 import { errorMessage } from '../../../lib/errors.js'
-import { fullId, putObject } from '../api.js'
-import { warnOfDropped } from '../dropped.js'
+import { resolveId, putObject } from '../api.js'
+import { warnAboutDropped } from '../dropped.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
 import { objectFlags, stringFlag, tokenIdFlag, boolFlag } from '../flags.js'
 import { printObjects } from '../format-fields.js'
@@ -15,10 +15,10 @@ import {
   type FlagLinks,
 } from '../link-flags.js'
 import { mergedLinks, withTemplateUpdates, type LinkList } from '../merge.js'
-import type { Token } from '../objects.js'
+import type { ApiToken } from '../objects.js'
 import { tokenLines } from '../format-objects.js'
-import { Client } from '../../api/client.js'
-import type { Command } from '../../command.js'
+import { ApiClient } from '../../api/client.js'
+import type { CliCommand } from '../../command.js'
 import { wantsJson } from '../../output/format.js'
 import type { Io } from '../../output/io.js'
 
@@ -33,7 +33,7 @@ const mergeFlags: Readonly<Record<LinkList, string>> = {
 
 const appendable = ['policy-id', 'policy-name', 'role-id', 'role-name', 'service-identity', 'node-identity']
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'acl token update [options]',
   description:
     'Changes a token. -append-... adds policies, roles or identities and keeps all others. Without -append-..., the given links replace all existing ones, except the kinds that -merge-... keeps; a warning lists what was removed. If no links are given, they stay.',
@@ -56,53 +56,53 @@ export const command: Command = {
     ...objectFlags,
   ],
   run: async (flags, io) => {
-    const beginning = flagValue(flags, 'id') ?? ''
-    return runWithErrorPrefix(io, `Failed to update token ${beginning}`, async () => {
+    const idPrefix = flagValue(flags, 'id') ?? ''
+    return runWithErrorPrefix(io, `Failed to update token ${idPrefix}`, async () => {
       wantsJson(flags)
-      if (beginning === '') throw aclCommandError('Cannot update a token without specifying the -id parameter')
-      const client = await Client.connect(flags, io)
-      const id = await fullId(client, 'token', beginning)
-      const before = await current(client, id)
+      if (idPrefix === '') throw aclCommandError('Cannot update a token without specifying the -id parameter')
+      const client = await ApiClient.connect(flags, io)
+      const id = await resolveId(client, 'token', idPrefix)
+      const before = await readToken(client, id)
       if (flagIsSet(flags, 'upgrade-legacy') && (before.Rules ?? '') === '')
         throw aclCommandError("Can't use -upgrade-legacy on a non-legacy token")
-      const { Rules: rules = '', Legacy: _legacy, ...kept } = before
-      const token = await putObject<Token>(client, `/v1/acl/token/${id}`, {
-        ...kept,
+      const { Rules: rules = '', Legacy: _legacy, ...base } = before
+      const token = await putObject<ApiToken>(client, `/v1/acl/token/${id}`, {
+        ...base,
         ...(rules !== '' && !flagIsSet(flags, 'upgrade-legacy') && { Rules: rules }),
         Description: flagValue(flags, 'description') ?? before.Description,
         ...(await linksAfter(client, before, flags, io)),
       })
       printObjects(io, flags, token, tokenLines)
-      warnOfDropped(io, before, token, '-append-policy-name and the other -append-... flags add without removing')
+      warnAboutDropped(io, before, token, '-append-policy-name and the other -append-... flags add without removing')
     })
   },
 }
 
-async function current(client: Client, id: string): Promise<Token> {
+async function readToken(client: ApiClient, id: string): Promise<ApiToken> {
   try {
-    return await client.get<Token>(`/v1/acl/token/${id}`)
+    return await client.get<ApiToken>(`/v1/acl/token/${id}`)
   } catch (error) {
     throw aclCommandError(`Error when retrieving current token: ${errorMessage(error)}`)
   }
 }
 
-async function linksAfter(client: Client, before: Token, flags: ParsedFlags, io: Io): Promise<object> {
-  const [given, appended] = [
+async function linksAfter(client: ApiClient, before: ApiToken, flags: ParsedFlags, io: Io): Promise<object> {
+  const [specified, appended] = [
     await linksFromFlags(client, flags, io),
     await linksFromFlags(client, flags, io, 'append-'),
   ]
   const isMerged = (list: LinkList): boolean => flagIsSet(flags, mergeFlags[list]) || appended[list].length > 0
-  const isReplaced = (list: LinkList): boolean => given[list].length > 0 && !isMerged(list)
+  const isReplaced = (list: LinkList): boolean => specified[list].length > 0 && !isMerged(list)
   // As in Consul 1.10, replacing one kind of link drops the other kinds too.
   const replacesAll = flagIsSet(flags, 'no-merge') || (hasNoLinks(appended) && linkLists.some(isReplaced))
-  const isKept = (list: LinkList): boolean => isMerged(list) || !(replacesAll || isReplaced(list))
-  return withTemplateUpdates(mergedLinks(before, joined(given, appended), isKept), flags, io)
+  const appendsTo = (list: LinkList): boolean => isMerged(list) || !(replacesAll || isReplaced(list))
+  return withTemplateUpdates(mergedLinks(before, concatLinks(specified, appended), appendsTo), flags, io)
 }
 
-const joined = (given: FlagLinks, appended: FlagLinks): FlagLinks => ({
-  Policies: [...given.Policies, ...appended.Policies],
-  Roles: [...given.Roles, ...appended.Roles],
-  ServiceIdentities: [...given.ServiceIdentities, ...appended.ServiceIdentities],
-  NodeIdentities: [...given.NodeIdentities, ...appended.NodeIdentities],
-  TemplatedPolicies: given.TemplatedPolicies,
+const concatLinks = (specified: FlagLinks, appended: FlagLinks): FlagLinks => ({
+  Policies: [...specified.Policies, ...appended.Policies],
+  Roles: [...specified.Roles, ...appended.Roles],
+  ServiceIdentities: [...specified.ServiceIdentities, ...appended.ServiceIdentities],
+  NodeIdentities: [...specified.NodeIdentities, ...appended.NodeIdentities],
+  TemplatedPolicies: specified.TemplatedPolicies,
 })

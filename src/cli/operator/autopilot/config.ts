@@ -1,7 +1,7 @@
-import type { Client } from '../../api/client.js'
+import type { ApiClient } from '../../api/client.js'
 
 /** The autopilot configuration as the API returns it. Durations are Go duration strings. */
-export interface AutopilotConfiguration {
+export interface ApiAutopilotConfiguration {
   readonly CleanupDeadServers: boolean
   readonly LastContactThreshold: string
   readonly MaxTrailingLogs: number
@@ -20,5 +20,5 @@ export const autopilotPath = '/v1/operator/autopilot/configuration'
  * Fetches the autopilot configuration.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
-export const autopilotConfiguration = (client: Client): Promise<AutopilotConfiguration> =>
-  client.get<AutopilotConfiguration>(autopilotPath)
+export const autopilotConfiguration = (client: ApiClient): Promise<ApiAutopilotConfiguration> =>
+  client.get<ApiAutopilotConfiguration>(autopilotPath)

@@ -1,10 +1,10 @@
 import { autopilotConfiguration } from './config.js'
-import { Client } from '../../api/client.js'
+import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
-import type { Command } from '../../command.js'
+import type { CliCommand } from '../../command.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'operator autopilot get-config [options]',
   description:
     'Shows the autopilot configuration: when a server counts as healthy, and whether dead servers are removed.',
@@ -12,21 +12,21 @@ export const command: Command = {
   flags: [formatFlag, ...clientFlags, ...serverFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const now = await autopilotConfiguration(await Client.connect(flags, io))
+    const config = await autopilotConfiguration(await ApiClient.connect(flags, io))
     if (json) {
-      printJson(io, now)
+      printJson(io, config)
       return 0
     }
     io.out(
       [
-        `CleanupDeadServers = ${now.CleanupDeadServers}`,
-        `LastContactThreshold = ${now.LastContactThreshold}`,
-        `MaxTrailingLogs = ${now.MaxTrailingLogs}`,
-        `MinQuorum = ${now.MinQuorum}`,
-        `ServerStabilizationTime = ${now.ServerStabilizationTime}`,
-        `RedundancyZoneTag = ${JSON.stringify(now.RedundancyZoneTag)}`,
-        `DisableUpgradeMigration = ${now.DisableUpgradeMigration}`,
-        `UpgradeVersionTag = ${JSON.stringify(now.UpgradeVersionTag)}`,
+        `CleanupDeadServers = ${config.CleanupDeadServers}`,
+        `LastContactThreshold = ${config.LastContactThreshold}`,
+        `MaxTrailingLogs = ${config.MaxTrailingLogs}`,
+        `MinQuorum = ${config.MinQuorum}`,
+        `ServerStabilizationTime = ${config.ServerStabilizationTime}`,
+        `RedundancyZoneTag = ${JSON.stringify(config.RedundancyZoneTag)}`,
+        `DisableUpgradeMigration = ${config.DisableUpgradeMigration}`,
+        `UpgradeVersionTag = ${JSON.stringify(config.UpgradeVersionTag)}`,
       ]
         .map(line => `${line}\n`)
         .join(''),

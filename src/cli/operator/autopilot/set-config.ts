@@ -1,11 +1,11 @@
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../../lib/process/flags.js'
-import { autopilotConfiguration, autopilotPath, type AutopilotConfiguration } from './config.js'
-import { Client } from '../../api/client.js'
+import { autopilotConfiguration, autopilotPath, type ApiAutopilotConfiguration } from './config.js'
+import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
-import type { Command } from '../../command.js'
+import type { CliCommand } from '../../command.js'
 
 /** One flag per autopilot setting. */
-const rules: readonly (FlagSpec & { readonly key: keyof AutopilotConfiguration })[] = [
+const settingFlags: readonly (FlagSpec & { readonly key: keyof ApiAutopilotConfiguration })[] = [
   {
     name: 'cleanup-dead-servers',
     key: 'CleanupDeadServers',
@@ -55,7 +55,7 @@ const rules: readonly (FlagSpec & { readonly key: keyof AutopilotConfiguration }
   },
 ]
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'operator autopilot set-config [options]',
   description: 'Changes the autopilot configuration. Settings that you do not specify are unchanged.',
   examples: [
@@ -64,11 +64,15 @@ export const command: Command = {
       'keep dead servers until an operator removes them',
     ],
   ],
-  flags: [...rules, ...clientFlags, ...serverFlags],
+  flags: [...settingFlags, ...clientFlags, ...serverFlags],
   async run(flags, io) {
-    const client = await Client.connect(flags, io)
-    const now = await autopilotConfiguration(client)
-    const { body } = await client.put(autopilotPath, { cas: String(now.ModifyIndex) }, { ...now, ...changes(flags) })
+    const client = await ApiClient.connect(flags, io)
+    const current = await autopilotConfiguration(client)
+    const { body } = await client.put(
+      autopilotPath,
+      { cas: String(current.ModifyIndex) },
+      { ...current, ...changes(flags) },
+    )
     if (body.trim() === 'true') {
       io.out('Configuration updated!\n')
       return 0
@@ -80,7 +84,7 @@ export const command: Command = {
 
 const changes = (flags: ParsedFlags): Readonly<Record<string, unknown>> =>
   Object.fromEntries(
-    rules.flatMap(({ name, key, type }) => {
+    settingFlags.flatMap(({ name, key, type }) => {
       const text = flagValue(flags, name)
       return text === undefined ? [] : [[key, type === 'int' ? Number(text) : type === 'bool' ? text === 'true' : text]]
     }),

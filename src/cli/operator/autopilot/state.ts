@@ -1,8 +1,8 @@
 import { commandClock } from '../../../lib/async/clock.js'
 import { pause } from '../../../lib/async/pause.js'
-import { Client } from '../../api/client.js'
+import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
-import type { Command } from '../../command.js'
+import type { CliCommand } from '../../command.js'
 import { waitTime } from '../../input/wait-flag.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
 
@@ -20,7 +20,7 @@ interface Server {
   readonly LastIndex: number
 }
 
-interface State {
+interface AutopilotStateResponse {
   readonly Healthy: boolean
   readonly FailureTolerance: number
   readonly Leader: string
@@ -30,7 +30,7 @@ interface State {
 
 const pollMs = 250
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'operator autopilot state [options]',
   description: 'Shows the health of the servers and how many more can fail before the cluster loses its leader.',
   exits: [
@@ -55,9 +55,10 @@ export const command: Command = {
   ],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const wait = waitTime(flags)
-    const read = (): Promise<State> => client.get<State>('/v1/operator/autopilot/state')
+    const read = (): Promise<AutopilotStateResponse> =>
+      client.get<AutopilotStateResponse>('/v1/operator/autopilot/state')
     const deadline = performance.now() + (wait ?? 0)
     while (performance.now() < deadline && !io.interrupted.aborted) {
       // The agent may be restarting. The last read below reports an error that persists.
@@ -73,10 +74,10 @@ export const command: Command = {
   },
 }
 
-const toleratesFailure = ({ Healthy, FailureTolerance, Voters, Servers }: State): boolean =>
+const toleratesFailure = ({ Healthy, FailureTolerance, Voters, Servers }: AutopilotStateResponse): boolean =>
   Healthy && FailureTolerance > 0 && Voters.length === Object.keys(Servers).length
 
-const pretty = ({ Healthy, FailureTolerance, Leader, Voters, Servers }: State): string =>
+const pretty = ({ Healthy, FailureTolerance, Leader, Voters, Servers }: AutopilotStateResponse): string =>
   [
     `Healthy:           ${Healthy}`,
     `Failure Tolerance: ${FailureTolerance}`,

@@ -1,10 +1,10 @@
-import { Client } from '../../api/client.js'
+import { ApiClient } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
-import type { Command } from '../../command.js'
+import type { CliCommand } from '../../command.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
 import { table } from '../../output/table.js'
 
-interface Configuration {
+interface RaftConfigurationResponse {
   readonly Servers: readonly {
     readonly ID: string
     readonly Node: string
@@ -16,7 +16,7 @@ interface Configuration {
   }[]
 }
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'operator raft list-peers [options]',
   description:
     'Lists the servers in the Raft configuration, showing the leader and the voters. If the agent has consul_version 1.21, also shows how far each server is behind the leader.',
@@ -27,8 +27,8 @@ export const command: Command = {
   flags: [formatFlag, ...clientFlags, ...serverFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const client = await Client.connect(flags, io)
-    const { Servers } = await client.get<Configuration>('/v1/operator/raft/configuration')
+    const client = await ApiClient.connect(flags, io)
+    const { Servers } = await client.get<RaftConfigurationResponse>('/v1/operator/raft/configuration')
     const hasIndexes = Servers.some(({ LastIndex }) => LastIndex !== undefined)
     if (json) printJson(io, Servers)
     else
@@ -59,8 +59,8 @@ export const command: Command = {
 }
 
 function trailing(
-  { Leader, LastIndex = 0 }: Configuration['Servers'][number],
-  servers: Configuration['Servers'],
+  { Leader, LastIndex = 0 }: RaftConfigurationResponse['Servers'][number],
+  servers: RaftConfigurationResponse['Servers'],
 ): string {
   const leader = servers.find(server => server.Leader)
   if (Leader || leader === undefined) return '-'

@@ -1,10 +1,10 @@
 import { flagValue } from '../../../lib/process/flags.js'
-import { Client, unexpected } from '../../api/client.js'
+import { ApiClient, unexpected } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
-import type { Command } from '../../command.js'
+import type { CliCommand } from '../../command.js'
 import { errorLines } from '../../output/error-lines.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'operator raft remove-peer [options]',
   description:
     'Removes a permanently failed server from the Raft configuration. To remove a running server, use "muster leave" instead.',
@@ -21,17 +21,17 @@ export const command: Command = {
   async run(flags, io) {
     const id = flagValue(flags, 'id') ?? ''
     const address = flagValue(flags, 'address') ?? ''
-    const fault =
+    const usageError =
       id === '' && address === ''
         ? 'an address or id is required for the peer to remove'
         : id !== '' && address !== ''
           ? 'an address or an id is required, not both'
           : undefined
-    if (fault !== undefined) {
-      io.err(`Error removing peer: ${fault}\n`)
+    if (usageError !== undefined) {
+      io.err(`Error removing peer: ${usageError}\n`)
       return 1
     }
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const response = await client.request('DELETE', '/v1/operator/raft/peer', id === '' ? { address } : { id })
     if (response.status !== 200) {
       io.err(errorLines('Error removing peer', unexpected(response)))

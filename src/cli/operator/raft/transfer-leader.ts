@@ -1,10 +1,10 @@
 import { flagValue } from '../../../lib/process/flags.js'
-import { Client, unexpected } from '../../api/client.js'
+import { ApiClient, unexpected } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
-import type { Command } from '../../command.js'
+import type { CliCommand } from '../../command.js'
 import { errorLines } from '../../output/error-lines.js'
 
-export const command: Command = {
+export const command: CliCommand = {
   usage: 'operator raft transfer-leader [options]',
   description: 'Transfers Raft leadership to another server, for example before maintenance on the leader.',
   examples: [
@@ -17,7 +17,7 @@ export const command: Command = {
     ...serverFlags,
   ],
   async run(flags, io) {
-    const client = await Client.connect(flags, io)
+    const client = await ApiClient.connect(flags, io)
     const response = await client.request('POST', '/v1/operator/raft/transfer-leader', { id: flagValue(flags, 'id') })
     if (response.status !== 200) {
       io.err(errorLines('Error transferring leadership', unexpected(response)))

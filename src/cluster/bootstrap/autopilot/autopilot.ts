@@ -13,13 +13,13 @@ export interface AutopilotOptions {
   readonly configuration: ConfigurationStore
   readonly servers: () => readonly RaftServer[]
   /** Returns a server's description by node ID. */
-  readonly known: (id: string) => ServerInfo | undefined
+  readonly knownServer: (id: string) => ServerInfo | undefined
   /** Fetches a server's Raft status. Rejects if the server does not respond. */
-  readonly standing: (server: RaftServer) => Promise<ServerRaftStatus>
+  readonly raftStatus: (server: RaftServer) => Promise<ServerRaftStatus>
   /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus: (id: string) => MemberStatus | undefined
   /** Returns the milliseconds since the last contact with a server, or undefined for an unknown server. */
-  readonly silence: (id: string) => number | undefined
+  readonly msSinceContact: (id: string) => number | undefined
   /** Whether a server's etcd responds, even if its agent does not. Checked just before removal. */
   readonly etcdResponds: (server: { readonly id: string; readonly address: string }) => Promise<boolean>
   readonly remove: (id: string) => Promise<boolean>
@@ -29,26 +29,26 @@ export interface AutopilotOptions {
  * In milliseconds: the health check interval, the cleanup interval, and how long a server may be silent before it
  * counts as failed.
  */
-const intervals = { examination: 2000, cleanup: 10_000, silent: 15_000 }
+const intervals = { healthCheck: 2000, cleanup: 10_000, failedAfter: 15_000 }
 
 /** The result of a server's last health check. Times are in monotonic milliseconds. */
-interface Examined {
+interface HealthRecord {
   readonly health: ServerHealth
   /** -Infinity if the server has been healthy since its first check. */
-  readonly since: number
-  readonly standing: ServerRaftStatus | undefined
-  readonly heard: number | undefined
-  readonly answered: boolean
+  readonly healthChangedAt: number
+  readonly raftStatus: ServerRaftStatus | undefined
+  readonly lastContactAt: number | undefined
+  readonly responded: boolean
 }
 
 /** A leader task that evaluates the health of the servers and removes dead ones from Raft. */
 export class Autopilot {
   readonly #options: AutopilotOptions
-  readonly #examined = new Map<string, Examined>()
-  #examining: Promise<void> | undefined
-  #lastExamination = -Infinity
-  #lastCleanup: number | undefined
-  #leading: number | undefined
+  readonly #healthById = new Map<string, HealthRecord>()
+  #pendingCheck: Promise<void> | undefined
+  #lastCheckAt = -Infinity
+  #lastCleanupAt: number | undefined
+  #leadingSince: number | undefined
   #configuration: AutopilotConfiguration
 
   constructor(options: AutopilotOptions) {
@@ -60,18 +60,18 @@ export class Autopilot {
    * Runs the work that is due. `leadingSince` is when this server became leader, in monotonic milliseconds, or
    * undefined if it is not the leader. A change discards all results.
    */
-  async tend(leadingSince: number | undefined): Promise<void> {
-    if (leadingSince !== this.#leading) {
-      this.#leading = leadingSince
-      this.#examined.clear()
-      this.#lastExamination = -Infinity
-      this.#lastCleanup = leadingSince
+  async tick(leadingSince: number | undefined): Promise<void> {
+    if (leadingSince !== this.#leadingSince) {
+      this.#leadingSince = leadingSince
+      this.#healthById.clear()
+      this.#lastCheckAt = -Infinity
+      this.#lastCleanupAt = leadingSince
     }
     const now = this.#options.clock.monotonic()
     if (leadingSince === undefined) return
-    if (now - this.#lastExamination >= intervals.examination) await this.#examine()
-    if (now - (this.#lastCleanup ?? now) >= intervals.cleanup) {
-      this.#lastCleanup = now
+    if (now - this.#lastCheckAt >= intervals.healthCheck) await this.#checkHealth()
+    if (now - (this.#lastCleanupAt ?? now) >= intervals.cleanup) {
+      this.#lastCleanupAt = now
       await this.#cleanUp()
     }
   }
@@ -85,15 +85,15 @@ export class Autopilot {
     readonly failureTolerance: number
     readonly servers: readonly ServerHealth[]
   }> {
-    const age = this.#options.clock.monotonic() - this.#lastExamination
+    const age = this.#options.clock.monotonic() - this.#lastCheckAt
     // The results are too old to show the servers' health or how long they have been silent.
-    if (this.#leading === undefined && age > intervals.silent) this.#examined.clear()
-    if (this.#examined.size === 0 || (this.#leading === undefined && age >= intervals.examination))
-      await this.#examine()
+    if (this.#leadingSince === undefined && age > intervals.failedAfter) this.#healthById.clear()
+    if (this.#healthById.size === 0 || (this.#leadingSince === undefined && age >= intervals.healthCheck))
+      await this.#checkHealth()
     // A check in progress may have started before the change.
-    if (this.#isOutdated()) await this.#examining
-    if (this.#isOutdated()) await this.#examine()
-    const servers = [...this.#examined.values()].map(({ health }) => health)
+    if (this.#isOutdated()) await this.#pendingCheck
+    if (this.#isOutdated()) await this.#checkHealth()
+    const servers = [...this.#healthById.values()].map(({ health }) => health)
     return {
       healthy: servers.length > 0 && servers.every(({ healthy }) => healthy),
       failureTolerance: failureTolerance(servers),
@@ -105,33 +105,33 @@ export class Autopilot {
    * Whether a learner may be promoted to voter: immediately while the leader is new, otherwise as soon as it is
    * healthy. A learner that has been unhealthy since it joined must first stay healthy for the stabilization time.
    */
-  mayVote(id: string): boolean {
+  canPromote(id: string): boolean {
     const now = this.#options.clock.monotonic()
     const time = this.#configuration.serverStabilizationTime
-    if (this.#leading === undefined || now - this.#leading < 1.1 * time) return true
-    const found = this.#examined.get(id)
-    return found?.health.healthy === true && now - found.since >= time
+    if (this.#leadingSince === undefined || now - this.#leadingSince < 1.1 * time) return true
+    const found = this.#healthById.get(id)
+    return found?.health.healthy === true && now - found.healthChangedAt >= time
   }
 
   #isOutdated(): boolean {
-    const present = this.#options.servers().filter(({ id }) => id !== '')
+    const raftServers = this.#options.servers().filter(({ id }) => id !== '')
     const differs = ({ id, leader, voter }: RaftServer): boolean => {
-      const health = this.#examined.get(id)?.health
+      const health = this.#healthById.get(id)?.health
       return health?.leader !== leader || health.voter !== voter
     }
-    return present.length !== this.#examined.size || present.some(differs)
+    return raftServers.length !== this.#healthById.size || raftServers.some(differs)
   }
 
-  #examine(): Promise<void> {
-    this.#examining ??= this.#examineAll().finally(() => {
-      this.#examining = undefined
+  #checkHealth(): Promise<void> {
+    this.#pendingCheck ??= this.#checkAllServers().finally(() => {
+      this.#pendingCheck = undefined
     })
-    return this.#examining
+    return this.#pendingCheck
   }
 
-  async #examineAll(): Promise<void> {
-    const { clock, configuration, servers, standing } = this.#options
-    this.#lastExamination = clock.monotonic()
+  async #checkAllServers(): Promise<void> {
+    const { clock, configuration, servers, raftStatus } = this.#options
+    this.#lastCheckAt = clock.monotonic()
     try {
       this.#configuration = (await effectiveConfiguration(configuration)).configuration
     } catch (error) {
@@ -139,76 +139,78 @@ export class Autopilot {
         reason: errorMessage(error),
       })
     }
-    const present = servers().filter(({ id }) => id !== '')
-    const standings = await Promise.all(present.map(server => standing(server).catch(() => undefined)))
-    const leader = standings.find((_, i) => present[i]?.leader === true) ?? furthest(standings)
-    for (const id of this.#examined.keys()) if (!present.some(server => server.id === id)) this.#examined.delete(id)
-    present.forEach((server, i) => {
-      this.#updateHealth(server, standings[i], { term: leader?.term ?? -1, index: leader?.index ?? 0 })
+    const raftServers = servers().filter(({ id }) => id !== '')
+    const raftStatuses = await Promise.all(raftServers.map(server => raftStatus(server).catch(() => undefined)))
+    const leader = raftStatuses.find((_, i) => raftServers[i]?.leader === true) ?? highestPosition(raftStatuses)
+    for (const id of this.#healthById.keys())
+      if (!raftServers.some(server => server.id === id)) this.#healthById.delete(id)
+    raftServers.forEach((server, i) => {
+      this.#updateHealth(server, raftStatuses[i], { term: leader?.term ?? -1, index: leader?.index ?? 0 })
     })
   }
 
   #updateHealth(
     server: RaftServer,
-    standing: ServerRaftStatus | undefined,
+    raftStatus: ServerRaftStatus | undefined,
     leader: { readonly term: number; readonly index: number },
   ): void {
-    const { clock, known } = this.#options
+    const { clock, knownServer } = this.#options
     const now = clock.monotonic()
-    const before = this.#examined.get(server.id)
-    const heard = standing === undefined || standing.lastContact < 0 ? before?.heard : now - standing.lastContact
-    const last = standing ?? before?.standing
-    const facts = {
-      status: this.#status(server, standing !== undefined),
-      lastContact: heard === undefined ? undefined : now - heard,
+    const previous = this.#healthById.get(server.id)
+    const lastContactAt =
+      raftStatus === undefined || raftStatus.lastContact < 0 ? previous?.lastContactAt : now - raftStatus.lastContact
+    const last = raftStatus ?? previous?.raftStatus
+    const observed = {
+      status: this.#status(server, raftStatus !== undefined),
+      lastContact: lastContactAt === undefined ? undefined : now - lastContactAt,
       lastTerm: last?.term ?? 0,
       lastIndex: last?.index ?? 0,
     }
-    const healthy = isHealthy(facts, leader, this.#configuration)
-    const changed = before?.health.healthy !== healthy
+    const healthy = isHealthy(observed, leader, this.#configuration)
+    const changed = previous?.health.healthy !== healthy
     const health: ServerHealth = {
       id: server.id,
       name: server.node,
       address: server.address,
-      version: known(server.id)?.build ?? '',
+      version: knownServer(server.id)?.build ?? '',
       leader: server.leader,
       voter: server.voter,
-      ...facts,
+      ...observed,
       healthy,
-      stableSince: changed ? clock.now() : before.health.stableSince,
+      stableSince: changed ? clock.now() : previous.health.stableSince,
     }
-    this.#examined.set(server.id, {
+    this.#healthById.set(server.id, {
       health,
-      since: before === undefined && healthy ? -Infinity : changed ? now : before.since,
-      standing: last,
-      heard,
-      answered: standing !== undefined,
+      healthChangedAt: previous === undefined && healthy ? -Infinity : changed ? now : previous.healthChangedAt,
+      raftStatus: last,
+      lastContactAt,
+      responded: raftStatus !== undefined,
     })
   }
 
-  #status({ id, voter }: RaftServer, answers: boolean): MemberStatus {
+  #status({ id, voter }: RaftServer, responds: boolean): MemberStatus {
     // A non-voter cannot announce that it is back, so its promotion must not depend on that.
-    if (!voter && answers) return 'alive'
+    if (!voter && responds) return 'alive'
     const status = this.#options.memberStatus(id)
     if (status !== undefined) return status
-    if (answers) return 'alive'
-    return (this.#options.silence(id) ?? Infinity) > intervals.silent ? 'failed' : 'alive'
+    if (responds) return 'alive'
+    return (this.#options.msSinceContact(id) ?? Infinity) > intervals.failedAfter ? 'failed' : 'alive'
   }
 
   async #cleanUp(): Promise<void> {
     if (!this.#configuration.cleanupDeadServers) return
     const servers = await Promise.all(
-      [...this.#examined.values()].map(async ({ health, answered, heard }) => {
-        const silent = this.#options.clock.monotonic() - (heard ?? this.#leading ?? 0)
+      [...this.#healthById.values()].map(async ({ health, responded, lastContactAt }) => {
+        const silentMs = this.#options.clock.monotonic() - (lastContactAt ?? this.#leadingSince ?? 0)
         // A restarted server is listed as failed until its next heartbeat.
         const seemsDead =
-          health.status === 'left' || (health.status === 'failed' && !answered && silent > intervals.silent)
+          health.status === 'left' || (health.status === 'failed' && !responded && silentMs > intervals.failedAfter)
         const dead = seemsDead && (health.status === 'left' || !(await this.#options.etcdResponds(health)))
         return {
           id: health.id,
           voter: health.voter,
           dead,
-          answers: !dead && (seemsDead || (heard !== undefined && silent <= intervals.silent)),
+          responds: !dead && (seemsDead || (lastContactAt !== undefined && silentMs <= intervals.failedAfter)),
         }
       }),
     )
@@ -216,7 +218,7 @@ export class Autopilot {
       try {
         if (await this.#options.remove(id))
           this.#options.log.warn('removed a dead server from Raft', {
-            server: this.#options.known(id)?.name ?? id,
+            server: this.#options.knownServer(id)?.name ?? id,
             id,
           })
       } catch (error) {
@@ -230,10 +232,10 @@ export class Autopilot {
  * Returns a lower bound for the leader's position from the other servers. The leader's agent may be down while its etcd
  * still leads.
  */
-function furthest(
-  standings: readonly (ServerRaftStatus | undefined)[],
+function highestPosition(
+  raftStatuses: readonly (ServerRaftStatus | undefined)[],
 ): { readonly term: number; readonly index: number } | undefined {
-  const known = standings.filter(one => one !== undefined)
+  const known = raftStatuses.filter(one => one !== undefined)
   return known.length === 0
     ? undefined
     : { term: Math.max(...known.map(({ term }) => term)), index: Math.max(...known.map(({ index }) => index)) }

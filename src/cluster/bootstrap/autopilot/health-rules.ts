@@ -32,11 +32,11 @@ export function failureTolerance(servers: readonly Pick<ServerHealth, 'voter' | 
 }
 
 /** A candidate for removal. `responds` means that its etcd currently counts toward the quorum. */
-export interface Removable {
+export interface RemovalCandidate {
   readonly id: string
   readonly voter: boolean
   readonly dead: boolean
-  readonly answers: boolean
+  readonly responds: boolean
 }
 
 /**
@@ -44,15 +44,16 @@ export interface Removable {
  * the voters are removed, never below `minQuorum`, and only if the responding voters are a majority before and after
  * each removal.
  */
-export function removableServers(servers: readonly Removable[], minQuorum: number): readonly string[] {
+export function removableServers(servers: readonly RemovalCandidate[], minQuorum: number): readonly string[] {
   const learners = servers.filter(({ voter, dead }) => dead && !voter).map(({ id }) => id)
   const voters = servers.filter(({ voter }) => voter)
-  const answering = voters.filter(({ answers }) => answers).length
+  const responding = voters.filter(({ responds }) => responds).length
   const removable: string[] = []
   const maxRemovable = Math.floor((voters.length - 1) / 2)
   for (const { id, dead } of voters) {
-    const left = voters.length - removable.length
-    if (!dead || removable.length >= maxRemovable || left - 1 < minQuorum || answering < quorum(left)) continue
+    const remaining = voters.length - removable.length
+    if (!dead || removable.length >= maxRemovable || remaining - 1 < minQuorum || responding < quorum(remaining))
+      continue
     removable.push(id)
   }
   return [...learners, ...removable]

@@ -3,8 +3,8 @@ import type { ConfigurationStore, StoredConfiguration } from './types.js'
 
 /** Returns the stored configuration, initializing it from the settings if there is none. */
 export async function effectiveConfiguration(store: ConfigurationStore): Promise<StoredConfiguration> {
-  const kept = await store.read()
-  if (kept !== undefined) return kept
+  const stored = await store.read()
+  if (stored !== undefined) return stored
   await store.write(store.initial, 0)
   // Another server may have written the configuration first.
   return (await store.read()) ?? { configuration: store.initial, created: revision(0), modified: revision(0) }

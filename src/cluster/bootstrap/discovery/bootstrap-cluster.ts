@@ -1,8 +1,8 @@
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
-import { startOver, watchUntil, type MemberContext } from '../member-context.js'
+import { stopAndDiscardData, pollUntil, type MemberContext } from '../member-context.js'
 import type { EtcdStart } from '../../../store/etcd/supervisor/index.js'
-import type { Entry, Snapshot, Store } from '../../../store/index.js'
+import type { StoreEntry, Snapshot, Store } from '../../../store/index.js'
 
 /** Limits per import transaction, well below etcd's. */
 const maxPerTransaction = { writes: 100, bytes: 512 * 1024 }
@@ -28,7 +28,7 @@ async function importSnapshot({ entries }: Snapshot, store: Store): Promise<numb
   return entries.length
 }
 
-async function importEntries(entries: readonly Entry[], store: Store): Promise<void> {
+async function importEntries(entries: readonly StoreEntry[], store: Store): Promise<void> {
   try {
     await store.commit({ when: [], then: entries.map(({ key, value }) => ({ kind: 'put', key, value })) })
   } catch (cause) {
@@ -43,17 +43,17 @@ async function importEntries(entries: readonly Entry[], store: Store): Promise<v
  * Bootstraps a single-member cluster for the other servers to join, and resolves with its ID. No server joins and no
  * client reads until the record marks it complete, so an attempt interrupted by a crash is discarded and repeated.
  */
-export async function bootstrapCluster(life: MemberContext): Promise<string> {
-  const { process, member, log, signal } = life
+export async function bootstrapCluster(context: MemberContext): Promise<string> {
+  const { process, member, log, signal } = context
   if (process.hasData) {
     // The etcd of a killed agent may still be running. Adopt it first, since only then can it be stopped.
-    await startEtcd(life, { how: 'again' }).catch((error: unknown) => {
+    await startEtcd(context, { how: 'restart' }).catch((error: unknown) => {
       log.debug('etcd failed to start from the interrupted bootstrap', { reason: errorMessage(error) })
     })
-    await startOver(life)
+    await stopAndDiscardData(context)
   }
   try {
-    return await createCluster(life)
+    return await createCluster(context)
   } catch (error) {
     // With ETCD_LOCKED, the data belongs to another agent.
     if (signal.aborted || (error instanceof MusterError && error.code === 'ETCD_LOCKED')) throw error
@@ -65,7 +65,7 @@ export async function bootstrapCluster(life: MemberContext): Promise<string> {
     } catch (cause) {
       log.warn('failed to delete the etcd data of a failed bootstrap', { error: errorMessage(cause) })
     }
-    life.onBootstrapFailed?.(error)
+    context.onBootstrapFailed?.(error)
     throw error
   }
 }
@@ -74,28 +74,28 @@ async function startEtcd({ process, clock }: MemberContext, start: EtcdStart): P
   const starting = process.start(start).then(() => true)
   if (await waitAtMost(clock, startTimeoutMs, starting)) return
   await Promise.allSettled([process.stop(), starting])
-  throw tooSlow('start')
+  throw timeoutError('start')
 }
 
-const tooSlow = (step: string): MusterError =>
+const timeoutError = (step: string): MusterError =>
   new MusterError('ETCD_FAILED', `etcd did not ${step} within ${startTimeoutMs / 1000} s`, {
     hint: 'see its log in etcd/ in the data directory',
   })
 
-async function createCluster(life: MemberContext): Promise<string> {
-  const { process, member, record, log, contacts, previous, self, signal } = life
-  const others = contacts.answering()
+async function createCluster(context: MemberContext): Promise<string> {
+  const { process, member, record, log, knownServers, previous, self, signal } = context
+  const others = knownServers.responding()
   // Start at the highest revision of all previous single servers, since their clients may have blocking queries waiting
   // on it.
   const revision = Math.max(previous?.summary.revision ?? 0, ...others.map(({ catalog }) => catalog?.revision ?? 0))
-  await startEtcd(life, { how: 'found', ...(revision > 0 && { revision }) })
+  await startEtcd(context, { how: 'bootstrap', ...(revision > 0 && { revision }) })
   member.start()
-  if (!(await watchUntil(life, () => member.leader.self, startTimeoutMs)))
-    throw signal.aborted ? new MusterError('CLUSTER_CLOSED', 'the server is stopping') : tooSlow('elect itself')
+  if (!(await pollUntil(context, () => member.leader.self, startTimeoutMs)))
+    throw signal.aborted ? new MusterError('CLUSTER_CLOSED', 'the server is stopping') : timeoutError('elect itself')
   const cluster = member.status?.cluster ?? ''
   const snapshot = await previous?.read()
   if (snapshot !== undefined) {
-    const store = await life.openStore()
+    const store = await context.openStore()
     try {
       log.info('imported the single-server catalog into the cluster', {
         entries: await importSnapshot(snapshot, store),
@@ -106,7 +106,7 @@ async function createCluster(life: MemberContext): Promise<string> {
   }
   record.set({ cluster, peerUrl: process.peerUrl, entering: undefined, removed: undefined })
   log.info('bootstrapped the cluster', { cluster })
-  const unused = others.filter(({ carries }) => carries).map(({ info }) => info.name)
+  const unused = others.filter(({ hasCatalog }) => hasCatalog).map(({ info }) => info.name)
   if (unused.length > 0)
     log.warn('the single-server catalogs of other servers are not imported', {
       used: `the catalog of server ${self.name}`,

@@ -32,10 +32,10 @@ export interface BootstrapState {
  * A server that currently responds. `cluster` is set if it belongs to one. `expect` is 0 if it has no
  * `bootstrap_expect`.
  */
-export interface Reachable {
+export interface ReachableServer {
   readonly id: string
   readonly expect: number
-  readonly carries: boolean
+  readonly hasCatalog: boolean
   readonly catalog?: CatalogSummary
   readonly cluster?: string
 }
@@ -43,7 +43,7 @@ export interface Reachable {
 /** The other servers as this one currently sees them. `expect` is this server's own `bootstrap_expect`. */
 export interface PeerSnapshot {
   readonly expect: number
-  readonly reachable: readonly Reachable[]
+  readonly reachable: readonly ReachableServer[]
   /** Number of known servers, reachable or not, including this one. */
   readonly known: number
   /** An unused token, in case this server starts a candidacy. */
@@ -52,11 +52,11 @@ export interface PeerSnapshot {
 
 /** The next action, to be taken after the record is persisted. */
 export type BootstrapAction =
-  | { readonly do: 'ask'; readonly ids: readonly string[]; readonly token: string }
+  | { readonly do: 'request-votes'; readonly ids: readonly string[]; readonly token: string }
   /** Checks with the candidate that this server voted for whether its token is still valid. */
   | { readonly do: 'verify'; readonly id: string; readonly token: string }
-  | { readonly do: 'found' }
-  | { readonly do: 'enter'; readonly id: string; readonly cluster: string }
+  | { readonly do: 'bootstrap' }
+  | { readonly do: 'join'; readonly id: string; readonly cluster: string }
 
 export type VoteResponse = { readonly promised: true } | { readonly promised: false; readonly to: string }
 
@@ -71,10 +71,10 @@ export const initialBootstrapState = (self: string, records: number, record: Boo
  * Whether one server takes precedence as the bootstrap server: first the one with a catalog to import, then the lower
  * node ID.
  */
-const isBefore = (
-  one: { readonly id: string; readonly carries: boolean },
-  other: { readonly id: string; readonly carries: boolean },
-): boolean => (one.carries === other.carries ? one.id < other.id : one.carries)
+const takesPrecedence = (
+  one: { readonly id: string; readonly hasCatalog: boolean },
+  other: { readonly id: string; readonly hasCatalog: boolean },
+): boolean => (one.hasCatalog === other.hasCatalog ? one.id < other.id : one.hasCatalog)
 
 /**
  * Returns the votes that a candidate needs, including its own: the greater of `expect` and a majority of the known
@@ -84,71 +84,78 @@ export const votesNeeded = (expect: number, known: number): number => Math.max(e
 
 /** Returns the next state and actions. Called periodically. */
 export function planBootstrap(
-  founding: BootstrapState,
-  around: PeerSnapshot,
-): { readonly founding: BootstrapState; readonly actions: readonly BootstrapAction[] } {
-  const { self, record } = founding
-  if (record.decided === true) return { founding, actions: [{ do: 'found' }] }
-  const formed = around.reachable.find(({ cluster }) => cluster !== undefined)
-  if (formed?.cluster !== undefined)
-    return { founding: giveUp(founding), actions: [{ do: 'enter', id: formed.id, cluster: formed.cluster }] }
+  state: BootstrapState,
+  peers: PeerSnapshot,
+): { readonly state: BootstrapState; readonly actions: readonly BootstrapAction[] } {
+  const { self, record } = state
+  if (record.decided === true) return { state, actions: [{ do: 'bootstrap' }] }
+  const clusterMember = peers.reachable.find(({ cluster }) => cluster !== undefined)
+  if (clusterMember?.cluster !== undefined)
+    return {
+      state: abandonCandidacy(state),
+      actions: [{ do: 'join', id: clusterMember.id, cluster: clusterMember.cluster }],
+    }
   if (record.promise !== undefined && record.promise.to !== self) {
-    return { founding, actions: [{ do: 'verify', id: record.promise.to, token: record.promise.token }] }
+    return { state, actions: [{ do: 'verify', id: record.promise.to, token: record.promise.token }] }
   }
-  if (!isBootstrapServer(founding, around)) return { founding: giveUp(founding), actions: [] }
-  return collectVotes(record.promise === undefined ? begin(founding, around.token) : founding, around)
+  if (!shouldBeCandidate(state, peers)) return { state: abandonCandidacy(state), actions: [] }
+  return collectVotes(record.promise === undefined ? startCandidacy(state, peers.token) : state, peers)
 }
 
 /** Handles a vote request. The response may be sent only after the record is persisted. */
 export function handleVoteRequest(
-  founding: BootstrapState,
-  asking: { readonly id: string; readonly carries: boolean },
+  state: BootstrapState,
+  candidate: { readonly id: string; readonly hasCatalog: boolean },
   token: string,
-): { readonly founding: BootstrapState; readonly answer: VoteResponse } {
-  const { self, record } = founding
-  const carries = founding.records > 0
-  const from = asking.id
+): { readonly state: BootstrapState; readonly response: VoteResponse } {
+  const { self, record } = state
+  const hasCatalog = state.records > 0
+  const from = candidate.id
   const promise = record.promise
-  if (promise?.to === from && promise.token === token) return { founding, answer: { promised: true } }
-  const free =
-    promise === undefined || (promise.to === self && record.decided !== true && isBefore(asking, { id: self, carries }))
-  if (!free) return { founding, answer: { promised: false, to: promise.to } }
+  if (promise?.to === from && promise.token === token) return { state, response: { promised: true } }
+  const canGrant =
+    promise === undefined
+    || (promise.to === self && record.decided !== true && takesPrecedence(candidate, { id: self, hasCatalog }))
+  if (!canGrant) return { state, response: { promised: false, to: promise.to } }
   return {
-    founding: { ...founding, record: { promise: { to: from, token } }, granted: new Set() },
-    answer: { promised: true },
+    state: { ...state, record: { promise: { to: from, token } }, granted: new Set() },
+    response: { promised: true },
   }
 }
 
 /** Records another server's vote for a token. */
-export function recordVote(founding: BootstrapState, by: string, token: string, around: PeerSnapshot): BootstrapState {
-  const { self, record } = founding
-  if (record.decided === true || record.promise?.to !== self || record.promise.token !== token) return founding
-  return decide({ ...founding, granted: new Set([...founding.granted, by]) }, around)
+export function recordVote(state: BootstrapState, voter: string, token: string, peers: PeerSnapshot): BootstrapState {
+  const { self, record } = state
+  if (record.decided === true || record.promise?.to !== self || record.promise.token !== token) return state
+  return decideIfElected({ ...state, granted: new Set([...state.granted, voter]) }, peers)
 }
 
 /** Whether this server is still a candidate with this token. Servers that voted for it poll this. */
-export const isVoteValid = (founding: BootstrapState, token: string): boolean =>
-  founding.record.promise?.to === founding.self && founding.record.promise.token === token
+export const isVoteValid = (state: BootstrapState, token: string): boolean =>
+  state.record.promise?.to === state.self && state.record.promise.token === token
 
 /** Withdraws this server's vote after the candidate has abandoned the token. */
-export function withdrawVote(founding: BootstrapState, to: string, token: string): BootstrapState {
-  const { promise } = founding.record
-  return promise?.to === to && promise.token === token && to !== founding.self
-    ? { ...founding, record: {}, granted: new Set() }
-    : founding
+export function withdrawVote(state: BootstrapState, to: string, token: string): BootstrapState {
+  const { promise } = state.record
+  return promise?.to === to && promise.token === token && to !== state.self
+    ? { ...state, record: {}, granted: new Set() }
+    : state
 }
 
 /** Whether this server should be the candidate: enough servers respond, and no eligible one takes precedence. */
-function isBootstrapServer(founding: BootstrapState, around: PeerSnapshot): boolean {
-  const { self, records } = founding
-  const { reachable, known } = around
-  const expect = expectedServers(founding, around)
+function shouldBeCandidate(state: BootstrapState, peers: PeerSnapshot): boolean {
+  const { self, records } = state
+  const { reachable, known } = peers
+  const expect = expectedServers(state, peers)
   if (expect === 0 || reachable.length + 1 < votesNeeded(expect, known)) return false
-  const bySize = allReportCatalogs(around)
+  const bySize = allReportCatalogs(peers)
   return reachable.every(other => {
-    const larger = bySize ? records - (other.catalog?.records ?? 0) : 0
-    if (larger !== 0) return larger > 0
-    return (other.expect === 0 && !(bySize && other.carries)) || isBefore({ id: self, carries: records > 0 }, other)
+    const sizeDifference = bySize ? records - (other.catalog?.records ?? 0) : 0
+    if (sizeDifference !== 0) return sizeDifference > 0
+    return (
+      (other.expect === 0 && !(bySize && other.hasCatalog))
+      || takesPrecedence({ id: self, hasCatalog: records > 0 }, other)
+    )
   })
 }
 
@@ -163,35 +170,35 @@ const allReportCatalogs = ({ reachable }: PeerSnapshot): boolean =>
  * A server with data but no `bootstrap_expect` uses the highest value of the others, which would otherwise bootstrap
  * without its data.
  */
-const expectedServers = ({ records }: BootstrapState, around: PeerSnapshot): number =>
-  around.expect === 0 && records > 0 && allReportCatalogs(around)
-    ? Math.max(0, ...around.reachable.map(({ expect }) => expect))
-    : around.expect
+const expectedServers = ({ records }: BootstrapState, peers: PeerSnapshot): number =>
+  peers.expect === 0 && records > 0 && allReportCatalogs(peers)
+    ? Math.max(0, ...peers.reachable.map(({ expect }) => expect))
+    : peers.expect
 
-const begin = (founding: BootstrapState, token: string): BootstrapState => ({
-  ...founding,
-  record: { promise: { to: founding.self, token } },
+const startCandidacy = (state: BootstrapState, token: string): BootstrapState => ({
+  ...state,
+  record: { promise: { to: state.self, token } },
   granted: new Set(),
 })
 
-function giveUp(founding: BootstrapState): BootstrapState {
-  return founding.record.promise?.to === founding.self && founding.record.decided !== true
-    ? { ...founding, record: {}, granted: new Set() }
-    : founding
+function abandonCandidacy(state: BootstrapState): BootstrapState {
+  return state.record.promise?.to === state.self && state.record.decided !== true
+    ? { ...state, record: {}, granted: new Set() }
+    : state
 }
 
 function collectVotes(
-  founding: BootstrapState,
-  around: PeerSnapshot,
-): { readonly founding: BootstrapState; readonly actions: readonly BootstrapAction[] } {
-  const decided = decide(founding, around)
-  if (decided.record.decided === true) return { founding: decided, actions: [{ do: 'found' }] }
-  const ids = around.reachable.filter(({ id }) => !founding.granted.has(id)).map(({ id }) => id)
-  return { founding, actions: [{ do: 'ask', ids, token: founding.record.promise?.token ?? '' }] }
+  state: BootstrapState,
+  peers: PeerSnapshot,
+): { readonly state: BootstrapState; readonly actions: readonly BootstrapAction[] } {
+  const decided = decideIfElected(state, peers)
+  if (decided.record.decided === true) return { state: decided, actions: [{ do: 'bootstrap' }] }
+  const ids = peers.reachable.filter(({ id }) => !state.granted.has(id)).map(({ id }) => id)
+  return { state, actions: [{ do: 'request-votes', ids, token: state.record.promise?.token ?? '' }] }
 }
 
-function decide(founding: BootstrapState, around: PeerSnapshot): BootstrapState {
-  const expect = expectedServers(founding, around)
-  const enough = expect > 0 && founding.granted.size + 1 >= votesNeeded(expect, around.known)
-  return enough ? { ...founding, record: { ...founding.record, decided: true } } : founding
+function decideIfElected(state: BootstrapState, peers: PeerSnapshot): BootstrapState {
+  const expect = expectedServers(state, peers)
+  const enough = expect > 0 && state.granted.size + 1 >= votesNeeded(expect, peers.known)
+  return enough ? { ...state, record: { ...state.record, decided: true } } : state
 }

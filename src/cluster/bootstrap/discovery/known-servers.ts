@@ -1,10 +1,10 @@
 import type { Clock } from '../../../lib/async/clock.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
-import type { CallOptions, RpcClient } from '../../rpc/index.js'
+import type { RpcCallOptions, RpcClient } from '../../rpc/index.js'
 import type { AgentInfo, ServerInfo } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
-import type { Reachable } from './bootstrap-votes.js'
+import type { ReachableServer } from './bootstrap-votes.js'
 import {
   methods,
   maxServers,
@@ -16,10 +16,10 @@ import {
 } from '../../server-messages.js'
 
 /** What a server reports about itself in a handshake. */
-export interface Introduction {
+export interface HandshakeInfo {
   readonly cluster: string | undefined
   readonly expect: number
-  readonly carries: boolean
+  readonly hasCatalog: boolean
   readonly catalog: CatalogSummary
 }
 
@@ -27,10 +27,10 @@ export interface KnownLanServersOptions {
   readonly self: ServerInfo
   readonly rpc: Pick<RpcClient, 'call'>
   /** An RPC client that can also reach client agents. */
-  readonly anyone: Pick<RpcClient, 'call'>
+  readonly anyAgent: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly log: Logger
-  readonly introduction: () => Introduction
+  readonly handshakeInfo: () => HandshakeInfo
   /** Called when the set of known servers or one of their addresses changes. */
   readonly onChange: () => void
 }
@@ -48,14 +48,14 @@ interface KnownServerEntry {
   /** Other reported addresses, tried in turn while the current one does not respond. */
   otherAddresses: ServerInfo[]
   expect: number
-  carries: boolean
+  hasCatalog: boolean
   catalog: CatalogSummary | undefined
   cluster: string | undefined
   /** Time of the last contact in monotonic milliseconds, or undefined if there was none since startup. */
-  heard: number | undefined
+  lastContactAt: number | undefined
   /** Whether it responded to the last handshake. */
-  answering: boolean
-  readonly since: number
+  responding: boolean
+  readonly knownSince: number
 }
 
 /**
@@ -64,13 +64,13 @@ interface KnownServerEntry {
  */
 export class KnownLanServers {
   readonly #options: KnownLanServersOptions
-  readonly #contacts = new Map<string, KnownServerEntry>()
+  readonly #entries = new Map<string, KnownServerEntry>()
   /** When each server was forgotten. */
   readonly #forgotten = new Map<string, number>()
 
   constructor(options: KnownLanServersOptions, known: readonly ServerInfo[]) {
     this.#options = options
-    for (const info of known) if (info.id !== options.self.id) this.#contacts.set(info.id, this.#newContact(info))
+    for (const info of known) if (info.id !== options.self.id) this.#entries.set(info.id, this.#newEntry(info))
   }
 
   /** Returns all known servers, this one first. */
@@ -79,39 +79,39 @@ export class KnownLanServers {
   }
 
   others(): readonly ServerInfo[] {
-    return [...this.#contacts.values()].map(({ info }) => info)
+    return [...this.#entries.values()].map(({ info }) => info)
   }
 
   get(id: string): ServerInfo | undefined {
-    return id === this.#options.self.id ? this.#options.self : this.#contacts.get(id)?.info
+    return id === this.#options.self.id ? this.#options.self : this.#entries.get(id)?.info
   }
 
   /** Whether there was recent contact with the server, in either direction. */
   isReachable(id: string): boolean {
     if (id === this.#options.self.id) return true
-    const heard = this.#contacts.get(id)?.heard
-    return heard !== undefined && this.#options.clock.monotonic() - heard < timingMs.reachable
+    const lastContactAt = this.#entries.get(id)?.lastContactAt
+    return lastContactAt !== undefined && this.#options.clock.monotonic() - lastContactAt < timingMs.reachable
   }
 
   /**
    * Returns the milliseconds since the last contact, or since the server became known if there was none. Returns
    * undefined for an unknown server.
    */
-  silence(id: string): number | undefined {
+  msSinceContact(id: string): number | undefined {
     if (id === this.#options.self.id) return 0
-    const contact = this.#contacts.get(id)
-    return contact === undefined ? undefined : this.#options.clock.monotonic() - (contact.heard ?? contact.since)
+    const entry = this.#entries.get(id)
+    return entry === undefined ? undefined : this.#options.clock.monotonic() - (entry.lastContactAt ?? entry.knownSince)
   }
 
   /** Returns the servers that responded to the last handshake. */
-  answering(): readonly (Reachable & { readonly info: ServerInfo })[] {
-    return [...this.#contacts.values()]
-      .filter(({ answering }) => answering)
-      .map(({ info, expect, carries, catalog, cluster }) => ({
+  responding(): readonly (ReachableServer & { readonly info: ServerInfo })[] {
+    return [...this.#entries.values()]
+      .filter(({ responding }) => responding)
+      .map(({ info, expect, hasCatalog, catalog, cluster }) => ({
         id: info.id,
         info,
         expect,
-        carries,
+        hasCatalog,
         ...(catalog !== undefined && { catalog }),
         ...(cluster !== undefined && { cluster }),
       }))
@@ -123,9 +123,10 @@ export class KnownLanServers {
    */
   forget(id: string): void {
     const now = this.#options.clock.monotonic()
-    for (const [former, at] of this.#forgotten) if (now - at > timingMs.ignoreForgotten) this.#forgotten.delete(former)
+    for (const [forgottenId, at] of this.#forgotten)
+      if (now - at > timingMs.ignoreForgotten) this.#forgotten.delete(forgottenId)
     if (this.#forgotten.size < maxServers) this.#forgotten.set(id, now)
-    if (this.#contacts.delete(id)) this.#options.onChange()
+    if (this.#entries.delete(id)) this.#options.onChange()
   }
 
   /**
@@ -133,13 +134,13 @@ export class KnownLanServers {
    * receive the server list.
    * @throws MusterError CLUSTER_WRONG_DATACENTER, CLUSTER_ID_CONFLICT, CLUSTER_DIFFERENT
    */
-  readonly greeted = (body: unknown, isHeeded: boolean): HelloResponse => {
+  readonly handleHello = (body: unknown, isTrusted: boolean): HelloResponse => {
     const { from, cluster, known } = readHello(body)
-    const { self, introduction } = this.#options
-    const own = introduction()
+    const { self, handshakeInfo } = this.#options
+    const own = handshakeInfo()
     if (from !== undefined) {
       this.#assertCompatible(from, cluster)
-      if (isHeeded) {
+      if (isTrusted) {
         if (from.server && from.id !== self.id) this.#upsert({ ...from, server: true }, true)
         for (const info of known) this.#learnFromOthers(info)
       }
@@ -149,14 +150,14 @@ export class KnownLanServers {
       datacenter: self.datacenter,
       ...(own.cluster !== undefined && { cluster: own.cluster }),
       expect: own.expect,
-      carries: own.carries,
+      carries: own.hasCatalog,
       catalog: own.catalog,
       servers: this.list().slice(0, maxServers),
     }
   }
 
   /** Adds a server that is allowed to join. */
-  welcome(server: ServerInfo): void {
+  add(server: ServerInfo): void {
     if (server.id !== this.#options.self.id) this.#upsert(server, true)
   }
 
@@ -173,14 +174,14 @@ export class KnownLanServers {
    * Handshakes with any agent. If it claims to be a server, repeats the handshake so that it must authenticate as one.
    * It waits longer than the periodic handshakes, because `muster join` tries only once.
    */
-  async greet(address: string, signal: AbortSignal): Promise<void> {
-    const { self } = await this.#sendHello(this.#options.anyone, address, { signal, timeout: timingMs.join })
+  async joinThrough(address: string, signal: AbortSignal): Promise<void> {
+    const { self } = await this.#sendHello(this.#options.anyAgent, address, { signal, timeout: timingMs.join })
     if (self.server) await this.hello(address, signal, timingMs.join)
   }
 
-  async #sendHello(rpc: Pick<RpcClient, 'call'>, address: string, options: CallOptions): Promise<HelloResponse> {
-    const { self, introduction } = this.#options
-    const { cluster } = introduction()
+  async #sendHello(rpc: Pick<RpcClient, 'call'>, address: string, options: RpcCallOptions): Promise<HelloResponse> {
+    const { self, handshakeInfo } = this.#options
+    const { cluster } = handshakeInfo()
     const hello: Hello = {
       from: self,
       ...(cluster !== undefined && { cluster }),
@@ -193,23 +194,23 @@ export class KnownLanServers {
   }
 
   /** Handshakes with every known server once. */
-  async round(signal: AbortSignal): Promise<void> {
-    await Promise.all([...this.#contacts.values()].map(contact => this.#handshake(contact, signal)))
+  async handshakeAll(signal: AbortSignal): Promise<void> {
+    await Promise.all([...this.#entries.values()].map(entry => this.#handshake(entry, signal)))
     const now = this.#options.clock.monotonic()
-    for (const [id, contact] of this.#contacts) {
-      if (now - (contact.heard ?? contact.since) > timingMs.forget) this.forget(id)
+    for (const [id, entry] of this.#entries) {
+      if (now - (entry.lastContactAt ?? entry.knownSince) > timingMs.forget) this.forget(id)
     }
   }
 
-  async #handshake(contact: KnownServerEntry, signal: AbortSignal): Promise<void> {
-    const { id } = contact.info
-    const candidates = [contact.info, ...contact.otherAddresses]
+  async #handshake(entry: KnownServerEntry, signal: AbortSignal): Promise<void> {
+    const { id } = entry.info
+    const candidates = [entry.info, ...entry.otherAddresses]
     for (const candidate of candidates) {
       try {
         const { self } = await this.hello(lanAddress(candidate), signal)
         if (self.id === id) return
         this.#options.log.debug('a different server responded at the address of a known server', {
-          known: contact.info.name,
+          known: entry.info.name,
           answers: self.name,
           address: lanAddress(candidate),
         })
@@ -221,25 +222,25 @@ export class KnownLanServers {
       } catch (error) {
         if (signal.aborted) return
         if (error instanceof MusterError && error.code === 'CLUSTER_DIFFERENT') {
-          this.#differs(contact, error)
+          this.#forgetForeignServer(entry, error)
           return
         }
       }
     }
-    contact.answering = false
+    entry.responding = false
   }
 
-  #differs(contact: KnownServerEntry, error: MusterError): void {
+  #forgetForeignServer(entry: KnownServerEntry, error: MusterError): void {
     this.#options.log.warn('a known server belongs to another cluster; forgetting it', {
-      server: contact.info.name,
+      server: entry.info.name,
       reason: error.message,
     })
-    this.forget(contact.info.id)
+    this.forget(entry.info.id)
   }
 
   /** @throws MusterError if the other agent's datacenter, node ID or cluster conflicts with this one's */
   #assertCompatible(other: AgentInfo, cluster: string | undefined): void {
-    const { self, introduction } = this.#options
+    const { self, handshakeInfo } = this.#options
     if (other.datacenter !== self.datacenter) {
       throw new MusterError(
         'CLUSTER_WRONG_DATACENTER',
@@ -258,7 +259,7 @@ export class KnownLanServers {
         },
       )
     }
-    const own = introduction().cluster
+    const own = handshakeInfo().cluster
     if (own !== undefined && cluster !== undefined && own !== cluster) {
       throw new MusterError(
         'CLUSTER_DIFFERENT',
@@ -272,25 +273,25 @@ export class KnownLanServers {
 
   /** Records a server's response, which overrides what others reported about it. */
   #recordResponse(info: ServerInfo, { expect, carries, catalog, cluster }: HelloResponse): void {
-    const contact = this.#upsert(info)
-    if (contact === undefined) return
-    const moved = !same(contact.info, info)
-    if (expect !== 0 && contact.expect !== expect) this.#compareExpect(info, expect)
-    Object.assign(contact, {
+    const entry = this.#upsert(info)
+    if (entry === undefined) return
+    const hasChanged = !sameServer(entry.info, info)
+    if (expect !== 0 && entry.expect !== expect) this.#warnIfExpectDiffers(info, expect)
+    Object.assign(entry, {
       info,
       otherAddresses: [],
       expect,
-      carries,
+      hasCatalog: carries,
       catalog,
       cluster,
-      heard: this.#options.clock.monotonic(),
-      answering: true,
-    })
-    if (moved) this.#options.onChange()
+      lastContactAt: this.#options.clock.monotonic(),
+      responding: true,
+    } satisfies Partial<KnownServerEntry>)
+    if (hasChanged) this.#options.onChange()
   }
 
-  #compareExpect(info: ServerInfo, expect: number): void {
-    const own = this.#options.introduction().expect
+  #warnIfExpectDiffers(info: ServerInfo, expect: number): void {
+    const own = this.#options.handshakeInfo().expect
     if (own !== 0 && own !== expect)
       this.#options.log.warn('servers disagree on bootstrap_expect', { server: info.name, its: expect, own })
   }
@@ -302,39 +303,39 @@ export class KnownLanServers {
     if (clock.monotonic() - (this.#forgotten.get(info.id) ?? -Infinity) > timingMs.ignoreForgotten) this.#upsert(info)
   }
 
-  #newContact(info: ServerInfo): KnownServerEntry {
+  #newEntry(info: ServerInfo): KnownServerEntry {
     return {
       info,
       otherAddresses: [],
       expect: 0,
-      carries: false,
+      hasCatalog: false,
       catalog: undefined,
       cluster: undefined,
-      heard: undefined,
-      answering: false,
-      since: this.#options.clock.monotonic(),
+      lastContactAt: undefined,
+      responding: false,
+      knownSince: this.#options.clock.monotonic(),
     }
   }
 
   /** Adds or updates a server. After a direct contact from the server, its address is known to be current. */
-  #upsert(info: ServerInfo, calling = false): KnownServerEntry | undefined {
-    const known = this.#contacts.get(info.id)
+  #upsert(info: ServerInfo, isDirectContact = false): KnownServerEntry | undefined {
+    const known = this.#entries.get(info.id)
     if (known === undefined) {
-      if (this.#contacts.size >= maxServers - 1) return undefined
-      const contact = this.#newContact(info)
-      this.#contacts.set(info.id, contact)
+      if (this.#entries.size >= maxServers - 1) return undefined
+      const entry = this.#newEntry(info)
+      this.#entries.set(info.id, entry)
       this.#options.onChange()
-      return contact
+      return entry
     }
-    if (calling) known.heard = this.#options.clock.monotonic()
+    if (isDirectContact) known.lastContactAt = this.#options.clock.monotonic()
     const addresses = [known.info, ...known.otherAddresses]
-    if (!addresses.some(one => lanAddress(one) === lanAddress(info)) && (calling || !known.answering))
+    if (!addresses.some(one => lanAddress(one) === lanAddress(info)) && (isDirectContact || !known.responding))
       known.otherAddresses = [info, ...known.otherAddresses].slice(0, maxAddresses)
     return known
   }
 }
 
-const same = (one: ServerInfo, other: ServerInfo): boolean =>
+const sameServer = (one: ServerInfo, other: ServerInfo): boolean =>
   one.name === other.name
   && lanAddress(one) === lanAddress(other)
   && one.ports.raft === other.ports.raft

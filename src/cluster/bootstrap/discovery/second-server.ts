@@ -16,10 +16,10 @@ export function registerSecondServerHandler(
   self: () => ServerInfo,
   admit: (server: ServerInfo) => Promise<void>,
 ): void {
-  rpc.handle(methods.enter, joinRequirements, async (body, caller): Promise<RaftJoinResponse> => {
+  rpc.handle(methods.joinRaft, joinRequirements, async (body, caller): Promise<RaftJoinResponse> => {
     const server = readServer(fieldsOf(body).server)
     checkDatacenter(server, self())
-    checkMayJoin(await caller.who(), server)
+    checkMayJoin(await caller.authorize(), server)
     await admit(server)
     return { wait: `server ${self().name} is moving its catalog to etcd` }
   })
@@ -47,8 +47,8 @@ export function decideToBootstrap(dataDir: string, nodeId: string): void {
  * @throws MusterError CLUSTER_RECORD
  */
 export function isBootstrapping(dataDir: string): boolean {
-  const { founding, cluster } = FormationRecord.open(directoryFiles(dataDir)).facts
-  return founding.decided === true && cluster === undefined
+  const { founding: bootstrap, cluster } = FormationRecord.open(directoryFiles(dataDir)).data
+  return bootstrap.decided === true && cluster === undefined
 }
 
 /**

@@ -2,14 +2,14 @@ import { pause } from '../../../lib/async/pause.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
 import { lanAddress } from '../../addresses.js'
-import { KnownLanServers, type Introduction } from './known-servers.js'
+import { KnownLanServers, type HandshakeInfo } from './known-servers.js'
 import { directoryFiles, type FormationFiles } from '../files.js'
 import { FormationRecord } from '../formation-record.js'
 import { joinAddresses, joinTargets, retryJoin } from '../../join.js'
 import { methods } from '../../server-messages.js'
 import type { FormationOptions } from '../options.js'
 import { MessageReader, type RpcRequirements, type RpcHandler } from '../../rpc/index.js'
-import { amongServers, openRpc } from '../../rpc-requirements.js'
+import { serversOnly, openRpc } from '../../rpc-requirements.js'
 
 const leaderPollMs = 1000
 
@@ -17,27 +17,27 @@ const leaderPollMs = 1000
  * Manages the known servers of the datacenter independently of the storage engine: persistence, handshakes and joining.
  */
 export class ServerGroup {
-  readonly contacts: KnownLanServers
+  readonly knownServers: KnownLanServers
   readonly files: FormationFiles
   readonly record: FormationRecord
   readonly #options: FormationOptions
   readonly #stopped = new AbortController()
 
   /** @throws MusterError CLUSTER_RECORD */
-  constructor(options: FormationOptions, introduction: () => Introduction, onChange: () => void) {
+  constructor(options: FormationOptions, handshakeInfo: () => HandshakeInfo, onChange: () => void) {
     this.#options = options
-    const { self, client, anyone = client, clock, log } = options
+    const { self, client, anyAgent = client, clock, log } = options
     this.files = options.files ?? directoryFiles(options.dataDir)
     this.record = FormationRecord.open(this.files)
-    const { left, known } = this.record.facts
-    this.contacts = new KnownLanServers(
+    const { left, known } = this.record.data
+    this.knownServers = new KnownLanServers(
       {
         self,
         rpc: client,
-        anyone,
+        anyAgent,
         clock,
         log,
-        introduction,
+        handshakeInfo,
         onChange: () => {
           this.#persist()
           onChange()
@@ -45,12 +45,14 @@ export class ServerGroup {
       },
       left === true && !options.rejoinAfterLeave ? [] : known,
     )
-    this.record.set({ left: undefined, known: this.contacts.others() })
+    this.record.set({ left: undefined, known: this.knownServers.others() })
     this.handle(methods.hello, openRpc, (body, { isClient, isServer }) =>
-      Promise.resolve(this.contacts.greeted(body, !isClient && (introduction().cluster === undefined || isServer()))),
+      Promise.resolve(
+        this.knownServers.handleHello(body, !isClient && (handshakeInfo().cluster === undefined || isServer())),
+      ),
     )
-    this.handle(methods.gone, amongServers, body => {
-      this.contacts.forget(new MessageReader(body, 'a farewell').text('id'))
+    this.handle(methods.left, serversOnly, body => {
+      this.knownServers.forget(new MessageReader(body, 'a farewell').text('id'))
       return Promise.resolve({})
     })
   }
@@ -61,11 +63,11 @@ export class ServerGroup {
   }
 
   /** Registers an RPC handler that rejects requests once the server is stopping. */
-  handle(method: string, requirements: RpcRequirements, response: RpcHandler): void {
+  handle(method: string, requirements: RpcRequirements, handler: RpcHandler): void {
     this.#options.server.handle(method, requirements, (body, caller) => {
       if (this.signal.aborted)
         throw new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
-      return response(body, caller)
+      return handler(body, caller)
     })
   }
 
@@ -73,7 +75,7 @@ export class ServerGroup {
     const { self, resolve } = this.#options
     return joinAddresses(addresses, {
       port: self.ports.lan,
-      greet: address => this.contacts.greet(address, this.signal),
+      handshake: address => this.knownServers.joinThrough(address, this.signal),
       ...(resolve !== undefined && { resolve }),
     })
   }
@@ -86,8 +88,8 @@ export class ServerGroup {
       retryJoin(retry, addresses => this.join(addresses), {
         clock,
         signal: this.signal,
-        failed: (error, attempt) => {
-          failures.tell('warn', 'join failed; retrying', errorMessage(error), {
+        onFailure: (error, attempt) => {
+          failures.log('warn', 'join failed; retrying', errorMessage(error), {
             error: errorMessage(error),
             attempt,
             interval: retry.interval / 1000,
@@ -111,7 +113,7 @@ export class ServerGroup {
    * Repeats the lookups of `retry_join` whenever `isLeaderless`, until the server stops. One successful join is not
    * enough: a lookup may have found only this server, or only some of the others, and servers get replaced.
    */
-  async lookUpWhile(isLeaderless: () => boolean): Promise<void> {
+  async rejoinWhile(isLeaderless: () => boolean): Promise<void> {
     const { retryJoin: retry, clock } = this.#options
     while (retry.autoJoin !== undefined && !this.signal.aborted) {
       if (isLeaderless()) retry.autoJoin.rejoin(addresses => this.join(addresses))
@@ -120,12 +122,12 @@ export class ServerGroup {
   }
 
   /** Notifies the other servers that this one has left permanently. */
-  async farewell(): Promise<void> {
+  async announceLeave(): Promise<void> {
     const { client, self } = this.#options
     await Promise.allSettled(
-      this.contacts
+      this.knownServers
         .others()
-        .map(info => client.call(lanAddress(info), methods.gone, { id: self.id }, { timeout: 2000 })),
+        .map(info => client.call(lanAddress(info), methods.left, { id: self.id }, { timeout: 2000 })),
     )
   }
 
@@ -135,7 +137,7 @@ export class ServerGroup {
 
   #persist(): void {
     try {
-      this.record.set({ known: this.contacts.others() })
+      this.record.set({ known: this.knownServers.others() })
     } catch (error) {
       this.#options.log.error('failed to persist the known servers', { error: errorMessage(error) })
     }

@@ -25,9 +25,9 @@ export interface SecuredServer {
 /** Either reconfigures a server, or transfers leadership to another server before the leader is reconfigured. */
 export type SecurityStep =
   | { readonly do: 'secure'; readonly server: string; readonly next: PeerSecurity }
-  | { readonly do: 'hand-over'; readonly to: string }
+  | { readonly do: 'transfer-leadership'; readonly to: string }
 
-type Answering = SecuredServer & { readonly security: ServerSecurity }
+type RespondingServer = SecuredServer & { readonly security: ServerSecurity }
 
 /**
  * Returns the next step from the servers' current security state toward the one that their keys specify, or undefined
@@ -42,13 +42,13 @@ type Answering = SecuredServer & { readonly security: ServerSecurity }
  * without it.
  */
 export function nextSecurityStep(servers: readonly SecuredServer[]): SecurityStep | undefined {
-  const answering = servers.filter((server): server is Answering => server.security !== undefined)
-  const all = answering.length === servers.length ? answering : undefined
-  const changes = answering.map(server => ({ server, next: nextSecurity(server, all) }))
+  const responding = servers.filter((server): server is RespondingServer => server.security !== undefined)
+  const all = responding.length === servers.length ? responding : undefined
+  const changes = responding.map(server => ({ server, next: nextSecurity(server, all) }))
 
-  const renewed = changes.find(({ server, next }) => next.proves !== server.security.now.proves)
-  if (renewed !== undefined) {
-    const { server, next } = renewed
+  const keySwitch = changes.find(({ server, next }) => next.proves !== server.security.now.proves)
+  if (keySwitch !== undefined) {
+    const { server, next } = keySwitch
     return { do: 'secure', server: server.id, next: { ...server.security.now, proves: next.proves } }
   }
 
@@ -57,7 +57,7 @@ export function nextSecurityStep(servers: readonly SecuredServer[]): SecuritySte
   if (restart === undefined || !canRestart(restart.server, servers)) return undefined
   const { server, next } = restart
   const successor = servers.find(({ id, voter, healthy }) => id !== server.id && voter && healthy)
-  if (server.leader && successor !== undefined) return { do: 'hand-over', to: successor.id }
+  if (server.leader && successor !== undefined) return { do: 'transfer-leadership', to: successor.id }
   return { do: 'secure', server: server.id, next }
 }
 
@@ -66,22 +66,23 @@ export function nextSecurityStep(servers: readonly SecuredServer[]): SecuritySte
  * respond.
  */
 function nextSecurity(
-  { id, security: { now, wanted } }: Answering,
-  all: readonly Answering[] | undefined,
+  { id, security: { now, wanted } }: RespondingServer,
+  all: readonly RespondingServer[] | undefined,
 ): PeerSecurity {
   const others = all?.filter(server => server.id !== id).map(({ security }) => security.now)
-  const trusted = (key: string): boolean =>
+  const isTrustedByAll = (key: string): boolean =>
     key !== '' && all?.every(({ security }) => security.now.trusts.includes(key)) === true
-  const proves = trusted(wanted.proves) ? wanted.proves : now.proves
-  const isCallable = trusted(proves) && others?.every(other => now.trusts.includes(other.proves)) === true
-  const encrypted = wanted.encrypted && (now.encrypted || isCallable)
+  const proves = isTrustedByAll(wanted.proves) ? wanted.proves : now.proves
+  const canConnectEncrypted =
+    isTrustedByAll(proves) && others?.every(other => now.trusts.includes(other.proves)) === true
+  const encrypted = wanted.encrypted && (now.encrypted || canConnectEncrypted)
   const trusts = [...wanted.trusts, ...now.trusts.filter(key => !wanted.trusts.includes(key))]
   // If the server has no key, the keys that etcd was started with are harmless once all servers use plaintext.
-  const isNeeded =
+  const needsOldKeys =
     wanted.trusts.length === 0
     || others === undefined
     || [...others, { proves }].some(other => other.proves !== '' && !wanted.trusts.includes(other.proves))
-  return { proves, encrypted, trusts: isNeeded ? trusts : wanted.trusts }
+  return { proves, encrypted, trusts: needsOldKeys ? trusts : wanted.trusts }
 }
 
 /** Whether Raft stays available while this server's etcd restarts. A cluster of one or two servers pauses briefly. */

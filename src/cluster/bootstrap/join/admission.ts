@@ -9,7 +9,7 @@ import { methods, type RaftJoinResponse } from '../../server-messages.js'
 
 export interface AdmissionOptions {
   readonly admin: EtcdAdmin
-  readonly contacts: KnownLanServers
+  readonly knownServers: KnownLanServers
   readonly rpc: Pick<RpcClient, 'call'>
   readonly log: Logger
 }
@@ -27,7 +27,7 @@ export interface JoiningServer {
  */
 export class Admission {
   readonly #options: AdmissionOptions
-  #last: Promise<unknown> = Promise.resolve()
+  #queue: Promise<unknown> = Promise.resolve()
 
   constructor(options: AdmissionOptions) {
     this.#options = options
@@ -38,7 +38,7 @@ export class Admission {
    * address, which prevents impersonation.
    */
   async isKnown(server: ServerInfo, token: string): Promise<boolean> {
-    const known = this.#options.contacts.get(server.id)
+    const known = this.#options.knownServers.get(server.id)
     if (known === undefined || lanAddress(known) !== lanAddress(server)) return false
     try {
       return await this.#isJoining(known, token)
@@ -52,26 +52,30 @@ export class Admission {
   }
 
   /** Processes requests serially. */
-  enter(entrant: JoiningServer, cluster: string): Promise<RaftJoinResponse> {
-    const turn = this.#last.then(() => this.#admit(entrant, cluster))
-    this.#last = turn.catch(() => undefined)
-    return turn
+  admit(joining: JoiningServer, cluster: string): Promise<RaftJoinResponse> {
+    const result = this.#queue.then(() => this.#addAsLearner(joining, cluster))
+    this.#queue = result.catch(() => undefined)
+    return result
   }
 
-  async #admit(entrant: JoiningServer, cluster: string): Promise<RaftJoinResponse> {
+  async #addAsLearner(joining: JoiningServer, cluster: string): Promise<RaftJoinResponse> {
     const { admin, log } = this.#options
-    const { server, peerUrl } = entrant
+    const { server, peerUrl } = joining
     const members = await admin.members(true)
-    const place = members.find(({ name, learner, peerUrls }) => name === '' && learner && peerUrls.includes(peerUrl))
-    if (place !== undefined) return { cluster, members: named(members, place, server.id) }
+    const learnerEntry = members.find(
+      ({ name, learner, peerUrls }) => name === '' && learner && peerUrls.includes(peerUrl),
+    )
+    if (learnerEntry !== undefined) return { cluster, members: initialMembers(members, learnerEntry, server.id) }
     const previous = members.find(({ name, peerUrls }) => name === server.id || peerUrls.includes(peerUrl))
-    if (previous !== undefined) return { wait: await this.#removeStale(previous, entrant) }
-    const other = members.find(({ learner }) => learner)
-    if (other !== undefined)
-      return { wait: `server ${this.#options.contacts.get(other.name)?.name ?? other.peerUrls.join(', ')} is entering` }
+    if (previous !== undefined) return { wait: await this.#removeStale(previous, joining) }
+    const otherLearner = members.find(({ learner }) => learner)
+    if (otherLearner !== undefined)
+      return {
+        wait: `server ${this.#options.knownServers.get(otherLearner.name)?.name ?? otherLearner.peerUrls.join(', ')} is entering`,
+      }
     const added = await admin.addLearner([peerUrl])
     log.info('a server is joining Raft', { server: server.name, id: server.id, raft: peerUrl })
-    return { cluster, members: named(added.members, added.member, server.id) }
+    return { cluster, members: initialMembers(added.members, added.member, server.id) }
   }
 
   /**
@@ -79,8 +83,8 @@ export class Admission {
    * joining server must retry.
    */
   async #removeStale(previous: EtcdMember, { server, token }: JoiningServer): Promise<string> {
-    const { admin, contacts, log } = this.#options
-    if (previous.name !== server.id && contacts.isReachable(previous.name))
+    const { admin, knownServers, log } = this.#options
+    if (previous.name !== server.id && knownServers.isReachable(previous.name))
       return `its Raft address is still in use by server ${previous.name}`
     // The request may be outdated because the server has since joined, so check its current state.
     if (!(await this.#isJoining(server, token))) return 'it is no longer trying to join'
@@ -93,7 +97,7 @@ export class Admission {
   }
 
   async #isJoining(server: ServerInfo, token: string): Promise<boolean> {
-    const response = await this.#options.rpc.call(lanAddress(server), methods.entering, { token }, { timeout: 2000 })
+    const response = await this.#options.rpc.call(lanAddress(server), methods.joinStatus, { token }, { timeout: 2000 })
     return new MessageReader(response, 'the response').flag('entering')
   }
 }
@@ -102,14 +106,14 @@ export class Admission {
  * Returns the member list for the joining server's etcd. Its own entry has no name yet, so it gets the server's node
  * ID.
  */
-const named = (
+const initialMembers = (
   members: readonly EtcdMember[],
-  place: EtcdMember,
+  learnerEntry: EtcdMember,
   id: string,
 ): readonly { readonly name: string; readonly peerUrl: string }[] =>
   members.flatMap(member =>
     member.peerUrls.map(peerUrl => ({
-      name: member.id === place.id ? id : member.name === '' ? member.id : member.name,
+      name: member.id === learnerEntry.id ? id : member.name === '' ? member.id : member.name,
       peerUrl,
     })),
   )

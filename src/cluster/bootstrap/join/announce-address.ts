@@ -14,22 +14,22 @@ const timingMs = { announce: 1500, call: 2000, retry: 200 }
 export async function announceAddress({
   self,
   process,
-  contacts,
+  knownServers,
   record,
   rpc,
   clock,
   log,
   signal,
 }: MemberContext): Promise<boolean> {
-  const end = clock.monotonic() + timingMs.announce
+  const deadline = clock.monotonic() + timingMs.announce
   do {
-    await contacts.round(signal)
-    for (const { info, cluster } of contacts.answering()) {
-      if (cluster === undefined || cluster !== record.facts.cluster) continue
+    await knownServers.handshakeAll(signal)
+    for (const { info, cluster } of knownServers.responding()) {
+      if (cluster === undefined || cluster !== record.data.cluster) continue
       try {
         await rpc.call(
           lanAddress(info),
-          methods.readdress,
+          methods.updateAddress,
           { id: self.id, peerUrl: process.peerUrl },
           { timeout: timingMs.call, signal },
         )
@@ -41,12 +41,12 @@ export async function announceAddress({
       }
     }
     await pause(clock, timingMs.retry, signal)
-  } while (clock.monotonic() < end && !signal.aborted)
+  } while (clock.monotonic() < deadline && !signal.aborted)
   return false
 }
 
 /** Persists this server's peer URL once the Raft member list has it. The etcd supervisor updates that list. */
 export function recordPeerUrl({ process, member, record }: MemberContext): void {
-  const own = member.members.find(({ id }) => id === member.status?.member)
-  if (own?.peerUrls.includes(process.peerUrl) === true) record.set({ peerUrl: process.peerUrl })
+  const localMember = member.members.find(({ id }) => id === member.status?.member)
+  if (localMember?.peerUrls.includes(process.peerUrl) === true) record.set({ peerUrl: process.peerUrl })
 }

@@ -2,31 +2,35 @@ import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { ServerInfo } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
 import { pause } from '../../../lib/async/pause.js'
-import { carriesData, startOver, watchUntil, type MemberContext } from '../member-context.js'
+import { hasCatalogToImport, stopAndDiscardData, pollUntil, type MemberContext } from '../member-context.js'
 import { methods, maxServers, readRaftJoinResponse } from '../../server-messages.js'
 import { MessageReader } from '../../rpc/index.js'
 
 /**
  * The delay between join requests, and how long to wait for membership and then for promotion before searching again.
  */
-const timingMs = { retry: 300, place: 30_000, vote: 120_000 }
+const timingMs = { retry: 300, admission: 30_000, promotion: 120_000 }
 
 /**
  * Joins the cluster through one of its servers: requests Raft membership, starts etcd and waits to become a voter.
  * Resolves with the cluster ID, or undefined if the attempt must be repeated. Progress is retained so that a retry
  * continues from it.
  */
-export async function joinRaft(life: MemberContext, through: ServerInfo, token: string): Promise<string | undefined> {
-  const { process, record, rpc, clock, log, signal, token: credentials } = life
-  if (process.hasData) await startOver(life)
-  const end = clock.monotonic() + timingMs.place
-  while (!signal.aborted && clock.monotonic() < end) {
+export async function joinRaft(
+  context: MemberContext,
+  through: ServerInfo,
+  token: string,
+): Promise<string | undefined> {
+  const { process, record, rpc, clock, log, signal, token: aclToken } = context
+  if (process.hasData) await stopAndDiscardData(context)
+  const deadline = clock.monotonic() + timingMs.admission
+  while (!signal.aborted && clock.monotonic() < deadline) {
     const response = readRaftJoinResponse(
       await rpc.call(
         lanAddress(through),
-        methods.enter,
-        { server: life.self, peerUrl: process.peerUrl, token, etcd: await process.programVersion() },
-        { timeout: 15_000, signal, token: credentials() },
+        methods.joinRaft,
+        { server: context.self, peerUrl: process.peerUrl, token, etcd: await process.programVersion() },
+        { timeout: 15_000, signal, token: aclToken() },
       ),
     )
     if ('wait' in response) {
@@ -37,12 +41,12 @@ export async function joinRaft(life: MemberContext, through: ServerInfo, token: 
     log.info('joining Raft', { cluster: response.cluster, through: through.name })
     record.set({ entering: true, peerUrl: process.peerUrl })
     try {
-      await process.start({ how: 'enter', members: response.members })
+      await process.start({ how: 'join', members: response.members })
     } catch (error) {
-      await startOver(life)
+      await stopAndDiscardData(context)
       throw error
     }
-    return await becomeVoter(life)
+    return await becomeVoter(context)
   }
   return undefined
 }
@@ -50,30 +54,33 @@ export async function joinRaft(life: MemberContext, through: ServerInfo, token: 
 /**
  * Waits until the local etcd member is promoted to voter. Returns the cluster ID, or undefined if that does not happen.
  */
-export async function becomeVoter(life: MemberContext): Promise<string | undefined> {
-  const { process, member, record, log } = life
+export async function becomeVoter(context: MemberContext): Promise<string | undefined> {
+  const { process, member, record, log } = context
   member.start()
-  const over = (): boolean => process.state === 'removed' || process.state === 'failed'
-  const voting = (): boolean => member.status?.learner === false && member.leader.address !== ''
-  await watchUntil(life, () => over() || voting(), timingMs.vote)
-  if (!voting() || over()) return undefined
+  const hasStopped = (): boolean => process.state === 'removed' || process.state === 'failed'
+  const isVoter = (): boolean => member.status?.learner === false && member.leader.address !== ''
+  await pollUntil(context, () => hasStopped() || isVoter(), timingMs.promotion)
+  if (!isVoter() || hasStopped()) return undefined
   const cluster = member.status?.cluster ?? ''
-  const founder = life.contacts.others().find(({ id }) => id === record.facts.founding.promise?.to)
+  const bootstrapServer = context.knownServers.others().find(({ id }) => id === record.data.founding.promise?.to)
   record.set({ cluster, entering: undefined, removed: undefined, founding: {} })
   log.info('joined Raft as a voter', { cluster })
-  if (carriesData(life))
+  if (hasCatalogToImport(context))
     log.warn('the single-server catalog is not imported: the cluster already has a catalog', {
-      used: founder === undefined ? 'the catalog of the existing cluster' : `the catalog of server ${founder.name}`,
+      used:
+        bootstrapServer === undefined
+          ? 'the catalog of the existing cluster'
+          : `the catalog of server ${bootstrapServer.name}`,
     })
   return cluster
 }
 
 /** Whether another server in the cluster knows a leader, meaning that the cluster works without this one. */
 export async function othersHaveLeader(
-  { contacts, rpc, log, signal }: MemberContext,
+  { knownServers, rpc, log, signal }: MemberContext,
   cluster: string | undefined,
 ): Promise<boolean> {
-  for (const other of contacts.answering().filter(one => one.cluster !== undefined && one.cluster === cluster)) {
+  for (const other of knownServers.responding().filter(one => one.cluster !== undefined && one.cluster === cluster)) {
     try {
       await rpc.call(lanAddress(other.info), methods.members, {}, { timeout: 2000, signal })
       return true
@@ -92,14 +99,14 @@ export async function othersHaveLeader(
  * quorum has confirmed. Lists from earlier releases are ignored, because they may be stale on etcd 3.4.
  */
 export async function wasRemoved(
-  { contacts, rpc, log, signal }: MemberContext,
-  own: { readonly cluster: string; readonly member: string },
+  { knownServers, rpc, log, signal }: MemberContext,
+  local: { readonly cluster: string; readonly member: string },
 ): Promise<boolean> {
-  for (const { info, cluster } of contacts.answering()) {
-    if (cluster !== own.cluster) continue
+  for (const { info, cluster } of knownServers.responding()) {
+    if (cluster !== local.cluster) continue
     try {
       const response = await rpc.call(lanAddress(info), methods.members, {}, { timeout: 2000, signal })
-      if (isListOfOthers(response, own)) return true
+      if (confirmsRemoval(response, local)) return true
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
       log.debug('failed to get the cluster members from a server', { server: info.name, reason: errorMessage(error) })
@@ -108,7 +115,7 @@ export async function wasRemoved(
   return false
 }
 
-function isListOfOthers(
+function confirmsRemoval(
   response: unknown,
   { cluster, member }: { readonly cluster: string; readonly member: string },
 ): boolean {

@@ -11,35 +11,36 @@ export interface LearnersOptions {
   readonly clock: Clock
   readonly log: Logger
   /** Returns the milliseconds since the last contact with a server, by node ID. */
-  readonly silence: (id: string) => number | undefined
+  readonly msSinceContact: (id: string) => number | undefined
   /** Whether a learner may be promoted yet. */
-  readonly mayVote: (id: string) => boolean
+  readonly canPromote: (id: string) => boolean
 }
 
 /** Promotes learners that have caught up, and removes those that never start or go silent. Runs only on the leader. */
 export class Learners {
   readonly #options: LearnersOptions
-  readonly #since = new Map<string, number>()
+  readonly #firstSeenAt = new Map<string, number>()
 
   constructor(options: LearnersOptions) {
     this.#options = options
   }
 
-  async tend(members: readonly EtcdMember[]): Promise<void> {
+  async tick(members: readonly EtcdMember[]): Promise<void> {
     const now = this.#options.clock.monotonic()
     const learners = members.filter(({ learner }) => learner)
-    for (const id of this.#since.keys()) if (!learners.some(learner => learner.id === id)) this.#since.delete(id)
+    for (const id of this.#firstSeenAt.keys())
+      if (!learners.some(learner => learner.id === id)) this.#firstSeenAt.delete(id)
     for (const learner of learners) {
-      if (!this.#since.has(learner.id)) this.#since.set(learner.id, now)
-      const age = now - (this.#since.get(learner.id) ?? now)
-      if (this.#isGivenUp(learner, age)) await this.#remove(learner)
-      else if (learner.name !== '' && this.#options.mayVote(learner.name)) await this.#promote(learner)
+      if (!this.#firstSeenAt.has(learner.id)) this.#firstSeenAt.set(learner.id, now)
+      const age = now - (this.#firstSeenAt.get(learner.id) ?? now)
+      if (this.#isAbandoned(learner, age)) await this.#remove(learner)
+      else if (learner.name !== '' && this.#options.canPromote(learner.name)) await this.#promote(learner)
     }
   }
 
-  #isGivenUp({ name }: EtcdMember, age: number): boolean {
+  #isAbandoned({ name }: EtcdMember, age: number): boolean {
     if (name === '') return age > timingMs.unstarted
-    return age > timingMs.silent && (this.#options.silence(name) ?? Infinity) > timingMs.silent
+    return age > timingMs.silent && (this.#options.msSinceContact(name) ?? Infinity) > timingMs.silent
   }
 
   async #promote({ id, name }: EtcdMember): Promise<void> {

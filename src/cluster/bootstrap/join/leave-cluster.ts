@@ -10,19 +10,19 @@ import type { RaftOperator } from '../raft/raft-operator.js'
  * wait forever. Rejects with STORE_NO_LEADER without a quorum; the membership then remains, and so must the data.
  */
 export async function leaveCluster(
-  { self, member, contacts, rpc, log, admin }: MemberContext,
+  { self, member, knownServers, rpc, log, admin }: MemberContext,
   raft: RaftOperator,
 ): Promise<void> {
-  await member.look()
-  const own = member.members.find(({ id }) => id === member.status?.member)
+  await member.poll()
+  const localMember = member.members.find(({ id }) => id === member.status?.member)
   const voters = member.members.filter(({ learner }) => !learner)
-  if (own === undefined || (voters.length === 1 && voters[0]?.id === own.id)) {
+  if (localMember === undefined || (voters.length === 1 && voters[0]?.id === localMember.id)) {
     log.info('the last server of the cluster is leaving')
     return
   }
   if (member.leader.self) await raft.transferLeader(undefined)
-  await member.look()
-  const leader = contacts.get(member.leaderNode)
+  await member.poll()
+  const leader = knownServers.get(member.leaderNodeId)
   if (leader === undefined || leader.id === self.id)
     throw new MusterError('STORE_NO_LEADER', 'No cluster leader', {
       hint: 'leave once the cluster has a leader again, or stop this server',
@@ -36,7 +36,7 @@ export async function leaveCluster(
       reason: errorMessage(error),
     })
     // The leader's agent may be down while its etcd runs.
-    if (error.code !== 'CLUSTER_UNKNOWN_PEER') await admin.remove(own.id)
+    if (error.code !== 'CLUSTER_UNKNOWN_PEER') await admin.remove(localMember.id)
   }
 }
 
@@ -46,11 +46,11 @@ export async function leaveCluster(
  */
 export async function releaseMembership({
   self,
-  contacts,
+  knownServers,
   rpc,
   log,
-}: Pick<MemberContext, 'self' | 'contacts' | 'rpc' | 'log'>): Promise<void> {
-  for (const info of contacts.others()) {
+}: Pick<MemberContext, 'self' | 'knownServers' | 'rpc' | 'log'>): Promise<void> {
+  for (const info of knownServers.others()) {
     try {
       await rpc.call(lanAddress(info), methods.remove, { id: self.id }, { timeout: 10_000 })
       return

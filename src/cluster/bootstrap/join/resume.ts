@@ -1,17 +1,17 @@
 import { MusterError } from '../../../lib/errors.js'
 import { becomeVoter, othersHaveLeader, wasRemoved } from './join-raft.js'
-import type { Outcome } from '../state-machine/event.js'
+import type { JobOutcome } from '../state-machine/event.js'
 import type { MemberContext } from '../member-context.js'
 
 /** Starts etcd as the existing member. Rejects with etcd's error if it fails to start and its data is still needed. */
-export async function resume(life: MemberContext): Promise<Outcome> {
-  const { process, member, clock } = life
+export async function resume(context: MemberContext): Promise<JobOutcome> {
+  const { process, member, clock } = context
   try {
-    await process.start({ how: 'again' })
+    await process.start({ how: 'restart' })
   } catch (error) {
     if (error instanceof MusterError && error.code === 'ETCD_REMOVED')
       return { type: 'unusable', reason: 'the cluster has removed it' }
-    if (await isReplaceable(life)) return { type: 'unusable', reason: 'its data is damaged' }
+    if (await isReplaceable(context)) return { type: 'unusable', reason: 'its data is damaged' }
     throw error
   }
   member.start()
@@ -19,21 +19,21 @@ export async function resume(life: MemberContext): Promise<Outcome> {
 }
 
 /** Waits for the promotion of a learner that was added before a crash, unless it has since been removed. */
-export async function awaitVote(life: MemberContext): Promise<Outcome> {
-  const { contacts, signal, member, clock } = life
-  await contacts.round(signal)
-  const cluster = await becomeVoter(life)
-  if (cluster !== undefined) return { type: 'entered', cluster, at: clock.monotonic() }
+export async function awaitPromotion(context: MemberContext): Promise<JobOutcome> {
+  const { knownServers, signal, member, clock } = context
+  await knownServers.handshakeAll(signal)
+  const cluster = await becomeVoter(context)
+  if (cluster !== undefined) return { type: 'joined', cluster, at: clock.monotonic() }
   const { status } = member
-  if (!signal.aborted && (status === undefined || (await wasRemoved(life, status))))
+  if (!signal.aborted && (status === undefined || (await wasRemoved(context, status))))
     return { type: 'unusable', reason: 'it was removed before it became a voter' }
-  return { type: 'not-entered' }
+  return { type: 'not-joined' }
 }
 
 /** Whether the local data is damaged and can be replaced from the other servers. */
-export async function isReplaceable(life: MemberContext): Promise<boolean> {
-  const { process, contacts, record, signal } = life
+export async function isReplaceable(context: MemberContext): Promise<boolean> {
+  const { process, knownServers, record, signal } = context
   if (!process.isDamaged) return false
-  await contacts.round(signal)
-  return othersHaveLeader(life, record.facts.cluster)
+  await knownServers.handshakeAll(signal)
+  return othersHaveLeader(context, record.data.cluster)
 }

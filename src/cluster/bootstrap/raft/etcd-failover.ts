@@ -27,7 +27,7 @@ export interface EtcdFailoverOptions {
   readonly log: Logger
 }
 
-type Health = 'healthy' | 'leaderless' | 'down'
+type EtcdHealth = 'healthy' | 'leaderless' | 'down'
 
 /**
  * Probes this server's etcd, and sends client agents to other servers while it is down or has no leader. The failover
@@ -39,7 +39,7 @@ export class EtcdFailover implements Failover {
   readonly #closed = closingController()
   readonly #listeners: (() => void)[] = []
   #isActive = false
-  #health: Health = 'healthy'
+  #health: EtcdHealth = 'healthy'
   #probedAt = -Infinity
   #probing: Promise<boolean> | undefined
 
@@ -81,7 +81,7 @@ export class EtcdFailover implements Failover {
     return (this.#probing ??= this.#shouldDivert().then(isActive => {
       this.#probing = undefined
       this.#probedAt = this.#options.clock.monotonic()
-      if (isActive !== this.#isActive) this.#change(isActive)
+      if (isActive !== this.#isActive) this.#setActive(isActive)
       return isActive
     }))
   }
@@ -90,14 +90,14 @@ export class EtcdFailover implements Failover {
     const { formation, process, clock } = this.#options
     const { state } = formation
     if (state.phase !== 'member') return false
-    const own: { health: Health } = { health: 'down' }
+    const local: { health: EtcdHealth } = { health: 'down' }
     await new Promise<void>(resolve => {
       const timer = clock.after(timingMs.timeout, resolve)
       void process.admin
         .status()
         .then(
           ({ leader }) => {
-            own.health = leader === '' ? 'leaderless' : 'healthy'
+            local.health = leader === '' ? 'leaderless' : 'healthy'
           },
           () => undefined,
         )
@@ -106,31 +106,31 @@ export class EtcdFailover implements Failover {
           resolve()
         })
     })
-    const hasAlternative = own.health !== 'healthy' && (await this.#hasAlternative(state.cluster, own.health))
+    const hasAlternative = local.health !== 'healthy' && (await this.#hasAlternative(state.cluster, local.health))
     // On a busy machine the status may have arrived late, while the other servers were queried.
-    this.#health = own.health
-    return hasAlternative && own.health !== 'healthy'
+    this.#health = local.health
+    return hasAlternative && local.health !== 'healthy'
   }
 
   /**
    * Whether another server can take the requests. A server without a leader redirects only to the leader itself, so
    * that servers never redirect to each other during an election.
    */
-  #hasAlternative(cluster: string, own: Health): Promise<boolean> {
+  #hasAlternative(cluster: string, local: EtcdHealth): Promise<boolean> {
     const { self, formation, rpc } = this.#options
     const options = { timeout: timingMs.timeout, signal: this.#closed.signal }
     const others = formation.servers().filter(({ id }) => id !== self)
     return Promise.any(
       others.map(async server => {
         const other = readServerRaftStatus(await rpc.call(lanAddress(server), methods.status, {}, options))
-        const isUsable = own === 'down' || other.leader === other.member
+        const isUsable = local === 'down' || other.leader === other.member
         if (!isUsable || other.learner || other.cluster !== cluster) throw new Error('not usable')
         return true
       }),
     ).catch(() => false)
   }
 
-  #change(isActive: boolean): void {
+  #setActive(isActive: boolean): void {
     const { log } = this.#options
     this.#isActive = isActive
     if (!isActive) log.info('no longer sending client agents to other servers')

@@ -7,13 +7,13 @@ export interface LocalEtcdMemberOptions {
   readonly admin: EtcdAdmin
   readonly clock: Clock
   /** Returns a server's name and latest address by node ID. */
-  readonly known: (id: string) => AgentInfo | undefined
+  readonly knownServer: (id: string) => AgentInfo | undefined
   /** Called after each poll. */
-  readonly onLook: () => void
+  readonly onPoll: () => void
 }
 
 /** Poll intervals in milliseconds, during changes and otherwise. Fast polling continues for `settle` after a change. */
-const pollIntervals = { changing: 250, calm: 1000, settle: 3000 }
+const pollIntervals = { changing: 250, stable: 1000, settle: 3000 }
 /** The member list is read every this many polls even if nothing appears to have changed. */
 const readMembersEvery = 4
 
@@ -28,7 +28,7 @@ export class LocalEtcdMember {
   #leader = { address: '', self: false }
   #polls = 0
   #changedAt = 0
-  #leaderSeen: number | undefined
+  #leaderSeenAt: number | undefined
   #leadingSince: number | undefined
 
   constructor(options: LocalEtcdMemberOptions) {
@@ -51,7 +51,7 @@ export class LocalEtcdMember {
   }
 
   /** The leader's node ID, or '' if there is no leader or it has no name yet. */
-  get leaderNode(): string {
+  get leaderNodeId(): string {
     const { leader } = this.#status ?? { leader: '' }
     return leader === '' ? '' : (this.#members.find(({ id }) => id === leader)?.name ?? '')
   }
@@ -59,7 +59,7 @@ export class LocalEtcdMember {
   /** Milliseconds since a leader was last seen, or -1 if never. */
   get lastContact(): number {
     if (this.#leader.address !== '') return 0
-    return this.#leaderSeen === undefined ? -1 : this.#options.clock.monotonic() - this.#leaderSeen
+    return this.#leaderSeenAt === undefined ? -1 : this.#options.clock.monotonic() - this.#leaderSeenAt
   }
 
   /** Raft addresses of the voters. */
@@ -72,7 +72,7 @@ export class LocalEtcdMember {
     return this.#members
       .map(member => ({
         id: member.name,
-        node: this.#options.known(member.name)?.name ?? member.name,
+        node: this.#options.knownServer(member.name)?.name ?? member.name,
         address: this.#address(member),
         leader: member.id === this.#status?.leader,
         voter: !member.learner,
@@ -83,7 +83,7 @@ export class LocalEtcdMember {
   start(): void {
     if (this.#running) return
     this.#running = true
-    this.soon()
+    this.expectChange()
   }
 
   stop(): void {
@@ -96,18 +96,18 @@ export class LocalEtcdMember {
   }
 
   /** Polls more often for a while because a change is expected. */
-  soon(): void {
+  expectChange(): void {
     this.#changedAt = this.#options.clock.monotonic()
     this.#timer?.cancel()
     if (this.#running && this.#polling === undefined)
       this.#timer = this.#options.clock.after(0, () => {
-        void this.look()
+        void this.poll()
       })
   }
 
   /** Polls immediately. Never rejects. */
-  look(): Promise<void> {
-    this.#polling ??= this.#poll().finally(() => {
+  poll(): Promise<void> {
+    this.#polling ??= this.#fetchState().finally(() => {
       this.#polling = undefined
       this.#schedule()
     })
@@ -118,10 +118,10 @@ export class LocalEtcdMember {
   async refresh(): Promise<void> {
     await this.#polling
     this.#polls = 0
-    await this.look()
+    await this.poll()
   }
 
-  async #poll(): Promise<void> {
+  async #fetchState(): Promise<void> {
     const { admin, clock } = this.#options
     const before = {
       leader: this.#status?.leader,
@@ -154,7 +154,7 @@ export class LocalEtcdMember {
       this.#leadingSince = undefined
       this.#changedAt = clock.monotonic()
     }
-    this.#options.onLook()
+    this.#options.onPoll()
   }
 
   #update(status: EtcdStatus, members: readonly EtcdMember[]): void {
@@ -164,15 +164,15 @@ export class LocalEtcdMember {
     const leader = members.find(({ id }) => id === status.leader)
     const self = leader?.id === status.member
     this.#leader = { address: leader === undefined ? '' : this.#address(leader), self }
-    if (leader !== undefined) this.#leaderSeen = now
+    if (leader !== undefined) this.#leaderSeenAt = now
     this.#leadingSince = self ? (this.#leadingSince ?? now) : undefined
   }
 
   #schedule(): void {
     if (!this.#running) return
     this.#timer?.cancel()
-    this.#timer = this.#options.clock.after(this.#isChanging() ? pollIntervals.changing : pollIntervals.calm, () => {
-      void this.look()
+    this.#timer = this.#options.clock.after(this.#isChanging() ? pollIntervals.changing : pollIntervals.stable, () => {
+      void this.poll()
     })
   }
 
@@ -182,7 +182,7 @@ export class LocalEtcdMember {
 
   /** Returns the latest Raft address: the one that the server reported, or else the one in etcd. */
   #address(member: EtcdMember): string {
-    const known = member.name === '' ? undefined : this.#options.known(member.name)
+    const known = member.name === '' ? undefined : this.#options.knownServer(member.name)
     return known === undefined ? peerAddress(member.peerUrls[0] ?? '') : raftAddress(known)
   }
 }

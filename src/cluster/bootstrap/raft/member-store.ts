@@ -34,7 +34,7 @@ export class MemberStore {
     )
   }
 
-  refuse(): void {
+  rejectWaiters(): void {
     this.#store.reject(
       new MusterError('CLUSTER_CLOSED', 'the server stopped before it was part of a cluster', { status: 503 }),
     )

@@ -21,7 +21,7 @@ export interface RaftOperatorOptions {
   readonly self: string
   readonly admin: EtcdAdmin
   readonly member: LocalEtcdMember
-  readonly contacts: KnownLanServers
+  readonly knownServers: KnownLanServers
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly autopilot: Autopilot
@@ -51,8 +51,8 @@ export class RaftOperator implements ClusterOperator {
     await this.#catchUp()
     const { member } = this.#options
     const peer = member.raftServers().find(server => ('id' in by ? server.id === by.id : server.address === by.address))
-    const what = 'id' in by ? `id "${by.id}"` : `address "${by.address}"`
-    if (peer === undefined) throw unknownPeer(what)
+    const description = 'id' in by ? `id "${by.id}"` : `address "${by.address}"`
+    if (peer === undefined) throw unknownPeer(description)
     await this.remove(peer.id)
     await member.refresh()
   }
@@ -81,19 +81,19 @@ export class RaftOperator implements ClusterOperator {
     } else {
       await admin.remove(target.id)
     }
-    member.soon()
+    member.expectChange()
     return true
   }
 
   async transferLeader(id: string | undefined): Promise<void> {
     await this.#catchUp()
     const { member } = this.#options
-    const before = member.leaderNode
+    const before = member.leaderNodeId
     const target = this.#successor(id, before)
     if (target === before) return
     if (before === this.#options.self) await this.moveLeader(target)
     else await this.#callLeader(methods.moveLeader, { to: target })
-    await this.#catchUp(() => member.leaderNode !== before)
+    await this.#catchUp(() => member.leaderNodeId !== before)
   }
 
   /** Transfers leadership. Works only on the leader's etcd. */
@@ -103,7 +103,7 @@ export class RaftOperator implements ClusterOperator {
     const target = member.members.find(({ name }) => name === to)
     if (target === undefined) throw unknownPeer(`id "${to}"`)
     await admin.moveLeader(target.id)
-    member.soon()
+    member.expectChange()
   }
 
   autopilot(): Promise<StoredConfiguration> {
@@ -136,7 +136,7 @@ export class RaftOperator implements ClusterOperator {
    * Returns the health that the leader serves to other servers.
    * @throws MusterError STORE_NO_LEADER if this server is not the leader
    */
-  async ownHealth(): Promise<ClusterHealth> {
+  async healthAsLeader(): Promise<AutopilotHealth> {
     await this.#catchUp()
     if (!this.#options.member.leader.self) throw noLeader()
     return this.#options.autopilot.health()
@@ -146,13 +146,13 @@ export class RaftOperator implements ClusterOperator {
    * Requires a majority of the remaining voters to be reachable. The equivalent etcd check is disabled because it would
    * delay cluster formation.
    */
-  #requireMajority(left: readonly string[]): void {
-    const { contacts, self } = this.#options
-    const answering = left.filter(name => name === self || contacts.isReachable(name))
-    if (answering.length >= quorum(left.length)) return
+  #requireMajority(remaining: readonly string[]): void {
+    const { knownServers, self } = this.#options
+    const reachable = remaining.filter(name => name === self || knownServers.isReachable(name))
+    if (reachable.length >= quorum(remaining.length)) return
     throw new MusterError(
       'CLUSTER_UNSAFE',
-      `only ${answering.length} of the ${left.length} remaining servers respond: the cluster would have no leader`,
+      `only ${reachable.length} of the ${remaining.length} remaining servers respond: the cluster would have no leader`,
       {
         status: 409,
         hint: 'remove or restart the dead servers first',
@@ -162,14 +162,14 @@ export class RaftOperator implements ClusterOperator {
 
   /** Returns the next leader: the requested voter, or else preferably a reachable one. */
   #successor(id: string | undefined, leader: string): string {
-    const { member, contacts, self } = this.#options
+    const { member, knownServers, self } = this.#options
     const voters = member.members.filter(({ learner, name }) => !learner && name !== '')
     if (id !== undefined) {
       if (!voters.some(({ name }) => name === id)) throw unknownPeer(`id "${id}"`)
       return id
     }
     const others = voters.filter(({ name }) => name !== leader)
-    const target = others.find(({ name }) => name === self || contacts.isReachable(name)) ?? others[0]
+    const target = others.find(({ name }) => name === self || knownServers.isReachable(name)) ?? others[0]
     if (target === undefined)
       throw new MusterError('CLUSTER_LAST_SERVER', 'there is no other server to lead', {
         status: 409,
@@ -179,8 +179,8 @@ export class RaftOperator implements ClusterOperator {
   }
 
   async #callLeader(method: string, body: unknown): Promise<unknown> {
-    const { member, contacts, rpc } = this.#options
-    const leader = contacts.get(member.leaderNode)
+    const { member, knownServers, rpc } = this.#options
+    const leader = knownServers.get(member.leaderNodeId)
     if (leader === undefined) throw noLeader()
     return rpc.call(lanAddress(leader), method, body, { timeout: 10_000 })
   }
@@ -191,7 +191,7 @@ export class RaftOperator implements ClusterOperator {
    */
   async #catchUp(done = (): boolean => true): Promise<void> {
     const { admin, member, clock, holdTimeout } = this.#options
-    const end = clock.monotonic() + holdTimeout
+    const deadline = clock.monotonic() + holdTimeout
     for (;;) {
       // Once a linearizable read succeeds, the local etcd has applied those changes.
       const isCurrent = await admin.members(true).then(
@@ -200,7 +200,7 @@ export class RaftOperator implements ClusterOperator {
       )
       if (isCurrent) await member.refresh()
       if (isCurrent && member.leader.address !== '' && done()) return
-      if (clock.monotonic() >= end) throw noLeader()
+      if (clock.monotonic() >= deadline) throw noLeader()
       await new Promise<void>(resolve => {
         clock.after(50, resolve)
       })
@@ -210,7 +210,7 @@ export class RaftOperator implements ClusterOperator {
 
 const noLeader = (): MusterError => new MusterError('STORE_NO_LEADER', 'No cluster leader')
 
-interface ClusterHealth {
+interface AutopilotHealth {
   readonly healthy: boolean
   readonly failureTolerance: number
   readonly servers: readonly ServerHealth[]
@@ -220,30 +220,30 @@ interface ClusterHealth {
  * Parses the leader's response.
  * @throws MusterError CLUSTER_MESSAGE
  */
-function readHealth(body: unknown): ClusterHealth {
-  const read = new MessageReader(body, 'the health of the servers')
+function readHealth(body: unknown): AutopilotHealth {
+  const reader = new MessageReader(body, 'the health of the servers')
   return {
-    healthy: read.flag('healthy'),
-    failureTolerance: read.number('failureTolerance'),
-    servers: read.list('servers', maxServers, readServerHealth),
+    healthy: reader.flag('healthy'),
+    failureTolerance: reader.number('failureTolerance'),
+    servers: reader.list('servers', maxServers, readServerHealth),
   }
 }
 
 function readServerHealth(item: unknown): ServerHealth {
-  const one = new MessageReader(item, 'the health of a server')
-  const status = one.text('status')
+  const reader = new MessageReader(item, 'the health of a server')
+  const status = reader.text('status')
   return {
-    id: one.text('id'),
-    name: one.text('name'),
-    address: one.text('address'),
+    id: reader.text('id'),
+    name: reader.text('name'),
+    address: reader.text('address'),
     status: isMemberStatus(status) ? status : 'failed',
-    version: one.text('version'),
-    leader: one.flag('leader'),
-    voter: one.flag('voter'),
-    lastContact: one.has('lastContact') ? one.number('lastContact') : undefined,
-    lastTerm: one.number('lastTerm'),
-    lastIndex: one.number('lastIndex'),
-    healthy: one.flag('healthy'),
-    stableSince: one.number('stableSince'),
+    version: reader.text('version'),
+    leader: reader.flag('leader'),
+    voter: reader.flag('voter'),
+    lastContact: reader.has('lastContact') ? reader.number('lastContact') : undefined,
+    lastTerm: reader.number('lastTerm'),
+    lastIndex: reader.number('lastIndex'),
+    healthy: reader.flag('healthy'),
+    stableSince: reader.number('stableSince'),
   }
 }

@@ -1,12 +1,12 @@
 /** A surviving server's Raft log position. The server that is furthest ahead continues as the only member. */
-export interface Position {
+export interface RaftPosition {
   readonly id: string
   readonly term: number
   readonly index: number
 }
 
 /** Whether `one` is ahead of `other`. The lower ID wins a tie. */
-export const isFurther = (one: Position, other: Position): boolean =>
+export const isAhead = (one: RaftPosition, other: RaftPosition): boolean =>
   one.term !== other.term
     ? one.term > other.term
     : one.index !== other.index

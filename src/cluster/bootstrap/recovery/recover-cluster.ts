@@ -3,9 +3,9 @@ import { hostPort, parseHostPort } from '../../../lib/net/host-port.js'
 import { lanAddress, raftAddress } from '../../addresses.js'
 import { wasRemoved } from '../join/join-raft.js'
 import { pause } from '../../../lib/async/pause.js'
-import { watchUntil, type MemberContext } from '../member-context.js'
+import { pollUntil, type MemberContext } from '../member-context.js'
 import { methods } from '../../server-messages.js'
-import { isFurther, type Position } from './position.js'
+import { isAhead, type RaftPosition } from './position.js'
 import { isSelf } from './recovery-request.js'
 import type { SurvivingServer } from './recovery-file.js'
 import { MessageReader } from '../../rpc/index.js'
@@ -16,21 +16,21 @@ import { MessageReader } from '../../rpc/index.js'
  * server continued, `superseded` if another did, or `quorum` if no recovery was needed.
  */
 export async function recover(
-  life: MemberContext,
+  context: MemberContext,
   listed: readonly SurvivingServer[],
-  publish: (position: Position) => void,
+  publishPosition: (position: RaftPosition) => void,
 ): Promise<'alone' | 'superseded' | 'quorum'> {
-  const { self, process, member, log } = life
+  const { self, process, member, log } = context
   const others = listed.filter(survivor => !isSelf(survivor, self))
   if (others.length > 0) {
-    const outcome = await agree(life, others, publish)
+    const outcome = await electSurvivor(context, others, publishPosition)
     if (outcome !== 'alone') return outcome
     member.stop()
     await process.stop()
   }
-  await process.start({ how: 'alone' })
+  await process.start({ how: 'force-new-cluster' })
   member.start()
-  if (!(await watchUntil(life, () => member.leader.self)))
+  if (!(await pollUntil(context, () => member.leader.self)))
     throw new MusterError('CLUSTER_CLOSED', 'the server is stopping')
   log.warn('recovered from raft/peers.json as the only server; the others will rejoin', {
     cluster: member.status?.cluster,
@@ -39,33 +39,33 @@ export async function recover(
 }
 
 /** Compares Raft log positions with the other survivors until the outcome of {@link recover} is known. */
-async function agree(
-  life: MemberContext,
+async function electSurvivor(
+  context: MemberContext,
   others: readonly SurvivingServer[],
-  publish: (position: Position) => void,
+  publishPosition: (position: RaftPosition) => void,
 ): Promise<'alone' | 'superseded' | 'quorum'> {
-  const { self, process, member, clock, log, signal } = life
-  await process.start({ how: 'again' })
+  const { self, process, member, clock, log, signal } = context
+  await process.start({ how: 'restart' })
   member.start()
-  await watchUntil(life, () => member.status !== undefined)
+  await pollUntil(context, () => member.status !== undefined)
   // Read the position once, so that all servers compare the same values. As in a Raft election, compare the last entry
   // rather than the last known commit: if enough servers survive, one of their logs holds every acknowledged entry.
   const { term, index } = (await process.lastEntry()) ?? {
     term: member.status?.term ?? 0,
     index: member.status?.raftIndex ?? 0,
   }
-  const own = { id: self.id, term, index }
-  publish(own)
+  const localPosition = { id: self.id, term, index }
+  publishPosition(localPosition)
   for (let round = 0; !signal.aborted; round++) {
-    await member.look()
+    await member.poll()
     const { status } = member
     if (status !== undefined && status.leader !== '') return 'quorum'
-    await life.contacts.round(signal)
+    await context.knownServers.handshakeAll(signal)
     if (process.state === 'removed') return 'superseded'
-    if (status !== undefined && (await wasRemoved(life, { cluster: status.cluster, member: status.member })))
+    if (status !== undefined && (await wasRemoved(context, { cluster: status.cluster, member: status.member })))
       return 'superseded'
-    const positions = await Promise.all(others.map(other => fetchPosition(life, other)))
-    if (positions.every(one => one !== undefined) && positions.every(one => isFurther(own, one))) return 'alone'
+    const positions = await Promise.all(others.map(other => fetchPosition(context, other)))
+    if (positions.every(one => one !== undefined) && positions.every(one => isAhead(localPosition, one))) return 'alone'
     if (round % 50 === 25)
       log.warn('waiting for the other servers listed in raft/peers.json', {
         missing: others
@@ -79,10 +79,10 @@ async function agree(
 }
 
 async function fetchPosition(
-  { self, contacts, rpc, signal }: MemberContext,
+  { self, knownServers, rpc, signal }: MemberContext,
   other: SurvivingServer,
-): Promise<Position | undefined> {
-  const known = contacts.others().find(info => info.id === other.id || raftAddress(info) === other.address)
+): Promise<RaftPosition | undefined> {
+  const known = knownServers.others().find(info => info.id === other.id || raftAddress(info) === other.address)
   const address =
     known === undefined ? hostPort(parseHostPort(other.address, 0)?.host ?? '', self.ports.lan) : lanAddress(known)
   try {

@@ -20,11 +20,11 @@ export interface SurvivingServer {
  * @throws MusterError CLUSTER_RECOVERY_FILE with the file, line and column
  */
 export function readSurvivors(file: string, text: string): readonly SurvivingServer[] {
-  const invalid = (offset: number, what: string): MusterError =>
-    new MusterError('CLUSTER_RECOVERY_FILE', `${file}:${new LineMap(text).label(offset)}: ${what}`, {
+  const invalid = (offset: number, message: string): MusterError =>
+    new MusterError('CLUSTER_RECOVERY_FILE', `${file}:${new LineMap(text).label(offset)}: ${message}`, {
       hint: 'list the Raft addresses of the surviving servers, e.g. ["10.0.1.8:8300"], or delete the file',
     })
-  const problem = findJsonSyntaxError(text, { ...jsonBody, holder: 'file' })
+  const problem = findJsonSyntaxError(text, { ...jsonBody, inputName: 'file' })
   if (typeof problem === 'object') throw invalid(problem.at, problem.message)
   const list: unknown = problem === 'empty' ? [] : JSON.parse(text)
   if (!Array.isArray(list) || list.length === 0)
@@ -53,7 +53,7 @@ function readSurvivor(item: unknown): SurvivingServer | string {
   const { id, address } = isObject(item) ? { id: '', address: undefined, ...item } : { id: '', address: item }
   if (typeof address !== 'string' || typeof id !== 'string')
     return 'a server is written as "ip:port" or as {"id": "...", "address": "ip:port"}'
-  const place = parseHostPort(address, 0)
-  if (place === undefined || isIP(place.host) === 0) return `'${address.slice(0, 100)}' is not a valid ip:port`
+  const parsed = parseHostPort(address, 0)
+  if (parsed === undefined || isIP(parsed.host) === 0) return `'${address.slice(0, 100)}' is not a valid ip:port`
   return { id, address }
 }

@@ -7,14 +7,14 @@ import { readSurvivors, type SurvivingServer } from './recovery-file.js'
 const recoveryFolder = 'raft'
 const recoveryFile = `${recoveryFolder}/peers.json`
 
-type Deps = Pick<MemberContext, 'files' | 'self' | 'log'>
+type RecoveryFileDeps = Pick<MemberContext, 'files' | 'self' | 'log'>
 
 /**
  * Returns the surviving servers listed in `raft/peers.json`, or undefined if the file does not exist. The agent can
  * delete the file afterward, so that the recovery runs only once.
  * @throws MusterError CLUSTER_RECOVERY_FILE
  */
-export function survivors(deps: Deps): readonly SurvivingServer[] | undefined {
+export function loadSurvivors(deps: RecoveryFileDeps): readonly SurvivingServer[] | undefined {
   const { files, self } = deps
   const file = files.path(recoveryFile)
   let text: string | undefined
@@ -22,7 +22,7 @@ export function survivors(deps: Deps): readonly SurvivingServer[] | undefined {
     text = files.read(recoveryFile)
   } catch (error) {
     if (errorCode(error) === 'ENOTDIR') return undefined
-    throw unusable(deps, `cannot read ${file}`, error)
+    throw recoveryFileError(deps, `cannot read ${file}`, error)
   }
   if (text === undefined) return undefined
   const listed = readSurvivors(file, text)
@@ -34,9 +34,13 @@ export function survivors(deps: Deps): readonly SurvivingServer[] | undefined {
     )
   }
   try {
-    takeOver(deps, text)
+    ensureDeletable(deps, text)
   } catch (error) {
-    throw unusable(deps, `the recovery was not started, because the agent could not delete ${file} afterward`, error)
+    throw recoveryFileError(
+      deps,
+      `the recovery was not started, because the agent could not delete ${file} afterward`,
+      error,
+    )
   }
   return listed
 }
@@ -49,7 +53,7 @@ export const isSelf = ({ id, address }: SurvivingServer, self: MemberContext['se
   id === self.id || address === raftAddress(self)
 
 /** Rewrites the file, which needs the same permissions as deleting it. */
-function takeOver({ files, log }: Deps, text: string): void {
+function ensureDeletable({ files, log }: RecoveryFileDeps, text: string): void {
   try {
     files.replace(recoveryFile, text)
   } catch (error) {
@@ -63,7 +67,7 @@ function takeOver({ files, log }: Deps, text: string): void {
   }
 }
 
-const unusable = ({ files }: Deps, message: string, cause: unknown): MusterError =>
+const recoveryFileError = ({ files }: RecoveryFileDeps, message: string, cause: unknown): MusterError =>
   new MusterError('CLUSTER_RECOVERY_FILE', `${message}: ${errorMessage(cause)}`, {
     hint: `it must be a regular file on a writable disk that belongs to the agent's user: run "chown -R --reference=${files.path('')} ${files.path(recoveryFolder)}", or delete the file`,
     cause,

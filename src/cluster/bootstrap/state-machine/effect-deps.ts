@@ -1,5 +1,5 @@
 import type { Deferred } from '../../../lib/async/deferred.js'
-import type { Event } from './event.js'
+import type { FormationEvent } from './event.js'
 import type { FormationDeps } from '../formation-deps.js'
 import type { MemberStore } from '../raft/member-store.js'
 
@@ -12,7 +12,7 @@ export interface PendingCalls {
 
 export interface EffectDeps extends FormationDeps {
   readonly store: MemberStore
-  readonly waiting: PendingCalls
+  readonly pendingCalls: PendingCalls
   /** Reports an event from a job that is still running. */
-  readonly tell: (event: Event) => void
+  readonly dispatch: (event: FormationEvent) => void
 }

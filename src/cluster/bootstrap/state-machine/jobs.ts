@@ -4,112 +4,119 @@ import { joinRaft, wasRemoved } from '../join/join-raft.js'
 import { bootstrapCluster } from '../discovery/bootstrap-cluster.js'
 import { pause } from '../../../lib/async/pause.js'
 import { releaseMembership, leaveCluster } from '../join/leave-cluster.js'
-import { startOver, type MemberContext } from '../member-context.js'
+import { stopAndDiscardData, type MemberContext } from '../member-context.js'
 import { recover } from '../recovery/recover-cluster.js'
-import { survivors } from '../recovery/recovery-request.js'
-import { awaitVote, resume, isReplaceable } from '../join/resume.js'
+import { loadSurvivors } from '../recovery/recovery-request.js'
+import { awaitPromotion, resume, isReplaceable } from '../join/resume.js'
 import type { Effects } from './runner.js'
-import type { Disk, Outcome } from './event.js'
+import type { DiskState, JobOutcome } from './event.js'
 
 /** How long a silent server that is not a member stays known. */
 const nonMemberTimeoutMs = 60_000
 
 /** Runs a member's periodic maintenance: handshakes with the other servers and checks that it is still a member. */
-async function runUpkeep(life: MemberContext, since: number): Promise<Outcome> {
-  const { contacts, member, clock, signal, process } = life
-  await contacts.round(signal)
-  recordPeerUrl(life)
+async function maintainMembership(context: MemberContext, since: number): Promise<JobOutcome> {
+  const { knownServers, member, clock, signal, process } = context
+  await knownServers.handshakeAll(signal)
+  recordPeerUrl(context)
   const { status } = member
-  if (await isReplaceable(life)) return { type: 'unusable', reason: 'its data is damaged' }
+  if (await isReplaceable(context)) return { type: 'unusable', reason: 'its data is damaged' }
   if (process.state === 'removed') return { type: 'unusable', reason: 'the cluster has removed it' }
-  if (status !== undefined && member.leader.address === '' && (await wasRemoved(life, status)))
+  if (status !== undefined && member.leader.address === '' && (await wasRemoved(context, status)))
     return { type: 'unusable', reason: 'it is no longer a member of the cluster' }
-  if (member.leader.address !== '' && clock.monotonic() - since >= nonMemberTimeoutMs) forgetNonMembers(life)
-  return { type: 'tended', at: clock.monotonic() }
+  if (member.leader.address !== '' && clock.monotonic() - since >= nonMemberTimeoutMs) forgetNonMembers(context)
+  return { type: 'maintained', at: clock.monotonic() }
 }
 
 /** Forgets servers that are not members and have been silent for too long. */
-function forgetNonMembers({ contacts, member }: Pick<MemberContext, 'contacts' | 'member'>): void {
-  for (const { id } of contacts.others()) {
+function forgetNonMembers({ knownServers, member }: Pick<MemberContext, 'knownServers' | 'member'>): void {
+  for (const { id } of knownServers.others()) {
     const isMember = member.members.some(({ name }) => name === id)
-    if (!isMember && (contacts.silence(id) ?? 0) > nonMemberTimeoutMs) contacts.forget(id)
+    if (!isMember && (knownServers.msSinceContact(id) ?? 0) > nonMemberTimeoutMs) knownServers.forget(id)
   }
 }
 
 type Jobs = Effects['jobs']
 type StartJobs = Pick<Jobs, 'read-disk' | 'recover' | 'announce-address' | 'resume'>
-type MemberJobs = Pick<Jobs, 'search' | 'found' | 'enter' | 'await-vote' | 'tend' | 'pause' | 'clear'>
-type EndJobs = Pick<Jobs, 'depart' | 'give-back' | 'say-farewell' | 'stop-etcd'>
+type MemberJobs = Pick<Jobs, 'search' | 'bootstrap' | 'join' | 'await-promotion' | 'maintain' | 'pause' | 'clear'>
+type ShutdownJobs = Pick<Jobs, 'depart' | 'release-membership' | 'announce-leave' | 'stop-etcd'>
 
 /** Implements the jobs of the state machine. `etcdStop.promise` resolves when a requested stop of etcd is done. */
-export const jobEffects = (deps: EffectDeps, stop: { readonly begun: Promise<void> }): Jobs => ({
+export const jobEffects = (deps: EffectDeps, etcdStop: { readonly promise: Promise<void> }): Jobs => ({
   ...startJobs(deps),
   ...memberJobs(deps),
-  ...endJobs(deps, stop),
+  ...shutdownJobs(deps, etcdStop),
 })
 
-const startJobs = ({ life, tell }: EffectDeps): StartJobs => ({
-  'read-disk': async () => ({ type: 'disk-read', disk: await readDisk(life) }),
+const startJobs = ({ context, dispatch }: EffectDeps): StartJobs => ({
+  'read-disk': async () => ({ type: 'disk-read', disk: await readDisk(context) }),
   'recover': async ({ listed }) => {
-    const outcome = await recover(life, listed, position => {
-      tell({ type: 'position-known', position })
+    const outcome = await recover(context, listed, position => {
+      dispatch({ type: 'position-known', position })
     })
     return outcome === 'superseded'
       ? { type: 'superseded' }
-      : { type: 'recovered', cluster: life.member.status?.cluster ?? '', at: life.clock.monotonic() }
+      : { type: 'recovered', cluster: context.member.status?.cluster ?? '', at: context.clock.monotonic() }
   },
   'announce-address': async () => {
-    await announceAddress(life)
+    await announceAddress(context)
     return { type: 'address-announced' }
   },
-  'resume': () => resume(life),
+  'resume': () => resume(context),
 })
 
-function memberJobs({ life, search }: EffectDeps): MemberJobs {
-  const { clock, signal, contacts, newToken } = life
+function memberJobs({ context, search }: EffectDeps): MemberJobs {
+  const { clock, signal, knownServers, newToken } = context
   return {
     'search': async () => {
-      const found = await search.round()
-      if (found === undefined) return { type: 'nothing-found' }
-      return found.do === 'found'
-        ? { type: 'may-found' }
-        : { type: 'cluster-found', through: found.id, token: newToken() }
+      const found = await search.runRound()
+      if (found === undefined) return { type: 'nothing-discovered' }
+      return found.do === 'bootstrap'
+        ? { type: 'may-bootstrap' }
+        : { type: 'cluster-discovered', through: found.id, token: newToken() }
     },
-    'found': async () => ({ type: 'founded', cluster: await bootstrapCluster(life), at: clock.monotonic() }),
-    'enter': async ({ through, token }) => {
-      const server = contacts.get(through)
-      const cluster = server === undefined ? undefined : await joinRaft(life, server, token)
-      return cluster === undefined ? { type: 'not-entered' } : { type: 'entered', cluster, at: clock.monotonic() }
+    'bootstrap': async () => ({
+      type: 'bootstrapped',
+      cluster: await bootstrapCluster(context),
+      at: clock.monotonic(),
+    }),
+    'join': async ({ through, token }) => {
+      const server = knownServers.get(through)
+      const cluster = server === undefined ? undefined : await joinRaft(context, server, token)
+      return cluster === undefined ? { type: 'not-joined' } : { type: 'joined', cluster, at: clock.monotonic() }
     },
-    'await-vote': () => awaitVote(life),
-    'tend': ({ since }) => runUpkeep(life, since),
+    'await-promotion': () => awaitPromotion(context),
+    'maintain': ({ since }) => maintainMembership(context, since),
     'pause': async ({ ms }) => {
       await pause(clock, ms, signal)
       return { type: 'paused' }
     },
     'clear': async () => {
-      await startOver(life)
+      await stopAndDiscardData(context)
       return { type: 'cleared' }
     },
   }
 }
 
-const endJobs = ({ life, group, raft }: EffectDeps, stop: { readonly begun: Promise<void> }): EndJobs => ({
+const shutdownJobs = (
+  { context, group, raft }: EffectDeps,
+  etcdStop: { readonly promise: Promise<void> },
+): ShutdownJobs => ({
   'depart': async () => {
-    await leaveCluster(life, raft)
+    await leaveCluster(context, raft)
     return { type: 'departed' }
   },
-  'give-back': async ({ when }) => {
-    if (when === 'always' || life.record.facts.entering === true) await releaseMembership(life)
-    return { type: 'place-given-back' }
+  'release-membership': async ({ when }) => {
+    if (when === 'always' || context.record.data.entering === true) await releaseMembership(context)
+    return { type: 'membership-released' }
   },
-  'say-farewell': async () => {
-    await group.farewell()
-    return { type: 'farewell-said' }
+  'announce-leave': async () => {
+    await group.announceLeave()
+    return { type: 'leave-announced' }
   },
   'stop-etcd': async () => {
-    await stop.begun
-    await life.process.stop()
+    await etcdStop.promise
+    await context.process.stop()
     return { type: 'etcd-stopped' }
   },
 })
@@ -118,17 +125,19 @@ const endJobs = ({ life, group, raft }: EffectDeps, stop: { readonly begun: Prom
  * Reads the persisted state at startup.
  * @throws MusterError CLUSTER_RECOVERY_FILE if `raft/peers.json` is unusable
  */
-async function readDisk(life: Pick<MemberContext, 'files' | 'self' | 'process' | 'record' | 'log'>): Promise<Disk> {
-  const { process, record } = life
+async function readDisk(
+  context: Pick<MemberContext, 'files' | 'self' | 'process' | 'record' | 'log'>,
+): Promise<DiskState> {
+  const { process, record } = context
   // Let the caller register its handlers first.
   await Promise.resolve()
-  const listed = survivors(life)
-  const { cluster, founding, peerUrl } = record.facts
+  const listed = loadSurvivors(context)
+  const { cluster, founding: bootstrap, peerUrl } = record.data
   return {
     hasData: process.hasData,
     listed,
     cluster,
-    decided: founding.decided === true,
-    moved: peerUrl !== undefined && peerUrl !== process.peerUrl,
+    decided: bootstrap.decided === true,
+    addressChanged: peerUrl !== undefined && peerUrl !== process.peerUrl,
   }
 }

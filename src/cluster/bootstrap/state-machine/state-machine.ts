@@ -1,6 +1,6 @@
-import type { Event, EventOf, Outcome } from './event.js'
+import type { FormationEvent, FormationEventOf, JobOutcome } from './event.js'
 import {
-  go,
+  transitionTo,
   run,
   settleCall,
   closeAfterJob,
@@ -14,22 +14,22 @@ import {
   searchAgain,
   closeNow,
   onAnyOutcome,
-  stopping,
-  type Row,
-  type Transition,
+  stoppingError,
+  type FormationPhaseHandlers,
+  type FormationTransition,
 } from './transition.js'
-import type { Phase, State, StateOf } from './state.js'
-import type { Step, Job } from './action.js'
+import type { FormationPhase, FormationPhaseState, StateOf } from './state.js'
+import type { FormationStep, FormationJob } from './action.js'
 
 /**
  * Depends on the persisted state: a member resumes, an elected bootstrap server bootstraps, and any other server
  * searches for a cluster.
  */
-const starting: Row<'starting'> = {
-  'disk-read': (_, { disk: { hasData, listed, cluster, decided, moved } }) => {
+const starting: FormationPhaseHandlers<'starting'> = {
+  'disk-read': (_, { disk: { hasData, listed, cluster, decided, addressChanged } }) => {
     // The data of an interrupted bootstrap may be an incomplete import, which must not be recovered.
     if (!hasData || (decided && cluster === undefined)) {
-      const useless: readonly Step[] =
+      const deleteUselessFile: readonly FormationStep[] =
         listed === undefined
           ? []
           : [
@@ -41,25 +41,26 @@ const starting: Row<'starting'> = {
               { do: 'delete-recovery-file' },
             ]
       // The Raft membership is useless without its data, but the cluster may still exist, so search for it.
-      const lost: readonly Step[] =
+      const recordRemoval: readonly FormationStep[] =
         cluster === undefined ? [] : [{ do: 'record', change: { cluster: undefined, removed: true, founding: {} } }]
-      return go({ phase: 'searching' }, ...useless, ...lost, settleCall('start'), search)
+      return transitionTo({ phase: 'searching' }, ...deleteUselessFile, ...recordRemoval, settleCall('start'), search)
     }
-    if (listed !== undefined) return go({ phase: 'recovering', position: undefined }, run({ do: 'recover', listed }))
-    if (moved) return go({ phase: 'moving', cluster }, run({ do: 'announce-address' }))
-    return go({ phase: 'resuming', cluster }, { do: 'tell-addresses' }, run({ do: 'resume' }))
+    if (listed !== undefined)
+      return transitionTo({ phase: 'recovering', position: undefined }, run({ do: 'recover', listed }))
+    if (addressChanged) return transitionTo({ phase: 'moving', cluster }, run({ do: 'announce-address' }))
+    return transitionTo({ phase: 'resuming', cluster }, { do: 'update-peer-addresses' }, run({ do: 'resume' }))
   },
   'failed': halt,
   leave,
   'close': closeAfterJob,
 }
 
-const recovering: Row<'recovering'> = {
-  'position-known': (state, { position }) => go({ ...state, position }),
+const recovering: FormationPhaseHandlers<'recovering'> = {
+  'position-known': (state, { position }) => transitionTo({ ...state, position }),
   'recovered': (_, event) => {
     // Delete the file before the first write is accepted, so that no later start repeats the recovery.
     const { state, actions } = serve(event, settleCall('start'))
-    return go(state, { do: 'delete-recovery-file' }, ...actions)
+    return transitionTo(state, { do: 'delete-recovery-file' }, ...actions)
   },
   'superseded': () =>
     rejoinFromScratch('another server performed the recovery from raft/peers.json', { atStart: true, recovered: true }),
@@ -68,18 +69,18 @@ const recovering: Row<'recovering'> = {
   'close': closeAfterJob,
 }
 
-const moving: Row<'moving'> = {
+const moving: FormationPhaseHandlers<'moving'> = {
   'address-announced': ({ cluster }) =>
-    go({ phase: 'resuming', cluster }, { do: 'tell-addresses' }, run({ do: 'resume' })),
+    transitionTo({ phase: 'resuming', cluster }, { do: 'update-peer-addresses' }, run({ do: 'resume' })),
   'failed': halt,
   leave,
   'close': closeAfterJob,
 }
 
-const resuming: Row<'resuming'> = {
+const resuming: FormationPhaseHandlers<'resuming'> = {
   resumed: ({ cluster }, { at }) =>
     cluster === undefined
-      ? go({ phase: 'awaiting-vote' }, settleCall('start'), run({ do: 'await-vote' }))
+      ? transitionTo({ phase: 'awaiting-promotion' }, settleCall('start'), run({ do: 'await-promotion' }))
       : serve({ cluster, at }, settleCall('start')),
   unusable: (_, { reason }) => rejoinFromScratch(reason, { atStart: true }),
   failed: halt,
@@ -87,18 +88,19 @@ const resuming: Row<'resuming'> = {
   close: closeAfterJob,
 }
 
-const searching: Row<'searching'> = {
-  'nothing-found': state => go(state, pause(delays.search)),
-  'paused': state => go(state, search),
-  'may-found': () => go({ phase: 'founding' }, run({ do: 'found' })),
-  'cluster-found': (_, { through, token }) => go({ phase: 'entering', token }, run({ do: 'enter', through, token })),
+const searching: FormationPhaseHandlers<'searching'> = {
+  'nothing-discovered': state => transitionTo(state, pause(delays.search)),
+  'paused': state => transitionTo(state, search),
+  'may-bootstrap': () => transitionTo({ phase: 'bootstrapping' }, run({ do: 'bootstrap' })),
+  'cluster-discovered': (_, { through, token }) =>
+    transitionTo({ phase: 'joining', token }, run({ do: 'join', through, token })),
   'failed': searchAgain,
   leave,
   'close': closeAfterJob,
 }
 
-const founding: Row<'founding'> = {
-  founded: (_, event) => serve(event),
+const bootstrapping: FormationPhaseHandlers<'bootstrapping'> = {
+  bootstrapped: (_, event) => serve(event),
   // Search again. The record marks this server as the bootstrap server, so the search leads back here. No other server
   // can bootstrap while it holds their votes.
   failed: searchAgain,
@@ -106,27 +108,27 @@ const founding: Row<'founding'> = {
   close: closeAfterJob,
 }
 
-const entering: Row<'entering'> = {
-  'entered': (_, event) => serve(event),
-  'not-entered': () => go({ phase: 'searching' }, pause(delays.search)),
+const joining: FormationPhaseHandlers<'joining'> = {
+  'joined': (_, event) => serve(event),
+  'not-joined': () => transitionTo({ phase: 'searching' }, pause(delays.search)),
   'failed': searchAgain,
   leave,
   'close': closeAfterJob,
 }
 
-const awaitingVote: Row<'awaiting-vote'> = {
-  'entered': (_, event) => serve(event),
-  'not-entered': state => go(state, run({ do: 'await-vote' })),
+const awaitingPromotion: FormationPhaseHandlers<'awaiting-promotion'> = {
+  'joined': (_, event) => serve(event),
+  'not-joined': state => transitionTo(state, run({ do: 'await-promotion' })),
   'unusable': (_, { reason }) => rejoinFromScratch(reason, { atStart: false }),
   'failed': searchAgain,
   leave,
   'close': closeAfterJob,
 }
 
-const clearing: Row<'clearing'> = {
+const clearing: FormationPhaseHandlers<'clearing'> = {
   cleared: ({ atStart, recovered }) => {
-    const followed: readonly Step[] = recovered ? [{ do: 'delete-recovery-file' }] : []
-    return go({ phase: 'searching' }, ...followed, ...(atStart ? [settleCall('start')] : []), search)
+    const deleteFile: readonly FormationStep[] = recovered ? [{ do: 'delete-recovery-file' }] : []
+    return transitionTo({ phase: 'searching' }, ...deleteFile, ...(atStart ? [settleCall('start')] : []), search)
   },
   failed: (state, event) => (state.atStart ? halt(state, event) : searchAgain(state, event)),
   leave,
@@ -136,59 +138,70 @@ const clearing: Row<'clearing'> = {
 /** How long a new member handshakes more often, so that servers joining in quick succession soon know each other. */
 const newMemberMs = 15_000
 
-type Member = StateOf<'serving' | 'departing'>
+type VoterState = StateOf<'serving' | 'departing'>
 
 /** Transitions that apply while the server is a voter, including while it is departing. */
-const membership = {
-  tended: (state: Member, { at }: EventOf<'tended'>): Transition =>
-    go(state, { do: 'forget-failures' }, pause(at - state.since < newMemberMs ? delays.young : delays.member)),
-  paused: (state: Member): Transition => go(state, run({ do: 'tend', since: state.since })),
-  failed: (state: Member, { error }: EventOf<'failed'>): Transition =>
-    go(state, { do: 'log-failure', phase: 'member', error }, pause(delays.failure)),
+const voterHandlers = {
+  maintained: (state: VoterState, { at }: FormationEventOf<'maintained'>): FormationTransition =>
+    transitionTo(
+      state,
+      { do: 'reset-failure-log' },
+      pause(at - state.since < newMemberMs ? delays.newMember : delays.member),
+    ),
+  paused: (state: VoterState): FormationTransition => transitionTo(state, run({ do: 'maintain', since: state.since })),
+  failed: (state: VoterState, { error }: FormationEventOf<'failed'>): FormationTransition =>
+    transitionTo(state, { do: 'log-failure', phase: 'member', error }, pause(delays.failure)),
 }
 
-const serving: Row<'serving'> = {
-  ...membership,
+const serving: FormationPhaseHandlers<'serving'> = {
+  ...voterHandlers,
   unusable: (_, { reason }) => rejoinFromScratch(reason, { atStart: false }),
-  leave: state => go({ ...state, phase: 'departing' }, run({ do: 'depart' })),
+  leave: state => transitionTo({ ...state, phase: 'departing' }, run({ do: 'depart' })),
   close: closeAfterJob,
 }
 
-const departing: Row<'departing'> = {
-  ...membership,
+const departing: FormationPhaseHandlers<'departing'> = {
+  ...voterHandlers,
   // Losing membership is expected here. Wait for the outcome of `depart` before acting on it.
-  unusable: state => go(state, pause(delays.failure)),
+  unusable: state => transitionTo(state, pause(delays.failure)),
   departed: leave,
   failed: (state, event) =>
     event.job === 'depart'
-      ? go({ ...state, phase: 'serving' }, settleCall('leave', event.error))
-      : membership.failed(state, event),
+      ? transitionTo({ ...state, phase: 'serving' }, settleCall('leave', event.error))
+      : voterHandlers.failed(state, event),
   close: closeAfterJob,
 }
 
-type Leaving = StateOf<'leaving'>
+type LeavingState = StateOf<'leaving'>
 
 /** Starts the leave sequence once no job is running. */
-const beginLeaving = (when: Extract<Job, { readonly do: 'give-back' }>['when']): Transition =>
-  go({ phase: 'leaving', step: 'giving-back' }, run({ do: 'give-back', when }))
+const startLeaving = (
+  when: Extract<FormationJob, { readonly do: 'release-membership' }>['when'],
+): FormationTransition =>
+  transitionTo({ phase: 'leaving', step: 'releasing-membership' }, run({ do: 'release-membership', when }))
 
 /** Handles the end of the job that was running when the leave was requested. */
-function jobEndedWhileLeaving(state: Leaving, event: Outcome): Transition {
-  if (state.step !== 'ending') return go(state)
+function onJobDoneWhileLeaving(state: LeavingState, event: JobOutcome): FormationTransition {
+  if (state.step !== 'awaiting-job') return transitionTo(state)
   // The server may have just become a voter. It must then leave Raft properly, or the others would still count it
   // toward the quorum.
-  const { state: next, actions } = beginLeaving(event.type === 'entered' ? 'always' : 'entering')
-  return go(next, event.type === 'failed' ? settleCall('start', event.error) : settleCall('start'), ...actions)
+  const { state: next, actions } = startLeaving(event.type === 'joined' ? 'always' : 'if-joining')
+  return transitionTo(
+    next,
+    event.type === 'failed' ? settleCall('start', event.error) : settleCall('start'),
+    ...actions,
+  )
 }
 
-const leaving: Row<'leaving'> = {
-  ...onAnyOutcome(jobEndedWhileLeaving),
-  'place-given-back': () => go({ phase: 'leaving', step: 'saying-farewell' }, run({ do: 'say-farewell' })),
-  'farewell-said': () => go({ phase: 'leaving', step: 'clearing' }, run({ do: 'clear' })),
+const leaving: FormationPhaseHandlers<'leaving'> = {
+  ...onAnyOutcome(onJobDoneWhileLeaving),
+  'membership-released': () =>
+    transitionTo({ phase: 'leaving', step: 'announcing-leave' }, run({ do: 'announce-leave' })),
+  'leave-announced': () => transitionTo({ phase: 'leaving', step: 'clearing' }, run({ do: 'clear' })),
   'cleared': (state, event) =>
-    state.step === 'ending'
-      ? jobEndedWhileLeaving(state, event)
-      : go(
+    state.step === 'awaiting-job'
+      ? onJobDoneWhileLeaving(state, event)
+      : transitionTo(
           { phase: 'left' },
           {
             do: 'record',
@@ -206,64 +219,64 @@ const leaving: Row<'leaving'> = {
         ),
   // The server has left even if a step of leaving failed.
   'failed': (state, event) =>
-    state.step === 'ending'
-      ? jobEndedWhileLeaving(state, event)
-      : go({ phase: 'left' }, settleCall('leave', event.error)),
-  'close': state => (state.step === 'ending' ? closeAfterJob(state) : closeNow(state)),
+    state.step === 'awaiting-job'
+      ? onJobDoneWhileLeaving(state, event)
+      : transitionTo({ phase: 'left' }, settleCall('leave', event.error)),
+  'close': state => (state.step === 'awaiting-job' ? closeAfterJob(state) : closeNow(state)),
 }
 
-const left: Row<'left'> = {
-  leave: state => go(state, settleCall('leave')),
+const left: FormationPhaseHandlers<'left'> = {
+  leave: state => transitionTo(state, settleCall('leave')),
   close: closeNow,
 }
 
-const halted: Row<'halted'> = {
+const halted: FormationPhaseHandlers<'halted'> = {
   leave: () => {
-    const { state, actions } = beginLeaving('entering')
-    return go(state, { do: 'abort' }, ...actions)
+    const { state, actions } = startLeaving('if-joining')
+    return transitionTo(state, { do: 'abort' }, ...actions)
   },
   close: closeNow,
 }
 
-type Closing = StateOf<'closing'>
+type ClosingState = StateOf<'closing'>
 
 /** Handles the end of the running job, which may have started etcd again. */
-function jobEndedWhileClosing(state: Closing, event: Outcome): Transition {
-  if (state.awaits === 'etcd') return go(state)
-  return go(
+function onJobDoneWhileClosing(state: ClosingState, event: JobOutcome): FormationTransition {
+  if (state.awaits === 'etcd') return transitionTo(state)
+  return transitionTo(
     { ...state, awaits: 'etcd' },
     event.type === 'failed' ? settleCall('start', event.error) : settleCall('start'),
     run({ do: 'stop-etcd' }),
   )
 }
 
-const closing: Row<'closing'> = {
-  ...onAnyOutcome(jobEndedWhileClosing),
-  'cleared': jobEndedWhileClosing,
-  'etcd-stopped': ({ was }) => go({ phase: 'closed', was }, settleCall('close')),
+const closing: FormationPhaseHandlers<'closing'> = {
+  ...onAnyOutcome(onJobDoneWhileClosing),
+  'cleared': onJobDoneWhileClosing,
+  'etcd-stopped': ({ previous }) => transitionTo({ phase: 'closed', previous }, settleCall('close')),
   'failed': (state, event) => {
-    if (event.job === 'depart') return go(state)
+    if (event.job === 'depart') return transitionTo(state)
     return event.job === 'stop-etcd'
-      ? go({ phase: 'closed', was: state.was }, settleCall('close', event.error))
-      : jobEndedWhileClosing(state, event)
+      ? transitionTo({ phase: 'closed', previous: state.previous }, settleCall('close', event.error))
+      : onJobDoneWhileClosing(state, event)
   },
-  'leave': state => go(state, settleCall('leave', stopping())),
+  'leave': state => transitionTo(state, settleCall('leave', stoppingError())),
 }
 
-const closed: Row<'closed'> = {
-  leave: state => go(state, settleCall('leave', stopping())),
-  close: state => go(state, settleCall('close')),
+const closed: FormationPhaseHandlers<'closed'> = {
+  leave: state => transitionTo(state, settleCall('leave', stoppingError())),
+  close: state => transitionTo(state, settleCall('close')),
 }
 
-const table: { readonly [Name in Phase]: Row<Name> } = {
+const table: { readonly [Name in FormationPhase]: FormationPhaseHandlers<Name> } = {
   starting,
   recovering,
   moving,
   resuming,
   searching,
-  founding,
-  entering,
-  'awaiting-vote': awaitingVote,
+  bootstrapping,
+  joining,
+  'awaiting-promotion': awaitingPromotion,
   clearing,
   serving,
   departing,
@@ -274,14 +287,16 @@ const table: { readonly [Name in Phase]: Row<Name> } = {
   closed,
 }
 
-export const initialTransition: Transition = go({ phase: 'starting' }, run({ do: 'read-disk' }))
+export const initialTransition: FormationTransition = transitionTo({ phase: 'starting' }, run({ do: 'read-disk' }))
 
 /**
  * The pure transition function: returns the next state and the actions to run. In every phase except `left`, `halted`
  * and `closed`, one job is running and its outcome starts the next. In `departing`, the `depart` job runs alongside it.
  */
-export function next(state: State, event: Event): Transition {
+export function next(state: FormationPhaseState, event: FormationEvent): FormationTransition {
   // The compiler cannot relate the row of the phase to the type of the event.
-  const row = table[state.phase] as Partial<Record<Event['type'], (state: State, event: Event) => Transition>>
-  return row[event.type]?.(state, event) ?? go(state)
+  const row = table[state.phase] as Partial<
+    Record<FormationEvent['type'], (state: FormationPhaseState, event: FormationEvent) => FormationTransition>
+  >
+  return row[event.type]?.(state, event) ?? transitionTo(state)
 }

@@ -1,11 +1,11 @@
-import type { Position } from '../recovery/position.js'
+import type { RaftPosition } from '../recovery/position.js'
 
 /** A server's phase while it joins, belongs to and leaves a cluster. */
-export type State =
+export type FormationPhaseState =
   /** Reading the persisted state. */
   | { readonly phase: 'starting' }
   /** Recovering from `raft/peers.json`. `position` is the end of the local log, once known. */
-  | { readonly phase: 'recovering'; readonly position: Position | undefined }
+  | { readonly phase: 'recovering'; readonly position: RaftPosition | undefined }
   /** Announcing a new address before etcd starts. `cluster` is as in `resuming`. */
   | { readonly phase: 'moving'; readonly cluster: string | undefined }
   /** Starting etcd from existing data. `cluster` is the one it is a voter in, or undefined if it is not a voter yet. */
@@ -13,11 +13,11 @@ export type State =
   /** Searching for other servers. */
   | { readonly phase: 'searching' }
   /** Bootstrapping a cluster after receiving enough votes. */
-  | { readonly phase: 'founding' }
+  | { readonly phase: 'bootstrapping' }
   /** Joining another server's cluster. `token` identifies this attempt. */
-  | { readonly phase: 'entering'; readonly token: string }
+  | { readonly phase: 'joining'; readonly token: string }
   /** Added to Raft before this start, and not yet promoted to voter. */
-  | { readonly phase: 'awaiting-vote' }
+  | { readonly phase: 'awaiting-promotion' }
   /**
    * Moving unusable data aside. With `atStart`, the start is still pending and fails if this does. `recovered` means
    * that this results from `raft/peers.json` recovery.
@@ -28,45 +28,48 @@ export type State =
   /** A voter that has requested its removal from Raft. */
   | { readonly phase: 'departing'; readonly cluster: string; readonly since: number }
   /** Leaving. The step is `awaiting-job` until the previous job has finished. */
-  | { readonly phase: 'leaving'; readonly step: 'ending' | 'giving-back' | 'saying-farewell' | 'clearing' }
+  | {
+      readonly phase: 'leaving'
+      readonly step: 'awaiting-job' | 'releasing-membership' | 'announcing-leave' | 'clearing'
+    }
   | { readonly phase: 'left' }
   /** The start failed, and the server must not continue. */
   | { readonly phase: 'halted' }
   /** Stopping from the state `previous`. Waits for the running job, then for etcd. */
-  | { readonly phase: 'closing'; readonly was: State; readonly awaits: 'job' | 'etcd' }
-  | { readonly phase: 'closed'; readonly was: State }
+  | { readonly phase: 'closing'; readonly previous: FormationPhaseState; readonly awaits: 'job' | 'etcd' }
+  | { readonly phase: 'closed'; readonly previous: FormationPhaseState }
 
-export type Phase = State['phase']
-export type StateOf<Name extends Phase> = Extract<State, { readonly phase: Name }>
+export type FormationPhase = FormationPhaseState['phase']
+export type StateOf<Name extends FormationPhase> = Extract<FormationPhaseState, { readonly phase: Name }>
 
 /** The phase as reported and logged. */
 export type ReportedPhase = 'waiting' | 'forming' | 'entering' | 'member' | 'left'
 
-const shown = {
+const reportedPhases = {
   'starting': 'waiting',
   'recovering': 'forming',
   'moving': 'waiting',
   'resuming': 'waiting',
   'searching': 'waiting',
-  'founding': 'forming',
-  'entering': 'entering',
-  'awaiting-vote': 'entering',
+  'bootstrapping': 'forming',
+  'joining': 'entering',
+  'awaiting-promotion': 'entering',
   'clearing': 'waiting',
   'serving': 'member',
   'departing': 'member',
   'leaving': 'left',
   'left': 'left',
   'halted': 'waiting',
-} as const satisfies Record<Exclude<Phase, 'closing' | 'closed'>, ReportedPhase>
+} as const satisfies Record<Exclude<FormationPhase, 'closing' | 'closed'>, ReportedPhase>
 
 /** Returns the reported phase. A stopping server reports its previous phase. */
-export const reportedPhase = (state: State): ReportedPhase =>
-  state.phase === 'closing' || state.phase === 'closed' ? reportedPhase(state.was) : shown[state.phase]
+export const reportedPhase = (state: FormationPhaseState): ReportedPhase =>
+  state.phase === 'closing' || state.phase === 'closed' ? reportedPhase(state.previous) : reportedPhases[state.phase]
 
 /** Returns the cluster in which this server considers itself a voter, if any. */
-export const clusterOf = (state: State): string | undefined =>
+export const clusterOf = (state: FormationPhaseState): string | undefined =>
   state.phase === 'serving' || state.phase === 'departing'
     ? state.cluster
     : state.phase === 'closing' || state.phase === 'closed'
-      ? clusterOf(state.was)
+      ? clusterOf(state.previous)
       : undefined

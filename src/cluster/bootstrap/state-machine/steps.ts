@@ -5,19 +5,19 @@ import type { MemberContext } from '../member-context.js'
 import { deleteRecoveryFile } from '../recovery/recovery-request.js'
 import type { Effects } from './runner.js'
 
-type Steps = Effects['steps']
-type LogSteps = Pick<Steps, 'log' | 'log-failure' | 'forget-failures'>
+type StepEffects = Effects['steps']
+type LogSteps = Pick<StepEffects, 'log' | 'log-failure' | 'reset-failure-log'>
 type RecordSteps = Pick<
-  Steps,
-  'record' | 'record-membership' | 'reset-search' | 'delete-recovery-file' | 'tell-addresses' | 'finish-import'
+  StepEffects,
+  'record' | 'record-membership' | 'reset-search' | 'delete-recovery-file' | 'update-peer-addresses' | 'finish-import'
 >
-type EndSteps = Pick<Steps, 'open-store' | 'refuse-store' | 'abort' | 'begin-stop' | 'answer'>
+type LifecycleSteps = Pick<StepEffects, 'open-store' | 'reject-store' | 'abort' | 'request-etcd-stop' | 'settle'>
 
 /** Implements the steps of the state machine. Sets `etcdStop.promise` when etcd starts stopping. */
-export const stepEffects = (deps: EffectDeps, stop: { begun: Promise<void> }): Steps => ({
-  ...logSteps(deps.life),
+export const stepEffects = (deps: EffectDeps, etcdStop: { promise: Promise<void> }): StepEffects => ({
+  ...logSteps(deps.context),
   ...recordSteps(deps),
-  ...endSteps(deps, stop),
+  ...lifecycleSteps(deps, etcdStop),
 })
 
 function logSteps({ log, clock }: MemberContext): LogSteps {
@@ -27,20 +27,20 @@ function logSteps({ log, clock }: MemberContext): LogSteps {
       log[level](message, fields)
     },
     'log-failure': ({ phase, error }) => {
-      failures.tell('warn', 'failed to join or maintain Raft membership; retrying', errorMessage(error), {
+      failures.log('warn', 'failed to join or maintain Raft membership; retrying', errorMessage(error), {
         phase,
         error: errorMessage(error),
         hint: error instanceof MusterError ? error.hint : undefined,
       })
     },
-    'forget-failures': () => {
-      failures.over()
+    'reset-failure-log': () => {
+      failures.reset()
     },
   }
 }
 
-function recordSteps({ life, search, announceAddresses }: EffectDeps): RecordSteps {
-  const { record, process, log, previous } = life
+function recordSteps({ context, search, updatePeerAddresses }: EffectDeps): RecordSteps {
+  const { record, process, log, previous } = context
   return {
     'record': ({ change }) => {
       record.set(change)
@@ -49,14 +49,14 @@ function recordSteps({ life, search, announceAddresses }: EffectDeps): RecordSte
       record.set({ cluster, peerUrl: process.peerUrl, entering: undefined, removed: undefined })
     },
     'reset-search': () => {
-      search.begin()
+      search.reset()
     },
     'delete-recovery-file': () => {
-      deleteRecoveryFile(life)
+      deleteRecoveryFile(context)
     },
-    'tell-addresses': announceAddresses,
+    'update-peer-addresses': updatePeerAddresses,
     'finish-import': () => {
-      if (record.facts.founding.decided !== true) return
+      if (record.data.founding.decided !== true) return
       try {
         previous?.imported()
       } catch (error) {
@@ -66,26 +66,29 @@ function recordSteps({ life, search, announceAddresses }: EffectDeps): RecordSte
   }
 }
 
-function endSteps({ life, group, store, waiting }: EffectDeps, stop: { begun: Promise<void> }): EndSteps {
-  const { member, process } = life
+function lifecycleSteps(
+  { context, group, store, pendingCalls }: EffectDeps,
+  etcdStop: { promise: Promise<void> },
+): LifecycleSteps {
+  const { member, process } = context
   return {
     'open-store': () => {
       store.open()
     },
-    'refuse-store': () => {
-      store.refuse()
+    'reject-store': () => {
+      store.rejectWaiters()
     },
     'abort': () => {
       group.close()
     },
-    'begin-stop': () => {
+    'request-etcd-stop': () => {
       member.stop()
-      stop.begun = process.stop()
+      etcdStop.promise = process.stop()
       // Avoid an unhandled rejection: the `stop-etcd` job awaits this later.
-      stop.begun.catch(() => undefined)
+      etcdStop.promise.catch(() => undefined)
     },
-    'answer': ({ to, error }) => {
-      const waiter = waiting[to]
+    'settle': ({ to, error }) => {
+      const waiter = pendingCalls[to]
       if (error === undefined) waiter?.resolve(undefined)
       else waiter?.reject(error)
     },

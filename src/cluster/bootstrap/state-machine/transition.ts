@@ -1,54 +1,60 @@
 import { MusterError } from '../../../lib/errors.js'
-import type { Action, Job, Step } from './action.js'
-import type { Event, EventOf, Outcome } from './event.js'
-import { reportedPhase, type Phase, type State, type StateOf } from './state.js'
+import type { Action, FormationJob, FormationStep } from './action.js'
+import type { FormationEvent, FormationEventOf, JobOutcome } from './event.js'
+import { reportedPhase, type FormationPhase, type FormationPhaseState, type StateOf } from './state.js'
 
 /** The next state and the actions to run: steps first, then the job. */
-export interface Transition {
-  readonly state: State
+export interface FormationTransition {
+  readonly state: FormationPhaseState
   readonly actions: readonly Action[]
 }
 
 /** A phase's transitions by event type. Other events are ignored. */
-export type Row<Name extends Phase> = {
-  readonly [Type in Event['type']]?: (state: StateOf<Name>, event: EventOf<Type>) => Transition
+export type FormationPhaseHandlers<Name extends FormationPhase> = {
+  readonly [Type in FormationEvent['type']]?: (
+    state: StateOf<Name>,
+    event: FormationEventOf<Type>,
+  ) => FormationTransition
 }
 
 /** Maps job outcomes other than failure to one handler, for phases that only wait for the job to finish. */
-export const onAnyOutcome = <From>(ended: (state: From, event: Outcome) => Transition) => ({
-  'disk-read': ended,
-  'recovered': ended,
-  'superseded': ended,
-  'address-announced': ended,
-  'resumed': ended,
-  'unusable': ended,
-  'nothing-found': ended,
-  'may-found': ended,
-  'cluster-found': ended,
-  'founded': ended,
-  'entered': ended,
-  'not-entered': ended,
-  'tended': ended,
-  'paused': ended,
+export const onAnyOutcome = <From>(handler: (state: From, event: JobOutcome) => FormationTransition) => ({
+  'disk-read': handler,
+  'recovered': handler,
+  'superseded': handler,
+  'address-announced': handler,
+  'resumed': handler,
+  'unusable': handler,
+  'nothing-discovered': handler,
+  'may-bootstrap': handler,
+  'cluster-discovered': handler,
+  'bootstrapped': handler,
+  'joined': handler,
+  'not-joined': handler,
+  'maintained': handler,
+  'paused': handler,
 })
 
 /**
  * Delays in milliseconds: between searches, between handshake rounds as a member and as a new member, and after a
  * failure.
  */
-export const delays = { search: 300, member: 2000, young: 500, failure: 1000 }
+export const delays = { search: 300, member: 2000, newMember: 500, failure: 1000 }
 
-export const go = (state: State, ...actions: readonly Action[]): Transition => ({ state, actions })
-export const run = (job: Job): Action => ({ do: 'run', job })
+export const transitionTo = (state: FormationPhaseState, ...actions: readonly Action[]): FormationTransition => ({
+  state,
+  actions,
+})
+export const run = (job: FormationJob): Action => ({ do: 'run', job })
 export const search: Action = run({ do: 'search' })
 export const pause = (ms: number): Action => run({ do: 'pause', ms })
 /** Resolves the pending start, leave or close call, or rejects it with `error`. */
-export const settleCall = (to: 'start' | 'leave' | 'close', error?: unknown): Step => ({
-  do: 'answer',
+export const settleCall = (to: 'start' | 'leave' | 'close', error?: unknown): FormationStep => ({
+  do: 'settle',
   to,
   ...(error !== undefined && { error }),
 })
-export const stopping = (): MusterError =>
+export const stoppingError = (): MusterError =>
   new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
 
 /**
@@ -56,17 +62,17 @@ export const stopping = (): MusterError =>
  */
 export const serve = (
   { cluster, at }: { readonly cluster: string; readonly at: number },
-  ...others: readonly Step[]
-): Transition =>
-  go(
+  ...extraSteps: readonly FormationStep[]
+): FormationTransition =>
+  transitionTo(
     { phase: 'serving', cluster, since: at },
     { do: 'record-membership', cluster },
     { do: 'reset-search' },
     { do: 'finish-import' },
     { do: 'open-store' },
-    ...others,
-    { do: 'forget-failures' },
-    run({ do: 'tend', since: at }),
+    ...extraSteps,
+    { do: 'reset-failure-log' },
+    run({ do: 'maintain', since: at }),
   )
 
 /**
@@ -76,8 +82,8 @@ export const serve = (
 export const rejoinFromScratch = (
   reason: string,
   { atStart, recovered = false }: { readonly atStart: boolean; readonly recovered?: boolean },
-): Transition =>
-  go(
+): FormationTransition =>
+  transitionTo(
     { phase: 'clearing', atStart, recovered },
     {
       do: 'log',
@@ -91,27 +97,29 @@ export const rejoinFromScratch = (
   )
 
 /** The attempt failed: search for other servers again after a pause. */
-export const searchAgain = (state: State, { error }: EventOf<'failed'>): Transition =>
-  go({ phase: 'searching' }, { do: 'log-failure', phase: reportedPhase(state), error }, pause(delays.failure))
+export const searchAgain = (state: FormationPhaseState, { error }: FormationEventOf<'failed'>): FormationTransition =>
+  transitionTo({ phase: 'searching' }, { do: 'log-failure', phase: reportedPhase(state), error }, pause(delays.failure))
 
 /** Fails the start. */
-export const halt = (_: State, { error }: EventOf<'failed'>): Transition =>
-  go({ phase: 'halted' }, settleCall('start', error))
+export const halt = (_: FormationPhaseState, { error }: FormationEventOf<'failed'>): FormationTransition =>
+  transitionTo({ phase: 'halted' }, settleCall('start', error))
 
 /** Leaves as soon as the running job finishes. */
-export const leave = (): Transition => go({ phase: 'leaving', step: 'ending' }, { do: 'abort' })
+export const leave = (): FormationTransition =>
+  transitionTo({ phase: 'leaving', step: 'awaiting-job' }, { do: 'abort' })
 
 /** The steps that start a shutdown. They cancel a pending leave. */
-const close = (): readonly Step[] => [
+const close = (): readonly FormationStep[] => [
   { do: 'abort' },
-  { do: 'refuse-store' },
-  { do: 'begin-stop' },
-  settleCall('leave', stopping()),
+  { do: 'reject-store' },
+  { do: 'request-etcd-stop' },
+  settleCall('leave', stoppingError()),
 ]
 
 /** Stops as soon as the running job finishes. */
-export const closeAfterJob = (was: State): Transition => go({ phase: 'closing', was, awaits: 'job' }, ...close())
+export const closeAfterJob = (previous: FormationPhaseState): FormationTransition =>
+  transitionTo({ phase: 'closing', previous, awaits: 'job' }, ...close())
 
 /** Stops without waiting for a job. */
-export const closeNow = (was: State): Transition =>
-  go({ phase: 'closing', was, awaits: 'etcd' }, ...close(), run({ do: 'stop-etcd' }))
+export const closeNow = (previous: FormationPhaseState): FormationTransition =>
+  transitionTo({ phase: 'closing', previous, awaits: 'etcd' }, ...close(), run({ do: 'stop-etcd' }))

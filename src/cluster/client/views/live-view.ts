@@ -1,4 +1,4 @@
-import { ResultFilter } from '../../../acl/policy/index.js'
+import { AclFilter } from '../../../acl/policy/index.js'
 import type { Decisions } from '../../../acl/model/access.js'
 import type { CatalogReads, Topic } from '../../../catalog/index.js'
 import { isExact, type ViewId } from './view-messages.js'
@@ -10,7 +10,7 @@ export const viewResources = ['node', 'service'] as const
 const maxChanges = 16
 
 /** An encoded change that leads from `state` to the next state. */
-interface Change {
+interface EncodedChange {
   readonly state: number
   readonly line: Buffer
 }
@@ -27,8 +27,8 @@ export class LiveView {
   #index = 0
   /** Number of states built so far. */
   #state = 0
-  #whole: Buffer | undefined
-  #changes: Change[] = []
+  #snapshot: Buffer | undefined
+  #changes: EncodedChange[] = []
 
   /** @param authorizer filters the view's entries; undefined if ACLs are disabled */
   constructor(id: ViewId, authorizer: Decisions | undefined) {
@@ -46,12 +46,13 @@ export class LiveView {
   /** Rebuilds the view from the catalog and returns the topic of the state it was built from. */
   build(catalog: CatalogReads): Topic {
     const topic = topicOf(catalog, this.id)
-    const aclFilter = new ResultFilter(this.#authorizer, viewResources)
+    const aclFilter = new AclFilter(this.#authorizer, viewResources)
     const rows = rowsOf(catalog, this.id, aclFilter)
     const { put, remove } = difference(this.#rows, rows)
-    const moved = (isExact(this.id.kind) && topic.index !== this.#index) || aclFilter.leftOut !== this.#isFiltered
-    this.#isFiltered = aclFilter.leftOut
-    if (this.#state > 0 && put.length + remove.length === 0 && !moved) return topic
+    const hasChanged =
+      (isExact(this.id.kind) && topic.index !== this.#index) || aclFilter.hasFiltered !== this.#isFiltered
+    this.#isFiltered = aclFilter.hasFiltered
+    if (this.#state > 0 && put.length + remove.length === 0 && !hasChanged) return topic
     if (this.#state > 0) {
       const line = changeLine(
         this.id,
@@ -68,7 +69,7 @@ export class LiveView {
     this.#rows = rows
     this.#index = topic.index
     this.#state++
-    this.#whole = undefined
+    this.#snapshot = undefined
     return topic
   }
 
@@ -80,16 +81,16 @@ export class LiveView {
     if (state === this.#state) return []
     const first = state === 0 ? -1 : this.#changes.findIndex(change => change.state === state)
     if (first >= 0) return this.#changes.slice(first).map(({ line }) => line)
-    this.#whole ??= snapshotLine(this.id, this.#index, this.#rows, this.#isFiltered)
-    return [this.#whole]
+    this.#snapshot ??= snapshotLine(this.id, this.#index, this.#rows, this.#isFiltered)
+    return [this.#snapshot]
   }
 
   /** Retains only the newest changes, up to about half the size of all rows. */
   #trimChanges(): void {
-    let room = 1024
-    for (const text of this.#rows.values()) room += text.length / 2
+    let budget = 1024
+    for (const text of this.#rows.values()) budget += text.length / 2
     const newestFirst = this.#changes.slice(-maxChanges).reverse()
-    const kept = newestFirst.findIndex(({ line }) => (room -= line.length) < 0)
-    this.#changes = (kept < 0 ? newestFirst : newestFirst.slice(0, kept)).reverse()
+    const fitting = newestFirst.findIndex(({ line }) => (budget -= line.length) < 0)
+    this.#changes = (fitting < 0 ? newestFirst : newestFirst.slice(0, fitting)).reverse()
   }
 }

@@ -74,12 +74,12 @@ export class PersistedViews {
   #restore({ nodeId, datacenter, token, datacenters }: ViewsFile): void {
     const { permissions, dnsToken, open, clock } = this.#deps
     const recent = datacenters.filter(({ currentAt }) => Math.abs(clock.now() - currentAt) <= maxRestoredAgeMs)
-    const own = recent.find(({ name }) => name === '')
-    if (own === undefined || nodeId !== this.#deps.nodeId || datacenter !== this.#deps.datacenter) return
+    const local = recent.find(({ name }) => name === '')
+    if (local === undefined || nodeId !== this.#deps.nodeId || datacenter !== this.#deps.datacenter) return
     if (permissions !== undefined) {
       if (!permissions.extendsCache || token?.hash !== hashOf(dnsToken())) return
       permissions.restore(dnsToken(), token)
-      this.#restored = { verdict: token, at: own.currentAt }
+      this.#restored = { verdict: token, at: local.currentAt }
     }
     for (const { name, currentAt, views } of recent)
       open(name).restore([...views], Math.max(0, clock.now() - currentAt))
@@ -94,7 +94,7 @@ export class PersistedViews {
       const [state, now] = [this.#state(), clock.monotonic()]
       const isDue = now - this.#written.at >= intervalMs.unchanged
       // The agent's own services need the token too, even if DNS has had no query yet.
-      if (state === 'unresolved' || this.#restoredAt() < Infinity || isDue) void permissions?.lookUp(dnsToken())
+      if (state === 'unresolved' || this.#restoredAt() < Infinity || isDue) void permissions?.prefetch(dnsToken())
       if (state === this.#written.state ? isDue : state === 'none' || now >= this.#written.nextAt)
         await this.#write(state)
     }
@@ -124,11 +124,11 @@ export class PersistedViews {
         this.#written.nextAt += text.length / bytesPerMs
         await replaceFile(this.#file, text)
       }
-      this.#failures.over()
+      this.#failures.reset()
     } catch (error) {
       this.#written = { state: '', at: now, nextAt: now + intervalMs.changed }
       const fields = { file: this.#file, error: errorMessage(error) }
-      this.#failures.tell('warn', 'failed to persist the DNS views; retrying', errorMessage(error), fields)
+      this.#failures.log('warn', 'failed to persist the DNS views; retrying', errorMessage(error), fields)
     }
   }
 

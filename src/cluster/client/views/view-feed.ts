@@ -15,7 +15,7 @@ import {
   viewKey,
   viewMethods,
   type StreamStatus,
-  type ViewRequest,
+  type ViewSubscriptionRequest,
   type ViewUpdate,
 } from './view-messages.js'
 import type { ViewsOptions } from './views-types.js'
@@ -27,12 +27,12 @@ const retryMs = { min: 100, max: 3000 }
  * A stream is closed after this many status intervals without a line. The limit doubles after a stream that stalled at
  * its start, because a large view on a slow link takes longer.
  */
-const patience = { min: 2.5, max: 40 }
+const silenceLimit = { min: 2.5, max: 40 }
 
 /** The cache that a feed fills. */
 export interface FeedTarget {
   /** The requests for all views. */
-  requests(): readonly ViewRequest[]
+  requests(): readonly ViewSubscriptionRequest[]
   isEmpty(): boolean
   /** Returns false if it ignored the update, because it has newer data than a stale server. */
   apply(update: ViewUpdate, isServerStale: boolean): boolean
@@ -40,10 +40,10 @@ export interface FeedTarget {
   failed(): void
 }
 
-interface Stream {
+interface FeedStream {
   readonly id: string
   readonly address: string
-  readonly end: AbortController
+  readonly controller: AbortController
   statuses: number
   status: StreamStatus
   lastLineAt: number
@@ -61,15 +61,15 @@ export class ViewFeed {
   readonly #options: ViewsOptions
   readonly #target: FeedTarget
   readonly #closing = closingController()
-  readonly #add = new Map<string, ViewRequest>()
-  #remove: ViewRequest[] = []
-  #stream: Stream | undefined
+  readonly #add = new Map<string, ViewSubscriptionRequest>()
+  #remove: ViewSubscriptionRequest[] = []
+  #stream: FeedStream | undefined
   /** When the data was last known to be current, in monotonic ms. */
   #currentAt = -Infinity
   /** The server to try first, and the one to try last. */
   #preferred: string | undefined
   #avoided: string | undefined
-  #patience = patience.min
+  #silenceLimit = silenceLimit.min
   #running = false
   #flushing = false
   #failures = 0
@@ -96,26 +96,26 @@ export class ViewFeed {
     this.#currentAt = this.#options.clock.monotonic() - ms
   }
 
-  add(request: ViewRequest): void {
+  add(request: ViewSubscriptionRequest): void {
     this.#add.set(viewKey(request), request)
-    this.#work()
+    this.#runOrFlush()
   }
 
-  remove(request: ViewRequest): void {
+  remove(request: ViewSubscriptionRequest): void {
     this.#add.delete(viewKey(request))
     if (this.#stream === undefined) return
     this.#remove.push({ ...request, index: 0, token: '' })
-    this.#work()
+    this.#runOrFlush()
   }
 
   /** Tries the servers before the retry delay is over, but not more often than the minimum delay. */
-  hurry(): void {
+  retryNow(): void {
     if (this.#options.clock.monotonic() - this.#triedAt >= retryMs.min) this.#wake.abort()
   }
 
   /** Closes the stream. Another opens if there are views. */
-  renew(): void {
-    this.#stream?.end.abort()
+  reopen(): void {
+    this.#stream?.controller.abort()
   }
 
   /** See {@link Views.barrier}. Callers that arrive during one barrier share the next. */
@@ -130,10 +130,10 @@ export class ViewFeed {
   close(): void {
     this.#closing.abort()
     this.#wake.abort()
-    this.renew()
+    this.reopen()
   }
 
-  #work(): void {
+  #runOrFlush(): void {
     if (!this.#running) void this.#run()
     else void this.#flush()
   }
@@ -159,12 +159,12 @@ export class ViewFeed {
   /** Runs one stream until it closes. Resolves to whether it ever opened. */
   async #runStream(address: string): Promise<boolean> {
     const { rpc, servers, clock, log } = this.#options
-    const end = new AbortController()
-    const stream: Stream = {
-      ...{ id: randomUUID(), address, end, statuses: 0, status: { age: Infinity, next: 0 }, lastLineAt: 0 },
+    const controller = new AbortController()
+    const stream: FeedStream = {
+      ...{ id: randomUUID(), address, controller, statuses: 0, status: { age: Infinity, next: 0 }, lastLineAt: 0 },
       ...{ isIgnored: false, isSearching: false, barriers: new Map() },
       watchdog: clock.after(timeoutMs, () => {
-        end.abort(silent)
+        controller.abort(serverSilentError)
       }),
     }
     this.#stream = stream
@@ -175,12 +175,12 @@ export class ViewFeed {
       const receive = (line: unknown): void => {
         this.#receive(stream, line)
       }
-      await rpc.stream(address, viewMethods.stream, request, receive, end.signal)
+      await rpc.stream(address, viewMethods.stream, request, receive, controller.signal)
     } catch (error) {
       if (!this.#closing.signal.aborted) {
         log.debug('view stream closed', { server: address, error: errorMessage(error) })
-        if (!end.signal.aborted || end.signal.reason === silent) this.#avoided = address
-        if (isUnreachable(error) || end.signal.reason === silent) servers.failed?.(address)
+        if (!controller.signal.aborted || controller.signal.reason === serverSilentError) this.#avoided = address
+        if (isUnreachable(error) || controller.signal.reason === serverSilentError) servers.failed?.(address)
       }
     }
     // An older server sends no status, so its data counts as current until the stream ends.
@@ -191,7 +191,7 @@ export class ViewFeed {
     return stream.statuses > 0
   }
 
-  #receive(stream: Stream, line: unknown): void {
+  #receive(stream: FeedStream, line: unknown): void {
     const now = this.#options.clock.monotonic()
     const wasCurrent = this.age === 0
     stream.lastLineAt = now
@@ -205,42 +205,42 @@ export class ViewFeed {
     else if (age > 0) this.#currentAt = Math.min(this.#currentAt, now - age)
   }
 
-  #onStatus(stream: Stream, status: StreamStatus, now: number): void {
+  #onStatus(stream: FeedStream, status: StreamStatus, now: number): void {
     const isFirst = stream.statuses++ === 0
     const isOlderServer = status.next === Infinity
     stream.status = status
     if (status.age === 0 && stream.isIgnored) {
-      stream.end.abort()
+      stream.controller.abort()
       return
     }
     // The first status precedes the views, so it does not apply to those that are already cached.
     if (!isFirst || isOlderServer || this.#currentAt === -Infinity)
       this.#currentAt = Math.max(this.#currentAt, now - status.age)
     if (!isFirst || isOlderServer) this.#failures = 0
-    if (stream.statuses > 3) this.#patience = patience.min
+    if (stream.statuses > 3) this.#silenceLimit = silenceLimit.min
     if (status.barrier !== undefined) stream.barriers.get(status.barrier)?.resolve(true)
     if (isFirst) {
       stream.watchdog.cancel()
-      if (!isOlderServer) this.#watch(stream)
+      if (!isOlderServer) this.#armWatchdog(stream)
       this.#preferred = undefined
       void this.#flush()
     } else if (status.age >= staleAfterMs && stream.statuses > 2) void this.#findBetterServer(stream)
   }
 
-  #watch(stream: Stream): void {
+  #armWatchdog(stream: FeedStream): void {
     const { clock } = this.#options
-    const left = stream.lastLineAt + stream.status.next * this.#patience - clock.monotonic()
-    if (left > 0) {
-      stream.watchdog = clock.after(left, () => {
-        this.#watch(stream)
+    const remainingMs = stream.lastLineAt + stream.status.next * this.#silenceLimit - clock.monotonic()
+    if (remainingMs > 0) {
+      stream.watchdog = clock.after(remainingMs, () => {
+        this.#armWatchdog(stream)
       })
       return
     }
-    if (stream.statuses <= 3) this.#patience = Math.min(patience.max, 2 * this.#patience)
-    stream.end.abort(silent)
+    if (stream.statuses <= 3) this.#silenceLimit = Math.min(silenceLimit.max, 2 * this.#silenceLimit)
+    stream.controller.abort(serverSilentError)
   }
 
-  async #findBetterServer(stream: Stream): Promise<void> {
+  async #findBetterServer(stream: FeedStream): Promise<void> {
     if (stream.isSearching) return
     stream.isSearching = true
     const others = this.#options.servers.addresses().filter(address => address !== stream.address)
@@ -248,7 +248,7 @@ export class ViewFeed {
     stream.isSearching = false
     if (current === undefined || this.#stream !== stream || stream.status.age === 0) return
     this.#preferred = current
-    stream.end.abort()
+    stream.controller.abort()
   }
 
   /** Sends pending view additions and removals to the server. */
@@ -262,18 +262,18 @@ export class ViewFeed {
       this.#add.clear()
       this.#remove = []
       try {
-        await this.#options.rpc.call(stream.address, viewMethods.want, request, { signal: stream.end.signal })
+        await this.#options.rpc.call(stream.address, viewMethods.update, request, { signal: stream.controller.signal })
       } catch (error) {
         this.#options.log.debug('failed to request views', { server: stream.address, error: errorMessage(error) })
         // The next stream requests all views anyway.
-        stream.end.abort()
+        stream.controller.abort()
       }
     }
     this.#flushing = false
   }
 
-  #canFlush({ statuses, end }: Stream): boolean {
-    return statuses > 0 && !end.signal.aborted && this.#add.size + this.#remove.length > 0
+  #canFlush({ statuses, controller }: FeedStream): boolean {
+    return statuses > 0 && !controller.signal.aborted && this.#add.size + this.#remove.length > 0
   }
 
   async #requestBarrier(): Promise<boolean> {
@@ -292,11 +292,15 @@ export class ViewFeed {
     return isConfirmed === true
   }
 
-  #request({ id }: Stream, add: readonly ViewRequest[], remove: readonly ViewRequest[]): object {
-    const { datacenter, pace } = this.#options
-    return { stream: id, add, remove, pace: pace?.(), ...(datacenter !== undefined && { datacenter }) }
+  #request(
+    { id }: FeedStream,
+    add: readonly ViewSubscriptionRequest[],
+    remove: readonly ViewSubscriptionRequest[],
+  ): object {
+    const { datacenter, rateLimit } = this.#options
+    return { stream: id, add, remove, pace: rateLimit?.(), ...(datacenter !== undefined && { datacenter }) }
   }
 }
 
 /** The abort reason for a stream whose server has stopped sending. */
-const silent = new Error('the server is silent')
+const serverSilentError = new Error('the server is silent')

@@ -1,4 +1,4 @@
-import { untilEnded, type EndSignal } from '../../../lib/async/end-signal.js'
+import { untilAborted, type AbortSignalLike } from '../../../lib/async/light-signal.js'
 import { PermissionWatch } from '../../../acl/store/index.js'
 import type { CatalogReads, CatalogWrites, Topic, ViewKind } from '../../../catalog/index.js'
 import type { Caller } from '../../../acl/model/access.js'
@@ -20,7 +20,7 @@ import {
   viewMethods,
   type ViewId,
   type ViewProtocol,
-  type ViewRequest,
+  type ViewSubscriptionRequest,
   type ViewStreamRequest,
 } from './view-messages.js'
 
@@ -49,17 +49,17 @@ const maxStreams = 20_000
 /** Minimum rebuild interval, in ms, for views whose topic changes with every write. */
 const minRebuildIntervalMs = 1000
 /** Views backed by a remote catalog are requested again regularly, so that they are not evicted. */
-const maxWait = { own: 600_000, elsewhere: 30_000 }
+const maxWait = { local: 600_000, remote: 30_000 }
 /** Status lines per lease period. An agent leaves a stream after missing two. */
 const statusesPerLease = 8
-const wantLimit = 8 * 1024 * 1024
+const requestBodyLimit = 8 * 1024 * 1024
 
 const viewAccess: RpcRequirements = {
   from: 'agents',
-  needs: { decidedInside: 'each view is filtered by the token it was requested with' },
-  shows: viewResources,
+  requires: { decidedInside: 'each view is filtered by the token it was requested with' },
+  filtersBy: viewResources,
   wan: true,
-  bodyLimit: wantLimit,
+  bodyLimit: requestBodyLimit,
   anyServer: true,
 }
 
@@ -76,7 +76,7 @@ interface Visibility {
  */
 export class ViewHub {
   readonly #options: ViewHubOptions
-  readonly #live = new Map<string, SharedView>()
+  readonly #sharedViews = new Map<string, SharedView>()
   readonly #streams = new Map<string, ViewStream>()
   readonly #permissions: PermissionWatch | undefined
 
@@ -100,12 +100,12 @@ export class ViewHub {
     }
     for (const protocol of [incrementalViews, wholeViews]) {
       server.handleStream(protocol.stream, viewAccess, async (body, caller, sink) => {
-        const wants = readViewStreamRequest(body)
-        await hubOf(wants.datacenter).#serve(wants, protocol, sink, caller.aborted)
+        const requested = readViewStreamRequest(body)
+        await hubOf(requested.datacenter).#serve(requested, protocol, sink, caller.aborted)
       })
-      server.handle(protocol.want, viewAccess, async body => {
-        const wants = readViewStreamRequest(body)
-        await hubOf(wants.datacenter).#change(wants)
+      server.handle(protocol.update, viewAccess, async body => {
+        const requested = readViewStreamRequest(body)
+        await hubOf(requested.datacenter).#updateSubscriptions(requested)
         return {}
       })
     }
@@ -135,7 +135,7 @@ export class ViewHub {
     { stream: id, add, pace, withStatus = false }: ViewStreamRequest,
     protocol: ViewProtocol,
     sink: RpcSink,
-    aborted: EndSignal,
+    aborted: AbortSignalLike,
   ): Promise<void> {
     this.#assertLoaded()
     if (this.#streams.has(id))
@@ -148,153 +148,153 @@ export class ViewHub {
     const stream: ViewStream = new ViewStream(sink, clock, {
       id,
       status: withStatus ? () => ({ age: age(), next: leaseTtl(members()) / statusesPerLease }) : undefined,
-      pace,
+      rateLimit: pace,
       protocol,
-      isStillSeen: async (live, token) => (await this.#reauthorize(live, stream, token)) !== undefined,
+      isStillAuthorized: async (shared, token) => (await this.#reauthorize(shared, stream, token)) !== undefined,
     })
     this.#streams.set(id, stream)
     try {
       stream.sendStatus()
       await this.#add(stream, add)
-      stream.reportRegularly()
-      await untilEnded(aborted)
+      stream.startStatusReports()
+      await untilAborted(aborted)
     } finally {
       this.#streams.delete(id)
       stream.close()
-      for (const live of stream.views.keys()) this.#unsubscribe(live, stream)
+      for (const shared of stream.views.keys()) this.#unsubscribe(shared, stream)
     }
   }
 
-  async #change({ stream: id, add, remove }: ViewStreamRequest): Promise<void> {
+  async #updateSubscriptions({ stream: id, add, remove }: ViewStreamRequest): Promise<void> {
     const stream = this.#streamOf(id)
-    for (const want of remove) {
-      const live = stream.wanted(want)
-      if (live !== undefined) this.#unsubscribe(live, stream)
+    for (const request of remove) {
+      const shared = stream.find(request)
+      if (shared !== undefined) this.#unsubscribe(shared, stream)
     }
     await this.#add(stream, add)
   }
 
   /** Number of active views and streams, for metrics. */
   get size(): { readonly views: number; readonly streams: number } {
-    return { views: this.#live.size, streams: this.#streams.size }
+    return { views: this.#sharedViews.size, streams: this.#streams.size }
   }
 
   #assertLoaded(): void {
     if (!this.#options.catalog.loaded) throw new MusterError('STORE_NO_LEADER', 'No cluster leader', { status: 500 })
   }
 
-  async #add(stream: ViewStream, wants: readonly ViewRequest[]): Promise<void> {
+  async #add(stream: ViewStream, requested: readonly ViewSubscriptionRequest[]): Promise<void> {
     const { catalog, ready, age } = this.#options
     // The client has seen a higher index: this server lags, or the store was replaced and old indexes are meaningless.
-    if ((age?.() ?? 0) === 0 && wants.some(({ index }) => index > catalog.revision))
+    if ((age?.() ?? 0) === 0 && requested.some(({ index }) => index > catalog.revision))
       await catalog.barrier().catch(() => undefined)
-    for (const want of wants) {
-      const found = this.#authorize(want)
-      const seen = found instanceof Promise ? await found : found
-      if (seen === undefined) {
-        stream.refuse(want)
+    for (const request of requested) {
+      const found = this.#authorize(request)
+      const visibility = found instanceof Promise ? await found : found
+      if (visibility === undefined) {
+        stream.deny(request)
         continue
       }
-      const live = this.#view(want, seen)
-      if (!live.streams.has(stream) && stream.views.size >= maxViews)
+      const shared = this.#view(request, visibility)
+      if (!shared.streams.has(stream) && stream.views.size >= maxViews)
         throw new MusterError('CLUSTER_BUSY', `a stream may have ${maxViews} views`, { status: 429 })
-      live.streams.add(stream)
-      const { index, state } = live.view
+      shared.streams.add(stream)
+      const { index, state } = shared.view
       // An agent's own views carry no fingerprint, so an equal index does not prove that the permissions are unchanged.
-      const isSame = index === want.index && (seen.caller === undefined || want.rights !== noFingerprint)
-      const has = ready === undefined && isSame ? state : 0
-      if (!stream.views.has(live)) {
-        stream.follow(live, has, want.token)
-        this.#watchToken(live, stream, seen.caller)
+      const isSame = index === request.index && (visibility.caller === undefined || request.rights !== noFingerprint)
+      const clientState = ready === undefined && isSame ? state : 0
+      if (!stream.views.has(shared)) {
+        stream.subscribe(shared, clientState, request.token)
+        this.#watchToken(shared, stream, visibility.caller)
       }
-      if (state > 0) stream.offer(live)
+      if (state > 0) stream.offer(shared)
     }
   }
 
   /** Authorizes a view again as soon as the permissions of its token change, even if its content does not. */
-  #watchToken(live: SharedView, stream: ViewStream, caller: Caller | undefined): void {
-    const followed = stream.views.get(live)
-    if (caller === undefined || followed === undefined) return
-    followed.unwatch?.()
-    followed.unwatch = this.#permissions?.once(caller, () => {
+  #watchToken(shared: SharedView, stream: ViewStream, caller: Caller | undefined): void {
+    const subscription = stream.views.get(shared)
+    if (caller === undefined || subscription === undefined) return
+    subscription.unwatch?.()
+    subscription.unwatch = this.#permissions?.once(caller, () => {
       // After a failure the token is checked again before the next change is sent.
-      this.#reauthorize(live, stream, followed.token).then(
-        seen => {
-          this.#watchToken(live, stream, seen?.caller)
+      this.#reauthorize(shared, stream, subscription.token).then(
+        visibility => {
+          this.#watchToken(shared, stream, visibility?.caller)
         },
         () => undefined,
       )
     })
   }
 
-  #unsubscribe(live: SharedView, stream: ViewStream): void {
-    live.streams.delete(stream)
-    stream.drop(live)
-    if (live.streams.size > 0) return
-    this.#live.delete(live.key)
-    live.gone.abort()
+  #unsubscribe(shared: SharedView, stream: ViewStream): void {
+    shared.streams.delete(stream)
+    stream.drop(shared)
+    if (shared.streams.size > 0) return
+    this.#sharedViews.delete(shared.key)
+    shared.closed.abort()
   }
 
   /**
    * Authorizes a view request. Returns undefined if the token is unknown or its fingerprint differs from the requested
    * one.
    */
-  #authorize(want: ViewRequest): Visibility | undefined | Promise<Visibility | undefined> {
+  #authorize(request: ViewSubscriptionRequest): Visibility | undefined | Promise<Visibility | undefined> {
     const { callerOf } = this.#options
-    if (callerOf === undefined) return want.rights === noFingerprint ? unfiltered : undefined
-    const seenBy = (caller: Caller): Visibility | undefined => {
+    if (callerOf === undefined) return request.rights === noFingerprint ? unfiltered : undefined
+    const visibilityFor = (caller: Caller): Visibility | undefined => {
       // An empty view would look like a service without instances.
-      if (caller.unresolved === true && !isExact(want.kind) && !caller.authorizer.allowsSome('service', 'read'))
+      if (caller.unresolved === true && !isExact(request.kind) && !caller.authorizer.allowsSome('service', 'read'))
         throw new MusterError('CLUSTER_TOKEN_UNRESOLVED', 'the primary datacenter cannot resolve the token of a view')
       const aclFilter = caller.authorizer.view(...viewResources)
-      return want.rights === aclFilter || (want.rights === noFingerprint && !isExact(want.kind))
+      return request.rights === aclFilter || (request.rights === noFingerprint && !isExact(request.kind))
         ? { aclFilter, caller }
         : undefined
     }
     try {
-      const caller = callerOf(want.token)
-      return caller instanceof Promise ? caller.then(seenBy, ignoreAclError) : seenBy(caller)
+      const caller = callerOf(request.token)
+      return caller instanceof Promise ? caller.then(visibilityFor, ignoreAclError) : visibilityFor(caller)
     } catch (error) {
       return ignoreAclError(error)
     }
   }
 
   /** Undefined if the token no longer sees this view; the stream then gets another view or a denial. */
-  async #reauthorize(live: SharedView, stream: ViewStream, token: string): Promise<Visibility | undefined> {
+  async #reauthorize(shared: SharedView, stream: ViewStream, token: string): Promise<Visibility | undefined> {
     if (this.#options.callerOf === undefined) return unfiltered
-    const want = { ...live.view.id, index: 0, token }
-    const found = this.#authorize(want)
-    const seen = found instanceof Promise ? await found : found
+    const request = { ...shared.view.id, index: 0, token }
+    const found = this.#authorize(request)
+    const visibility = found instanceof Promise ? await found : found
     // The stream may have closed or dropped the view during the lookup.
-    if (!stream.views.has(live)) return undefined
-    if (seen?.aclFilter === live.aclFilter) return seen
-    this.#unsubscribe(live, stream)
-    await this.#add(stream, [want])
+    if (!stream.views.has(shared)) return undefined
+    if (visibility?.aclFilter === shared.aclFilter) return visibility
+    this.#unsubscribe(shared, stream)
+    await this.#add(stream, [request])
     return undefined
   }
 
   #view({ kind, name, rights }: ViewId, { aclFilter, caller }: Visibility): SharedView {
     const { ready, catalog } = this.#options
     const key = `${aclFilter} ${viewKey({ kind, name, rights })}`
-    const known = this.#live.get(key)
+    const known = this.#sharedViews.get(key)
     if (known !== undefined) return known
-    const live: SharedView = {
+    const shared: SharedView = {
       key,
       aclFilter,
       view: new LiveView({ kind, name, rights }, caller?.authorizer),
       streams: new Set(),
-      gone: new AbortController(),
+      closed: new AbortController(),
     }
-    this.#live.set(key, live)
-    const there = ready?.(requireReducedKind(kind), name) ?? true
-    void this.#watch(live, there === true ? live.view.build(catalog) : undefined)
-    return live
+    this.#sharedViews.set(key, shared)
+    const isAvailable = ready?.(requireReducedKind(kind), name) ?? true
+    void this.#watch(shared, isAvailable === true ? shared.view.build(catalog) : undefined)
+    return shared
   }
 
-  async #watch(live: SharedView, first: Topic | undefined): Promise<void> {
+  async #watch(shared: SharedView, first: Topic | undefined): Promise<void> {
     const { catalog, clock, ready } = this.#options
-    const { signal } = live.gone
-    const { kind, name } = live.view.id
+    const { signal } = shared.closed
+    const { kind, name } = shared.view.id
     const pause = () =>
       new Promise<void>(resolve => {
         clock.after(minRebuildIntervalMs, resolve)
@@ -303,26 +303,26 @@ export class ViewHub {
     // Copy the index, since the topic's own index keeps advancing.
     let after = first?.index
     while (!signal.aborted) {
-      const asked = clock.monotonic()
-      const moved =
+      const startedAt = clock.monotonic()
+      const hasChanged =
         topic === undefined
         || (await catalog.wait(
           topic,
           after ?? topic.index,
-          ready === undefined ? maxWait.own : maxWait.elsewhere,
+          ready === undefined ? maxWait.local : maxWait.remote,
           signal,
         ))
-      const there = signal.aborted || ready === undefined || (await ready(requireReducedKind(kind), name))
+      const isAvailable = signal.aborted || ready === undefined || (await ready(requireReducedKind(kind), name))
       if (signal.aborted) return
       if (topic !== undefined && kind === 'address') await pause()
-      if (there) {
-        const before = live.view.state
-        topic = live.view.build(catalog)
+      if (isAvailable) {
+        const before = shared.view.state
+        topic = shared.view.build(catalog)
         after = topic.index
-        if (live.view.state !== before) for (const stream of live.streams) stream.offer(live)
+        if (shared.view.state !== before) for (const stream of shared.streams) stream.offer(shared)
       }
       // Pause, since waits return immediately on a closed catalog, and a failed remote query may succeed later.
-      if (!there || (!moved && clock.monotonic() - asked < minRebuildIntervalMs)) await pause()
+      if (!isAvailable || (!hasChanged && clock.monotonic() - startedAt < minRebuildIntervalMs)) await pause()
     }
   }
 }

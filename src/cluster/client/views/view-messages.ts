@@ -5,7 +5,7 @@ import type { RateLimit } from '../../../lib/async/token-bucket.js'
 
 export const viewMethods = {
   stream: 'view/entries',
-  want: 'view/wanted',
+  update: 'view/wanted',
   barrier: 'view/barrier',
   datacenters: 'view/datacenters',
 } as const
@@ -13,7 +13,7 @@ export const viewMethods = {
 /** The RPC methods and message format that a server uses to serve views. */
 export interface ViewProtocol {
   readonly stream: string
-  readonly want: string
+  readonly update: string
   /** The lines that bring an agent from `state` (0: nothing) to the view's current state. */
   lines(view: { linesAfter(state: number): readonly Buffer[] }, state: number): readonly Buffer[]
 }
@@ -41,7 +41,7 @@ export interface ViewId {
 export const noFingerprint = ''
 
 /** A request for one view, with the index that the client already has (0: none). */
-export interface ViewRequest extends ViewId {
+export interface ViewSubscriptionRequest extends ViewId {
   readonly index: number
   /** The token that the view is filtered by; '' for anonymous. Never logged. */
   readonly token: string
@@ -65,12 +65,12 @@ export type ViewRow =
  *
  * A different format needs a new {@link ViewProtocol}, because a missing field would be read as no change.
  */
-export interface ViewUpdate extends Omit<ViewRequest, 'token'> {
+export interface ViewUpdate extends Omit<ViewSubscriptionRequest, 'token'> {
   /** Whether ACLs filtered out any entries. */
   readonly isFiltered: boolean
   readonly from: number | undefined
   /** Whether the server denied the view. */
-  readonly isRefused: boolean
+  readonly isDenied: boolean
   readonly rows: readonly ViewRow[]
   readonly remove: readonly string[]
 }
@@ -82,8 +82,8 @@ export interface ViewStreamRequest {
   /** The datacenter of the views; '' for the server's own. */
   readonly datacenter: string
   /** Views to add to and remove from the stream. */
-  readonly add: readonly ViewRequest[]
-  readonly remove: readonly ViewRequest[]
+  readonly add: readonly ViewSubscriptionRequest[]
+  readonly remove: readonly ViewSubscriptionRequest[]
   /** Per-view rate limit for changes, set when the stream opens. If omitted, each change is sent immediately. */
   readonly pace?: RateLimit | undefined
   /** Requests regular {@link StreamStatus} lines, when the stream opens. */
@@ -118,14 +118,14 @@ export const isExact = (kind: ViewKind | ExactKind): kind is ExactKind => exactK
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readViewStreamRequest(body: unknown): ViewStreamRequest {
-  const wants = new MessageReader(body, 'a view request')
+  const reader = new MessageReader(body, 'a view request')
   return {
-    stream: wants.text('stream'),
-    datacenter: wants.optionalText('datacenter') ?? '',
-    add: wants.list('add', maxViews, readViewRequest),
-    remove: wants.list('remove', maxViews, readViewRequest),
-    pace: wants.has('pace') ? readRateLimit(wants.object('pace')) : undefined,
-    withStatus: wants.has('withStatus'),
+    stream: reader.text('stream'),
+    datacenter: reader.optionalText('datacenter') ?? '',
+    add: reader.list('add', maxViews, readViewRequest),
+    remove: reader.list('remove', maxViews, readViewRequest),
+    pace: reader.has('pace') ? readRateLimit(reader.object('pace')) : undefined,
+    withStatus: reader.has('withStatus'),
   }
 }
 
@@ -139,16 +139,16 @@ function readRateLimit(pace: MessageReader): RateLimit {
 export function readUpdate(value: unknown): ViewUpdate {
   const update = new MessageReader(value, 'a view')
   const { token: _none, ...id } = readViewRequest(value)
-  const want = { ...id, isFiltered: update.has('filtered') }
+  const header = { ...id, isFiltered: update.has('filtered') }
   if (update.has('refused'))
-    return { ...want, from: undefined, isRefused: update.flag('refused'), rows: [], remove: [] }
+    return { ...header, from: undefined, isDenied: update.flag('refused'), rows: [], remove: [] }
   if (!update.has('rows')) throw malformed('a view has no rows')
-  const rows = update.list('rows', maxRows, row => readRow(row, isExact(want.kind)))
-  if (!update.has('from')) return { ...want, from: undefined, isRefused: false, rows, remove: [] }
+  const rows = update.list('rows', maxRows, row => readRow(row, isExact(header.kind)))
+  if (!update.has('from')) return { ...header, from: undefined, isDenied: false, rows, remove: [] }
   return {
-    ...want,
+    ...header,
     from: update.number('from'),
-    isRefused: false,
+    isDenied: false,
     rows,
     remove: update.list('remove', maxRows, readKey),
   }
@@ -167,14 +167,14 @@ function readKey(value: unknown): string {
   throw malformed('a row key is not a string')
 }
 
-function readViewRequest(value: unknown): ViewRequest {
+function readViewRequest(value: unknown): ViewSubscriptionRequest {
   const {
     kind,
     name,
     index,
     rights = noFingerprint,
     token = '',
-  } = (value ?? {}) as Partial<Record<keyof ViewRequest, unknown>>
+  } = (value ?? {}) as Partial<Record<keyof ViewSubscriptionRequest, unknown>>
   const known = [...viewKinds, ...exactKinds].find(one => one === kind)
   if (known === undefined || typeof name !== 'string' || name.length > maxNameLength || typeof index !== 'number') {
     throw malformed('a view has a missing or invalid kind, name or index')

@@ -1,4 +1,4 @@
-import { unfiltered, type ResultFilter } from '../../../acl/policy/index.js'
+import { unfiltered, type AclFilter } from '../../../acl/policy/index.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import {
   checkKey,
@@ -21,7 +21,7 @@ import { serviceFields } from '../../../catalog/model/service-fields.js'
 /** A view's rows by store key, each as the JSON of a {@link ViewRow}. */
 export type EncodedRows = ReadonlyMap<string, string>
 
-interface Entries {
+interface ViewEntries {
   readonly nodes: readonly Node[]
   readonly services: readonly Service[]
   readonly checks: readonly Check[]
@@ -33,19 +33,19 @@ interface Entries {
 export function rowsOf(
   catalog: CatalogReads,
   { kind, name }: Pick<ViewId, 'kind' | 'name'>,
-  aclFilter: ResultFilter = unfiltered,
+  aclFilter: AclFilter = unfiltered,
 ): EncodedRows {
   if (kind === 'names')
-    return new Map(aclFilter.of(catalog.services.names(), one => aclFilter.sees('service', one.name)).map(namesRow))
-  const all = entriesOf(catalog, kind, name, node => aclFilter.sees('node', node.node))
-  const nodes = aclFilter.of(all.nodes, one => aclFilter.sees('node', one.node))
+    return new Map(aclFilter.of(catalog.services.names(), one => aclFilter.canRead('service', one.name)).map(namesRow))
+  const all = entriesOf(catalog, kind, name, node => aclFilter.canRead('node', node.node))
+  const nodes = aclFilter.of(all.nodes, one => aclFilter.canRead('node', one.node))
   const services = aclFilter.of(all.services, one => aclFilter.canReadInstance(one.node, one.name))
   const checks = aclFilter.of(all.checks, one => aclFilter.canReadCheck(one))
-  const as = isExact(kind) ? exact : reduced
+  const encoders = isExact(kind) ? exact : reduced
   const rows = new Map<string, string>()
-  for (const node of nodes) rows.set(...as.node(node))
-  for (const service of services) rows.set(...as.service(service))
-  for (const check of checks) rows.set(...as.check(check))
+  for (const node of nodes) rows.set(...encoders.node(node))
+  for (const service of services) rows.set(...encoders.service(service))
+  for (const check of checks) rows.set(...encoders.check(check))
   return rows
 }
 
@@ -54,23 +54,23 @@ function entriesOf(
   kind: Exclude<ViewId['kind'], 'names'>,
   name: string,
   isVisible: (node: Node) => boolean,
-): Entries {
+): ViewEntries {
   switch (kind) {
     case 'service':
     case 'instances':
       return ofInstances(catalog.health.instances(name))
     case 'checks':
-      return { ...nothing, checks: catalog.checks.ofService(name) }
+      return { ...noEntries, checks: catalog.checks.ofService(name) }
     case 'nodes':
-      return { ...nothing, nodes: catalog.nodes.all() }
+      return { ...noEntries, nodes: catalog.nodes.all() }
     case 'node': {
       // One node below the name is enough for DNS to tell an empty non-terminal from a missing name.
       const node = catalog.nodes.find(name) ?? catalog.nodes.below(name).find(isVisible)
-      return node === undefined ? nothing : { ...nothing, nodes: [node] }
+      return node === undefined ? noEntries : { ...noEntries, nodes: [node] }
     }
     case 'node-entries': {
       const node = catalog.nodes.find(name)
-      if (node === undefined) return nothing
+      if (node === undefined) return noEntries
       return {
         nodes: [node],
         services: catalog.services.ofNode(node.node),
@@ -80,7 +80,7 @@ function entriesOf(
     case 'address': {
       const services = catalog.services.at(name).slice(0, maxOfAddress)
       const owners = services.flatMap(service => catalog.nodes.find(service.node) ?? [])
-      return { ...nothing, nodes: [...catalog.nodes.at(name).slice(0, maxOfAddress), ...owners], services }
+      return { ...noEntries, nodes: [...catalog.nodes.at(name).slice(0, maxOfAddress), ...owners], services }
     }
   }
 }
@@ -110,12 +110,12 @@ export function topicOf(catalog: CatalogReads, { kind, name }: Pick<ViewId, 'kin
   }
 }
 
-const nothing: Entries = { nodes: [], services: [], checks: [] }
+const noEntries: ViewEntries = { nodes: [], services: [], checks: [] }
 
 /** Maximum nodes and services per address. A reverse lookup returns only the first name. */
 const maxOfAddress = 4
 
-const ofInstances = (instances: readonly Instance[]): Entries => ({
+const ofInstances = (instances: readonly Instance[]): ViewEntries => ({
   nodes: instances.map(({ node }) => node),
   services: instances.map(({ service }) => service),
   checks: instances.flatMap(({ checks }) => checks),
@@ -154,24 +154,24 @@ export function difference(
   return { put, remove }
 }
 
-type Encoded = readonly [key: string, text: string]
+type EncodedRow = readonly [key: string, text: string]
 
 /**
  * Memoizes row encoding. Catalog rows are immutable and appear in several views.
  * @returns a function that yields the row's key and the JSON of a {@link ViewRow}
  */
-function encodedOnce<Row extends object>(
+function memoizedEncoder<Row extends object>(
   keyOf: (row: Row) => string,
   encode: (row: Row) => Uint8Array,
   revisionsOf: (row: Row) => readonly number[],
-): (row: Row) => Encoded {
-  const known = new WeakMap<Row, Encoded>()
+): (row: Row) => EncodedRow {
+  const cache = new WeakMap<Row, EncodedRow>()
   return row => {
-    let encoded = known.get(row)
+    let encoded = cache.get(row)
     if (encoded === undefined) {
       const key = keyOf(row)
       encoded = [key, JSON.stringify([key, decoder.decode(encode(row)), ...revisionsOf(row)])]
-      known.set(row, encoded)
+      cache.set(row, encoded)
     }
     return encoded
   }
@@ -185,16 +185,16 @@ const revisionsOf = ({ created, modified }: Node | Service | Check): readonly nu
 const noRevisions = (): readonly number[] => []
 
 const exact = {
-  node: encodedOnce<Node>(({ node }) => nodeKey(node), encodeNode, revisionsOf),
-  service: encodedOnce<Service>(keyOfService, encodeService, revisionsOf),
-  check: encodedOnce<Check>(keyOfCheck, encodeCheck, revisionsOf),
+  node: memoizedEncoder<Node>(({ node }) => nodeKey(node), encodeNode, revisionsOf),
+  service: memoizedEncoder<Service>(keyOfService, encodeService, revisionsOf),
+  check: memoizedEncoder<Check>(keyOfCheck, encodeCheck, revisionsOf),
 }
 
 /** Encoders that omit the fields DNS does not need. */
 const reduced = {
-  node: encodedOnce<Node>(({ node }) => nodeKey(node), encodeNode, noRevisions),
-  service: encodedOnce<Service>(keyOfService, service => encodeService({ ...service, meta: null }), noRevisions),
-  check: encodedOnce<Check>(
+  node: memoizedEncoder<Node>(({ node }) => nodeKey(node), encodeNode, noRevisions),
+  service: memoizedEncoder<Service>(keyOfService, service => encodeService({ ...service, meta: null }), noRevisions),
+  check: memoizedEncoder<Check>(
     keyOfCheck,
     ({ node, id, name, status, serviceId, serviceName, serviceTags, type }) =>
       encodeCheck(storedCheckFields.read({ node, id, name, status, serviceId, serviceName, serviceTags, type })),
@@ -206,7 +206,7 @@ const reduced = {
  * Encodes a service name and its tags as one instance on the invalid node name '', which yields the same service list
  * on the client.
  */
-const namesRow = encodedOnce<ReturnType<CatalogReads['services']['names']>[number]>(
+const namesRow = memoizedEncoder<ReturnType<CatalogReads['services']['names']>[number]>(
   ({ name }) => serviceKey('', name),
   ({ name, tags }) => encodeService(serviceFields.read({ id: name, name, tags: [...tags] })),
   () => [0, 0],

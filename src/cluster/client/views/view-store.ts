@@ -1,9 +1,9 @@
 import {
   ReadOnlyStore,
   revision,
-  type Batch,
-  type Change,
-  type Entry,
+  type ChangeBatch,
+  type StoreChange,
+  type StoreEntry,
   type Revision,
   type Snapshot,
   type Store,
@@ -16,7 +16,7 @@ interface SharedEntry {
   readonly text: string
   readonly created: Revision
   readonly modified: Revision
-  uses: number
+  refCount: number
 }
 
 /**
@@ -26,7 +26,7 @@ interface SharedEntry {
 export class ViewStore extends ReadOnlyStore implements Store {
   readonly #entries = new Map<string, SharedEntry>()
   readonly #views = new Map<string, Set<string>>()
-  readonly #watchers = new Set<(batch: Batch) => void>()
+  readonly #watchers = new Set<(batch: ChangeBatch) => void>()
   #revision = 1
 
   constructor() {
@@ -38,13 +38,13 @@ export class ViewStore extends ReadOnlyStore implements Store {
   }
 
   /** Replaces all rows of a view. Watchers are notified synchronously. */
-  show(view: ViewId, rows: readonly ViewRow[]): void {
-    const now = new Set(rows.map(([name]) => name))
+  replace(view: ViewId, rows: readonly ViewRow[]): void {
+    const newKeys = new Set(rows.map(([name]) => name))
     const before = this.#views.get(viewKey(view)) ?? []
     this.change(
       view,
       rows,
-      [...before].filter(name => !now.has(name)),
+      [...before].filter(name => !newKeys.has(name)),
     )
   }
 
@@ -52,14 +52,14 @@ export class ViewStore extends ReadOnlyStore implements Store {
   change(view: ViewId, put: readonly ViewRow[], remove: readonly string[]): void {
     const key = viewKey(view)
     const next = revision(this.#revision + 1)
-    const changes: Change[] = []
-    const shown = this.#views.get(key) ?? new Set<string>()
+    const changes: StoreChange[] = []
+    const viewKeys = this.#views.get(key) ?? new Set<string>()
     for (const [name, text] of put) {
-      this.#put(name, text, !shown.has(name), next, changes)
-      shown.add(name)
+      this.#put(name, text, !viewKeys.has(name), next, changes)
+      viewKeys.add(name)
     }
-    for (const name of remove) if (shown.delete(name)) this.#release(name, next, changes)
-    this.#views.set(key, shown)
+    for (const name of remove) if (viewKeys.delete(name)) this.#release(name, next, changes)
+    this.#views.set(key, viewKeys)
     this.#publish(next, changes)
   }
 
@@ -79,7 +79,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
   drop(view: ViewId): void {
     const key = viewKey(view)
     const next = revision(this.#revision + 1)
-    const changes: Change[] = []
+    const changes: StoreChange[] = []
     for (const name of this.#views.get(key) ?? []) this.#release(name, next, changes)
     this.#views.delete(key)
     this.#publish(next, changes)
@@ -87,14 +87,14 @@ export class ViewStore extends ReadOnlyStore implements Store {
 
   load(): Promise<Snapshot> {
     const entries = [...this.#entries]
-      .map(([key, held]) => entryOf(key, held))
+      .map(([key, existing]) => entryOf(key, existing))
       .sort((a, b) => Buffer.compare(Buffer.from(a.key), Buffer.from(b.key)))
     return Promise.resolve({ revision: revision(this.#revision), entries })
   }
 
   /** There is no history: a watcher starts at the revision it has just loaded. */
-  watch(_after: Revision, on: (batch: Batch) => void): Subscription {
-    const watcher = (batch: Batch): void => {
+  watch(_after: Revision, on: (batch: ChangeBatch) => void): Subscription {
+    const watcher = (batch: ChangeBatch): void => {
       on(batch)
     }
     this.#watchers.add(watcher)
@@ -123,30 +123,30 @@ export class ViewStore extends ReadOnlyStore implements Store {
     return Promise.resolve()
   }
 
-  #put(key: string, text: string, isNew: boolean, at: Revision, changes: Change[]): void {
-    const held = this.#entries.get(key)
-    if (held !== undefined && isNew) held.uses++
-    if (held?.text === text) return
-    const row: SharedEntry = { text, created: held?.created ?? at, modified: at, uses: held?.uses ?? 1 }
+  #put(key: string, text: string, isNew: boolean, at: Revision, changes: StoreChange[]): void {
+    const existing = this.#entries.get(key)
+    if (existing !== undefined && isNew) existing.refCount++
+    if (existing?.text === text) return
+    const row: SharedEntry = { text, created: existing?.created ?? at, modified: at, refCount: existing?.refCount ?? 1 }
     this.#entries.set(key, row)
     changes.push({ kind: 'put', entry: entryOf(key, row) })
   }
 
-  #release(key: string, at: Revision, changes: Change[]): void {
-    const held = this.#entries.get(key)
-    if (held === undefined || --held.uses > 0) return
+  #release(key: string, at: Revision, changes: StoreChange[]): void {
+    const existing = this.#entries.get(key)
+    if (existing === undefined || --existing.refCount > 0) return
     this.#entries.delete(key)
     changes.push({ kind: 'delete', key, revision: at })
   }
 
-  #publish(at: Revision, changes: readonly Change[]): void {
+  #publish(at: Revision, changes: readonly StoreChange[]): void {
     if (changes.length === 0) return
     this.#revision = at
     for (const watcher of this.#watchers) watcher({ revision: at, changes })
   }
 }
 
-const entryOf = (key: string, { text, created, modified }: SharedEntry): Entry => ({
+const entryOf = (key: string, { text, created, modified }: SharedEntry): StoreEntry => ({
   key,
   value: Buffer.from(text),
   created,

@@ -15,7 +15,7 @@ export interface SharedView {
   readonly aclFilter: string
   readonly view: LiveView
   readonly streams: Set<ViewStream>
-  readonly gone: AbortController
+  readonly closed: AbortController
 }
 
 interface ViewSubscription {
@@ -23,9 +23,9 @@ interface ViewSubscription {
   /** The view state that the agent has; 0: none. */
   state: number
   /** Set if the stream is rate limited. */
-  readonly allowance: TokenBucket | undefined
+  readonly rateLimiter: TokenBucket | undefined
   /** Pending while a change waits for the rate limit or a retry. */
-  later?: Timer | undefined
+  retryTimer?: Timer | undefined
   /** Stops watching the permissions of the token. */
   unwatch?: (() => void) | undefined
 }
@@ -38,8 +38,8 @@ export class ViewStream {
   readonly #clock: Clock
   readonly #rateLimit: RateLimit | undefined
   readonly #protocol: ViewProtocol
-  readonly #isStillSeen: (live: SharedView, token: string) => Promise<boolean>
-  readonly #waiting = new Set<SharedView>()
+  readonly #isStillAuthorized: (shared: SharedView, token: string) => Promise<boolean>
+  readonly #pending = new Set<SharedView>()
   readonly #id: string
   readonly #status: (() => StreamStatus) | undefined
   #reportedAge = 0
@@ -54,60 +54,61 @@ export class ViewStream {
     {
       id,
       status,
-      pace,
+      rateLimit,
       protocol,
-      isStillSeen,
+      isStillAuthorized,
     }: {
       readonly id: string
       /** Undefined if the agent has not requested status lines. */
       readonly status: (() => StreamStatus) | undefined
-      readonly pace: RateLimit | undefined
+      readonly rateLimit: RateLimit | undefined
       readonly protocol: ViewProtocol
-      readonly isStillSeen: (live: SharedView, token: string) => Promise<boolean>
+      readonly isStillAuthorized: (shared: SharedView, token: string) => Promise<boolean>
     },
   ) {
     this.#id = id
     this.#status = status
     this.#sink = sink
     this.#clock = clock
-    this.#rateLimit = pace
+    this.#rateLimit = rateLimit
     this.#protocol = protocol
-    this.#isStillSeen = isStillSeen
+    this.#isStillAuthorized = isStillAuthorized
   }
 
   /** Returns the subscribed view with this ID. */
-  wanted(want: ViewId): SharedView | undefined {
-    return this.#byName.get(viewKey(want))
+  find(viewId: ViewId): SharedView | undefined {
+    return this.#byName.get(viewKey(viewId))
   }
 
   /** Subscribes to a view. `state` is the state the agent already has; 0: none. */
-  follow(live: SharedView, state: number, token: string): void {
-    const allowance = this.#rateLimit && new TokenBucket(this.#rateLimit, this.#clock.monotonic())
-    this.views.set(live, { state, allowance, token })
-    this.#byName.set(viewKey(live.view.id), live)
+  subscribe(shared: SharedView, state: number, token: string): void {
+    const rateLimiter = this.#rateLimit && new TokenBucket(this.#rateLimit, this.#clock.monotonic())
+    this.views.set(shared, { state, rateLimiter, token })
+    this.#byName.set(viewKey(shared.view.id), shared)
   }
 
-  drop(live: SharedView): void {
-    this.views.get(live)?.later?.cancel()
-    this.views.get(live)?.unwatch?.()
-    this.views.delete(live)
-    const name = viewKey(live.view.id)
-    if (this.#byName.get(name) === live) this.#byName.delete(name)
+  drop(shared: SharedView): void {
+    this.views.get(shared)?.retryTimer?.cancel()
+    this.views.get(shared)?.unwatch?.()
+    this.views.delete(shared)
+    const name = viewKey(shared.view.id)
+    if (this.#byName.get(name) === shared) this.#byName.delete(name)
   }
 
   /** Sends a view's latest state as soon as backpressure and the rate limit allow. */
-  offer(live: SharedView): void {
-    const followed = this.views.get(live)
-    if (followed === undefined || followed.later !== undefined || followed.state === live.view.state) return
-    const wait = followed.allowance?.take(this.#clock.monotonic()) ?? 0
+  offer(shared: SharedView): void {
+    const subscription = this.views.get(shared)
+    if (subscription === undefined || subscription.retryTimer !== undefined || subscription.state === shared.view.state)
+      return
+    const wait = subscription.rateLimiter?.take(this.#clock.monotonic()) ?? 0
     if (wait > 0) {
-      followed.later = this.#clock.after(wait, () => {
-        followed.later = undefined
-        this.offer(live)
+      subscription.retryTimer = this.#clock.after(wait, () => {
+        subscription.retryTimer = undefined
+        this.offer(shared)
       })
       return
     }
-    this.#waiting.add(live)
+    this.#pending.add(shared)
     if (!this.#busy) this.#sending = this.#send()
   }
 
@@ -121,11 +122,11 @@ export class ViewStream {
    * Sends the status immediately and then periodically. Skips it while changes are queued, since the agent would treat
    * its outdated views as current.
    */
-  reportRegularly(): void {
+  startStatusReports(): void {
     if (this.#status === undefined || this.#closed) return
     if (!this.#busy) this.sendStatus()
     this.#statusTimer = this.#clock.after(this.#busy ? 100 : this.#status().next, () => {
-      this.reportRegularly()
+      this.startStatusReports()
     })
   }
 
@@ -136,24 +137,24 @@ export class ViewStream {
   }
 
   /** Notifies the agent that a view is denied. */
-  refuse({ kind, name, rights }: ViewId): void {
+  deny({ kind, name, rights }: ViewId): void {
     this.#sink.send({ kind, name, rights, index: 0, refused: true })
   }
 
   close(): void {
     this.#closed = true
     this.#statusTimer?.cancel()
-    this.#waiting.clear()
+    this.#pending.clear()
   }
 
   /** Whether a change may be sent. If the token cannot be resolved, schedules a retry. */
-  async #maySend(live: SharedView, followed: ViewSubscription): Promise<boolean> {
+  async #maySend(shared: SharedView, subscription: ViewSubscription): Promise<boolean> {
     try {
-      return await this.#isStillSeen(live, followed.token)
+      return await this.#isStillAuthorized(shared, subscription.token)
     } catch {
-      followed.later ??= this.#clock.after(retryMs, () => {
-        followed.later = undefined
-        this.offer(live)
+      subscription.retryTimer ??= this.#clock.after(retryMs, () => {
+        subscription.retryTimer = undefined
+        this.offer(shared)
       })
       return false
     }
@@ -161,18 +162,18 @@ export class ViewStream {
 
   async #send(): Promise<void> {
     this.#busy = true
-    for (const live of this.#waiting) {
-      this.#waiting.delete(live)
-      const has = this.views.get(live)
-      if (this.#closed || has === undefined) continue
-      if (live.aclFilter !== '' && !(await this.#maySend(live, has))) continue
+    for (const shared of this.#pending) {
+      this.#pending.delete(shared)
+      const subscription = this.views.get(shared)
+      if (this.#closed || subscription === undefined) continue
+      if (shared.aclFilter !== '' && !(await this.#maySend(shared, subscription))) continue
       // The agent ignores older data from a stale server, so it must learn first that this one has caught up.
       if (this.#reportedAge > 0 && this.#status?.().age === 0) this.sendStatus()
-      const lines = this.#protocol.lines(live.view, has.state)
-      has.state = live.view.state
-      let isTaken = true
-      for (const line of lines) isTaken = this.#sink.sendLine(line)
-      if (!isTaken) await this.#sink.drained()
+      const lines = this.#protocol.lines(shared.view, subscription.state)
+      subscription.state = shared.view.state
+      let hasCapacity = true
+      for (const line of lines) hasCapacity = this.#sink.sendLine(line)
+      if (!hasCapacity) await this.#sink.drained()
     }
     this.#busy = false
   }

@@ -1,7 +1,7 @@
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
 import { MessageReader } from '../../rpc/index.js'
-import { readDescribed, type DescribedToken } from '../token-resolver.js'
+import { readDescribedToken, type DescribedToken } from '../token-resolver.js'
 import { isExact, readUpdate } from './view-messages.js'
 import type { SavedView } from './views-types.js'
 
@@ -61,7 +61,7 @@ export function decodeViewsFile(text: string): ViewsFile {
     nodeId: head.text('nodeId'),
     datacenter: head.text('datacenter'),
     ...(head.has('token') && {
-      token: { ...readDescribed(fieldsOf(first).token), hash: head.object('token').text('hash') },
+      token: { ...readDescribedToken(fieldsOf(first).token), hash: head.object('token').text('hash') },
     }),
     datacenters: head.list('datacenters', 1024, value => {
       const one = new MessageReader(value, 'a datacenter')

@@ -2,7 +2,7 @@ import type { ExactKind, ViewedCatalog, ViewKind } from '../../../catalog/index.
 import type { Clock } from '../../../lib/async/clock.js'
 import type { RpcClient } from '../../rpc/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
-import type { Candidates } from '../upstreams.js'
+import type { UpstreamCandidates } from '../upstreams.js'
 import type { RateLimit } from '../../../lib/async/token-bucket.js'
 import type { ViewUpdate } from './view-messages.js'
 import type { ViewStore } from './view-store.js'
@@ -15,7 +15,7 @@ export type SavedView = Pick<ViewUpdate, 'kind' | 'name' | 'rows'>
 export interface ViewsOptions {
   readonly rpc: Pick<RpcClient, 'call' | 'stream'>
   /** The servers to stream from: LAN addresses for this datacenter, WAN addresses for another. */
-  readonly servers: Candidates & { readonly isDown?: boolean }
+  readonly servers: UpstreamCandidates & { readonly isDown?: boolean }
   /** The datacenter to request views of, if it is not the servers' own. */
   readonly datacenter?: string
   /** Returns the token for the views in {@link Views.store}; '' for anonymous. Called for each view request. */
@@ -25,7 +25,7 @@ export interface ViewsOptions {
   readonly clock: Clock
   readonly log: Logger
   /** Returns the per-view rate limit for changes; none if omitted. Called when a stream opens. */
-  readonly pace?: () => RateLimit | undefined
+  readonly rateLimit?: () => RateLimit | undefined
   /** Maximum cached views. Defaults to 16,384. */
   readonly maxViews?: number
   /** Maximum cached views of whole entries, which use more memory. Defaults to 4,096. */
@@ -55,7 +55,7 @@ export interface Views {
    * catalog, because views reflect different points in time.
    * @param token any token with that fingerprint
    */
-  exact(kind: ExactKind, name: string, rights: string, token: string): ExactView
+  exact(kind: ExactKind, name: string, fingerprint: string, token: string): ExactView
   /**
    * Milliseconds since the views were last known to be current: 0 while a current server streams them or there are
    * none, and Infinity until the first has arrived.
@@ -69,6 +69,6 @@ export interface Views {
   restore(views: readonly SavedView[], age: number): void
   readonly size: number
   /** Reopens the stream to apply a new rate limit or token. */
-  renew(): void
+  reopen(): void
   close(): void
 }

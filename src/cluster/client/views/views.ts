@@ -2,7 +2,7 @@ import { ViewedCatalog, type ExactKind, type ExactRow, type ViewKind } from '../
 import type { Timer } from '../../../lib/async/clock.js'
 import { MusterError } from '../../../lib/errors.js'
 import { timeoutMs, ViewFeed } from './view-feed.js'
-import { noFingerprint, viewKey, type ViewId, type ViewUpdate, type ViewRequest } from './view-messages.js'
+import { noFingerprint, viewKey, type ViewId, type ViewUpdate, type ViewSubscriptionRequest } from './view-messages.js'
 import { ViewStore } from './view-store.js'
 import { maxRestoredAgeMs, type ExactView, type SavedView, type Views, type ViewsOptions } from './views-types.js'
 
@@ -29,7 +29,7 @@ interface View extends ViewId {
   /** A token with the view's fingerprint; undefined means {@link ViewsOptions.token}. */
   token: string | undefined
   empty: boolean
-  used: number
+  usedAt: number
   readonly waiters: Set<() => void>
 }
 
@@ -57,7 +57,7 @@ class LiveViews implements Views {
       apply: (update, isServerStale) => this.#onUpdate(update, isServerStale),
       failed: () => {
         this.#hasTried = true
-        for (const view of this.#all()) settle(view)
+        for (const view of this.#all()) notifyWaiters(view)
       },
     })
   }
@@ -70,7 +70,7 @@ class LiveViews implements Views {
     const { clock, servers } = this.#options
     const id = { kind, name, rights: noFingerprint }
     const view = this.#reduced.get(viewKey(id)) ?? this.#subscribe(this.#reduced, this.#maxReduced, this.#newView(id))
-    view.used = clock.monotonic()
+    view.usedAt = clock.monotonic()
     if (view.source === 'disk' && this.age() > maxRestoredAgeMs) {
       Object.assign(view, { source: undefined, empty: true })
       this.store.drop(view)
@@ -88,7 +88,7 @@ class LiveViews implements Views {
         ...this.#newView(id, token),
         catalog: new ViewedCatalog(clock),
       })
-    view.used = clock.monotonic()
+    view.usedAt = clock.monotonic()
     // The denied token may have been deleted, so retry at once with this one, which has the same fingerprint.
     if (view.deniedAt !== undefined && view.token !== token) Object.assign(view, { token, deniedAt: -Infinity })
     return { catalog: view.catalog, ready: view.source === undefined ? this.#wait(view, timeoutMs) : true }
@@ -103,7 +103,7 @@ class LiveViews implements Views {
   }
 
   *save(): Iterable<SavedView> {
-    for (const view of [...this.#reduced.values()].sort((a, b) => b.used - a.used)) {
+    for (const view of [...this.#reduced.values()].sort((a, b) => b.usedAt - a.usedAt)) {
       const rows = this.store.rowsOf(view)
       if (rows.length > 0) yield { kind: view.kind, name: view.name, rows }
     }
@@ -112,21 +112,21 @@ class LiveViews implements Views {
   restore(views: readonly SavedView[], age: number): void {
     for (const { kind, name, rows } of views) {
       const view: View = { ...this.#newView({ kind, name, rights: noFingerprint }), source: 'disk', empty: false }
-      this.store.show(view, rows)
+      this.store.replace(view, rows)
       this.#subscribe(this.#reduced, this.#maxReduced, view)
     }
     if (views.length > 0) this.#feed.age = age
   }
 
-  renew(): void {
-    this.#feed.renew()
+  reopen(): void {
+    this.#feed.reopen()
   }
 
   close(): void {
     this.#closed = true
     this.#sweeper?.cancel()
     this.#feed.close()
-    for (const view of this.#all()) settle(view)
+    for (const view of this.#all()) notifyWaiters(view)
     for (const { catalog } of this.#exact.values()) catalog.retire()
   }
 
@@ -144,10 +144,19 @@ class LiveViews implements Views {
 
   #newView(id: ViewId, token?: string): View {
     const used = this.#options.clock.monotonic()
-    return { ...id, token, index: 0, source: undefined, deniedAt: undefined, empty: true, used, waiters: new Set() }
+    return {
+      ...id,
+      token,
+      index: 0,
+      source: undefined,
+      deniedAt: undefined,
+      empty: true,
+      usedAt: used,
+      waiters: new Set(),
+    }
   }
 
-  #subscribe<Held extends View>(views: Map<string, Held>, max: number, view: Held): Held {
+  #subscribe<CachedView extends View>(views: Map<string, CachedView>, max: number, view: CachedView): CachedView {
     if (views.size >= max) this.#dropOldest(views)
     views.set(viewKey(view), view)
     this.#feed.add(this.#viewRequest(view))
@@ -173,7 +182,7 @@ class LiveViews implements Views {
       }
       const timer = clock.after(ms, done)
       view.waiters.add(done)
-      this.#feed.hurry()
+      this.#feed.retryNow()
     })
   }
 
@@ -181,7 +190,7 @@ class LiveViews implements Views {
     const key = viewKey(update)
     const view = this.#reduced.get(key) ?? this.#exact.get(key)
     if (view === undefined) return true
-    if (update.isRefused) {
+    if (update.isDenied) {
       this.#onDenied(view)
       return true
     }
@@ -193,7 +202,7 @@ class LiveViews implements Views {
     }
     this.#apply(view, this.#exact.get(key)?.catalog, update)
     Object.assign(view, { index: update.index, source: 'server', deniedAt: undefined })
-    settle(view)
+    notifyWaiters(view)
     return true
   }
 
@@ -209,25 +218,25 @@ class LiveViews implements Views {
       view.source = undefined
     }
     if (catalog === undefined) this.#options.onDenied?.()
-    settle(view)
+    notifyWaiters(view)
   }
 
   #apply(view: View, catalog: ViewedCatalog | undefined, update: ViewUpdate): void {
     const { index, from, rows, remove } = update
     if (catalog === undefined) {
-      if (from === undefined) this.store.show(view, rows)
+      if (from === undefined) this.store.replace(view, rows)
       else this.store.change(view, rows, remove)
       view.empty = this.store.isEmpty(view)
       return
     }
     const exact = rows.filter(isExactRow)
     catalog.isFiltered = update.isFiltered
-    if (from === undefined) catalog.showAll(index, exact)
-    else catalog.showChange(index, exact, remove)
+    if (from === undefined) catalog.replaceAll(index, exact)
+    else catalog.applyChange(index, exact, remove)
     view.empty = catalog.rows === 0
   }
 
-  #viewRequest({ kind, name, rights, index, token = this.#options.token?.() ?? '' }: View): ViewRequest {
+  #viewRequest({ kind, name, rights, index, token = this.#options.token?.() ?? '' }: View): ViewSubscriptionRequest {
     return { kind, name, rights, index, token }
   }
 
@@ -242,17 +251,18 @@ class LiveViews implements Views {
   #sweep(): void {
     this.#sweeper = undefined
     this.#sweepOf(this.#reduced)
-    for (const view of this.#exact.values()) if (view.catalog.takeUse()) view.used = this.#options.clock.monotonic()
+    for (const view of this.#exact.values())
+      if (view.catalog.checkAndClearUsed()) view.usedAt = this.#options.clock.monotonic()
     this.#sweepOf(this.#exact)
     if (this.size > 0) this.#scheduleSweep()
-    else this.#feed.renew()
+    else this.#feed.reopen()
   }
 
-  #sweepOf<Held extends View>(views: Map<string, Held>): void {
+  #sweepOf<CachedView extends View>(views: Map<string, CachedView>): void {
     const now = this.#options.clock.monotonic()
     const isCurrent = this.#feed.age === 0
     for (const view of [...views.values()]) {
-      const idle = now - view.used
+      const idle = now - view.usedAt
       if (isCurrent && idle > (view.empty ? lifetime.empty : lifetime.used)) this.#drop(views, view)
       else if (idle < lifetime.sweep) {
         views.delete(viewKey(view))
@@ -261,29 +271,29 @@ class LiveViews implements Views {
     }
   }
 
-  #dropOldest<Held extends View>(views: Map<string, Held>): void {
+  #dropOldest<CachedView extends View>(views: Map<string, CachedView>): void {
     // Drop empty views first: made-up names are looked up only once.
-    const some = [...views.values()].slice(0, 64)
+    const candidates = [...views.values()].slice(0, 64)
     const oldest =
-      some.find(({ empty, source }) => empty && source !== undefined)
+      candidates.find(({ empty, source }) => empty && source !== undefined)
       // In an outage no new view gets content, and those that have some cannot be fetched again.
       ?? (this.#feed.age > 0 ? [...views.values()].find(({ empty }) => empty) : undefined)
-      ?? some[0]
+      ?? candidates[0]
     if (oldest !== undefined) this.#drop(views, oldest)
   }
 
-  #drop<Held extends View>(views: Map<string, Held>, view: Held): void {
+  #drop<CachedView extends View>(views: Map<string, CachedView>, view: CachedView): void {
     const key = viewKey(view)
     this.#exact.get(key)?.catalog.retire()
     views.delete(key)
     this.#feed.remove(this.#viewRequest(view))
     view.source = undefined
-    settle(view)
+    notifyWaiters(view)
     this.store.drop(view)
   }
 }
 
-function settle({ waiters }: View): void {
+function notifyWaiters({ waiters }: View): void {
   for (const done of [...waiters]) done()
 }
 

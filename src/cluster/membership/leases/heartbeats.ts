@@ -15,7 +15,7 @@ import type { Logger } from '../../../lib/telemetry/index.js'
 import { delayToSlot } from '../../heartbeat-slots.js'
 import { consulService } from '../consul-service.js'
 import { LeaseGroups } from './lease-groups.js'
-import { heartbeatInterval, heartbeatJitter, leaseStays, leaseTtl, markerTtl } from './lease-ttl.js'
+import { heartbeatInterval, heartbeatJitter, shouldReuseLease, leaseTtl, markerTtl } from './lease-ttl.js'
 import { LostConnections } from './lost-connections.js'
 import type { Heartbeat } from '../types.js'
 
@@ -39,18 +39,18 @@ const maxMembers = 50_000
  * leases, and client agents share the leases of the server they send heartbeats to. Only changes are written: a member
  * joins, returns, moves to another server or changes its data.
  */
-export class Heartbeats {
+export class HeartbeatProcessor {
   readonly #deps: HeartbeatDeps
   readonly #inFlight = new Map<string, Promise<Duration>>()
   /** For each member record, the revision at which a heartbeat last had nothing to write. */
   readonly #inSyncAt = new WeakMap<MemberRecord, Revision>()
   readonly #groups: LeaseGroups
-  readonly #lost: LostConnections
+  readonly #lostConnections: LostConnections
 
   constructor(deps: HeartbeatDeps) {
     this.#deps = deps
     this.#groups = new LeaseGroups(deps)
-    this.#lost = new LostConnections({ ...deps, groups: this.#groups })
+    this.#lostConnections = new LostConnections({ ...deps, groups: this.#groups })
   }
 
   /**
@@ -72,31 +72,31 @@ export class Heartbeats {
   /** Returns the milliseconds until the next heartbeat of a client agent with this TTL. */
   dueIn(ttl: Duration): number {
     const { catalog, clock, random } = this.#deps
-    const wanted = jittered(heartbeatInterval(ttl), heartbeatJitter, random())
-    return delayToSlot(wanted, clock.monotonic(), catalog.members.count)
+    const delay = jittered(heartbeatInterval(ttl), heartbeatJitter, random())
+    return delayToSlot(delay, clock.monotonic(), catalog.members.count)
   }
 
   /** Registers a member that is alive without a lease. */
-  async arrive(beat: Heartbeat): Promise<void> {
+  async registerWithoutLease(beat: Heartbeat): Promise<void> {
     const { catalog } = this.#deps
     const known = catalog.members.get(beat.info.id)
     const { result } = await catalog.execute(memberAlive(this.#arrival(beat)))
-    if (result) this.#announce(beat, known?.state)
+    if (result) this.#logArrival(beat, known?.state)
   }
 
   /** The client agents that send their heartbeats to this server. */
-  get agents(): Pick<LeaseGroups, 'vouchesFor' | 'lastHeartbeats'> {
+  get agents(): Pick<LeaseGroups, 'receivesHeartbeats' | 'lastHeartbeats'> {
     return this.#groups
   }
 
   /** Reports that a node's agent dropped its event long poll to this server. */
   connectionLost(node: string): void {
-    this.#lost.lost(node)
+    this.#lostConnections.report(node)
   }
 
   /** Stops tracking this server's members. They have the rest of their lease to reach another server. */
   close(): void {
-    this.#lost.close()
+    this.#lostConnections.close()
     this.#groups.close()
   }
 
@@ -104,10 +104,10 @@ export class Heartbeats {
     const { catalog, random } = this.#deps
     if (!catalog.loaded) await catalog.barrier()
     const members = catalog.members.count
-    const due = leaseTtl(members)
+    const targetTtl = leaseTtl(members)
     const { id } = beat.info
     const mark = catalog.aliveMarks.get(id)
-    const ttl = mark !== undefined && leaseStays(mark.ttl, due, random()) ? mark.ttl : due
+    const ttl = mark !== undefined && shouldReuseLease(mark.ttl, targetTtl, random()) ? mark.ttl : targetTtl
     const known = catalog.members.get(id)
     if (known === undefined && members >= maxMembers) {
       throw new MusterError(
@@ -116,21 +116,21 @@ export class Heartbeats {
         { status: 503 },
       )
     }
-    const kept = mark?.ttl === ttl && (await this.#renewLease(beat, mark, known))
-    if (kept && this.#isStillInSync(beat)) return ttl
+    const isRenewed = mark?.ttl === ttl && (await this.#renewLease(beat, mark, known))
+    if (isRenewed && this.#isStillInSync(beat)) return ttl
     const arrival = this.#arrival(beat)
     const plan = memberAlive(arrival)(catalog)
-    if (kept && 'result' in plan && plan.then.length === 0) {
+    if (isRenewed && 'result' in plan && plan.then.length === 0) {
       if (known !== undefined) this.#inSyncAt.set(known, catalog.revision)
       return ttl
     }
     // Throw any rejection before a lease is granted.
-    if (kept || 'refusal' in plan) await catalog.execute(memberAlive(arrival))
-    if (!kept) {
+    if (isRenewed || 'rejection' in plan) await catalog.execute(memberAlive(arrival))
+    if (!isRenewed) {
       if (beat.info.server) await this.#grantOwnLease(arrival, ttl, known?.info.server === true ? mark : undefined)
       else await this.#grantSharedLease(arrival, ttl)
     }
-    this.#announce(beat, known?.state)
+    this.#logArrival(beat, known?.state)
     return ttl
   }
 
@@ -149,14 +149,14 @@ export class Heartbeats {
 
   /** Renews the member's current lease. Resolves with false if this heartbeat cannot use it. */
   #renewLease({ info }: Heartbeat, mark: LeaseMark, known: MemberRecord | undefined): Promise<boolean> {
-    if (!info.server) return this.#groups.heard(info.id, mark)
+    if (!info.server) return this.#groups.recordHeartbeat(info.id, mark)
     // A server that was previously a client agent still has a shared lease.
     return known?.info.server === true ? this.#deps.catalog.keepAlive(mark.lease, mark.ttl) : Promise.resolve(false)
   }
 
   async #grantSharedLease(arrival: MemberArrival, ttl: Duration): Promise<void> {
     const { catalog, holder } = this.#deps
-    const lease = await this.#groups.enter(arrival.info.id, ttl)
+    const lease = await this.#groups.add(arrival.info.id, ttl)
     await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
   }
 
@@ -192,7 +192,7 @@ export class Heartbeats {
     }
   }
 
-  #announce({ info: { name, id, address } }: Heartbeat, before: string | undefined): void {
+  #logArrival({ info: { name, id, address } }: Heartbeat, before: string | undefined): void {
     if (before === 'alive') return
     this.#deps.log.debug(before === undefined ? 'a member has joined' : 'a member is back', {
       node: name,

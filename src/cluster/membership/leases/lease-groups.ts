@@ -44,26 +44,26 @@ export class LeaseGroups {
    * Records a heartbeat. Returns false if the member is not under one of this server's leases. Rejects if the lease's
    * state cannot be determined.
    */
-  async heard(id: string, { lease }: LeaseMark): Promise<boolean> {
-    return (await this.#open.get(lease)?.heard(id)) ?? false
+  async recordHeartbeat(id: string, { lease }: LeaseMark): Promise<boolean> {
+    return (await this.#open.get(lease)?.recordHeartbeat(id)) ?? false
   }
 
   /** Adds a member to the group for this TTL and returns the lease for its liveness marker. */
-  async enter(id: string, ttl: Duration): Promise<LeaseId> {
+  async add(id: string, ttl: Duration): Promise<LeaseId> {
     while (!this.#closed) {
-      const group = await (this.#groups.get(ttl) ?? this.#begin(ttl))
-      if (group.enter(id)) return group.lease
+      const group = await (this.#groups.get(ttl) ?? this.#createGroup(ttl))
+      if (group.add(id)) return group.lease
     }
     throw new MusterError('CLUSTER_CLOSED', 'the server is closing', { status: 503 })
   }
 
   /** Returns the monotonic time of the last heartbeat of a member under one of this server's leases. */
-  heardAt(id: string): number | undefined {
-    return this.#groupOf(id)?.heardAt(id)
+  lastHeartbeatAt(id: string): number | undefined {
+    return this.#groupOf(id)?.lastHeartbeatAt(id)
   }
 
   /** Whether this server still receives heartbeats from a member that has lost its marker. If so, it restores it. */
-  vouchesFor(id: string): boolean {
+  receivesHeartbeats(id: string): boolean {
     const group = [...this.#open.values()].find(one => one.isRecent(id))
     group?.checkSoon()
     return group !== undefined || this.#restoring.has(id)
@@ -75,8 +75,8 @@ export class LeaseGroups {
   }
 
   /** Deletes a member's liveness marker early because it has probably exited. */
-  dismiss(id: string): void {
-    this.#groupOf(id)?.dismiss(id)
+  expireEarly(id: string): void {
+    this.#groupOf(id)?.expireEarly(id)
   }
 
   /** Stops renewing. Members have the rest of their lease to reach another server. */
@@ -90,11 +90,11 @@ export class LeaseGroups {
     return mark && this.#open.get(mark.lease)
   }
 
-  #begin(ttl: Duration): Promise<LeaseGroup> {
+  #createGroup(ttl: Duration): Promise<LeaseGroup> {
     const forget = (): void => {
-      if (this.#groups.get(ttl) === begun) this.#groups.delete(ttl)
+      if (this.#groups.get(ttl) === creating) this.#groups.delete(ttl)
     }
-    const begun = this.#deps.catalog.lease(lifeOf(ttl)).then(lease => {
+    const creating = this.#deps.catalog.lease(groupLeaseTtl(ttl)).then(lease => {
       const group = new LeaseGroup(this.#deps, lease, ttl, orphans => {
         this.#open.delete(lease)
         forget()
@@ -104,9 +104,9 @@ export class LeaseGroups {
       if (this.#closed) group.close()
       return group
     })
-    this.#groups.set(ttl, begun)
-    begun.catch(forget)
-    return begun
+    this.#groups.set(ttl, creating)
+    creating.catch(forget)
+    return creating
   }
 
   /** If this fails, each member's next heartbeat writes its marker. */
@@ -118,9 +118,9 @@ export class LeaseGroups {
       // The catalog must first have applied the deletion of the markers.
       await catalog.barrier()
       await Promise.all(
-        chunks(ids, batch).map(async some => {
-          const [lease] = await Promise.all(some.map(id => this.enter(id, ttl)))
-          if (lease !== undefined) await catalog.execute(restoreAliveMarks(some, { lease, ttl, holder }))
+        chunks(ids, batchSize).map(async chunk => {
+          const [lease] = await Promise.all(chunk.map(id => this.add(id, ttl)))
+          if (lease !== undefined) await catalog.execute(restoreAliveMarks(chunk, { lease, ttl, holder }))
         }),
       )
     } catch (error) {
@@ -131,30 +131,30 @@ export class LeaseGroups {
 }
 
 /** The lease outlives its members' TTL so that they have time to find another server if this one stops. */
-const lifeOf = (ttl: Duration): Duration => markerTtl(milliseconds(ttl * 1.25))
-const renewals = 8
+const groupLeaseTtl = (ttl: Duration): Duration => markerTtl(milliseconds(ttl * 1.25))
+const renewalsPerTtl = 8
 /** Milliseconds to wait so that members that go silent together are handled in one batch. */
 const batchDelay = 100
 /**
  * Heartbeats succeed without a renewal while the last one is younger than this fraction of the TTL. An agent that is
  * rejected after that still has time to reach a server that is not partitioned.
  */
-const certainShare = 1 / 4
+const renewalFreeFraction = 1 / 4
 /** Number of liveness markers deleted or restored per transaction. */
-const batch = 32
+const batchSize = 32
 
 class LeaseGroup {
   readonly lease: LeaseId
   readonly #deps: LeaseGroupsDeps
   readonly #ttl: Duration
   /** Called with the members that were alive when the lease ended. */
-  readonly #ended: (orphans: readonly string[]) => void
+  readonly #onClosed: (orphans: readonly string[]) => void
   /** Each member's last heartbeat, oldest first. */
-  readonly #heard = new Map<string, LastHeartbeat & { readonly uptime: number }>()
+  readonly #heartbeats = new Map<string, LastHeartbeat & { readonly uptime: number }>()
   /** The liveness markers to delete: member ID to last modified revision. */
   readonly #silent = new Map<string, Revision>()
   /** When the last successful renewal was sent, in monotonic milliseconds. */
-  #renewed: number
+  #renewedAt: number
   #renewal: Promise<boolean> | undefined
   /**
    * Total milliseconds in which no heartbeat could be accepted because this server stalled or its store did not
@@ -164,62 +164,62 @@ class LeaseGroup {
   #timer: Timer | undefined
   #isChecking = false
   /** Whether the next check is due soon. */
-  #isHurried = false
-  #isOver = false
+  #isCheckRequested = false
+  #isClosed = false
 
-  constructor(deps: LeaseGroupsDeps, lease: LeaseId, ttl: Duration, ended: (orphans: readonly string[]) => void) {
+  constructor(deps: LeaseGroupsDeps, lease: LeaseId, ttl: Duration, onClosed: (orphans: readonly string[]) => void) {
     this.#deps = deps
     this.lease = lease
     this.#ttl = ttl
-    this.#ended = ended
-    this.#renewed = deps.clock.monotonic()
-    this.#scheduleCheck(ttl / renewals)
+    this.#onClosed = onClosed
+    this.#renewedAt = deps.clock.monotonic()
+    this.#scheduleCheck(ttl / renewalsPerTtl)
   }
 
   /** Returns false if the group is closed. */
-  enter(id: string): boolean {
-    if (this.#isOver) return false
+  add(id: string): boolean {
+    if (this.#isClosed) return false
     this.#silent.delete(id)
     // Delete first to move the key to the end of the map's insertion order.
-    this.#heard.delete(id)
-    this.#heard.set(id, { id, at: this.#deps.clock.monotonic(), uptime: this.#uptime() })
+    this.#heartbeats.delete(id)
+    this.#heartbeats.set(id, { id, at: this.#deps.clock.monotonic(), uptime: this.#uptime() })
     return true
   }
 
   /** Records a heartbeat. Returns false if the member is not in this group. */
-  async heard(id: string): Promise<boolean> {
-    if (!this.#heard.has(id)) return false
-    const certain = this.#deps.clock.monotonic() - this.#renewed < this.#ttl * certainShare
-    return (certain || (await this.#renew())) && this.#heard.has(id) && this.enter(id)
+  async recordHeartbeat(id: string): Promise<boolean> {
+    if (!this.#heartbeats.has(id)) return false
+    const isRecentlyRenewed = this.#deps.clock.monotonic() - this.#renewedAt < this.#ttl * renewalFreeFraction
+    return (isRecentlyRenewed || (await this.#renew())) && this.#heartbeats.has(id) && this.add(id)
   }
 
-  heardAt(id: string): number | undefined {
-    return this.#heard.get(id)?.at
+  lastHeartbeatAt(id: string): number | undefined {
+    return this.#heartbeats.get(id)?.at
   }
 
   /** Whether the member's last heartbeat is recent enough for it to have a marker. */
   isRecent(id: string): boolean {
-    return this.#deps.clock.monotonic() - (this.heardAt(id) ?? -Infinity) < markerTtl(this.#ttl)
+    return this.#deps.clock.monotonic() - (this.lastHeartbeatAt(id) ?? -Infinity) < markerTtl(this.#ttl)
   }
 
   lastHeartbeats(): readonly LastHeartbeat[] {
-    return [...this.#heard.values()]
+    return [...this.#heartbeats.values()]
   }
 
-  dismiss(id: string): void {
-    this.#fellSilent(id)
+  expireEarly(id: string): void {
+    this.#markSilent(id)
     this.checkSoon()
   }
 
   checkSoon(): void {
-    if (this.#isHurried) return
-    this.#isHurried = true
+    if (this.#isCheckRequested) return
+    this.#isCheckRequested = true
     // A running check schedules the next one itself.
     if (!this.#isChecking) this.#scheduleCheck(batchDelay)
   }
 
   close(): void {
-    this.#isOver = true
+    this.#isClosed = true
     this.#timer?.cancel()
   }
 
@@ -236,16 +236,16 @@ class LeaseGroup {
 
   async #check(): Promise<void> {
     this.#isChecking = true
-    this.#isHurried = false
-    let next = this.#ttl / renewals
+    this.#isCheckRequested = false
+    let next = this.#ttl / renewalsPerTtl
     try {
       if (await this.#renew()) {
         this.#findSilent()
         await this.#deleteMarkers()
-        if (this.#heard.size === 0) await this.#end()
-        const [oldest] = this.#heard.values()
-        const left = (oldest?.uptime ?? Infinity) + markerTtl(this.#ttl) - this.#uptime()
-        next = Math.max(batchDelay, Math.min(next, left))
+        if (this.#heartbeats.size === 0) await this.#revoke()
+        const [oldest] = this.#heartbeats.values()
+        const remainingMs = (oldest?.uptime ?? Infinity) + markerTtl(this.#ttl) - this.#uptime()
+        next = Math.max(batchDelay, Math.min(next, remainingMs))
       }
     } catch (error) {
       this.#deps.log.debug('failed to maintain the shared lease of client agents; retrying', {
@@ -253,7 +253,7 @@ class LeaseGroup {
       })
     }
     this.#isChecking = false
-    if (!this.#isOver) this.#scheduleCheck(this.#isHurried ? batchDelay : next)
+    if (!this.#isClosed) this.#scheduleCheck(this.#isCheckRequested ? batchDelay : next)
   }
 
   /** Concurrent callers share one renewal. Returns false if the lease has expired, along with all its markers. */
@@ -266,45 +266,45 @@ class LeaseGroup {
   async #renewNow(): Promise<boolean> {
     const { catalog, clock } = this.#deps
     const startedAt = clock.monotonic()
-    if (!(await catalog.keepAlive(this.lease, lifeOf(this.#ttl)))) {
-      this.#over()
+    if (!(await catalog.keepAlive(this.lease, groupLeaseTtl(this.#ttl)))) {
+      this.#closeAndNotify()
       return false
     }
-    this.#downtime += Math.max(0, startedAt - this.#renewed - this.#ttl * certainShare)
-    this.#renewed = startedAt
+    this.#downtime += Math.max(0, startedAt - this.#renewedAt - this.#ttl * renewalFreeFraction)
+    this.#renewedAt = startedAt
     return true
   }
 
   #findSilent(): void {
-    for (const { id, uptime } of this.#heard.values()) {
+    for (const { id, uptime } of this.#heartbeats.values()) {
       if (this.#uptime() - uptime < markerTtl(this.#ttl)) return
-      this.#fellSilent(id)
+      this.#markSilent(id)
     }
   }
 
-  #fellSilent(id: string): void {
-    this.#heard.delete(id)
+  #markSilent(id: string): void {
+    this.#heartbeats.delete(id)
     const mark = this.#deps.catalog.aliveMarks.get(id)
     // A member that moved to another server has a different lease.
     if (mark?.lease === this.lease) this.#silent.set(id, mark.modified)
   }
 
   async #deleteMarkers(): Promise<void> {
-    for (const some of chunks([...this.#silent], batch)) {
-      await this.#deps.catalog.execute(expireAliveMarks(new Map(some)))
-      for (const [id, modified] of some) if (this.#silent.get(id) === modified) this.#silent.delete(id)
+    for (const chunk of chunks([...this.#silent], batchSize)) {
+      await this.#deps.catalog.execute(expireAliveMarks(new Map(chunk)))
+      for (const [id, modified] of chunk) if (this.#silent.get(id) === modified) this.#silent.delete(id)
     }
   }
 
   /** Revokes the lease of an empty group. */
-  async #end(): Promise<void> {
-    this.#over()
-    await this.#deps.catalog.revoke(this.lease, lifeOf(this.#ttl))
+  async #revoke(): Promise<void> {
+    this.#closeAndNotify()
+    await this.#deps.catalog.revoke(this.lease, groupLeaseTtl(this.#ttl))
   }
 
-  #over(): void {
-    if (this.#isOver) return
+  #closeAndNotify(): void {
+    if (this.#isClosed) return
     this.close()
-    this.#ended([...this.#heard.keys()].filter(id => this.isRecent(id)))
+    this.#onClosed([...this.#heartbeats.keys()].filter(id => this.isRecent(id)))
   }
 }

@@ -23,7 +23,7 @@ export const suspicionMs = 2000
 export const markerTtl = (ttl: Duration): Duration => milliseconds(ttl - suspicionMs)
 
 /** On average, one in this many heartbeats switches to a changed TTL. */
-const heartbeatsOfLease = 32
+const heartbeatsPerTtlSwitch = 32
 
 /**
  * Whether a member reuses its lease although the cluster size calls for another TTL. While the TTLs are within a factor
@@ -31,8 +31,8 @@ const heartbeatsOfLease = 32
  * joining all its members.
  * @param random a value in [0, 1)
  */
-export const leaseStays = (ttl: Duration, due: Duration, random: number): boolean =>
-  ttl === due || (ttl <= 2 * due && due <= 2 * ttl && random >= 1 / heartbeatsOfLease)
+export const shouldReuseLease = (ttl: Duration, targetTtl: Duration, random: number): boolean =>
+  ttl === targetTtl || (ttl <= 2 * targetTtl && targetTtl <= 2 * ttl && random >= 1 / heartbeatsPerTtlSwitch)
 
 /** Returns the heartbeat interval, which tolerates two lost heartbeats. */
 export const heartbeatInterval = (ttl: Duration): Duration => milliseconds(ttl / 3)

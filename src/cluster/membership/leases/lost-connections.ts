@@ -26,17 +26,17 @@ export class LostConnections {
   }
 
   /** Reports that the connection of a node's agent closed. */
-  lost(node: string): void {
+  report(node: string): void {
     const { catalog, groups, clock } = this.#deps
     const agent = catalog.members.named(node).find(({ state }) => state === 'alive')?.info
     if (agent === undefined || this.#suspected.has(agent.id)) return
-    const heard = groups.heardAt(agent.id)
+    const lastHeartbeatAt = groups.lastHeartbeatAt(agent.id)
     const ttl = catalog.aliveMarks.get(agent.id)?.ttl ?? 0
     // Agents under another server's lease are that server's responsibility.
-    if (heard === undefined || ttl <= shortTtl) return
+    if (lastHeartbeatAt === undefined || ttl <= shortTtl) return
     const timer = clock.after(markerTtl(shortTtl), () => {
       this.#suspected.delete(agent.id)
-      if (groups.heardAt(agent.id) === heard) groups.dismiss(agent.id)
+      if (groups.lastHeartbeatAt(agent.id) === lastHeartbeatAt) groups.expireEarly(agent.id)
     })
     this.#suspected.set(agent.id, timer)
   }

@@ -6,18 +6,18 @@ import { pause } from '../../../lib/async/pause.js'
 import { memberMethods } from '../types.js'
 
 export interface RenewalDeps {
-  readonly here: () => boolean
+  readonly isLeader: () => boolean
   /** Records the renewal of a session locally. */
-  readonly renewed: (id: string) => void
+  readonly renewLocally: (id: string) => void
   /** Returns the leader's cluster address, or '' if there is none. */
-  readonly steward: () => string
+  readonly leaderAddress: () => string
   readonly client: RpcClient | undefined
   readonly holdTimeout: Duration
   readonly clock: Clock
 }
 
 /** The delay between attempts and the timeout of each, in milliseconds. */
-const pace = { between: 200, attempt: 2000 }
+const timingMs = { retry: 200, attempt: 2000 }
 
 /**
  * Forwards a session renewal to the current leader, which expires sessions. Rejects with STORE_NO_LEADER if there is no
@@ -25,30 +25,30 @@ const pace = { between: 200, attempt: 2000 }
  */
 export async function renewAtLeader(
   id: string,
-  { here, renewed, steward, client, holdTimeout, clock }: RenewalDeps,
+  { isLeader, renewLocally, leaderAddress, client, holdTimeout, clock }: RenewalDeps,
 ): Promise<void> {
-  const end = clock.monotonic() + holdTimeout
+  const deadline = clock.monotonic() + holdTimeout
   for (;;) {
-    if (here()) {
-      renewed(id)
+    if (isLeader()) {
+      renewLocally(id)
       return
     }
-    const address = steward()
+    const address = leaderAddress()
     let cause: unknown
     try {
       if (address !== '' && client !== undefined) {
-        await client.call(address, memberMethods.renewSession, { id }, { timeout: pace.attempt })
+        await client.call(address, memberMethods.renewSession, { id }, { timeout: timingMs.attempt })
         return
       }
     } catch (error) {
       cause = error
     }
-    if (clock.monotonic() >= end)
+    if (clock.monotonic() >= deadline)
       throw new MusterError('STORE_NO_LEADER', 'No cluster leader', {
         cause,
         hint: 'the session was not renewed: the leader cannot be reached',
       })
-    await pause(clock, pace.between)
+    await pause(clock, timingMs.retry)
   }
 }
 

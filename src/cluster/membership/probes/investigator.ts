@@ -6,7 +6,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { sameSecret } from '../../../lib/text/same-secret.js'
 import { lanAddress } from '../../addresses.js'
 import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from '../../rpc/index.js'
-import { amongServers } from '../../rpc-requirements.js'
+import { serversOnly } from '../../rpc-requirements.js'
 import type { ServerInfo } from '../../types.js'
 import type { LeaseGroups } from '../leases/lease-groups.js'
 import { heartbeatInterval, heartbeatJitter, leaseTtl } from '../leases/lease-ttl.js'
@@ -25,11 +25,11 @@ import type { Finding } from './suspects.js'
 export interface InvestigatorDeps {
   readonly catalog: Pick<CatalogReads, 'members'>
   /** The client agents that send their heartbeats to this server. */
-  readonly agents: Pick<LeaseGroups, 'vouchesFor' | 'lastHeartbeats'>
+  readonly agents: Pick<LeaseGroups, 'receivesHeartbeats' | 'lastHeartbeats'>
   readonly otherServers: () => readonly ServerInfo[]
   /** RPC clients for servers and for any agent. */
   readonly client: Pick<RpcClient, 'call'>
-  readonly anyone: Pick<RpcClient, 'call'>
+  readonly anyAgent: Pick<RpcClient, 'call'>
   readonly hostResponds: (host: string, port: number) => Promise<boolean>
   readonly clock: Clock
 }
@@ -49,7 +49,7 @@ export class Investigator {
   }
 
   register(server: RpcServer): void {
-    server.handle(probeMethods.investigate, amongServers, body =>
+    server.handle(probeMethods.investigate, serversOnly, body =>
       this.#collect(readIds(new MessageReader(body, 'an investigation request'), 'ids')),
     )
   }
@@ -62,7 +62,7 @@ export class Investigator {
     const hasAgents = all.some(evidence => evidence.hasAgents)
     return Promise.all(
       members.map(async ({ info }): Promise<Finding> => {
-        if (all.some(({ heard }) => heard.includes(info.id))) return 'heard'
+        if (all.some(evidence => evidence.heard.includes(info.id))) return 'heartbeating'
         if (all.some(({ reached }) => reached.includes(info.id))) return 'reached'
         return info.server || hasAgents || (await hostResponds(info.address, info.ports.lan)) ? 'dead' : 'cut off'
       }),
@@ -83,9 +83,9 @@ export class Investigator {
   /** Collects this server's own evidence. */
   async #collect(ids: readonly string[]): Promise<Evidence> {
     const { catalog, agents, clock } = this.#deps
-    const heard = ids.filter(id => agents.vouchesFor(id))
-    const silent = ids.filter(id => !heard.includes(id)).flatMap(id => catalog.members.get(id) ?? [])
-    if (silent.length === 0) return { heard, reached: [], hasAgents: heard.length > 0 }
+    const heartbeating = ids.filter(id => agents.receivesHeartbeats(id))
+    const silent = ids.filter(id => !heartbeating.includes(id)).flatMap(id => catalog.members.get(id) ?? [])
+    if (silent.length === 0) return { heard: heartbeating, reached: [], hasAgents: heartbeating.length > 0 }
     const nonce = randomUUID()
     const [direct, reports] = await Promise.all([
       Promise.all(silent.map(member => this.#probe(member, nonce))),
@@ -98,7 +98,7 @@ export class Investigator {
     const interval = heartbeatInterval(leaseTtl(catalog.members.count)) * (1 + heartbeatJitter)
     const hasHeartbeats = clock.monotonic() - (agents.lastHeartbeats()[0]?.at ?? -Infinity) <= interval
     return {
-      heard,
+      heard: heartbeating,
       reached: reached.map(({ info }) => info.id),
       hasAgents:
         hasHeartbeats || reports.some(proofs => proofs !== undefined) || reached.some(({ info }) => !info.server),
@@ -117,9 +117,9 @@ export class Investigator {
   }
 
   async #probe(member: MemberRecord, nonce: string): Promise<boolean> {
-    const { anyone } = this.#deps
-    if (member.probeKey === undefined) return respondsToHandshake(anyone, member.info, probeTimeoutMs.probe)
-    return isProof(member, nonce, await probe(anyone, lanAddress(member.info), nonce))
+    const { anyAgent } = this.#deps
+    if (member.probeKey === undefined) return respondsToHandshake(anyAgent, member.info, probeTimeoutMs.probe)
+    return isProof(member, nonce, await probe(anyAgent, lanAddress(member.info), nonce))
   }
 
   /** Returns what a witness received from each member, or undefined if the witness does not respond. */
@@ -132,7 +132,7 @@ export class Investigator {
     const request = { ids, nonce, proof: proofOfServer(probeKey, nonce, ids) }
     const options = { timeout: probeTimeoutMs.witness }
     try {
-      const response = await this.#deps.anyone.call(lanAddress(info), probeMethods.witness, request, options)
+      const response = await this.#deps.anyAgent.call(lanAddress(info), probeMethods.witness, request, options)
       return readIds(new MessageReader(response, 'the report of a witness'), 'proofs')
     } catch (error) {
       return isUnreachable(error) ? undefined : []

@@ -33,8 +33,8 @@ interface WitnessDeps {
 
 const witnessAccess: RpcRequirements = {
   from: 'servers',
-  needs: { decidedInside: 'the request is signed with the probe key of this agent, which only the servers know' },
-  shows: 'nothing secret',
+  requires: { decidedInside: 'the request is signed with the probe key of this agent, which only the servers know' },
+  filtersBy: 'nothing secret',
 }
 
 /** Lets the servers probe members through this client agent. The proofs are in the order of the request's IDs. */

@@ -7,7 +7,7 @@ import { heartbeatInterval, suspicionMs } from '../leases/lease-ttl.js'
  * The result of an investigation. `heartbeating`: a server still receives its heartbeats. `reached`: it responded to a
  * probe. `cut off`: it did not, but the servers reach no other client agent either. `dead`: none of these.
  */
-export type Finding = 'heard' | 'reached' | 'cut off' | 'dead'
+export type Finding = 'heartbeating' | 'reached' | 'cut off' | 'dead'
 
 /** The longest hold, in milliseconds. A hold defers failures while the servers can reach no client agent. */
 const maxHoldMs = 60_000
@@ -40,7 +40,11 @@ export const newSuspect = (since: number): Suspect => ({
  * which gives all agents a full TTL to come back once the first has.
  */
 export function withFinding(suspect: Suspect, finding: Finding, at: number, ttl: Duration): Suspect {
-  const next = { ...suspect, finding, dueAt: at + (finding === 'heard' ? suspicionMs / 2 : heartbeatInterval(ttl)) }
+  const next = {
+    ...suspect,
+    finding,
+    dueAt: at + (finding === 'heartbeating' ? suspicionMs / 2 : heartbeatInterval(ttl)),
+  }
   if (finding === 'reached') return { ...next, deadline: at + ttl, holdLimit: at + ttl + maxHoldMs }
   if (finding !== 'cut off') return next
   return { ...next, deadline: Math.max(suspect.deadline, Math.min(at + ttl, suspect.holdLimit)) }
@@ -55,7 +59,7 @@ export function verdict(
   absence: Absence | undefined,
   now: { readonly monotonic: number; readonly unix: number },
 ): 'failed' | 'left' | 'silent' | undefined {
-  if (finding === undefined || finding === 'heard') return undefined
+  if (finding === undefined || finding === 'heartbeating') return undefined
   if (absence?.reason === 'restarting' && now.unix < absence.until) return undefined
   if (finding !== 'reached' && now.monotonic >= deadline)
     return absence?.reason === 'restarting' && absence.leaves ? 'left' : 'failed'

@@ -11,6 +11,11 @@ export function decodeFile(
   const decoded = tryDecodeText(bytes)
   if (decoded.ok) return decoded
   const { before, problem } = decoded
-  const fault = { code: 'encoding', at: before.length, message: `the file ${problem}`, hint: 'save the file as UTF-8' }
-  return { ok: false, diagnostics: [diagnose(file, new LineMap(before), fault)] }
+  const syntaxProblem = {
+    code: 'encoding',
+    at: before.length,
+    message: `the file ${problem}`,
+    hint: 'save the file as UTF-8',
+  }
+  return { ok: false, diagnostics: [diagnose(file, new LineMap(before), syntaxProblem)] }
 }

@@ -19,7 +19,7 @@ export function parseHclDocument(file: string, text: string, listKeys: ListKeys 
   return {
     ok: true,
     document: new HclDocument(value, root, lines),
-    diagnostics: diagnoseAll(file, lines, builder.faults),
+    diagnostics: diagnoseAll(file, lines, builder.problems),
   }
 }
 
@@ -40,8 +40,8 @@ class HclDocument implements Document {
     this.#lines = lines
   }
 
-  locate(path: readonly (string | number)[], what: 'key' | 'value' = 'value'): LineColumn {
-    return this.#lines.place(findOffsets(this.#root, path)[what])
+  locate(path: readonly (string | number)[], pointsAt: 'key' | 'value' = 'value'): LineColumn {
+    return this.#lines.position(findOffsets(this.#root, path)[pointsAt])
   }
 }
 
@@ -59,7 +59,7 @@ interface Scope {
 }
 
 class Builder {
-  readonly faults: SyntaxProblem[] = []
+  readonly problems: SyntaxProblem[] = []
   readonly #lines: LineMap
   readonly #listKeys: ListKeys
 
@@ -69,8 +69,8 @@ class Builder {
   }
 
   /** Builds an object from the items of one block and records their positions in `offsets`. */
-  object(items: readonly HclItem[], path: Path, place: ValueOffsets): Record<string, unknown> {
-    const scope = newScope({}, path, place)
+  object(items: readonly HclItem[], path: Path, offsets: ValueOffsets): Record<string, unknown> {
+    const scope = newScope({}, path, offsets)
     for (const item of items) this.#put(scope, item)
     return scope.value
   }
@@ -78,56 +78,56 @@ class Builder {
   #put(scope: Scope, item: HclItem): void {
     const bad = [item.key, ...item.labels].find(key => key.text === protoKey)
     if (bad !== undefined) {
-      this.faults.push(protoKeyError([...scope.path, protoKey], bad.at))
+      this.problems.push(protoKeyError([...scope.path, protoKey], bad.at))
       return
     }
     const { text } = item.key
     const before = scope.written.get(text)
     if (item.labels.length > 0) this.#putLabelled(scope, item)
     else if (before === undefined) this.#putFirst(scope, item)
-    else this.#putAgain(scope, item, before)
+    else this.#putRepeated(scope, item, before)
     scope.written.set(text, before ?? item)
   }
 
   #putFirst(scope: Scope, item: HclItem): void {
     const path = [...scope.path, item.key.text]
     const list = item.value.type === 'object' && this.#listKeys(path) === 'list'
-    const place: ValueOffsets = { key: item.key.at, value: item.value.at }
-    scope.members.set(item.key.text, place)
+    const offsets: ValueOffsets = { key: item.key.at, value: item.value.at }
+    scope.members.set(item.key.text, offsets)
     if (!list) {
-      scope.value[item.key.text] = this.#value(item.value, path, place)
+      scope.value[item.key.text] = this.#value(item.value, path, offsets)
       return
     }
     const element: ValueOffsets = { key: item.key.at, value: item.value.at }
-    place.members = new Map([[0, element]])
+    offsets.members = new Map([[0, element]])
     scope.value[item.key.text] = [this.#value(item.value, [...path, 0], element)]
   }
 
   /** A repeated block is appended to a list; any other repeated key is an error. */
-  #putAgain(scope: Scope, item: HclItem, before: HclItem): void {
+  #putRepeated(scope: Scope, item: HclItem, before: HclItem): void {
     const { text, at } = item.key
     const path = [...scope.path, text]
     const kind = this.#listKeys(path)
     if (item.assigned || before.assigned || before.labels.length > 0 || kind === 'object') {
-      const hint = !item.assigned && kind === 'object' ? severalHint(text) : undefined
-      this.faults.push(duplicateKey(this.#lines, path, before.key.at, at, hint))
+      const hint = !item.assigned && kind === 'object' ? repeatedBlockHint(text) : undefined
+      this.problems.push(duplicateKey(this.#lines, path, before.key.at, at, hint))
       return
     }
-    const present = scope.value[text]
-    const place = scope.members.get(text)
-    if (place === undefined) return
-    if (!Array.isArray(present)) {
+    const existing = scope.value[text]
+    const offsets = scope.members.get(text)
+    if (offsets === undefined) return
+    if (!Array.isArray(existing)) {
       const first: ValueOffsets = {
-        key: place.key,
-        value: place.value,
-        ...(place.members === undefined ? {} : { members: place.members }),
+        key: offsets.key,
+        value: offsets.value,
+        ...(offsets.members === undefined ? {} : { members: offsets.members }),
       }
-      place.members = new Map([[0, first]])
-      scope.value[text] = [present]
+      offsets.members = new Map([[0, first]])
+      scope.value[text] = [existing]
     }
     const list = scope.value[text] as unknown[]
     const element: ValueOffsets = { key: at, value: item.value.at }
-    place.members?.set(list.length, element)
+    offsets.members?.set(list.length, element)
     list.push(this.#value(item.value, [...path, list.length], element))
   }
 
@@ -137,7 +137,7 @@ class Builder {
     if (this.#listKeys(path) === 'list') {
       const label = item.labels[0]
       const message = `"${item.key.text}" takes no label, found "${label?.text ?? ''}"`
-      this.faults.push({
+      this.problems.push({
         code: 'unexpected-label',
         at: label?.at ?? item.key.at,
         key: dotted(path),
@@ -154,26 +154,26 @@ class Builder {
 
   #labelScope(scope: Scope, item: HclItem): Scope | undefined {
     const { text, at } = item.key
-    const present = scope.labelled.get(text)
-    if (present !== undefined) return present
+    const existing = scope.labelled.get(text)
+    if (existing !== undefined) return existing
     const before = scope.written.get(text)
     const path = [...scope.path, text]
     if (before !== undefined) {
-      this.faults.push(duplicateKey(this.#lines, path, before.key.at, at))
+      this.problems.push(duplicateKey(this.#lines, path, before.key.at, at))
       return undefined
     }
-    const place: ValueOffsets = { key: at, value: item.labels[0]?.at ?? at }
-    const inner = newScope({}, path, place)
+    const offsets: ValueOffsets = { key: at, value: item.labels[0]?.at ?? at }
+    const inner = newScope({}, path, offsets)
     scope.value[text] = inner.value
-    scope.members.set(text, place)
+    scope.members.set(text, offsets)
     scope.labelled.set(text, inner)
     return inner
   }
 
-  #value(value: HclValue, path: Path, place: ValueOffsets): unknown {
-    if (value.type === 'object') return this.object(value.items, path, place)
+  #value(value: HclValue, path: Path, offsets: ValueOffsets): unknown {
+    if (value.type === 'object') return this.object(value.items, path, offsets)
     if (value.type !== 'list') return value.value
-    const members = (place.members = new Map<string | number, ValueOffsets>())
+    const members = (offsets.members = new Map<string | number, ValueOffsets>())
     return value.elements.map((element, index) => {
       const here: ValueOffsets = { key: element.at, value: element.at }
       members.set(index, here)
@@ -182,12 +182,12 @@ class Builder {
   }
 }
 
-function newScope(value: Record<string, unknown>, path: Path, place: ValueOffsets): Scope {
-  const members = (place.members = new Map<string | number, ValueOffsets>())
+function newScope(value: Record<string, unknown>, path: Path, offsets: ValueOffsets): Scope {
+  const members = (offsets.members = new Map<string | number, ValueOffsets>())
   return { value, path, members, written: new Map(), labelled: new Map() }
 }
 
-const severalHint = (key: string): string | undefined =>
+const repeatedBlockHint = (key: string): string | undefined =>
   /^(?:service|check)$/i.test(key)
     ? `write ${key.toLowerCase()}s { ... } for each of them`
     : 'put their attributes into one block'

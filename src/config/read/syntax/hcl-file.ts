@@ -8,7 +8,7 @@ import { diagnose, origin } from './syntax-diagnostics.js'
 export interface HclFile {
   readonly items: readonly HclItem[]
   /** Converts an offset in the tree to a position in the file. */
-  place(at: number): Origin
+  locate(at: number): Origin
 }
 
 export type HclResult =
@@ -18,9 +18,9 @@ export type HclResult =
 export function parseHcl(file: string, text: string): HclResult {
   const lines = new LineMap(text)
   try {
-    return { ok: true, file: { items: parseHclItems(text, lines), place: at => origin(file, lines, at) } }
+    return { ok: true, file: { items: parseHclItems(text, lines), locate: at => origin(file, lines, at) } }
   } catch (error) {
     if (!(error instanceof SyntaxProblemError)) throw error
-    return { ok: false, diagnostics: [diagnose(file, lines, error.fault)] }
+    return { ok: false, diagnostics: [diagnose(file, lines, error.problem)] }
   }
 }

@@ -7,7 +7,7 @@ import { skipTrivia, isQuote, skipComment, skipString } from '../../../lib/json/
 import { isObject } from '../../../lib/data/plain-data.js'
 import type { Diagnostic } from '../../types.js'
 import { diagnose, diagnoseAll, duplicateKey, protoKeyError, protoKey } from './syntax-diagnostics.js'
-import { jsonPlaces } from './json-places.js'
+import { scanJsonOffsets } from './json-offsets.js'
 import { findOffsets, type ValueOffsets } from './value-offsets.js'
 import type { Document, ParseResult } from './types.js'
 
@@ -109,10 +109,10 @@ class JsonDocument implements Document {
     this.#lines = lines
   }
 
-  locate(path: readonly (string | number)[], what: 'key' | 'value' = 'value'): LineColumn {
-    if (path.length > shallowLevels) this.#deep ??= jsonPlaces(this.#text, depthLimit).root
-    const root = this.#deep ?? (this.#shallow ??= jsonPlaces(this.#text, shallowLevels).root)
-    return this.#lines.place(findOffsets(root, path)[what])
+  locate(path: readonly (string | number)[], pointsAt: 'key' | 'value' = 'value'): LineColumn {
+    if (path.length > shallowLevels) this.#deep ??= scanJsonOffsets(this.#text, depthLimit).root
+    const root = this.#deep ?? (this.#shallow ??= scanJsonOffsets(this.#text, shallowLevels).root)
+    return this.#lines.position(findOffsets(root, path)[pointsAt])
   }
 }
 
@@ -150,32 +150,32 @@ function badKeys(
   protos: readonly Record<string, unknown>[],
 ): readonly Diagnostic[] {
   for (const holder of protos) Reflect.deleteProperty(holder, protoKey)
-  const { root, duplicates } = jsonPlaces(text, depthLimit)
+  const { root, duplicates } = scanJsonOffsets(text, depthLimit)
   return diagnoseAll(
     file,
     lines,
     [
       ...duplicates.map(({ path, first, second }) => duplicateKey(lines, path, first, second)),
-      ...protoPlaces(root, []),
+      ...protoKeyErrors(root, []),
     ].sort((a, b) => a.at - b.at),
   )
 }
 
-function protoPlaces(place: ValueOffsets, path: readonly (string | number)[]): SyntaxProblem[] {
-  return [...(place.members ?? [])].flatMap(([key, member]) => {
+function protoKeyErrors(offsets: ValueOffsets, path: readonly (string | number)[]): SyntaxProblem[] {
+  return [...(offsets.members ?? [])].flatMap(([key, member]) => {
     const here = [...path, key]
-    return key === protoKey ? [protoKeyError(here, member.key)] : protoPlaces(member, here)
+    return key === protoKey ? [protoKeyError(here, member.key)] : protoKeyErrors(member, here)
   })
 }
 
 function onParseError(file: string, text: string, error: unknown): ParseResult {
   const lines = new LineMap(text)
-  const fault = findJsonSyntaxError(text, json5File)
-  if (fault === 'empty') return { ok: true, document: new JsonDocument(text, {}, lines), diagnostics: [] }
+  const problem = findJsonSyntaxError(text, json5File)
+  if (problem === 'empty') return { ok: true, document: new JsonDocument(text, {}, lines), diagnostics: [] }
   return failure(
     file,
     lines,
-    fault ?? {
+    problem ?? {
       at: offsetOf(text, error),
       message: `not JSON5: ${error instanceof Error ? error.message : String(error)}`,
     },
@@ -189,7 +189,7 @@ function offsetOf(text: string, error: unknown): number {
   return start + (columnNumber ?? 1) - 1
 }
 
-const failure = (file: string, lines: LineMap, fault: SyntaxProblem): ParseResult => ({
+const failure = (file: string, lines: LineMap, problem: SyntaxProblem): ParseResult => ({
   ok: false,
-  diagnostics: [diagnose(file, lines, fault)],
+  diagnostics: [diagnose(file, lines, problem)],
 })

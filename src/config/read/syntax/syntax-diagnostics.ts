@@ -4,26 +4,30 @@ import type { LineMap } from '../../../lib/syntax/line-map.js'
 import type { SyntaxProblem } from '../../../lib/syntax/syntax-problem.js'
 
 /** Converts a syntax problem to an error diagnostic in `file`. */
-export function diagnose(file: string, lines: LineMap, fault: SyntaxProblem): Diagnostic {
+export function diagnose(file: string, lines: LineMap, problem: SyntaxProblem): Diagnostic {
   return {
     severity: 'error',
-    code: fault.code ?? 'syntax',
-    at: origin(file, lines, fault.at),
-    ...(fault.key === undefined ? {} : { key: fault.key }),
-    message: fault.message,
-    ...(fault.hint === undefined ? {} : { hint: fault.hint }),
-    ...(fault.other === undefined ? {} : { other: origin(file, lines, fault.other) }),
+    code: problem.code ?? 'syntax',
+    at: origin(file, lines, problem.at),
+    ...(problem.key === undefined ? {} : { key: problem.key }),
+    message: problem.message,
+    ...(problem.hint === undefined ? {} : { hint: problem.hint }),
+    ...(problem.other === undefined ? {} : { other: origin(file, lines, problem.other) }),
   }
 }
 
 /** Converts problems to diagnostics up to the display limit, plus one that counts the rest. */
-export const diagnoseAll = (file: string, lines: LineMap, faults: readonly SyntaxProblem[]): readonly Diagnostic[] => [
-  ...faults.slice(0, maxShown).map(fault => diagnose(file, lines, fault)),
-  ...omittedSummary(file, { errors: Math.max(faults.length - maxShown, 0), warnings: 0 }),
+export const diagnoseAll = (
+  file: string,
+  lines: LineMap,
+  problems: readonly SyntaxProblem[],
+): readonly Diagnostic[] => [
+  ...problems.slice(0, maxShown).map(problem => diagnose(file, lines, problem)),
+  ...omittedSummary(file, { errors: Math.max(problems.length - maxShown, 0), warnings: 0 }),
 ]
 
 /** Converts an offset to a position in `file`. */
-export const origin = (file: string, lines: LineMap, at: number): Origin => ({ file, ...lines.place(at) })
+export const origin = (file: string, lines: LineMap, at: number): Origin => ({ file, ...lines.position(at) })
 
 /** Returns the error for a duplicate key in an object; `at` is the second occurrence. */
 export function duplicateKey(

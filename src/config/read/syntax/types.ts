@@ -12,7 +12,7 @@ export interface Document {
    * Returns the position of a value (the default) or key, e.g. `['services', 3, 'check', 'http']`, or of its nearest
    * existing parent. Computed lazily. Paths of one or two steps are cheap, even for thousands of files.
    */
-  locate(path: readonly (string | number)[], what?: 'key' | 'value'): LineColumn
+  locate(path: readonly (string | number)[], pointsAt?: 'key' | 'value'): LineColumn
 }
 
 /** `diagnostics` on a successful parse are errors that still yield a value, e.g. `duplicate-key`. */

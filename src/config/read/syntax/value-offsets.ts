@@ -8,11 +8,11 @@ export interface ValueOffsets {
 
 /** Returns the offsets for `path`, or for its nearest existing parent. */
 export function findOffsets(root: ValueOffsets, path: readonly (string | number)[]): ValueOffsets {
-  let place = root
+  let offsets = root
   for (const step of path) {
-    const next = place.members?.get(step)
+    const next = offsets.members?.get(step)
     if (next === undefined) break
-    place = next
+    offsets = next
   }
-  return place
+  return offsets
 }

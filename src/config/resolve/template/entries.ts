@@ -3,7 +3,7 @@ import { bitsOf, ipText, networkOf, parseIp, type IpAddress } from './ip-address
 import { isForwardable, isOfRfc } from './special-networks.js'
 
 /** An interface address as seen by templates. */
-export interface Entry {
+export interface InterfaceEntry {
   readonly name: string
   readonly isDefault: boolean
   readonly flags: number
@@ -20,18 +20,18 @@ export const interfaceFlags = {
 } as const
 
 /** An interface without kernel flags is assumed to be up. */
-export const entriesOf = (interfaces: readonly InterfaceAddress[]): readonly Entry[] =>
+export const entriesOf = (interfaces: readonly InterfaceAddress[]): readonly InterfaceEntry[] =>
   interfaces.flatMap(({ name, address, prefix, flags = interfaceFlags.up, isDefault = false }) => {
     const ip = parseIp(prefix === undefined ? address : `${address}/${prefix}`)
     return ip === undefined ? [] : [{ name, isDefault, flags, ip }]
   })
 
 /** Formats an entry as `10.0.0.1/8`, or as the bare address if the prefix is full length. */
-export const entryText = ({ ip }: Entry): string =>
+export const entryText = ({ ip }: InterfaceEntry): string =>
   `${ipText(ip.family, ip.value)}${ip.prefix === bitsOf(ip.family) ? '' : `/${ip.prefix}`}`
 
 /** The attributes for `attr` and `join`, by name. Undefined if one does not apply to the address family. */
-export const attributes: Readonly<Record<string, (entry: Entry) => string | undefined>> = {
+export const attributes: Readonly<Record<string, (entry: InterfaceEntry) => string | undefined>> = {
   address: ({ ip }) => ipText(ip.family, ip.value),
   host: ({ ip }) => ipText(ip.family, ip.value),
   string: entryText,
@@ -49,7 +49,7 @@ export const attributes: Readonly<Record<string, (entry: Entry) => string | unde
 }
 
 /** Compares two entries; 0 defers to the next sort key. */
-export type Order = (a: Entry, b: Entry) => number
+export type Order = (a: InterfaceEntry, b: InterfaceEntry) => number
 
 const compare = <Value>(a: Value, b: Value): number => (a < b ? -1 : a > b ? 1 : 0)
 const first = (a: boolean, b: boolean): number => compare(!a, !b)
@@ -66,12 +66,12 @@ export const orders: Readonly<Record<string, Order>> = {
 }
 
 /** Stable sort by several keys, in order of precedence. */
-export const sorted = (entries: readonly Entry[], by: readonly Order[]): readonly Entry[] =>
+export const sorted = (entries: readonly InterfaceEntry[], by: readonly Order[]): readonly InterfaceEntry[] =>
   [...entries].sort((a, b) => by.reduce((result, order) => (result !== 0 ? result : order(a, b)), 0))
 
-const isOf = (entry: Entry, list: string): boolean =>
-  parsed(list)?.some(network => network.family === entry.ip.family && inside(network, entry.ip)) === true
-const parsed = (list: string): readonly IpAddress[] | undefined => {
+const isInNetworks = (entry: InterfaceEntry, list: string): boolean =>
+  parseNetworks(list)?.some(network => network.family === entry.ip.family && inside(network, entry.ip)) === true
+const parseNetworks = (list: string): readonly IpAddress[] | undefined => {
   const networks = list.split('|').map(parseIp)
   return networks.every(network => network !== undefined) ? networks : undefined
 }
@@ -81,18 +81,21 @@ const inside = (network: IpAddress, { value }: IpAddress): boolean => {
 }
 
 /** Returns a matcher for a list such as `10.0.0.0/8|192.168.0.0/16`, or undefined if the list is invalid. */
-export const byNetwork = (list: string): ((entry: Entry) => boolean) | undefined =>
-  parsed(list) === undefined ? undefined : entry => isOf(entry, list)
+export const byNetwork = (list: string): ((entry: InterfaceEntry) => boolean) | undefined =>
+  parseNetworks(list) === undefined ? undefined : entry => isInNetworks(entry, list)
 
 /** Flags that describe an address rather than its interface. */
-export const addressFlags: Readonly<Record<string, (entry: Entry) => boolean>> = {
+export const addressFlags: Readonly<Record<string, (entry: InterfaceEntry) => boolean>> = {
   'forwardable': ({ ip }) => isForwardable(ip),
   'global unicast': entry =>
-    !isOf(entry, '0.0.0.0/32|255.255.255.255/32|127.0.0.0/8|169.254.0.0/16|224.0.0.0/4|::/127|fe80::/10|ff00::/8'),
-  'interface-local multicast': entry => isOf(entry, 'ff01::/16'),
-  'link-local multicast': entry => isOf(entry, '224.0.0.0/24|ff02::/16'),
-  'link-local unicast': entry => isOf(entry, '169.254.0.0/16|fe80::/10'),
-  'loopback': entry => isOf(entry, '127.0.0.0/8|::1'),
-  'multicast': entry => isOf(entry, '224.0.0.0/4|ff00::/8'),
-  'unspecified': entry => isOf(entry, '0.0.0.0|::'),
+    !isInNetworks(
+      entry,
+      '0.0.0.0/32|255.255.255.255/32|127.0.0.0/8|169.254.0.0/16|224.0.0.0/4|::/127|fe80::/10|ff00::/8',
+    ),
+  'interface-local multicast': entry => isInNetworks(entry, 'ff01::/16'),
+  'link-local multicast': entry => isInNetworks(entry, '224.0.0.0/24|ff02::/16'),
+  'link-local unicast': entry => isInNetworks(entry, '169.254.0.0/16|fe80::/10'),
+  'loopback': entry => isInNetworks(entry, '127.0.0.0/8|::1'),
+  'multicast': entry => isInNetworks(entry, '224.0.0.0/4|ff00::/8'),
+  'unspecified': entry => isInNetworks(entry, '0.0.0.0|::'),
 }

@@ -21,13 +21,13 @@ import {
   interfaceFlags,
   orders,
   sorted,
-  type Entry,
+  type InterfaceEntry,
   type Order,
 } from './entries.js'
 import { bitsOf } from './ip-address.js'
 import { isForwardable, isOfRfc, knownRfcs } from './special-networks.js'
 
-type Filter = (entries: readonly Entry[]) => readonly Entry[]
+type Filter = (entries: readonly InterfaceEntry[]) => readonly InterfaceEntry[]
 
 const preferred: readonly Order[] = ['default', 'type', 'size'].flatMap(name => orders[name] ?? [])
 const reachable: Filter = entries =>
@@ -35,8 +35,8 @@ const reachable: Filter = entries =>
     entries.filter(({ ip, flags }) => isForwardable(ip) && (flags & interfaceFlags.up) !== 0),
     preferred,
   )
-const privateOnes: Filter = entries => reachable(entries).filter(({ ip }) => isOfRfc('6890', ip))
-const publicOnes: Filter = entries => reachable(entries).filter(({ ip }) => !isOfRfc('6890', ip))
+const privateEntries: Filter = entries => reachable(entries).filter(({ ip }) => isOfRfc('6890', ip))
+const publicEntries: Filter = entries => reachable(entries).filter(({ ip }) => !isOfRfc('6890', ip))
 
 /**
  * Selects the interface with this name or, if there is none, those that match it as a regular expression, as
@@ -56,11 +56,11 @@ function ofInterface(name: string): Filter {
 }
 
 /** The addresses of the machine. */
-type Machine = readonly Entry[]
+type Machine = readonly InterfaceEntry[]
 
-const entryOfValue = new WeakMap<Struct, Entry>()
+const entryOfValue = new WeakMap<Struct, InterfaceEntry>()
 
-function valueOf(entry: Entry): Struct {
+function valueOf(entry: InterfaceEntry): Struct {
   const text = (): never =>
     fail('the template prints interfaces instead of a string', 'add | attr "address", or | join "address" " "')
   const value = new Struct('sockaddr.IfAddr', { Name: toBytes(entry.name), SockAddr: entryText(entry) }, { text })
@@ -68,10 +68,10 @@ function valueOf(entry: Entry): Struct {
   return value
 }
 
-const listOf = (entries: readonly Entry[]): List => new List(entries.map(valueOf), 'sockaddr.IfAddrs')
+const listOf = (entries: readonly InterfaceEntry[]): List => new List(entries.map(valueOf), 'sockaddr.IfAddrs')
 
 /** Accepts a list of interfaces, or a single one. */
-const interfaces: Parameter<readonly Entry[]> = value =>
+const interfaces: Parameter<readonly InterfaceEntry[]> = value =>
   (value instanceof List ? value.items : [value]).map(
     item => (item instanceof Struct ? entryOfValue.get(item) : undefined) ?? wrongType('interfaces', item),
   )
@@ -79,7 +79,7 @@ const interfaces: Parameter<readonly Entry[]> = value =>
 /** Numbers may be written with or without quotes. */
 const word: Parameter<string> = value => (value instanceof Int ? String(value.value) : toText(aString(value)))
 
-const addressesOf = (entries: readonly Entry[]): string =>
+const addressesOf = (entries: readonly InterfaceEntry[]): string =>
   entries.flatMap(entry => attributes.address?.(entry) ?? []).join(' ')
 
 const source = (filter: Filter) => fixed<[], Machine>([], ({ context }) => listOf(filter(context)))
@@ -92,17 +92,17 @@ const interfaceAddresses = (max: number) =>
 export const addressFunctions: Functions<Machine> = {
   GetAllInterfaces: source(entries => entries),
   GetDefaultInterfaces: source(entries => entries.filter(({ isDefault }) => isDefault)),
-  GetPrivateInterfaces: source(privateOnes),
-  GetPublicInterfaces: source(publicOnes),
-  GetPrivateIP: addresses(privateOnes, 1),
-  GetPrivateIPs: addresses(privateOnes, Infinity),
-  GetPublicIP: addresses(publicOnes, 1),
-  GetPublicIPs: addresses(publicOnes, Infinity),
+  GetPrivateInterfaces: source(privateEntries),
+  GetPublicInterfaces: source(publicEntries),
+  GetPrivateIP: addresses(privateEntries, 1),
+  GetPrivateIPs: addresses(privateEntries, Infinity),
+  GetPublicIP: addresses(publicEntries, 1),
+  GetPublicIPs: addresses(publicEntries, Infinity),
   GetInterfaceIP: interfaceAddresses(1),
   GetInterfaceIPs: interfaceAddresses(Infinity),
-  include: fixed([word, word, interfaces], (_, by, what, entries) => listOf(entries.filter(matcher(by, what)))),
-  exclude: fixed([word, word, interfaces], (_, by, what, entries) => {
-    const unwanted = matcher(by, what)
+  include: fixed([word, word, interfaces], (_, by, argument, entries) => listOf(entries.filter(matcher(by, argument)))),
+  exclude: fixed([word, word, interfaces], (_, by, argument, entries) => {
+    const unwanted = matcher(by, argument)
     return listOf(entries.filter(entry => !unwanted(entry)))
   }),
   sort: fixed([word, interfaces], (_, by, entries) => listOf(sorted(entries, by.split(',').map(orderOf)))),
@@ -118,15 +118,15 @@ export const addressFunctions: Functions<Machine> = {
   }),
 }
 
-function matcher(by: string, what: string): (entry: Entry) => boolean {
-  const words = what.toLowerCase().split('|')
+function matcher(by: string, argument: string): (entry: InterfaceEntry) => boolean {
+  const words = argument.toLowerCase().split('|')
   switch (by.toLowerCase()) {
     case 'address': {
-      const matches = expression(what)
+      const matches = expression(argument)
       return entry => matches(entryText(entry))
     }
     case 'name': {
-      const matches = expression(what)
+      const matches = expression(argument)
       return ({ name }) => matches(name)
     }
     case 'flag':
@@ -134,11 +134,11 @@ function matcher(by: string, what: string): (entry: Entry) => boolean {
       return flagMatcher(words)
     case 'network':
       return (
-        byNetwork(what)
-        ?? fail(`${quote(what)} is not a valid network`, 'write e.g. "10.0.0.0/8", several with "|" between them')
+        byNetwork(argument)
+        ?? fail(`${quote(argument)} is not a valid network`, 'write e.g. "10.0.0.0/8", several with "|" between them')
       )
     case 'port': {
-      const matches = expression(what)
+      const matches = expression(argument)
       return () => matches('0')
     }
     case 'rfc':
@@ -149,7 +149,7 @@ function matcher(by: string, what: string): (entry: Entry) => boolean {
         : fail(`RFC ${quote(unknown)} is not known`, `known RFCs are ${knownRfcs.join(', ')}`)
     }
     case 'size': {
-      const bits = wholeNumber('size', what, /^\d+$/)
+      const bits = wholeNumber('size', argument, /^\d+$/)
       return ({ ip }) => ip.prefix === bits
     }
     case 'type': {
@@ -166,17 +166,17 @@ function matcher(by: string, what: string): (entry: Entry) => boolean {
 }
 
 /** An entry matches if it has all the given interface flags, or any of the given address flags. */
-function flagMatcher(words: readonly string[]): (entry: Entry) => boolean {
+function flagMatcher(words: readonly string[]): (entry: InterfaceEntry) => boolean {
   const bits: Readonly<Record<string, number>> = interfaceFlags
   const known = [...new Set([...Object.keys(bits), ...Object.keys(addressFlags), 'down'])]
   const unknown = words.find(word => !known.includes(word))
   if (unknown !== undefined)
     return fail(`the flag ${quote(unknown)} is not known`, `known flags are ${known.join(', ')}`)
   const ofInterfaces = words.filter(word => bits[word] !== undefined)
-  const wanted = ofInterfaces.reduce((sum, word) => sum | (bits[word] ?? 0), 0)
+  const mask = ofInterfaces.reduce((sum, word) => sum | (bits[word] ?? 0), 0)
   const ofAddresses = words.flatMap(word => addressFlags[word] ?? [])
   return entry =>
-    (ofInterfaces.length > 0 && (entry.flags & wanted) === wanted)
+    (ofInterfaces.length > 0 && (entry.flags & mask) === mask)
     || (words.includes('down') && (entry.flags & interfaceFlags.up) === 0)
     || ofAddresses.some(matches => matches(entry))
 }
@@ -198,15 +198,15 @@ function unique(by: string): Filter {
   return entries => entries.filter((entry, i) => i === 0 || read(entry) !== read(entries[i - 1] ?? entry))
 }
 
-function attribute(name: string): (entry: Entry) => string | undefined {
+function attribute(name: string): (entry: InterfaceEntry) => string | undefined {
   const read = Object.hasOwn(attributes, name.toLowerCase()) ? attributes[name.toLowerCase()] : undefined
   return read ?? fail(`${quote(name)} is not an attribute`, `the attributes are ${Object.keys(attributes).join(', ')}`)
 }
 
-function wholeNumber(what: string, text: string, form: RegExp): number {
+function wholeNumber(argument: string, text: string, form: RegExp): number {
   return form.test(text) && Number(text) <= Math.max(bitsOf(6), 1_000_000)
     ? Number(text)
-    : fail(`expected a whole number, found ${quote(text)}`, `write e.g. ${what} 1`)
+    : fail(`expected a whole number, found ${quote(text)}`, `write e.g. ${argument} 1`)
 }
 
 function expression(source: string): (text: string) => boolean {

@@ -16,7 +16,7 @@ import { resolvePlain } from './yaml-parse.js'
 
 const lineWidth = 80
 const special = /[^\n -~\xa0-\u2027\u202a-\ud7ff\ue000-\ufefe\uff00-\ufffd]/u
-const looksTyped =
+const typedScalar =
   /^(?:[-+]?\d[\d_]*(?::[0-5]?\d)+(?:\.[\d_]*)?|\d{4}-\d\d?-\d\d?(?:[Tt ]\d\d?:\d\d?:\d\d?(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)?)?)$/
 const hasIndicator = /^(?:[ #,[\]{}&*!|>'"%@`]|[-?](?: |$)|---|\.\.\.)|:(?: |$)| #| $/
 const shortEscapes = new Map(
@@ -53,7 +53,7 @@ function stringText(bytes: string, column: number, indent: string | undefined): 
   const isMultiline = text.includes('\n')
   if (isMultiline && indent !== undefined && !special.test(text) && !/ (?:\n|$)/.test(text))
     return literal(text, indent)
-  const needsEscapes = isMultiline || special.test(text) || looksTyped.test(text) || resolvePlain(text) !== text
+  const needsEscapes = isMultiline || special.test(text) || typedScalar.test(text) || resolvePlain(text) !== text
   const line = needsEscapes
     ? `"${[...text].map(escape).join('')}"`
     : hasIndicator.test(text)

@@ -45,12 +45,12 @@ function service(call: RenderCall, [argument = '', ...more]: readonly string[]):
   if (second !== undefined) fail('the query has two filter expressions', 'combine them with "and"')
   const all = read(call, instancesQuery(argument, parts, filter)) ?? []
   call.budget.spend(all.length)
-  const wanted = states.length === 0 ? ['passing'] : states
+  const acceptedStates = states.length === 0 ? ['passing'] : states
   const { tag } = parts
   return instanceList(
     all.filter(
       instance =>
-        (wanted.includes('any') || wanted.includes(stringField(instance, 'Status')))
+        (acceptedStates.includes('any') || acceptedStates.includes(stringField(instance, 'Status')))
         && (tag === undefined || tagsOf(instance).some(one => sameName(one, tag))),
     ),
   )

@@ -107,18 +107,18 @@ function merge(budget: Budget, target: Dict, source: Dict, overrides: boolean): 
 }
 
 /** Whether a list has an element, or a string a substring. */
-function contains(budget: Budget, container: Value, wanted: Value): boolean {
-  if (typeof container === 'string') return typeof wanted === 'string' && container.includes(wanted)
+function contains(budget: Budget, container: Value, needle: Value): boolean {
+  if (typeof container === 'string') return typeof needle === 'string' && container.includes(needle)
   if (!(container instanceof List)) return false
-  budget.spend(container.items.length * (typeof wanted === 'string' ? 1 + (wanted.length >> 8) : 1))
-  if (wanted instanceof Int) return container.items.some(item => item instanceof Int && item.value === wanted.value)
-  return (typeof wanted === 'string' || typeof wanted === 'number') && container.items.includes(wanted)
+  budget.spend(container.items.length * (typeof needle === 'string' ? 1 + (needle.length >> 8) : 1))
+  if (needle instanceof Int) return container.items.some(item => item instanceof Int && item.value === needle.value)
+  return (typeof needle === 'string' || typeof needle === 'number') && container.items.includes(needle)
 }
 
 const containsSome = (decide: (found: readonly boolean[]) => boolean) =>
-  fixed([aList, anyValue], ({ budget }, wanted, container) => {
-    budget.spend(wanted.items.length * (typeof container === 'string' ? 1 + (container.length >> 3) : 1))
-    return decide(wanted.items.map(one => contains(budget, container, one)))
+  fixed([aList, anyValue], ({ budget }, needle, container) => {
+    budget.spend(needle.items.length * (typeof container === 'string' ? 1 + (container.length >> 3) : 1))
+    return decide(needle.items.map(one => contains(budget, container, one)))
   })
 
 const bound: Parameter<bigint> = value =>
@@ -153,8 +153,8 @@ export const collectionFunctions: Functions = {
   explodeMap: fixed([aMap], ({ budget }, map) => explode(budget, map.sorted(budget))),
   mergeMap: fixed([aMap, aMap], ({ budget }, target, source) => merge(budget, target, source, false)),
   mergeMapWithOverride: fixed([aMap, aMap], ({ budget }, target, source) => merge(budget, target, source, true)),
-  contains: fixed([anyValue, anyValue], ({ budget }, wanted, container) => contains(budget, container, wanted)),
-  in: fixed([anyValue, anyValue], ({ budget }, container, wanted) => contains(budget, container, wanted)),
+  contains: fixed([anyValue, anyValue], ({ budget }, needle, container) => contains(budget, container, needle)),
+  in: fixed([anyValue, anyValue], ({ budget }, container, needle) => contains(budget, container, needle)),
   containsAll: containsSome(found => !found.includes(false)),
   containsAny: containsSome(found => found.includes(true)),
   containsNone: containsSome(found => !found.includes(true)),

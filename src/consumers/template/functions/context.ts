@@ -1,5 +1,5 @@
-import type { Call, Struct } from '../../../lib/go-template/index.js'
-import type { Query } from '../queries/query.js'
+import type { FunctionCall, Struct } from '../../../lib/go-template/index.js'
+import type { TemplateQuery } from '../queries/query.js'
 
 /** What the functions can reach during one execution. */
 export interface RenderContext {
@@ -7,11 +7,11 @@ export interface RenderContext {
    * Returns a query's result. Without one, returns undefined and the output is discarded: the function continues with
    * an empty value, so that the remaining queries are found in the same execution.
    */
-  read<Result>(query: Query<Result>): Result | undefined
+  read<Result>(query: TemplateQuery<Result>): Result | undefined
   /** Like `read`, but returns undefined while the query fails, and the output is still used. */
-  probe<Result>(query: Query<Result>): Result | undefined
+  probe<Result>(query: TemplateQuery<Result>): Result | undefined
   /** Discards the output and reports that the template waits for this query's data to exist. */
-  waitFor(query: Query): void
+  waitFor(query: TemplateQuery): void
   env(name: string): string | undefined
   /** Unix milliseconds. */
   readonly now: number
@@ -22,10 +22,10 @@ export interface RenderContext {
   readonly scratch: Struct
 }
 
-export type RenderCall = Call<RenderContext>
+export type RenderCall = FunctionCall<RenderContext>
 
 /** Reads a query and charges the cost of building and starting it. */
-export function read<Result>({ budget, context }: RenderCall, query: Query<Result>): Result | undefined {
+export function read<Result>({ budget, context }: RenderCall, query: TemplateQuery<Result>): Result | undefined {
   budget.spend(100)
   return context.read(query)
 }

@@ -1,4 +1,4 @@
-import { keepNewest } from '../../../lib/data/keep-newest.js'
+import { evictOldest } from '../../../lib/data/evict-oldest.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { aString, fail, fixed, toBytes, toText, type Budget, type Functions } from '../../../lib/go-template/index.js'
 import { compileRegex, type Regex } from '../../../lib/text/regex.js'
@@ -20,7 +20,7 @@ function compiled(budget: Budget, pattern: string, subject: string): Regex {
       return fail(errorMessage(error).split(': ', 2).join(': '), 'use Go (RE2) syntax')
     }
     cache.set(pattern, regex)
-    keepNewest(cache, maxCached)
+    evictOldest(cache, maxCached)
   }
   budget.spend(10 + 3 * regex.cost(subject.length))
   return regex

@@ -7,7 +7,7 @@ import {
   List,
   Struct,
   toBytes,
-  type Fields,
+  type StructFields,
   type Value,
 } from '../../../lib/go-template/index.js'
 import { formatDuration, milliseconds, parseDuration } from '../../../lib/time/duration.js'
@@ -31,7 +31,7 @@ const mapOf = (value: unknown, type: string, convert: (item: unknown) => Value):
 
 const stringMap = (value: unknown): Dict => mapOf(value, 'string', stringOf)
 
-const stringFields = (json: Json, ...names: readonly string[]): Fields =>
+const stringFields = (json: Json, ...names: readonly string[]): StructFields =>
   Object.fromEntries(names.map(name => [name, stringOf(json[name])]))
 
 export const nodeValue = (node: unknown): Struct =>
@@ -74,7 +74,7 @@ export const nodeServiceValue = (service: Json): Struct =>
 const durationNames = ['Interval', 'Timeout', 'DeregisterCriticalServiceAfter']
 
 function definitionValue(definition: Json): Struct {
-  const durations = (suffix: string, convert: (nanoseconds: bigint, text: string) => Value): Fields =>
+  const durations = (suffix: string, convert: (nanoseconds: bigint, text: string) => Value): StructFields =>
     Object.fromEntries(
       durationNames.map(name => {
         const duration = parseDuration(stringOf(definition[name])) ?? milliseconds(0)
@@ -103,7 +103,7 @@ function definitionValue(definition: Json): Struct {
 }
 
 const checkTraits = {
-  json: (fields: Fields): Fields =>
+  json: (fields: StructFields): StructFields =>
     Object.fromEntries(
       Object.entries(fields).filter(
         ([name, value]) => value !== '' || !['Namespace', 'Partition', 'PeerName'].includes(name),

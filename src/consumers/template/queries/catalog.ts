@@ -20,8 +20,8 @@ import {
   pathSegment,
   request,
   scopePattern,
-  type Parts,
-  type Query,
+  type ArgumentParts,
+  type TemplateQuery,
 } from './query.js'
 
 const allNodes: DataRead = { resource: 'node' }
@@ -32,9 +32,9 @@ export const instanceList = (instances: readonly Struct[]): List => new List(ins
 /** Reads all instances. The caller selects by tag and status, so that all uses of a service share one request. */
 export const instancesQuery = (
   argument: string,
-  parts: Parts,
+  parts: ArgumentParts,
   filter: string | undefined,
-): Query<readonly Struct[]> => ({
+): TemplateQuery<readonly Struct[]> => ({
   kind: 'service',
   argument,
   ...request(
@@ -52,7 +52,7 @@ export const instancesQuery = (
 const preparedForm = new RegExp(`^(?<name>\\w[\\w.-]*)${scopePattern}${nearPattern}$`)
 
 /** The result is undefined if there is no such prepared query. */
-export function preparedQuery(argument: string): Query<List | undefined> {
+export function preparedQuery(argument: string): TemplateQuery<List | undefined> {
   const parts = partsOf(argument, preparedForm, 'NAME[@DATACENTER][~NEAR]')
   return {
     kind: 'query',
@@ -70,7 +70,7 @@ export function preparedQuery(argument: string): Query<List | undefined> {
 
 const servicesForm = new RegExp(`^${scopePattern}$`)
 
-export const servicesQuery = (argument: string): Query<List> => ({
+export const servicesQuery = (argument: string): TemplateQuery<List> => ({
   kind: 'services',
   argument,
   ...request('/v1/catalog/services', partsOf(argument, servicesForm, '[@DATACENTER]'), [allServices]),
@@ -84,7 +84,7 @@ export const servicesQuery = (argument: string): Query<List> => ({
 
 const nodesForm = new RegExp(`^${scopePattern}${nearPattern}$`)
 
-export function nodesQuery(argument: string): Query<List> {
+export function nodesQuery(argument: string): TemplateQuery<List> {
   const parts = partsOf(argument, nodesForm, '[@DATACENTER][~NEAR]')
   return {
     kind: 'nodes',
@@ -103,10 +103,10 @@ const nodeForm = new RegExp(`^(?<name>\\w[\\w.-]*)?${scopePattern}$`)
 export function nodeQuery(
   argument: string,
   knownNames: readonly string[],
-  ownName: () => string | undefined,
-): Query<Struct> | undefined {
+  agentNodeName: () => string | undefined,
+): TemplateQuery<Struct> | undefined {
   const parts = partsWithName(argument, nodeForm, '[NAME][@DATACENTER]', knownNames)
-  const name = parts.name ?? ownName()
+  const name = parts.name ?? agentNodeName()
   if (name === undefined || !isAllowedInPath(name)) return undefined
   return {
     kind: 'node',
@@ -123,7 +123,7 @@ export function nodeQuery(
   }
 }
 
-export const nodeNameQuery: Query<string> = {
+export const nodeNameQuery: TemplateQuery<string> = {
   kind: 'node',
   argument: '',
   path: '/v1/agent/self',
@@ -132,7 +132,7 @@ export const nodeNameQuery: Query<string> = {
   parse: body => toText(stringOf(fieldsOf(fieldsOf(parseBody(body)).Config).NodeName)),
 }
 
-export const datacentersQuery: Query<List> = {
+export const datacentersQuery: TemplateQuery<List> = {
   kind: 'datacenters',
   argument: '',
   path: '/v1/catalog/datacenters',
@@ -142,7 +142,7 @@ export const datacentersQuery: Query<List> = {
 }
 
 /** Fails while a datacenter is unreachable. */
-export const leaderQuery = (datacenter: string): Query<string> => ({
+export const leaderQuery = (datacenter: string): TemplateQuery<string> => ({
   kind: 'datacenters',
   argument: '',
   path: `/v1/status/leader?dc=${encodeURIComponent(datacenter)}`,

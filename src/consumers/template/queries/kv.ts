@@ -3,11 +3,11 @@ import { parseExactly, readUint64 } from '../../../lib/data/big-numbers.js'
 import { objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { Int, Struct, toBytes } from '../../../lib/go-template/index.js'
 import { stringOf } from './catalog-values.js'
-import { partsOf, request, scopePattern, type Parts, type Query } from './query.js'
+import { partsOf, request, scopePattern, type ArgumentParts, type TemplateQuery } from './query.js'
 
 const keyForm = new RegExp(`^(?<key>[^@?\\p{Cs}]*)${scopePattern}$`, 'u')
 
-function keyOf(argument: string): { readonly name: string; readonly url: string; readonly parts: Parts } {
+function keyOf(argument: string): { readonly name: string; readonly url: string; readonly parts: ArgumentParts } {
   const parts = partsOf(argument, keyForm, 'PATH[@DATACENTER]')
   // The API redirects to the clean path. Cleaning it here also keeps `..` from leaving /v1/kv.
   const name = path.posix.normalize(`/${parts.key ?? ''}`).slice(1)
@@ -18,7 +18,7 @@ const entriesOf = (body: string): readonly Fields[] => (body === '' ? [] : objec
 const valueOf = (entry: Fields): string => Buffer.from(stringOf(entry.Value), 'base64').toString('latin1')
 
 /** The result is null if the key does not exist. */
-export function keyQuery(argument: string): Query<string | null> {
+export function keyQuery(argument: string): TemplateQuery<string | null> {
   const { name, url, parts } = keyOf(argument)
   return {
     kind: 'key',
@@ -29,7 +29,7 @@ export function keyQuery(argument: string): Query<string | null> {
 }
 
 /** Reads all pairs below a prefix, including folder keys. */
-export function prefixQuery(argument: string): Query<readonly Struct[]> {
+export function prefixQuery(argument: string): TemplateQuery<readonly Struct[]> {
   const { name, url, parts } = keyOf(argument)
   const { length } = toBytes(name)
   const pairOf = (entry: Fields): Struct => {

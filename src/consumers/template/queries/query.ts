@@ -2,7 +2,7 @@ import { fail, toText } from '../../../lib/go-template/index.js'
 import { unclassified, type DataRead } from '../../model/templates.js'
 
 /** One input of a template: an API request or a local file. Queries with the same `path` share their result. */
-export interface Query<Result = unknown> {
+export interface TemplateQuery<Result = unknown> {
   /** The name of the function, and its argument as a byte string, for messages. */
   readonly kind: string
   readonly argument: string
@@ -19,7 +19,7 @@ export interface Query<Result = unknown> {
 export const scopePattern = String.raw`(?:\?(?<options>[\w=&-]+))?(?:@(?<dc>[\w.-]+))?`
 export const nearPattern = String.raw`(?:~(?<near>[\w.-]+))?`
 
-export type Parts = Readonly<Record<string, string | undefined>>
+export type ArgumentParts = Readonly<Record<string, string | undefined>>
 
 /** Far longer than any key, name or path. */
 const maxArgumentBytes = 4096
@@ -29,7 +29,7 @@ export const argumentText = (argument: string): string =>
   argument.length > maxArgumentBytes ? fail(`the argument is longer than ${maxArgumentBytes} bytes`) : toText(argument)
 
 /** Splits an argument into the named groups of a pattern. @throws TemplateError */
-export const partsOf = (argument: string, pattern: RegExp, form: string): Parts =>
+export const partsOf = (argument: string, pattern: RegExp, form: string): ArgumentParts =>
   pattern.exec(argumentText(argument))?.groups ?? fail('the query is not valid', `write ${form}`)
 
 const placeholder = '_name_'
@@ -38,7 +38,12 @@ const placeholder = '_name_'
  * Like {@link partsOf}, for a pattern with a `name`. A name from the catalog may contain any character, even the dot
  * that ends a tag, so one of `knownNames` is taken as it is.
  */
-export function partsWithName(argument: string, pattern: RegExp, form: string, knownNames: readonly string[]): Parts {
+export function partsWithName(
+  argument: string,
+  pattern: RegExp,
+  form: string,
+  knownNames: readonly string[],
+): ArgumentParts {
   for (const name of knownNames.filter(one => /[^\w-]/.test(one) && argument.includes(one)))
     for (const at of [argument.indexOf(name), argument.lastIndexOf(name)]) {
       const rest = argument.slice(0, at) + placeholder + argument.slice(at + name.length)
@@ -56,10 +61,10 @@ const optionNames = ['ns', 'partition', 'peer', 'sameness-group']
 /** Returns the path and the reads of a request with the options, datacenter and `near` of an argument. */
 export function request(
   path: string,
-  { options, dc, near }: Parts,
+  { options, dc, near }: ArgumentParts,
   reads: readonly DataRead[],
   parameters: Readonly<Record<string, string>> = {},
-): Pick<Query, 'path' | 'reads'> {
+): Pick<TemplateQuery, 'path' | 'reads'> {
   const search = new URLSearchParams(options)
   for (const name of search.keys())
     if (!optionNames.includes(name))

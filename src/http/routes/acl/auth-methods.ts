@@ -17,7 +17,7 @@ import { compareText } from '../../../lib/text/text-order.js'
 import { assertSelector } from '../../../acl/auth/index.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import { absentObject, deletedObject } from '../../response/rejections.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
 import { builtJson } from '../../reads/reads.js'
 import { required } from '../../reads/selection.js'
@@ -31,9 +31,12 @@ import { mappedJsonList } from '../../response/body-serializer.js'
 const bodyLimit = (): number => 512 * 1024
 
 /** `/v1/acl/auth-methods` and `/v1/acl/auth-method`, `/v1/acl/binding-rules` and `/v1/acl/binding-rule`. */
-export const aclAuthMethodRoutes = (deps: Deps): readonly Route[] => [...methodRoutes(deps), ...bindingRuleRoutes(deps)]
+export const aclAuthMethodRoutes = (deps: RouteDeps): readonly Route[] => [
+  ...methodRoutes(deps),
+  ...bindingRuleRoutes(deps),
+]
 
-const methodRoutes = (deps: Deps): readonly Route[] => [
+const methodRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/auth-methods',
     accepts: 'forwarded',
@@ -74,7 +77,7 @@ const methodRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-const bindingRuleRoutes = (deps: Deps): readonly Route[] => [
+const bindingRuleRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/binding-rules',
     accepts: 'forwarded',
@@ -116,16 +119,16 @@ const bindingRuleRoutes = (deps: Deps): readonly Route[] => [
 const noName = 'Bad request: Missing auth method name'
 const noId = 'Bad request: Missing binding rule ID'
 
-function listMethods({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
-  return reads.unshared(request, catalog.authMethods.topics.all(), () => {
+function listMethods({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  return reads.respondUncached(request, catalog.authMethods.topics.all(), () => {
     const byName = catalog.authMethods.all().toSorted((a, b) => compareText(a.name, b.name))
     return mappedJsonList(byName, method => authMethodStubJson(method, catalog))
   })
 }
 
-function showMethod({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+function showMethod({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const name = required(request.rest, noName)
-  return reads.unshared(request, catalog.authMethods.topics.one(name), () => {
+  return reads.respondUncached(request, catalog.authMethods.topics.one(name), () => {
     const method = catalog.authMethods.get(name)
     return method === undefined
       ? absentObject(request.consul, 'auth method')
@@ -135,41 +138,41 @@ function showMethod({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiR
 
 function namedInPath({ body, rest }: ApiRequest): AuthMethodRequest {
   const name = required(rest, noName)
-  const given = readAuthMethodBody(body)
-  if (given.name !== '' && given.name !== name)
+  const input = readAuthMethodBody(body)
+  if (input.name !== '' && input.name !== name)
     throw new MusterError('ACL_ID', 'Bad request: AuthMethod Name in URL and payload do not match', { status: 400 })
-  return { ...given, name }
+  return { ...input, name }
 }
 
 async function setMethod(
-  { catalog, settings }: Deps,
+  { catalog, settings }: RouteDeps,
   { logins, request: { consul } }: AclCall,
   request: AuthMethodRequest,
 ): Promise<ApiResponse> {
   if (request.tokenLocality === 'global' && isSecondary(settings()))
     throw invalidAcl("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter")
-  await logins.assertAnswers(readAuthMethod(catalog, request, consul.maxTokenLifetime))
+  await logins.assertReachable(readAuthMethod(catalog, request, consul.maxTokenLifetime))
   const { result } = await catalog.execute(setAuthMethod(request, randomUUID()))
   const method = catalog.authMethods.get(result)
   if (method === undefined) throw deletedAfterWrite('auth method')
   return json(authMethodJson(method, catalog))
 }
 
-async function removeMethod({ catalog }: Deps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
+async function removeMethod({ catalog }: RouteDeps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
   return deletedObject(consul, 'auth method', (await catalog.execute(deleteAuthMethod(required(rest, noName)))).result)
 }
 
-function listRules({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+function listRules({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const method = request.query.first('authmethod')
-  return reads.unshared(request, catalog.bindingRules.topics.all(), () => {
+  return reads.respondUncached(request, catalog.bindingRules.topics.all(), () => {
     const found = catalog.bindingRules.all().filter(({ authMethod }) => method === '' || authMethod === method)
     return mappedJsonList(found, rule => bindingRuleJson(rule, catalog, request.consul))
   })
 }
 
-function showRule({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+function showRule({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const id = required(request.rest, noId)
-  return reads.unshared(request, catalog.bindingRules.topics.one(id), () => {
+  return reads.respondUncached(request, catalog.bindingRules.topics.one(id), () => {
     const rule = catalog.bindingRules.get(id)
     return rule === undefined
       ? absentObject(request.consul, 'binding rule')
@@ -177,18 +180,18 @@ function showRule({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRes
   })
 }
 
-async function createRule({ catalog }: Deps, request: ApiRequest): Promise<ApiResponse> {
-  const given = ruleIn(request)
-  assertSameId(given.id, '')
-  const { result } = await catalog.execute(createBindingRule({ ...given, id: randomUUID() }, assertSelector))
+async function createRule({ catalog }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  const input = ruleIn(request)
+  assertSameId(input.id, '')
+  const { result } = await catalog.execute(createBindingRule({ ...input, id: randomUUID() }, assertSelector))
   return ruleResponse(catalog, result, request.consul)
 }
 
-async function updateRule({ catalog }: Deps, request: ApiRequest): Promise<ApiResponse> {
+async function updateRule({ catalog }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const id = required(request.rest, noId)
-  const given = ruleIn(request)
-  assertSameId(given.id, id)
-  const { result } = await catalog.execute(updateBindingRule({ ...given, id }, assertSelector))
+  const input = ruleIn(request)
+  assertSameId(input.id, id)
+  const { result } = await catalog.execute(updateBindingRule({ ...input, id }, assertSelector))
   return ruleResponse(catalog, result, request.consul)
 }
 
@@ -198,20 +201,20 @@ function ruleIn({ body, consul }: ApiRequest): ReturnType<typeof readBindingRule
   return rule
 }
 
-function assertSameId(given: string, id: string): void {
-  if (given !== '' && given !== id)
+function assertSameId(input: string, id: string): void {
+  if (input !== '' && input !== id)
     throw new MusterError('ACL_ID', 'Bad request: BindingRule ID in URL and payload do not match', { status: 400 })
 }
 
-async function removeRule({ catalog }: Deps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
+async function removeRule({ catalog }: RouteDeps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
   return deletedObject(consul, 'binding rule', (await catalog.execute(deleteBindingRule(required(rest, noId)))).result)
 }
 
-function ruleResponse(catalog: Deps['catalog'], id: string, consul: ConsulVersion): ApiResponse {
+function ruleResponse(catalog: RouteDeps['catalog'], id: string, consul: ConsulVersion): ApiResponse {
   const rule = catalog.bindingRules.get(id)
   if (rule === undefined) throw deletedAfterWrite('binding rule')
   return json(bindingRuleJson(rule, catalog, consul))
 }
 
-const deletedAfterWrite = (what: string): MusterError =>
-  new MusterError('ACL_GONE', `the ${what} was deleted immediately after it was written`)
+const deletedAfterWrite = (kind: string): MusterError =>
+  new MusterError('ACL_GONE', `the ${kind} was deleted immediately after it was written`)

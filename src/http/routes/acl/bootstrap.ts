@@ -5,7 +5,7 @@ import { bootstrapAcl } from '../../../acl/store/index.js'
 import { readSmallFile } from '../../../lib/fs/small-files.js'
 import { MusterError } from '../../../lib/errors.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { readBootstrapSecret } from '../../request/acl-bodies.js'
 import type { Route } from '../../route.js'
 import { tokenJson } from '../../serializers/acl-json.js'
@@ -15,7 +15,7 @@ import { aclEndpoint, type AclCall } from './endpoint.js'
 const resetFileName = 'acl-bootstrap-reset'
 
 /** `/v1/acl/bootstrap`. */
-export const aclBootstrapRoutes = (deps: Deps): readonly Route[] => [
+export const aclBootstrapRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/bootstrap',
     accepts: 'forwarded',
@@ -27,7 +27,7 @@ export const aclBootstrapRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function bootstrap({ catalog, clock, settings }: Deps, { request }: AclCall): Promise<ApiResponse> {
+async function bootstrap({ catalog, clock, settings }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
   const secret = readBootstrapSecret(request.body)
   const { dataDir } = settings()
   const resetFile = dataDir === '' ? undefined : path.join(dataDir, resetFileName)

@@ -1,6 +1,6 @@
 import { invalidAcl } from '../../../catalog/index.js'
 import { isSecondary } from '../../../config/index.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { isLocalToken } from '../../request/acl-bodies.js'
 import type { Operation } from '../../route.js'
 
@@ -25,7 +25,7 @@ export interface AclHomes {
 
 type Home = NonNullable<Operation['home']>
 
-export function aclHomes({ settings, catalog }: Pick<Deps, 'settings' | 'catalog'>): AclHomes {
+export function aclHomes({ settings, catalog }: Pick<RouteDeps, 'settings' | 'catalog'>): AclHomes {
   const primary = (): string => {
     const now = settings()
     return now.acl.enabled && isSecondary(now) ? now.primaryDatacenter : ''

@@ -2,8 +2,8 @@ import { aclNotFound } from '../../../catalog/index.js'
 import { anonymousAccessor, type Caller } from '../../../acl/model/access.js'
 import { aclDisabled } from '../../access/acl-disabled.js'
 import type { ApiResponse } from '../../response/api-response.js'
-import type { AclEndpointDeps, Deps } from '../../deps.js'
-import type { RequestNeeds } from '../../access/requirements.js'
+import type { AclEndpointDeps, RouteDeps } from '../../deps.js'
+import type { RequestRequirements } from '../../access/requirements.js'
 import type { OperationDocs, ApiRequest, Operation } from '../../route.js'
 import { aclHomes, type AclHomes } from './datacenter-routing.js'
 
@@ -18,32 +18,32 @@ export interface AclCall extends AclEndpointDeps {
  * The access requirement of an ACL endpoint: an ACL permission, any valid token, or none. `anybody` still resolves the
  * caller's token; `nothing` ignores it.
  */
-export type AclNeeds = 'acl:read' | 'acl:write' | 'token' | 'anybody' | 'nothing'
+export type AclRequirement = 'acl:read' | 'acl:write' | 'token' | 'anybody' | 'nothing'
 
 /**
  * Defines an ACL operation, which fails if ACLs are disabled and otherwise enforces its requirement.
  * @param home selects the datacenter that handles it; defaults to this one
  */
 export const aclEndpoint = (
-  deps: Deps,
-  needs: AclNeeds,
-  response: (call: AclCall) => ApiResponse | Promise<ApiResponse>,
+  deps: RouteDeps,
+  needs: AclRequirement,
+  handle: (call: AclCall) => ApiResponse | Promise<ApiResponse>,
   home?: keyof AclHomes,
 ): Omit<Operation, keyof OperationDocs> => ({
   ...(home !== undefined && { home: aclHomes(deps)[home] }),
-  needs: routeRequirements[needs],
-  shows: 'nothing secret',
-  answer: request => {
+  requires: routeRequirements[needs],
+  filtersBy: 'nothing secret',
+  handler: request => {
     const { acl } = deps
     if (acl === undefined) throw aclDisabled()
     const { caller } = request
     if (needs === 'token' && (caller.token === undefined || caller.token.accessor === anonymousAccessor))
       throw aclNotFound()
-    return response({ ...acl, request, caller, secret: caller.secret })
+    return handle({ ...acl, request, caller, secret: caller.secret })
   },
 })
 
-const routeRequirements: Readonly<Record<AclNeeds, RequestNeeds>> = {
+const routeRequirements: Readonly<Record<AclRequirement, RequestRequirements>> = {
   'acl:read': { resource: 'acl', access: 'read' },
   'acl:write': { resource: 'acl', access: 'write' },
   'token': { decidedInside: 'any valid token' },

@@ -2,12 +2,12 @@ import { explainPermissionQuery } from '../../../acl/policy/index.js'
 import { liveToken } from '../../../acl/store/index.js'
 import { permissionDenied } from '../../../catalog/index.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { Route } from '../../route.js'
 import { aclEndpoint, type AclCall } from './endpoint.js'
 
 /** `/v1/acl/explain`: reports whether a token has a permission, and which policy decides that. */
-export const aclExplainRoutes = (deps: Deps): readonly Route[] => [
+export const aclExplainRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/explain',
     accepts: 'forwarded',
@@ -25,24 +25,24 @@ export const aclExplainRoutes = (deps: Deps): readonly Route[] => [
 ]
 
 /** Any caller may check its own token; checking another requires acl:read. */
-function explain({ catalog, clock }: Deps, { request, caller, rights, defaultPolicy }: AclCall): ApiResponse {
+function explain({ catalog, clock }: RouteDeps, { request, caller, permissions, defaultPolicy }: AclCall): ApiResponse {
   const { query } = request
   const accessor = query.first('accessor')
   if (accessor !== '' && !caller.authorizer.allows('acl', 'read')) throw permissionDenied()
-  const of = accessor === '' ? caller : rights.of(liveToken(catalog, accessor, clock.now()).secret)
-  const question = {
+  const subject = accessor === '' ? caller : permissions.of(liveToken(catalog, accessor, clock.now()).secret)
+  const check = {
     resource: query.first('resource'),
     segment: query.first('segment'),
     access: query.first('access'),
   }
-  const { allowed, decidedBy, grantedBy } = explainPermissionQuery(of.authorizer, question)
+  const { allowed, decidedBy, grantedBy } = explainPermissionQuery(subject.authorizer, check)
   return json({
-    Resource: question.resource,
-    Segment: question.segment,
-    Access: question.access,
+    Resource: check.resource,
+    Segment: check.segment,
+    Access: check.access,
     Allow: allowed,
-    AccessorID: of.token?.accessor ?? '',
-    Description: catalog.tokens.get(of.token?.accessor ?? '')?.description ?? '',
+    AccessorID: subject.token?.accessor ?? '',
+    Description: catalog.tokens.get(subject.token?.accessor ?? '')?.description ?? '',
     ...(decidedBy === undefined
       ? { DefaultPolicy: defaultPolicy }
       : { Policy: decidedBy.policy, Rule: decidedBy.rule }),

@@ -1,4 +1,4 @@
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { Route } from '../../route.js'
 import { aclAuthMethodRoutes } from './auth-methods.js'
 import { aclAuthorizeRoutes } from './authorize.js'
@@ -15,7 +15,7 @@ import { aclTemplateRoutes } from './templates.js'
 import { aclTokenRoutes } from './tokens.js'
 
 /** `/v1/acl/*`. The endpoints exist even if ACLs are disabled, and then report that. */
-export const aclRoutes = (deps: Deps): readonly Route[] =>
+export const aclRoutes = (deps: RouteDeps): readonly Route[] =>
   [
     aclBootstrapRoutes,
     aclReplicationRoutes,

@@ -4,7 +4,7 @@ import { destroyLegacyToken, liveToken, putLegacyToken } from '../../../acl/stor
 import { isLive, permissionDenied, type Token } from '../../../catalog/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { json, text, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
 import { builtJson } from '../../reads/reads.js'
 import { required } from '../../reads/selection.js'
@@ -18,9 +18,9 @@ import { mappedJsonList } from '../../response/body-serializer.js'
  * The legacy ACL API, `/v1/acl/create` to `/v1/acl/list`, in which a token's ID is its secret and it has its own rules;
  * and `/v1/acl/rules/translate`, which converts legacy rules to the current syntax.
  */
-export const aclLegacyRoutes = (deps: Deps): readonly Route[] => [...writeRoutes(deps), ...readRoutes(deps)]
+export const aclLegacyRoutes = (deps: RouteDeps): readonly Route[] => [...writeRoutes(deps), ...readRoutes(deps)]
 
-const writeRoutes = (deps: Deps): readonly Route[] => [
+const writeRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/create',
     accepts: 'forwarded',
@@ -65,7 +65,7 @@ const writeRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-const readRoutes = (deps: Deps): readonly Route[] => [
+const readRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/info/*',
     accepts: 'forwarded',
@@ -108,27 +108,27 @@ const readRoutes = (deps: Deps): readonly Route[] => [
 const missing = 'Missing ACL'
 
 /** Whether a token is visible to the legacy API. Tokens created or updated through the current API are not. */
-const isLegacyToken = ({ catalog, clock }: Deps, token: Token | undefined): token is Token =>
+const isLegacyToken = ({ catalog, clock }: RouteDeps, token: Token | undefined): token is Token =>
   token !== undefined && token.type !== '' && isLive(catalog, token, clock.now())
 
-async function put(deps: Deps, request: Parameters<typeof putLegacyToken>[0]): Promise<ApiResponse> {
+async function put(deps: RouteDeps, request: Parameters<typeof putLegacyToken>[0]): Promise<ApiResponse> {
   const { catalog, clock } = deps
   const { result } = await catalog.execute(putLegacyToken(request, randomUUID(), clock.now()))
   return json({ ID: result })
 }
 
-function create(deps: Deps, { body }: ApiRequest): Promise<ApiResponse> {
-  const given = readLegacyToken(body)
-  return put(deps, { ...given, id: given.id === '' ? randomUUID() : given.id })
+function create(deps: RouteDeps, { body }: ApiRequest): Promise<ApiResponse> {
+  const input = readLegacyToken(body)
+  return put(deps, { ...input, id: input.id === '' ? randomUUID() : input.id })
 }
 
-function update(deps: Deps, { body }: ApiRequest): Promise<ApiResponse> {
-  const given = readLegacyToken(body)
-  if (given.id === '') throw new MusterError('ACL_ID', 'ACL ID must be set', { status: 400 })
-  return put(deps, given)
+function update(deps: RouteDeps, { body }: ApiRequest): Promise<ApiResponse> {
+  const input = readLegacyToken(body)
+  if (input.id === '') throw new MusterError('ACL_ID', 'ACL ID must be set', { status: 400 })
+  return put(deps, input)
 }
 
-async function clone(deps: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
+async function clone(deps: RouteDeps, { rest }: ApiRequest): Promise<ApiResponse> {
   const original = deps.catalog.tokens.withSecret(required(rest, missing))
   if (!isLegacyToken(deps, original)) throw permissionDenied()
   const { description: name, type, rules } = original
@@ -147,24 +147,24 @@ async function clone(deps: Deps, { rest }: ApiRequest): Promise<ApiResponse> {
   ])
 }
 
-function show(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
+function show(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads } = deps
   const id = required(request.rest, missing)
-  return reads.unshared(request, catalog.tokens.topics.all(), () => {
+  return reads.respondUncached(request, catalog.tokens.topics.all(), () => {
     const token = catalog.tokens.withSecret(id)
     return builtJson(JSON.stringify(isLegacyToken(deps, token) ? [legacyTokenJson(token)] : []))
   })
 }
 
-function list(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
+function list(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads } = deps
-  return reads.unshared(request, catalog.tokens.topics.all(), () => {
+  return reads.respondUncached(request, catalog.tokens.topics.all(), () => {
     const known = catalog.tokens.all().filter(token => isLegacyToken(deps, token))
     return mappedJsonList(known, legacyTokenJson)
   })
 }
 
-function translateToken({ catalog, clock }: Deps, { rest }: ApiRequest): ApiResponse {
+function translateToken({ catalog, clock }: RouteDeps, { rest }: ApiRequest): ApiResponse {
   const { rules } = liveToken(catalog, required(rest, 'Bad request: Missing token ID'), clock.now())
   if (rules === '') throw new MusterError('ACL_INVALID', 'The specified token does not have any rules set')
   return text(translateLegacyRules(rules))

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { createLoginToken, logout } from '../../../acl/store/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { readLogin } from '../../request/acl-bodies.js'
 import type { Route } from '../../route.js'
 import { tokenJson } from '../../serializers/acl-json.js'
@@ -12,7 +12,7 @@ import { aclEndpoint, type AclCall } from './endpoint.js'
 const loginLimit = (): number => 128 * 1024
 
 /** `/v1/acl/login` and `/v1/acl/logout`. */
-export const aclLoginRoutes = (deps: Deps): readonly Route[] => [
+export const aclLoginRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/login',
     accepts: 'forwarded',
@@ -38,7 +38,7 @@ export const aclLoginRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function login({ catalog, clock }: Deps, { request, logins }: AclCall): Promise<ApiResponse> {
+async function login({ catalog, clock }: RouteDeps, { request, logins }: AclCall): Promise<ApiResponse> {
   const bound = await logins.login(readLogin(request.body))
   const ids = { accessor: randomUUID(), secret: randomUUID() }
   const { result } = await catalog.execute(createLoginToken(bound, ids, clock.now()))

@@ -1,11 +1,11 @@
 import type { MissingPermission, DenialRecord } from '../../../acl/policy/index.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { Route } from '../../route.js'
 import { aclEndpoint, type AclCall } from './endpoint.js'
 
 /** `/v1/acl/missing`: lists the denials of the last hour and the rules that would grant them. Not in Consul. */
-export const aclMissingRoutes = (deps: Deps): readonly Route[] => [
+export const aclMissingRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/missing',
     accepts: 'forwarded',
@@ -18,31 +18,38 @@ export const aclMissingRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-async function missing({ catalog }: Deps, { request, rights, refused: gather }: AclCall): Promise<ApiResponse> {
-  const given = request.query.first('accessor')
-  const wanted = catalog.tokens.get(given)?.accessor ?? given
-  const { refused: all, unanswered } = await gather(wanted === '' ? undefined : wanted)
+async function missing(
+  { catalog }: RouteDeps,
+  { request, permissions, collectDenials }: AclCall,
+): Promise<ApiResponse> {
+  const requested = request.query.first('accessor')
+  const accessorFilter = catalog.tokens.get(requested)?.accessor ?? requested
+  const { denials: all, unresponsive } = await collectDenials(accessorFilter === '' ? undefined : accessorFilter)
   return json({
-    Tokens: [...all].flatMap(([accessor, refused]) => {
+    Tokens: [...all].flatMap(([accessor, denials]) => {
       const token = catalog.tokens.get(accessor)
       // A deleted token needs no rules.
       if (token === undefined) return []
-      const { lacked, rules, denied } = rights.missing(
+      const { missing, rules, denied } = permissions.missing(
         token,
-        refused.map(denial => denial.lacked),
+        denials.map(denial => denial.permission),
       )
-      if (lacked.length === 0) return []
+      if (missing.length === 0) return []
       return [
         {
           AccessorID: accessor,
           Description: token.description,
-          Refused: refused.filter(denial => lacked.includes(denial.lacked)).map(denialJson),
+          Refused: denials.filter(denial => missing.includes(denial.permission)).map(denialJson),
           Rules: rules.join('\n'),
-          Denied: denied.map(({ right, policy, rule }) => ({ ...permissionJson(right), Policy: policy, Rule: rule })),
+          Denied: denied.map(({ permission, policy, rule }) => ({
+            ...permissionJson(permission),
+            Policy: policy,
+            Rule: rule,
+          })),
         },
       ]
     }),
-    Unanswered: unanswered,
+    Unanswered: unresponsive,
   })
 }
 
@@ -53,8 +60,8 @@ const permissionJson = ({ resource, name, isPrefix, access }: MissingPermission)
   Access: access,
 })
 
-const denialJson = ({ lacked, count, last }: DenialRecord) => ({
-  ...permissionJson(lacked),
+const denialJson = ({ permission, count, last }: DenialRecord) => ({
+  ...permissionJson(permission),
   Count: count,
   LastTime: new Date(last).toISOString(),
 })

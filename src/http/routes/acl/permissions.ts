@@ -2,7 +2,7 @@ import { policySourcesOf } from '../../../acl/store/index.js'
 import { permissionDenied } from '../../../catalog/index.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { Route } from '../../route.js'
 import { aclEndpoint, type AclCall } from './endpoint.js'
 
@@ -10,7 +10,7 @@ import { aclEndpoint, type AclCall } from './endpoint.js'
  * `/v1/internal/acl/rights`: returns the data that defines the caller's permissions in the `?for=` datacenter, for
  * datacenters that do not replicate tokens.
  */
-export const aclPermissionsRoutes = (deps: Deps): readonly Route[] => [
+export const aclPermissionsRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/internal/acl/rights',
     accepts: 'forwarded',
@@ -22,15 +22,15 @@ export const aclPermissionsRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-function describePermissions({ catalog, settings }: Deps, { request, caller }: AclCall): ApiResponse {
+function describePermissions({ catalog, settings }: RouteDeps, { request, caller }: AclCall): ApiResponse {
   const { datacenter } = settings()
-  const wanted = request.query.first('for') || datacenter
+  const forDatacenter = request.query.first('for') || datacenter
   const token = catalog.tokens.get(caller.token?.accessor ?? '')
-  if (token?.local === true && !sameName(wanted, datacenter))
+  if (token?.local === true && !sameName(forDatacenter, datacenter))
     throw permissionDenied(`This is a local token in datacenter ${JSON.stringify(datacenter)}`)
   return json({
     accessor: token?.accessor,
     expires: token?.expirationTime,
-    parts: token === undefined ? [] : policySourcesOf(catalog, token, wanted),
+    parts: token === undefined ? [] : policySourcesOf(catalog, token, forDatacenter),
   })
 }

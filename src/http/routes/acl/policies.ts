@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto'
-import { unknownRuleWords } from '../../../acl/policy/index.js'
+import { unknownKeywordWarnings } from '../../../acl/policy/index.js'
 import { readOnlyPolicyId, type Policy } from '../../../catalog/index.js'
 import { createPolicy, deletePolicy, updatePolicy } from '../../../acl/store/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import { absentObject, deletedObject } from '../../response/rejections.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
 import { builtJson } from '../../reads/reads.js'
 import { required } from '../../reads/selection.js'
@@ -17,7 +17,7 @@ import { aclEndpoint } from './endpoint.js'
 import { mappedJsonList } from '../../response/body-serializer.js'
 
 /** `/v1/acl/policies` and `/v1/acl/policy`. */
-export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
+export const aclPolicyRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/policies',
     accepts: 'forwarded',
@@ -65,8 +65,8 @@ export const aclPolicyRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
-  return reads.unshared(request, catalog.policies.topics.all(), () =>
+function list({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  return reads.respondUncached(request, catalog.policies.topics.all(), () =>
     mappedJsonList(
       catalog.policies.all().filter(({ id }) => id !== readOnlyPolicyId || request.consul.listsReadOnlyPolicy),
       policy => policyStubJson(policy, catalog),
@@ -75,41 +75,41 @@ function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiRespons
 }
 
 function show(
-  { catalog, reads }: Deps,
+  { catalog, reads }: RouteDeps,
   request: ApiRequest,
   find: (text: string) => Policy | undefined,
 ): Promise<ApiResponse> {
   const text = required(request.rest, 'Bad request: Missing policy ID')
-  return reads.unshared(request, catalog.policies.topics.all(), () => {
+  return reads.respondUncached(request, catalog.policies.topics.all(), () => {
     const policy = find(text)
     if (policy === undefined) return absentObject(request.consul, 'policy')
     return builtJson(JSON.stringify(policyJson(policy, catalog)))
   })
 }
 
-async function create({ catalog }: Deps, { body }: ApiRequest): Promise<ApiResponse> {
-  const given = readPolicy(body)
-  if (given.id !== '')
+async function create({ catalog }: RouteDeps, { body }: ApiRequest): Promise<ApiResponse> {
+  const input = readPolicy(body)
+  if (input.id !== '')
     throw new MusterError('ACL_ID', 'Bad request: Cannot specify the ID when creating a new policy', { status: 400 })
-  return policyResponse(catalog, (await catalog.execute(createPolicy({ ...given, id: randomUUID() }))).result)
+  return policyResponse(catalog, (await catalog.execute(createPolicy({ ...input, id: randomUUID() }))).result)
 }
 
-async function update({ catalog }: Deps, { body, rest }: ApiRequest): Promise<ApiResponse> {
+async function update({ catalog }: RouteDeps, { body, rest }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing policy ID')
-  const given = readPolicy(body)
-  if (given.id !== '' && given.id !== id)
+  const input = readPolicy(body)
+  if (input.id !== '' && input.id !== id)
     throw new MusterError('ACL_ID', 'Bad request: Policy ID in URL and payload do not match', { status: 400 })
-  return policyResponse(catalog, (await catalog.execute(updatePolicy({ ...given, id }))).result)
+  return policyResponse(catalog, (await catalog.execute(updatePolicy({ ...input, id }))).result)
 }
 
-async function remove({ catalog }: Deps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: RouteDeps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing policy ID')
   return deletedObject(consul, 'policy', (await catalog.execute(deletePolicy(id))).result)
 }
 
 /** Returns the written policy, with a warning header for unknown keywords in its rules. */
-function policyResponse(catalog: Deps['catalog'], id: string): ApiResponse {
+function policyResponse(catalog: RouteDeps['catalog'], id: string): ApiResponse {
   const policy = catalog.policies.get(id)
   if (policy === undefined) throw new MusterError('ACL_GONE', 'the policy was deleted immediately after it was written')
-  return json(policyJson(policy, catalog), 200, warningHeader(unknownRuleWords(policy.rules)))
+  return json(policyJson(policy, catalog), 200, warningHeader(unknownKeywordWarnings(policy.rules)))
 }

@@ -8,7 +8,7 @@ import { hasBuiltinAcls, listReplicated, encodeReplicated } from '../../../acl/r
 import { MusterError } from '../../../lib/errors.js'
 import { isSecondary, type Settings } from '../../../config/index.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
 import { builtJson } from '../../reads/reads.js'
 import type { ApiRequest, Route } from '../../route.js'
@@ -16,20 +16,20 @@ import { aclEndpoint } from './endpoint.js'
 import { time } from '../../serializers/acl-json.js'
 
 /** Maximum objects fetched in full per request. */
-const maxAsked = 100
+const maxIds = 100
 
 /**
  * `/v1/acl/replication`: the status of replication from the primary datacenter. `/v1/internal/acl/copies/*`: the source
  * that other datacenters replicate from; lists all objects of a kind with hashes, or returns those named by `?id=` in
  * full.
  */
-export const aclReplicationRoutes = (deps: Deps): readonly Route[] => [
+export const aclReplicationRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/replication',
     accepts: 'forwarded',
     GET: {
       summary: 'Show the ACL replication status',
-      ...aclEndpoint(deps, 'nothing', () => json(replicationJson(deps.settings(), deps.catalog.aclCopies))),
+      ...aclEndpoint(deps, 'nothing', () => json(replicationJson(deps.settings(), deps.catalog.aclReplication))),
     },
   },
   ...replicatedKinds.map((kind): Route => ({
@@ -48,7 +48,7 @@ export const aclReplicationRoutes = (deps: Deps): readonly Route[] => [
 ]
 
 function copies(
-  { catalog, clock, reads, settings }: Deps,
+  { catalog, clock, reads, settings }: RouteDeps,
   kind: ReplicatedKind,
   request: ApiRequest,
 ): Promise<ApiResponse> {
@@ -56,11 +56,11 @@ function copies(
     throw unavailable(`ACLs are replicated from ${settings().primaryDatacenter}, not from ${settings().datacenter}`)
   if (!hasBuiltinAcls(catalog)) throw unavailable('there are no ACLs to replicate yet')
   const ids = [...new Set(request.query.all('id'))]
-  if (ids.length > maxAsked)
-    throw new MusterError('ACL_COPY', `${ids.length} objects were requested, but the limit is ${maxAsked}`, {
+  if (ids.length > maxIds)
+    throw new MusterError('ACL_COPY', `${ids.length} objects were requested, but the limit is ${maxIds}`, {
       status: 400,
     })
-  return reads.unshared(request, catalog[kind].topics.all(), () =>
+  return reads.respondUncached(request, catalog[kind].topics.all(), () =>
     builtJson(
       JSON.stringify(
         ids.length === 0

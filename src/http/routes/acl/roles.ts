@@ -5,7 +5,7 @@ import type { ConsulVersion } from '../../../consul-version.js'
 import { MusterError } from '../../../lib/errors.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import { absentObject, deletedObject } from '../../response/rejections.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
 import { builtJson } from '../../reads/reads.js'
 import { required } from '../../reads/selection.js'
@@ -16,7 +16,7 @@ import { aclEndpoint } from './endpoint.js'
 import { mappedJsonList } from '../../response/body-serializer.js'
 
 /** `/v1/acl/roles` and `/v1/acl/role`. */
-export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
+export const aclRoleRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/roles',
     accepts: 'forwarded',
@@ -64,21 +64,21 @@ export const aclRoleRoutes = (deps: Deps): readonly Route[] => [
   },
 ]
 
-function list({ catalog, reads }: Deps, request: ApiRequest): Promise<ApiResponse> {
+function list({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const policy = request.query.first('policy').toLowerCase()
-  return reads.unshared(request, catalog.roles.topics.all(), () => {
+  return reads.respondUncached(request, catalog.roles.topics.all(), () => {
     const found = catalog.roles.all().filter(({ policies }) => policy === '' || policies.includes(policy))
     return mappedJsonList(found, role => roleJson(role, catalog, request.consul))
   })
 }
 
 function show(
-  { catalog, reads }: Deps,
+  { catalog, reads }: RouteDeps,
   request: ApiRequest,
   find: (text: string) => Role | undefined,
 ): Promise<ApiResponse> {
   const text = required(request.rest, 'Bad request: Missing role ID')
-  return reads.unshared(request, catalog.roles.topics.all(), () => {
+  return reads.respondUncached(request, catalog.roles.topics.all(), () => {
     const role = find(text)
     return role === undefined
       ? absentObject(request.consul, 'role')
@@ -86,30 +86,30 @@ function show(
   })
 }
 
-async function create({ catalog }: Deps, { body, consul }: ApiRequest): Promise<ApiResponse> {
-  const given = readRole(body, consul)
-  assertSameId(given.id, '')
-  return roleResponse(catalog, (await catalog.execute(createRole({ ...given, id: randomUUID() }))).result, consul)
+async function create({ catalog }: RouteDeps, { body, consul }: ApiRequest): Promise<ApiResponse> {
+  const input = readRole(body, consul)
+  assertSameId(input.id, '')
+  return roleResponse(catalog, (await catalog.execute(createRole({ ...input, id: randomUUID() }))).result, consul)
 }
 
-async function update({ catalog }: Deps, { body, rest, consul }: ApiRequest): Promise<ApiResponse> {
+async function update({ catalog }: RouteDeps, { body, rest, consul }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing role ID')
-  const given = readRole(body, consul)
-  assertSameId(given.id, id)
-  return roleResponse(catalog, (await catalog.execute(updateRole({ ...given, id }))).result, consul)
+  const input = readRole(body, consul)
+  assertSameId(input.id, id)
+  return roleResponse(catalog, (await catalog.execute(updateRole({ ...input, id }))).result, consul)
 }
 
-function assertSameId(given: string, id: string): void {
-  if (given !== '' && given !== id)
+function assertSameId(input: string, id: string): void {
+  if (input !== '' && input !== id)
     throw new MusterError('ACL_ID', 'Bad request: Role ID in URL and payload do not match', { status: 400 })
 }
 
-async function remove({ catalog }: Deps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: RouteDeps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing role ID')
   return deletedObject(consul, 'role', (await catalog.execute(deleteRole(id))).result)
 }
 
-function roleResponse(catalog: Deps['catalog'], id: string, consul: ConsulVersion): ApiResponse {
+function roleResponse(catalog: RouteDeps['catalog'], id: string, consul: ConsulVersion): ApiResponse {
   const role = catalog.roles.get(id)
   if (role === undefined) throw new MusterError('ACL_GONE', 'the role was deleted immediately after it was written')
   return json(roleJson(role, catalog, consul))

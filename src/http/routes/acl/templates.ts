@@ -4,14 +4,14 @@ import { contentHash } from '../../../catalog/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { uuidOf } from '../../../lib/text/uuid.js'
 import { empty, json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { readTemplateName } from '../../request/acl-bodies.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { policyTemplateJson } from '../../serializers/acl-json.js'
 import { aclEndpoint } from './endpoint.js'
 
 /** `/v1/acl/templated-policies` and `/v1/acl/templated-policy`. */
-export const aclTemplateRoutes = (deps: Deps): readonly Route[] => [
+export const aclTemplateRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/templated-policies',
     accepts: 'forwarded',
@@ -47,9 +47,9 @@ export const aclTemplateRoutes = (deps: Deps): readonly Route[] => [
 function preview({ rest, body }: ApiRequest): ApiResponse {
   const use = { template: rest, name: readTemplateName(body), datacenters: [] }
   const template: PolicyTemplate | undefined = policyTemplates.get(rest)
-  const fault = templatedPolicyError(use, 'token', false)
-  if (template === undefined || fault !== undefined)
-    throw new MusterError('ACL_INVALID', fault ?? 'there is no such template', { status: 400 })
+  const problem = templatedPolicyError(use, 'token', false)
+  if (template === undefined || problem !== undefined)
+    throw new MusterError('ACL_INVALID', problem ?? 'there is no such template', { status: 400 })
   const rules = templateRules(use)
   const id = createHash('sha256').update(rules).digest('hex').slice(0, 32)
   const policy = {

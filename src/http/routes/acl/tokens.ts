@@ -13,7 +13,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import { absentObject, deletedObject } from '../../response/rejections.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { waiting } from '../../parameters.js'
 import { builtJson } from '../../reads/reads.js'
 import { required } from '../../reads/selection.js'
@@ -32,7 +32,7 @@ const listParameters = {
 }
 
 /** `/v1/acl/tokens` and `/v1/acl/token`. */
-export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
+export const aclTokenRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/acl/tokens',
     accepts: 'forwarded',
@@ -75,7 +75,7 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
       ...aclEndpoint(deps, 'acl:write', call => update(deps, call), 'token'),
     },
     DELETE: { summary: 'Delete a token', ...aclEndpoint(deps, 'acl:write', call => remove(deps, call), 'token') },
-    endings: {
+    suffixes: {
       '/clone': {
         accepts: 'forwarded',
         PUT: {
@@ -90,18 +90,18 @@ export const aclTokenRoutes = (deps: Deps): readonly Route[] => [
 
 const newTokenIds = () => ({ accessor: randomUUID(), secret: randomUUID() })
 
-function list({ catalog, clock, reads }: Deps, call: AclCall): Promise<ApiResponse> {
+function list({ catalog, clock, reads }: RouteDeps, call: AclCall): Promise<ApiResponse> {
   const { request } = call
-  const isClientWaiting = wantedTokens(request)
-  return reads.unshared(request, catalog.tokens.topics.all(), caller => {
+  const matches = tokenFilter(request)
+  return reads.respondUncached(request, catalog.tokens.topics.all(), caller => {
     const showsSecrets = canReadSecrets({ caller })
-    const found = catalog.tokens.all().filter(token => isLive(catalog, token, clock.now()) && isClientWaiting(token))
+    const found = catalog.tokens.all().filter(token => isLive(catalog, token, clock.now()) && matches(token))
     return mappedJsonList(found, token => tokenStubJson(token, catalog, showsSecrets, request.consul))
   })
 }
 
 /** Returns the predicate for a token list's `policy`, `role`, `authmethod` or `servicename` filter. */
-function wantedTokens({ query }: AclCall['request']): (token: Token) => boolean {
+function tokenFilter({ query }: AclCall['request']): (token: Token) => boolean {
   const [policy, role, method] = [query.first('policy'), query.first('role'), query.first('authmethod')]
   const service = query.first('servicename').toLowerCase()
   if (service !== '' && policy + role + method !== '')
@@ -110,7 +110,7 @@ function wantedTokens({ query }: AclCall['request']): (token: Token) => boolean 
     return ({ serviceIdentities, templatedPolicies }) =>
       serviceIdentities.some(one => one.service === service)
       || templatedPolicies.some(({ template, name }) => template === 'builtin/service' && name === service)
-  if ([policy, role, method].filter(given => given !== '').length > 1)
+  if ([policy, role, method].filter(input => input !== '').length > 1)
     throw new MusterError('ACL_FILTER', 'can only filter by one of policy, role, or methodName at a time')
   return ({ policies, roles, login }) =>
     (policy === '' || policies.includes(policy.toLowerCase()))
@@ -118,60 +118,60 @@ function wantedTokens({ query }: AclCall['request']): (token: Token) => boolean 
     && (method === '' || login?.method === method)
 }
 
-async function create({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
+async function create({ catalog, clock }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
   const { result } = await catalog.execute(
     createToken(readToken(request.body, request.consul), newTokenIds(), clock.now(), request.consul.maxTokenLifetime),
   )
   return tokenResponse(catalog, result, request.consul)
 }
 
-async function update({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
+async function update({ catalog, clock }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
   const accessor = required(request.rest, 'Bad request: Missing token ID')
-  const given = readToken(request.body, request.consul)
-  if (given.accessor !== '' && !sameName(given.accessor, accessor))
+  const input = readToken(request.body, request.consul)
+  if (input.accessor !== '' && !sameName(input.accessor, accessor))
     throw new MusterError('ACL_ID', 'Bad request: Token Accessor ID in URL and payload do not match', { status: 400 })
-  const { result } = await catalog.execute(updateToken({ ...given, accessor }, clock.now()))
+  const { result } = await catalog.execute(updateToken({ ...input, accessor }, clock.now()))
   return tokenResponse(catalog, result, request.consul)
 }
 
-async function clone({ catalog, clock }: Deps, { request }: AclCall): Promise<ApiResponse> {
+async function clone({ catalog, clock }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
   const description = readCloneDescription(request.body)
   const { result } = await catalog.execute(cloneToken(request.rest, description, newTokenIds(), clock.now()))
   return tokenResponse(catalog, result, request.consul)
 }
 
-async function remove({ catalog }: Deps, { request, secret }: AclCall): Promise<ApiResponse> {
+async function remove({ catalog }: RouteDeps, { request, secret }: AclCall): Promise<ApiResponse> {
   const accessor = required(request.rest, 'Bad request: Missing token ID')
   return deletedObject(request.consul, 'token', (await catalog.execute(deleteToken(accessor, secret))).result)
 }
 
 /** Returns a token that was just written, including its secret. */
-function tokenResponse(catalog: Deps['catalog'], accessor: string, consul: ConsulVersion): ApiResponse {
+function tokenResponse(catalog: RouteDeps['catalog'], accessor: string, consul: ConsulVersion): ApiResponse {
   const token = catalog.tokens.get(accessor)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
   return json(tokenJson(token, catalog, true, consul))
 }
 
-function show(deps: Deps, call: AclCall): Promise<ApiResponse> {
+function show(deps: RouteDeps, call: AclCall): Promise<ApiResponse> {
   const { catalog, clock, reads } = deps
   const accessor = required(call.request.rest, 'Bad request: Missing token ID')
-  return reads.unshared(call.request, catalog.tokens.topics.one(accessor), caller => {
+  return reads.respondUncached(call.request, catalog.tokens.topics.one(accessor), caller => {
     const token = findLiveToken(catalog, accessor, clock.now())
     if (token === undefined) return absentObject(call.request.consul, 'token')
     return builtJson(JSON.stringify(tokenReadJson(deps, call, token, canReadSecrets({ caller }))))
   })
 }
 
-function self(deps: Deps, call: AclCall): Promise<ApiResponse> {
+function self(deps: RouteDeps, call: AclCall): Promise<ApiResponse> {
   const { catalog, clock, reads } = deps
   const accessor = call.caller.token?.accessor ?? ''
-  return reads.unshared(call.request, catalog.tokens.topics.one(accessor), () =>
+  return reads.respondUncached(call.request, catalog.tokens.topics.one(accessor), () =>
     builtJson(JSON.stringify(tokenReadJson(deps, call, liveToken(catalog, accessor, clock.now()), true))),
   )
 }
 
 /** Returns a token's JSON. `?expanded` adds its policies and roles, and the default and down policies. */
-function tokenReadJson({ catalog, settings }: Deps, call: AclCall, token: Token, showsSecret: boolean): object {
+function tokenReadJson({ catalog, settings }: RouteDeps, call: AclCall, token: Token, showsSecret: boolean): object {
   const { consul, query } = call.request
   const plain = tokenJson(token, catalog, showsSecret, consul)
   if (!query.has('expanded')) return plain

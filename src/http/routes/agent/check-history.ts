@@ -1,30 +1,30 @@
 import { checkPermission } from '../../../acl/policy/index.js'
 import { MusterError } from '../../../lib/errors.js'
-import type { RequestNeeds } from '../../access/requirements.js'
+import type { RequestRequirements } from '../../access/requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 
-const checkReadRequirement: RequestNeeds = {
+const checkReadRequirement: RequestRequirements = {
   decidedInside: '`service:read` on the service of the check, or `node:read`',
 }
 
 /** `/v1/agent/check/history/:id`: a check's recent status changes, newest first. */
-export const agentCheckHistoryRoutes = (deps: Deps): readonly Route[] => [
+export const agentCheckHistoryRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/check/history/*',
     accepts: 'own-node',
     GET: {
       summary: 'Show the status history of a check',
       details: 'The last 20 changes, newest first.',
-      needs: checkReadRequirement,
-      shows: 'nothing secret',
-      answer: request => history(deps, request),
+      requires: checkReadRequirement,
+      filtersBy: 'nothing secret',
+      handler: request => history(deps, request),
     },
   },
 ]
 
-function history({ agent, settings }: Deps, { rest: id, caller }: ApiRequest): ApiResponse {
+function history({ agent, settings }: RouteDeps, { rest: id, caller }: ApiRequest): ApiResponse {
   const check = agent.checks().get(id)
   if (check === undefined)
     throw new MusterError('HTTP_NO_CHECK', `unknown check ID: ${id}`, {

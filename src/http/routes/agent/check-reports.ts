@@ -1,11 +1,11 @@
 import { requireCheckWrite } from '../../access/agent-entries.js'
-import type { RequestNeeds } from '../../access/requirements.js'
+import type { RequestRequirements } from '../../access/requirements.js'
 import { MusterError } from '../../../lib/errors.js'
 import { isCheckStatus, type CheckStatus } from '../../../catalog/model/health.js'
 import { empty, type ApiResponse } from '../../response/api-response.js'
 import { rejectUnknownEntry } from '../../response/rejections.js'
 import { decodeBody, object, string } from '../../request/decode.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 
 const report = object({ Status: string, Output: string })
@@ -16,21 +16,21 @@ const statusVerbs = [
   ['fail', 'critical'],
 ] as const
 
-const checkWriteRequirement: RequestNeeds = {
+const checkWriteRequirement: RequestRequirements = {
   decidedInside: '`service:write` on the service of the check, or `node:write`',
 }
 
 /** TTL reports: `/v1/agent/check/{pass,warn,fail,update}/:id`. */
-export const agentCheckReportRoutes = (deps: Deps): readonly Route[] => [
+export const agentCheckReportRoutes = (deps: RouteDeps): readonly Route[] => [
   ...statusVerbs.map(([word, status]): Route => ({
     path: `/v1/agent/check/${word}/*`,
     accepts: 'local',
     PUT: {
       summary: `Report that a check is ${status}`,
       parameters: { note: 'The output of the check.' },
-      needs: checkWriteRequirement,
-      shows: 'nothing secret',
-      answer: request => reportStatus(deps, request, status, request.query.first('note')),
+      requires: checkWriteRequirement,
+      filtersBy: 'nothing secret',
+      handler: request => reportStatus(deps, request, status, request.query.first('note')),
     },
   })),
   {
@@ -39,14 +39,14 @@ export const agentCheckReportRoutes = (deps: Deps): readonly Route[] => [
     PUT: {
       summary: 'Report the status of a check',
       body: '`Status` (`passing`, `warning` or `critical`) and `Output`.',
-      needs: checkWriteRequirement,
-      shows: 'nothing secret',
-      answer: request => update(deps, request),
+      requires: checkWriteRequirement,
+      filtersBy: 'nothing secret',
+      handler: request => update(deps, request),
     },
   },
 ]
 
-function update(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
+function update(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { Status: status = '', Output: output = '' } = decodeBody(request.body, report)
   if (!isCheckStatus(status))
     throw new MusterError('HTTP_PARAMETER', `Invalid check status: '${status}'`, { status: 400 })
@@ -54,7 +54,7 @@ function update(deps: Deps, request: ApiRequest): Promise<ApiResponse> {
 }
 
 async function reportStatus(
-  { agent, settings }: Deps,
+  { agent, settings }: RouteDeps,
   { rest: id, caller, consul }: ApiRequest,
   status: CheckStatus,
   output: string,

@@ -1,16 +1,16 @@
 import { MusterError } from '../../../lib/errors.js'
 import { withLegacyFields } from '../../../compat/lower-case-reports.js'
 import { nestedSettings } from '../../../compat/nested-settings.js'
-import { settingParts, readRedactedFile, withoutSecrets } from '../../../config/index.js'
+import { flattenSettings, readRedactedFile, withoutSecrets } from '../../../config/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { ConfigFilter } from '../../access/config-filter.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { configFileJson, formatOriginPosition, reloadSummaryJson, reloadJson } from '../../serializers/reload-json.js'
 
 /** `/v1/agent/config`: the agent's configuration, the content of its files, and its individual settings. */
-export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
+export const agentConfigRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/config',
     accepts: 'local',
@@ -19,9 +19,9 @@ export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Show configuration files and reloads',
       details:
         'Omits files and changes that describe services, checks or ACL objects which the token cannot read. The lower-case fields are deprecated duplicates of the capitalized ones.',
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: ({ caller }) => json(configuration(deps, new ConfigFilter(caller, deps.agent))),
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: ({ caller }) => json(configuration(deps, new ConfigFilter(caller, deps.agent))),
     },
   },
   {
@@ -32,9 +32,9 @@ export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Show the text of a configuration file',
       details: 'Includes its diagnostics. Secrets are masked with asterisks.',
       parameters: { path: 'One of the files that `/v1/agent/config` lists. Required.' },
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: request => file(deps, request),
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: request => file(deps, request),
     },
   },
   {
@@ -43,47 +43,47 @@ export const agentConfigRoutes = (deps: Deps): readonly Route[] => [
     whileNotReady: true,
     GET: {
       summary: 'List all settings and where they are set',
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: () => json(settingsInEffect(deps)),
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: () => json(settingsInEffect(deps)),
     },
   },
 ]
 
-function configuration({ agent, settings }: Deps, filter: ConfigFilter) {
-  const shown = withoutSecrets(settings())
+function configuration({ agent, settings }: RouteDeps, filter: ConfigFilter) {
+  const redacted = withoutSecrets(settings())
   const report = {
     Paths: agent.configPaths,
     Files: filter.files(agent.files).map(configFileJson),
     LastReload: reloadJson(filter.reload(agent.lastReload), agent.expansion),
     Reloads: agent.reloads.map(reloadSummaryJson),
-    Settings: Object.fromEntries(settingParts(shown).map(({ key, value }) => [key, masked(agent, value)])),
+    Settings: Object.fromEntries(flattenSettings(redacted).map(({ key, value }) => [key, masked(agent, value)])),
   }
-  return withLegacyFields(report, { settings: masked(agent, nestedSettings(shown)) })
+  return withLegacyFields(report, { settings: masked(agent, nestedSettings(redacted)) })
 }
 
-const masked = ({ expansion }: Deps['agent'], value: unknown): unknown =>
+const masked = ({ expansion }: RouteDeps['agent'], value: unknown): unknown =>
   expansion.secrets.maskAll(value ?? null, { numbers: true })
 
 /** Returns each setting's config key, value and file position. The position is '' for defaults and flags. */
-const settingsInEffect = ({ agent, settings }: Deps) =>
-  settingParts(withoutSecrets(settings())).map(({ key, value }) => {
+const settingsInEffect = ({ agent, settings }: RouteDeps) =>
+  flattenSettings(withoutSecrets(settings())).map(({ key, value }) => {
     const at = agent.settingOrigin(key)
     return { Key: key, Value: masked(agent, value), Origin: at === undefined ? '' : formatOriginPosition(at) }
   })
 
 /** Serves only the agent's config files: agent:read must not grant access to the rest of the disk. */
-async function file({ agent }: Deps, { query, caller }: ApiRequest): Promise<ApiResponse> {
+async function file({ agent }: RouteDeps, { query, caller }: ApiRequest): Promise<ApiResponse> {
   const path = query.first('path')
   const filter = new ConfigFilter(caller, agent)
   const known = filter.files(agent.files).find(one => one.path === path)
-  const shown = known && (await readRedactedFile(known.path))
+  const redacted = known && (await readRedactedFile(known.path))
   // A file that changed since it was loaded may declare anything.
-  if (known === undefined || shown === undefined || (shown.hash !== known.hash && !filter.readsAnyFile)) {
+  if (known === undefined || redacted === undefined || (redacted.hash !== known.hash && !filter.readsAnyFile)) {
     throw new MusterError('HTTP_NO_FILE', `"${path}" is not a readable configuration file`, {
       status: 404,
       hint: '/v1/agent/config lists the files that this token can read',
     })
   }
-  return json({ ...configFileJson(known), Text: shown.text, Cut: shown.cut })
+  return json({ ...configFileJson(known), Text: redacted.text, Cut: redacted.cut })
 }

@@ -4,7 +4,7 @@ import { sameName } from '../../../lib/text/same-name.js'
 import { decodeBody, object, string } from '../../request/decode.js'
 import { decodedAs } from '../../request/json-body.js'
 import { empty, json, text, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { aclDisabled } from '../../access/acl-disabled.js'
 import type { AgentToken } from '../../../config/index.js'
 import type { ApiRequest, Route } from '../../route.js'
@@ -32,18 +32,21 @@ const agentTokens: Readonly<Record<string, AgentToken>> = {
 const tokenBody = object({ Token: string })
 
 /** Commands to the agent (join, leave, reload), and the state of its configuration files. */
-export const agentControlRoutes = (deps: Deps): readonly Route[] => [...membershipRoutes(deps), ...settingsRoutes(deps)]
+export const agentControlRoutes = (deps: RouteDeps): readonly Route[] => [
+  ...membershipRoutes(deps),
+  ...settingsRoutes(deps),
+]
 
-const membershipRoutes = (deps: Deps): readonly Route[] => [
+const membershipRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/join/*',
     accepts: 'local',
     PUT: {
       summary: 'Join other agents',
       parameters: { wan: '`1` joins servers of another datacenter.' },
-      needs: agentWrite(deps),
-      shows: 'nothing secret',
-      answer: request => join(deps, request),
+      requires: agentWrite(deps),
+      filtersBy: 'nothing secret',
+      handler: request => join(deps, request),
     },
   },
   {
@@ -53,9 +56,9 @@ const membershipRoutes = (deps: Deps): readonly Route[] => [
     PUT: {
       summary: 'Leave the cluster and stop',
       details: 'Responds after `performance.leave_drain_time`, when the agent closes its ports and exits.',
-      needs: agentWrite(deps),
-      shows: 'nothing secret',
-      answer: async () => {
+      requires: agentWrite(deps),
+      filtersBy: 'nothing secret',
+      handler: async () => {
         await deps.agent.leave()
         await deps.agent.closed
         return empty()
@@ -71,14 +74,14 @@ const membershipRoutes = (deps: Deps): readonly Route[] => [
         prune: 'Also remove the member from the list, instead of showing it as `left`.',
         wan: 'Look only among the WAN members, which are named `node.datacenter`.',
       },
-      needs: { resource: 'operator', access: 'write' },
-      shows: 'nothing secret',
-      answer: request => forceLeave(deps, request),
+      requires: { resource: 'operator', access: 'write' },
+      filtersBy: 'nothing secret',
+      handler: request => forceLeave(deps, request),
     },
   },
 ]
 
-const settingsRoutes = (deps: Deps): readonly Route[] => [
+const settingsRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/reload',
     accepts: 'local',
@@ -89,9 +92,9 @@ const settingsRoutes = (deps: Deps): readonly Route[] => [
       parameters: {
         format: '`json` returns the changes and diagnostics as JSON. Its lower-case fields are deprecated.',
       },
-      needs: agentWrite(deps),
-      shows: 'nothing secret',
-      answer: request => reload(deps, request),
+      requires: agentWrite(deps),
+      filtersBy: 'nothing secret',
+      handler: request => reload(deps, request),
     },
   },
   {
@@ -101,9 +104,9 @@ const settingsRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Show what a reload would change',
       details:
         '`ExpandsEnv` is true if the agent runs with `-config-expand-env`. `Templates` lists the new and changed templates, each with the `Diff` of its file. The lower-case fields are deprecated duplicates of the capitalized ones.',
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: request => plan(deps, request),
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: request => plan(deps, request),
     },
   },
   {
@@ -114,19 +117,19 @@ const settingsRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Set an agent token',
       parameters: { keep: 'Persist the token across restarts.' },
       body: '`Token`: its secret.',
-      needs: agentWrite(deps),
-      shows: 'nothing secret',
-      answer: request => token(deps, request),
+      requires: agentWrite(deps),
+      filtersBy: 'nothing secret',
+      handler: request => token(deps, request),
     },
   },
 ]
 
-async function join({ membership }: Deps, { rest, query }: ApiRequest): Promise<ApiResponse> {
+async function join({ membership }: RouteDeps, { rest, query }: ApiRequest): Promise<ApiResponse> {
   await membership.join([required(rest, 'Missing address to join')], query.first('wan') === '1')
   return empty()
 }
 
-async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequest): Promise<ApiResponse> {
+async function forceLeave({ membership }: RouteDeps, { rest, query, caller }: ApiRequest): Promise<ApiResponse> {
   const name = required(rest, 'Missing node name')
   if (query.has('wan') && !membership.wanMembers().some(member => sameName(member.name, name))) {
     throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `agent: No node found with name '${name}'`, {
@@ -137,7 +140,7 @@ async function forceLeave({ membership }: Deps, { rest, query, caller }: ApiRequ
   return empty()
 }
 
-async function plan({ agent, templates }: Deps, { caller }: ApiRequest): Promise<ApiResponse> {
+async function plan({ agent, templates }: RouteDeps, { caller }: ApiRequest): Promise<ApiResponse> {
   const planned = await agent.plan()
   const { secrets } = agent.expansion
   const { previews = [], diagnostics = [] } = (await templates?.plan(planned.templates)) ?? {}
@@ -163,7 +166,7 @@ async function plan({ agent, templates }: Deps, { caller }: ApiRequest): Promise
  * Responds with 200 if everything was applied. Otherwise responds with 500 and one diagnostic per line; the rest may
  * still have been applied.
  */
-async function reload({ agent }: Deps, { query, caller }: ApiRequest): Promise<ApiResponse> {
+async function reload({ agent }: RouteDeps, { query, caller }: ApiRequest): Promise<ApiResponse> {
   const report = new ConfigFilter(caller, agent).reload(await agent.reload('api'))
   const status = report.outcome === 'applied' ? 200 : 500
   if (query.first('format') === 'json') return json(withLegacyFields(reloadJson(report, agent.expansion)), status)
@@ -171,14 +174,14 @@ async function reload({ agent }: Deps, { query, caller }: ApiRequest): Promise<A
 }
 
 /** `?keep`, a muster extension, persists the token unless the settings forbid it. */
-async function token({ callers }: Deps, { rest: which, query, body }: ApiRequest): Promise<ApiResponse> {
-  const kind = Object.hasOwn(agentTokens, which) ? agentTokens[which] : undefined
-  if (kind === undefined) return text(`Token "${which}" is unknown`, 404)
+async function token({ callers }: RouteDeps, { rest: tokenName, query, body }: ApiRequest): Promise<ApiResponse> {
+  const kind = Object.hasOwn(agentTokens, tokenName) ? agentTokens[tokenName] : undefined
+  if (kind === undefined) return text(`Token "${tokenName}" is unknown`, 404)
   if (!callers.enforced) throw aclDisabled()
   const { Token = '' } = decodedAs('Request decode failed: ', () => decodeBody(body, tokenBody))
-  const keep = query.has('keep')
-  const kept = await callers.setAgentToken(kind, Token, keep)
-  return keep && !kept ? empty(200, ['X-Muster-Warning', notPersistedWarning]) : empty()
+  const persist = query.has('keep')
+  const persisted = await callers.setAgentToken(kind, Token, persist)
+  return persist && !persisted ? empty(200, ['X-Muster-Warning', notPersistedWarning]) : empty()
 }
 
 const notPersistedWarning =

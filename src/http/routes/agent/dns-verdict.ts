@@ -6,21 +6,21 @@ import { limitedSignal } from '../../../lib/async/limited-signal.js'
 import { text } from '../../../lib/data/field-values.js'
 import { fieldsOf, objectsOf } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
-import type { Deps, DnsTrace } from '../../deps.js'
+import type { RouteDeps, DnsTrace } from '../../deps.js'
 import { required } from '../../reads/selection.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { ApiRequest } from '../../route.js'
 
 const remoteTimeoutMs = 5000
 
-export async function dnsVerdict(deps: Deps, { query, caller }: ApiRequest): Promise<ApiResponse> {
+export async function dnsVerdict(deps: RouteDeps, { query, caller }: ApiRequest): Promise<ApiResponse> {
   const typed = required(query.first('name'), 'Missing name')
   if (deps.traceDns === undefined)
     throw new MusterError('HTTP_DNS_OFF', 'this agent has no DNS server', { status: 404 })
   const trace = await deps.traceDns(typed)
   const instances = await readableInstances(deps, caller, trace)
   const isVisible = instances.some(({ types }) => types.length > 0) || (await isSubjectReadable(deps, caller, trace))
-  const isEnabled = deps.lookUp !== undefined
+  const isEnabled = deps.lookupDns !== undefined
   const { InDNS, Cause } = isEnabled ? verdictOf(caller, trace, typed, isVisible) : { InDNS: false, Cause: 'disabled' }
   return json({
     Name: trace.name,
@@ -67,7 +67,7 @@ function mayKnowAbsence({ authorizer }: Caller, { kind, subject }: DnsTrace, typ
 const managesTokens = ({ authorizer }: Caller): boolean => authorizer.allows('acl', 'write')
 
 /** For names that have no instances. */
-async function isSubjectReadable(deps: Deps, caller: Caller, trace: DnsTrace): Promise<boolean> {
+async function isSubjectReadable(deps: RouteDeps, caller: Caller, trace: DnsTrace): Promise<boolean> {
   const { kind, node, datacenter } = trace
   if (kind === 'service' || kind === 'query') return false
   if (node === undefined) return mayKnowAbsence(caller, trace, '')
@@ -77,7 +77,7 @@ async function isSubjectReadable(deps: Deps, caller: Caller, trace: DnsTrace): P
 }
 
 async function readableInstances(
-  deps: Deps,
+  deps: RouteDeps,
   caller: Caller,
   { instances, datacenter }: DnsTrace,
 ): Promise<DnsTrace['instances']> {
@@ -94,7 +94,7 @@ async function readableInstances(
 
 /** A token may have other permissions in another datacenter, so only a read there shows them. Undefined if it fails. */
 async function readRemote(
-  { ask, closing }: Deps,
+  { dispatch, closing }: RouteDeps,
   { secret }: Caller,
   path: string,
   datacenter: string,
@@ -103,7 +103,7 @@ async function readRemote(
   const target = `${path}?stale&dc=${encodeURIComponent(datacenter)}`
   const headers = secret === '' ? [] : [tokenHeader, tokenForHeader(secret)]
   try {
-    const { status, body } = await ask({ method: 'GET', target, headers }, signal)
+    const { status, body } = await dispatch({ method: 'GET', target, headers }, signal)
     return status === 200 ? JSON.parse(body) : undefined
   } catch (error) {
     if (signal.aborted) return undefined

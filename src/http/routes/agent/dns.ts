@@ -1,12 +1,12 @@
 import { MusterError } from '../../../lib/errors.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { dnsVerdict } from './dns-verdict.js'
 
 /** `/v1/agent/dns`: this agent's DNS settings and token, and whether a name resolves. */
-export const agentDnsRoutes = (deps: Deps): readonly Route[] => [
+export const agentDnsRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/dns',
     accepts: 'local',
@@ -18,9 +18,9 @@ export const agentDnsRoutes = (deps: Deps): readonly Route[] => [
         services: 'A service name to check the DNS token against. Repeatable.',
         nodes: 'A node name to check the DNS token against. Repeatable.',
       },
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: request => describeDns(deps, request),
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: request => describeDns(deps, request),
     },
   },
   {
@@ -32,24 +32,24 @@ export const agentDnsRoutes = (deps: Deps): readonly Route[] => [
       details:
         "Runs A, AAAA and SRV queries, or a PTR query, in the agent's DNS server. `InDNS` is true if one gets records, and null if that is unknown. `Cause` is empty if the catalog decides, or else `permission` (of the caller), `disabled`, `token` (the DNS token is invalid), `no-data` or `recursors`. `Instances` are the healthy ones that the name selects, each with the query `Types` that return it. `AgeSeconds` is the time since a server confirmed the data, or -1 if none has.",
       parameters: { name: 'A DNS name, with or without the domain, or `[TAG.]SERVICE`. Required.' },
-      needs: { decidedInside: 'the verdict is unknown unless the token may read what the name stands for' },
-      shows: ['node', 'service'],
-      answer: request => dnsVerdict(deps, request),
+      requires: { decidedInside: 'the verdict is unknown unless the token may read what the name stands for' },
+      filtersBy: ['node', 'service'],
+      handler: request => dnsVerdict(deps, request),
     },
   },
 ]
 
-async function describeDns({ settings, callers, lookUp }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
+async function describeDns({ settings, callers, lookupDns }: RouteDeps, { query }: ApiRequest): Promise<ApiResponse> {
   const { nodeName, domain, dns } = settings()
-  const shown = { Node: nodeName, Enabled: lookUp !== undefined, Domain: domain, OnlyPassing: dns.onlyPassing }
-  if (!callers.enforced) return json(shown)
+  const summary = { Node: nodeName, Enabled: lookupDns !== undefined, Domain: domain, OnlyPassing: dns.onlyPassing }
+  if (!callers.enforced) return json(summary)
   try {
-    const { token, authorizer } = await callers.holderOf(callers.dnsToken)
+    const { token, authorizer } = await callers.ofStoredToken(callers.dnsToken)
     const denied = (resource: 'service' | 'node', names: readonly string[]) =>
       names.filter(name => !authorizer.allows(resource, 'read', name))
     const AccessorID = token?.accessor ?? ''
     return json({
-      ...shown,
+      ...summary,
       Token: {
         Valid: true,
         AccessorID,
@@ -59,6 +59,6 @@ async function describeDns({ settings, callers, lookUp }: Deps, { query }: ApiRe
     })
   } catch (error) {
     if (!(error instanceof MusterError && error.code.startsWith('ACL_'))) throw error
-    return json({ ...shown, Token: { Valid: false, AccessorID: '', DeniedServices: [], DeniedNodes: [] } })
+    return json({ ...summary, Token: { Valid: false, AccessorID: '', DeniedServices: [], DeniedNodes: [] } })
   }
 }

@@ -2,21 +2,21 @@ import { checkPermission } from '../../../acl/policy/index.js'
 import type { LocalCheck, LocalService } from '../../../agent/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { headerText, json, text, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { agentCheckJson, agentServiceJson } from '../../serializers/agent-json.js'
 
 /** `/v1/agent/health/service/*`: the health of this agent's services as an HTTP status code, for load balancers. */
-export const agentHealthRoutes = (deps: Deps): readonly Route[] => [
+export const agentHealthRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/health/service/id/*',
     accepts: 'local',
     GET: {
       summary: 'Show the health of an instance as a status code',
       parameters: { format: '`text` returns only the status.' },
-      needs: { decidedInside: '`service:read` on the name of the service' },
-      shows: 'nothing secret',
-      answer: request => byId(deps, request),
+      requires: { decidedInside: '`service:read` on the name of the service' },
+      filtersBy: 'nothing secret',
+      handler: request => byId(deps, request),
     },
   },
   {
@@ -25,9 +25,9 @@ export const agentHealthRoutes = (deps: Deps): readonly Route[] => [
     GET: {
       summary: 'Show the health of a service as a status code',
       parameters: { format: '`text` returns only the status.' },
-      needs: { resource: 'service', access: 'read', name: ({ rest }) => rest },
-      shows: 'nothing secret',
-      answer: request => byName(deps, request),
+      requires: { resource: 'service', access: 'read', name: ({ rest }) => rest },
+      filtersBy: 'nothing secret',
+      handler: request => byName(deps, request),
     },
   },
 ]
@@ -46,7 +46,7 @@ const statusOf = (checks: readonly LocalCheck[]): Aggregated =>
 /** Returns the header that explains the response status. */
 const reason = (reason: string): readonly string[] => ['X-Consul-Reason', headerText(reason)]
 
-function byId(deps: Deps, request: ApiRequest): ApiResponse {
+function byId(deps: RouteDeps, request: ApiRequest): ApiResponse {
   const id = request.rest
   if (id === '') throw new MusterError('HTTP_MISSING', 'Bad request: Missing serviceID', { status: 500 })
   const service = deps.agent.services().get(id)
@@ -61,7 +61,7 @@ function byId(deps: Deps, request: ApiRequest): ApiResponse {
   return wantsText(request) ? text(status, codes[status], reason(status)) : json(view, codes[status], reason(status))
 }
 
-function byName(deps: Deps, request: ApiRequest): ApiResponse {
+function byName(deps: RouteDeps, request: ApiRequest): ApiResponse {
   const name = request.rest
   if (name === '') throw new MusterError('HTTP_MISSING', 'Bad request: Missing service Name', { status: 500 })
   const found = [...deps.agent.services().values()]
@@ -83,7 +83,7 @@ function byName(deps: Deps, request: ApiRequest): ApiResponse {
 }
 
 /** Returns a service's aggregated health, from its own checks and the node checks, which apply to every service. */
-function health({ agent, settings }: Deps, service: LocalService) {
+function health({ agent, settings }: RouteDeps, service: LocalService) {
   const { datacenter, nodeName } = settings()
   const checks = [...agent.checksOfService(service.definition.id), ...agent.checksOfService('')]
   const status = statusOf(checks)

@@ -1,11 +1,11 @@
 import type { Writable } from 'node:stream'
-import type { EndSignal } from '../../../lib/async/end-signal.js'
+import type { AbortSignalLike } from '../../../lib/async/light-signal.js'
 import { pause } from '../../../lib/async/pause.js'
 import { intervalMilliseconds, type RequestGauge } from '../../../lib/telemetry/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { visibleDenials } from '../../access/sync-denials.js'
 import { json, text, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { healthGauges } from '../../serializers/health-gauges.js'
 
@@ -13,7 +13,7 @@ import { healthGauges } from '../../serializers/health-gauges.js'
  * `/metrics`, the default scrape path, serves the Prometheus text format. `/v1/agent/metrics` serves JSON, or the
  * Prometheus format for `?format=prometheus` or a scraper's Accept header.
  */
-export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
+export const agentMetricsRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/metrics',
     accepts: 'local',
@@ -23,9 +23,9 @@ export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
       parameters: {
         format: '`prometheus` selects the Prometheus text format, as does the `Accept` header of a scraper.',
       },
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: request => metricsOf(deps, request),
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: request => metricsOf(deps, request),
     },
   },
   {
@@ -36,9 +36,9 @@ export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Stream metrics',
       details:
         'Sends one JSON object every ten seconds, until the client disconnects or its token loses the permission.',
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: request => metricsStream(deps, request),
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: request => metricsStream(deps, request),
     },
   },
   {
@@ -47,14 +47,14 @@ export const agentMetricsRoutes = (deps: Deps): readonly Route[] => [
     whileNotReady: true,
     GET: {
       summary: 'Show metrics in Prometheus format',
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: request => prometheus(deps, request),
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: request => prometheus(deps, request),
     },
   },
 ]
 
-function metricsStream(deps: Deps, request: ApiRequest): ApiResponse {
+function metricsStream(deps: RouteDeps, request: ApiRequest): ApiResponse {
   if (request.query.first('format') === 'prometheus')
     return text('the stream is JSON only; scrape /metrics instead', 400)
   return {
@@ -68,8 +68,13 @@ function metricsStream(deps: Deps, request: ApiRequest): ApiResponse {
 }
 
 /** Skips the intervals in which the client has not yet read the previous one. */
-async function streamMetrics(deps: Deps, request: ApiRequest, sink: Writable, ended: EndSignal): Promise<void> {
-  void deps.revocations.keepFresh(request.caller, ended)
+async function streamMetrics(
+  deps: RouteDeps,
+  request: ApiRequest,
+  sink: Writable,
+  ended: AbortSignalLike,
+): Promise<void> {
+  void deps.revocations.refreshUntil(request.caller, ended)
   for (;;) {
     await pause(deps.clock, intervalMilliseconds, ended)
     const report = await deps.metrics.json(await gaugesFor(deps, request))
@@ -79,10 +84,10 @@ async function streamMetrics(deps: Deps, request: ApiRequest, sink: Writable, en
   sink.end()
 }
 
-const metricsOf = async (deps: Deps, request: ApiRequest): Promise<ApiResponse> =>
+const metricsOf = async (deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> =>
   wantsPrometheus(request) ? prometheus(deps, request) : json(await deps.metrics.json(await gaugesFor(deps, request)))
 
-const prometheus = async (deps: Deps, request: ApiRequest): Promise<ApiResponse> =>
+const prometheus = async (deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> =>
   text(
     await deps.metrics.prometheus(await gaugesFor(deps, request)),
     200,
@@ -91,7 +96,7 @@ const prometheus = async (deps: Deps, request: ApiRequest): Promise<ApiResponse>
   )
 
 /** Built for each request, since their labels name services that the caller may not be allowed to read. */
-const gaugesFor = async (deps: Deps, request: ApiRequest): Promise<readonly RequestGauge[]> => [
+const gaugesFor = async (deps: RouteDeps, request: ApiRequest): Promise<readonly RequestGauge[]> => [
   deniedGauge(deps, request),
   ...(await healthGauges(deps, request.caller)),
 ]
@@ -99,7 +104,7 @@ const gaugesFor = async (deps: Deps, request: ApiRequest): Promise<readonly Requ
 /** Most series of `sync.denied`. `sync.refused` counts all denied entries. */
 const maxDeniedSeries = 100
 
-const deniedGauge = ({ agent }: Deps, { caller }: ApiRequest): RequestGauge => ({
+const deniedGauge = ({ agent }: RouteDeps, { caller }: ApiRequest): RequestGauge => ({
   name: 'sync.denied',
   help: 'an entry of this node that the servers deny, with the required permission and the command that fixes it',
   labelNames: ['kind', 'id', 'service', 'permission', 'fix'],

@@ -1,11 +1,11 @@
 import type { Writable } from 'node:stream'
-import { untilEnded, type EndSignal } from '../../../lib/async/end-signal.js'
+import { untilAborted, type AbortSignalLike } from '../../../lib/async/light-signal.js'
 import { MusterError } from '../../../lib/errors.js'
 import { parseBool } from '../../../lib/text/parse-bool.js'
 import type { LogLevel } from '../../../lib/telemetry/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import type { ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 
 const levels: Readonly<Record<string, LogLevel>> = {
@@ -24,7 +24,7 @@ const flushIntervalMs = 200
 const monitorBacklog = { lines: 512, characters: 256 * 1024 } as const
 
 /** `/v1/agent/monitor`: streams the log until the client disconnects or loses its permission. */
-export const agentMonitorRoutes = (deps: Deps): readonly Route[] => [
+export const agentMonitorRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/monitor',
     accepts: 'local',
@@ -36,14 +36,14 @@ export const agentMonitorRoutes = (deps: Deps): readonly Route[] => [
         loglevel: '`trace`, `debug`, `info` (default), `warn` or `err`.',
         logjson: 'Format each line as JSON.',
       },
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: request => monitor(deps, request),
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: request => monitor(deps, request),
     },
   },
 ]
 
-function monitor(deps: Deps, request: ApiRequest): ApiResponse {
+function monitor(deps: RouteDeps, request: ApiRequest): ApiResponse {
   const { query } = request
   const word = query.first('loglevel')
   const name = word === '' ? 'info' : word.toLowerCase()
@@ -57,36 +57,42 @@ function monitor(deps: Deps, request: ApiRequest): ApiResponse {
     headers: ['X-Content-Type-Options', 'nosniff'],
     start: sink => {
       void deps.revocations.during(request, ended => {
-        void deps.revocations.keepFresh(request.caller, ended)
+        void deps.revocations.refreshUntil(request.caller, ended)
         streamLog(deps, level, asJson, sink, ended)
-        return untilEnded(ended)
+        return untilAborted(ended)
       })
     },
   }
 }
 
-function streamLog({ logs, clock }: Deps, level: LogLevel, asJson: boolean, sink: Writable, gone: EndSignal): void {
-  let waiting: string[] = []
+function streamLog(
+  { logs, clock }: RouteDeps,
+  level: LogLevel,
+  asJson: boolean,
+  sink: Writable,
+  signal: AbortSignalLike,
+): void {
+  let buffered: string[] = []
   let characters = 0
   let dropped = 0
   let ready = true
   let scheduled = false
   const flush = (): void => {
     scheduled = false
-    if (!ready || gone.aborted || waiting.length === 0) return
+    if (!ready || signal.aborted || buffered.length === 0) return
     const lost = dropped === 0 ? '' : `[${dropped} lines were left out: this reader is too slow]\n`
-    const lines = waiting
-    waiting = []
+    const lines = buffered
+    buffered = []
     characters = 0
     dropped = 0
     ready = sink.write(`${lines.join('\n')}\n${lost}`)
   }
   const subscription = logs.subscribe(level, line => {
-    const shown = asJson ? line.json : line.text
-    if (waiting.length >= monitorBacklog.lines || characters + shown.length > monitorBacklog.characters) dropped++
+    const formatted = asJson ? line.json : line.text
+    if (buffered.length >= monitorBacklog.lines || characters + formatted.length > monitorBacklog.characters) dropped++
     else {
-      waiting.push(shown)
-      characters += shown.length
+      buffered.push(formatted)
+      characters += formatted.length
     }
     if (!scheduled) {
       scheduled = true
@@ -101,6 +107,6 @@ function streamLog({ logs, clock }: Deps, level: LogLevel, asJson: boolean, sink
     subscription.close()
     sink.end()
   }
-  if (gone.aborted) end()
-  else gone.addEventListener('abort', end, { once: true })
+  if (signal.aborted) end()
+  else signal.addEventListener('abort', end, { once: true })
 }

@@ -1,6 +1,6 @@
 import { problemSeverities } from '../../../lib/problem.js'
 import { agentRead } from '../../access/agent-requirements.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { json } from '../../response/api-response.js'
 import type { Route } from '../../route.js'
 
@@ -8,7 +8,7 @@ import type { Route } from '../../route.js'
 const maxProblems = 1000
 
 /** `/v1/agent/problems`: what is wrong with this agent now. */
-export const agentProblemRoutes = (deps: Deps): readonly Route[] => [
+export const agentProblemRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/problems',
     accepts: 'local',
@@ -17,9 +17,9 @@ export const agentProblemRoutes = (deps: Deps): readonly Route[] => [
       summary: 'List the current problems of the agent',
       details:
         'Each has a `Code`, a `Severity` (`error` or `warning`), a `Subject`, a `Cause` and a `Remedy`, and where known `Since`, `File` and `Line`. Errors come first. Files, services and template data that the token cannot read are omitted or summarized.',
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: ({ caller }) => {
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: ({ caller }) => {
         const { secrets } = deps.agent.expansion
         return json(
           (deps.problems?.of(caller) ?? [])

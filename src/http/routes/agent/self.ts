@@ -1,12 +1,12 @@
-import { ResultFilter } from '../../../acl/policy/index.js'
+import { AclFilter } from '../../../acl/policy/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { filter } from '../../parameters.js'
 import { itemFilter } from '../../reads/item-filter.js'
 import { ChangeCount } from '../../reads/change-count.js'
 import { builtJson } from '../../reads/reads.js'
-import type { ApiRequest, Handler, Route } from '../../route.js'
+import type { ApiRequest, RouteHandler, Route } from '../../route.js'
 import { agentStats } from '../../serializers/agent-stats.js'
 import { hostReport } from '../../serializers/host-report.js'
 import { isReadinessLevel, readinessLevels, readyAt } from '../../../agent/index.js'
@@ -15,22 +15,22 @@ import { MusterError } from '../../../lib/errors.js'
 import { buildDate, consulVersions, nodeMetaOf } from '../../../consul-version.js'
 import { version } from '../../../version.js'
 import { aclFilterHeaders } from '../../reads/acl-filter-headers.js'
-import { memberJson, unheardJson } from '../../serializers/agent-json.js'
+import { memberJson, lostContactJson } from '../../serializers/agent-json.js'
 import { coordinateJson } from '../../serializers/coordinate-json.js'
 import { debugConfigJson } from '../../serializers/debug-config-json.js'
 import { restartsJson } from '../../serializers/reload-json.js'
 
 /** `/v1/agent/self`, `members`, `host`, `ready` and `version`. */
-export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
+export const agentSelfRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/self',
     accepts: 'local',
     whileNotReady: true,
     GET: {
       summary: 'Show the agent and its settings',
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: cachedSelf(deps),
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: cachedSelf(deps),
     },
   },
   {
@@ -44,9 +44,9 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
         wan: 'Any non-empty value lists the servers of all datacenters.',
         segment: 'Consul Enterprise only: any value other than `_all` is rejected.',
       },
-      needs: 'nothing',
-      shows: ['node'],
-      answer: request => members(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node'],
+      handler: request => members(deps, request),
     },
   },
   {
@@ -55,9 +55,9 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
     whileNotReady: true,
     GET: {
       summary: 'Show host information',
-      needs: { resource: 'operator', access: 'read' },
-      shows: 'nothing secret',
-      answer: async () => json(await hostReport(deps.settings().dataDir, deps.clock.now())),
+      requires: { resource: 'operator', access: 'read' },
+      filtersBy: 'nothing secret',
+      handler: async () => json(await hostReport(deps.settings().dataDir, deps.clock.now())),
     },
   },
   {
@@ -71,9 +71,9 @@ export const agentSelfRoutes = (deps: Deps): readonly Route[] => [
         level:
           '`writable` (default): registrations succeed. `serving`: DNS queries and stale reads succeed. `started`: the agent is running.',
       },
-      needs: 'nothing',
-      shows: 'nothing secret',
-      answer: request => ready(deps, request),
+      requires: 'nothing',
+      filtersBy: 'nothing secret',
+      handler: request => ready(deps, request),
     },
   },
   versionRoute,
@@ -86,9 +86,9 @@ const versionRoute: Route = {
   GET: {
     summary: 'Show the version',
     details: "`HumanVersion` is the Consul version that the agent reports, and `SHA` is muster's version.",
-    needs: 'nothing',
-    shows: 'nothing secret',
-    answer: ({ consul }) => json({ SHA: version, BuildDate: buildDate, HumanVersion: consul.reported, FIPS: '' }),
+    requires: 'nothing',
+    filtersBy: 'nothing secret',
+    handler: ({ consul }) => json({ SHA: version, BuildDate: buildDate, HumanVersion: consul.reported, FIPS: '' }),
   },
 }
 
@@ -102,7 +102,7 @@ const maxAge = 1000
  * Caches the response, since clients poll it. Settings, registrations and members are always current; volatile values
  * (uptime, memory, revisions, the coordinate) are at most a second old.
  */
-function cachedSelf(deps: Deps): Handler {
+function cachedSelf(deps: RouteDeps): RouteHandler {
   const { settings, agent, membership, clock, reads } = deps
   const changes = new ChangeCount(() => [
     settings(),
@@ -113,11 +113,11 @@ function cachedSelf(deps: Deps): Handler {
     membership.leader(),
     Math.floor(clock.monotonic() / maxAge),
   ])
-  return request => reads.own(request, changes, [], async () => builtJson(JSON.stringify(await self(deps))))
+  return request => reads.respondLocal(request, changes, [], async () => builtJson(JSON.stringify(await self(deps))))
 }
 
 /** Consul's client and Prometheus decode this as a map of objects, so every top-level value must be an object. */
-async function self({ settings, agent, membership, places, clock }: Deps) {
+async function self({ settings, agent, membership, coordinates, clock }: RouteDeps) {
   const now = settings()
   const consul = consulVersions[now.consulVersion]
   const member = membership.members().find(({ name }) => name === now.nodeName)
@@ -136,7 +136,7 @@ async function self({ settings, agent, membership, places, clock }: Deps) {
       NeedsRestart: restartsJson(agent.lastReload.needsRestart),
     },
     DebugConfig: agent.expansion.secrets.maskAll(debugConfigJson(now, agent.nodeId)),
-    Coord: places?.own === undefined ? null : coordinateJson(places.own),
+    Coord: coordinates?.local === undefined ? null : coordinateJson(coordinates.local),
     Member: member === undefined ? null : memberJson(member, consul),
     Stats: await agentStats({ settings: now, agent, membership, uptime: clock.monotonic() }),
     Meta: nodeMetaOf(now),
@@ -146,10 +146,10 @@ async function self({ settings, agent, membership, places, clock }: Deps) {
 }
 
 async function members(
-  { membership, standing, filterWork }: Deps,
-  { query, caller, shows, gone, consul }: ApiRequest,
+  { membership, readiness, filterWork }: RouteDeps,
+  { query, caller, filtersBy, abortSignal, consul }: ApiRequest,
 ): Promise<ApiResponse> {
-  const aclFilter = ResultFilter.of(caller, shows)
+  const aclFilter = AclFilter.of(caller, filtersBy)
   const wan = query.first('wan') !== ''
   const segment = query.first('segment')
   if (wan && segment !== '' && segment !== '_all')
@@ -159,40 +159,47 @@ async function members(
       status: 400,
     })
   const selection = itemFilter(query, 'member', filterWork)
-  const unheard = standing.unheard()
+  const lostContact = readiness.lostContact()
   const visible = wan
     ? aclFilter
-        .of(membership.wanMembers(), one => aclFilter.sees('node', nodeOfWanMember(one.name)))
+        .of(membership.wanMembers(), one => aclFilter.canRead('node', nodeOfWanMember(one.name)))
         .map(member => memberJson(member, consul))
     : aclFilter
-        .of(membership.members(), ({ name }) => aclFilter.sees('node', name))
-        .map(member => ({ ...memberJson(member, consul), ...(unheard !== undefined && unheardJson(member, unheard)) }))
-  const shown =
-    (await selection?.keep(
+        .of(membership.members(), ({ name }) => aclFilter.canRead('node', name))
+        .map(member => ({
+          ...memberJson(member, consul),
+          ...(lostContact !== undefined && lostContactJson(member, lostContact)),
+        }))
+  const matching =
+    (await selection?.apply(
       visible,
       one => one,
-      () => !gone().aborted,
+      () => !abortSignal().aborted,
     )) ?? visible
-  return json(shown, 200, aclFilterHeaders({ leftOut: aclFilter.leftOut, isEmpty: shown.length === 0 }, caller, shows))
+  return json(
+    matching,
+    200,
+    aclFilterHeaders({ leftOut: aclFilter.hasFiltered, isEmpty: matching.length === 0 }, caller, filtersBy),
+  )
 }
 
 /** WAN members are named `node.datacenter`. */
 const nodeOfWanMember = (name: string): string => name.slice(0, name.lastIndexOf('.'))
 
-async function ready({ agent, catalog, settings, standing }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
-  const given = query.first('level')
-  const level = given === '' ? 'writable' : given
+async function ready({ agent, catalog, settings, readiness }: RouteDeps, { query }: ApiRequest): Promise<ApiResponse> {
+  const requested = query.first('level')
+  const level = requested === '' ? 'writable' : requested
   if (!isReadinessLevel(level)) {
     throw new MusterError('HTTP_PARAMETER', `level=${level} is not a readiness level`, {
       status: 400,
       hint: `levels are ${readinessLevels.join(', ')}`,
     })
   }
-  const facts = { agent: agent.readiness(), alone: isSingleServer(settings()), loaded: catalog.loaded }
+  const facts = { agent: agent.readiness(), singleServer: isSingleServer(settings()), loaded: catalog.loaded }
   // Level "started" needs no leader, so skip the status check, which is an RPC on a client agent.
   const response = readyAt(level, {
     ...facts,
-    standing: level === 'started' ? { writable: true } : await standing.standing(),
+    cluster: level === 'started' ? { writable: true } : await readiness.readiness(),
   })
   return response.ready
     ? json({ Ready: true })

@@ -1,4 +1,4 @@
-import { checkPermission, type ResultFilter } from '../../../acl/policy/index.js'
+import { checkPermission, type AclFilter } from '../../../acl/policy/index.js'
 import { originText, type LocalService } from '../../../agent/index.js'
 import type { Caller } from '../../../acl/model/access.js'
 import { checkFromApi, serviceFromApi } from '../../../config/index.js'
@@ -13,51 +13,51 @@ import {
   requireServiceWriteById,
 } from '../../access/agent-entries.js'
 import { secretOf } from '../../access/caller.js'
-import type { RequestNeeds } from '../../access/requirements.js'
+import type { RequestRequirements } from '../../access/requirements.js'
 import { empty, headerText, json, text, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { filter } from '../../parameters.js'
 import { itemFilter, buildFiltered, type ItemFilter } from '../../reads/item-filter.js'
 import { parseJson } from '../../request/json-body.js'
-import { checkSentBack, serviceSentBack } from '../../request/sent-back.js'
+import { checkFromRead, serviceFromRead } from '../../request/round-trip.js'
 import { rejectUnknownEntry } from '../../response/rejections.js'
-import type { Source } from '../../response/prepared-body.js'
+import type { IndexedSource } from '../../response/prepared-body.js'
 import { readWait } from '../../reads/read-options.js'
 import { checkWarnings, serviceWarnings, warningHeader } from '../../middleware/registration-warnings.js'
-import { builtJson, type Reads } from '../../reads/reads.js'
+import { builtJson, type HttpReads } from '../../reads/reads.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { agentCheckJson, agentServiceJson } from '../../serializers/agent-json.js'
 
-const serviceWriteRequirement: RequestNeeds = { decidedInside: '`service:write` on the name of the service' }
-const serviceRegisterRequirement: RequestNeeds = {
+const serviceWriteRequirement: RequestRequirements = { decidedInside: '`service:write` on the name of the service' }
+const serviceRegisterRequirement: RequestRequirements = {
   decidedInside:
     '`service:write` on the service and on any service with the same ID that it replaces; `service:read` or `node:read` on the targets of its alias checks',
 }
-const checkWriteRequirement: RequestNeeds = {
+const checkWriteRequirement: RequestRequirements = {
   decidedInside: '`service:write` on the service of the check, or `node:write`',
 }
-const checkRegisterRequirement: RequestNeeds = {
+const checkRegisterRequirement: RequestRequirements = {
   decidedInside:
     '`service:write` on the service of the check, or `node:write`; `service:read` or `node:read` on the target of an alias check',
 }
 
 /** The agent's own services and checks: lists, registration, maintenance. */
-export const agentServicesRoutes = (deps: Deps): readonly Route[] => [
+export const agentServicesRoutes = (deps: RouteDeps): readonly Route[] => [
   ...serviceReadRoutes(deps),
   ...serviceWriteRoutes(deps),
   ...checkRoutes(deps),
 ]
 
-const serviceReadRoutes = (deps: Deps): readonly Route[] => [
+const serviceReadRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/services',
     accepts: 'local',
     GET: {
       summary: 'List the services of this agent',
       parameters: filter,
-      needs: 'nothing',
-      shows: ['service'],
-      answer: request => services(deps, request),
+      requires: 'nothing',
+      filtersBy: ['service'],
+      handler: request => services(deps, request),
     },
   },
   {
@@ -69,14 +69,14 @@ const serviceReadRoutes = (deps: Deps): readonly Route[] => [
         hash: 'Block until the `X-Consul-ContentHash` of the service differs from this.',
         wait: 'Maximum time to block.',
       },
-      needs: { decidedInside: '`service:read` on the name of the service' },
-      shows: 'nothing secret',
-      answer: request => service(deps, request),
+      requires: { decidedInside: '`service:read` on the name of the service' },
+      filtersBy: 'nothing secret',
+      handler: request => service(deps, request),
     },
   },
 ]
 
-const serviceWriteRoutes = (deps: Deps): readonly Route[] => [
+const serviceWriteRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/service/register',
     accepts: 'local',
@@ -84,9 +84,9 @@ const serviceWriteRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Register a service',
       parameters: { 'replace-existing-checks': 'Remove existing checks of the service that are not in the body.' },
       body: 'The service definition, with the same keys as in configuration files but in CamelCase, or a service as a read returned it. An entry of `TagsFromChecks` that was read retains its definition.',
-      needs: serviceRegisterRequirement,
-      shows: 'nothing secret',
-      answer: request => register(deps, request),
+      requires: serviceRegisterRequirement,
+      filtersBy: 'nothing secret',
+      handler: request => register(deps, request),
     },
   },
   {
@@ -94,9 +94,9 @@ const serviceWriteRoutes = (deps: Deps): readonly Route[] => [
     accepts: 'own-node',
     PUT: {
       summary: 'Deregister a service',
-      needs: serviceWriteRequirement,
-      shows: 'nothing secret',
-      answer: request => deregister(deps, request),
+      requires: serviceWriteRequirement,
+      filtersBy: 'nothing secret',
+      handler: request => deregister(deps, request),
     },
   },
   {
@@ -108,23 +108,23 @@ const serviceWriteRoutes = (deps: Deps): readonly Route[] => [
         enable: '`true` enables maintenance mode, `false` disables it. Required.',
         reason: 'Shown as the output of the maintenance check.',
       },
-      needs: serviceWriteRequirement,
-      shows: 'nothing secret',
-      answer: request => setMaintenance(deps, request, serviceId(request)),
+      requires: serviceWriteRequirement,
+      filtersBy: 'nothing secret',
+      handler: request => setMaintenance(deps, request, serviceId(request)),
     },
   },
 ]
 
-const checkRoutes = (deps: Deps): readonly Route[] => [
+const checkRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/checks',
     accepts: 'local',
     GET: {
       summary: 'List the checks of this agent',
       parameters: filter,
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: request => checks(deps, request),
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: request => checks(deps, request),
     },
   },
   {
@@ -133,9 +133,9 @@ const checkRoutes = (deps: Deps): readonly Route[] => [
     PUT: {
       summary: 'Register a check',
       body: 'The check definition, with the same keys as in configuration files but in CamelCase, or a check as a read returned it, which retains its definition unless you add one.',
-      needs: checkRegisterRequirement,
-      shows: 'nothing secret',
-      answer: request => registerCheck(deps, request),
+      requires: checkRegisterRequirement,
+      filtersBy: 'nothing secret',
+      handler: request => registerCheck(deps, request),
     },
   },
   {
@@ -143,9 +143,9 @@ const checkRoutes = (deps: Deps): readonly Route[] => [
     accepts: 'own-node',
     PUT: {
       summary: 'Deregister a check',
-      needs: checkWriteRequirement,
-      shows: 'nothing secret',
-      answer: request => deregisterCheck(deps, request),
+      requires: checkWriteRequirement,
+      filtersBy: 'nothing secret',
+      handler: request => deregisterCheck(deps, request),
     },
   },
   {
@@ -157,63 +157,65 @@ const checkRoutes = (deps: Deps): readonly Route[] => [
         enable: '`true` enables maintenance mode, `false` disables it. Required.',
         reason: 'Shown as the output of the maintenance check.',
       },
-      needs: { resource: 'node', access: 'write', name: () => deps.settings().nodeName },
-      shows: 'nothing secret',
-      answer: request => setMaintenance(deps, request, undefined),
+      requires: { resource: 'node', access: 'write', name: () => deps.settings().nodeName },
+      filtersBy: 'nothing secret',
+      handler: request => setMaintenance(deps, request, undefined),
     },
   },
 ]
 
-function services({ agent, reads, settings, filterWork }: Deps, request: ApiRequest): Promise<ApiResponse> {
+function services({ agent, reads, settings, filterWork }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { datacenter } = settings()
   return listEntries(reads, request, {
     entries: agent.services(),
     filter: itemFilter(request.query, 'agentService', filterWork),
     view: one => agentServiceJson(one, datacenter),
-    isSeen: (one, aclFilter) => aclFilter.sees('service', one.definition.name),
+    isVisible: (one, aclFilter) => aclFilter.canRead('service', one.definition.name),
   })
 }
 
-function checks({ agent, reads, settings, filterWork }: Deps, request: ApiRequest): Promise<ApiResponse> {
+function checks({ agent, reads, settings, filterWork }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { nodeName } = settings()
   const ofService = (id: string): string => agent.services().get(id)?.definition.name ?? ''
   return listEntries(reads, request, {
     entries: agent.checks(),
     filter: itemFilter(request.query, 'check', filterWork),
     view: one => agentCheckJson(one, nodeName, agent.expansion.secrets),
-    isSeen: ({ serviceId: id }, aclFilter) =>
-      id === '' ? aclFilter.sees('node', nodeName) : aclFilter.sees('service', ofService(id)),
+    isVisible: ({ serviceId: id }, aclFilter) =>
+      id === '' ? aclFilter.canRead('node', nodeName) : aclFilter.canRead('service', ofService(id)),
   })
 }
 
 /** Responds with the visible entries as an object keyed by ID. */
 function listEntries<Entry>(
-  reads: Reads,
+  reads: HttpReads,
   request: ApiRequest,
   {
     entries,
     filter,
     view,
-    isSeen,
+    isVisible,
   }: {
     readonly entries: CountedReads<string, Entry>
     readonly filter: ItemFilter | undefined
     readonly view: (entry: Entry) => object
-    readonly isSeen: (entry: Entry, aclFilter: ResultFilter) => boolean
+    readonly isVisible: (entry: Entry, aclFilter: AclFilter) => boolean
   },
 ): Promise<ApiResponse> {
-  const source: Source = {
+  const source: IndexedSource = {
     get index() {
       return entries.changes
     },
   }
-  return reads.own(request, source, ['filter'], (isClientWaiting, aclFilter) =>
+  return reads.respondLocal(request, source, ['filter'], (isClientWaiting, aclFilter) =>
     buildFiltered(
       filter,
-      aclFilter.of([...entries], ([, one]) => isSeen(one, aclFilter)).map(([id, one]) => ({ id, shown: view(one) })),
-      ({ shown }) => shown,
+      aclFilter
+        .of([...entries], ([, one]) => isVisible(one, aclFilter))
+        .map(([id, one]) => ({ id, entryJson: view(one) })),
+      ({ entryJson }) => entryJson,
       isClientWaiting,
-      chosen => builtJson(JSON.stringify(Object.fromEntries(chosen.map(({ id, shown }) => [id, shown])))),
+      chosen => builtJson(JSON.stringify(Object.fromEntries(chosen.map(({ id, entryJson }) => [id, entryJson])))),
     ),
   )
 }
@@ -222,7 +224,10 @@ const requireServiceRead = (caller: Caller, { definition }: LocalService, id: st
   checkPermission(caller, 'service', 'read', { found: definition.name, by: id })
 }
 
-async function service({ agent, settings, callers, revocations }: Deps, request: ApiRequest): Promise<ApiResponse> {
+async function service(
+  { agent, settings, callers, revocations }: RouteDeps,
+  request: ApiRequest,
+): Promise<ApiResponse> {
   const { rest: id, query } = request
   const hash = query.first('hash')
   const wait = readWait(query.first('wait'), settings())
@@ -237,27 +242,27 @@ async function service({ agent, settings, callers, revocations }: Deps, request:
         requireServiceRead(now, requested, id)
       },
     )
-    caller = await request.callerNow()
+    caller = await request.reauthorize()
   }
   const found = agent.services().get(id)
   if (found === undefined) return text(`unknown service ID: ${id}`, 404)
   requireServiceRead(caller, found, id)
-  const shown = {
+  const entryJson = {
     ...agentServiceJson(found, settings().datacenter),
     ...(!found.origin.source.isDeclarative && (await registrant(callers, found))),
     ContentHash: found.contentHash,
   }
-  return json(shown, 200, ['X-Consul-Contenthash', headerText(found.contentHash)])
+  return json(entryJson, 200, ['X-Consul-Contenthash', headerText(found.contentHash)])
 }
 
 /** Returns the accessor of the token that registered a service; empty if there was none or it was deleted. */
 async function registrant(
-  callers: Deps['callers'],
+  callers: RouteDeps['callers'],
   { definition: { token: secret } }: LocalService,
 ): Promise<{ readonly OriginAccessor?: string }> {
   if (secret === '' || !callers.enforced) return {}
   try {
-    const { token } = await callers.holderOf(secret)
+    const { token } = await callers.ofStoredToken(secret)
     return token === undefined ? {} : { OriginAccessor: token.accessor }
   } catch (error) {
     if (error instanceof MusterError) return {}
@@ -265,14 +270,14 @@ async function registrant(
   }
 }
 
-async function register({ agent, catalog, settings }: Deps, request: ApiRequest): Promise<ApiResponse> {
+async function register({ agent, catalog, settings }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { body, query, caller } = request
   const existing = (id: string) => {
     if (agent.services().has(id)) requireServiceWriteById(caller, agent, id)
     return agent.services().get(id)?.definition
   }
-  const given = serviceSentBack(parseJson(body), existing, agent.expansion.secrets)
-  const definition = serviceFromApi(given, settings(), secretOf(query, request.header))
+  const input = serviceFromRead(parseJson(body), existing, agent.expansion.secrets)
+  const definition = serviceFromApi(input, settings(), secretOf(query, request.header))
   requireServiceWrite(caller, definition.name)
   if (agent.services().has(definition.id)) requireServiceWriteById(caller, agent, definition.id)
   // Each of the service's checks replaces any check with the same ID, which may belong to another service.
@@ -288,7 +293,7 @@ async function register({ agent, catalog, settings }: Deps, request: ApiRequest)
   return empty(200, warningHeader(serviceWarnings(definition, agent.checks())))
 }
 
-async function deregister({ agent }: Deps, { rest: id, caller, consul }: ApiRequest): Promise<ApiResponse> {
+async function deregister({ agent }: RouteDeps, { rest: id, caller, consul }: ApiRequest): Promise<ApiResponse> {
   if (id === '') throw new MusterError('HTTP_MISSING', 'ServiceID missing', { status: 500 })
   rejectUnknownEntry(consul, 'service', id, agent.services())
   const found = agent.services().get(id)
@@ -307,15 +312,15 @@ async function deregister({ agent }: Deps, { rest: id, caller, consul }: ApiRequ
   )
 }
 
-async function registerCheck({ agent, catalog, settings }: Deps, request: ApiRequest): Promise<ApiResponse> {
+async function registerCheck({ agent, catalog, settings }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { body, query, caller, header } = request
   const { nodeName } = settings()
   const existing = (id: string) => {
     if (agent.checks().has(id)) requireCheckWrite(caller, agent, nodeName, id)
     return agent.checks().get(id)?.definition
   }
-  const given = checkSentBack(parseJson(body), existing, agent.expansion.secrets)
-  const definition = checkFromApi(given, settings(), secretOf(query, header))
+  const input = checkFromRead(parseJson(body), existing, agent.expansion.secrets)
+  const definition = checkFromApi(input, settings(), secretOf(query, header))
   if (definition.serviceId !== '')
     rejectUnknownEntry(request.consul, 'service of a check', definition.serviceId, agent.services())
   requireCheckOwnerWrite(caller, agent, nodeName, definition.serviceId)
@@ -326,7 +331,7 @@ async function registerCheck({ agent, catalog, settings }: Deps, request: ApiReq
 }
 
 async function deregisterCheck(
-  { agent, settings }: Deps,
+  { agent, settings }: RouteDeps,
   { rest: id, caller, consul }: ApiRequest,
 ): Promise<ApiResponse> {
   if (id === '') throw new MusterError('HTTP_MISSING', 'CheckID missing', { status: 500 })
@@ -342,7 +347,7 @@ function serviceId({ rest }: ApiRequest): string {
 }
 
 async function setMaintenance(
-  { agent }: Deps,
+  { agent }: RouteDeps,
   { query, caller, consul }: ApiRequest,
   id: string | undefined,
 ): Promise<ApiResponse> {

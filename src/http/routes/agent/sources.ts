@@ -1,11 +1,11 @@
 import { diagnosticText } from '../../../config/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { json } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { Route } from '../../route.js'
 
 /** `/v1/agent/sources`: the state of the container engine, and problems with its containers. */
-export const agentSourcesRoutes = (deps: Deps): readonly Route[] => [
+export const agentSourcesRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/sources',
     accepts: 'local',
@@ -14,9 +14,9 @@ export const agentSourcesRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Show the sources of services',
       details:
         'Lists each enabled entry of `sources` with `Name`, `Endpoint`, `Reachable` and the number of `Services`, and while it is unreachable with `Error` and `UnreachableSince`. `Diagnostics` has the problems of containers, each with `Origin`, `Severity`, `Code` and `Text`. They quote labels, so their origin and text require `service:read` on all services.',
-      needs: agentRead(deps),
-      shows: 'nothing secret',
-      answer: ({ caller }) => {
+      requires: agentRead(deps),
+      filtersBy: 'nothing secret',
+      handler: ({ caller }) => {
         const readsAll = caller.authorizer.allowsAll('service', 'read')
         return json(
           deps.agent.sources().map(({ name, endpoint, failure, services, diagnostics }) => ({

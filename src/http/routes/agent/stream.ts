@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import type { Writable } from 'node:stream'
 import { closingController } from '../../../lib/async/closing-controller.js'
-import { untilEnded, type EndSignal } from '../../../lib/async/end-signal.js'
+import { untilAborted, type AbortSignalLike } from '../../../lib/async/light-signal.js'
 import { errorMessage, MusterError } from '../../../lib/errors.js'
 import { pause } from '../../../lib/async/pause.js'
 import { tokenForHeader, tokenHeader } from '../../../acl/model/token-header.js'
@@ -9,7 +9,7 @@ import type { InternalResponse, InternalRequest } from '../../../cluster/rpc/ind
 import { secretOf } from '../../access/caller.js'
 import type { ApiResponse } from '../../response/api-response.js'
 import { changedPart } from '../../response/changed-part.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { ChangeCount } from '../../reads/change-count.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { PollPacer } from '../../../lib/async/poll-pacer.js'
@@ -32,7 +32,7 @@ const refreshMs = 5000
 const delayAfterEvent = (characters: number): number => 50 + Math.min(characters / 10_000, 1000)
 
 /** `/v1/agent/stream`: streams the responses to several GET requests, resending each when it changes. */
-export const agentStreamRoutes = (deps: Deps, memory = new StreamMemory()): readonly Route[] => [
+export const agentStreamRoutes = (deps: RouteDeps, memory = new StreamMemory()): readonly Route[] => [
   {
     path: '/v1/agent/stream',
     accepts: 'local',
@@ -46,18 +46,18 @@ export const agentStreamRoutes = (deps: Deps, memory = new StreamMemory()): read
         watch: 'A GET request to watch, such as `/v1/catalog/services`. May be repeated.',
         patch: 'After the first response, send only the changed part.',
       },
-      needs: 'nothing',
-      shows: 'nothing secret',
-      answer: request => stream(deps, memory, request),
+      requires: 'nothing',
+      filtersBy: 'nothing secret',
+      handler: request => stream(deps, memory, request),
     },
   },
 ]
 
-function stream(deps: Deps, memory: StreamMemory, { query, header }: ApiRequest): ApiResponse {
+function stream(deps: RouteDeps, memory: StreamMemory, { query, header }: ApiRequest): ApiResponse {
   const targets = query.all('watch')
-  const fault = targetsError(targets)
-  if (fault !== undefined) {
-    throw new MusterError('HTTP_PARAMETER', fault, {
+  const problem = targetsError(targets)
+  if (problem !== undefined) {
+    throw new MusterError('HTTP_PARAMETER', problem, {
       status: 400,
       hint: 'pass each request in its own parameter: ?watch=/v1/catalog/services&watch=/v1/agent/members',
     })
@@ -68,11 +68,11 @@ function stream(deps: Deps, memory: StreamMemory, { query, header }: ApiRequest)
     type: 'text/event-stream; charset=utf-8',
     // Buffering proxies would delay the events.
     headers: ['Cache-Control', 'no-cache, no-transform', 'X-Accel-Buffering', 'no'],
-    start: (sink, gone) => {
-      const events = new Events(sink, gone)
+    start: (sink, signal) => {
+      const events = new EventStream(sink, signal)
       const share = memory.open()
       const options = { secret, share, patches: query.has('patch') }
-      void callerOf(deps, secret).then(caller => caller && deps.revocations.keepFresh(caller, events.gone))
+      void callerOf(deps, secret).then(caller => caller && deps.revocations.refreshUntil(caller, events.signal))
       void Promise.race([
         events.keepAlive(deps),
         ...targets.map((target, watch) => runWatch(deps, events, { target, watch, ...options })),
@@ -96,7 +96,7 @@ function targetsError(targets: readonly string[]): string | undefined {
 }
 
 /** One request that a stream watches. */
-interface Watched {
+interface StreamWatch {
   readonly target: string
   /** Its index among the stream's watches, which identifies it in events. */
   readonly watch: number
@@ -108,22 +108,26 @@ interface Watched {
 }
 
 /** Sends the response to one request, and again after each change, until the stream ends or the permission is lost. */
-async function runWatch(deps: Deps, events: Events, { target, watch, secret, share, patches }: Watched): Promise<void> {
+async function runWatch(
+  deps: RouteDeps,
+  events: EventStream,
+  { target, watch, secret, share, patches }: StreamWatch,
+): Promise<void> {
   const { clock } = deps
-  const { gone } = events
+  const { signal } = events
   const headers = secret === '' ? [] : [tokenHeader, tokenForHeader(secret)]
   const reserve = (bytes: number): void => {
     share.reserve(watch, bytes)
   }
-  const own = localStateChanges(deps)
+  const localChanges = localStateChanges(deps)
   const pacer = new PollPacer(clock, refreshMs)
   let sent: InternalResponse | undefined
   let index = ''
-  while (!gone.aborted) {
-    await pacer.next(index, gone)
-    const seen = own.index
+  while (!signal.aborted) {
+    await pacer.next(index, signal)
+    const seen = localChanges.index
     const caller = await callerOf(deps, secret)
-    const response = await events.ask(deps, {
+    const response = await events.dispatch(deps, {
       method: 'GET',
       target: sent === undefined ? target : withIndex(target, index),
       headers,
@@ -148,16 +152,16 @@ async function runWatch(deps: Deps, events: Events, { target, watch, secret, sha
       const wasPermitted = sent === undefined ? /[?&](?:index|hash)=/.test(target) : sent.status !== 403
       if (response.status === 403 && wasPermitted) return
       sent = response
-      await pause(clock, delayAfterEvent(part?.text.length ?? response.body.length), gone)
+      await pause(clock, delayAfterEvent(part?.text.length ?? response.body.length), signal)
     }
     // A not-found response has an index too, so creation is reported immediately.
     index = response.index
-    if (index === '') await untilStale(deps, () => own.index !== seen, caller, gone)
+    if (index === '') await untilStale(deps, () => localChanges.index !== seen, caller, signal)
   }
 }
 
 /** Undefined for a token that does not exist; each watched request reports that itself. */
-async function callerOf({ callers }: Deps, secret: string): Promise<Caller | undefined> {
+async function callerOf({ callers }: RouteDeps, secret: string): Promise<Caller | undefined> {
   try {
     return await callers.of(secret, false)
   } catch {
@@ -170,22 +174,22 @@ async function callerOf({ callers }: Deps, secret: string): Promise<Caller | und
  * interval passed.
  */
 async function untilStale(
-  { clock, permissions }: Deps,
+  { clock, permissions }: RouteDeps,
   hasChanged: () => boolean,
   caller: Caller | undefined,
-  gone: EndSignal,
+  signal: AbortSignalLike,
 ): Promise<void> {
   let left = refreshMs
   const cancel = caller && permissions.once(caller, () => (left = 0))
   do {
-    await pause(clock, pollIntervalMs, gone)
+    await pause(clock, pollIntervalMs, signal)
     left -= pollIntervalMs
-  } while (left > 0 && !hasChanged() && !gone.aborted)
+  } while (left > 0 && !hasChanged() && !signal.aborted)
   cancel?.()
 }
 
 /** Tracks changes to the agent's local state, whose responses have no index to block on. */
-const localStateChanges = ({ agent, membership, settings }: Deps): ChangeCount =>
+const localStateChanges = ({ agent, membership, settings }: RouteDeps): ChangeCount =>
   new ChangeCount(() => [
     settings(),
     agent.services().changes,
@@ -211,50 +215,50 @@ function withIndex(target: string, index: string): string {
 }
 
 /** Writes server-sent events to one client, respecting backpressure. */
-class Events {
+class EventStream {
   readonly #sink: Writable
-  readonly #end = closingController()
+  readonly #controller = closingController()
   #last = 0
   #sending: Promise<unknown> = Promise.resolve()
 
-  constructor(sink: Writable, clientGone: EndSignal) {
+  constructor(sink: Writable, disconnected: AbortSignalLike) {
     this.#sink = sink
-    void untilEnded(clientGone).then(() => {
+    void untilAborted(disconnected).then(() => {
       this.end()
     })
   }
 
   /** Aborted when the stream has ended, from either side. */
-  get gone(): EndSignal {
-    return this.#end.signal
+  get signal(): AbortSignalLike {
+    return this.#controller.signal
   }
 
   end(): void {
-    if (this.gone.aborted) return
-    this.#end.abort()
+    if (this.signal.aborted) return
+    this.#controller.abort()
     this.#sink.end()
   }
 
   /** Runs a request on the client's behalf; undefined if the stream has ended. */
-  async ask({ ask }: Deps, request: InternalRequest): Promise<InternalResponse | undefined> {
+  async dispatch({ dispatch }: RouteDeps, request: InternalRequest): Promise<InternalResponse | undefined> {
     try {
-      return await ask(request, this.#end.signal)
+      return await dispatch(request, this.#controller.signal)
     } catch (error) {
-      if (this.gone.aborted) return undefined
+      if (this.signal.aborted) return undefined
       throw error
     }
   }
 
   /** Sends one event. Its data is a line of JSON followed by the body. */
-  send(about: object, body: string): Promise<unknown> {
+  send(metadata: object, body: string): Promise<unknown> {
     const lines = body === '' ? '' : `\ndata: ${body.replace(/\r\n|[\r\n]/g, '\ndata: ')}`
-    return this.#write(`event: answer\ndata: ${JSON.stringify(about)}${lines}\n\n`)
+    return this.#write(`event: answer\ndata: ${JSON.stringify(metadata)}${lines}\n\n`)
   }
 
   /** Sends keep-alive comments, which also detect a client that disconnected silently. */
-  async keepAlive({ clock }: Deps): Promise<void> {
-    while (!this.gone.aborted) {
-      await pause(clock, keepAliveMs, this.gone)
+  async keepAlive({ clock }: RouteDeps): Promise<void> {
+    while (!this.signal.aborted) {
+      await pause(clock, keepAliveMs, this.signal)
       if (clock.monotonic() - this.#last >= keepAliveMs / 2) await this.#write(': alive\n\n')
       this.#last = clock.monotonic()
     }
@@ -262,8 +266,8 @@ class Events {
 
   #write(text: string): Promise<unknown> {
     this.#sending = this.#sending.then(async () => {
-      if (this.gone.aborted || this.#sink.write(text)) return
-      await once(this.#sink, 'drain', { signal: this.#end.signal }).catch(() => undefined)
+      if (this.signal.aborted || this.#sink.write(text)) return
+      await once(this.#sink, 'drain', { signal: this.#controller.signal }).catch(() => undefined)
     })
     return this.#sending
   }

@@ -1,11 +1,11 @@
 import { originText } from '../../../agent/index.js'
 import { visibleDenials } from '../../access/sync-denials.js'
 import { json } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import type { Route } from '../../route.js'
 
 /** `/v1/agent/sync`: the entries of this agent that the servers deny. */
-export const agentSyncRoutes = ({ agent }: Deps): readonly Route[] => [
+export const agentSyncRoutes = ({ agent }: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/sync',
     accepts: 'local',
@@ -14,9 +14,9 @@ export const agentSyncRoutes = ({ agent }: Deps): readonly Route[] => [
       summary: 'List entries whose sync is denied',
       details:
         '`Denied` lists the node, services and checks that this agent may not write to the catalog, each with `Kind`, `ID`, `Service`, `Origin`, the required `Permission`, the `Reason`, and a command as `Fix`.',
-      needs: 'nothing',
-      shows: ['node', 'service'],
-      answer: ({ caller }) =>
+      requires: 'nothing',
+      filtersBy: ['node', 'service'],
+      handler: ({ caller }) =>
         json({
           Denied: visibleDenials(agent, caller).map(({ kind, id, service, origin, permission, reason, fix }) => ({
             Kind: kind,

@@ -2,44 +2,44 @@ import { defaultAutopilot } from '../../../catalog/model/autopilot.js'
 import type { ServerHealth } from '../../../cluster/index.js'
 import { formatDuration, milliseconds, parseDuration, type Duration } from '../../../lib/time/duration.js'
 import { MusterError } from '../../../lib/errors.js'
-import type { RequestNeed } from '../../access/requirements.js'
+import type { RequestRequirement } from '../../access/requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
-import { boolean, decodeBody, integer, object, string, type Reader } from '../../request/decode.js'
-import type { Deps } from '../../deps.js'
+import { boolean, decodeBody, integer, object, string, type BodyReader } from '../../request/decode.js'
+import type { RouteDeps } from '../../deps.js'
 import { decodedAs, decodeFailed, invalidDuration } from '../../request/json-body.js'
-import type { Query } from '../../request/query.js'
+import type { RequestQuery } from '../../request/query.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { operatorOf } from './raft.js'
 
-const autopilotRead: RequestNeed = {
+const autopilotRead: RequestRequirement = {
   resource: 'operator',
   access: 'read',
-  refusal: { message: 'Permission denied: Missing operator:read permissions' },
+  denial: { message: 'Permission denied: Missing operator:read permissions' },
 }
-const autopilotWrite: RequestNeed = {
+const autopilotWrite: RequestRequirement = {
   resource: 'operator',
   access: 'write',
-  refusal: { message: 'Permission denied: Missing operator:write permissions' },
+  denial: { message: 'Permission denied: Missing operator:write permissions' },
 }
 
 /** `/v1/operator/autopilot/*`: autopilot configuration and server health. */
-export const operatorAutopilotRoutes = (deps: Deps): readonly Route[] => [
+export const operatorAutopilotRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/operator/autopilot/configuration',
     accepts: 'forwarded',
     GET: {
       summary: 'Show the autopilot configuration',
-      needs: autopilotRead,
-      shows: 'nothing secret',
-      answer: () => configuration(deps),
+      requires: autopilotRead,
+      filtersBy: 'nothing secret',
+      handler: () => configuration(deps),
     },
     PUT: {
       summary: 'Update the autopilot configuration',
       parameters: { cas: 'Update only if the `ModifyIndex` matches.' },
       body: 'The complete configuration, as returned by a read.',
-      needs: autopilotWrite,
-      shows: 'nothing secret',
-      answer: request => configure(deps, request),
+      requires: autopilotWrite,
+      filtersBy: 'nothing secret',
+      handler: request => configure(deps, request),
     },
   },
   {
@@ -47,9 +47,9 @@ export const operatorAutopilotRoutes = (deps: Deps): readonly Route[] => [
     accepts: 'forwarded',
     GET: {
       summary: 'Show the health of the servers',
-      needs: autopilotRead,
-      shows: 'nothing secret',
-      answer: () => health(deps),
+      requires: autopilotRead,
+      filtersBy: 'nothing secret',
+      handler: () => health(deps),
     },
   },
   {
@@ -57,14 +57,14 @@ export const operatorAutopilotRoutes = (deps: Deps): readonly Route[] => [
     accepts: 'forwarded',
     GET: {
       summary: 'Show the autopilot state',
-      needs: autopilotRead,
-      shows: 'nothing secret',
-      answer: () => state(deps),
+      requires: autopilotRead,
+      filtersBy: 'nothing secret',
+      handler: () => state(deps),
     },
   },
 ]
 
-async function configuration({ membership }: Deps): Promise<ApiResponse> {
+async function configuration({ membership }: RouteDeps): Promise<ApiResponse> {
   const { configuration: now, created, modified } = await operatorOf(membership).autopilot()
   return json({
     CleanupDeadServers: now.cleanupDeadServers,
@@ -80,14 +80,14 @@ async function configuration({ membership }: Deps): Promise<ApiResponse> {
   })
 }
 
-const duration: Reader<Duration> = (value, where) => {
+const duration: BodyReader<Duration> = (value, where) => {
   const text = string(value, where)
   const read = parseDuration(text)
   if (read === undefined || read < 0) throw invalidDuration(text)
   return read
 }
 
-const natural: Reader<number> = (value, where) => {
+const natural: BodyReader<number> = (value, where) => {
   const number = integer(value, where)
   if (number < 0) throw decodeFailed(`${where} must be at least 0, found ${number}`)
   return number
@@ -107,21 +107,21 @@ const configurationBody = object({
   ModifyIndex: natural,
 })
 
-async function configure({ membership }: Deps, { body, query }: ApiRequest): Promise<ApiResponse> {
-  const given = readConfiguration(body)
+async function configure({ membership }: RouteDeps, { body, query }: ApiRequest): Promise<ApiResponse> {
+  const input = readConfiguration(body)
   const operator = operatorOf(membership)
   return json(
     await operator.setAutopilot(
       // Omitted fields are reset to their defaults rather than keeping their previous values.
       {
-        cleanupDeadServers: given.CleanupDeadServers ?? defaultAutopilot.cleanupDeadServers,
-        lastContactThreshold: given.LastContactThreshold ?? defaultAutopilot.lastContactThreshold,
-        maxTrailingLogs: given.MaxTrailingLogs ?? defaultAutopilot.maxTrailingLogs,
-        minQuorum: given.MinQuorum ?? defaultAutopilot.minQuorum,
-        serverStabilizationTime: given.ServerStabilizationTime ?? defaultAutopilot.serverStabilizationTime,
-        redundancyZoneTag: given.RedundancyZoneTag ?? defaultAutopilot.redundancyZoneTag,
-        disableUpgradeMigration: given.DisableUpgradeMigration ?? defaultAutopilot.disableUpgradeMigration,
-        upgradeVersionTag: given.UpgradeVersionTag ?? defaultAutopilot.upgradeVersionTag,
+        cleanupDeadServers: input.CleanupDeadServers ?? defaultAutopilot.cleanupDeadServers,
+        lastContactThreshold: input.LastContactThreshold ?? defaultAutopilot.lastContactThreshold,
+        maxTrailingLogs: input.MaxTrailingLogs ?? defaultAutopilot.maxTrailingLogs,
+        minQuorum: input.MinQuorum ?? defaultAutopilot.minQuorum,
+        serverStabilizationTime: input.ServerStabilizationTime ?? defaultAutopilot.serverStabilizationTime,
+        redundancyZoneTag: input.RedundancyZoneTag ?? defaultAutopilot.redundancyZoneTag,
+        disableUpgradeMigration: input.DisableUpgradeMigration ?? defaultAutopilot.disableUpgradeMigration,
+        upgradeVersionTag: input.UpgradeVersionTag ?? defaultAutopilot.upgradeVersionTag,
       },
       casOf(query),
     ),
@@ -131,7 +131,7 @@ async function configure({ membership }: Deps, { body, query }: ApiRequest): Pro
 const readConfiguration = (body: Buffer) =>
   decodedAs('Bad request: Error parsing autopilot config: ', () => decodeBody(body, configurationBody))
 
-function casOf(query: Query): number | undefined {
+function casOf(query: RequestQuery): number | undefined {
   if (!query.has('cas')) return undefined
   const text = query.first('cas')
   if (!/^\d{1,15}$/.test(text)) {
@@ -151,7 +151,7 @@ const lastContact = ({ lastContact: age }: ServerHealth): string =>
 /** RFC 3339, which Go clients expect. */
 const time = (at: number): string => new Date(at).toISOString()
 
-async function health({ membership }: Deps): Promise<ApiResponse> {
+async function health({ membership }: RouteDeps): Promise<ApiResponse> {
   const { healthy, failureTolerance, servers } = await operatorOf(membership).health()
   return json(
     {
@@ -176,7 +176,7 @@ async function health({ membership }: Deps): Promise<ApiResponse> {
   )
 }
 
-async function state({ membership }: Deps): Promise<ApiResponse> {
+async function state({ membership }: RouteDeps): Promise<ApiResponse> {
   const { healthy, failureTolerance, servers } = await operatorOf(membership).health()
   return json({
     Healthy: healthy,

@@ -3,36 +3,36 @@ import { parseBool } from '../../../lib/text/parse-bool.js'
 import { decodeBody, object, string } from '../../request/decode.js'
 import type { KeyringOperator } from '../../../cluster/index.js'
 import { empty, json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
-import type { Parameters } from '../../parameters.js'
-import type { Query } from '../../request/query.js'
-import type { RequestNeed } from '../../access/requirements.js'
+import type { RouteDeps } from '../../deps.js'
+import type { ParameterDocs } from '../../parameters.js'
+import type { RequestQuery } from '../../request/query.js'
+import type { RequestRequirement } from '../../access/requirements.js'
 import type { Operation, Route } from '../../route.js'
 
-const keyringRead: RequestNeed = {
+const keyringRead: RequestRequirement = {
   resource: 'keyring',
   access: 'read',
-  refusal: { message: 'Reading keyring denied by ACLs', status: 500 },
+  denial: { message: 'Reading keyring denied by ACLs', status: 500 },
 }
-const keyringWrite: RequestNeed = {
+const keyringWrite: RequestRequirement = {
   resource: 'keyring',
   access: 'write',
-  refusal: { message: 'Modifying keyring denied due to ACLs', status: 500 },
+  denial: { message: 'Modifying keyring denied due to ACLs', status: 500 },
 }
 
-const relayFactor: Parameters = {
+const relayFactor: ParameterDocs = {
   'relay-factor': 'Accepts 0 to 5 but has no effect, since responses are never relayed.',
 }
 
 /** `/v1/operator/keyring`: the keys that agents use to authenticate and encrypt their traffic. */
-export const operatorKeyringRoutes = (deps: Deps): readonly Route[] => {
+export const operatorKeyringRoutes = (deps: RouteDeps): readonly Route[] => {
   const changing = (change: 'install' | 'use' | 'remove', summary: string): Operation => ({
     summary,
     parameters: relayFactor,
     body: '`Key`: the key.',
-    needs: keyringWrite,
-    shows: 'nothing secret',
-    answer: async ({ query, body: bytes }) => {
+    requires: keyringWrite,
+    filtersBy: 'nothing secret',
+    handler: async ({ query, body: bytes }) => {
       checkRelayFactor(query)
       if (isLocalOnly(query))
         throw badRequest('Invalid use of local-only: local-only can only be set for list requests')
@@ -48,9 +48,9 @@ export const operatorKeyringRoutes = (deps: Deps): readonly Route[] => {
       GET: {
         summary: 'List encryption keys',
         parameters: { 'local-only': 'Query only the local datacenter.', ...relayFactor },
-        needs: keyringRead,
-        shows: 'nothing secret',
-        answer: ({ query }) => list(deps, query),
+        requires: keyringRead,
+        filtersBy: 'nothing secret',
+        handler: ({ query }) => list(deps, query),
       },
       POST: changing('install', 'Install a key on all agents'),
       PUT: changing('use', 'Change the primary key'),
@@ -59,7 +59,7 @@ export const operatorKeyringRoutes = (deps: Deps): readonly Route[] => {
   ]
 }
 
-async function list(deps: Deps, query: Query): Promise<ApiResponse> {
+async function list(deps: RouteDeps, query: RequestQuery): Promise<ApiResponse> {
   checkRelayFactor(query)
   const localOnly = isLocalOnly(query)
   const pools = await keyringsOf(deps).list(localOnly)
@@ -77,14 +77,14 @@ async function list(deps: Deps, query: Query): Promise<ApiResponse> {
 
 const body = object({ Key: string })
 
-function keyringsOf({ keyrings }: Deps): KeyringOperator {
+function keyringsOf({ keyrings }: RouteDeps): KeyringOperator {
   if (keyrings !== undefined) return keyrings
   throw new MusterError('KEYRING_EMPTY', 'Keyring is empty (encryption not enabled)', {
     hint: 'first set the same "encrypt" key on all agents; "muster keygen" generates one',
   })
 }
 
-function isLocalOnly(query: Query): boolean {
+function isLocalOnly(query: RequestQuery): boolean {
   const text = query.first('local-only')
   const localOnly = text === '' ? false : parseBool(text)
   if (localOnly === undefined)
@@ -92,7 +92,7 @@ function isLocalOnly(query: Query): boolean {
   return localOnly
 }
 
-function checkRelayFactor(query: Query): void {
+function checkRelayFactor(query: RequestQuery): void {
   const text = query.first('relay-factor')
   if (text === '') return
   if (!/^[+-]?\d+$/.test(text))

@@ -2,13 +2,13 @@ import type { ClusterOperator, Membership } from '../../../cluster/index.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { MusterError } from '../../../lib/errors.js'
 import { empty, json, type ApiResponse } from '../../response/api-response.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { freshness } from '../../parameters.js'
 import { readOptions } from '../../reads/read-options.js'
 import type { ApiRequest, Route } from '../../route.js'
 
 /** `/v1/operator/raft/*`: reads and changes the Raft configuration. */
-export const operatorRaftRoutes = (deps: Deps): readonly Route[] => [
+export const operatorRaftRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/operator/raft/configuration',
     accepts: 'forwarded',
@@ -16,9 +16,9 @@ export const operatorRaftRoutes = (deps: Deps): readonly Route[] => [
       summary: 'Show the Raft configuration',
       details: 'Reflects every completed change, on any server. With `stale`, it also works without a leader.',
       parameters: freshness,
-      needs: { resource: 'operator', access: 'read' },
-      shows: 'nothing secret',
-      answer: request => configuration(deps, request),
+      requires: { resource: 'operator', access: 'read' },
+      filtersBy: 'nothing secret',
+      handler: request => configuration(deps, request),
     },
   },
   {
@@ -27,9 +27,9 @@ export const operatorRaftRoutes = (deps: Deps): readonly Route[] => [
     DELETE: {
       summary: 'Remove a Raft peer',
       parameters: { id: 'The ID of the server.', address: 'The address of the server, instead of its ID.' },
-      needs: { resource: 'operator', access: 'write' },
-      shows: 'nothing secret',
-      answer: request => removePeer(deps, request),
+      requires: { resource: 'operator', access: 'write' },
+      filtersBy: 'nothing secret',
+      handler: request => removePeer(deps, request),
     },
   },
   {
@@ -38,16 +38,16 @@ export const operatorRaftRoutes = (deps: Deps): readonly Route[] => [
     POST: {
       summary: 'Transfer Raft leadership',
       parameters: { id: 'The ID of the new leader; any server if omitted.' },
-      needs: { resource: 'operator', access: 'write' },
-      shows: 'nothing secret',
-      answer: request => transferLeader(deps, request),
+      requires: { resource: 'operator', access: 'write' },
+      filtersBy: 'nothing secret',
+      handler: request => transferLeader(deps, request),
     },
     PUT: {
       summary: 'Transfer Raft leadership',
       parameters: { id: 'The ID of the new leader; any server if omitted.' },
-      needs: { resource: 'operator', access: 'write' },
-      shows: 'nothing secret',
-      answer: request => transferLeader(deps, request),
+      requires: { resource: 'operator', access: 'write' },
+      filtersBy: 'nothing secret',
+      handler: request => transferLeader(deps, request),
     },
   },
 ]
@@ -59,7 +59,7 @@ export function operatorOf({ operator }: Membership): ClusterOperator {
 }
 
 async function configuration(
-  { membership, settings, clock }: Deps,
+  { membership, settings, clock }: RouteDeps,
   { query, header, consul }: ApiRequest,
 ): Promise<ApiResponse> {
   const { consistency } = readOptions(query, header('cache-control'), settings())
@@ -96,7 +96,7 @@ async function lastIndexes(membership: Membership): Promise<ReadonlyMap<string, 
 /** The Raft protocol version of Consul servers since 1.0, which Consul clients print. */
 const raftProtocol = '3'
 
-async function removePeer({ membership }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
+async function removePeer({ membership }: RouteDeps, { query }: ApiRequest): Promise<ApiResponse> {
   const id = query.first('id')
   const address = query.first('address')
   if (id === '' && address === '') {
@@ -112,7 +112,7 @@ async function removePeer({ membership }: Deps, { query }: ApiRequest): Promise<
   return empty()
 }
 
-async function transferLeader({ membership }: Deps, { query }: ApiRequest): Promise<ApiResponse> {
+async function transferLeader({ membership }: RouteDeps, { query }: ApiRequest): Promise<ApiResponse> {
   const id = query.first('id')
   await operatorOf(membership).transferLeader(id === '' ? undefined : id)
   return json({ Success: true })

@@ -2,22 +2,22 @@ import { tokenForHeader, tokenHeader } from '../../../acl/model/token-header.js'
 import { anonymousSecret, type CatalogReads } from '../../../catalog/index.js'
 import { fieldsOf, tryParseObject, type Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
-import type { Deps } from '../../deps.js'
+import type { RouteDeps } from '../../deps.js'
 import { freshness } from '../../parameters.js'
 import { freshRead } from '../../reads/fresh-read.js'
 import type { ApiRequest, Route } from '../../route.js'
 
 /** `/v1/operator/usage`: counts of what is registered in a datacenter, in the format of Consul 1.14 and later. */
-export const operatorUsageRoutes = (deps: Deps): readonly Route[] => [
+export const operatorUsageRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/operator/usage',
     accepts: 'forwarded',
     GET: {
       summary: 'Count nodes and services and their instances',
       parameters: { ...freshness, global: 'Count in every known datacenter.' },
-      needs: { resource: 'operator', access: 'read' },
-      shows: 'nothing secret',
-      answer: request =>
+      requires: { resource: 'operator', access: 'read' },
+      filtersBy: 'nothing secret',
+      handler: request =>
         freshRead(deps, request, async () => ({
           members: `"Usage":${JSON.stringify({ ...(await remoteUsage(deps, request)), [deps.settings().datacenter]: usage(deps.catalog) })}`,
         })),
@@ -27,7 +27,7 @@ export const operatorUsageRoutes = (deps: Deps): readonly Route[] => [
 
 /** Returns the counts of the other datacenters if the request has `?global`. Fails if one of them fails. */
 async function remoteUsage(
-  { membership, settings, ask, closing }: Deps,
+  { membership, settings, dispatch, closing }: RouteDeps,
   { query, caller }: ApiRequest,
 ): Promise<Fields> {
   if (!query.flag('global', 'Invalid value for ?global')) return {}
@@ -35,7 +35,7 @@ async function remoteUsage(
   const others = membership.datacenters().filter(name => name !== settings().datacenter)
   const counts = others.map(async name => {
     const target = `/v1/operator/usage?dc=${encodeURIComponent(name)}`
-    const { status, body } = await ask({ method: 'GET', target, headers }, closing)
+    const { status, body } = await dispatch({ method: 'GET', target, headers }, closing)
     if (status !== 200) throw new MusterError('HTTP_DATACENTER', `datacenter ${name}: ${body}`, { status })
     return Object.entries(fieldsOf(tryParseObject(body)?.Usage))
   })

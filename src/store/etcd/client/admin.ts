@@ -1,10 +1,10 @@
 import { milliseconds, type Duration } from '../../../lib/time/duration.js'
 import { revision, type Revision } from '../../store.js'
-import { EtcdChannel, type CallOptions } from './channel.js'
-import { adminFailure, isCompacted, isEndpointFault } from './protocol/failures.js'
-import { alarmAction, alarmKind, type Member } from './protocol/etcd-messages.js'
+import { EtcdChannel, type EtcdCallOptions } from './channel.js'
+import { toAdminError, isCompacted, isEndpointError } from './protocol/errors.js'
+import { alarmAction, alarmKind, type MemberMessage } from './protocol/etcd-messages.js'
 import type { EtcdAdmin, EtcdConnection, EtcdMember, EtcdStatus } from './types.js'
-import { methods, type Method } from './protocol/methods.js'
+import { methods, type EtcdMethod } from './protocol/methods.js'
 
 export interface EtcdAdminOptions {
   /** Timeout per call; defaults to 5 seconds. Compaction and defragmentation get ten times as long. */
@@ -29,7 +29,7 @@ class Admin implements EtcdAdmin {
   async status(): Promise<EtcdStatus> {
     const { endpoint } = this.#channel
     const status = await this.#call(methods.status, {})
-    if (status.leader === '0') this.#channel.leave(endpoint)
+    if (status.leader === '0') this.#channel.failOver(endpoint)
     return {
       member: hexadecimal(status.header.memberId),
       cluster: hexadecimal(status.header.clusterId),
@@ -84,7 +84,7 @@ class Admin implements EtcdAdmin {
     await this.#call(methods.moveLeader, { targetID: decimal(to) })
   }
 
-  async disarm(): Promise<void> {
+  async clearNoSpaceAlarm(): Promise<void> {
     const { alarms } = await this.#call(methods.alarm, { action: alarmAction.get, memberID: '0', alarm: 0 })
     for (const raised of alarms)
       if (raised.alarm === alarmKind.noSpace)
@@ -98,8 +98,8 @@ class Admin implements EtcdAdmin {
         { revision: at, physical: true },
         { timeout: 10 * this.#timeout, needsLeader: true },
       )
-    } catch (fault) {
-      if (!isCompacted(fault)) throw adminFailure(fault, this.#endpoints)
+    } catch (error) {
+      if (!isCompacted(error)) throw toAdminError(error, this.#endpoints)
     }
   }
 
@@ -112,27 +112,27 @@ class Admin implements EtcdAdmin {
   }
 
   /** Makes a call that needs a quorum. A member without one fails it immediately. */
-  #callWithQuorum<Request, Response>(method: Method<Request, Response>, request: Request): Promise<Response> {
+  #callWithQuorum<Request, Response>(method: EtcdMethod<Request, Response>, request: Request): Promise<Response> {
     return this.#call(method, request, { timeout: this.#timeout, needsLeader: true })
   }
 
   async #call<Request, Response>(
-    method: Method<Request, Response>,
+    method: EtcdMethod<Request, Response>,
     request: Request,
-    options: CallOptions = { timeout: this.#timeout },
+    options: EtcdCallOptions = { timeout: this.#timeout },
   ): Promise<Response> {
     const endpoint = this.#channel.endpoint
     try {
       return await this.#channel.call(method, request, options)
-    } catch (fault) {
-      const failure = adminFailure(fault, this.#endpoints)
-      if (failure.code === 'STORE_UNREACHABLE' || isEndpointFault(fault)) this.#channel.leave(endpoint)
+    } catch (error) {
+      const failure = toAdminError(error, this.#endpoints)
+      if (failure.code === 'STORE_UNREACHABLE' || isEndpointError(error)) this.#channel.failOver(endpoint)
       throw failure
     }
   }
 }
 
-const readMember = ({ ID, name, peerURLs, isLearner }: Member): EtcdMember => ({
+const readMember = ({ ID, name, peerURLs, isLearner }: MemberMessage): EtcdMember => ({
   id: hexadecimal(ID),
   name,
   peerUrls: peerURLs,

@@ -1,7 +1,7 @@
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import type { Revision } from '../../store.js'
-import type { Caller } from './caller.js'
-import type { Feed } from './watch-feed.js'
+import type { EtcdClient } from './etcd-client.js'
+import type { WatchFeed } from './watch-feed.js'
 import type { Keyspace } from './keyspace.js'
 import type { FeedSync } from './feed-sync.js'
 import { methods } from './protocol/methods.js'
@@ -15,9 +15,9 @@ const maxInFlight = 16
 
 /** `lease` is undefined if there are no other servers. */
 interface BarrierDeps {
-  readonly caller: Caller
-  readonly feed: Feed
-  readonly settle: FeedSync
+  readonly client: EtcdClient
+  readonly feed: WatchFeed
+  readonly feedSync: FeedSync
   readonly keys: Keyspace
   readonly lease: ReadLease | undefined
 }
@@ -27,28 +27,28 @@ interface BarrierDeps {
  * lease holder, or a quorum if there is none.
  */
 export class Barrier {
-  readonly #feed: Feed
+  readonly #feed: WatchFeed
   readonly #lease: ReadLease | undefined
-  readonly #majority: CoalescedRead
-  readonly #holder: CoalescedRead
+  readonly #quorumRead: CoalescedRead
+  readonly #holderRead: CoalescedRead
 
-  constructor({ caller, feed, settle, keys, lease }: BarrierDeps) {
+  constructor({ client, feed, feedSync, keys, lease }: BarrierDeps) {
     this.#feed = feed
     this.#lease = lease
-    const key = keys.note('barrier')
-    const passed = async (newest: number): Promise<Revision> => {
-      await settle.until(newest)
+    const key = keys.internalKey('barrier')
+    const waitForRevision = async (newest: number): Promise<Revision> => {
+      await feedSync.waitFor(newest)
       return feed.hub.revision
     }
-    const askQuorum = async (): Promise<Revision> => {
-      const { header } = await caller.ask(methods.range, { key, countOnly: true })
-      caller.sawTerm(header.raftTerm)
-      return await passed(header.revision)
+    const readFromQuorum = async (): Promise<Revision> => {
+      const { header } = await client.call(methods.range, { key, countOnly: true })
+      client.observeTerm(header.raftTerm)
+      return await waitForRevision(header.revision)
     }
-    this.#majority = new CoalescedRead(askQuorum)
-    this.#holder = new CoalescedRead(async () => {
-      const newest = await lease?.ask()
-      return newest === undefined ? await askQuorum() : await passed(newest)
+    this.#quorumRead = new CoalescedRead(readFromQuorum)
+    this.#holderRead = new CoalescedRead(async () => {
+      const newest = await lease?.fetchHolderRevision()
+      return newest === undefined ? await readFromQuorum() : await waitForRevision(newest)
     })
   }
 
@@ -56,10 +56,10 @@ export class Barrier {
    * Waits until watchers have seen everything committed before this call, and returns their revision.
    * @param ofMajority query a quorum even if a server holds the lease
    */
-  pass(ofMajority: boolean): Promise<Revision> {
-    if (ofMajority || this.#lease === undefined) return this.#majority.ask()
-    if (this.#lease.current() !== undefined) return Promise.resolve(this.#feed.hub.revision)
-    return this.#lease.isElsewhere ? this.#holder.ask() : this.#majority.ask()
+  wait(ofMajority: boolean): Promise<Revision> {
+    if (ofMajority || this.#lease === undefined) return this.#quorumRead.run()
+    if (this.#lease.readRevision() !== undefined) return Promise.resolve(this.#feed.hub.revision)
+    return this.#lease.isHeldRemotely ? this.#holderRead.run() : this.#quorumRead.run()
   }
 }
 
@@ -68,13 +68,13 @@ class CoalescedRead {
   readonly #read: () => Promise<Revision>
   #inFlight = 0
   #pending: Promise<Revision> | undefined
-  #slots: (() => void)[] = []
+  #slotWaiters: (() => void)[] = []
 
-  constructor(question: () => Promise<Revision>) {
-    this.#read = question
+  constructor(read: () => Promise<Revision>) {
+    this.#read = read
   }
 
-  ask(): Promise<Revision> {
+  run(): Promise<Revision> {
     return (this.#pending ??= this.#next())
   }
 
@@ -82,7 +82,7 @@ class CoalescedRead {
     await nextTurn()
     if (this.#inFlight >= maxInFlight)
       await new Promise<void>(resolve => {
-        this.#slots.push(resolve)
+        this.#slotWaiters.push(resolve)
       })
     // Later callers need a newer result.
     this.#pending = undefined
@@ -91,7 +91,7 @@ class CoalescedRead {
       return await this.#read()
     } finally {
       this.#inFlight--
-      this.#slots.shift()?.()
+      this.#slotWaiters.shift()?.()
     }
   }
 }

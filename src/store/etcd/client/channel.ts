@@ -1,27 +1,27 @@
 import { sensitiveHeaders } from 'node:http2'
 import { MalformedMessage } from '../../../lib/data/protobuf.js'
 import { storeClosed } from '../../errors.js'
-import { detailsOf, isAccessFault, isAuthDisabled, isAuthError } from './protocol/failures.js'
-import { Call, type CallEvents } from '../../../lib/grpc/call.js'
-import { GrpcFault, grpcCode } from '../../../lib/grpc/fault.js'
-import { Link } from './link.js'
-import { methods, type Method } from './protocol/methods.js'
+import { detailsOf, isAccessError, isAuthDisabled, isAuthError } from './protocol/errors.js'
+import { GrpcCall, type CallEvents } from '../../../lib/grpc/call.js'
+import { GrpcError, grpcCode } from '../../../lib/grpc/grpc-error.js'
+import { EndpointConnection } from './endpoint-connection.js'
+import { methods, type EtcdMethod } from './protocol/methods.js'
 import type { EtcdConnection } from './types.js'
 
 /** A page of the initial load can have hundreds of megabytes. */
 const maxMessageBytes = 2 ** 31 - 1
 
-export interface CallOptions {
+export interface EtcdCallOptions {
   /** In milliseconds. */
   readonly timeout: number
   /** Makes a member without a leader fail immediately instead of waiting for one. */
   readonly needsLeader?: boolean
   /** Receives a function that cancels the call. */
-  readonly begun?: (abort: () => void) => void
+  readonly onStart?: (abort: () => void) => void
 }
 
 /** An open stream. The `end` handler runs exactly once, unless `close` was called first. */
-export interface Stream<Request> {
+export interface EtcdStream<Request> {
   write(request: Request): void
   close(): void
 }
@@ -33,42 +33,42 @@ export interface Stream<Request> {
  */
 export class EtcdChannel {
   readonly #connection: EtcdConnection
-  readonly #links: readonly Link[]
-  #at = 0
+  readonly #endpoints: readonly EndpointConnection[]
+  #currentIndex = 0
   #closed = false
   /** Resolves with undefined while etcd has authentication disabled. */
   #token: Promise<string | undefined> | undefined
   /** The endpoint of each open stream, by the function that aborts it. */
-  readonly #streams = new Map<(fault: Error) => void, string>()
+  readonly #streams = new Map<(error: Error) => void, string>()
 
   constructor(connection: EtcdConnection) {
     this.#connection = connection
-    this.#links = connection.endpoints.map(endpoint => new Link(endpoint, connection))
+    this.#endpoints = connection.endpoints.map(endpoint => new EndpointConnection(endpoint, connection))
   }
 
   get endpoint(): string {
-    return this.#links[this.#at]?.endpoint ?? ''
+    return this.#endpoints[this.#currentIndex]?.endpoint ?? ''
   }
 
   get hasAlternatives(): boolean {
-    return this.#links.length > 1
+    return this.#endpoints.length > 1
   }
 
   /** Makes a unary call. Rejects with a {@link GrpcError}, which `protocol/errors.ts` classifies. */
   async call<Request, Response>(
-    method: Method<Request, Response>,
+    method: EtcdMethod<Request, Response>,
     request: Request,
-    options: CallOptions,
+    options: EtcdCallOptions,
   ): Promise<Response> {
-    const login = this.#authenticated(options)
+    const login = this.#authToken(options)
     const token = await login
     try {
       return await this.#unary(method, request, options, token)
-    } catch (fault) {
-      if (this.#connection.auth === undefined || !isAuthError(fault)) throw fault
+    } catch (error) {
+      if (this.#connection.auth === undefined || !isAuthError(error)) throw error
       // Concurrent calls share one new token.
       if (this.#token === login) this.#token = undefined
-      return await this.#unary(method, request, options, await this.#authenticated(options))
+      return await this.#unary(method, request, options, await this.#authToken(options))
     }
   }
 
@@ -77,21 +77,21 @@ export class EtcdChannel {
    * ended it, or undefined on a clean close.
    */
   async stream<Request, Response>(
-    method: Method<Request, Response>,
-    handlers: { readonly data: (response: Response) => void; readonly end: (fault: Error | undefined) => void },
+    method: EtcdMethod<Request, Response>,
+    handlers: { readonly data: (response: Response) => void; readonly end: (error: Error | undefined) => void },
     options: { readonly needsLeader?: boolean; readonly timeout: number },
-  ): Promise<Stream<Request>> {
-    const token = await this.#authenticated(options)
+  ): Promise<EtcdStream<Request>> {
+    const token = await this.#authToken(options)
     return await new Promise((resolve, reject) => {
       const { endpoint } = this
       let close: (() => void) | undefined
-      const abort = (fault: Error): void => {
+      const abort = (error: Error): void => {
         close?.()
-        handlers.end(fault)
+        handlers.end(error)
       }
       this.#start(method, options, token, {
-        begun: call => {
-          call.lift()
+        opened: call => {
+          call.clearDeadline()
           close = () => {
             this.#streams.delete(abort)
             call.cancel()
@@ -107,64 +107,64 @@ export class EtcdChannel {
         message: bytes => {
           handlers.data(decode(method, bytes))
         },
-        end: fault => {
-          if (isAuthError(fault)) this.#token = undefined
+        end: error => {
+          if (isAuthError(error)) this.#token = undefined
           this.#streams.delete(abort)
-          if (close !== undefined) handlers.end(fault)
-          else reject(fault ?? new Error('the stream ended before it began'))
+          if (close !== undefined) handlers.end(error)
+          else reject(error ?? new Error('the stream ended before it began'))
         },
       })
     })
   }
 
   /** Moves to the next endpoint, unless another caller already did. */
-  leave(endpoint: string): void {
-    if (endpoint === this.endpoint) this.#at = (this.#at + 1) % this.#links.length
+  failOver(endpoint: string): void {
+    if (endpoint === this.endpoint) this.#currentIndex = (this.#currentIndex + 1) % this.#endpoints.length
   }
 
   close(): void {
     this.#closed = true
-    for (const link of this.#links) link.close()
+    for (const endpointConnection of this.#endpoints) endpointConnection.close()
   }
 
   #unary<Request, Response>(
-    method: Method<Request, Response>,
+    method: EtcdMethod<Request, Response>,
     request: Request,
-    options: CallOptions,
+    options: EtcdCallOptions,
     token: string | undefined,
   ): Promise<Response> {
     return new Promise((resolve, reject) => {
       const { endpoint } = this
       let response: Response | undefined
       const call = this.#start(method, options, token, {
-        begun: call => {
+        opened: call => {
           call.write(method.encode(request), true)
         },
         message: bytes => {
-          if (response !== undefined) throw new GrpcFault(grpcCode.internal, 'more than one message')
+          if (response !== undefined) throw new GrpcError(grpcCode.internal, 'more than one message')
           response = decode(method, bytes)
         },
-        end: fault => {
+        end: error => {
           // A login alone does not show that the user has the permissions.
-          if (fault === undefined ? method.path !== methods.authenticate.path : isAccessFault(fault))
-            this.#connection.onOutcome?.(endpoint, fault && detailsOf(fault))
-          if (fault !== undefined) reject(fault)
-          else if (response === undefined) reject(new GrpcFault(grpcCode.internal, 'no message'))
+          if (error === undefined ? method.path !== methods.authenticate.path : isAccessError(error))
+            this.#connection.onOutcome?.(endpoint, error && detailsOf(error))
+          if (error !== undefined) reject(error)
+          else if (response === undefined) reject(new GrpcError(grpcCode.internal, 'no message'))
           else {
-            if (options.needsLeader === true && endpoint === this.endpoint) this.#endStreamsElsewhere()
+            if (options.needsLeader === true && endpoint === this.endpoint) this.#abortStreamsOnOtherEndpoints()
             resolve(response)
           }
         },
       })
-      options.begun?.(() => {
+      options.onStart?.(() => {
         call.cancel()
-        reject(new GrpcFault(grpcCode.cancelled, 'the call was cancelled here'))
+        reject(new GrpcError(grpcCode.cancelled, 'the call was cancelled here'))
       })
     })
   }
 
   /** A member that is cut off from its peers leaves its streams open, but has nothing new to send. */
-  #endStreamsElsewhere(): void {
+  #abortStreamsOnOtherEndpoints(): void {
     for (const [abort, endpoint] of this.#streams)
       if (endpoint !== this.endpoint) abort(new Error(`switching from ${endpoint} to ${this.endpoint}`))
   }
@@ -175,45 +175,45 @@ export class EtcdChannel {
     { timeout, needsLeader = false }: { readonly timeout: number; readonly needsLeader?: boolean },
     token: string | undefined,
     events: CallEvents,
-  ): Call {
-    const link = this.#links[this.#at]
-    if (this.#closed || link === undefined) throw storeClosed()
+  ): GrpcCall {
+    const endpointConnection = this.#endpoints[this.#currentIndex]
+    if (this.#closed || endpointConnection === undefined) throw storeClosed()
     const metadata = {
       ...(needsLeader && { hasleader: 'true' }),
       ...(token !== undefined && { token, [sensitiveHeaders]: ['token'] }),
     }
-    return new Call(link.connection(), { path, metadata, timeout, maxMessageBytes }, events)
+    return new GrpcCall(endpointConnection.connection(), { path, metadata, timeout, maxMessageBytes }, events)
   }
 
-  #authenticated(options: { readonly timeout: number }): Promise<string | undefined> {
+  #authToken(options: { readonly timeout: number }): Promise<string | undefined> {
     const { auth } = this.#connection
     if (auth === undefined) return Promise.resolve(undefined)
-    const asked = (this.#token ??= this.#unary(
+    const login = (this.#token ??= this.#unary(
       methods.authenticate,
       { name: auth.user, password: auth.password },
       { timeout: options.timeout, needsLeader: true },
       undefined,
     ).then(
       ({ token }) => token,
-      (fault: unknown) => {
-        if (!isAuthDisabled(fault)) throw fault
+      (error: unknown) => {
+        if (!isAuthDisabled(error)) throw error
         return undefined
       },
     ))
     // Do not cache a failed authentication: the next call tries again.
-    asked.catch(() => {
-      if (this.#token === asked) this.#token = undefined
+    login.catch(() => {
+      if (this.#token === login) this.#token = undefined
     })
-    return asked
+    return login
   }
 }
 
 /** @throws GrpcError if the bytes are not a valid response for this method */
-function decode<Response>(method: Method<never, Response>, bytes: Buffer): Response {
+function decode<Response>(method: EtcdMethod<never, Response>, bytes: Buffer): Response {
   try {
     return method.decode(bytes)
-  } catch (fault) {
-    if (fault instanceof MalformedMessage) throw new GrpcFault(grpcCode.internal, fault.message)
-    throw fault
+  } catch (error) {
+    if (error instanceof MalformedMessage) throw new GrpcError(grpcCode.internal, error.message)
+    throw error
   }
 }

@@ -1,7 +1,7 @@
 import { MusterError } from '../../../lib/errors.js'
-import type { Caller } from './caller.js'
-import { noLeader } from './protocol/failures.js'
-import type { Feed } from './watch-feed.js'
+import type { EtcdClient } from './etcd-client.js'
+import { noLeader } from './protocol/errors.js'
+import type { WatchFeed } from './watch-feed.js'
 import type { Keyspace } from './keyspace.js'
 import { methods } from './protocol/methods.js'
 
@@ -20,66 +20,70 @@ const stuckAfterMs = 1000
  * ones.
  */
 export class FeedSync {
-  readonly #caller: Caller
-  readonly #feed: Feed
+  readonly #client: EtcdClient
+  readonly #feed: WatchFeed
   readonly #keys: Keyspace
   #pendingMarker: Promise<number> | undefined
 
-  constructor(caller: Caller, feed: Feed, keys: Keyspace) {
-    this.#caller = caller
+  constructor(client: EtcdClient, feed: WatchFeed, keys: Keyspace) {
+    this.#client = client
     this.#feed = feed
     this.#keys = keys
   }
 
   /** @throws MusterError STORE_NO_LEADER if this takes longer than the hold timeout */
-  async until(revision: number): Promise<void> {
-    const { reached } = this.#feed
-    if (reached.revision >= revision) return
-    await this.#received(revision)
+  async waitFor(revision: number): Promise<void> {
+    const { published } = this.#feed
+    if (published.revision >= revision) return
+    await this.#waitUntilReceived(revision)
     // The read lease holder may have to see it first, which takes at most the lease duration.
-    await reached.when(revision)
+    await published.waitFor(revision)
   }
 
-  async #received(revision: number): Promise<void> {
+  async #waitUntilReceived(revision: number): Promise<void> {
     const { received } = this.#feed
-    if (received.revision >= revision || (await this.#within(revision, expectedDelayMs + this.#feed.catchingUp))) return
-    const end = this.#caller.clock.monotonic() + this.#caller.hold
+    if (
+      received.revision >= revision
+      || (await this.#isReceivedWithin(revision, expectedDelayMs + this.#feed.catchUpRemainingMs))
+    )
+      return
+    const deadline = this.#client.clock.monotonic() + this.#client.holdTimeoutMs
     while (received.revision < revision) {
-      const beat = await (this.#pendingMarker ??= this.#writeMarker().finally(() => {
+      const markerRevision = await (this.#pendingMarker ??= this.#writeMarker().finally(() => {
         this.#pendingMarker = undefined
       }))
-      if (await this.#within(Math.min(beat, revision), stuckAfterMs)) continue
+      if (await this.#isReceivedWithin(Math.min(markerRevision, revision), stuckAfterMs)) continue
       this.#feed.restart()
-      if (this.#caller.clock.monotonic() >= end) throw noLeader(new Error('lost the watch on the store'))
+      if (this.#client.clock.monotonic() >= deadline) throw noLeader(new Error('lost the watch on the store'))
     }
   }
 
   /** Writes the internal key and resolves to its revision. */
   async #writeMarker(): Promise<number> {
     try {
-      const { header } = await this.#caller.ask(methods.txn, {
+      const { header } = await this.#client.call(methods.txn, {
         compare: [],
-        success: [{ requestPut: { key: this.#keys.note('beat'), value: Buffer.alloc(0) } }],
+        success: [{ requestPut: { key: this.#keys.internalKey('beat'), value: Buffer.alloc(0) } }],
       })
       return header.revision
-    } catch (fault) {
-      if (!(fault instanceof MusterError) || fault.code !== 'STORE_FULL') throw fault
+    } catch (error) {
+      if (!(error instanceof MusterError) || error.code !== 'STORE_FULL') throw error
       // etcd is full, so there are no new writes. Two progress requests in a row ensure that all earlier events have
       // arrived.
       await this.#feed.progress()
-      const came = await this.#feed.progress()
-      this.#feed.advance(came)
-      return came
+      const progressRevision = await this.#feed.progress()
+      this.#feed.advance(progressRevision)
+      return progressRevision
     }
   }
 
   /** Whether the feed reaches the revision within `delay` milliseconds. */
-  #within(revision: number, delay: number): Promise<boolean> {
+  #isReceivedWithin(revision: number, delay: number): Promise<boolean> {
     return new Promise((resolve, reject) => {
-      const timer = this.#caller.clock.after(delay, () => {
+      const timer = this.#client.clock.after(delay, () => {
         resolve(false)
       })
-      this.#feed.received.when(revision).then(
+      this.#feed.received.waitFor(revision).then(
         () => {
           timer.cancel()
           resolve(true)

@@ -1,6 +1,6 @@
 import { checkFormat, formatMarker } from '../../data-format.js'
 import { MusterError } from '../../../lib/errors.js'
-import type { Caller } from './caller.js'
+import type { EtcdClient } from './etcd-client.js'
 import { compareResult, compareTarget } from './protocol/etcd-messages.js'
 import type { Keyspace } from './keyspace.js'
 import { methods } from './protocol/methods.js'
@@ -9,13 +9,13 @@ import { methods } from './protocol/methods.js'
  * Guards against a catalog written by a newer version. The format marker is an internal key under the store's prefix.
  */
 export class FormatGuard {
-  readonly #caller: Caller
+  readonly #client: EtcdClient
   readonly #key: Buffer
   readonly #onIncompatible: (error: MusterError) => void
 
-  constructor(caller: Caller, keys: Keyspace, onIncompatible: (error: MusterError) => void) {
-    this.#caller = caller
-    this.#key = keys.note('format')
+  constructor(client: EtcdClient, keys: Keyspace, onIncompatible: (error: MusterError) => void) {
+    this.#client = client
+    this.#key = keys.internalKey('format')
     this.#onIncompatible = onIncompatible
   }
 
@@ -25,14 +25,14 @@ export class FormatGuard {
    */
   async ensure(): Promise<void> {
     const key = this.#key
-    const [stored] = (await this.#caller.ask(methods.range, { key }, { hold: Infinity })).kvs
+    const [stored] = (await this.#client.call(methods.range, { key }, { holdTimeoutMs: Infinity })).kvs
     const outcome = this.#check(stored?.value)
     if (outcome instanceof MusterError) throw outcome
     if (outcome === 'current') return
     const unchanged = { result: compareResult.equal, target: compareTarget.version, key, version: stored?.version ?? 0 }
     const put = { requestPut: { key, value: Buffer.from(formatMarker) } }
     // A full etcd must still serve reads. The next start writes the marker.
-    await this.#caller.ask(methods.txn, { compare: [unchanged], success: [put] }).catch(() => undefined)
+    await this.#client.call(methods.txn, { compare: [unchanged], success: [put] }).catch(() => undefined)
   }
 
   /** Checks an internal key delivered by the watch, since another server can upgrade the format at any time. */

@@ -1,15 +1,15 @@
 import { compareText } from '../../../lib/text/text-order.js'
-import { revision, type Entry } from '../../store.js'
-import type { KeyValue } from './protocol/etcd-messages.js'
+import { revision, type StoreEntry } from '../../store.js'
+import type { EtcdKeyValue } from './protocol/etcd-messages.js'
 
 /** The etcd key range [key, rangeEnd). */
-export interface Keys {
+export interface EtcdKeyRange {
   readonly key: Buffer
   readonly rangeEnd: Buffer
 }
 
 /** As an etcd range end, means no upper bound. */
-const everything = Buffer.from([0])
+const unbounded = Buffer.from([0])
 
 /**
  * The etcd keys under a prefix. Keys that continue with NUL after the prefix are internal and hidden from the store's
@@ -17,19 +17,19 @@ const everything = Buffer.from([0])
  */
 export class Keyspace {
   /** All keys under the prefix, including internal ones. */
-  readonly all: Keys
+  readonly all: EtcdKeyRange
   /** User keys only. */
-  readonly data: Keys
+  readonly data: EtcdKeyRange
   readonly #prefix: string
-  readonly #length: number
-  readonly #end: Buffer
+  readonly #prefixBytes: number
+  readonly #rangeEnd: Buffer
 
   constructor(prefix: string) {
     this.#prefix = prefix
-    this.#length = Buffer.byteLength(prefix)
-    this.#end = prefixRangeEnd(prefix)
-    this.all = { key: prefix === '' ? everything : Buffer.from(prefix), rangeEnd: this.#end }
-    this.data = { key: this.#from(''), rangeEnd: this.#end }
+    this.#prefixBytes = Buffer.byteLength(prefix)
+    this.#rangeEnd = prefixRangeEnd(prefix)
+    this.all = { key: prefix === '' ? unbounded : Buffer.from(prefix), rangeEnd: this.#rangeEnd }
+    this.data = { key: this.#rangeStart(''), rangeEnd: this.#rangeEnd }
   }
 
   key(key: string): Buffer {
@@ -37,27 +37,27 @@ export class Keyspace {
   }
 
   /** Returns the etcd key for one of the store's own records, such as the fence or the read lease. */
-  note(name: string): Buffer {
+  internalKey(name: string): Buffer {
     return Buffer.from(`${this.#prefix}\0${name}`)
   }
 
   /** Returns the user key range [from, to), or undefined if it is empty. An empty `to` is unbounded. */
-  range(from: string, to: string): Keys | undefined {
+  range(from: string, to: string): EtcdKeyRange | undefined {
     if (to !== '' && compareText(from, to) >= 0) return undefined
-    return { key: this.#from(from), rangeEnd: to === '' ? this.#end : this.key(to) }
+    return { key: this.#rangeStart(from), rangeEnd: to === '' ? this.#rangeEnd : this.key(to) }
   }
 
   /** Strips the prefix from an etcd key. Returns undefined for an internal key. */
-  read(bytes: Buffer): string | undefined {
-    return bytes[this.#length] === 0 ? undefined : bytes.toString('utf8', this.#length)
+  userKey(bytes: Buffer): string | undefined {
+    return bytes[this.#prefixBytes] === 0 ? undefined : bytes.toString('utf8', this.#prefixBytes)
   }
 
   /** Converts an etcd key-value pair to a store entry. */
-  entry(key: string, { value, createRevision, modRevision }: KeyValue): Entry {
+  entry(key: string, { value, createRevision, modRevision }: EtcdKeyValue): StoreEntry {
     return { key, value: detach(value), created: revision(createRevision), modified: revision(modRevision) }
   }
 
-  #from(from: string): Buffer {
+  #rangeStart(from: string): Buffer {
     return this.key(from === '' ? '\u0001' : from)
   }
 }
@@ -71,7 +71,7 @@ function prefixRangeEnd(prefix: string): Buffer {
     end[at] = byte + 1
     return end.subarray(0, at + 1)
   }
-  return everything
+  return unbounded
 }
 
 /**

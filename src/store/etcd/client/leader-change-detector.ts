@@ -1,9 +1,9 @@
-import type { Caller } from './caller.js'
+import type { EtcdClient } from './etcd-client.js'
 import { methods } from './protocol/methods.js'
 
 /** How long a batch is in flight before its endpoint is polled. */
 const suspectAfterMs = 400
-const interval = 100
+const pollIntervalMs = 100
 /** A polled member that commits nothing for this long counts as partitioned. Its own election may take 2 s. */
 const stalledAfterMs = 800
 
@@ -12,38 +12,38 @@ const stalledAfterMs = 800
  * only after 7 seconds. Calls `onChange` once, when there is a leader in a later term, or when the channel has failed
  * over because the endpoint has no leader or has stalled. Returns a function that stops the polling.
  */
-export function detectLeaderChange(caller: Caller, sentIn: number, on: () => void): () => void {
-  const { channel, clock } = caller
+export function detectLeaderChange(client: EtcdClient, sentInTerm: number, onChange: () => void): () => void {
+  const { channel, clock } = client
   const { endpoint } = channel
-  let over = false
-  let known = sentIn
-  let committed: string | undefined
+  let stopped = false
+  let knownTerm = sentInTerm
+  let lastRaftIndex: string | undefined
   let advancedAt = clock.monotonic() + suspectAfterMs
-  const isLost = async (): Promise<boolean> => {
+  const isWriteLost = async (): Promise<boolean> => {
     if (channel.endpoint !== endpoint) return true
-    const status = await channel.call(methods.status, {}, { timeout: 2 * interval }).catch(() => undefined)
+    const status = await channel.call(methods.status, {}, { timeout: 2 * pollIntervalMs }).catch(() => undefined)
     if (status !== undefined) {
       const term = Number(status.raftTerm)
-      if (known === 0) known = term
-      if (term > known && status.leader !== '0') return true
-      if (committed !== undefined && committed !== status.raftIndex) advancedAt = clock.monotonic()
-      committed = status.raftIndex
+      if (knownTerm === 0) knownTerm = term
+      if (term > knownTerm && status.leader !== '0') return true
+      if (lastRaftIndex !== undefined && lastRaftIndex !== status.raftIndex) advancedAt = clock.monotonic()
+      lastRaftIndex = status.raftIndex
     }
-    if (over || !channel.hasAlternatives) return false
+    if (stopped || !channel.hasAlternatives) return false
     if (status?.leader !== '0' && clock.monotonic() - advancedAt < stalledAfterMs) return false
-    channel.leave(endpoint)
+    channel.failOver(endpoint)
     return true
   }
   const poll = (): void => {
-    void isLost().then(lost => {
-      if (over) return
-      if (lost) on()
-      else timer = clock.after(interval, poll)
+    void isWriteLost().then(lost => {
+      if (stopped) return
+      if (lost) onChange()
+      else timer = clock.after(pollIntervalMs, poll)
     })
   }
   let timer = clock.after(suspectAfterMs, poll)
   return () => {
-    over = true
+    stopped = true
     timer.cancel()
   }
 }

@@ -2,11 +2,11 @@ import type { Duration } from '../../../lib/time/duration.js'
 import { addTo } from '../../../lib/data/grouped.js'
 import { invalid, leaseLost, storeClosed } from '../../errors.js'
 import type { Lease, LeaseId } from '../../store.js'
-import { AttemptBackoff, type Caller } from './caller.js'
-import type { Stream } from './channel.js'
-import { isEndpointFault, isLeaseGone, noLeader } from './protocol/failures.js'
+import { AttemptBackoff, type EtcdClient } from './etcd-client.js'
+import type { EtcdStream } from './channel.js'
+import { isEndpointError, isLeaseNotFound, noLeader } from './protocol/errors.js'
 import type { KeepAliveRequest, KeepAliveResponse } from './protocol/etcd-messages.js'
-import { GrpcFault, grpcCode } from '../../../lib/grpc/fault.js'
+import { GrpcError, grpcCode } from '../../../lib/grpc/grpc-error.js'
 import type { FeedSync } from './feed-sync.js'
 import { methods } from './protocol/methods.js'
 
@@ -16,7 +16,7 @@ const keepAliveTimeoutMs = 1500
 /** Milliseconds that an idle stream stays open. */
 const idleStreamMs = 30_000
 
-interface Waiting {
+interface PendingKeepAlive {
   readonly since: number
   readonly resolve: () => void
   readonly reject: (reason: Error) => void
@@ -24,16 +24,16 @@ interface Waiting {
 
 /** etcd leases. All keep-alives share one stream, which stays open while any are pending and briefly afterward. */
 export class EtcdLeases {
-  readonly #caller: Caller
-  readonly #settle: FeedSync
-  readonly #waiting = new Map<LeaseId, Waiting[]>()
-  #stream: Stream<KeepAliveRequest> | undefined
+  readonly #client: EtcdClient
+  readonly #feedSync: FeedSync
+  readonly #pending = new Map<LeaseId, PendingKeepAlive[]>()
+  #stream: EtcdStream<KeepAliveRequest> | undefined
   #running = false
-  #endStream: ((fault: Error | undefined) => void) | undefined
+  #endStream: ((error: Error | undefined) => void) | undefined
 
-  constructor(caller: Caller, settle: FeedSync) {
-    this.#caller = caller
-    this.#settle = settle
+  constructor(client: EtcdClient, feedSync: FeedSync) {
+    this.#client = client
+    this.#feedSync = feedSync
   }
 
   /**
@@ -42,7 +42,7 @@ export class EtcdLeases {
    */
   async grant(ttl: Duration): Promise<Lease> {
     if (!(ttl > 0)) throw invalid(`a lease's ttl must be above 0, not ${ttl}ms`)
-    const { ID } = await this.#caller.ask(methods.leaseGrant, { TTL: Math.ceil(ttl / 1000) })
+    const { ID } = await this.#client.call(methods.leaseGrant, { TTL: Math.ceil(ttl / 1000) })
     return this.handle(ID as LeaseId, ttl)
   }
 
@@ -57,26 +57,26 @@ export class EtcdLeases {
   }
 
   async #revoke(id: LeaseId): Promise<void> {
-    const gone = leaseLost(id)
+    const lostError = leaseLost(id)
     try {
-      const { header } = await this.#caller.ask(
+      const { header } = await this.#client.call(
         methods.leaseRevoke,
         { ID: id },
         {
-          refuse: fault => (isLeaseGone(fault) ? gone : invalid(`lease ${id} cannot be revoked`)),
+          mapError: error => (isLeaseNotFound(error) ? lostError : invalid(`lease ${id} cannot be revoked`)),
         },
       )
-      await this.#settle.until(Number(header.revision))
-    } catch (fault) {
-      if (fault !== gone) throw fault
+      await this.#feedSync.waitFor(Number(header.revision))
+    } catch (error) {
+      if (error !== lostError) throw error
     }
   }
 
   #keepAlive(id: LeaseId): Promise<void> {
-    if (this.#caller.closed) return Promise.reject(storeClosed())
+    if (this.#client.closed) return Promise.reject(storeClosed())
     return new Promise((resolve, reject) => {
-      const waiter = { since: this.#caller.clock.monotonic(), resolve, reject }
-      addTo(this.#waiting, id, waiter)
+      const waiter = { since: this.#client.clock.monotonic(), resolve, reject }
+      addTo(this.#pending, id, waiter)
       this.#stream?.write({ ID: id })
       if (!this.#running) void this.#run()
     })
@@ -85,15 +85,15 @@ export class EtcdLeases {
   /** Reopens the stream for as long as keep-alives are pending. */
   async #run(): Promise<void> {
     this.#running = true
-    const pauses = new AttemptBackoff()
-    while (this.#waiting.size > 0 && !this.#caller.closed) {
-      const endpoint = this.#caller.channel.endpoint
-      const fault = await this.#serve()
-      if (fault === undefined || this.#caller.closed) continue
-      if (isEndpointFault(fault)) this.#caller.channel.leave(endpoint)
-      const due = this.#caller.clock.monotonic() - this.#caller.hold
-      this.#rejectAll(({ since }) => since <= due, noLeader(fault))
-      await this.#caller.pause(pauses.next())
+    const backoff = new AttemptBackoff()
+    while (this.#pending.size > 0 && !this.#client.closed) {
+      const endpoint = this.#client.channel.endpoint
+      const error = await this.#runStream()
+      if (error === undefined || this.#client.closed) continue
+      if (isEndpointError(error)) this.#client.channel.failOver(endpoint)
+      const cutoff = this.#client.clock.monotonic() - this.#client.holdTimeoutMs
+      this.#rejectAll(({ since }) => since <= cutoff, noLeader(error))
+      await this.#client.pause(backoff.next())
     }
     this.#running = false
   }
@@ -102,43 +102,43 @@ export class EtcdLeases {
    * Sends pending keep-alives and handles responses. Returns undefined after the idle timeout, or the error that ended
    * the stream.
    */
-  async #serve(): Promise<unknown> {
-    let answered = this.#caller.clock.monotonic()
+  async #runStream(): Promise<unknown> {
+    let lastResponseAt = this.#client.clock.monotonic()
     const ended = new Promise<unknown>(resolve => {
       this.#endStream = resolve
     })
     let timer: { cancel(): void } | undefined
     try {
-      const stream = await this.#caller.channel.stream<KeepAliveRequest, KeepAliveResponse>(
+      const stream = await this.#client.channel.stream<KeepAliveRequest, KeepAliveResponse>(
         methods.leaseKeepAlive,
         {
           data: response => {
-            answered = this.#caller.clock.monotonic()
+            lastResponseAt = this.#client.clock.monotonic()
             this.#onResponse(response)
           },
-          end: fault => {
-            this.#endStream?.(fault ?? new Error('etcd closed the stream'))
+          end: error => {
+            this.#endStream?.(error ?? new Error('etcd closed the stream'))
           },
         },
         { timeout: keepAliveTimeoutMs },
       )
       this.#stream = stream
-      for (const [ID, waiters] of this.#waiting) for (const _ of waiters) stream.write({ ID })
-      const look = (): void => {
-        const now = this.#caller.clock.monotonic()
+      for (const [ID, waiters] of this.#pending) for (const _ of waiters) stream.write({ ID })
+      const checkTimeouts = (): void => {
+        const now = this.#client.clock.monotonic()
         const oldest = Math.max(
-          answered,
-          Math.min(...[...this.#waiting.values()].map(([first]) => first?.since ?? now)),
+          lastResponseAt,
+          Math.min(...[...this.#pending.values()].map(([first]) => first?.since ?? now)),
         )
-        if (this.#waiting.size === 0 && now - answered >= idleStreamMs) this.#endStream?.(undefined)
-        else if (this.#waiting.size > 0 && now - oldest >= keepAliveTimeoutMs)
-          this.#endStream?.(new GrpcFault(grpcCode.deadline, 'no response to a keep-alive'))
-        else timer = this.#caller.clock.after(keepAliveTimeoutMs / 3, look)
+        if (this.#pending.size === 0 && now - lastResponseAt >= idleStreamMs) this.#endStream?.(undefined)
+        else if (this.#pending.size > 0 && now - oldest >= keepAliveTimeoutMs)
+          this.#endStream?.(new GrpcError(grpcCode.deadline, 'no response to a keep-alive'))
+        else timer = this.#client.clock.after(keepAliveTimeoutMs / 3, checkTimeouts)
       }
-      timer = this.#caller.clock.after(keepAliveTimeoutMs / 3, look)
+      timer = this.#client.clock.after(keepAliveTimeoutMs / 3, checkTimeouts)
       return await ended
-    } catch (fault) {
-      return fault
+    } catch (error) {
+      return error
     } finally {
       timer?.cancel()
       this.#stream?.close()
@@ -149,19 +149,19 @@ export class EtcdLeases {
 
   #onResponse({ ID, TTL }: KeepAliveResponse): void {
     const id = ID as LeaseId
-    const waiters = this.#waiting.get(id)
+    const waiters = this.#pending.get(id)
     const first = waiters?.shift()
-    if (waiters?.length === 0) this.#waiting.delete(id)
+    if (waiters?.length === 0) this.#pending.delete(id)
     if (Number(TTL) > 0) first?.resolve()
     else first?.reject(leaseLost(id))
   }
 
-  #rejectAll(which: (waiting: Waiting) => boolean, reason: Error): void {
-    for (const [id, waiters] of this.#waiting) {
-      const left = waiters.filter(waiter => !which(waiter))
-      if (left.length === 0) this.#waiting.delete(id)
-      else this.#waiting.set(id, left)
-      for (const waiter of waiters) if (which(waiter)) waiter.reject(reason)
+  #rejectAll(shouldReject: (waiting: PendingKeepAlive) => boolean, reason: Error): void {
+    for (const [id, waiters] of this.#pending) {
+      const remaining = waiters.filter(waiter => !shouldReject(waiter))
+      if (remaining.length === 0) this.#pending.delete(id)
+      else this.#pending.set(id, remaining)
+      for (const waiter of waiters) if (shouldReject(waiter)) waiter.reject(reason)
     }
   }
 }

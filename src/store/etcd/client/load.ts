@@ -1,6 +1,6 @@
-import { revision, type Entry, type Snapshot } from '../../store.js'
-import type { Caller } from './caller.js'
-import { isCompacted, refused } from './protocol/failures.js'
+import { revision, type StoreEntry, type Snapshot } from '../../store.js'
+import type { EtcdClient } from './etcd-client.js'
+import { isCompacted, toStoreError } from './protocol/errors.js'
 import type { Keyspace } from './keyspace.js'
 import { MusterError } from '../../../lib/errors.js'
 import { methods } from './protocol/methods.js'
@@ -11,10 +11,10 @@ const pageSize = 2000
 /** Timeout per page, which may hold hundreds of megabytes. */
 const timeoutMs = 30_000
 
-interface LoadOptions {
+interface EtcdLoadOptions {
   readonly after?: number
   readonly at?: number
-  readonly hold?: number
+  readonly holdTimeoutMs?: number
   /** Read the member's local state, which works without a leader. */
   readonly local?: boolean
 }
@@ -23,51 +23,51 @@ interface LoadOptions {
  * Loads the entries modified after `after` (0 for all), as of revision `at` or the latest.
  * @throws MusterError STORE_COMPACTED if `at` has been compacted
  */
-export async function load(caller: Caller, keys: Keyspace, wanted: LoadOptions = {}): Promise<Snapshot> {
+export async function load(client: EtcdClient, keys: Keyspace, options: EtcdLoadOptions = {}): Promise<Snapshot> {
   for (;;) {
     try {
-      return await loadOnce(caller, keys, wanted)
-    } catch (fault) {
+      return await loadOnce(client, keys, options)
+    } catch (error) {
       // If the revision is compacted between two pages, restart from the first page.
-      if ((wanted.at ?? 0) !== 0 || !(fault instanceof MusterError) || fault.code !== 'STORE_COMPACTED') throw fault
+      if ((options.at ?? 0) !== 0 || !(error instanceof MusterError) || error.code !== 'STORE_COMPACTED') throw error
     }
   }
 }
 
 async function loadOnce(
-  caller: Caller,
+  client: EtcdClient,
   keys: Keyspace,
-  { after = 0, at = 0, hold, local = false }: LoadOptions,
+  { after = 0, at = 0, holdTimeoutMs, local = false }: EtcdLoadOptions,
 ): Promise<Snapshot> {
-  const entries: Entry[] = []
+  const entries: StoreEntry[] = []
   let { key } = keys.data
-  for (let wanted = at; ;) {
-    const { header, kvs, more } = await caller.ask(
+  for (let pinnedRevision = at; ;) {
+    const { header, kvs, more } = await client.call(
       methods.range,
       {
         key,
         rangeEnd: keys.data.rangeEnd,
         limit: pageSize,
-        revision: wanted,
+        revision: pinnedRevision,
         minModRevision: after === 0 ? 0 : after + 1,
         ...(local && { serializable: true }),
       },
       {
         needsLeader: !local,
-        refuse: fault => (isCompacted(fault) ? compactedError(wanted) : refused(fault)),
+        mapError: error => (isCompacted(error) ? compactedError(pinnedRevision) : toStoreError(error)),
         timeoutMs,
-        ...(hold === undefined ? {} : { hold }),
+        ...(holdTimeoutMs === undefined ? {} : { holdTimeoutMs }),
       },
     )
-    caller.sawTerm(header.raftTerm)
-    for (const found of kvs) {
-      const text = keys.read(found.key)
-      if (text !== undefined) entries.push(keys.entry(text, found))
+    client.observeTerm(header.raftTerm)
+    for (const keyValue of kvs) {
+      const userKey = keys.userKey(keyValue.key)
+      if (userKey !== undefined) entries.push(keys.entry(userKey, keyValue))
     }
     // Pin the remaining pages to the revision of the first.
-    if (wanted === 0) wanted = header.revision
+    if (pinnedRevision === 0) pinnedRevision = header.revision
     const last = kvs.at(-1)
-    if (!more || last === undefined) return { revision: revision(wanted), entries }
+    if (!more || last === undefined) return { revision: revision(pinnedRevision), entries }
     key = Buffer.concat([last.key, Buffer.from([0])])
   }
 }

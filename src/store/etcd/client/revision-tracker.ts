@@ -20,7 +20,7 @@ export class RevisionTracker {
   }
 
   /** Resolves once the revision is reached. Rejects with STORE_CLOSED if closed first. */
-  when(revision: number): Promise<void> {
+  waitFor(revision: number): Promise<void> {
     if (revision <= this.revision) return Promise.resolve()
     return new Promise((resolve, reject) => {
       this.#waiting.push({ revision, resolve, reject })

@@ -5,7 +5,7 @@ import type { MusterError } from '../../../lib/errors.js'
 import { compacted, storeClosed } from '../../errors.js'
 import {
   revision,
-  type Batch,
+  type ChangeBatch,
   type Committed,
   type Lease,
   type LeaseId,
@@ -19,10 +19,10 @@ import {
 import type { HistoryLimits } from '../../watch-hub.js'
 import { openEtcdAdmin } from './admin.js'
 import { Barrier } from './barrier.js'
-import { Caller, type EtcdStoreEvent } from './caller.js'
+import { EtcdClient, type EtcdStoreEvent } from './etcd-client.js'
 import { EtcdChannel } from './channel.js'
-import { noLeader } from './protocol/failures.js'
-import { Feed } from './watch-feed.js'
+import { noLeader } from './protocol/errors.js'
+import { WatchFeed } from './watch-feed.js'
 import { Fence } from './commit/fence.js'
 import { FormatGuard } from './format.js'
 import { CommitBatcher } from './commit/commit-batcher.js'
@@ -47,7 +47,7 @@ export interface EtcdStoreOptions {
   /** How long a call waits for a Raft leader; defaults to 7 seconds. `load` waits indefinitely. */
   readonly holdTimeout?: Duration
   /** How long the watch may be silent before a progress request; defaults to 5 seconds. */
-  readonly silence?: Duration
+  readonly silenceTimeout?: Duration
   /** Receives events to log, such as a lost or resumed watch or an exhausted quota. */
   readonly report?: (event: EtcdStoreEvent) => void
   /**
@@ -69,15 +69,15 @@ export const openEtcdStore = (options: EtcdStoreOptions): Store => new EtcdStore
 
 /** The components created after the first load. */
 interface Components {
-  readonly feed: Feed
-  readonly groups: CommitBatcher
+  readonly feed: WatchFeed
+  readonly batcher: CommitBatcher
   readonly leases: EtcdLeases
   readonly barrier: Barrier
   readonly lease: ReadLease | undefined
 }
 
 class EtcdStore implements Store {
-  readonly #caller: Caller
+  readonly #client: EtcdClient
   readonly #keys: Keyspace
   readonly #options: EtcdStoreOptions
   readonly #admin: EtcdAdmin
@@ -91,28 +91,30 @@ class EtcdStore implements Store {
     this.#options = options
     this.#keys = new Keyspace(options.prefix)
     this.#admin = openEtcdAdmin(options.connection, { timeout: milliseconds(2000) })
-    this.#caller = new Caller({
+    this.#client = new EtcdClient({
       channel: new EtcdChannel(options.connection),
       clock: options.clock ?? systemClock,
-      hold: options.holdTimeout ?? 7000,
+      holdTimeoutMs: options.holdTimeout ?? 7000,
       report: options.report ?? (() => undefined),
     })
-    this.#format = new FormatGuard(this.#caller, this.#keys, options.onIncompatible ?? (() => undefined))
-    options.connection.setWritePauser?.(() => this.#components?.groups.holdBack() ?? Promise.resolve(() => undefined))
+    this.#format = new FormatGuard(this.#client, this.#keys, options.onIncompatible ?? (() => undefined))
+    options.connection.setWritePauser?.(
+      () => this.#components?.batcher.pauseWrites() ?? Promise.resolve(() => undefined),
+    )
   }
 
   async load({ local = false }: { readonly local?: boolean } = {}): Promise<Snapshot> {
     if (this.#closing !== undefined) throw storeClosed()
     if (this.#starting === undefined) return await this.#start()
     await this.#starting
-    if (local) return await load(this.#caller, this.#keys, { local })
-    const snapshot = await load(this.#caller, this.#keys, { hold: Infinity })
-    await this.#components?.lease?.admit(snapshot.revision)
+    if (local) return await load(this.#client, this.#keys, { local })
+    const snapshot = await load(this.#client, this.#keys, { holdTimeoutMs: Infinity })
+    await this.#components?.lease?.waitUntilVisible(snapshot.revision)
     return snapshot
   }
 
   /** @throws MusterError STORE_CLOSED, or STORE_COMPACTED for a revision before the first load */
-  watch(after: Revision, on: (batch: Batch) => void): Subscription {
+  watch(after: Revision, on: (batch: ChangeBatch) => void): Subscription {
     if (this.#closing !== undefined) throw storeClosed()
     if (this.#components === undefined) throw compacted(after, after)
     const watcher = this.#components.feed.hub.add(after, on)
@@ -126,12 +128,12 @@ class EtcdStore implements Store {
 
   async commit(transaction: Transaction): Promise<Committed> {
     if (this.#closing !== undefined) throw storeClosed()
-    return await (this.#components ?? (await this.#ready())).groups.submit(transaction)
+    return await (this.#components ?? (await this.#ready())).batcher.submit(transaction)
   }
 
   async barrier({ ofMajority = false }: { readonly ofMajority?: boolean } = {}): Promise<Revision> {
     if (this.#closing !== undefined) throw storeClosed()
-    return await (this.#components ?? (await this.#ready())).barrier.pass(ofMajority)
+    return await (this.#components ?? (await this.#ready())).barrier.wait(ofMajority)
   }
 
   async lease(ttl: Duration): Promise<Lease> {
@@ -159,7 +161,7 @@ class EtcdStore implements Store {
     const [status, members] = await Promise.all([this.#admin.status(), this.#admin.members(false)])
     return {
       engine: 'etcd',
-      writable: status.leader !== '' && !status.alarms.includes('NOSPACE') && this.#components?.groups.full !== true,
+      writable: status.leader !== '' && !status.alarms.includes('NOSPACE') && this.#components?.batcher.full !== true,
       revision: this.#components?.feed.hub.revision ?? revision(1),
       term: status.term,
       members: members.map(({ id, name, peerUrls }) => ({
@@ -176,12 +178,12 @@ class EtcdStore implements Store {
 
   async #close(): Promise<void> {
     await Promise.allSettled(this.#waitingForStart)
-    await this.#components?.groups.close()
+    await this.#components?.batcher.close()
     await this.#components?.lease?.close()
-    this.#caller.closed = true
+    this.#client.closed = true
     this.#components?.feed.close()
     this.#components?.leases.close()
-    this.#caller.channel.close()
+    this.#client.channel.close()
     this.#admin.close()
   }
 
@@ -189,58 +191,58 @@ class EtcdStore implements Store {
   #start(): Promise<Snapshot> {
     return (this.#starting ??= this.#format
       .ensure()
-      .then(() => load(this.#caller, this.#keys, { hold: Infinity }))
+      .then(() => load(this.#client, this.#keys, { holdTimeoutMs: Infinity }))
       .then(async snapshot => {
         // The watch does not report a format upgrade that happened during the load.
         await this.#format.ensure()
-        const parts = this.#build(snapshot)
-        await parts.lease?.learn()
-        await parts.lease?.admit(snapshot.revision)
-        this.#components = parts
+        const components = this.#createComponents(snapshot)
+        await components.lease?.loadRecord()
+        await components.lease?.waitUntilVisible(snapshot.revision)
+        this.#components = components
         // Keep no reference to the snapshot, so that its memory is freed after use.
         this.#starting = Promise.resolve({ revision: snapshot.revision, entries: [] })
         return snapshot
       })
-      .catch((fault: unknown) => {
+      .catch((error: unknown) => {
         this.#starting = undefined
-        throw fault
+        throw error
       }))
   }
 
-  #build(snapshot: Snapshot): Components {
-    const [caller, keys] = [this.#caller, this.#keys]
+  #createComponents(snapshot: Snapshot): Components {
+    const [client, keys] = [this.#client, this.#keys]
     const { peers, instance = randomUUID() } = this.#options
-    const lease = peers && new ReadLease({ caller, keys, peers, self: { instance, life: randomUUID() } })
-    const feed = new Feed(caller, keys, snapshot, {
+    const lease = peers && new ReadLease({ client, keys, peers, self: { instance, life: randomUUID() } })
+    const feed = new WatchFeed(client, keys, snapshot, {
       history: this.#options.history,
-      silence: this.#options.silence ?? 5000,
+      silenceTimeoutMs: this.#options.silenceTimeout ?? 5000,
       format: this.#format,
       lease,
     })
-    const settle = new FeedSync(caller, feed, keys)
-    const fence = new Fence(caller, keys, instance)
-    lease?.begin({
-      reached: feed.reached,
-      until: at => settle.until(at),
-      release: () => {
-        feed.release()
+    const feedSync = new FeedSync(client, feed, keys)
+    const fence = new Fence(client, keys, instance)
+    lease?.attach({
+      published: feed.published,
+      waitFor: at => feedSync.waitFor(at),
+      publishWithheld: () => {
+        feed.publishWithheld()
       },
     })
     return {
       feed,
       lease,
-      groups: new CommitBatcher({ caller, keys, feed, settle, fence }),
-      leases: new EtcdLeases(caller, settle),
-      barrier: new Barrier({ caller, feed, settle, keys, lease }),
+      batcher: new CommitBatcher({ client, keys, feed, feedSync, fence }),
+      leases: new EtcdLeases(client, feedSync),
+      barrier: new Barrier({ client, feed, feedSync, keys, lease }),
     }
   }
 
   #ready(): Promise<Components> {
-    const entering = this.#waitForStart().finally(() => {
-      this.#waitingForStart.delete(entering)
+    const waiting = this.#waitForStart().finally(() => {
+      this.#waitingForStart.delete(waiting)
     })
-    this.#waitingForStart.add(entering)
-    return entering
+    this.#waitingForStart.add(waiting)
+    return waiting
   }
 
   /**
@@ -248,12 +250,12 @@ class EtcdStore implements Store {
    * @throws MusterError STORE_NO_LEADER
    */
   async #waitForStart(): Promise<Components> {
-    const begun = this.#start()
-    const late = this.#caller.pause(this.#caller.hold).then(() => {
+    const started = this.#start()
+    const timeout = this.#client.pause(this.#client.holdTimeoutMs).then(() => {
       throw noLeader(new Error('the first load got no response'))
     })
-    late.catch(() => undefined)
-    await Promise.race([begun, late])
+    timeout.catch(() => undefined)
+    await Promise.race([started, timeout])
     if (this.#components === undefined) throw storeClosed()
     return this.#components
   }

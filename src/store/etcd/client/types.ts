@@ -11,7 +11,7 @@ export interface EtcdConnection {
   /** Called when an endpoint responds, or with the reason if it cannot be connected to or rejects the user. */
   readonly onOutcome?: (endpoint: string, error: string | undefined) => void
   /** Receives a function that pauses the store's writes, for use during a planned etcd restart. */
-  readonly setWritePauser?: (brake: PauseWrites) => void
+  readonly setWritePauser?: (pauseWrites: PauseWrites) => void
 }
 
 /** Pauses writes and resolves once none are in flight. New writes wait until the returned function is called. */
@@ -63,7 +63,7 @@ export interface EtcdAdmin {
   /** Must be sent to the Raft leader. */
   moveLeader(to: string): Promise<void>
   /** Clears the NOSPACE alarm on all members. */
-  disarm(): Promise<void>
+  clearNoSpaceAlarm(): Promise<void>
   /** Discards history before a revision and resolves when done. An already compacted revision is not an error. */
   compact(at: Revision): Promise<void>
   /** Returns the free space in this member's database file to the file system. The member is unresponsive meanwhile. */

@@ -1,8 +1,8 @@
 import { changeRevision, WatchHub, type HistoryLimits } from '../../watch-hub.js'
-import { revision, type Change, type Snapshot } from '../../store.js'
-import { AttemptBackoff, type Caller } from './caller.js'
-import type { Stream } from './channel.js'
-import { detailsOf, isEndpointFault } from './protocol/failures.js'
+import { revision, type StoreChange, type Snapshot } from '../../store.js'
+import { AttemptBackoff, type EtcdClient } from './etcd-client.js'
+import type { EtcdStream } from './channel.js'
+import { detailsOf, isEndpointError } from './protocol/errors.js'
 import type { FormatGuard } from './format.js'
 import type { Keyspace } from './keyspace.js'
 import { load } from './load.js'
@@ -20,11 +20,11 @@ const catchUpMs = 200
  * Why a watch stream ended: etcd compacted its history up to a revision, or an error occurred. `canceled`: etcd
  * rejected the watch.
  */
-type StreamEnd = { readonly compacted: number } | { readonly fault: unknown; readonly canceled?: true }
+type StreamEnd = { readonly compacted: number } | { readonly error: unknown; readonly canceled?: true }
 
 /** Changes received together, complete up to `revision`. */
 interface ReceivedChanges {
-  readonly changes: readonly Change[]
+  readonly changes: readonly StoreChange[]
   readonly revision: number
 }
 
@@ -32,51 +32,51 @@ interface ReceivedChanges {
  * An ordered, gapless feed of the changes under the prefix. Uses one etcd watch and resumes it after a failure. If the
  * history was compacted, reloads and emits the difference, for which it tracks every key's revision.
  */
-export class Feed {
+export class WatchFeed {
   readonly hub: WatchHub
   /** The revision that watchers have seen. */
-  readonly reached: RevisionTracker
+  readonly published: RevisionTracker
   /** The revision received from etcd. The read lease withholds the changes between `published` and this. */
   readonly received: RevisionTracker
-  readonly #caller: Caller
+  readonly #client: EtcdClient
   readonly #keys: Keyspace
   /** The last modified revision of each key. */
   readonly #index = new Map<string, number>()
   /** Milliseconds of silence before a progress request. After twice as long, the watch is restarted. */
-  readonly #silence: number
+  readonly #silenceTimeoutMs: number
   readonly #format: FormatGuard
   readonly #lease: ReadLease | undefined
-  #stream: Stream<WatchRequest> | undefined
+  #stream: EtcdStream<WatchRequest> | undefined
   #endStream: ((ended: StreamEnd) => void) | undefined
   #lastResponseAt = 0
   #startedAt = 0
   #fragments: WatchResponse['events'][] = []
   #withheld: ReceivedChanges[] = []
-  #lost = false
-  #progress: ((revision: number) => void)[] = []
+  #isWatchLost = false
+  #progressWaiters: ((revision: number) => void)[] = []
 
   constructor(
-    caller: Caller,
+    client: EtcdClient,
     keys: Keyspace,
     snapshot: Snapshot,
     options: {
       readonly history?: HistoryLimits | undefined
-      readonly silence: number
+      readonly silenceTimeoutMs: number
       readonly format: FormatGuard
       /** Gates what watchers may see; absent means everything. */
       readonly lease?: ReadLease | undefined
     },
   ) {
-    this.#caller = caller
+    this.#client = client
     this.#keys = keys
-    this.#silence = options.silence
+    this.#silenceTimeoutMs = options.silenceTimeoutMs
     this.#format = options.format
     this.#lease = options.lease
-    this.reached = new RevisionTracker(snapshot.revision)
+    this.published = new RevisionTracker(snapshot.revision)
     this.received = new RevisionTracker(snapshot.revision)
     this.hub = new WatchHub(
       snapshot.revision,
-      async (after, at) => (await load(caller, keys, { after, at })).entries,
+      async (after, at) => (await load(client, keys, { after, at })).entries,
       options.history,
     )
     for (const { key, modified } of snapshot.entries) this.#index.set(key, modified)
@@ -84,8 +84,8 @@ export class Feed {
   }
 
   /** Milliseconds for which changes may still be late because the watch has just started. */
-  get catchingUp(): number {
-    return Math.max(0, this.#startedAt + catchUpMs - this.#caller.clock.monotonic())
+  get catchUpRemainingMs(): number {
+    return Math.max(0, this.#startedAt + catchUpMs - this.#client.clock.monotonic())
   }
 
   /** Whether the feed has seen a put or delete of the key after a revision. */
@@ -96,7 +96,7 @@ export class Feed {
 
   /** Restarts a watch that may be stuck. */
   restart(): void {
-    this.#endStream?.({ fault: new Error('it fell behind') })
+    this.#endStream?.({ error: new Error('it fell behind') })
   }
 
   /**
@@ -105,44 +105,44 @@ export class Feed {
    */
   progress(): Promise<number> {
     return new Promise(resolve => {
-      this.#progress.push(resolve)
+      this.#progressWaiters.push(resolve)
       const request = (): void => {
-        if (this.#caller.closed || !this.#progress.includes(resolve)) return
+        if (this.#client.closed || !this.#progressWaiters.includes(resolve)) return
         this.#stream?.write({ progressRequest: {} })
-        this.#caller.clock.after(progressRetryMs, request)
+        this.#client.clock.after(progressRetryMs, request)
       }
       request()
     })
   }
 
   close(): void {
-    this.#endStream?.({ fault: undefined })
-    this.reached.close()
+    this.#endStream?.({ error: undefined })
+    this.published.close()
     this.received.close()
     this.hub.close()
   }
 
   async #run(): Promise<void> {
-    const pauses = new AttemptBackoff()
-    while (!this.#caller.closed) {
-      const endpoint = this.#caller.channel.endpoint
+    const backoff = new AttemptBackoff()
+    while (!this.#client.closed) {
+      const endpoint = this.#client.channel.endpoint
       const before = this.received.revision
       const ended = await this.#watch()
-      if (this.#caller.closed) return
+      if (this.#client.closed) return
       try {
         if ('compacted' in ended) await this.#reload(ended.compacted)
         else {
-          this.#reportLoss(ended.fault)
-          if (isEndpointFault(ended.fault)) this.#caller.channel.leave(endpoint)
+          this.#reportLoss(ended.error)
+          if (isEndpointError(ended.error)) this.#client.channel.failOver(endpoint)
           // For an outdated token, etcd 3.4 cancels a watch with "permission denied". A read renews the token.
           if (ended.canceled)
-            await this.#caller.ask(methods.range, { key: this.#keys.note('barrier'), countOnly: true })
+            await this.#client.call(methods.range, { key: this.#keys.internalKey('barrier'), countOnly: true })
         }
-      } catch (fault) {
-        this.#reportLoss(fault)
+      } catch (error) {
+        this.#reportLoss(error)
       }
-      if (this.received.revision > before) pauses.reset()
-      await this.#caller.pause(pauses.next())
+      if (this.received.revision > before) backoff.reset()
+      await this.#client.pause(backoff.next())
     }
   }
 
@@ -152,19 +152,19 @@ export class Feed {
       this.#endStream = resolve
     })
     this.#fragments = []
-    this.#startedAt = this.#lastResponseAt = this.#caller.clock.monotonic()
+    this.#startedAt = this.#lastResponseAt = this.#client.clock.monotonic()
     try {
-      const stream = await this.#caller.channel.stream(
+      const stream = await this.#client.channel.stream(
         methods.watch,
         {
           data: response => {
             this.#onResponse(response)
           },
-          end: fault => {
-            this.#endStream?.({ fault: fault ?? new Error('etcd closed it') })
+          end: error => {
+            this.#endStream?.({ error: error ?? new Error('etcd closed it') })
           },
         },
-        { timeout: this.#silence },
+        { timeout: this.#silenceTimeoutMs },
       )
       this.#stream = stream
       stream.write({
@@ -182,26 +182,26 @@ export class Feed {
       watchdog.cancel()
       stream.close()
       return result
-    } catch (fault) {
-      return { fault }
+    } catch (error) {
+      return { error }
     } finally {
       this.#stream = undefined
       this.#endStream = undefined
     }
   }
 
-  #startWatchdog(stream: Stream<WatchRequest>): { cancel(): void } {
-    let timer = this.#caller.clock.after(this.#silence / 2, () => {
-      look()
+  #startWatchdog(stream: EtcdStream<WatchRequest>): { cancel(): void } {
+    let timer = this.#client.clock.after(this.#silenceTimeoutMs / 2, () => {
+      checkSilence()
     })
-    const look = (): void => {
-      const silent = this.#caller.clock.monotonic() - this.#lastResponseAt
-      if (silent >= 2 * this.#silence) {
-        this.#endStream?.({ fault: new Error(`no response for ${silent} ms`) })
+    const checkSilence = (): void => {
+      const silentMs = this.#client.clock.monotonic() - this.#lastResponseAt
+      if (silentMs >= 2 * this.#silenceTimeoutMs) {
+        this.#endStream?.({ error: new Error(`no response for ${silentMs} ms`) })
         return
       }
-      if (silent >= this.#silence) stream.write({ progressRequest: {} })
-      timer = this.#caller.clock.after(this.#silence / 2, look)
+      if (silentMs >= this.#silenceTimeoutMs) stream.write({ progressRequest: {} })
+      timer = this.#client.clock.after(this.#silenceTimeoutMs / 2, checkSilence)
     }
     return {
       cancel: () => {
@@ -211,23 +211,23 @@ export class Feed {
   }
 
   #onResponse(response: WatchResponse): void {
-    this.#lastResponseAt = this.#caller.clock.monotonic()
-    this.#caller.sawTerm(response.header.raftTerm)
+    this.#lastResponseAt = this.#client.clock.monotonic()
+    this.#client.observeTerm(response.header.raftTerm)
     if (response.canceled) {
       this.#endStream?.(
         response.compactRevision > 0
           ? { compacted: response.compactRevision }
-          : { fault: new Error(response.cancelReason), canceled: true },
+          : { error: new Error(response.cancelReason), canceled: true },
       )
       return
     }
     if (response.watchId < 0) {
-      for (const resolve of this.#progress.splice(0)) resolve(response.header.revision)
+      for (const resolve of this.#progressWaiters.splice(0)) resolve(response.header.revision)
       return
     }
-    if (this.#lost) {
-      this.#lost = false
-      this.#caller.report({ kind: 'resumed', message: 'resumed watching the store for changes' })
+    if (this.#isWatchLost) {
+      this.#isWatchLost = false
+      this.#client.report({ kind: 'resumed', message: 'resumed watching the store for changes' })
     }
     if (response.created) return
     if (response.fragment) {
@@ -238,18 +238,18 @@ export class Feed {
       this.#fragments.length === 0 ? response.events : [...this.#fragments.splice(0), response.events].flat()
     const last = events.at(-1)
     // A response without events is a progress notification: the watch has delivered everything up to this revision.
-    if (last === undefined) this.#arrive({ changes: [], revision: response.header.revision })
+    if (last === undefined) this.#receive({ changes: [], revision: response.header.revision })
     else
-      this.#arrive({
-        changes: events.map(event => this.#change(event)).filter(change => change !== undefined),
+      this.#receive({
+        changes: events.map(event => this.#toChange(event)).filter(change => change !== undefined),
         revision: last.kv.modRevision,
       })
   }
 
-  #change({ type, kv }: WatchResponse['events'][number]): Change | undefined {
+  #toChange({ type, kv }: WatchResponse['events'][number]): StoreChange | undefined {
     // Every stream starts by repeating the last revision that was received.
     if (kv.modRevision <= this.received.revision) return undefined
-    const key = this.#keys.read(kv.key)
+    const key = this.#keys.userKey(kv.key)
     if (key === undefined) {
       if (type !== eventType.delete) this.#format.observe(kv.key, kv.value)
       if (this.#lease?.isRecord(kv.key) === true)
@@ -263,18 +263,18 @@ export class Feed {
 
   /** Records that there are no more changes up to a revision. */
   advance(revision: number): void {
-    this.#arrive({ changes: [], revision })
+    this.#receive({ changes: [], revision })
   }
 
   /** Queues received changes and publishes those that watchers may see. */
-  #arrive(arrival: ReceivedChanges): void {
-    this.received.advance(arrival.revision)
-    this.#withheld.push(arrival)
-    this.release()
+  #receive(received: ReceivedChanges): void {
+    this.received.advance(received.revision)
+    this.#withheld.push(received)
+    this.publishWithheld()
   }
 
   /** Publishes withheld changes that have become visible. Entries without changes wait only for those before them. */
-  release(): void {
+  publishWithheld(): void {
     for (let next = this.#withheld[0]; next !== undefined; next = this.#withheld[0]) {
       if (next.changes.length > 0 && this.#lease?.allows(next.revision) === false) {
         this.#lease.wait(next.revision)
@@ -285,46 +285,46 @@ export class Feed {
     }
   }
 
-  #publish({ changes, revision: reached }: ReceivedChanges): void {
+  #publish({ changes, revision: published }: ReceivedChanges): void {
     for (const change of changes) {
       if (change.kind === 'put') this.#index.set(change.entry.key, change.entry.modified)
       else this.#index.delete(change.key)
     }
     const last = changes.at(-1)
     if (last !== undefined) this.hub.publish({ revision: changeRevision(last), changes })
-    this.reached.advance(reached)
-    this.#lease?.tell(this.reached.revision)
+    this.published.advance(published)
+    this.#lease?.announceRevision(this.published.revision)
   }
 
   /** Catches up from the current state by emitting the keys written or deleted in the meantime. */
   async #reload(compacted: number): Promise<void> {
-    this.#caller.report({
+    this.#client.report({
       kind: 'compacted',
       message: `etcd compacted its history to revision ${compacted} before it was read; reloading`,
     })
-    const snapshot = await load(this.#caller, this.#keys)
+    const snapshot = await load(this.#client, this.#keys)
     await this.#format.ensure()
-    await this.#lease?.learn()
+    await this.#lease?.loadRecord()
     // The reloaded snapshot includes the withheld changes.
     this.#withheld = []
-    const standing = new Set<string>()
-    const changes: Change[] = []
+    const presentKeys = new Set<string>()
+    const changes: StoreChange[] = []
     for (const entry of snapshot.entries) {
-      standing.add(entry.key)
+      presentKeys.add(entry.key)
       if (entry.modified > (this.#index.get(entry.key) ?? 0)) changes.push({ kind: 'put', entry })
     }
     changes.sort((a, b) => changeRevision(a) - changeRevision(b))
     for (const key of this.#index.keys())
-      if (!standing.has(key)) changes.push({ kind: 'delete', key, revision: snapshot.revision })
-    this.#arrive({ changes, revision: snapshot.revision })
+      if (!presentKeys.has(key)) changes.push({ kind: 'delete', key, revision: snapshot.revision })
+    this.#receive({ changes, revision: snapshot.revision })
   }
 
-  #reportLoss(fault: unknown): void {
-    if (this.#lost) return
-    this.#lost = true
-    this.#caller.report({
+  #reportLoss(error: unknown): void {
+    if (this.#isWatchLost) return
+    this.#isWatchLost = true
+    this.#client.report({
       kind: 'lost',
-      message: `lost the watch on the store; retrying: ${detailsOf(fault)}`,
+      message: `lost the watch on the store; retrying: ${detailsOf(error)}`,
     })
   }
 }

@@ -40,7 +40,7 @@ export const maxRequestBytes = 10 * 1024 * 1024 - 4096
 export function baseArguments(
   options: EtcdProcessOptions,
   security: PeerSecurity,
-  formerUrls: readonly string[],
+  previousUrls: readonly string[],
   version: string,
 ): readonly string[] {
   const { directory, name, bindAddress, advertiseAddress, port, quotaBytes, raftMultiplier } = options
@@ -51,7 +51,7 @@ export function baseArguments(
     // Other users cannot open the directory, and so cannot reach the socket.
     `--listen-client-urls=unix://${socketName}`,
     `--advertise-client-urls=unix://${socketName}`,
-    `--listen-peer-urls=${[peerUrlOf(bindAddress, port, security.encrypted), ...formerUrls].join(',')}`,
+    `--listen-peer-urls=${[peerUrlOf(bindAddress, port, security.encrypted), ...previousUrls].join(',')}`,
     `--initial-advertise-peer-urls=${peerUrlOf(advertiseAddress, port, security.encrypted)}`,
     ...securityArguments(security, version),
     `--heartbeat-interval=${heartbeat}`,
@@ -83,31 +83,31 @@ export function baseArguments(
  * Returns the flags that only the first start needs. `token` distinguishes clusters bootstrapped at the same address.
  */
 export function initialArguments(
-  { name: ownName, advertiseAddress, port }: EtcdProcessOptions,
+  { name: localName, advertiseAddress, port }: EtcdProcessOptions,
   { encrypted }: PeerSecurity,
   start: EtcdStart,
   token: string,
 ): readonly string[] {
   const url = peerUrlOf(advertiseAddress, port, encrypted)
-  const own = `${ownName}=${url}`
+  const self = `${localName}=${url}`
   switch (start.how) {
-    case 'again':
+    case 'restart':
       return []
-    case 'alone':
+    case 'force-new-cluster':
       return ['--force-new-cluster']
-    case 'found':
+    case 'bootstrap':
       return [
-        `--initial-cluster=${own}`,
+        `--initial-cluster=${self}`,
         '--initial-cluster-state=new',
         `--initial-cluster-token=${token}`,
         // Overrides the base flag until the restart in `first-revision.ts`.
         ...(start.revision === undefined ? [] : ['--snapshot-count=1']),
       ]
-    case 'enter': {
+    case 'join': {
       // Members that have not started yet have no name. Any name works, since etcd compares only addresses.
-      const others = start.members.filter(({ name, peerUrl }) => name !== ownName && peerUrl !== url)
+      const others = start.members.filter(({ name, peerUrl }) => name !== localName && peerUrl !== url)
       return [
-        `--initial-cluster=${[own, ...others.map(({ name, peerUrl }, at) => `${name === '' ? `unstarted-${at}` : name}=${peerUrl}`)].join(',')}`,
+        `--initial-cluster=${[self, ...others.map(({ name, peerUrl }, index) => `${name === '' ? `unstarted-${index}` : name}=${peerUrl}`)].join(',')}`,
         '--initial-cluster-state=existing',
       ]
     }
@@ -118,8 +118,8 @@ export function initialArguments(
  * Whether a running etcd matches the `desired` flags. Ignores extra listen addresses, initial cluster flags and TLS
  * flags; servers change their TLS settings one at a time.
  */
-export const isSameEtcd = (running: readonly string[], wanted: readonly string[]): boolean =>
-  comparableArguments(running) === comparableArguments(wanted)
+export const isSameEtcd = (running: readonly string[], desired: readonly string[]): boolean =>
+  comparableArguments(running) === comparableArguments(desired)
 
 const comparableArguments = (args: readonly string[]): string =>
   withoutSecurity(args)
@@ -147,16 +147,18 @@ export function etcdEnvironment(
   proxyPort: number | undefined,
   { architecture, cores }: EtcdMachine,
 ): NodeJS.ProcessEnv {
-  const kept = Object.entries(env).filter(([name]) => !/^ETCD_|^(https?|all|no)_proxy$|^REQUEST_METHOD$/i.test(name))
+  const inherited = Object.entries(env).filter(
+    ([name]) => !/^ETCD_|^(https?|all|no)_proxy$|^REQUEST_METHOD$/i.test(name),
+  )
   // etcd 3.4 does not start on some architectures unless this is set.
-  const go = ({ arm64: 'arm64', arm: 'arm', ia32: '386', riscv64: 'riscv64' } as Readonly<Record<string, string>>)[
+  const goArch = ({ arm64: 'arm64', arm: 'arm', ia32: '386', riscv64: 'riscv64' } as Readonly<Record<string, string>>)[
     architecture
   ]
   return {
     // Use half of the cores: etcd spreads small tasks over all its threads, and waking them costs more than the tasks.
     GOMAXPROCS: String(Math.max(1, Math.floor(cores / 2))),
-    ...Object.fromEntries(kept),
-    ...(go !== undefined && { ETCD_UNSUPPORTED_ARCH: go }),
+    ...Object.fromEntries(inherited),
+    ...(goArch !== undefined && { ETCD_UNSUPPORTED_ARCH: goArch }),
     ...(proxyPort !== undefined && {
       HTTP_PROXY: `http://127.0.0.1:${proxyPort}`,
       HTTPS_PROXY: `http://127.0.0.1:${proxyPort}`,

@@ -1,20 +1,20 @@
 import type { Counter, Gauge } from '../../../lib/telemetry/index.js'
 import { isSameEtcd, baseArguments } from './arguments.js'
 import { startError, type ChildReports } from './child-reports.js'
-import type { Report, StartFailure } from './state-machine/actions.js'
+import type { ChildReport, StartFailure } from './state-machine/actions.js'
 import type { ExitDetails } from './state-machine/events.js'
 import type { ChildProcess } from './state-machine/phases.js'
 import type { ChildEffects, LaunchedProcess, ProcessExit } from './state-machine/runner.js'
-import { hasEtcdData } from './data/data.js'
+import { hasEtcdData } from './data/data-directory.js'
 import { isDiskLow } from './data/disk-space.js'
 import type { EtcdProbes } from './etcd-probes.js'
-import { findEtcds, signalEtcd, untilGone, type FoundEtcd } from './etcd-processes.js'
+import { findEtcds, signalEtcd, waitForExit, type FoundEtcd } from './etcd-processes.js'
 import type { LockedDirectory } from './data/locked-directory.js'
 import { launchEtcd } from './launch.js'
 import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peers/peer-credentials.js'
 import { plaintextSecurity } from './peers/peer-security.js'
-import type { Renumbering } from './peers/renumbering.js'
+import type { PeerRelocation } from './peers/peer-relocation.js'
 import type { EtcdStart, EtcdState } from './types.js'
 import { etcdVersion } from './version.js'
 
@@ -24,8 +24,8 @@ const versionTtlMs = 5000
 export interface ChildEffectsDeps {
   readonly options: EtcdProcessOptions
   readonly probes: EtcdProbes
-  readonly held: LockedDirectory
-  readonly renumbering: Renumbering
+  readonly lockedDirectory: LockedDirectory
+  readonly relocation: PeerRelocation
   readonly credentials: PeerCredentials
   readonly reports: ChildReports
   /** Called with each new state, after the metrics are updated. */
@@ -70,48 +70,48 @@ export class EtcdChildEffects implements ChildEffects {
   }
 
   async open(): Promise<readonly FoundEtcd[]> {
-    const { options, held } = this.#deps
+    const { options, lockedDirectory } = this.#deps
     await this.programVersion()
-    held.take()
+    lockedDirectory.acquire()
     return findEtcds(options.directory)
   }
 
   async adopt(found: FoundEtcd): Promise<boolean> {
-    const { options, held, renumbering, credentials } = this.#deps
+    const { options, lockedDirectory, relocation, credentials } = this.#deps
     if (
       !isSameEtcd(found.args, baseArguments(options, plaintextSecurity, [], this.#version))
-      || !(await renumbering.adopt(found.proxyPort))
+      || !(await relocation.adopt(found.proxyPort))
     )
       return false
     credentials.adopt(found.args)
     options.log.info('adopted the etcd process started by a previous agent', { pid: found.pid })
-    held.heard?.resume()
+    lockedDirectory.logParser?.resume()
     return true
   }
 
-  announce(found: FoundEtcd): Promise<void> {
-    return this.#deps.probes.announce(found)
+  announceAddress(found: FoundEtcd): Promise<void> {
+    return this.#deps.probes.announceAddress(found)
   }
 
   async launch(start: EtcdStart): Promise<LaunchedProcess> {
     return launchEtcd(this.#deps.options, start, await this.programVersion(), this.#deps)
   }
 
-  untilGone(child: ChildProcess): Promise<void> {
-    return untilGone(child, this.#deps.options.clock)
+  waitForExit(child: ChildProcess): Promise<void> {
+    return waitForExit(child, this.#deps.options.clock)
   }
 
   signal(child: ChildProcess, signal: NodeJS.Signals): void {
     signalEtcd(child, signal)
   }
 
-  exitFacts(exit: ProcessExit): ExitDetails {
-    const { options, held } = this.#deps
+  exitDetails(exit: ProcessExit): ExitDetails {
+    const { options, lockedDirectory } = this.#deps
     return {
       ...exit,
-      lines: held.heard?.lines ?? [],
-      lacksRoom: isDiskLow(options.directory),
-      isInPlace: held.isInPlace,
+      lines: lockedDirectory.logParser?.lines ?? [],
+      isDiskFull: isDiskLow(options.directory),
+      isDirectoryIntact: lockedDirectory.isIntact,
     }
   }
 
@@ -119,8 +119,8 @@ export class EtcdChildEffects implements ChildEffects {
     return this.#deps.probes.isUp(child)
   }
 
-  isInPlace(): boolean {
-    return this.#deps.held.isInPlace
+  isDirectoryIntact(): boolean {
+    return this.#deps.lockedDirectory.isIntact
   }
 
   servesClients(): Promise<boolean> {
@@ -128,25 +128,25 @@ export class EtcdChildEffects implements ChildEffects {
     return this.#deps.probes.servesClients()
   }
 
-  readMembers(counts: () => boolean): Promise<boolean> {
-    return this.#deps.probes.readMembers(counts)
+  readMembers(isCurrent: () => boolean): Promise<boolean> {
+    return this.#deps.probes.readMembers(isCurrent)
   }
 
-  readPeers(counts: () => boolean): Promise<boolean> {
-    return this.#deps.probes.readPeers(counts)
+  readPeers(isCurrent: () => boolean): Promise<boolean> {
+    return this.#deps.probes.readPeers(isCurrent)
   }
 
   release(): void {
-    this.#deps.renumbering.close()
+    this.#deps.relocation.close()
     this.#deps.credentials.release()
-    this.#deps.held.release()
+    this.#deps.lockedDirectory.release()
   }
 
   countRestart(): void {
     this.#restarts.add()
   }
 
-  report(report: Report): void {
+  report(report: ChildReport): void {
     this.#reports.report(report)
   }
 

@@ -1,7 +1,7 @@
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { DeduplicatingLog, type Logger } from '../../../lib/telemetry/index.js'
-import type { Report, StartFailure } from './state-machine/actions.js'
+import type { ChildReport, StartFailure } from './state-machine/actions.js'
 import type { EtcdProcess } from './types.js'
 import { lineText, type EtcdLine } from './logs/log-line.js'
 
@@ -19,7 +19,7 @@ export class ChildReports {
     this.#failures = new DeduplicatingLog(log, clock)
   }
 
-  report(report: Report): void {
+  report(report: ChildReport): void {
     switch (report.what) {
       case 'replaced':
         this.#log.info(
@@ -36,24 +36,24 @@ export class ChildReports {
       case 'given-up': {
         const { reason, hint } = report.cause
         this.lastFailure = report.cause
-        this.#log.error('etcd exited and will not be restarted', { reason, hint, lines: lastTexts(report.lines) })
+        this.#log.error('etcd exited and will not be restarted', { reason, hint, lines: lastLines(report.lines) })
         return
       }
       case 'crashed': {
         const { cause, delayMs } = report
         this.lastFailure = cause
-        this.#failures.tell('error', 'etcd exited; restarting', `${cause.reason} ${delayMs}`, {
+        this.#failures.log('error', 'etcd exited; restarting', `${cause.reason} ${delayMs}`, {
           reason: cause.reason,
           ...(cause.hint !== undefined && { hint: cause.hint }),
           after: delayMs / 1000,
-          lines: lastTexts(report.lines),
+          lines: lastLines(report.lines),
         })
         return
       }
       case 'not-launched': {
         const reason = errorMessage(report.error)
         this.lastFailure = { reason, hint: report.error instanceof MusterError ? report.error.hint : undefined }
-        this.#failures.tell('error', 'etcd cannot be started', reason, { reason })
+        this.#failures.log('error', 'etcd cannot be started', reason, { reason })
       }
     }
   }
@@ -74,5 +74,5 @@ export function startError(failure: StartFailure, directory: string): unknown {
   }
 }
 
-const lastTexts = (lines: readonly EtcdLine[]): readonly string[] =>
+const lastLines = (lines: readonly EtcdLine[]): readonly string[] =>
   lines.slice(-maxReportedLines).map(line => lineText(line).slice(0, 300))

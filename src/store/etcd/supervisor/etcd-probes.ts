@@ -10,7 +10,7 @@ import type { EtcdCompactor } from './data/compactor.js'
 import type { KnownMembers } from './data/known-members.js'
 import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peers/peer-credentials.js'
-import type { Renumbering } from './peers/renumbering.js'
+import type { PeerRelocation } from './peers/peer-relocation.js'
 
 export interface EtcdProbesDeps {
   readonly options: EtcdProcessOptions
@@ -18,9 +18,9 @@ export interface EtcdProbesDeps {
   readonly socket: string
   /** Calls time out after `probeTimeoutMs`. */
   readonly admin: EtcdAdmin
-  readonly held: LockedDirectory
+  readonly lockedDirectory: LockedDirectory
   readonly members: KnownMembers
-  readonly renumbering: Renumbering
+  readonly relocation: PeerRelocation
   readonly credentials: PeerCredentials
   readonly compactor: EtcdCompactor
 }
@@ -38,8 +38,10 @@ export class EtcdProbes {
    * previous agent.
    */
   async isUp({ isAdopted }: ChildProcess): Promise<boolean> {
-    const hasPeers = isAdopted ? (await this.askPeerPort()) !== undefined : this.#deps.held.heard?.servesPeers === true
-    return hasPeers || servesClients(this.#deps.socket, pollIntervalMs.starting)
+    const servesPeers = isAdopted
+      ? (await this.fetchPeerMembers()) !== undefined
+      : this.#deps.lockedDirectory.logParser?.servesPeers === true
+    return servesPeers || servesClients(this.#deps.socket, pollIntervalMs.starting)
   }
 
   servesClients(): Promise<boolean> {
@@ -50,18 +52,18 @@ export class EtcdProbes {
    * Ensures that the cluster knows this member's address, and stores the members if `isCurrent` returns true. Returns
    * true if nothing is left to do. Never rejects.
    */
-  async readMembers(counts: () => boolean): Promise<boolean> {
-    const { admin, compactor, members, renumbering, options } = this.#deps
+  async readMembers(isCurrent: () => boolean): Promise<boolean> {
+    const { admin, compactor, members, relocation, options } = this.#deps
     const peerUrl = this.#deps.peerUrl()
     try {
       const status = await admin.status()
       const { member, leader } = status
-      compactor.look(status)
+      compactor.observe(status)
       const list = await admin.members(false)
-      const own = list.find(({ id }) => id === member)
-      if (counts()) members.remember(list)
-      if (own === undefined || leader === '') return false
-      if (own.peerUrls.length === 1 && own.peerUrls[0] === peerUrl) return !renumbering.isNeeded
+      const self = list.find(({ id }) => id === member)
+      if (isCurrent()) members.update(list)
+      if (self === undefined || leader === '') return false
+      if (self.peerUrls.length === 1 && self.peerUrls[0] === peerUrl) return !relocation.isNeeded
       await admin.update(member, [peerUrl])
     } catch (error) {
       options.log.trace('etcd did not respond', { reason: errorMessage(error) })
@@ -73,19 +75,19 @@ export class EtcdProbes {
    * Reads the members from the peer port, which needs no quorum, and stores them if `isCurrent` returns true. Returns
    * whether this etcd was started without the proxy needed to reach some of them.
    */
-  async readPeers(counts: () => boolean): Promise<boolean> {
-    const { members, renumbering } = this.#deps
-    const response = await this.askPeerPort()
-    if (response === undefined || !counts()) return false
+  async readPeers(isCurrent: () => boolean): Promise<boolean> {
+    const { members, relocation } = this.#deps
+    const response = await this.fetchPeerMembers()
+    if (response === undefined || !isCurrent()) return false
     // Until etcd has replayed its log, some members are missing or have no name.
     const names = new Set(response.members.map(({ name }) => name))
     if (names.has('') || names.size === 0 || !members.list.every(({ name }) => names.has(name))) return false
-    members.remember(response.members)
-    return renumbering.needsProxy
+    members.update(response.members)
+    return relocation.needsProxy
   }
 
   /** Records this member's new address through the etcd that is about to be stopped, which may still have a quorum. */
-  async announce({ args }: FoundEtcd): Promise<void> {
+  async announceAddress({ args }: FoundEtcd): Promise<void> {
     const { admin, options } = this.#deps
     const peerUrl = this.#deps.peerUrl()
     if (flagValue(args, '--initial-advertise-peer-urls') === peerUrl) return
@@ -99,14 +101,14 @@ export class EtcdProbes {
   }
 
   /** Returns the members that etcd reports to its peers; undefined if it does not respond. */
-  askPeerPort(): Promise<PeerResponse | undefined> {
+  fetchPeerMembers(): Promise<PeerResponse | undefined> {
     const { bindAddress, advertiseAddress, port } = this.#deps.options
     const isWildcard = bindAddress === '0.0.0.0' || bindAddress === '::'
     const { credentials } = this.#deps
     return queryPeerPort(
       { host: isWildcard ? advertiseAddress : bindAddress, port },
       probeTimeoutMs,
-      credentials.now.encrypted ? credentials.forCalls : undefined,
+      credentials.now.encrypted ? credentials.clientTls : undefined,
     )
   }
 }

@@ -33,25 +33,26 @@ export function findEtcds(directory: string): readonly FoundEtcd[] {
     .filter(name => /^\d+$/.test(name))
     .map(Number)
     .flatMap(pid => {
-      const args = read(`/proc/${pid}/cmdline`).split('\0').slice(1, -1)
+      const args = readProcFile(`/proc/${pid}/cmdline`).split('\0').slice(1, -1)
       const started = systemProcesses.started(pid)
-      if (!args.includes(flag) || started === undefined || !systemProcesses.lives(pid) || !isGroupLeader(pid)) return []
-      const proxy = /(?:^|\0)HTTP_PROXY=http:\/\/127\.0\.0\.1:(\d+)(?:\0|$)/.exec(read(`/proc/${pid}/environ`))
+      if (!args.includes(flag) || started === undefined || !systemProcesses.isAlive(pid) || !isGroupLeader(pid))
+        return []
+      const proxy = /(?:^|\0)HTTP_PROXY=http:\/\/127\.0\.0\.1:(\d+)(?:\0|$)/.exec(readProcFile(`/proc/${pid}/environ`))
       return [{ pid, started, args, proxyPort: proxy === null ? undefined : Number(proxy[1]) }]
     })
 }
 
 /** Whether the same process is still running. */
 const isAlive = ({ pid, started }: ProcessIdentity): boolean =>
-  systemProcesses.lives(pid) && (started === '' || systemProcesses.started(pid) === started)
+  systemProcesses.isAlive(pid) && (started === '' || systemProcesses.started(pid) === started)
 
-export const untilGone = (etcd: ProcessIdentity, clock: Clock): Promise<void> =>
+export const waitForExit = (etcd: ProcessIdentity, clock: Clock): Promise<void> =>
   new Promise(resolve => {
-    const look = (): void => {
-      if (isAlive(etcd)) clock.after(exitPollIntervalMs, look)
+    const poll = (): void => {
+      if (isAlive(etcd)) clock.after(exitPollIntervalMs, poll)
       else resolve()
     }
-    look()
+    poll()
   })
 
 /** Sends a signal to the process and its children. Does nothing if it has exited. */
@@ -65,11 +66,11 @@ export function signalEtcd(etcd: ProcessIdentity, signal: NodeJS.Signals): void 
 }
 
 function isGroupLeader(pid: number): boolean {
-  const stat = read(`/proc/${pid}/stat`)
+  const stat = readProcFile(`/proc/${pid}/stat`)
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[2] === String(pid)
 }
 
-function read(file: string): string {
+function readProcFile(file: string): string {
   try {
     return readFileSync(file, 'latin1')
   } catch {

@@ -1,7 +1,7 @@
 import http from 'node:http'
 import https from 'node:https'
 import type { EtcdMember } from '../../index.js'
-import type { PeerCallTls } from './peers/peer-credentials.js'
+import type { PeerClientTls } from './peers/peer-credentials.js'
 
 /** Maximum response size. */
 const maxResponseBytes = 1_000_000
@@ -29,17 +29,17 @@ export async function clusterVersion(socketPath: string, timeout: number): Promi
 export async function queryPeerPort(
   { host, port }: { readonly host: string; readonly port: number },
   timeout: number,
-  tls?: PeerCallTls,
+  tls?: PeerClientTls,
 ): Promise<PeerResponse | undefined> {
   const response = await get({ host, port, path: '/members', timeout }, tls)
   if (response === undefined) return undefined
   const header = response.headers['x-etcd-cluster-id']
   try {
     // IDs are 64-bit and do not fit in a number.
-    const read: unknown = JSON.parse(response.body.replace(/"id":(\d+)/g, '"id":"$1"'))
+    const parsed: unknown = JSON.parse(response.body.replace(/"id":(\d+)/g, '"id":"$1"'))
     return {
       cluster: typeof header === 'string' ? header : '',
-      members: Array.isArray(read) ? read.map(readMember) : [],
+      members: Array.isArray(parsed) ? parsed.map(readMember) : [],
     }
   } catch {
     return undefined
@@ -58,10 +58,10 @@ function readMember(value: unknown): EtcdMember {
 
 function get(
   options: http.RequestOptions & { readonly timeout: number },
-  tls?: PeerCallTls,
+  tls?: PeerClientTls,
 ): Promise<{ readonly headers: http.IncomingHttpHeaders; readonly body: string } | undefined> {
   return new Promise(resolve => {
-    const answered = (response: http.IncomingMessage): void => {
+    const onResponse = (response: http.IncomingMessage): void => {
       let body = ''
       response.setEncoding('utf8')
       response.on('data', (chunk: string) => {
@@ -75,17 +75,17 @@ function get(
     // Skip the host name check: the CA's signature proves that the peer is a server of this cluster.
     const request =
       tls === undefined
-        ? http.get({ ...options, agent: false }, answered)
-        : https.get({ ...options, ...tls, agent: false, checkServerIdentity: () => undefined }, answered)
-    const late = setTimeout(() => {
+        ? http.get({ ...options, agent: false }, onResponse)
+        : https.get({ ...options, ...tls, agent: false, checkServerIdentity: () => undefined }, onResponse)
+    const timer = setTimeout(() => {
       request.destroy()
     }, options.timeout)
-    late.unref()
+    timer.unref()
     request.once('error', () => {
       resolve(undefined)
     })
     request.once('close', () => {
-      clearTimeout(late)
+      clearTimeout(timer)
       resolve(undefined)
     })
   })

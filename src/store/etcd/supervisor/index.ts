@@ -1,6 +1,6 @@
 export { isListenable } from './peers/can-listen.js'
 export { maxRequestBytes } from './arguments.js'
-export { discardEtcdData, hasEtcdData } from './data/data.js'
+export { discardEtcdData, hasEtcdData } from './data/data-directory.js'
 export type { EtcdProcessOptions } from './options.js'
 export type { PeerSecurity } from './peers/peer-security.js'
 export { openEtcdProcess } from './process.js'

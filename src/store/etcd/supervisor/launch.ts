@@ -4,12 +4,12 @@ import { closeSync } from 'node:fs'
 import { MusterError } from '../../../lib/errors.js'
 import { etcdEnvironment, initialArguments, baseArguments } from './arguments.js'
 import type { LaunchedProcess, ProcessExit } from './state-machine/runner.js'
-import { hasEtcdData, removeSocket } from './data/data.js'
+import { hasEtcdData, removeSocket } from './data/data-directory.js'
 import { prepareDatabase } from './data/first-revision.js'
 import type { LockedDirectory } from './data/locked-directory.js'
 import type { EtcdProcessOptions } from './options.js'
 import type { PeerCredentials } from './peers/peer-credentials.js'
-import type { Renumbering } from './peers/renumbering.js'
+import type { PeerRelocation } from './peers/peer-relocation.js'
 import type { EtcdStart } from './types.js'
 import { recoverWal } from './data/wal-recovery.js'
 import { spawn } from '../../../lib/process/spawn.js'
@@ -25,26 +25,30 @@ export async function launchEtcd(
   start: EtcdStart,
   version: string,
   {
-    held,
-    renumbering,
+    lockedDirectory,
+    relocation,
     credentials,
-  }: { readonly held: LockedDirectory; readonly renumbering: Renumbering; readonly credentials: PeerCredentials },
+  }: {
+    readonly lockedDirectory: LockedDirectory
+    readonly relocation: PeerRelocation
+    readonly credentials: PeerCredentials
+  },
 ): Promise<LaunchedProcess> {
   const { program, directory, log } = options
-  if (start.how === 'found' || start.how === 'enter') {
-    renumbering.know([])
-    await prepareDatabase(directory, start.how === 'found' ? start.revision : undefined)
+  if (start.how === 'bootstrap' || start.how === 'join') {
+    relocation.setMembers([])
+    await prepareDatabase(directory, start.how === 'bootstrap' ? start.revision : undefined)
   } else if (!hasEtcdData(directory))
     throw new MusterError('ETCD_FAILED', `there is no etcd member data in ${directory}`, {
       hint: 'move the directory aside; the server then rejoins its cluster as a new member',
     })
-  const { formerUrls, proxyPort } = await renumbering.prepare()
+  const { previousUrls, proxyPort } = await relocation.prepare()
   removeSocket(directory)
-  if (start.how === 'alone') await recoverWal(directory, version, log)
-  held.heard?.begin()
+  if (start.how === 'force-new-cluster') await recoverWal(directory, version, log)
+  lockedDirectory.logParser?.reset()
   const security = credentials.prepare()
   const args = [
-    ...baseArguments(options, security, formerUrls, version),
+    ...baseArguments(options, security, previousUrls, version),
     ...initialArguments(options, security, start, randomUUID()),
   ]
   const machine = { architecture: process.arch, cores: availableParallelism() }
@@ -64,7 +68,7 @@ function runEtcd(
   const log = openLogForWriting(directory)
   try {
     const child = spawn(program, args, { cwd: directory, env, detached: true, stdio: ['ignore', log, log] })
-    const ended = new Promise<ProcessExit>(resolve => {
+    const exited = new Promise<ProcessExit>(resolve => {
       child.once('exit', (code, signal) => {
         resolve({ ...(code !== null && { code }), ...(signal !== null && { signal }) })
       })
@@ -76,7 +80,7 @@ function runEtcd(
       child.once('spawn', () => {
         child.unref()
         const pid = child.pid ?? 0
-        resolve({ pid, started: systemProcesses.started(pid) ?? '', isAdopted: false, ended })
+        resolve({ pid, started: systemProcesses.started(pid) ?? '', isAdopted: false, exited })
       })
     })
   } finally {

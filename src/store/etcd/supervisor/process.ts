@@ -12,7 +12,7 @@ import { mayStart } from './state-machine/next.js'
 import { publicState } from './state-machine/phases.js'
 import { ChildRunner } from './state-machine/runner.js'
 import { probeTimeoutMs } from './state-machine/timing.js'
-import { discardEtcdData, etcdRunningError, hasEtcdData } from './data/data.js'
+import { discardEtcdData, etcdRunningError, hasEtcdData } from './data/data-directory.js'
 import { restartFromSnapshot } from './data/first-revision.js'
 import { EtcdProbes } from './etcd-probes.js'
 import { LockedDirectory } from './data/locked-directory.js'
@@ -22,10 +22,10 @@ import type { EtcdProcessOptions } from './options.js'
 import { withStreamClosing } from './peers/close-streams.js'
 import { PeerCredentials } from './peers/peer-credentials.js'
 import { sameKeys, type PeerSecurity } from './peers/peer-security.js'
-import { Renumbering } from './peers/renumbering.js'
+import { PeerRelocation } from './peers/peer-relocation.js'
 import { socketPath } from './socket-path.js'
 import type { EtcdProcess, EtcdStart, EtcdState, KnownPeer } from './types.js'
-import { withStartupFallback } from './waiting-status.js'
+import { withStartupFallback } from './startup-fallback.js'
 import type { EntryPosition } from './data/wal-records.js'
 import { lastEntry } from './data/wal-recovery.js'
 
@@ -36,9 +36,9 @@ const writePauseMs = { drain: 1000, max: 4000 } as const
  * Creates the etcd supervisor for a directory without starting etcd.
  * @throws MusterError ETCD_FAILED if the directory is unusable
  */
-export const openEtcdProcess = (options: EtcdProcessOptions): EtcdProcess => new EtcdChild(options)
+export const openEtcdProcess = (options: EtcdProcessOptions): EtcdProcess => new EtcdSupervisor(options)
 
-class EtcdChild implements EtcdProcess {
+class EtcdSupervisor implements EtcdProcess {
   readonly endpoint: string
   readonly admin: EtcdAdmin
   readonly programVersion: EtcdProcess['programVersion']
@@ -47,14 +47,14 @@ class EtcdChild implements EtcdProcess {
   readonly #directory: string
   readonly #credentials: PeerCredentials
   readonly #members: KnownMembers
-  readonly #renumbering: Renumbering
+  readonly #relocation: PeerRelocation
   readonly #reports: ChildReports
   readonly #runner: ChildRunner
   readonly #listeners: ((state: EtcdState) => void)[] = []
   #writePauser: PauseWrites = () => Promise.resolve(() => undefined)
-  #changing: Promise<void> | undefined
+  #securityChange: Promise<void> | undefined
   /** Resumes the writes that were paused for a restart. */
-  #restarted: (() => void) | undefined
+  #resumeWrites: (() => void) | undefined
 
   constructor(options: EtcdProcessOptions) {
     const { directory, name, clock, log, metrics } = options
@@ -64,22 +64,22 @@ class EtcdChild implements EtcdProcess {
     this.#directory = directory
     this.endpoint = `unix://${socket.path}`
     const peerUrl = (): string => this.peerUrl
-    const renumbering = new Renumbering(
+    const relocation = new PeerRelocation(
       {
         name,
-        listens: hostPort(options.bindAddress, options.port),
-        reached: hostPort(options.advertiseAddress, options.port),
+        listenAddress: hostPort(options.bindAddress, options.port),
+        advertiseAddress: hostPort(options.advertiseAddress, options.port),
       },
       log,
     )
-    const members = new KnownMembers({ directory, own: { name, peerUrl }, renumbering, log })
-    const credentials = new PeerCredentials({ options, ownUrls: () => members.ownUrls })
-    const held = new LockedDirectory(directory, clock, log)
+    const members = new KnownMembers({ directory, self: { name, peerUrl }, relocation, log })
+    const credentials = new PeerCredentials({ options, localUrls: () => members.localUrls })
+    const lockedDirectory = new LockedDirectory(directory, clock, log)
     const connection = { endpoints: [this.endpoint] }
     const admin = withStartupFallback(openEtcdAdmin(connection), {
       isWaiting: () => this.state === 'starting',
-      restored: () => held.heard?.restored,
-      peerAnswer: () => probes.askPeerPort(),
+      restored: () => lockedDirectory.logParser?.restored,
+      fetchPeerMembers: () => probes.fetchPeerMembers(),
       version: () => effects.version,
       directory,
     })
@@ -90,36 +90,36 @@ class EtcdChild implements EtcdProcess {
       peerUrl,
       socket: socket.path,
       admin: openEtcdAdmin(connection, { timeout: milliseconds(probeTimeoutMs) }),
-      held,
+      lockedDirectory,
       members,
-      renumbering,
+      relocation,
       credentials,
       compactor,
     })
     const effects = new EtcdChildEffects({
       options,
       probes,
-      held,
-      renumbering,
+      lockedDirectory,
+      relocation,
       credentials,
       reports: (this.#reports = new ChildReports(log, clock)),
       stateChanged: state => {
         if (state === 'running') this.#reports.lastFailure = undefined
-        if (state !== 'starting') this.#restarted?.()
-        for (const run of this.#listeners) run(state)
+        if (state !== 'starting') this.#resumeWrites?.()
+        for (const listener of this.#listeners) listener(state)
       },
     })
     this.programVersion = () => effects.programVersion()
     this.clusterVersion = () => clusterVersion(socket.path, probeTimeoutMs)
     this.#members = members
     this.#credentials = credentials
-    this.#renumbering = renumbering
+    this.#relocation = relocation
     this.#runner = new ChildRunner(effects, clock)
   }
 
   get peerUrl(): string {
     const { advertiseAddress, port } = this.#options
-    return peerUrlOf(advertiseAddress, port, this.#credentials.isReachedEncrypted)
+    return peerUrlOf(advertiseAddress, port, this.#credentials.advertisesHttps)
   }
   get security(): EtcdProcess['security'] {
     return this.#credentials
@@ -138,11 +138,11 @@ class EtcdChild implements EtcdProcess {
   }
   get isDamaged(): boolean {
     const { phase } = this.#runner
-    return (phase.kind === 'stopped' || phase.kind === 'ended') && phase.isDamaged
+    return (phase.kind === 'stopped' || phase.kind === 'halted') && phase.isDamaged
   }
 
-  onState(run: (state: EtcdState) => void): void {
-    this.#listeners.push(run)
+  onState(listener: (state: EtcdState) => void): void {
+    this.#listeners.push(listener)
   }
 
   async start(start: EtcdStart): Promise<void> {
@@ -151,7 +151,7 @@ class EtcdChild implements EtcdProcess {
         hint: 'stop it before starting it in another mode',
       })
     await this.#runner.start(start)
-    if (start.how === 'found' && start.revision !== undefined)
+    if (start.how === 'bootstrap' && start.revision !== undefined)
       await restartFromSnapshot(this, this.#directory, this.#options.clock)
   }
 
@@ -160,13 +160,13 @@ class EtcdChild implements EtcdProcess {
   }
 
   relocate(name: string, address: string): void {
-    this.#renumbering.move(name, address)
-    if (this.#renumbering.needsProxy) this.#runner.dispatch({ on: 'bridge-needed' })
+    this.#relocation.setAddress(name, address)
+    if (this.#relocation.needsProxy) this.#runner.dispatch({ on: 'proxy-needed' })
   }
 
   secure(next: PeerSecurity): Promise<void> {
-    return (this.#changing ??= this.#change(next).finally(() => {
-      this.#changing = undefined
+    return (this.#securityChange ??= this.#changeSecurity(next).finally(() => {
+      this.#securityChange = undefined
     }))
   }
 
@@ -174,18 +174,18 @@ class EtcdChild implements EtcdProcess {
     this.#writePauser = pauser
   }
 
-  async answersAt(address: string): Promise<boolean> {
-    const place = parseHostPort(address, 0)
-    if (place === undefined) return false
-    const { forCalls, now } = this.#credentials
+  async isPeerReachable(address: string): Promise<boolean> {
+    const target = parseHostPort(address, 0)
+    if (target === undefined) return false
+    const { clientTls, now } = this.#credentials
     // Anyone can respond in plaintext, so try that only while the cluster still has a plaintext member.
-    const mayBeClear =
+    const mayBePlaintext =
       !now.encrypted || this.lastMembers.some(({ peerUrls }) => peerUrls.some(url => url.startsWith('http:')))
-    const answers = await Promise.all([
-      ...(mayBeClear ? [queryPeerPort(place, probeTimeoutMs)] : []),
-      ...(forCalls === undefined ? [] : [queryPeerPort(place, probeTimeoutMs, forCalls)]),
+    const responses = await Promise.all([
+      ...(mayBePlaintext ? [queryPeerPort(target, probeTimeoutMs)] : []),
+      ...(clientTls === undefined ? [] : [queryPeerPort(target, probeTimeoutMs, clientTls)]),
     ])
-    return answers.some(response => response !== undefined)
+    return responses.some(response => response !== undefined)
   }
 
   async lastEntry(): Promise<EntryPosition | undefined> {
@@ -195,12 +195,12 @@ class EtcdChild implements EtcdProcess {
   discard(options?: { readonly erase: boolean }): void {
     if (!mayStart(this.#runner.phase)) throw etcdRunningError()
     discardEtcdData(this.#directory, options)
-    this.#members.forget()
+    this.#members.clear()
   }
 
-  async #change(next: PeerSecurity): Promise<void> {
+  async #changeSecurity(next: PeerSecurity): Promise<void> {
     const { now } = this.#credentials
-    if (next.proves !== now.proves) this.#credentials.setIdentity(next.proves)
+    if (next.proves !== now.proves) this.#credentials.switchSigner(next.proves)
     if (next.encrypted === now.encrypted && sameKeys(next.trusts, now.trusts)) return
     this.#credentials.plan(next)
     try {
@@ -221,13 +221,13 @@ class EtcdChild implements EtcdProcess {
     const paused = this.#writePauser()
     const release = (): void => {
       timer.cancel()
-      this.#restarted = undefined
+      this.#resumeWrites = undefined
       void paused.then(resume => {
         resume()
       })
     }
     const timer = clock.after(writePauseMs.max, release)
-    this.#restarted = release
+    this.#resumeWrites = release
     await Promise.race([paused, pause(clock, writePauseMs.drain)])
   }
 }

@@ -5,14 +5,14 @@ import type { EntryPosition } from './data/wal-records.js'
 /** How to start an etcd member: as a new cluster, as a new member of an existing one, or from its own data. */
 export type EtcdStart =
   /** The cluster's first write gets a higher revision than `revision`. */
-  | { readonly how: 'found'; readonly revision?: number }
-  | { readonly how: 'enter'; readonly members: readonly { readonly name: string; readonly peerUrl: string }[] }
-  | { readonly how: 'again' }
+  | { readonly how: 'bootstrap'; readonly revision?: number }
+  | { readonly how: 'join'; readonly members: readonly { readonly name: string; readonly peerUrl: string }[] }
+  | { readonly how: 'restart' }
   /**
    * Turns its data, including every log entry, into a single-member cluster. The last resort after the other members
    * are lost.
    */
-  | { readonly how: 'alone' }
+  | { readonly how: 'force-new-cluster' }
 
 /** The state of the etcd child process. `removed` means that its cluster removed it permanently. */
 export type EtcdState = 'stopped' | 'starting' | 'running' | 'restarting' | 'removed' | 'failed'
@@ -42,7 +42,7 @@ export interface EtcdProcess {
   programVersion(): Promise<string>
   /** The minor version that the cluster runs at, such as `3.5`: the lowest of its members. Undefined if unknown. */
   clusterVersion(): Promise<string | undefined>
-  onState(run: (state: EtcdState) => void): void
+  onState(listener: (state: EtcdState) => void): void
   stop(): Promise<void>
   /**
    * Records another member's current address: `name` is its node ID and `address` its Raft `ip:port`. Safe to call at
@@ -58,9 +58,9 @@ export interface EtcdProcess {
    */
   secure(next: PeerSecurity): Promise<void>
   /** Registers the function that pauses the store's writes during a restart. */
-  setWritePauser(brake: PauseWrites): void
+  setWritePauser(pauseWrites: PauseWrites): void
   /** Whether the etcd at the Raft address `ip:port` responds to peers. */
-  answersAt(address: string): Promise<boolean>
+  isPeerReachable(address: string): Promise<boolean>
   /**
    * The last known members with their stored peer URLs, available before the start and without a quorum. Empty if this
    * server was never a member.
@@ -76,11 +76,11 @@ export interface EtcdProcess {
 }
 
 /**
- * A last known member of the cluster. `formerUrls` are its previous URLs, newest last, which a member that was down, or
+ * A last known member of the cluster. `previousUrls` are its previous URLs, newest last, which a member that was down, or
  * was stopped before replaying its log, may still use.
  */
 export interface KnownPeer {
   readonly name: string
   readonly peerUrls: readonly string[]
-  readonly formerUrls?: readonly string[]
+  readonly previousUrls?: readonly string[]
 }

@@ -11,20 +11,20 @@ const versionTimeoutMs = 10_000
  * the executable is not etcd.
  */
 export async function etcdVersion(program: string): Promise<string> {
-  const { how, output } = await runProcess([program, '--version'], {
+  const { outcome, output } = await runProcess([program, '--version'], {
     signal: new AbortController().signal,
     timeout: versionTimeoutMs,
     outputMaxSize: 4096,
   })
   const hint = 'install it with "apt-get install etcd-server", or name the program with store.etcd.program'
-  if (how.type === 'no-start') {
-    const missing = errorCode(how.error) === 'ENOENT'
+  if (outcome.type === 'no-start') {
+    const missing = errorCode(outcome.error) === 'ENOENT'
     throw new MusterError(
       'ETCD_MISSING',
       missing
         ? `there is no etcd: the program "${program}" is not found`
-        : `the etcd program "${program}" cannot be run: ${how.error.message}`,
-      { hint, cause: how.error },
+        : `the etcd program "${program}" cannot be run: ${outcome.error.message}`,
+      { hint, cause: outcome.error },
     )
   }
   const found = /etcd Version: v?(\d+\.\d+\.\S+)/.exec(output.text())

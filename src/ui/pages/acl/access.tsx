@@ -1,5 +1,5 @@
 import { request } from '../../api.js'
-import { address, linkTo } from '../../address.js'
+import { route, linkTo } from '../../route.js'
 import { useLive } from '../../live/live.js'
 import { Action } from '../../components/action.js'
 import { LoadedData } from '../../components/loaded-data.js'
@@ -12,7 +12,7 @@ import { LogIn } from './log-in.js'
 const { access: words } = texts
 
 /** The current token, with its policies expanded. */
-interface OwnToken {
+interface SelfToken {
   readonly AccessorID: string
   readonly Description: string
   readonly ExpirationTime?: string
@@ -21,12 +21,12 @@ interface OwnToken {
   readonly ServiceIdentities?: readonly { readonly ServiceName: string }[] | null
   readonly NodeIdentities?: readonly { readonly NodeName: string }[] | null
   readonly ExpandedPolicies?: readonly { readonly ID: string; readonly Name: string; readonly Rules: string }[] | null
-  readonly ExpandedRoles?: readonly Pick<OwnToken, 'ServiceIdentities' | 'NodeIdentities'>[] | null
+  readonly ExpandedRoles?: readonly Pick<SelfToken, 'ServiceIdentities' | 'NodeIdentities'>[] | null
 }
 
 /** The ACL page: the current token and, with sufficient permissions, all ACL objects. */
 export function Access() {
-  const kind = aclKinds.find(({ tab }) => tab === address.value.path[1])
+  const kind = aclKinds.find(({ tab }) => tab === route.value.path[1])
   const tabs = ['self', ...aclKinds.map(({ tab }) => tab)] as const
   return (
     <>
@@ -54,7 +54,7 @@ export function Access() {
 }
 
 function CurrentToken() {
-  const self = useLive<OwnToken>('/v1/acl/token/self?expanded=true')
+  const self = useLive<SelfToken>('/v1/acl/token/self?expanded=true')
   const logOut = async (): Promise<void> => {
     // A token created by a login has no further use, so revoke it.
     if (self.state === 'ready' && (self.data.AuthMethod ?? '') !== '') await request('POST', '/v1/acl/logout')
@@ -62,7 +62,7 @@ function CurrentToken() {
   }
   return (
     <>
-      <LoadedData of={self}>{own => <TokenPermissions token={own} />}</LoadedData>
+      <LoadedData of={self}>{current => <TokenPermissions token={current} />}</LoadedData>
       <div class="buttons">
         <Action label={words.logOut} work={logOut} />
       </div>
@@ -71,14 +71,14 @@ function CurrentToken() {
   )
 }
 
-function identitiesOf(token: OwnToken): readonly string[] {
+function identitiesOf(token: SelfToken): readonly string[] {
   const all = [token, ...(token.ExpandedRoles ?? [])]
   const services = all.flatMap(one => one.ServiceIdentities ?? []).map(one => words.serviceIdentity(one.ServiceName))
   const nodes = all.flatMap(one => one.NodeIdentities ?? []).map(one => words.nodeIdentity(one.NodeName))
   return [...new Set([...services, ...nodes])]
 }
 
-function TokenPermissions({ token }: { readonly token: OwnToken }) {
+function TokenPermissions({ token }: { readonly token: SelfToken }) {
   const { AccessorID, Description, ExpirationTime } = token
   const policies = token.ExpandedPolicies ?? []
   const identities = identitiesOf(token)
@@ -120,7 +120,7 @@ function RecentDenials() {
   return (
     <section aria-labelledby="refused">
       <h2 id="refused">{words.refused}</h2>
-      <p class="faint">{words.refusedMore}</p>
+      <p class="faint">{words.deniedDetail}</p>
       {missing.data.Tokens.map(({ AccessorID, Description, Rules }) => (
         <div key={AccessorID}>
           <a href={linkTo(['access', 'tokens'], { id: AccessorID })}>{Description === '' ? AccessorID : Description}</a>

@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { read, ApiError, request, withQuery } from '../../api.js'
-import { datacenter, goTo, linkTo } from '../../address.js'
-import { Action, useWork } from '../../components/action.js'
+import { datacenter, goTo, linkTo } from '../../route.js'
+import { Action, useAction } from '../../components/action.js'
 import { LoadedData, Empty } from '../../components/loaded-data.js'
 import { Copyable } from '../../components/copy.js'
 import { OriginLink } from '../../components/origin.js'
@@ -15,13 +15,13 @@ const { access: words } = texts
 /** Views and edits an ACL object, or creates one if `id` is ''. */
 export function AclForm({ kind, id }: { readonly kind: AclKind; readonly id: string }) {
   const found = useData<AclObject>(
-    id === '' ? undefined : withQuery(`${kind.one}/${encodeURIComponent(id)}`, { dc: datacenter.value }),
+    id === '' ? undefined : withQuery(`${kind.itemPath}/${encodeURIComponent(id)}`, { dc: datacenter.value }),
   )
   const [secret, setSecret] = useState('')
   if (secret !== '') return <NewSecret secret={secret} />
   if (id === '') return <Fields kind={kind} before={{}} id="" onSecret={setSecret} />
   return (
-    <LoadedData of={found} absent={<Empty title={words.gone(id)} />}>
+    <LoadedData of={found} notFound={<Empty title={words.gone(id)} />}>
       {before => <Fields kind={kind} before={before} id={id} onSecret={setSecret} />}
     </LoadedData>
   )
@@ -48,15 +48,19 @@ interface FieldsProps {
 }
 
 function Fields({ kind, before, id, onSecret }: FieldsProps) {
-  const { isBusy, failure, run } = useWork()
-  const [written, setWritten] = useState<Readonly<Record<string, string>>>({})
+  const { isBusy, failure, run } = useAction()
+  const [edits, setEdits] = useState<Readonly<Record<string, string>>>({})
   const origin = textIn(before, 'Origin')
-  const shown = Object.entries(kind.fields).filter(([name]) => id === '' || kind.onlyNew?.includes(name) !== true)
-  const path = withQuery(id === '' ? kind.one : `${kind.one}/${encodeURIComponent(id)}`, { dc: datacenter.value })
+  const visibleFields = Object.entries(kind.fields).filter(
+    ([name]) => id === '' || kind.createOnly?.includes(name) !== true,
+  )
+  const path = withQuery(id === '' ? kind.itemPath : `${kind.itemPath}/${encodeURIComponent(id)}`, {
+    dc: datacenter.value,
+  })
   const save = async (): Promise<void> => {
     // Fields that were not edited may have changed since the form was opened.
     const current = id === '' ? before : await read<AclObject>(path)
-    const saved = (await (await request('PUT', path, applyEdits(kind, current, written))).json()) as AclObject
+    const saved = (await (await request('PUT', path, applyEdits(kind, current, edits))).json()) as AclObject
     if (id === '' && kind.tab === 'tokens') onSecret(textIn(saved, 'SecretID'))
     else goTo(['access', kind.tab])
   }
@@ -67,15 +71,15 @@ function Fields({ kind, before, id, onSecret }: FieldsProps) {
         void run(save)
       }}
     >
-      <h2>{id === '' ? words.newOne[kind.tab] : <code>{id}</code>}</h2>
-      {shown.map(([name, form]) => (
+      <h2>{id === '' ? words.newTitle[kind.tab] : <code>{id}</code>}</h2>
+      {visibleFields.map(([name, form]) => (
         <AclField
           key={name}
           label={words.fields[name] ?? name}
           form={form}
-          value={written[name] ?? formatField(before, name, form)}
+          value={edits[name] ?? formatField(before, name, form)}
           onInput={text => {
-            setWritten({ ...written, [name]: text })
+            setEdits({ ...edits, [name]: text })
           }}
         />
       ))}
@@ -89,7 +93,7 @@ function Fields({ kind, before, id, onSecret }: FieldsProps) {
         </div>
       ) : (
         <p>
-          {words.declared} <OriginLink origin={origin} />. {words.declaredMore}
+          {words.declared} <OriginLink origin={origin} />. {words.declaredDetail}
         </p>
       )}
     </form>
@@ -100,7 +104,7 @@ function Remove({ kind, path, name }: { readonly kind: AclKind; readonly path: s
   return (
     <Action
       label={texts.remove}
-      sure={{ title: words.removeSure(name), more: words.removeMore }}
+      confirmation={{ title: words.removeConfirm(name), detail: words.removeDetail }}
       work={async () => {
         await request('DELETE', path)
         goTo(['access', kind.tab])
@@ -110,11 +114,11 @@ function Remove({ kind, path, name }: { readonly kind: AclKind; readonly path: s
 }
 
 /** Returns the object with the form's edits applied. */
-function applyEdits({ fields }: AclKind, before: AclObject, written: Readonly<Record<string, string>>): AclObject {
+function applyEdits({ fields }: AclKind, before: AclObject, edits: Readonly<Record<string, string>>): AclObject {
   const values = Object.entries(fields).flatMap(([name, form]) => {
     // A select's displayed value counts even if the user has not changed it.
     const isChoice = typeof form === 'object' && 'oneOf' in form
-    const text = written[name] ?? (isChoice ? formatField(before, name, form) : undefined)
+    const text = edits[name] ?? (isChoice ? formatField(before, name, form) : undefined)
     if (text === undefined) return []
     try {
       return [[name, readField(text, form, before[name])] as const]

@@ -7,15 +7,15 @@ export type FieldForm = 'line' | 'text' | 'json' | { readonly oneOf: readonly st
 export interface AclKind {
   /** Its route segment, and its key in the UI strings. */
   readonly tab: 'tokens' | 'policies' | 'roles' | 'methods' | 'rules'
-  readonly list: string
+  readonly listPath: string
   /** The API path for reading, writing and deleting one object by ID. */
-  readonly one: string
+  readonly itemPath: string
   readonly id: string
   /** Fields shown in lists. The first non-empty one is the title. */
   readonly titles: readonly string[]
   readonly fields: Readonly<Record<string, FieldForm>>
   /** Fields that can be set only on creation. */
-  readonly onlyNew?: readonly string[]
+  readonly createOnly?: readonly string[]
 }
 
 const grants = { Policies: { names: 'Name' }, ServiceIdentities: { names: 'ServiceName' } } as const
@@ -23,42 +23,42 @@ const grants = { Policies: { names: 'Name' }, ServiceIdentities: { names: 'Servi
 export const aclKinds: readonly AclKind[] = [
   {
     tab: 'tokens',
-    list: '/v1/acl/tokens',
-    one: '/v1/acl/token',
+    listPath: '/v1/acl/tokens',
+    itemPath: '/v1/acl/token',
     id: 'AccessorID',
     titles: ['Description', 'AccessorID'],
     fields: { Description: 'line', Roles: { names: 'Name' }, ...grants, ExpirationTTL: 'line' },
-    onlyNew: ['ExpirationTTL'],
+    createOnly: ['ExpirationTTL'],
   },
   {
     tab: 'policies',
-    list: '/v1/acl/policies',
-    one: '/v1/acl/policy',
+    listPath: '/v1/acl/policies',
+    itemPath: '/v1/acl/policy',
     id: 'ID',
     titles: ['Name', 'Description'],
     fields: { Name: 'line', Description: 'line', Rules: 'text' },
   },
   {
     tab: 'roles',
-    list: '/v1/acl/roles',
-    one: '/v1/acl/role',
+    listPath: '/v1/acl/roles',
+    itemPath: '/v1/acl/role',
     id: 'ID',
     titles: ['Name', 'Description'],
     fields: { Name: 'line', Description: 'line', ...grants },
   },
   {
     tab: 'methods',
-    list: '/v1/acl/auth-methods',
-    one: '/v1/acl/auth-method',
+    listPath: '/v1/acl/auth-methods',
+    itemPath: '/v1/acl/auth-method',
     id: 'Name',
     titles: ['Name', 'Type', 'Description'],
     fields: { Name: 'line', Type: { oneOf: ['jwt', 'kubernetes'] }, Description: 'line', Config: 'json' },
-    onlyNew: ['Name', 'Type'],
+    createOnly: ['Name', 'Type'],
   },
   {
     tab: 'rules',
-    list: '/v1/acl/binding-rules',
-    one: '/v1/acl/binding-rule',
+    listPath: '/v1/acl/binding-rules',
+    itemPath: '/v1/acl/binding-rule',
     id: 'ID',
     titles: ['AuthMethod', 'BindType', 'BindName', 'Selector', 'Description'],
     fields: {
@@ -69,7 +69,7 @@ export const aclKinds: readonly AclKind[] = [
       BindName: 'line',
       BindVars: 'json',
     },
-    onlyNew: ['AuthMethod'],
+    createOnly: ['AuthMethod'],
   },
 ]
 
@@ -78,19 +78,19 @@ export type AclObject = Readonly<Record<string, unknown>>
 const isObject = (value: unknown): value is AclObject => typeof value === 'object' && value !== null
 
 /** Returns a field if it is a string, otherwise ''. */
-export const textIn = (one: AclObject, name: string): string => {
-  const value = one[name]
+export const textIn = (object: AclObject, name: string): string => {
+  const value = object[name]
   return typeof value === 'string' ? value : ''
 }
 
 const objectsIn = (value: unknown): readonly AclObject[] => (Array.isArray(value) ? value.filter(isObject) : [])
 
 /** Formats a field for its input. */
-export function formatField(one: AclObject, name: string, form: FieldForm): string {
-  if (form === 'json') return one[name] === undefined ? '' : JSON.stringify(one[name], null, 2)
-  if (typeof form === 'string') return textIn(one, name)
-  if ('oneOf' in form) return textIn(one, name) || (form.oneOf[0] ?? '')
-  return objectsIn(one[name])
+export function formatField(object: AclObject, name: string, form: FieldForm): string {
+  if (form === 'json') return object[name] === undefined ? '' : JSON.stringify(object[name], null, 2)
+  if (typeof form === 'string') return textIn(object, name)
+  if ('oneOf' in form) return textIn(object, name) || (form.oneOf[0] ?? '')
+  return objectsIn(object[name])
     .map(entry => textIn(entry, form.names))
     .join(', ')
 }

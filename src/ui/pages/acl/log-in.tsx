@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { request } from '../../api.js'
-import { useWork } from '../../components/action.js'
+import { useAction } from '../../components/action.js'
 import { logInWith } from '../../session.js'
 import { texts } from '../../texts.js'
 
@@ -10,7 +10,7 @@ const { access: words } = texts
 export function LogIn() {
   return (
     <div class="log-in">
-      <span>{words.nobody}</span>
+      <span>{words.anonymous}</span>
       <WithSecret />
       <details>
         <summary>{words.jwt}</summary>
@@ -21,7 +21,7 @@ export function LogIn() {
 }
 
 function WithSecret() {
-  const { isBusy, failure, run } = useWork()
+  const { isBusy, failure, run } = useAction()
   const [secret, setSecret] = useState('')
   return (
     <form
@@ -44,7 +44,7 @@ function WithSecret() {
           }}
         />
       </label>
-      <p class="faint">{words.tokenMore}</p>
+      <p class="faint">{words.tokenDetail}</p>
       {failure}
       <div class="buttons">
         <button class="main" disabled={isBusy || secret.trim() === ''}>
@@ -56,7 +56,7 @@ function WithSecret() {
 }
 
 function WithJwt() {
-  const { isBusy, failure, run } = useWork()
+  const { isBusy, failure, run } = useAction()
   const [method, setMethod] = useState('')
   const [jwt, setJwt] = useState('')
   const logIn = async (): Promise<void> => {

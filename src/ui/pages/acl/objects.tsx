@@ -1,5 +1,5 @@
 import { withQuery } from '../../api.js'
-import { queryParam, datacenter, linkTo } from '../../address.js'
+import { queryParam, datacenter, linkTo } from '../../route.js'
 import { useLive } from '../../live/live.js'
 import { LoadedList } from '../../components/loaded-data.js'
 import { Rows } from '../../components/rows.js'
@@ -12,13 +12,13 @@ const { access: words } = texts
 
 /** Shows the list for an object type, or the form to edit or create one. */
 export function AclObjects({ kind }: { readonly kind: AclKind }) {
-  const wanted = queryParam('id')
-  if (wanted !== '' || queryParam('new') !== '') return <AclForm key={wanted} kind={kind} id={wanted} />
+  const selectedId = queryParam('id')
+  if (selectedId !== '' || queryParam('new') !== '') return <AclForm key={selectedId} kind={kind} id={selectedId} />
   return <AclList kind={kind} />
 }
 
 function AclList({ kind }: { readonly kind: AclKind }) {
-  const live = useLive<readonly AclObject[]>(withQuery(kind.list, { dc: datacenter.value }))
+  const live = useLive<readonly AclObject[]>(withQuery(kind.listPath, { dc: datacenter.value }))
   const textsOf = (one: AclObject): readonly string[] =>
     [...new Set([...kind.titles, kind.id].map(name => textIn(one, name)))].filter(text => text !== '')
   return (
@@ -29,7 +29,7 @@ function AclList({ kind }: { readonly kind: AclKind }) {
           {texts.create}
         </a>
       </div>
-      <LoadedList of={live} none={words.none}>
+      <LoadedList of={live} emptyTitle={words.none}>
         {all => (
           <Rows
             items={all.filter(one => matches(queryParam('q'), ...textsOf(one)))}

@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { withQuery } from '../../api.js'
-import { setQueryParam, queryParam, datacenter, linkTo, goTo } from '../../address.js'
+import { setQueryParam, queryParam, datacenter, linkTo, goTo } from '../../route.js'
 import { useLive } from '../../live/live.js'
 import { LoadedData, Empty } from '../../components/loaded-data.js'
 import { Rows } from '../../components/rows.js'
@@ -36,7 +36,7 @@ function NewKey({ prefix }: { readonly prefix: string }) {
         <div class="notice" role="alert">
           <strong>{words.exists}</strong>
           <p>
-            {words.existsMore} <a href={linkTo(['kv'], { key: name })}>{name}</a>
+            {words.existsDetail} <a href={linkTo(['kv'], { key: name })}>{name}</a>
           </p>
         </div>
       )}
@@ -95,7 +95,7 @@ function Folder({ prefix }: { readonly prefix: string }) {
   )
   const names = keys.state === 'ready' ? keys.data.filter(name => name !== prefix) : []
   const nothing =
-    prefix === '' ? <Empty title={words.none}>{words.noneMore}</Empty> : <Empty title={words.nothingHere(prefix)} />
+    prefix === '' ? <Empty title={words.none}>{words.noneDetail}</Empty> : <Empty title={words.nothingHere(prefix)} />
   return (
     <>
       <div class="filters">
@@ -116,7 +116,7 @@ function Folder({ prefix }: { readonly prefix: string }) {
         </a>
         {prefix !== '' && names.length > 0 && <RemoveBelow prefix={prefix} />}
       </div>
-      <LoadedData of={keys} absent={nothing}>
+      <LoadedData of={keys} notFound={nothing}>
         {() =>
           names.length === 0 ? (
             nothing

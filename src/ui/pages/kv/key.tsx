@@ -1,6 +1,6 @@
 import { useState } from 'preact/hooks'
 import { ApiError, request, withQuery } from '../../api.js'
-import { datacenter, goTo, linkTo } from '../../address.js'
+import { datacenter, goTo, linkTo } from '../../route.js'
 import { useLive } from '../../live/live.js'
 import { Action } from '../../components/action.js'
 import { LoadedData, Empty } from '../../components/loaded-data.js'
@@ -26,12 +26,13 @@ interface Draft {
 
 export function KeyPage({ name }: { readonly name: string }) {
   const live = useLive<readonly Entry[]>(withQuery(`/v1/kv/${pathOf(name)}`, { dc: datacenter.value }))
-  const [begun, setBegun] = useState<Draft>()
+  const [storedDraft, setStoredDraft] = useState<Draft>()
   // Keep showing a draft even if the key was deleted.
-  const isShown = live.state === 'ready' || (live.state === 'refused' && live.status === 404 && begun !== undefined)
+  const isShown =
+    live.state === 'ready' || (live.state === 'refused' && live.status === 404 && storedDraft !== undefined)
   if (!isShown) {
     return (
-      <LoadedData of={live} absent={<Empty title={words.noKey(name)} />}>
+      <LoadedData of={live} notFound={<Empty title={words.noKey(name)} />}>
         {() => null}
       </LoadedData>
     )
@@ -39,34 +40,34 @@ export function KeyPage({ name }: { readonly name: string }) {
   const entry = live.state === 'ready' ? live.data[0] : undefined
   const text = textOf(entry?.Value ?? null)
   const index = entry?.ModifyIndex ?? 0
-  const draft = begun?.isSaved === true && begun.index !== index ? undefined : begun
-  const isOvertaken = draft !== undefined && draft.index !== index && draft.value !== text
+  const draft = storedDraft?.isSaved === true && storedDraft.index !== index ? undefined : storedDraft
+  const hasConflict = draft !== undefined && draft.index !== index && draft.value !== text
   if (text === undefined && draft === undefined)
-    return <Empty title={words.binary(bytesOf(entry?.Value ?? null))}>{words.binaryMore}</Empty>
+    return <Empty title={words.binary(bytesOf(entry?.Value ?? null))}>{words.binaryDetail}</Empty>
   return (
     <>
-      {isOvertaken && (
+      {hasConflict && (
         <Conflict
           theirs={entry === undefined ? undefined : (text ?? words.binary(bytesOf(entry.Value)))}
-          onTakeTheirs={() => {
-            setBegun(undefined)
+          onUseTheirs={() => {
+            setStoredDraft(undefined)
           }}
-          onKeepMine={() => {
-            setBegun({ ...draft, index })
+          onUseMine={() => {
+            setStoredDraft({ ...draft, index })
           }}
         />
       )}
       <ValueForm
         value={draft?.value ?? text ?? ''}
-        isSaved={draft?.isSaved === true || (begun?.isSaved === true && draft === undefined)}
-        isChanged={draft !== undefined && !draft.isSaved && !isOvertaken && draft.value !== text}
+        isSaved={draft?.isSaved === true || (storedDraft?.isSaved === true && draft === undefined)}
+        isChanged={draft !== undefined && !draft.isSaved && !hasConflict && draft.value !== text}
         onInput={value => {
-          setBegun({ value, index: draft?.index ?? index, isSaved: false })
+          setStoredDraft({ value, index: draft?.index ?? index, isSaved: false })
         }}
         onSave={async value => {
           // If the CAS write fails, the conflicting change arrives through the watch.
           const from = draft?.index ?? index
-          if (await writeKey(name, value, from)) setBegun({ value, index: from, isSaved: true })
+          if (await writeKey(name, value, from)) setStoredDraft({ value, index: from, isSaved: true })
         }}
       >
         {entry !== undefined && <Remove name={name} index={index} />}
@@ -94,32 +95,38 @@ function Remove({ name, index }: { readonly name: string; readonly index: number
   const remove = async (): Promise<void> => {
     const path = withQuery(`/v1/kv/${pathOf(name)}`, { cas: String(index), dc: datacenter.value })
     const response = await (await request('DELETE', path)).text()
-    if (response.trim() !== 'true') throw new ApiError(words.conflict, 0, words.lookAgain)
+    if (response.trim() !== 'true') throw new ApiError(words.conflict, 0, words.reviewHint)
     goTo(['kv'], { at: name.slice(0, name.lastIndexOf('/') + 1) })
   }
-  return <Action label={texts.remove} sure={{ title: words.removeSure(name), more: words.removeMore }} work={remove} />
+  return (
+    <Action
+      label={texts.remove}
+      confirmation={{ title: words.removeConfirm(name), detail: words.removeDetail }}
+      work={remove}
+    />
+  )
 }
 
 interface ConflictProps {
   /** The current value; undefined if the key was deleted. */
   readonly theirs: string | undefined
-  readonly onTakeTheirs: () => void
-  readonly onKeepMine: () => void
+  readonly onUseTheirs: () => void
+  readonly onUseMine: () => void
 }
 
 /** Reports a concurrent change and lets the user choose which value to keep. */
-function Conflict({ theirs, onTakeTheirs, onKeepMine }: ConflictProps) {
+function Conflict({ theirs, onUseTheirs, onUseMine }: ConflictProps) {
   return (
     <div class="notice" role="alert">
       <strong>{theirs === undefined ? words.gone : words.conflict}</strong>
-      {theirs !== undefined && <p>{words.conflictMore}</p>}
+      {theirs !== undefined && <p>{words.conflictDetail}</p>}
       {theirs !== undefined && <pre tabIndex={0}>{theirs}</pre>}
       <div class="buttons">
-        <button type="button" onClick={onTakeTheirs}>
-          {words.takeTheirs}
+        <button type="button" onClick={onUseTheirs}>
+          {words.useTheirs}
         </button>
-        <button type="button" onClick={onKeepMine}>
-          {words.keepMine}
+        <button type="button" onClick={onUseMine}>
+          {words.useMine}
         </button>
       </div>
     </div>

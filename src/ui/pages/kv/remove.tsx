@@ -1,7 +1,7 @@
 import { useState } from 'preact/hooks'
 import { read, request, withQuery } from '../../api.js'
-import { datacenter } from '../../address.js'
-import { Dialog, useWork } from '../../components/action.js'
+import { datacenter } from '../../route.js'
+import { Dialog, useAction } from '../../components/action.js'
 import { texts } from '../../texts.js'
 import { pathOf } from './path.js'
 
@@ -12,27 +12,27 @@ const maxShown = 12
 
 /** Deletes all keys with a prefix, after a confirmation that lists and counts them. */
 export function RemoveBelow({ prefix }: { readonly prefix: string }) {
-  const { isBusy, failure, run } = useWork()
+  const { isBusy, failure, run } = useAction()
   const [keys, setKeys] = useState<readonly string[]>()
   const path = withQuery(`/v1/kv/${pathOf(prefix)}`, { dc: datacenter.value })
   const close = (): void => {
     setKeys(undefined)
   }
-  const ask = (): void => {
+  const openDialog = (): void => {
     void run(async () => {
       setKeys(await read<readonly string[]>(withQuery(path, { keys: 'true' })))
     })
   }
   return (
     <>
-      <button type="button" class="danger" disabled={isBusy} onClick={ask}>
+      <button type="button" class="danger" disabled={isBusy} onClick={openDialog}>
         {words.removeAll}
       </button>
       {keys === undefined ? (
         failure
       ) : (
-        <Dialog title={words.removeAllSure(keys.length, prefix)} onClose={close}>
-          <p>{words.removeAllMore}</p>
+        <Dialog title={words.removeAllConfirm(keys.length, prefix)} onClose={close}>
+          <p>{words.removeAllDetail}</p>
           <ul class="names-only">
             {keys.slice(0, maxShown).map(key => (
               <li key={key}>

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import { useWork } from '../../components/action.js'
+import { useAction } from '../../components/action.js'
 import { Editor } from '../../components/editor.js'
 import { languageOf, type Language } from '../../components/highlight.js'
 import { texts } from '../../texts.js'
@@ -18,10 +18,10 @@ interface ValueFormProps {
 
 /** An editor for a key's value, with syntax highlighting. */
 export function ValueForm({ value, isChanged, isSaved = false, onInput, onSave, children }: ValueFormProps) {
-  const { isBusy, failure, run } = useWork()
+  const { isBusy, failure, run } = useAction()
   const [chosen, setChosen] = useState<Language>()
   const language = chosen ?? languageOf(value)
-  const fault = language === 'json' && value !== '' ? jsonSyntaxError(value) : undefined
+  const syntaxError = language === 'json' && value !== '' ? jsonSyntaxError(value) : undefined
   return (
     <form
       onSubmit={event => {
@@ -30,7 +30,7 @@ export function ValueForm({ value, isChanged, isSaved = false, onInput, onSave, 
       }}
     >
       <Editor label={words.value} value={value} language={language} onInput={onInput} />
-      {fault !== undefined && <p class="warning">{words.badJson(fault)}</p>}
+      {syntaxError !== undefined && <p class="warning">{words.badJson(syntaxError)}</p>}
       {failure}
       <div class="buttons">
         <button class="main" disabled={isBusy || !isChanged}>

@@ -1,5 +1,5 @@
 import { ApiError, request, withQuery } from '../../api.js'
-import { datacenter } from '../../address.js'
+import { datacenter } from '../../route.js'
 import { pathOf } from './path.js'
 
 /** Decodes a base64 value from the API. Returns undefined if it is not valid UTF-8. */

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { Authorizer, missingRules, readRules, type MissingPermission } from '../../../../src/acl/policy/index.js'
 
-const right = (
+const permission = (
   resource: MissingPermission['resource'],
   access: MissingPermission['access'],
   name?: string,
@@ -14,56 +14,60 @@ const own = (text: string) => (text === '' ? [] : [{ policy: 'own', rules: readR
 const examples: readonly {
   readonly name: string
   readonly has?: string
-  readonly lacked: readonly MissingPermission[]
+  readonly missing: readonly MissingPermission[]
   readonly rules: readonly string[]
 }[] = [
   {
     name: 'suggested rules for the same name are merged',
-    lacked: [right('service', 'read', 'web'), right('service', 'write', 'web'), right('operator', 'read')],
+    missing: [
+      permission('service', 'read', 'web'),
+      permission('service', 'write', 'web'),
+      permission('operator', 'read'),
+    ],
     rules: ['service "web" { policy = "write" }', 'operator = "read"'],
   },
   {
     name: 'a suggested rule is omitted if a prefix rule covers it',
-    lacked: [
-      right('key', 'read', 'app/a'),
-      right('key', 'write', 'app/', true),
-      right('key', 'list', 'app/b/'),
-      right('key', 'read', 'other'),
+    missing: [
+      permission('key', 'read', 'app/a'),
+      permission('key', 'write', 'app/', true),
+      permission('key', 'list', 'app/b/'),
+      permission('key', 'read', 'other'),
     ],
     rules: ['key_prefix "app/" { policy = "write" }', 'key "other" { policy = "read" }'],
   },
   {
     name: 'no rule is suggested for a permission that the token already has',
     has: 'key_prefix "" { policy = "read" }',
-    lacked: [right('key', 'read', 'a'), right('key', 'write', 'a')],
+    missing: [permission('key', 'read', 'a'), permission('key', 'write', 'a')],
     rules: ['key "a" { policy = "write" }'],
   },
   {
     name: 'a weaker existing rule under a requested prefix is raised too',
     has: 'key "app/x" { policy = "read" }',
-    lacked: [right('key', 'write', 'app/', true)],
+    missing: [permission('key', 'write', 'app/', true)],
     rules: ['key_prefix "app/" { policy = "write" }', 'key "app/x" { policy = "write" }'],
   },
   {
     name: 'a missing permission with an empty name yields a rule for all names',
-    lacked: [right('session', 'write', '')],
+    missing: [permission('session', 'write', '')],
     rules: ['session_prefix "" { policy = "write" }'],
   },
 ]
 
-for (const { name, has = '', lacked, rules } of examples)
+for (const { name, has = '', missing, rules } of examples)
   t.test(name, async t => {
-    t.strictSame(missingRules(lacked, own(has), 'deny').rules, rules)
+    t.strictSame(missingRules(missing, own(has), 'deny').rules, rules)
   })
 
 t.test('a permission that a deny rule blocks is reported with that rule and its policy', async t => {
   const { rules, denied } = missingRules(
-    [right('key', 'read', 'a'), right('key', 'read', 'b')],
+    [permission('key', 'read', 'a'), permission('key', 'read', 'b')],
     own('key "a" { policy = "deny" }'),
     'deny',
   )
   t.strictSame(rules, ['key "b" { policy = "read" }'])
-  t.match(denied, [{ right: { name: 'a' }, policy: 'own', rule: 'key "a" { policy = "deny" }' }])
+  t.match(denied, [{ permission: { name: 'a' }, policy: 'own', rule: 'key "a" { policy = "deny" }' }])
 })
 
 const name = fc.constantFrom('', 'a', 'a/', 'a/b', 'a/b/', 'a/b/c', 'b')
@@ -71,11 +75,11 @@ const named = fc.constantFrom('key', 'service', 'node', 'session')
 const ownRule = fc
   .tuple(named, fc.boolean(), name, fc.constantFrom('deny', 'read', 'write'))
   .map(([word, isPrefix, of, policy]) => `${word}${isPrefix ? '_prefix' : ''} "${of}" { policy = "${policy}" }`)
-const anyRight = fc.oneof(
+const anyPermission = fc.oneof(
   fc
     .tuple(named, fc.constantFrom('read', 'write'), name, fc.boolean())
-    .map(([resource, access, of, isPrefix]) => right(resource, access, of, isPrefix)),
-  fc.constantFrom('acl', 'operator', 'keyring').map(resource => right(resource, 'write')),
+    .map(([resource, access, of, isPrefix]) => permission(resource, access, of, isPrefix)),
+  fc.constantFrom('acl', 'operator', 'keyring').map(resource => permission(resource, 'write')),
 )
 
 /** Whether a permission is granted, checked the same way as by the code that denies requests. */
@@ -89,21 +93,21 @@ t.test('the suggested rules grant every permission that no rule denies, and none
   fc.assert(
     fc.property(
       fc.array(ownRule, { maxLength: 5 }),
-      fc.array(anyRight, { minLength: 1, maxLength: 8 }),
+      fc.array(anyPermission, { minLength: 1, maxLength: 8 }),
       defaults,
-      (texts, rights, defaultPolicy) => {
+      (texts, permissions, defaultPolicy) => {
         const policies = texts.map((text, i) => ({ policy: String(i), rules: readRules(text) }))
-        const { lacked, rules, denied } = missingRules(rights, policies, defaultPolicy)
+        const { missing, rules, denied } = missingRules(permissions, policies, defaultPolicy)
         const granting = (some: readonly string[]): boolean => {
           const given = { policy: 'missing', rules: readRules(some.join('\n')) }
           const authorizer = new Authorizer([...policies, given], defaultPolicy)
-          return rights.every(one => may(authorizer, one) || denied.some(known => known.right === one))
+          return permissions.every(one => may(authorizer, one) || denied.some(known => known.permission === one))
         }
         const before = new Authorizer(policies, defaultPolicy)
         return (
           granting(rules)
           && rules.every(rule => !granting(rules.filter(other => other !== rule)))
-          && rights.every(one => lacked.includes(one) !== may(before, one))
+          && permissions.every(one => missing.includes(one) !== may(before, one))
         )
       },
     ),

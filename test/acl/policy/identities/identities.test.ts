@@ -3,8 +3,8 @@ import t from 'tap'
 import { AuthorizerCache } from '../../../../src/acl/policy/authorizer-cache.js'
 import type { PolicySource } from '../../../../src/acl/policy/authorizer-cache.js'
 import {
-  joinNodeIdentities,
-  joinServiceIdentities,
+  mergeNodeIdentities,
+  mergeServiceIdentities,
   nodeIdentityError,
   nodeRules,
   serviceIdentityError,
@@ -12,35 +12,35 @@ import {
 } from '../../../../src/acl/policy/identities/identities.js'
 import { readRules } from '../../../../src/acl/policy/rules/read-rules.js'
 import {
-  joinTemplatedPolicies,
+  mergeTemplatedPolicies,
   policyTemplates,
   templatedPolicyError,
   templateRules,
 } from '../../../../src/acl/policy/identities/templated-policies.js'
 
-const part = (id: string, rules: string): PolicySource => ({ id, policy: id, rules, language: 'current' })
+const source = (id: string, rules: string): PolicySource => ({ id, policy: id, rules, language: 'current' })
 
 t.test('a service identity grants registering the service and discovering others', async () => {
-  const rights = new AuthorizerCache('deny').get([
-    part('web', serviceRules('web')),
-    part('strict', 'service_prefix "" { policy = "deny" } node "db1" { policy = "deny" }'),
+  const permissions = new AuthorizerCache('deny').get([
+    source('web', serviceRules('web')),
+    source('strict', 'service_prefix "" { policy = "deny" } node "db1" { policy = "deny" }'),
   ])
-  assert.ok(rights.allows('service', 'write', 'web'))
-  assert.ok(rights.allows('service', 'write', 'web-sidecar-proxy'))
-  assert.ok(!rights.allows('service', 'read', 'db'), 'the stronger word about all services holds')
-  assert.ok(rights.allows('node', 'read', 'n1'))
-  assert.ok(!rights.allows('node', 'read', 'db1'))
+  assert.ok(permissions.allows('service', 'write', 'web'))
+  assert.ok(permissions.allows('service', 'write', 'web-sidecar-proxy'))
+  assert.ok(!permissions.allows('service', 'read', 'db'), 'the stronger word about all services holds')
+  assert.ok(permissions.allows('node', 'read', 'n1'))
+  assert.ok(!permissions.allows('node', 'read', 'db1'))
 })
 
 t.test('a node identity grants registering the node and discovering services', async () => {
-  const rights = new AuthorizerCache('deny').get([part('n1', nodeRules('n1'))])
-  assert.ok(rights.allows('node', 'write', 'n1'))
-  assert.ok(rights.allows('service', 'read', 'db'))
-  assert.ok(!rights.allows('node', 'read', 'n2'))
+  const permissions = new AuthorizerCache('deny').get([source('n1', nodeRules('n1'))])
+  assert.ok(permissions.allows('node', 'write', 'n1'))
+  assert.ok(permissions.allows('service', 'read', 'db'))
+  assert.ok(!permissions.allows('node', 'read', 'n2'))
 })
 
 t.test('invalid identities and templated policies are rejected with the reason', async () => {
-  const faults = [
+  const cases = [
     [
       serviceIdentityError({ service: 'Web', datacenters: [] }, 'token', false),
       'Service identity "Web" has an invalid',
@@ -78,22 +78,22 @@ t.test('invalid identities and templated policies are rejected with the reason',
       'validation error',
     ],
   ] as const
-  for (const [fault, beginning] of faults) assert.ok(fault?.startsWith(beginning), `${fault}: ${beginning}`)
+  for (const [message, prefix] of cases) assert.ok(message?.startsWith(prefix), `${message}: ${prefix}`)
   assert.equal(serviceIdentityError({ service: 'w'.repeat(256), datacenters: ['dc1'] }, 'token', false), undefined)
   assert.equal(nodeIdentityError({ node: 'a_b-1', datacenter: 'dc1' }, 'token'), undefined)
 })
 
 t.test('identities are deduplicated and retain their order', async () => {
   const web = (...datacenters: readonly string[]) => ({ service: 'web', datacenters })
-  assert.deepEqual(joinServiceIdentities([web('dc2'), { service: 'api', datacenters: [] }, web('dc1')]), [
+  assert.deepEqual(mergeServiceIdentities([web('dc2'), { service: 'api', datacenters: [] }, web('dc1')]), [
     { service: 'web', datacenters: ['dc2', 'dc1'] },
     { service: 'api', datacenters: [] },
   ])
-  assert.deepEqual(joinServiceIdentities([web('dc2'), web(), web('dc1')]), [web()])
+  assert.deepEqual(mergeServiceIdentities([web('dc2'), web(), web('dc1')]), [web()])
   const node = (name: string) => ({ node: name, datacenter: 'dc1' })
-  assert.deepEqual(joinNodeIdentities([node('n9'), node('n8'), node('n9')]), [node('n9'), node('n8')])
+  assert.deepEqual(mergeNodeIdentities([node('n9'), node('n8'), node('n9')]), [node('n9'), node('n8')])
   const use = (...datacenters: readonly string[]) => ({ template: 'builtin/service', name: 'a', datacenters })
-  assert.deepEqual(joinTemplatedPolicies([use('b'), use('a')]), [use('b', 'a')])
+  assert.deepEqual(mergeTemplatedPolicies([use('b'), use('a')]), [use('b', 'a')])
 })
 
 t.test('every policy template renders valid rules', async () => {
@@ -103,7 +103,7 @@ t.test('every policy template renders valid rules', async () => {
     assert.ok(!text.includes('{{'), name)
   }
   const gateway = new AuthorizerCache('deny').get([
-    part('gateway', templateRules({ template: 'builtin/api-gateway', name: 'web', datacenters: [] })),
+    source('gateway', templateRules({ template: 'builtin/api-gateway', name: 'web', datacenters: [] })),
   ])
   assert.ok(gateway.allows('mesh', 'read') && gateway.allows('service', 'write', 'web'))
   assert.ok(!gateway.allows('service', 'write', 'api') && !gateway.allows('operator', 'read'))
@@ -111,7 +111,7 @@ t.test('every policy template renders valid rules', async () => {
 
 t.test('tokens with the same policy sources share an authorizer', async () => {
   const cache = new AuthorizerCache('deny')
-  const [a, b] = [part('a', 'acl = "read"'), part('b', 'operator = "read"')]
+  const [a, b] = [source('a', 'acl = "read"'), source('b', 'operator = "read"')]
   assert.equal(cache.get([a, b]), cache.get([b, a, b]))
   assert.notEqual(cache.get([a]), cache.get([a, b]))
   const changed = cache.get([{ ...a, id: 'a2', rules: 'acl = "write"' }])
@@ -122,15 +122,15 @@ t.test('a policy source is compiled once, however many authorizers use it', asyn
   const cache = new AuthorizerCache('deny')
   let reads = 0
   const counted = (id: string) => ({
-    ...part(id, ''),
+    ...source(id, ''),
     get rules() {
       reads++
       return 'acl = "read"'
     },
   })
   const policies = Array.from({ length: 1500 }, (_, i) => counted(`policy ${i}`))
-  const tokens = ['a', 'b'].flatMap(own => policies.map(policy => [policy, part(own, serviceRules(own))]))
-  const first = tokens.map(parts => cache.get(parts))
+  const tokens = ['a', 'b'].flatMap(own => policies.map(policy => [policy, source(own, serviceRules(own))]))
+  const first = tokens.map(sources => cache.get(sources))
   assert.equal(reads, policies.length)
-  assert.ok(tokens.every((parts, i) => cache.get(parts) === first[i]))
+  assert.ok(tokens.every((sources, i) => cache.get(sources) === first[i]))
 })

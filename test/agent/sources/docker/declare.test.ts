@@ -6,14 +6,14 @@ import { versionPrefix } from '../../../../src/lib/docker/client.js'
 import { dockerHost, parseDockerHost } from '../../../../src/lib/docker/endpoint.js'
 import { isPrintable } from '../../../../src/lib/text/printable.js'
 import { settingsWith } from '../../../http/support/settings.js'
-import { inspected, type ContainerSpec } from '../../../support/scripted-engine.js'
+import { inspectResponse, type ScriptedContainerSpec } from '../../../support/scripted-engine.js'
 
 type Options = Partial<
   Settings['sources']['docker'] & Pick<Settings, 'advertiseAddr' | 'taggedAddresses' | 'enableScriptChecks'>
 >
 
 function declare(
-  spec: ContainerSpec,
+  spec: ScriptedContainerSpec,
   { advertiseAddr = '192.0.2.1', taggedAddresses = {}, enableScriptChecks = false, ...docker }: Options = {},
   ownerSpec = spec,
 ) {
@@ -28,8 +28,8 @@ function declare(
     enableLocalScriptChecks: true,
     sources,
   }
-  const container = readContainer('id', inspected('c1', spec))
-  const owner = ownerSpec === spec ? container : readContainer('owner', inspected('owner', ownerSpec))
+  const container = readContainer('id', inspectResponse('c1', spec))
+  const owner = ownerSpec === spec ? container : readContainer('owner', inspectResponse('owner', ownerSpec))
   if (container === undefined || owner === undefined) throw new Error('not running')
   const { services, diagnostics } = declareContainer(container, owner, settings)
   const definitions = services.map(({ service }) => service.definition)
@@ -37,7 +37,7 @@ function declare(
     definitions,
     check: definitions[0]?.checks[0],
     health: services[0]?.health?.definition.kind,
-    places: definitions.map(({ name, address, port }) => `${name} ${address}:${port}`),
+    endpoints: definitions.map(({ name, address, port }) => `${name} ${address}:${port}`),
     problems: diagnostics.map(({ severity, code }) => `${severity} ${code}`),
     diagnostics,
   }
@@ -48,12 +48,12 @@ const exposed = (count: number) => Object.fromEntries(many(count, i => [`${i}/tc
 const ports = { '80/tcp': [8080] }
 const two = { '80/tcp': [8080], '443/tcp': [8443] }
 const onlyIpv6 = { ports: { '80/tcp': [':::81'] } }
-const web = (labels: Record<string, string> = {}, spec: ContainerSpec = {}): ContainerSpec => ({
+const web = (labels: Record<string, string> = {}, spec: ScriptedContainerSpec = {}): ScriptedContainerSpec => ({
   ports,
   labels: { 'muster.name': 'web', ...labels },
   ...spec,
 })
-const json = (service: object, spec: ContainerSpec = {}): ContainerSpec => ({
+const json = (service: object, spec: ScriptedContainerSpec = {}): ScriptedContainerSpec => ({
   ports,
   labels: { 'muster.service': JSON.stringify({ name: 'web', ...service }) },
   ...spec,
@@ -61,7 +61,7 @@ const json = (service: object, spec: ContainerSpec = {}): ContainerSpec => ({
 
 t.test('the address and port of a container service depend on its published ports, networks and labels', async t => {
   const networks = { app_back: ['10.1.0.2'], app_front: ['10.2.0.2'] } as const
-  const cases: readonly (readonly [string, ContainerSpec, string, Options?])[] = [
+  const cases: readonly (readonly [string, ScriptedContainerSpec, string, Options?])[] = [
     ['published', web(), ':8080'],
     ['by its inner port', web({ 'muster.port': '443' }, { ports: two }), ':8443'],
     ['by its host port', web({ 'muster.port': '8443' }, { ports: two }), ':8443'],
@@ -106,9 +106,9 @@ t.test('the address and port of a container service depend on its published port
     ['a declared address', web({ 'muster.address': 'web.example' }), 'web.example:8080'],
     ["the container's address, declared", web({ 'muster.address': '172.17.0.2' }), '172.17.0.2:80'],
   ]
-  for (const [name, spec, place, options] of cases) {
-    const { places, problems } = declare(spec, options)
-    t.strictSame([places, problems], [[`web ${place}`], []], name)
+  for (const [name, spec, endpoint, options] of cases) {
+    const { endpoints, problems } = declare(spec, options)
+    t.strictSame([endpoints, problems], [[`web ${endpoint}`], []], name)
   }
   const [dual] = declare(web({}, { networks: { both: ['10.0.0.2', 'fd00::2'] } }), { internal: true }).definitions
   t.strictSame(dual?.taggedAddresses?.lan_ipv6, { address: 'fd00::2', port: 80 })
@@ -116,10 +116,10 @@ t.test('the address and port of a container service depend on its published port
 
 t.test('a container that shares the network of another one is registered with its own port', async t => {
   const owner = { ports: { '80/tcp': [8080], '9100/tcp': [19100] } }
-  const beside = (labels: Record<string, string>, ...own: number[]): ContainerSpec =>
+  const beside = (labels: Record<string, string>, ...own: number[]): ScriptedContainerSpec =>
     web(labels, { mode: 'container:owner', ports: Object.fromEntries(own.map(port => [`${port}/tcp`, []])) })
   const named = { 'muster.name': '', 'SERVICE_NAME': 'web' }
-  const cases: readonly (readonly [string, ContainerSpec, string, ContainerSpec?])[] = [
+  const cases: readonly (readonly [string, ScriptedContainerSpec, string, ScriptedContainerSpec?])[] = [
     ['published by the owner', beside({}, 9100), 'web :19100'],
     ['not published', beside({}, 9200), 'web 172.17.0.2:9200', { ports }],
     ['the published one of two', beside({}, 9100, 9200), 'web :19100'],
@@ -133,14 +133,14 @@ t.test('a container that shares the network of another one is registered with it
     ['none', beside({ 'muster.port': '0' }), 'web 172.17.0.2:0'],
   ]
   for (const [name, spec, wanted, other = owner] of cases) {
-    const { places, problems } = declare(spec, {}, other)
-    t.strictSame([...places, ...problems], [wanted], name)
+    const { endpoints, problems } = declare(spec, {}, other)
+    t.strictSame([...endpoints, ...problems], [wanted], name)
   }
   t.strictSame(declare(beside({})).problems, ['error missing-port'], 'also while the owner is not running')
   // Podman lists the ports of the whole pod for each of its containers.
   const inPod = {
-    ...inspected('c1', beside({}, 9100), 'podman'),
-    NetworkSettings: inspected('pod', owner).NetworkSettings,
+    ...inspectResponse('c1', beside({}, 9100), 'podman'),
+    NetworkSettings: inspectResponse('pod', owner).NetworkSettings,
   }
   t.strictSame(
     readContainer('id', inPod)?.ports.map(({ port }) => port),
@@ -149,13 +149,13 @@ t.test('a container that shares the network of another one is registered with it
 })
 
 t.test("the named ports of a container service all use either the host's or the container's address", async t => {
-  const named = (spec: ContainerSpec) => {
+  const named = (spec: ScriptedContainerSpec) => {
     const list = [
       { name: 'http', port: 80 },
       { name: 'https', port: 443, default: true },
     ]
-    const { places, definitions } = declare(json({ ports: list }, spec))
-    return [...places, ...(definitions[0]?.ports ?? []).map(({ port }) => port)]
+    const { endpoints, definitions } = declare(json({ ports: list }, spec))
+    return [...endpoints, ...(definitions[0]?.ports ?? []).map(({ port }) => port)]
   }
   t.strictSame(named({ ports: two }), ['web :8443', 8080, 8443])
   t.strictSame(named({ ports }), ['web 172.17.0.2:443', 80, 443])
@@ -171,13 +171,13 @@ t.test('flat labels, a JSON5 label, or both together declare the same service', 
     t.match(definition, wanted)
     t.strictSame(definition?.tags, ['a', 'b,c', 'docker'])
   }
-  t.strictSame(declare({ ports, labels: { 'muster.port': '80' } }).places, ['shop :8080'], 'named after the image')
+  t.strictSame(declare({ ports, labels: { 'muster.port': '80' } }).endpoints, ['shop :8080'], 'named after the image')
   const composed = { 'muster.port': '80', 'com.docker.compose.service': 'cart' }
-  t.strictSame(declare({ ports, labels: composed }).places, ['cart :8080'])
+  t.strictSame(declare({ ports, labels: composed }).endpoints, ['cart :8080'])
 })
 
 t.test('a container is registered only if its labels, its variables or register_all opt it in', async t => {
-  const cases: readonly (readonly [ContainerSpec, readonly string[], Options?])[] = [
+  const cases: readonly (readonly [ScriptedContainerSpec, readonly string[], Options?])[] = [
     [{ ports }, []],
     [{ ports, env: { SERVICE_TOKEN: 'secret' }, labels: { 'muster.network': 'bridge' } }, []],
     [{ ports }, ['shop :8080'], { registerAll: true }],
@@ -219,8 +219,8 @@ t.test('a container is registered only if its labels, its variables or register_
     [web({}, { env: { SERVICE_ACCOUNT: 'x'.repeat(70_000) } }), ['web :8080']],
   ]
   for (const [spec, wanted, options] of cases) {
-    const { places, problems } = declare(spec, options)
-    t.strictSame([places, problems], [wanted, []], JSON.stringify([spec, options]).slice(0, 200))
+    const { endpoints, problems } = declare(spec, options)
+    t.strictSame([endpoints, problems], [wanted, []], JSON.stringify([spec, options]).slice(0, 200))
   }
 })
 
@@ -236,7 +236,7 @@ t.test('SERVICE_* variables produce the same IDs, tags and metadata as in regist
       ['n1:c1:53:udp', 5301, ['a', 'b', 'udp'], meta],
     ],
   )
-  const ids = (spec: ContainerSpec) => declare(spec).definitions.map(({ id }) => id)
+  const ids = (spec: ScriptedContainerSpec) => declare(spec).definitions.map(({ id }) => id)
   t.strictSame(ids({ ports, env: { SERVICE_ID: 'x' } }), ['x'])
   t.strictSame(ids({ ports: two, env: { SERVICE_ID: 'x' } }), ['x:80', 'x:443'])
   t.strictSame(ids({ ports, env: { SERVICE_ID: 'x', SERVICE_443_NAME: 'tls' } }), ['x', 'x:443'])
@@ -260,8 +260,8 @@ t.test('an empty SERVICE_<port>_* label overrides the general value for that por
 })
 
 t.test('a misspelled SERVICE_CHECK_* variable causes a warning', async t => {
-  const { places, diagnostics } = declare({ ports, env: { SERVICE_NAME: 'web', SERVICE_80_CHECK_HTPP: '/up' } })
-  t.strictSame(places, ['web :8080'])
+  const { endpoints, diagnostics } = declare({ ports, env: { SERVICE_NAME: 'web', SERVICE_80_CHECK_HTPP: '/up' } })
+  t.strictSame(endpoints, ['web :8080'])
   t.match(diagnostics, [{ severity: 'warning', message: /"SERVICE_80_CHECK_HTPP" has no effect/ }])
 })
 
@@ -272,8 +272,8 @@ t.test('the muster.tags label accepts a JSON list', async t => {
 })
 
 t.test('a check target without a host resolves to the container', async t => {
-  const env = (more: Record<string, string>): ContainerSpec => ({ ports, env: more })
-  const cases: readonly (readonly [ContainerSpec, object])[] = [
+  const env = (more: Record<string, string>): ScriptedContainerSpec => ({ ports, env: more })
+  const cases: readonly (readonly [ScriptedContainerSpec, object])[] = [
     [web({ 'muster.check.http': '/up' }), { url: 'http://127.0.0.1:8080/up', interval: 10_000 }],
     [web({ 'muster.check.http': 'https://:9090/up' }), { url: 'https://172.17.0.2:9090/up' }],
     [web({ 'muster.check.tcp': 'true', 'muster.check.interval': '2s' }), { address: '127.0.0.1:8080', interval: 2000 }],
@@ -326,7 +326,7 @@ t.test('container labels cannot run scripts, set tokens or read responses from o
 
 t.test('container labels with control characters, the name consul or priority 0 are rejected', async t => {
   const ttl = { ttl: '5s' }
-  const cases: readonly (readonly [ContainerSpec, string])[] = [
+  const cases: readonly (readonly [ScriptedContainerSpec, string])[] = [
     [json({ id: 'a\nb' }), 'the service ID contains a control character (U+000A)'],
     [json({ name: 'a\rb', id: 'a' }), 'the name contains a control character (U+000D)'],
     [json({ tags: ['a\u2028'] }), 'a tag contains a control'],
@@ -351,13 +351,13 @@ t.test('container labels with control characters, the name consul or priority 0 
     [{ ports, labels: { 'SERVICE_NAME': 'a', 'muster.priority': '0' } }, 'priority is 0'],
   ]
   for (const [spec, message] of cases) {
-    const { places, diagnostics } = declare(spec, { enableScriptChecks: true })
-    t.strictSame([places, diagnostics[0]?.severity], [[], 'error'], message)
+    const { endpoints, diagnostics } = declare(spec, { enableScriptChecks: true })
+    t.strictSame([endpoints, diagnostics[0]?.severity], [[], 'error'], message)
     t.match(diagnostics[0]?.message, message)
     t.ok(diagnostics.every(one => isPrintable(one.message)))
   }
   const allowed = json({ priority: 2, tags: ['a b', 'é'], meta: { a: 'b c' }, check: { ...ttl, name: 'a b' } })
-  t.strictSame(declare(allowed).places, ['web :8080'])
+  t.strictSame(declare(allowed).endpoints, ['web :8080'])
   const unit = json({ check: { os_service: 'ssh', interval: '5s' } })
   t.strictSame(declare(unit).problems, ['error scripts-disabled'])
   t.hasStrict(declare(unit, { enableScriptChecks: true }).check, { container: 'id', kind: { type: 'os_service' } })
@@ -365,7 +365,7 @@ t.test('container labels with control characters, the name consul or priority 0 
 
 t.test('an invalid container label is reported as an error and registers no service', async t => {
   const headers = Object.fromEntries(many(32, i => [`h${i}`, 'x']))
-  const cases: readonly (readonly [ContainerSpec, RegExp])[] = [
+  const cases: readonly (readonly [ScriptedContainerSpec, RegExp])[] = [
     [{ labels: { 'muster.service': '{ name: web }' } }, /^muster\.service:1:9: /],
     [{ labels: { 'muster.service': '{}, "checks": []' } }, /^muster\.service:1:/],
     [{ labels: { 'muster.service': '[]' } }, /^muster\.service must be one object.*muster\.name/],
@@ -395,8 +395,8 @@ t.test('an invalid container label is reported as an error and registers no serv
     [json({ checks: many(2, () => ({ http: '/', interval: '5s', expect: { headers } })) }), /64 expressions/],
   ]
   for (const [spec, message] of cases) {
-    const { places, diagnostics } = declare(spec)
-    t.strictSame(places, [])
+    const { endpoints, diagnostics } = declare(spec)
+    t.strictSame(endpoints, [])
     t.hasStrict(diagnostics[0], { severity: 'error', at: { file: 'docker:c1' } })
     t.match(`${diagnostics[0]?.message} ${diagnostics[0]?.hint}`, message)
   }
@@ -408,10 +408,10 @@ t.test('an invalid container label is reported as an error and registers no serv
 t.test('a container with 20,000 ports and 500 labels is translated in bounded CPU time', async t => {
   const ports = exposed(20_000)
   const labels = (key: (i: number) => string) => Object.fromEntries(many(500, i => [`SERVICE_${key(i)}`, 'x']))
-  const cost = (spec: ContainerSpec) => {
+  const cost = (spec: ScriptedContainerSpec) => {
     const before = process.cpuUsage()
-    const { places, diagnostics } = declare({ ...spec, ports })
-    return { services: places.length, message: diagnostics[0]?.message, micros: process.cpuUsage(before).user }
+    const { endpoints, diagnostics } = declare({ ...spec, ports })
+    return { services: endpoints.length, message: diagnostics[0]?.message, micros: process.cpuUsage(before).user }
   }
   const [meta, rejected, ranges] = [
     cost({ labels: labels(i => `K${i}`) }),
@@ -438,9 +438,9 @@ t.test('the HEALTHCHECK status and paused state of a container become a check of
 
 t.test('muster.healthcheck=false ignores the HEALTHCHECK, but a paused container is still critical', async t => {
   const off = { 'muster.healthcheck': 'false' }
-  t.match(declare(web(off, { health: 'starting' })), { places: ['web :8080'], health: undefined })
+  t.match(declare(web(off, { health: 'starting' })), { endpoints: ['web :8080'], health: undefined })
   t.match(declare(web(off, { health: 'healthy', paused: true })).health, { status: 'critical' })
-  t.strictSame(declare({ ports, labels: off }).places, [], 'it does not opt the container in')
+  t.strictSame(declare({ ports, labels: off }).endpoints, [], 'it does not opt the container in')
   t.strictSame(declare(web({ 'muster.healthcheck': 'off' })).problems, ['error bad-label'])
 })
 

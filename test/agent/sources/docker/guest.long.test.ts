@@ -1,8 +1,8 @@
 import t from 'tap'
 import { bootDockerGuest } from './guest.js'
-import { followRealEngine } from './real-engine.js'
+import { testRealEngine } from './real-engine.js'
 
 void t.test("DNS records track the containers of Debian's Docker in a virtual machine", async t => {
   const { host, restartEngine } = await bootDockerGuest(t)
-  await followRealEngine(t, host, restartEngine)
+  await testRealEngine(t, host, restartEngine)
 })

@@ -27,9 +27,9 @@ class RealEngine {
     return new Promise((resolve, reject) => {
       const headers = { 'content-type': Buffer.isBuffer(body) ? 'application/x-tar' : 'application/json' }
       request({ ...dockerEndpoint(this.host), method, path: url, headers, agent: false }, response => {
-        text(response).then(said => {
-          if ((response.statusCode ?? 0) < 400) resolve(fieldsOf(tryParseJson(said)))
-          else reject(new Error(`${method} ${url}: ${said}`))
+        text(response).then(responseText => {
+          if ((response.statusCode ?? 0) < 400) resolve(fieldsOf(tryParseJson(responseText)))
+          else reject(new Error(`${method} ${url}: ${responseText}`))
         }, reject)
       })
         .on('error', reject)
@@ -80,7 +80,7 @@ async function address({ engine }: Scene, container: string, network: string): P
 }
 
 /** Runs containers on the engine at `host` and checks their DNS records. */
-export async function followRealEngine(t: Test, host: string, restartEngine?: () => void): Promise<void> {
+export async function testRealEngine(t: Test, host: string, restartEngine?: () => void): Promise<void> {
   const engine = new RealEngine(host)
   const { Version, ApiVersion } = await engine.call('GET', '/version')
   t.comment(`engine ${String(Version)}, API ${String(ApiVersion)}`)

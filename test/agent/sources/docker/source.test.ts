@@ -8,12 +8,21 @@ import { nodeContents } from '../../../../src/catalog/index.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { propertyRuns } from '../../../support/property-runs.js'
 import { RecordingLog } from '../../../support/recording-log.js'
-import { inspected, startEngine, type ContainerSpec, type ScriptedEngine } from '../../../support/scripted-engine.js'
+import {
+  inspectResponse,
+  startEngine,
+  type ScriptedContainerSpec,
+  type ScriptedEngine,
+} from '../../../support/scripted-engine.js'
 import { until } from '../../../support/until.js'
 import { service } from '../../definitions.js'
-import { place, startNode } from '../../node.js'
+import { agentDirs, startNode } from '../../node.js'
 
-const web = (port: number, labels: Record<string, string> = {}, spec: ContainerSpec = {}): ContainerSpec => ({
+const web = (
+  port: number,
+  labels: Record<string, string> = {},
+  spec: ScriptedContainerSpec = {},
+): ScriptedContainerSpec => ({
   labels: { 'muster.name': 'web', ...labels },
   ports: { '80/tcp': [port] },
   ...spec,
@@ -81,7 +90,7 @@ async function act(engine: ScriptedEngine, stopping: Set<string>, [step, id, por
 for (const dialect of ['1.41', '1.52', '1.56', 'podman'] as const)
   t.test(`${dialect}: after any events, lost events and restarts, the catalog equals the engine's list`, async t => {
     const engine = await startEngine(t, dialect)
-    const node = await startNode(t, place(t, { 'agent.json': config(engine) }), { dev: true })
+    const node = await startNode(t, agentDirs(t, { 'agent.json': config(engine) }), { dev: true })
     const stopping = new Set<string>()
     const step = fc.tuple(fc.constantFrom(...steps), fc.constantFrom('a', 'b', 'c'), fc.integer({ min: 1, max: 999 }))
     const property = fc.asyncProperty(
@@ -109,9 +118,9 @@ t.test('a container turns critical on its stop signal, even if inspecting it han
   engine.start('a', web(1, {}, { stopSignal: 'SIGQUIT' }))
   engine.start('b', web(2))
   engine.start('c', web(3))
-  const node = await startNode(t, place(t, { 'agent.json': config(engine) }))
+  const node = await startNode(t, agentDirs(t, { 'agent.json': config(engine) }))
   t.strictSame(listed(node), ['web:a 1', 'web:b 2', 'web:c 3'], 'containers are part of the first sync')
-  engine.faults.set('b', 'hang')
+  engine.inspectFailures.set('b', 'hang')
   engine.kill('a', 15)
   engine.kill('c', 1)
   engine.kill('b', 15)
@@ -126,8 +135,8 @@ t.test('a crashed container turns critical immediately, even if inspecting it ha
   const engine = await startEngine(t)
   engine.start('a', web(1))
   engine.start('b', web(2))
-  const node = await startNode(t, place(t, { 'agent.json': config(engine) }))
-  engine.faults.set('a', 'hang')
+  const node = await startNode(t, agentDirs(t, { 'agent.json': config(engine) }))
+  engine.inspectFailures.set('a', 'hang')
   engine.exit('a')
   await becomes(t, node, ['web:a 1 critical', 'web:b 2'])
   // An inspection overrules the event, which may be about an earlier run.
@@ -152,10 +161,10 @@ t.test('listing containers periodically repairs lost events and failed inspectio
   const isStopping = () => [...containers.values()].some(one => watcher.isStopping(one))
   engine.kill('deaf', 15)
   engine.emit('same', 'exec_start: true')
-  engine.faults.set('new', 'fail')
+  engine.inspectFailures.set('new', 'fail')
   engine.start('new', web(2))
   await until('the inspection has failed', () => watcher.errors.has('new') && isStopping())
-  engine.faults.clear()
+  engine.inspectFailures.clear()
   engine.dropsEvents = true
   engine.exit('gone')
   engine.change('sick', 'health_status', { health: 'unhealthy' })
@@ -196,9 +205,9 @@ t.test('a stopping container stays marked as stopping while the Docker engine is
 })
 
 t.test('a health status that an engine restart reset to starting is recomputed from the probe log', async t => {
-  const read = (spec: ContainerSpec) => readContainer('a', inspected('a', { startedAt: 1000, ...spec }))
+  const read = (spec: ScriptedContainerSpec) => readContainer('a', inspectResponse('a', { startedAt: 1000, ...spec }))
   const runs = (...codes: number[]) => codes.map((code, i) => [2000 + i, code] as const)
-  const cases: readonly (readonly [string, ContainerSpec['probes'], string, ContainerSpec?])[] = [
+  const cases: readonly (readonly [string, ScriptedContainerSpec['probes'], string, ScriptedContainerSpec?])[] = [
     ['its last run passed', runs(1, 0), 'healthy'],
     ['fewer failures than retries', runs(0, 1, 1), 'healthy'],
     ['as many failures as retries', runs(0, 1, 1, 1), 'unhealthy'],
@@ -218,7 +227,7 @@ t.test('a health status that an engine restart reset to starting is recomputed f
 t.test('a restart of the engine with live-restore leaves a healthy container passing', async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1, {}, { health: 'healthy' }))
-  const node = await startNode(t, place(t, { 'agent.json': config(engine) }))
+  const node = await startNode(t, agentDirs(t, { 'agent.json': config(engine) }))
   await engine.close()
   engine.change('a', 'rename', { health: 'starting', name: 'b' })
   await engine.listen()
@@ -242,7 +251,7 @@ t.test('container services stay registered while the engine is unreachable, but 
   const engine = await startEngine(t)
   engine.start('a', web(1, { 'muster.check.ttl': '1h' }))
   engine.start('b', web(2))
-  const where = place(t, { 'agent.json': config(engine) })
+  const where = agentDirs(t, { 'agent.json': config(engine) })
   const first = await startNode(t, where)
   await first.agent.reportTtl('service:web:a', 'passing', '')
   await first.agent.setMaintenance('web:b', true, '')
@@ -266,7 +275,7 @@ t.test('the maintenance mode of a container service lasts as long as the contain
   const engine = await startEngine(t)
   const ids = ['a', 'b', 'c']
   for (const id of ids) engine.start(id, web(1))
-  const where = place(t, { 'agent.json': config(engine) })
+  const where = agentDirs(t, { 'agent.json': config(engine) })
   const first = await startNode(t, where)
   for (const id of ids) await first.agent.setMaintenance(`web:${id}`, true, 'upgrade')
   const marker = ({ agent }: Node) => agent.checks().get('_service_maintenance:web:a')
@@ -298,7 +307,7 @@ t.test('the maintenance mode of a container service lasts as long as the contain
 t.test('a container cannot use an ID of a file, an API client, the cluster or an older container', async t => {
   const engine = await startEngine(t)
   const files = { 'db.json': { service: { name: 'db', port: 1 }, check: { id: 'disk', name: 'disk', ttl: '1h' } } }
-  const where = place(t, { ...files, 'agent.json': config(engine) })
+  const where = agentDirs(t, { ...files, 'agent.json': config(engine) })
   const node = await startNode(t, where)
   await node.agent.registerService({ definition: service('api', { port: 2 }), replaceExistingChecks: false })
   for (const id of ['db', 'api', 'consul']) engine.start(id, web(9, { 'muster.id': id }))
@@ -333,7 +342,7 @@ t.test('a container cannot use an ID of a file, an API client, the cluster or an
 t.test("an API client that replaces a container's service does not inherit the container's checks", async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1, { 'muster.check.ttl': '1h' }, { health: 'starting' }))
-  const node = await startNode(t, place(t, { 'agent.json': config(engine) }))
+  const node = await startNode(t, agentDirs(t, { 'agent.json': config(engine) }))
   await node.agent.registerService({ definition: service('web:a', { port: 2 }), replaceExistingChecks: false })
   engine.exit('a')
   await becomes(t, node, ['web:a 2'])
@@ -343,7 +352,7 @@ t.test('a stopping container does not reclaim a service ID from an API client', 
   const engine = await startEngine(t)
   engine.start('a', web(1))
   engine.start('b', web(3))
-  const node = await startNode(t, place(t, { 'agent.json': config(engine) }))
+  const node = await startNode(t, agentDirs(t, { 'agent.json': config(engine) }))
   await node.agent.registerService({ definition: service('web:a', { port: 2 }), replaceExistingChecks: false })
   engine.kill('a', 15)
   engine.kill('b', 15)
@@ -357,7 +366,7 @@ t.test('a reload enables, reconfigures and disables the Docker source', async t 
   other.start('b', web(3))
   other.start('side', { mode: 'container:b', labels: { 'muster.name': 'side', 'muster.port': '80' } })
   other.start('far', { mode: 'container:side', labels: { 'muster.name': 'far' }, ports: { '80/tcp': [] } })
-  const where = place(t)
+  const where = agentDirs(t)
   const node = await startNode(t, where)
   const reload = async (content: object, wanted: readonly string[]): Promise<void> => {
     where.write('agent.json', content)

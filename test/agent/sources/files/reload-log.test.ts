@@ -13,7 +13,7 @@ const finding = (severity: 'error' | 'warning', file: string, line: number, mess
 })
 
 function open(): {
-  tell: (
+  record: (
     cause: ReloadReport['cause'],
     diagnostics: readonly Diagnostic[],
     files?: readonly string[],
@@ -22,10 +22,10 @@ function open(): {
   const log = new RecordingLog()
   const reloads = new ReloadLog(log, new RecordingMetrics())
   return {
-    tell(cause, diagnostics, files = ['a', 'b']) {
+    record(cause, diagnostics, files = ['a', 'b']) {
       const before = log.lines.length
       const outcome = diagnostics.some(({ severity }) => severity === 'error') ? 'partly' : 'applied'
-      reloads.tell(
+      reloads.record(
         {
           number: 1,
           cause,
@@ -56,30 +56,30 @@ function open(): {
 }
 
 t.test('a config warning is logged once when it appears and once when it is resolved', t => {
-  const { tell } = open()
-  t.strictSame(tell('start', [finding('warning', 'a', 1, 'odd')]), ['warn configuration warning a:1:1'])
+  const { record } = open()
+  t.strictSame(record('start', [finding('warning', 'a', 1, 'odd')]), ['warn configuration warning a:1:1'])
   for (const cause of ['file', 'signal', 'api'] as const)
-    t.strictSame(tell(cause, [finding('warning', 'a', 3, 'odd')]), [], `${cause}, two lines further down`)
-  t.strictSame(tell('file', [finding('warning', 'a', 3, 'odd'), finding('warning', 'b', 1, 'odd')]), [
+    t.strictSame(record(cause, [finding('warning', 'a', 3, 'odd')]), [], `${cause}, two lines further down`)
+  t.strictSame(record('file', [finding('warning', 'a', 3, 'odd'), finding('warning', 'b', 1, 'odd')]), [
     'warn configuration warning b:1:1',
   ])
-  t.strictSame(tell('signal', [finding('warning', 'b', 1, 'odd')]), ['info configuration warning resolved a:3:1'])
-  t.strictSame(tell('file', [finding('warning', 'b', 1, 'odd'), finding('warning', 'a', 3, 'odd')]), [
+  t.strictSame(record('signal', [finding('warning', 'b', 1, 'odd')]), ['info configuration warning resolved a:3:1'])
+  t.strictSame(record('file', [finding('warning', 'b', 1, 'odd'), finding('warning', 'a', 3, 'odd')]), [
     'warn configuration warning a:3:1',
   ])
   t.end()
 })
 
 t.test('a config error is logged once, again on an explicit reload, and when its file is fixed', t => {
-  const { tell } = open()
+  const { record } = open()
   const [first, second] = [finding('error', 'a', 1, 'bad'), finding('error', 'a', 2, 'worse')]
-  t.strictSame(tell('start', [first, second]), ['error configuration error a:1:1', 'error configuration error a:2:1'])
-  t.strictSame(tell('file', [first, second]), [])
-  t.strictSame(tell('api', [first]), ['error configuration error a:1:1'])
-  t.strictSame(tell('file', []), ['info configuration error resolved a'])
-  t.strictSame(tell('api', []), [])
-  t.strictSame(tell('file', [first]), ['error configuration error a:1:1'])
-  t.strictSame(tell('file', [], ['b']), ['info configuration error resolved: the file was removed a'])
+  t.strictSame(record('start', [first, second]), ['error configuration error a:1:1', 'error configuration error a:2:1'])
+  t.strictSame(record('file', [first, second]), [])
+  t.strictSame(record('api', [first]), ['error configuration error a:1:1'])
+  t.strictSame(record('file', []), ['info configuration error resolved a'])
+  t.strictSame(record('api', []), [])
+  t.strictSame(record('file', [first]), ['error configuration error a:1:1'])
+  t.strictSame(record('file', [], ['b']), ['info configuration error resolved: the file was removed a'])
   t.end()
 })
 
@@ -87,7 +87,7 @@ t.test('the reload log omits empty lists and prints an empty setting as none', a
   const log = new RecordingLog()
   const needsRestart = [{ key: 'log_file', running: 'x.log', written: '' }]
   const empty = { changes: [], settings: [], removalsWait: [], files: [], diagnostics: [] }
-  new ReloadLog(log, new RecordingMetrics()).tell(
+  new ReloadLog(log, new RecordingMetrics()).record(
     { number: 1, cause: 'api', outcome: 'applied', at: 0, took: 0, needsRestart, ...empty },
     { services: 0, checks: 0, files: [] },
   )

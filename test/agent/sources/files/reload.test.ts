@@ -8,14 +8,14 @@ import type { DeclaredChange } from '../../../../src/config/index.js'
 import { EmptyArray } from '../../../support/empty.js'
 import { until } from '../../../support/until.js'
 import { check, service } from '../../definitions.js'
-import { place, startNode } from '../../node.js'
+import { agentDirs, startNode } from '../../node.js'
 
-const told = (changes: readonly DeclaredChange[]): readonly string[] =>
+const summarize = (changes: readonly DeclaredChange[]): readonly string[] =>
   changes.map(({ kind, op, id }) => `${op} ${kind} ${id}`)
 const web = { service: { name: 'web', port: 80, check: { id: 'web-ttl', ttl: '1h' } } }
 
 t.test('reloading equivalent config files changes nothing and writes nothing to the catalog', async t => {
-  const at = place(t, { 'web.json': web, 'node.json': { check: { id: 'disk', name: 'disk', ttl: '1h' } } })
+  const at = agentDirs(t, { 'web.json': web, 'node.json': { check: { id: 'disk', name: 'disk', ttl: '1h' } } })
   const { agent, catalog, metrics } = await startNode(t, at)
   await agent.reportTtl('web-ttl', 'passing', 'fine')
   const before = {
@@ -48,7 +48,7 @@ t.test('reloading equivalent config files changes nothing and writes nothing to 
 })
 
 t.test('a config diagnostic retains the time of its first occurrence across reloads', async t => {
-  const at = place(t, { 'web.json': web })
+  const at = agentDirs(t, { 'web.json': web })
   const { agent } = await startNode(t, at)
   at.write('web.json', '{"service": {"nmae": "web"}}')
   const { at: first, diagnostics } = await agent.reload('api')
@@ -58,12 +58,12 @@ t.test('a config diagnostic retains the time of its first occurrence across relo
   at.write('more.json', '{"service": {"nmae": "more"}}')
   const later = await agent.reload('api')
   t.ok(later.at > first)
-  for (const { at: place, since } of later.diagnostics)
-    t.equal(since, place?.file.endsWith('web.json') === true ? first : later.at)
+  for (const { at: origin, since } of later.diagnostics)
+    t.equal(since, origin?.file.endsWith('web.json') === true ? first : later.at)
 })
 
 t.test('a reload applies only the added, changed and removed entries', async t => {
-  const at = place(t, {
+  const at = agentDirs(t, {
     'web.json': web,
     'old.json': { service: { name: 'old' }, check: { id: 'old-check', name: 'old', ttl: '1h' } },
   })
@@ -77,7 +77,7 @@ t.test('a reload applies only the added, changed and removed entries', async t =
   at.write('added.json', { services: [{ name: 'added', check: { id: 'added-ttl', ttl: '1h' } }] })
   at.write('old.json', undefined)
   const report = await agent.reload('api')
-  t.strictSame([...told(report.changes)].sort(), [
+  t.strictSame([...summarize(report.changes)].sort(), [
     'add service added',
     'change service web',
     'remove check old-check',
@@ -98,7 +98,7 @@ t.test('a reload applies only the added, changed and removed entries', async t =
 })
 
 t.test("a declared service with the ID consul replaces the server's until it is removed", async t => {
-  const at = place(t, { 'consul.json': { service: { name: 'consul', port: 7, check: { id: 'c', ttl: '1h' } } } })
+  const at = agentDirs(t, { 'consul.json': { service: { name: 'consul', port: 7, check: { id: 'c', ttl: '1h' } } } })
   const { agent, catalog, log } = await startNode(t, at)
   const port = (): number | undefined => catalog.services.get('n1', 'consul')?.port
   t.equal(port(), 7)
@@ -119,7 +119,7 @@ t.test("a declared service with the ID consul replaces the server's until it is 
 })
 
 t.test('a check that a reload moves to another service retains its status', async t => {
-  const at = place(t, { 'a.json': { service: { name: 'a', check: { id: 'moving', ttl: '1h' } } } })
+  const at = agentDirs(t, { 'a.json': { service: { name: 'a', check: { id: 'moving', ttl: '1h' } } } })
   const { agent, catalog } = await startNode(t, at)
   await agent.reportTtl('moving', 'passing', 'fine')
   at.write('a.json', { service: { name: 'b', check: { id: 'moving', ttl: '1h' } } })
@@ -133,13 +133,13 @@ t.test('a check that a reload moves to another service retains its status', asyn
 })
 
 t.test('a broken config file falls back to its last good content and is reported, also after a restart', async t => {
-  const at = place(t, { 'web.json': web })
+  const at = agentDirs(t, { 'web.json': web })
   const first = await startNode(t, at)
   at.write('web.json', '{"service": {"name": "web"')
   at.write('good.json', { service: { name: 'good' } })
   const report = await first.agent.reload('api')
   t.equal(report.outcome, 'partly')
-  t.strictSame(told(report.changes), ['add service good'])
+  t.strictSame(summarize(report.changes), ['add service good'])
   t.strictSame([...first.agent.services().keys()].sort(), ['good', 'web'])
   t.equal(first.agent.files.find(file => file.path.endsWith('web.json'))?.state, 'last-good')
   const finding = first.log.lines.find(line => line.message === 'configuration error')
@@ -156,13 +156,13 @@ t.test('a broken config file falls back to its last good content and is reported
 })
 
 t.test('a reload restores declared entries that an API client removed or replaced', async t => {
-  const at = place(t, { 'web.json': web, 'disk.json': { check: { id: 'disk', name: 'disk', ttl: '1h' } } })
+  const at = agentDirs(t, { 'web.json': web, 'disk.json': { check: { id: 'disk', name: 'disk', ttl: '1h' } } })
   const { agent, catalog, log } = await startNode(t, at)
   t.equal(await agent.deregisterService('web'), true)
   t.equal(await agent.deregisterCheck('disk'), true)
   t.equal(catalog.services.get('n1', 'web'), undefined)
-  t.strictSame([...told((await agent.plan()).changes)].sort(), ['add check disk', 'add service web'])
-  t.strictSame([...told((await agent.reload('api')).changes)].sort(), ['add check disk', 'add service web'])
+  t.strictSame([...summarize((await agent.plan()).changes)].sort(), ['add check disk', 'add service web'])
+  t.strictSame([...summarize((await agent.reload('api')).changes)].sort(), ['add check disk', 'add service web'])
   t.ok(catalog.services.get('n1', 'web'))
   await agent.registerService({ definition: service('web', { port: 99 }), replaceExistingChecks: true })
   t.equal(catalog.services.get('n1', 'web')?.port, 99)
@@ -175,7 +175,7 @@ t.test('a reload restores declared entries that an API client removed or replace
 })
 
 t.test('a reload applies reloadable settings, and reports the others as needing a restart', async t => {
-  const at = place(t, { 'agent.json': { node_meta: { rack: 'r1' }, ports: { dns: 8600 } } })
+  const at = agentDirs(t, { 'agent.json': { node_meta: { rack: 'r1' }, ports: { dns: 8600 } } })
   const { agent, catalog, log } = await startNode(t, at)
   const seen: string[] = []
   agent.onSettings(settings => {
@@ -208,14 +208,14 @@ t.test('a reload applies reloadable settings, and reports the others as needing 
 })
 
 t.test('a reload plan changes nothing, not even the last good content of a file', async t => {
-  const at = place(t, { 'web.json': web })
+  const at = agentDirs(t, { 'web.json': web })
   const { agent, catalog } = await startNode(t, at)
   const { revision } = catalog
   at.write('web.json', { service: { ...web.service, port: 81 } })
   at.write('new.json', { service: { name: 'new' } })
   const first = await agent.plan()
-  t.strictSame([...told(first.changes)].sort(), ['add service new', 'change service web'])
-  t.strictSame(told((await agent.plan()).changes), told(first.changes))
+  t.strictSame([...summarize(first.changes)].sort(), ['add service new', 'change service web'])
+  t.strictSame(summarize((await agent.plan()).changes), summarize(first.changes))
   t.equal(catalog.revision, revision)
   t.equal(agent.lastReload.number, 1)
   at.write('web.json', '{')
@@ -227,12 +227,12 @@ t.test('a reload plan changes nothing, not even the last good content of a file'
 })
 
 t.test('reload requests that arrive during a reload share the next one', async t => {
-  const at = place(t, { 'web.json': web })
+  const at = agentDirs(t, { 'web.json': web })
   const { agent } = await startNode(t, at)
   at.write('more.json', { service: { name: 'more' } })
-  const heard: number[] = []
+  const reported: number[] = []
   agent.onReload(report => {
-    heard.push(report.number)
+    reported.push(report.number)
   })
   const reports = await Promise.all([
     agent.reload('api'),
@@ -244,13 +244,13 @@ t.test('reload requests that arrive during a reload share the next one', async t
     reports.map(report => report.number),
     [2, 3, 3, 3],
   )
-  t.strictSame(told(reports[0].changes), ['add service more'])
-  t.strictSame(told(reports[1].changes), [])
-  t.strictSame(heard, [2, 3])
+  t.strictSame(summarize(reports[0].changes), ['add service more'])
+  t.strictSame(summarize(reports[1].changes), [])
+  t.strictSame(reported, [2, 3])
 })
 
 t.test('the agent reloads when a config file is added, edited, broken or removed', async t => {
-  const at = place(t, { 'web.json': web })
+  const at = agentDirs(t, { 'web.json': web })
   const { agent, catalog, log } = await startNode(t, at, { watch: true })
   const file = path.join(at.conf, 'new.json')
   at.write('new.json', { service: { name: 'new', port: 1 } })

@@ -382,11 +382,11 @@ t.test('changes made between loading the config and starting the watcher are rep
   t.teardown(() => watcher.close())
   await watcher.start([at('web.json'), at('untouched.json'), at('removed.json')], since)
   await new Promise<void>(resolve => {
-    const look = (): void => {
+    const poll = (): void => {
       if (reported.size >= 3) resolve()
-      else setTimeout(look, 5)
+      else setTimeout(poll, 5)
     }
-    look()
+    poll()
   })
   t.strictSame([...reported].sort(), ['born.json', 'removed.json', 'web.json'])
 })

@@ -10,7 +10,7 @@ const check = (
   address: string,
   service = '',
   more: { useTls?: boolean; tlsSkipVerify?: boolean; tlsServerName?: string; timeout?: number } = {},
-  ofContainer = false,
+  isContainerCheck = false,
 ): Promise<CheckResult> =>
   kinds.grpc.run(
     {
@@ -24,7 +24,7 @@ const check = (
       timeout: 3000,
       ...more,
     },
-    { ...context(), ofContainer },
+    { ...context(), isContainerCheck },
   )
 
 /** Stands for a response that repeats SERVING a hundred times. */

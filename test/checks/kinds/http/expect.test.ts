@@ -2,7 +2,7 @@ import { createServer } from 'node:http'
 import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib'
 import t from 'tap'
 import { kinds } from '../../../../src/checks/index.js'
-import { missedExpectation } from '../../../../src/checks/kinds/http/compare-response.js'
+import { findMismatch } from '../../../../src/checks/kinds/http/compare-response.js'
 import { expectationsOf } from '../../../../src/checks/kinds/http/expect-schema.js'
 import { http } from '../../../../src/checks/kinds/http/schema.js'
 import { checkFromApi, completeCheck, type WrittenCheck } from '../../../../src/config/complete/index.js'
@@ -47,12 +47,12 @@ t.test('a mismatch describes the first failed expectation and the actual value',
     [{ json: { '/status': 'UP' } }, 'expected json, found "<html>"', '<html>'],
     [{ json: { '': 0 } }, 'expected json of at most 262144 bytes, found a longer body', `0${' '.repeat(262_144)}`],
   ]
-  for (const [expect, missed, body] of cases) {
+  for (const [expect, mismatch, body] of cases) {
     const received = { ...response, ...(body !== undefined && { body: Buffer.from(body) }) }
-    t.equal(missedExpectation(expectationsOf(expect), received), missed, JSON.stringify(expect))
+    t.equal(findMismatch(expectationsOf(expect), received), mismatch, JSON.stringify(expect))
   }
   t.match(
-    missedExpectation({ body: '(a|b){500}c' }, { ...response, body: Buffer.alloc(262_144, 'x') }),
+    findMismatch({ body: '(a|b){500}c' }, { ...response, body: Buffer.alloc(262_144, 'x') }),
     /^expected the first \d{4} bytes of the body to match/,
     'a large expression searches less',
   )
@@ -117,7 +117,7 @@ t.test('expectations apply to the whole response, decompressed', async t => {
   const base = `http://127.0.0.1:${await listening(t, server)}`
   const json = { '/status': 'UP' }
   const timed = { max_latency: '1h' }
-  const cases: [path: string, Expect, missed?: string | undefined, ofContainer?: boolean][] = [
+  const cases: [path: string, Expect, mismatch?: string | undefined, isContainerCheck?: boolean][] = [
     ...['gzip', 'deflate', 'br', 'mislabelled'].map((name): [string, Expect] => [name, { json, ...timed }]),
     ['empty', { body: '^$' }],
     ['bomb', { body: '^ready', ...timed }],
@@ -135,11 +135,12 @@ t.test('expectations apply to the whole response, decompressed', async t => {
     ['plain/open', timed, 'max_latency 1h0m0s, found a response that did not end'],
     ['long', timed, 'max_latency 1h0m0s, found a response that is longer than 262144 bytes', true],
   ]
-  for (const [path, expect, missed, ofContainer = false] of cases) {
+  for (const [path, expect, mismatch, isContainerCheck = false] of cases) {
     const options = http.options({ http: `${base}/${path}`, expect, timeout: path.endsWith('open') ? '1s' : '1m' })
-    const result = await kinds.http.run(options, { ...context(), ofContainer })
-    const wanted = missed === undefined ? { status: 'passing' } : { status: 'critical', output: `expected ${missed}` }
-    t.match(result, wanted, `${path} ${JSON.stringify(expect)}`)
+    const result = await kinds.http.run(options, { ...context(), isContainerCheck })
+    const expected =
+      mismatch === undefined ? { status: 'passing' } : { status: 'critical', output: `expected ${mismatch}` }
+    t.match(result, expected, `${path} ${JSON.stringify(expect)}`)
   }
 })
 

@@ -113,9 +113,9 @@ void t.test('the output of an HTTP check has only the last bytes of a large body
 
 void t.test('an HTTP check follows up to 10 redirects and sends no credentials or body to another origin', async t => {
   const seen: string[] = []
-  const elsewhere = await serve(t, (request, response) => {
-    const { host, authorization, 'x-kept': kept } = request.headers
-    seen.push(`${request.method ?? ''} ${host ?? ''} ${authorization ?? 'none'} ${String(kept)}`)
+  const otherPort = await serve(t, (request, response) => {
+    const { host, authorization, 'x-kept': custom } = request.headers
+    seen.push(`${request.method ?? ''} ${host ?? ''} ${authorization ?? 'none'} ${String(custom)}`)
     response.end('arrived')
   })
   const port = await serve(t, (request, response) => {
@@ -129,8 +129,8 @@ void t.test('an HTTP check follows up to 10 redirects and sends no credentials o
     const location = {
       home: '/',
       loop: `/${code}/loop`,
-      away: `http://localhost:${elsewhere}/`,
-      port: `http://127.0.0.1:${elsewhere}/`,
+      away: `http://localhost:${otherPort}/`,
+      port: `http://127.0.0.1:${otherPort}/`,
       ftp: 'ftp://x/',
     }[where ?? '']
     response.writeHead(Number(code), location === undefined ? {} : { location })
@@ -161,10 +161,10 @@ void t.test('an HTTP check follows up to 10 redirects and sends no credentials o
   ])
   seen.length = 0
   await check(`${at}/302/away`, { header: { 'Authorization': ['secret'], 'X-Kept': ['yes'], 'Host': ['named'] } })
-  t.equal(seen[1], `GET localhost:${elsewhere} none yes`, 'secrets stay with their origin')
+  t.equal(seen[1], `GET localhost:${otherPort} none yes`, 'secrets stay with their origin')
   seen.length = 0
   await check(`${at}/302/port`, { header: { Authorization: ['secret'] } })
-  t.equal(seen[1], `GET 127.0.0.1:${elsewhere} none undefined`, 'another port is another origin')
+  t.equal(seen[1], `GET 127.0.0.1:${otherPort} none undefined`, 'another port is another origin')
   seen.length = 0
   t.match(await check(`${at}/307/port`, { method: 'POST', body: 'b' }), {
     status: 'critical',
@@ -201,7 +201,7 @@ void t.test('an HTTP check times out without headers, but reports the status if 
 
 void t.test('the status code decides an HTTP check even if the rest of the response is malformed', async t => {
   const ok = 'Content-Length: 2\r\n\r\nok'
-  const answers: Readonly<Record<string, readonly [answer: string, output: string]>> = {
+  const rawResponses: Readonly<Record<string, readonly [rawResponse: string, output: string]>> = {
     'long headers': [`HTTP/1.1 200 OK\r\nX: ${'a'.repeat(2_000_000)}\r\n${ok}`, '200 OK Output: ok'],
     'bare line feeds': ['HTTP/1.1 200 OK\nX: y\nContent-Length: 2\n\nok', '200 OK Output: ok'],
     'a length beside chunks': [
@@ -222,20 +222,20 @@ void t.test('the status code decides an HTTP check even if the rest of the respo
     'an unreadable header after a bad status': [`HTTP/1.1 503 Not Now\r\nX Y: a\r\n${ok}`, '503 Not Now Output: '],
     'no phrase': [`HTTP/1.1 200\r\n${ok}`, '200  Output: ok'],
   }
-  let answer = ''
+  let rawResponse = ''
   const port = await listening(
     t,
     createTcpServer(socket => {
       socket
         .on('error', () => undefined)
         .once('data', () => {
-          socket.end(answer, 'latin1')
+          socket.end(rawResponse, 'latin1')
         })
     }),
   )
   const url = `http://127.0.0.1:${port}/`
-  for (const [what, [text, output]] of Object.entries(answers)) {
-    answer = text
+  for (const [what, [text, output]] of Object.entries(rawResponses)) {
+    rawResponse = text
     t.strictSame(
       await check(url),
       { status: output.startsWith('503') ? 'critical' : 'passing', output: `HTTP GET ${url}: ${output}` },
@@ -243,10 +243,10 @@ void t.test('the status code decides an HTTP check even if the rest of the respo
     )
   }
   for (const text of ['SSH-2.0-x\r\n', `HTTP/9 200 OK\r\n${ok}`]) {
-    answer = text
+    rawResponse = text
     t.match(await check(url), { status: 'critical', output: /Parse Error/ }, text.slice(0, 7))
   }
-  answer = 'HTTP/1.1 200 OK\r\nX: y'
+  rawResponse = 'HTTP/1.1 200 OK\r\nX: y'
   t.match(await check(url), { status: 'critical', output: /socket hang up|reset/ }, 'headers without an end')
 })
 
@@ -331,7 +331,7 @@ void t.test("a container's check reads a limited part of the response", async t 
   })
   const url = `http://127.0.0.1:${port}`
   const run = (path: string) =>
-    kinds.http.run(options(url + path, { timeout: 3_600_000 }), { ...context(1), ofContainer: true })
+    kinds.http.run(options(url + path, { timeout: 3_600_000 }), { ...context(1), isContainerCheck: true })
   t.strictSame(await run('/headers'), {
     status: 'critical',
     output: `HTTP GET ${url}/headers: the response headers are larger than 65536 bytes`,

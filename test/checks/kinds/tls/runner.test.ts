@@ -90,8 +90,8 @@ t.test('a TLS check is critical if the connection or the handshake fails', async
 })
 
 t.test('the options of a TLS check are read from a file and an API request, and validated in the file', async t => {
-  const judged = (more: object) => completeCheck({ name: 'c', tls: 'web.test:443', interval: '1h', ...more }, limits)
-  t.matchStrict(judged({}).definition, {
+  const complete = (more: object) => completeCheck({ name: 'c', tls: 'web.test:443', interval: '1h', ...more }, limits)
+  t.matchStrict(complete({}).definition, {
     kind: {
       type: 'tls',
       address: 'web.test:443',
@@ -104,15 +104,15 @@ t.test('the options of a TLS check are read from a file and an API request, and 
     },
     written: { TLS: 'web.test:443', Interval: '1h0m0s' },
   })
-  t.match(judged({ tls_critical_days: 40 }).definition?.kind, { warningDays: 40, criticalDays: 40 })
-  t.match(judged({ tls_warning_days: 5 }).problems, [
+  t.match(complete({ tls_critical_days: 40 }).definition?.kind, { warningDays: 40, criticalDays: 40 })
+  t.match(complete({ tls_warning_days: 5 }).problems, [
     {
       path: ['tls_warning_days'],
       code: 'out-of-range',
       message: 'tls_warning_days is 5, below tls_critical_days, which is 7',
     },
   ])
-  t.match(judged({ tls: 'https://web.test' }).problems, [{ path: ['tls'], code: 'bad-address' }])
+  t.match(complete({ tls: 'https://web.test' }).problems, [{ path: ['tls'], code: 'bad-address' }])
   const body = { Name: 'c', TLS: 'web.test:443', TLSWarningDays: 14, TLSCriticalDays: 3, Interval: '1h' }
   t.match(checkFromApi(body, limits).kind, { type: 'tls', address: 'web.test:443', warningDays: 14, criticalDays: 3 })
 })

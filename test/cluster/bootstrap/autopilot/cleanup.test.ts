@@ -6,7 +6,7 @@ import { FakeClock } from '../../../support/fake-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 
 /** The third of three servers: its member status, and whether its agent and its etcd respond. */
-interface Trouble {
+interface ThirdServer {
   readonly status: MemberStatus
   readonly agent: boolean
   readonly etcd: boolean
@@ -14,12 +14,12 @@ interface Trouble {
 }
 
 /** Returns the servers that autopilot removes within a minute, and whether the third can then be promoted. */
-async function minuteOf({
+async function runForOneMinute({
   status,
   agent,
   etcd,
   voter,
-}: Trouble): Promise<{ readonly removed: readonly string[]; readonly mayVote: boolean }> {
+}: ThirdServer): Promise<{ readonly removed: readonly string[]; readonly mayVote: boolean }> {
   const clock = new FakeClock()
   const removed: string[] = []
   const servers = ['one', 'two', 'three'].map((id, i): RaftServer => ({
@@ -33,13 +33,13 @@ async function minuteOf({
     clock,
     log: new RecordingLog(),
     servers: () => servers,
-    known: () => undefined,
+    knownServer: () => undefined,
     configuration: {
       initial: defaultAutopilot,
       read: () => Promise.resolve(undefined),
       write: () => Promise.resolve(true),
     },
-    standing: ({ id }) =>
+    raftStatus: ({ id }) =>
       id === 'three' && !agent
         ? Promise.reject(new Error('no answer'))
         : Promise.resolve({
@@ -53,7 +53,7 @@ async function minuteOf({
             lastContact: 0,
           }),
     memberStatus: id => (id === 'three' ? status : 'alive'),
-    silence: () => 0,
+    msSinceContact: () => 0,
     etcdResponds: ({ id }) => Promise.resolve(id !== 'three' || etcd),
     remove: id => {
       removed.push(id)
@@ -61,14 +61,14 @@ async function minuteOf({
     },
   })
   for (let second = 0; second < 60; second++) {
-    await autopilot.tend(0)
+    await autopilot.tick(0)
     await clock.advance(1000)
   }
-  return { removed: [...new Set(removed)], mayVote: autopilot.mayVote('three') }
+  return { removed: [...new Set(removed)], mayVote: autopilot.canPromote('three') }
 }
 
 t.test('autopilot removes a dead or departed server from Raft, but not one whose etcd still responds', async t => {
-  const cases: readonly (readonly [string, Trouble, readonly string[]])[] = [
+  const cases: readonly (readonly [string, ThirdServer, readonly string[]])[] = [
     ['dead altogether', { status: 'failed', agent: false, etcd: false, voter: true }, ['three']],
     ['its agent is killed, its etcd goes on', { status: 'failed', agent: false, etcd: true, voter: true }, []],
     [
@@ -80,10 +80,10 @@ t.test('autopilot removes a dead or departed server from Raft, but not one whose
     ['it enters again after it has left', { status: 'left', agent: true, etcd: true, voter: false }, []],
     ['it died as a learner', { status: 'failed', agent: false, etcd: false, voter: false }, ['three']],
   ]
-  for (const [name, trouble, removed] of cases) t.strictSame((await minuteOf(trouble)).removed, removed, name)
+  for (const [name, third, removed] of cases) t.strictSame((await runForOneMinute(third)).removed, removed, name)
 })
 
 t.test('autopilot may promote a learner that is listed as failed, but only if it responds', async t => {
-  t.ok((await minuteOf({ status: 'failed', agent: true, etcd: true, voter: false })).mayVote)
-  t.notOk((await minuteOf({ status: 'failed', agent: false, etcd: false, voter: false })).mayVote)
+  t.ok((await runForOneMinute({ status: 'failed', agent: true, etcd: true, voter: false })).mayVote)
+  t.notOk((await runForOneMinute({ status: 'failed', agent: false, etcd: false, voter: false })).mayVote)
 })

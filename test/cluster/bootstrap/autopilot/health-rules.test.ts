@@ -5,7 +5,7 @@ import {
   isHealthy,
   quorum,
   removableServers,
-  type Removable,
+  type RemovalCandidate,
 } from '../../../../src/cluster/bootstrap/autopilot/health-rules.js'
 
 t.test("a server is healthy only if it is alive, recently seen, in the leader's term and not far behind", async t => {
@@ -41,13 +41,13 @@ t.test('failure tolerance is the number of healthy voters beyond the quorum', as
 })
 
 t.test('dead voters are removable only while a majority responds and minQuorum holds; learners always', async t => {
-  const server = (id: string, kind: 'well' | 'dead' | 'silent' | 'dead learner'): Removable => ({
+  const server = (id: string, kind: 'well' | 'dead' | 'silent' | 'dead learner'): RemovalCandidate => ({
     id,
     voter: kind !== 'dead learner',
     dead: kind.startsWith('dead'),
-    answers: kind === 'well',
+    responds: kind === 'well',
   })
-  const rows: readonly (readonly [string, readonly Removable[], number, readonly string[]])[] = [
+  const rows: readonly (readonly [string, readonly RemovalCandidate[], number, readonly string[]])[] = [
     ['one of three', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 0, ['c']],
     ['never of two', [server('a', 'well'), server('b', 'dead')], 0, []],
     ['not below the minimum', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 3, []],

@@ -8,7 +8,7 @@ import { RecordingLog } from '../../../support/recording-log.js'
 t.test("a follower checks the health of the servers on demand while the leader's agent is down", async t => {
   const clock = new FakeClock()
   const dead = new Set(['one'])
-  let asked = 0
+  let statusRequests = 0
   const servers = ['one', 'two', 'three'].map((id, i): RaftServer => ({
     id,
     node: id,
@@ -20,14 +20,14 @@ t.test("a follower checks the health of the servers on demand while the leader's
     clock,
     log: new RecordingLog(),
     servers: () => servers,
-    known: () => undefined,
+    knownServer: () => undefined,
     configuration: {
       initial: defaultAutopilot,
       read: () => Promise.resolve(undefined),
       write: () => Promise.resolve(true),
     },
-    standing: ({ id }) => {
-      asked++
+    raftStatus: ({ id }) => {
+      statusRequests++
       const index = id === 'three' ? 400 : 1000
       return dead.has(id)
         ? Promise.reject(new Error('no answer'))
@@ -43,31 +43,31 @@ t.test("a follower checks the health of the servers on demand while the leader's
           })
     },
     memberStatus: id => (dead.has(id) ? 'failed' : 'alive'),
-    silence: () => 0,
+    msSinceContact: () => 0,
     etcdResponds: () => Promise.resolve(true),
     remove: () => Promise.resolve(true),
   })
-  const shown = async (): Promise<readonly string[]> =>
+  const summary = async (): Promise<readonly string[]> =>
     (await autopilot.health()).servers.map(
       ({ id, leader, healthy, status }) => `${id} ${leader ? 'leads ' : ''}${status}${healthy ? ' healthy' : ''}`,
     )
-  await autopilot.tend(undefined)
-  t.equal(asked, 0, 'nobody is asked before someone wants to know')
+  await autopilot.tick(undefined)
+  t.equal(statusRequests, 0, 'nobody is asked before someone wants to know')
   t.strictSame(
-    await shown(),
+    await summary(),
     ['one leads failed', 'two alive healthy', 'three alive'],
     'three is too far behind the furthest of those that answer',
   )
   t.match(await autopilot.health(), { healthy: false, failureTolerance: 0 })
-  t.equal(asked, 3, 'a second question at once is answered from the first')
+  t.equal(statusRequests, 3, 'a second question at once is answered from the first')
 
   dead.clear()
   await clock.advance(2000)
-  await autopilot.tend(undefined)
-  t.strictSame(await shown(), ['one leads alive healthy', 'two alive healthy', 'three alive'])
+  await autopilot.tick(undefined)
+  t.strictSame(await summary(), ['one leads alive healthy', 'two alive healthy', 'three alive'])
   const [, two] = (await autopilot.health()).servers
   await clock.advance(16_000)
   const [, later] = (await autopilot.health()).servers
-  t.equal(asked, 9)
+  t.equal(statusRequests, 9)
   t.ok((later?.stableSince ?? 0) > (two?.stableSince ?? 0), 'it does not vouch for the time in which it did not look')
 })

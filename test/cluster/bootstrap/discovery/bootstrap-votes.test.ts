@@ -10,13 +10,13 @@ import {
   withdrawVote,
   type BootstrapState,
   type BootstrapRecord,
-  type Reachable,
+  type ReachableServer,
   type PeerSnapshot,
 } from '../../../../src/cluster/bootstrap/discovery/bootstrap-votes.js'
 import { propertyRuns } from '../../../support/property-runs.js'
 
-const around = (
-  reachable: readonly (string | (Partial<Reachable> & { readonly id: string }))[],
+const peerSnapshot = (
+  reachable: readonly (string | (Partial<ReachableServer> & { readonly id: string }))[],
   expect = 3,
   known = reachable.length + 1,
 ): PeerSnapshot => ({
@@ -24,58 +24,72 @@ const around = (
   known,
   token: 'fresh',
   reachable: reachable.map(one =>
-    typeof one === 'string' ? { id: one, expect, carries: false } : { expect, carries: false, ...one },
+    typeof one === 'string' ? { id: one, expect, hasCatalog: false } : { expect, hasCatalog: false, ...one },
   ),
 })
-const at = (self: string, record: BootstrapRecord = {}, carries = false): BootstrapState =>
-  initialBootstrapState(self, Number(carries), record)
+const at = (self: string, record: BootstrapRecord = {}, hasCatalog = false): BootstrapState =>
+  initialBootstrapState(self, Number(hasCatalog), record)
 
 t.test('a server chooses its next bootstrap action from its persisted vote and the reachable servers', async t => {
   const promised = { promise: { to: 'a', token: 't1' } }
   const rows: readonly (readonly [string, BootstrapState, PeerSnapshot, unknown])[] = [
-    ['too few others', at('a'), around(['b']), []],
-    ['enough, but another has the lower id', at('b'), around(['a', 'c']), []],
-    ['enough, and the lowest id', at('a'), around(['b', 'c']), [{ do: 'ask', ids: ['b', 'c'], token: 'fresh' }]],
+    ['too few others', at('a'), peerSnapshot(['b']), []],
+    ['enough, but another has the lower id', at('b'), peerSnapshot(['a', 'c']), []],
+    [
+      'enough, and the lowest id',
+      at('a'),
+      peerSnapshot(['b', 'c']),
+      [{ do: 'request-votes', ids: ['b', 'c'], token: 'fresh' }],
+    ],
     [
       'the lower id never founds',
       at('b'),
-      around([{ id: 'a', expect: 0 }, 'c']),
-      [{ do: 'ask', ids: ['a', 'c'], token: 'fresh' }],
+      peerSnapshot([{ id: 'a', expect: 0 }, 'c']),
+      [{ do: 'request-votes', ids: ['a', 'c'], token: 'fresh' }],
     ],
-    ['it never founds itself', at('a'), around(['b', 'c'], 0), []],
+    ['it never founds itself', at('a'), peerSnapshot(['b', 'c'], 0), []],
     [
       'a larger catalog does not count next to a server of an earlier release',
       at('b', {}, true),
-      around([
-        { id: 'a', carries: true },
+      peerSnapshot([
+        { id: 'a', hasCatalog: true },
         { id: 'c', catalog: { records: 0, revision: 0 } },
       ]),
       [],
     ],
-    ['another brings a catalog', at('a'), around(['b', { id: 'c', carries: true }]), []],
-    ['it brings a catalog', at('b', {}, true), around(['a', 'c']), [{ do: 'ask', ids: ['a', 'c'], token: 'fresh' }]],
-    ['alone is enough', at('a'), around([], 1), [{ do: 'found' }]],
-    ['more are known than half of which answer', at('a'), around(['b'], 2, 5), []],
-    ['a cluster is there', at('a'), around(['b', { id: 'c', cluster: 'x' }]), [{ do: 'enter', id: 'c', cluster: 'x' }]],
-    ['a promise was given', at('c', promised), around(['a', 'b']), [{ do: 'verify', id: 'a', token: 't1' }]],
+    ['another brings a catalog', at('a'), peerSnapshot(['b', { id: 'c', hasCatalog: true }]), []],
+    [
+      'it brings a catalog',
+      at('b', {}, true),
+      peerSnapshot(['a', 'c']),
+      [{ do: 'request-votes', ids: ['a', 'c'], token: 'fresh' }],
+    ],
+    ['alone is enough', at('a'), peerSnapshot([], 1), [{ do: 'bootstrap' }]],
+    ['more are known than half of which answer', at('a'), peerSnapshot(['b'], 2, 5), []],
+    [
+      'a cluster is there',
+      at('a'),
+      peerSnapshot(['b', { id: 'c', cluster: 'x' }]),
+      [{ do: 'join', id: 'c', cluster: 'x' }],
+    ],
+    ['a promise was given', at('c', promised), peerSnapshot(['a', 'b']), [{ do: 'verify', id: 'a', token: 't1' }]],
     [
       'a promise was given, but a cluster is there',
       at('c', promised),
-      around([{ id: 'b', cluster: 'x' }]),
-      [{ do: 'enter', id: 'b', cluster: 'x' }],
+      peerSnapshot([{ id: 'b', cluster: 'x' }]),
+      [{ do: 'join', id: 'b', cluster: 'x' }],
     ],
     [
       'gathering goes on after a restart',
       at('a', promised),
-      around(['b', 'c']),
-      [{ do: 'ask', ids: ['b', 'c'], token: 't1' }],
+      peerSnapshot(['b', 'c']),
+      [{ do: 'request-votes', ids: ['b', 'c'], token: 't1' }],
     ],
-    ['decided before a restart', at('a', { ...promised, decided: true }), around([]), [{ do: 'found' }]],
+    ['decided before a restart', at('a', { ...promised, decided: true }), peerSnapshot([]), [{ do: 'bootstrap' }]],
   ]
-  for (const [name, founding, surroundings, expected] of rows)
-    t.strictSame(planBootstrap(founding, surroundings).actions, expected, name)
+  for (const [name, state, peers, expected] of rows) t.strictSame(planBootstrap(state, peers).actions, expected, name)
   t.strictSame(
-    planBootstrap(at('b', { promise: { to: 'b', token: 't' } }), around(['a', 'c'])).founding.record,
+    planBootstrap(at('b', { promise: { to: 'b', token: 't' } }), peerSnapshot(['a', 'c'])).state.record,
     {},
     'it gives its own attempt up for a lower id',
   )
@@ -83,53 +97,57 @@ t.test('a server chooses its next bootstrap action from its persisted vote and t
 })
 
 t.test('a server gives its bootstrap vote to one candidate at a time, and stale votes do not count', async t => {
-  const asking = (id: string, carries = false): { id: string; carries: boolean } => ({ id, carries })
-  const gave = handleVoteRequest(at('c'), asking('a'), 't1')
-  t.strictSame(gave.answer, { promised: true })
-  t.strictSame(gave.founding.record, { promise: { to: 'a', token: 't1' } })
-  t.strictSame(handleVoteRequest(gave.founding, asking('a'), 't1').answer, { promised: true }, 'again')
+  const candidate = (id: string, hasCatalog = false): { id: string; hasCatalog: boolean } => ({ id, hasCatalog })
+  const voted = handleVoteRequest(at('c'), candidate('a'), 't1')
+  t.strictSame(voted.response, { promised: true })
+  t.strictSame(voted.state.record, { promise: { to: 'a', token: 't1' } })
+  t.strictSame(handleVoteRequest(voted.state, candidate('a'), 't1').response, { promised: true }, 'again')
   t.strictSame(
-    handleVoteRequest(gave.founding, asking('b'), 't2').answer,
+    handleVoteRequest(voted.state, candidate('b'), 't2').response,
     { promised: false, to: 'a' },
     'another founder',
   )
   t.strictSame(
-    handleVoteRequest(gave.founding, asking('a'), 't0').answer,
+    handleVoteRequest(voted.state, candidate('a'), 't0').response,
     { promised: false, to: 'a' },
     'another token of the same founder might be an old one',
   )
   t.strictSame(
-    handleVoteRequest(at('b', { promise: { to: 'b', token: 't' } }), asking('a'), 't1').answer,
+    handleVoteRequest(at('b', { promise: { to: 'b', token: 't' } }), candidate('a'), 't1').response,
     { promised: true },
     'the own attempt is given up for a lower id',
   )
   t.strictSame(
-    handleVoteRequest(at('b', { promise: { to: 'b', token: 't' }, decided: true }), asking('a'), 't1').answer,
+    handleVoteRequest(at('b', { promise: { to: 'b', token: 't' }, decided: true }), candidate('a'), 't1').response,
     { promised: false, to: 'b' },
     'not when it was decided',
   )
-  t.strictSame(handleVoteRequest(at('a', { promise: { to: 'a', token: 't' } }), asking('b'), 't1').answer, {
+  t.strictSame(handleVoteRequest(at('a', { promise: { to: 'a', token: 't' } }), candidate('b'), 't1').response, {
     promised: false,
     to: 'a',
   })
-  t.strictSame(withdrawVote(gave.founding, 'a', 't1').record, {})
-  t.strictSame(withdrawVote(gave.founding, 'a', 't0').record, gave.founding.record, 'an answer about another token')
+  t.strictSame(withdrawVote(voted.state, 'a', 't1').record, {})
+  t.strictSame(withdrawVote(voted.state, 'a', 't0').record, voted.state.record, 'an answer about another token')
   t.equal(isVoteValid(at('a', { promise: { to: 'a', token: 't' } }), 't'), true)
   t.equal(isVoteValid(at('a', { promise: { to: 'b', token: 't' } }), 't'), false)
-  const gathering = planBootstrap(at('a'), around(['b', 'c'])).founding
+  const collecting = planBootstrap(at('a'), peerSnapshot(['b', 'c'])).state
   t.strictSame(
-    recordVote(gathering, 'b', 'former', around(['b', 'c'])).granted.size,
+    recordVote(collecting, 'b', 'former', peerSnapshot(['b', 'c'])).granted.size,
     0,
     'a late answer for a former token does not count',
   )
-  const one = recordVote(gathering, 'b', 'fresh', around(['b', 'c']))
+  const one = recordVote(collecting, 'b', 'fresh', peerSnapshot(['b', 'c']))
   t.equal(one.record.decided, undefined)
-  t.equal(recordVote(one, 'b', 'fresh', around(['b', 'c'])).record.decided, undefined, 'the same one twice is one')
-  t.equal(recordVote(one, 'c', 'fresh', around(['b', 'c'])).record.decided, true)
+  t.equal(
+    recordVote(one, 'b', 'fresh', peerSnapshot(['b', 'c'])).record.decided,
+    undefined,
+    'the same one twice is one',
+  )
+  t.equal(recordVote(one, 'c', 'fresh', peerSnapshot(['b', 'c'])).record.decided, true)
 })
 
 type Message =
-  | { readonly kind: 'ask'; readonly from: string; readonly to: string; readonly token: string }
+  | { readonly kind: 'request-votes'; readonly from: string; readonly to: string; readonly token: string }
   | { readonly kind: 'granted'; readonly from: string; readonly to: string; readonly token: string }
   | { readonly kind: 'verify'; readonly from: string; readonly to: string; readonly token: string }
   | { readonly kind: 'void'; readonly from: string; readonly to: string; readonly token: string }
@@ -146,13 +164,13 @@ class World {
   constructor(
     readonly ids: readonly string[],
     readonly expect: number,
-    readonly carrier: string | undefined,
+    readonly catalogOwner: string | undefined,
   ) {
     for (const id of ids) this.restart(id)
   }
 
   restart(id: string): void {
-    this.servers.set(id, initialBootstrapState(id, Number(id === this.carrier), this.disks.get(id) ?? {}))
+    this.servers.set(id, initialBootstrapState(id, Number(id === this.catalogOwner), this.disks.get(id) ?? {}))
   }
   crash(id: string): void {
     this.servers.delete(id)
@@ -160,48 +178,48 @@ class World {
 
   /** `seen` selects the running servers that this one can reach. All servers know each other. */
   tick(id: string, seen: (other: string) => boolean): void {
-    const founding = this.servers.get(id)
-    if (founding === undefined || this.formed.has(id)) return
-    const { founding: after, actions } = planBootstrap(founding, this.around(id, seen))
-    this.keep(id, after)
+    const state = this.servers.get(id)
+    if (state === undefined || this.formed.has(id)) return
+    const { state: after, actions } = planBootstrap(state, this.peerSnapshot(id, seen))
+    this.persist(id, after)
     for (const action of actions) {
-      if (action.do === 'ask')
-        for (const to of action.ids) this.messages.push({ kind: 'ask', from: id, to, token: action.token })
+      if (action.do === 'request-votes')
+        for (const to of action.ids) this.messages.push({ kind: 'request-votes', from: id, to, token: action.token })
       if (action.do === 'verify') this.messages.push({ kind: 'verify', from: id, to: action.id, token: action.token })
-      if (action.do === 'found') this.formed.set(id, `cluster of ${id}`)
-      if (action.do === 'enter') this.formed.set(id, action.cluster)
+      if (action.do === 'bootstrap') this.formed.set(id, `cluster of ${id}`)
+      if (action.do === 'join') this.formed.set(id, action.cluster)
     }
   }
 
   deliver(message: Message): void {
     const { from, to, token } = message
-    const founding = this.servers.get(to)
-    if (founding === undefined) return
-    if (message.kind === 'ask' && !this.formed.has(to)) {
-      const { founding: after, answer } = handleVoteRequest(
-        founding,
-        { id: from, carries: from === this.carrier },
+    const state = this.servers.get(to)
+    if (state === undefined) return
+    if (message.kind === 'request-votes' && !this.formed.has(to)) {
+      const { state: after, response } = handleVoteRequest(
+        state,
+        { id: from, hasCatalog: from === this.catalogOwner },
         token,
       )
-      this.keep(to, after)
-      if (answer.promised) this.messages.push({ kind: 'granted', from: to, to: from, token })
+      this.persist(to, after)
+      if (response.promised) this.messages.push({ kind: 'granted', from: to, to: from, token })
     }
     if (message.kind === 'granted' && !this.formed.has(to))
-      this.keep(
+      this.persist(
         to,
         recordVote(
-          founding,
+          state,
           from,
           token,
-          this.around(to, () => true),
+          this.peerSnapshot(to, () => true),
         ),
       )
-    if (message.kind === 'verify' && !isVoteValid(founding, token))
+    if (message.kind === 'verify' && !isVoteValid(state, token))
       this.messages.push({ kind: 'void', from: to, to: from, token })
-    if (message.kind === 'void' && !this.formed.has(to)) this.keep(to, withdrawVote(founding, from, token))
+    if (message.kind === 'void' && !this.formed.has(to)) this.persist(to, withdrawVote(state, from, token))
   }
 
-  around(id: string, seen: (other: string) => boolean): PeerSnapshot {
+  peerSnapshot(id: string, seen: (other: string) => boolean): PeerSnapshot {
     const reachable = this.ids
       .filter(other => other !== id && this.servers.has(other) && seen(other))
       .map(other => {
@@ -209,7 +227,7 @@ class World {
         return {
           id: other,
           expect: this.expect,
-          carries: other === this.carrier,
+          hasCatalog: other === this.catalogOwner,
           ...(cluster !== undefined && { cluster }),
         }
       })
@@ -220,11 +238,11 @@ class World {
     return this.ids.length
   }
 
-  keep(id: string, founding: BootstrapState): void {
-    this.disks.set(id, founding.record)
-    this.servers.set(id, founding)
-    if (founding.record.decided === true && !this.decisions.has(id))
-      this.decisions.set(id, new Set([id, ...founding.granted]))
+  persist(id: string, state: BootstrapState): void {
+    this.disks.set(id, state.record)
+    this.servers.set(id, state)
+    if (state.record.decided === true && !this.decisions.has(id))
+      this.decisions.set(id, new Set([id, ...state.granted]))
   }
 }
 
@@ -241,7 +259,7 @@ const steps = fc.array(
 const world = fc.record({
   size: fc.integer({ min: 2, max: 5 }),
   expect: fc.integer({ min: 1, max: 5 }),
-  carrier: fc.option(fc.nat(4)),
+  catalogOwner: fc.option(fc.nat(4)),
   steps,
 })
 
@@ -249,31 +267,31 @@ function run(
   {
     size,
     expect,
-    carrier,
+    catalogOwner,
     steps,
   }: {
     size: number
     expect: number
-    carrier: number | null
+    catalogOwner: number | null
     steps: readonly { what: string; who: number; message: number; sees: number }[]
   },
-  make: (ids: readonly string[], expect: number, carrier: string | undefined) => World,
+  make: (ids: readonly string[], expect: number, catalogOwner: string | undefined) => World,
 ): World {
   const ids = ['a', 'b', 'c', 'd', 'e'].slice(0, size)
-  const one = make(ids, Math.min(expect, size), carrier === null ? undefined : ids[carrier])
+  const one = make(ids, Math.min(expect, size), catalogOwner === null ? undefined : ids[catalogOwner])
   for (const { what, who, message, sees } of steps) {
     const id = ids[who % size] ?? 'a'
-    const place = one.messages.length === 0 ? -1 : message % one.messages.length
+    const position = one.messages.length === 0 ? -1 : message % one.messages.length
     if (what === 'tick') one.tick(id, other => (sees >> ids.indexOf(other)) % 2 === 1)
     if (what === 'crash') one.crash(id)
     if (what === 'restart') one.restart(id)
-    if (place < 0) continue
-    const picked = one.messages[place]
+    if (position < 0) continue
+    const picked = one.messages[position]
     if (what === 'deliver' && picked !== undefined) {
-      one.messages.splice(place, 1)
+      one.messages.splice(position, 1)
       one.deliver(picked)
     }
-    if (what === 'lose') one.messages.splice(place, 1)
+    if (what === 'lose') one.messages.splice(position, 1)
     if (what === 'double' && picked !== undefined) one.deliver(picked)
   }
   return one
@@ -284,7 +302,7 @@ t.test(
   async () => {
     fc.assert(
       fc.property(world, plan => {
-        const one = run(plan, (ids, expect, carrier) => new World(ids, expect, carrier))
+        const one = run(plan, (ids, expect, catalogOwner) => new World(ids, expect, catalogOwner))
         return one.decisions.size <= 1
       }),
       { numRuns: propertyRuns(2000) },
@@ -293,14 +311,14 @@ t.test(
 )
 
 t.test('no bootstrap vote counts twice, even if each server knows only some of the others', async () => {
-  class Strangers extends World {
+  class PartialKnowledge extends World {
     override known(): number {
       return 1
     }
   }
   fc.assert(
     fc.property(world, plan => {
-      const one = run(plan, (ids, expect, carrier) => new Strangers(ids, expect, carrier))
+      const one = run(plan, (ids, expect, catalogOwner) => new PartialKnowledge(ids, expect, catalogOwner))
       const counted = [...one.decisions.values()].flatMap(granters => [...granters])
       return new Set(counted).size === counted.length
     }),
@@ -311,7 +329,7 @@ t.test('no bootstrap vote counts twice, even if each server knows only some of t
 t.test('once all servers run and messages arrive, they bootstrap exactly one cluster and all join it', async () => {
   fc.assert(
     fc.property(world, plan => {
-      const one = run(plan, (ids, expect, carrier) => new World(ids, expect, carrier))
+      const one = run(plan, (ids, expect, catalogOwner) => new World(ids, expect, catalogOwner))
       for (const id of one.ids) if (!one.servers.has(id)) one.restart(id)
       for (let round = 0; round < 20; round++) {
         for (const id of one.ids) one.tick(id, () => true)

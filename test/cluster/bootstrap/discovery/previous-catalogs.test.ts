@@ -1,6 +1,6 @@
 import t from 'tap'
 import { deferred } from '../../../../src/lib/async/deferred.js'
-import { previousCatalog } from '../kept-alone.js'
+import { previousCatalog } from '../single-server-catalog.js'
 import { MemoryServers, type MemoryServer } from '../memory-servers.js'
 
 /** `records` is undefined for a server without a store. The servers' IDs ascend. */
@@ -14,7 +14,7 @@ async function bootstrap(plans: readonly { readonly records?: number; readonly e
   )
   for (const server of servers) server.start()
   await world.settle(Promise.all(servers.map(({ formation }) => formation.join(servers.map(({ host }) => host)))))
-  await world.agree(servers)
+  await world.waitForCluster(servers)
   return servers
 }
 
@@ -31,17 +31,20 @@ for (const [what, plans, expected] of [
   void t.test(`the server that bootstraps the cluster is ${what}`, async t => {
     const servers = await bootstrap(plans)
     t.strictSame(
-      servers.filter(({ starts }) => starts.includes('found')).map(({ name }) => name),
+      servers.filter(({ starts }) => starts.includes('bootstrap')).map(({ name }) => name),
       [expected],
     )
   })
 
-void t.test('a new cluster continues from the highest single-server revision and logs catalogs it did not import', async t => {
-  const servers = await bootstrap([{ records: 0 }, { records: 1 }, { records: 2 }])
-  t.equal(servers[2]?.etcd.firstRevision, 900)
-  const used = 'the catalog of server s3'
-  t.strictSame(servers.map(warnings), [[], [{ used, unused: undefined }], [{ used, unused: 's2' }]])
-})
+void t.test(
+  'a new cluster continues from the highest single-server revision and logs catalogs it did not import',
+  async t => {
+    const servers = await bootstrap([{ records: 0 }, { records: 1 }, { records: 2 }])
+    t.equal(servers[2]?.etcd.firstRevision, 900)
+    const used = 'the catalog of server s3'
+    t.strictSame(servers.map(warnings), [[], [{ used, unused: undefined }], [{ used, unused: 's2' }]])
+  },
+)
 
 void t.test('a failed catalog import is reported after etcd has stopped, and leaves no etcd data', async t => {
   const world = new MemoryServers()
@@ -50,7 +53,8 @@ void t.test('a failed catalog import is reported after etcd has stopped, and lea
   const server: MemoryServer = world.make({
     expect: 1,
     previous: previousCatalog({ read: () => Promise.reject(error) }),
-    onBootstrapFailed: cause => reported.push([cause, server.etcd.state, server.etcd.hasData, server.facts.cluster]),
+    onBootstrapFailed: cause =>
+      reported.push([cause, server.etcd.state, server.etcd.hasData, server.persisted.cluster]),
   })
   server.start()
   await world.until('it has failed', () => reported.length > 0)

@@ -28,7 +28,7 @@ function run(from: readonly SecuredServer[]): readonly string[] {
   const steps: string[] = []
   let servers = from
   for (let step = nextSecurityStep(servers); step !== undefined; step = nextSecurityStep(servers)) {
-    if (step.do === 'hand-over') {
+    if (step.do === 'transfer-leadership') {
       const { to } = step
       steps.push(`${to} leads`)
       servers = servers.map(one => ({ ...one, leader: one.id === to }))
@@ -76,20 +76,27 @@ void t.test('no server requires Raft encryption while another server has no key 
   t.strictSame(run(servers), [])
 })
 
-void t.test('a new Raft key is first trusted by all servers, then used, and only then is the old one dropped', async t => {
-  const installed = run(three(by('k1'), by('k1', ['k1', 'k2'])))
-  t.strictSame(installed, [
-    'b: encrypted, trusts k1+k2, is k1',
-    'c: encrypted, trusts k1+k2, is k1',
-    'b leads',
-    'a: encrypted, trusts k1+k2, is k1',
-  ])
-  const used = run(three(by('k1', ['k1', 'k2']), by('k2', ['k2', 'k1'])))
-  t.strictSame(used.length, 3, 'no server starts again for that')
-  const removed = run(three(by('k2', ['k2', 'k1']), by('k2')))
-  t.strictSame(removed.at(-1), 'a: encrypted, trusts k2, is k2')
-  t.strictSame(run(three(by('k1'), by('k2'))).at(-1), 'b: encrypted, trusts k2, is k2', 'all at once comes to the same')
-})
+void t.test(
+  'a new Raft key is first trusted by all servers, then used, and only then is the old one dropped',
+  async t => {
+    const installed = run(three(by('k1'), by('k1', ['k1', 'k2'])))
+    t.strictSame(installed, [
+      'b: encrypted, trusts k1+k2, is k1',
+      'c: encrypted, trusts k1+k2, is k1',
+      'b leads',
+      'a: encrypted, trusts k1+k2, is k1',
+    ])
+    const used = run(three(by('k1', ['k1', 'k2']), by('k2', ['k2', 'k1'])))
+    t.strictSame(used.length, 3, 'no server starts again for that')
+    const removed = run(three(by('k2', ['k2', 'k1']), by('k2')))
+    t.strictSame(removed.at(-1), 'a: encrypted, trusts k2, is k2')
+    t.strictSame(
+      run(three(by('k1'), by('k2'))).at(-1),
+      'b: encrypted, trusts k2, is k2',
+      'all at once comes to the same',
+    )
+  },
+)
 
 void t.test('a Raft key change waits while the agent of one server does not respond', async t => {
   const away = server('c', by('k1'), by('k1'), { healthy: false, security: undefined })

@@ -28,7 +28,7 @@ async function agentWithView(t: Test, first: Run = { token: secret }) {
   const call = () =>
     tokenServer.error ? Promise.reject(tokenServer.error) : Promise.resolve({ defaultPolicy: 'allow', parts: [] })
   const start = async ({ token, nodeId = 'id', datacenter = 'dc1', downPolicy = 'extend-cache' }: Run) => {
-    const { views, lookUp } = await servers.client()
+    const { views, resolveDb } = await servers.client()
     const options = { pool: { call }, ttl: 30_000, downPolicy, defaultPolicy: 'deny', clock } as const
     const permissions = token === undefined ? undefined : new RemoteTokenResolver(options)
     const log = new RecordingLog()
@@ -42,10 +42,10 @@ async function agentWithView(t: Test, first: Run = { token: secret }) {
       views.close()
     }
     t.teardown(stop)
-    return { views, lookUp, permissions, persisted, log, stop }
+    return { views, resolveDb, permissions, persisted, log, stop }
   }
   const agent = await start(first)
-  await agent.lookUp()
+  await agent.resolveDb()
   const outage = (): void => {
     tokenServer.error = new MusterError('CLUSTER_UNREACHABLE', 'no server')
     for (const host of ['a', 'b']) network.cut('client', host)
@@ -63,12 +63,15 @@ for (const [name, before, after, expected] of [
   ['as another node', {}, { nodeId: 'other' }, undefined],
   ['in another datacenter', {}, { datacenter: 'dc2' }, undefined],
 ] as const) {
-  void t.test(`after a restart during an outage ${name}, a persisted DNS view is ${expected ? 'served' : 'dropped'}`, async t => {
-    const { agent, start, outage } = await agentWithView(t, before)
-    outage()
-    await agent.stop()
-    t.equal(await (await start(after)).lookUp(), expected)
-  })
+  void t.test(
+    `after a restart during an outage ${name}, a persisted DNS view is ${expected ? 'served' : 'dropped'}`,
+    async t => {
+      const { agent, start, outage } = await agentWithView(t, before)
+      outage()
+      await agent.stop()
+      t.equal(await (await start(after)).resolveDb(), expected)
+    },
+  )
 }
 
 void t.test('the DNS views file is written while the agent runs, is private, and contains no token secret', async t => {
@@ -89,10 +92,10 @@ void t.test('a restored DNS view retains its age across restarts, and expires af
   await (await start({ token: secret })).stop()
   await clock.advance(12 * hour - 20_000)
   const third = await start({ token: secret })
-  t.equal(await third.lookUp(), '10.0.0.1')
+  t.equal(await third.resolveDb(), '10.0.0.1')
   t.ok(third.views.age() > 23.9 * hour)
   await pass(clock, 20_000)
-  t.equal(await third.lookUp(), undefined)
+  t.equal(await third.resolveDb(), undefined)
   await third.stop()
   t.equal((await start({ token: secret })).permissions?.lastVerdict(secret), undefined, 'and so does the token')
 })
@@ -101,7 +104,7 @@ void t.test('with a reachable server, the first DNS lookup after a restart retur
   const { agent, start, a } = await agentWithView(t)
   await agent.stop()
   await a.move('10.0.0.2')
-  t.equal(await (await start({ token: secret })).lookUp(), '10.0.0.2')
+  t.equal(await (await start({ token: secret })).resolveDb(), '10.0.0.2')
 })
 
 for (const reason of ['a token denial', 'a graceful leave'] as const) {
@@ -123,7 +126,7 @@ void t.test('a damaged DNS views file is logged and ignored', async t => {
   outage()
   await agent.stop()
   fs.truncateSync(file, fs.statSync(file).size - 20)
-  const { lookUp, log } = await start({})
-  t.equal(await lookUp(), undefined)
+  const { resolveDb, log } = await start({})
+  t.equal(await resolveDb(), undefined)
   t.strictSame(log.messages('warn'), ['ignoring the persisted DNS views'])
 })

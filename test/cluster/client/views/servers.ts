@@ -49,12 +49,12 @@ export async function viewServers(t: Test, hubOptions: Partial<ViewHubOptions> =
       seen.close()
     })
     /** Looks `db` up as DNS does. */
-    const lookUp = async (): Promise<string | undefined> => {
+    const resolveDb = async (): Promise<string | undefined> => {
       const ready = views.ready('service', 'db')
-      const [isThere] = await Promise.all([ready, ready === true || pass(clock, 4100)])
-      return isThere ? seen.health.instances('db')[0]?.node.address : undefined
+      const [isAvailable] = await Promise.all([ready, ready === true || pass(clock, 4100)])
+      return isAvailable ? seen.health.instances('db')[0]?.node.address : undefined
     }
-    return { views, lookUp }
+    return { views, resolveDb }
   }
   return { clock, network, a, b, client }
 }

@@ -4,64 +4,67 @@ import { MusterError } from '../../../../src/lib/errors.js'
 import { pass } from '../../membership/samples.js'
 import { viewServers } from './servers.js'
 
-for (const fault of ['is cut off from the others', 'stops responding'] as const) {
-  void t.test(`a client agent moves its views within 5 s from a server that ${fault}`, async t => {
+for (const failure of ['is cut off from the others', 'stops responding'] as const) {
+  void t.test(`a client agent moves its views within 5 s from a server that ${failure}`, async t => {
     const { clock, network, a, b, client } = await viewServers(t)
-    const { views, lookUp } = await client()
-    t.equal(await lookUp(), '10.0.0.1')
-    if (fault === 'stops responding') network.cut('client', 'a')
+    const { views, resolveDb } = await client()
+    t.equal(await resolveDb(), '10.0.0.1')
+    if (failure === 'stops responding') network.cut('client', 'a')
     else a.state.staleSince = clock.monotonic()
     await b.move('10.0.0.2')
     await pass(clock, 4800)
-    t.strictSame([await lookUp(), views.age()], ['10.0.0.2', 0])
+    t.strictSame([await resolveDb(), views.age()], ['10.0.0.2', 0])
   })
 }
 
-void t.test("while all servers are stale, a client agent stays with its server and reports that server's age", async t => {
-  const { clock, a, b, client } = await viewServers(t)
-  const { views, lookUp } = await client()
-  await lookUp()
-  const since = (a.state.staleSince = b.state.staleSince = clock.monotonic())
-  await pass(clock, 60_000)
-  t.ok(Math.abs(views.age() - (clock.monotonic() - since)) <= 10, `age ${views.age()}`)
-  t.strictSame([a.hub.size.streams, b.hub.size.streams], [1, 0])
-  t.equal(await views.barrier(), false)
-  a.state.staleSince = undefined
-  await pass(clock, 1000)
-  t.equal(views.age(), 0)
-})
+void t.test(
+  "while all servers are stale, a client agent stays with its server and reports that server's age",
+  async t => {
+    const { clock, a, b, client } = await viewServers(t)
+    const { views, resolveDb } = await client()
+    await resolveDb()
+    const since = (a.state.staleSince = b.state.staleSince = clock.monotonic())
+    await pass(clock, 60_000)
+    t.ok(Math.abs(views.age() - (clock.monotonic() - since)) <= 10, `age ${views.age()}`)
+    t.strictSame([a.hub.size.streams, b.hub.size.streams], [1, 0])
+    t.equal(await views.barrier(), false)
+    a.state.staleSince = undefined
+    await pass(clock, 1000)
+    t.equal(views.age(), 0)
+  },
+)
 
 void t.test("the age of a client agent's views counts from the last line of a stream that went silent", async t => {
   const { clock, network, client } = await viewServers(t)
-  const { views, lookUp } = await client()
-  await lookUp()
+  const { views, resolveDb } = await client()
+  await resolveDb()
   for (const host of ['a', 'b']) network.cut('client', host)
   await pass(clock, 30_000)
   t.ok(views.age() >= 30_000 && views.age() <= 31_200, `age ${views.age()}`)
-  t.equal(await lookUp(), '10.0.0.1')
+  t.equal(await resolveDb(), '10.0.0.1')
 })
 
 void t.test('data from a stale server does not replace a newer view until that server has caught up', async t => {
   const { clock, network, a, b, client } = await viewServers(t)
   b.state.staleSince = clock.monotonic()
-  const { views, lookUp } = await client()
+  const { views, resolveDb } = await client()
   await a.move('10.0.0.2')
-  t.equal(await lookUp(), '10.0.0.2')
+  t.equal(await resolveDb(), '10.0.0.2')
   network.cut('client', 'a')
   await pass(clock, 20_000)
-  t.strictSame([b.hub.size.streams, await lookUp()], [1, '10.0.0.2'])
+  t.strictSame([b.hub.size.streams, await resolveDb()], [1, '10.0.0.2'])
   t.ok(views.age() >= 20_000)
   for (const address of ['10.0.0.2', '10.0.0.3']) await b.move(address)
   b.state.staleSince = undefined
   await pass(clock, 5000)
-  t.strictSame([await lookUp(), views.age()], ['10.0.0.3', 0])
+  t.strictSame([await resolveDb(), views.age()], ['10.0.0.3', 0])
 })
 
 void t.test('a new view from a stale server has the age that the server reports', async t => {
   const { clock, a, b, client } = await viewServers(t)
   a.state.staleSince = b.state.staleSince = clock.monotonic() - 3_600_000
-  const { views, lookUp } = await client()
-  t.equal(await lookUp(), '10.0.0.1')
+  const { views, resolveDb } = await client()
+  t.equal(await resolveDb(), '10.0.0.1')
   t.ok(views.age() >= 3_600_000)
 })
 
@@ -71,44 +74,44 @@ void t.test('a client agent requests a denied view again', async t => {
     if (!token.exists) throw new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 })
     return unrestrictedCaller
   }
-  const { lookUp } = await (await viewServers(t, { callerOf })).client()
-  t.equal(await lookUp(), undefined)
+  const { resolveDb } = await (await viewServers(t, { callerOf })).client()
+  t.equal(await resolveDb(), undefined)
   token.exists = true
-  t.equal(await lookUp(), '10.0.0.1')
+  t.equal(await resolveDb(), '10.0.0.1')
 })
 
 void t.test('a server that cannot resolve the token does not empty a view', async t => {
   const token = { caller: unrestrictedCaller }
   const { clock, client } = await viewServers(t, { callerOf: () => token.caller })
-  const { views, lookUp } = await client()
-  await lookUp()
+  const { views, resolveDb } = await client()
+  await resolveDb()
   token.caller = {
     ...unrestrictedCaller,
     unrestricted: false,
     authorizer: new Authorizer([], 'deny'),
     unresolved: true,
   }
-  views.renew()
+  views.reopen()
   await pass(clock, 10_000)
-  t.equal(await lookUp(), '10.0.0.1')
+  t.equal(await resolveDb(), '10.0.0.1')
   t.ok(views.age() >= 10_000, 'and the view is not called current')
 })
 
 void t.test('a flood of lookups during an outage does not evict the views that have content', async t => {
   const { clock, network, client } = await viewServers(t)
-  const { views, lookUp } = await client({ maxViews: 5 })
-  await lookUp()
+  const { views, resolveDb } = await client({ maxViews: 5 })
+  await resolveDb()
   for (const host of ['a', 'b']) network.cut('client', host)
   await pass(clock, 5000)
   for (let i = 0; i < 20; i++) void views.ready('service', `made-up-${i}`)
-  t.equal(await lookUp(), '10.0.0.1')
+  t.equal(await resolveDb(), '10.0.0.1')
 })
 
 void t.test('a client agent streams views again from a server that it has left before', async t => {
   const { clock, network, a, b, client } = await viewServers(t)
-  const { lookUp } = await client({ servers: { addresses: () => ['b:1', 'a:1'] } })
+  const { resolveDb } = await client({ servers: { addresses: () => ['b:1', 'a:1'] } })
   network.cut('client', 'b')
-  await lookUp()
+  await resolveDb()
   network.heal()
   network.cut('client', 'a')
   await pass(clock, 5000)
@@ -116,5 +119,5 @@ void t.test('a client agent streams views again from a server that it has left b
   b.state.staleSince = clock.monotonic()
   await a.move('10.0.0.2')
   await pass(clock, 4800)
-  t.equal(await lookUp(), '10.0.0.2')
+  t.equal(await resolveDb(), '10.0.0.2')
 })

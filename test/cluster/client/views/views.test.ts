@@ -7,7 +7,7 @@ import { readUpdate, viewMethods, type ViewUpdate } from '../../../../src/cluste
 import { systemClock } from '../../../../src/lib/async/clock.js'
 import { openMemoryStore } from '../../../../src/store/index.js'
 import { EmptyArray } from '../../../support/empty.js'
-import { hurriedClock } from '../../../support/hurried-clock.js'
+import { scaledClock } from '../../../support/scaled-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { testRpcServer } from '../../../support/rpc-server.js'
 import { until } from '../../../support/until.js'
@@ -158,7 +158,7 @@ void t.test('thousands of views are requested over one stream', async t => {
     )
   }
   // A lookup waits 2 s for its view, too short for 3,000 views on a busy machine. This clock stretches it to 40 s.
-  const { views, seen } = await client(t, () => [server.address], { clock: hurriedClock(1 / 20) })
+  const { views, seen } = await client(t, () => [server.address], { clock: scaledClock(1 / 20) })
   const all = await Promise.all(Array.from({ length: 3000 }, async (_, i) => views.ready('service', `s${i}`)))
   t.ok(
     all.every(one => one),
@@ -207,57 +207,54 @@ void t.test('a flood of lookups evicts empty views before those with content', a
   await until('the server has forgotten the others', () => server.hub.size.views === 50)
 })
 
-void t.test(
-  'on the wire, a view row is a store key and the JSON that the catalog stores',
-  async t => {
-    const catalog = await catalogOf(t)
-    await catalog.execute(web('n1'))
-    const server = await serverOf(t, catalog)
-    const rpc = createRpcClient({ clock: systemClock })
-    const end = new AbortController()
-    const lines: Partial<ViewUpdate>[] = []
-    const wants = { add: [{ kind: 'service', name: 'web', index: 0 }], remove: [] }
-    const streams = ['one', 'two'].map(stream =>
-      rpc
-        .stream(
-          server.address,
-          viewMethods.stream,
-          { stream, ...wants },
-          line => lines.push(line as ViewUpdate),
-          end.signal,
-        )
-        .catch(() => undefined),
-    )
-    const updates = () => lines.filter(({ rows }) => rows !== undefined)
-    await until('both have the view', () => updates().length === 2)
-    t.strictSame(updates()[0], updates()[1])
-    const { index, rows = [], ...rest } = updates()[0] ?? {}
-    t.strictSame(rest, { kind: 'service', name: 'web' })
-    t.equal(index, catalog.health.topics.instances('web').index)
-    t.strictSame(
-      rows.map(([key]) => key),
-      ['node/n1', 'service/n1/web', 'check/n1/serfHealth', 'check/n1/up'],
-    )
-    t.match(
-      rows.map(([, value]) => JSON.parse(value) as unknown),
-      [
-        { address: '192.0.2.1' },
-        { port: 80, meta: null },
-        { status: 'passing', output: undefined },
-        { serviceName: 'web' },
-      ],
-    )
-    await catalog.execute(web('n1', 'critical'))
-    await until('both have the change', () => updates().length === 4)
-    const { rows: changed = [], ...change } = updates()[3] ?? {}
-    t.match(change, { from: index, remove: EmptyArray, index: catalog.health.topics.instances('web').index })
-    t.equal(changed.length, 1, 'which is one row')
-    t.match(JSON.parse(changed[0]?.[1] ?? ''), { id: 'up', status: 'critical' })
-    end.abort()
-    await Promise.all(streams)
-    rpc.close()
-  },
-)
+void t.test('on the wire, a view row is a store key and the JSON that the catalog stores', async t => {
+  const catalog = await catalogOf(t)
+  await catalog.execute(web('n1'))
+  const server = await serverOf(t, catalog)
+  const rpc = createRpcClient({ clock: systemClock })
+  const end = new AbortController()
+  const lines: Partial<ViewUpdate>[] = []
+  const wants = { add: [{ kind: 'service', name: 'web', index: 0 }], remove: [] }
+  const streams = ['one', 'two'].map(stream =>
+    rpc
+      .stream(
+        server.address,
+        viewMethods.stream,
+        { stream, ...wants },
+        line => lines.push(line as ViewUpdate),
+        end.signal,
+      )
+      .catch(() => undefined),
+  )
+  const updates = () => lines.filter(({ rows }) => rows !== undefined)
+  await until('both have the view', () => updates().length === 2)
+  t.strictSame(updates()[0], updates()[1])
+  const { index, rows = [], ...rest } = updates()[0] ?? {}
+  t.strictSame(rest, { kind: 'service', name: 'web' })
+  t.equal(index, catalog.health.topics.instances('web').index)
+  t.strictSame(
+    rows.map(([key]) => key),
+    ['node/n1', 'service/n1/web', 'check/n1/serfHealth', 'check/n1/up'],
+  )
+  t.match(
+    rows.map(([, value]) => JSON.parse(value) as unknown),
+    [
+      { address: '192.0.2.1' },
+      { port: 80, meta: null },
+      { status: 'passing', output: undefined },
+      { serviceName: 'web' },
+    ],
+  )
+  await catalog.execute(web('n1', 'critical'))
+  await until('both have the change', () => updates().length === 4)
+  const { rows: changed = [], ...change } = updates()[3] ?? {}
+  t.match(change, { from: index, remove: EmptyArray, index: catalog.health.topics.instances('web').index })
+  t.equal(changed.length, 1, 'which is one row')
+  t.match(JSON.parse(changed[0]?.[1] ?? ''), { id: 'up', status: 'critical' })
+  end.abort()
+  await Promise.all(streams)
+  rpc.close()
+})
 
 void t.test('a valid view update is parsed, and one in another format is rejected', t => {
   const view = { kind: 'service', name: 'web', rights: '', index: 1 }
@@ -266,7 +263,7 @@ void t.test('a valid view update is parsed, and one in another format is rejecte
     ...view,
     isFiltered: false,
     from: undefined,
-    isRefused: false,
+    isDenied: false,
     rows,
     remove: [],
   })
@@ -274,7 +271,7 @@ void t.test('a valid view update is parsed, and one in another format is rejecte
     ...view,
     isFiltered: true,
     from: 1,
-    isRefused: false,
+    isDenied: false,
     rows,
     remove: ['a'],
   })

@@ -2,19 +2,28 @@ import t from 'tap'
 import { milliseconds } from '../../../../src/lib/time/duration.js'
 import { openMemoryStore, type Lease, type Store } from '../../../../src/store/index.js'
 import { FakeClock } from '../../../support/fake-clock.js'
-import { agentInfo, callNetwork, heartbeatOf, pass, serverInfo, standing, startServer, uuid } from '../samples.js'
+import {
+  agentInfo,
+  fakeRpcNetwork,
+  heartbeatOf,
+  pass,
+  serverInfo,
+  memberStatuses,
+  startServer,
+  uuid,
+} from '../samples.js'
 
 /** An in-memory store that counts lease operations, and blocks renewals while `stalled`. */
 function countingStore(fake: FakeClock) {
   const memory = openMemoryStore({ clock: fake })
-  const asked = { granted: 0, renewed: 0, stalled: false }
+  const leaseCalls = { granted: 0, renewed: 0, stalled: false }
   const counted = (lease: Lease): Lease => ({
     id: lease.id,
     ttl: lease.ttl,
     revoke: () => lease.revoke(),
     keepAlive: async () => {
-      asked.renewed++
-      while (asked.stalled) await new Promise<void>(resolve => fake.after(100, resolve))
+      leaseCalls.renewed++
+      while (leaseCalls.stalled) await new Promise<void>(resolve => fake.after(100, resolve))
       await lease.keepAlive()
     },
   })
@@ -26,12 +35,12 @@ function countingStore(fake: FakeClock) {
     status: () => memory.status(),
     close: () => memory.close(),
     lease: async ttl => {
-      asked.granted++
+      leaseCalls.granted++
       return counted(await memory.lease(ttl))
     },
     resumeLease: (id, ttl) => counted(memory.resumeLease(id, ttl)),
   }
-  return { store, asked }
+  return { store, leaseCalls }
 }
 
 type Started = Awaited<ReturnType<typeof startServer>>
@@ -40,30 +49,30 @@ const speakUp = (server: Started, name: string, digit: string) =>
 
 void t.test('fifty client agents share one lease, and their heartbeats cause no store operations', async t => {
   const fake = new FakeClock()
-  const { store, asked } = countingStore(fake)
+  const { store, leaseCalls } = countingStore(fake)
   const server = await startServer(t, serverInfo('s1', 'a'), { memory: store, fake })
   const all = () => Promise.all(Array.from({ length: 50 }, (_, i) => speakUp(server, `c${i}`, String(i + 1000))))
   await all()
-  t.equal(asked.granted, 1)
+  t.equal(leaseCalls.granted, 1)
   const settled = server.catalog.revision
   for (let i = 0; i < 20; i++) {
     await pass(fake, 2900)
     await all()
   }
   t.equal(server.catalog.revision, settled, 'nothing was written in a minute')
-  t.equal(asked.renewed, 60, 'and one lease was renewed every second')
+  t.equal(leaseCalls.renewed, 60, 'and one lease was renewed every second')
   await pass(fake, 8000)
   await pass(fake, 500)
   t.equal(server.membership.members().filter(({ status }) => status === 'failed').length, 50)
   await pass(fake, 60_000)
-  t.ok(asked.renewed <= 70, 'a lease that nobody needs is renewed no more')
+  t.ok(leaseCalls.renewed <= 70, 'a lease that nobody needs is renewed no more')
   t.equal(server.catalog.aliveMarks.get(uuid('1000')), undefined)
 })
 
 void t.test('client agents of a stopped server move to another server without being marked as failed', async t => {
   const fake = new FakeClock()
   const { store } = countingStore(fake)
-  const given = { memory: store, fake, network: callNetwork(), store: 'shared' as const, expect: 0 }
+  const given = { memory: store, fake, network: fakeRpcNetwork(), store: 'shared' as const, expect: 0 }
   const s1 = await startServer(t, serverInfo('s1', 'a', { address: '127.0.0.1' }), given)
   const s2 = await startServer(t, serverInfo('s2', 'b', { address: '127.0.0.2' }), given)
   await pass(fake, 1000)
@@ -75,7 +84,7 @@ void t.test('client agents of a stopped server move to another server without be
   t.equal(s2.catalog.aliveMarks.get(uuid('c'))?.holder, uuid('b'))
   await pass(fake, 6000)
   await Promise.all([speakUp(s2, 'c1', 'c'), pass(fake, 10)])
-  t.strictSame(standing(s2.membership), ['c1 alive', 'c2 failed', 's1 failed', 's2 alive'])
+  t.strictSame(memberStatuses(s2.membership), ['c1 alive', 'c2 failed', 's1 failed', 's2 alive'])
   t.strictSame(
     s2.log.lines.filter(({ message }) => message.includes('is back')),
     [],
@@ -85,28 +94,28 @@ void t.test('client agents of a stopped server move to another server without be
 
 void t.test("time in which the store is stalled does not count toward a client agent's heartbeat timeout", async t => {
   const fake = new FakeClock()
-  const { store, asked } = countingStore(fake)
+  const { store, leaseCalls } = countingStore(fake)
   const server = await startServer(t, serverInfo('s1', 'a'), { memory: store, fake })
   await speakUp(server, 'c1', 'c')
   await speakUp(server, 'c2', 'd')
   await pass(fake, 1500)
-  asked.stalled = true
+  leaseCalls.stalled = true
   await pass(fake, 3000)
   const late = speakUp(server, 'c1', 'c')
   await pass(fake, milliseconds(3000))
   t.equal(await Promise.race([late, Promise.resolve('waits')]), 'waits', 'who is cut off vouches for nobody')
-  asked.stalled = false
+  leaseCalls.stalled = false
   await pass(fake, 2000)
   t.match(await late, { ttl: 8000 })
-  t.strictSame(standing(server.membership), ['c1 alive', 'c2 alive', 's1 alive'])
+  t.strictSame(memberStatuses(server.membership), ['c1 alive', 'c2 alive', 's1 alive'])
   await pass(fake, 5000)
-  t.strictSame(standing(server.membership), ['c1 alive', 'c2 failed', 's1 alive'])
+  t.strictSame(memberStatuses(server.membership), ['c1 alive', 'c2 failed', 's1 alive'])
 })
 
 void t.test('a client agent that becomes a server gets its own lease', async t => {
   const fake = new FakeClock()
   const { store } = countingStore(fake)
-  const given = { memory: store, fake, network: callNetwork(), store: 'shared' as const, expect: 0 }
+  const given = { memory: store, fake, network: fakeRpcNetwork(), store: 'shared' as const, expect: 0 }
   const s1 = await startServer(t, serverInfo('s1', 'a', { address: '127.0.0.1' }), given)
   await pass(fake, 1000)
   await Promise.all([speakUp(s1, 'x', 'b'), speakUp(s1, 'c1', 'c'), pass(fake, 10)])
@@ -117,7 +126,7 @@ void t.test('a client agent that becomes a server gets its own lease', async t =
   t.not(s1.catalog.aliveMarks.get(uuid('b'))?.lease, shared)
   t.equal(s1.catalog.aliveMarks.get(uuid('c'))?.lease, shared, 'and the one it shared goes on for the others')
   await Promise.all([speakUp(s1, 'c1', 'c'), pass(fake, 10)])
-  t.strictSame(standing(s1.membership), ['c1 alive', 's1 alive', 'x alive'])
+  t.strictSame(memberStatuses(s1.membership), ['c1 alive', 's1 alive', 'x alive'])
   await x.stop()
   await s1.stop()
 })

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { heartbeatInterval, leaseTtl } from '../../../../src/cluster/index.js'
-import { leaseStays } from '../../../../src/cluster/membership/leases/lease-ttl.js'
+import { shouldReuseLease } from '../../../../src/cluster/membership/leases/lease-ttl.js'
 import { seconds } from '../../../../src/lib/time/duration.js'
 
 void t.test('the lease TTL grows by one step each time the cluster doubles', async t => {
@@ -21,7 +21,8 @@ void t.test('the lease TTL grows by one step each time the cluster doubles', asy
 })
 
 void t.test('a lease whose TTL is slightly off is replaced gradually, and one that is far off at once', async t => {
-  const stays = (ttl: number, due: number, random: number): boolean => leaseStays(seconds(ttl), seconds(due), random)
+  const stays = (ttl: number, due: number, random: number): boolean =>
+    shouldReuseLease(seconds(ttl), seconds(due), random)
   for (const random of [0, 0.5]) {
     t.ok(stays(16, 16, random))
     for (const [ttl, due] of [

@@ -1,10 +1,10 @@
 import t from 'tap'
 import { FakeClock } from '../../../support/fake-clock.js'
-import { agentInfo, callNetwork, callTwin, heartbeatOf, pass, serverInfo, startServer } from '../samples.js'
+import { agentInfo, fakeRpcNetwork, fakeRpcServer, heartbeatOf, pass, serverInfo, startServer } from '../samples.js'
 
 void t.test('a dead agent whose connection closed is marked as failed long before its lease expires', async t => {
   const fake = new FakeClock()
-  const network = callNetwork()
+  const network = fakeRpcNetwork()
   const server = await startServer(t, serverInfo('s1', 'a'), { fake, network })
   const agents = Array.from({ length: 260 }, (_, i) =>
     agentInfo(`c${i}`, String(i + 1000), { address: `127.0.${i >> 7}.${(i & 127) + 10}` }),
@@ -13,25 +13,29 @@ void t.test('a dead agent whose connection closed is marked as failed long befor
   for (const agent of agents) await beat(agent)
   const [gone, back, slow, held] = agents.slice(-4)
   for (const agent of [gone, back, slow, held]) t.match(await beat(agent), { ttl: 24_000 })
-  const there = callTwin()
-  there.server.handle('join/hello', { from: 'anyone', needs: 'server', shows: 'nothing secret' }, () =>
+  const there = fakeRpcServer()
+  there.server.handle('join/hello', { from: 'anyone', requires: 'server', filtersBy: 'nothing secret' }, () =>
     Promise.resolve({ self: slow, datacenter: 'dc1', expect: 0, carries: false, servers: [] }),
   )
-  network.places.set(`${slow?.address}:8301`, there)
+  network.endpoints.set(`${slow?.address}:8301`, there)
   for (const agent of [gone, back, slow]) server.membership.connectionLost(agent?.name ?? '')
   server.membership.connectionLost('nobody')
-  const standing = () =>
+  const memberStates = () =>
     [gone, back, slow, held].map(agent => server.membership.members().find(({ id }) => id === agent?.id)?.status)
   await pass(fake, 5000)
   await beat(back)
-  t.strictSame(standing(), ['alive', 'alive', 'alive', 'alive'])
+  t.strictSame(memberStates(), ['alive', 'alive', 'alive', 'alive'])
   await pass(fake, 4000)
-  t.strictSame(standing(), ['failed', 'alive', 'alive', 'alive'], 'after the time that agents of a small cluster have')
+  t.strictSame(
+    memberStates(),
+    ['failed', 'alive', 'alive', 'alive'],
+    'after the time that agents of a small cluster have',
+  )
   await pass(fake, 13_000)
-  t.strictSame(standing(), ['failed', 'alive', 'alive', 'alive'])
+  t.strictSame(memberStates(), ['failed', 'alive', 'alive', 'alive'])
   await pass(fake, 3500)
   t.strictSame(
-    standing(),
+    memberStates(),
     ['failed', 'alive', 'alive', 'failed'],
     'an agent that only went silent has its whole lease, and one that responds to probes stays',
   )

@@ -35,9 +35,15 @@ export async function memoryCluster(t: Test, size: { readonly servers: number; r
     const self = agentInfo(name, `c${name.slice(1)}`, { address: hostOf(name), ...given })
     const end = open(name)
     const membership = new ClientMembership({
-      ...{ self: () => self, probeKey: `key of ${self.id}`, anyone: end.client, server: end.calls.server, port: 8301 },
+      ...{
+        self: () => self,
+        probeKey: `key of ${self.id}`,
+        anyAgent: end.client,
+        server: end.calls.server,
+        port: 8301,
+      },
       ...{ startJoin: [], retryJoin: [], retryInterval: 1000, retryMax: 0 },
-      ...{ onServers: () => undefined, onAbandoned: () => undefined, random: () => 0.5, log: new RecordingLog() },
+      ...{ onConnected: () => undefined, onJoinExhausted: () => undefined, random: () => 0.5, log: new RecordingLog() },
       pool: new ServerPool({ agentId: self.id, initial: infos, rpc: end.calls.client, clock }),
       clock,
     })

@@ -78,14 +78,14 @@ t.test('HCL parses to the same structure as the equivalent JSON', async t => {
 })
 
 t.test('the schema decides which HCL blocks are lists', async t => {
-  const asked: string[] = []
+  const queried: string[] = []
   const listKeys: ListKeys = path => {
-    asked.push(dotted(path))
+    queried.push(dotted(path))
     return path.at(-1) === 'paths' ? 'list' : path.at(-1) === 'ports' ? 'object' : 'unknown'
   }
   const document = parsed('paths { a = 1\n paths { b = 2 } }\nports { http = 1 }', 'hcl', listKeys)
   t.strictSame(document.value, { paths: [{ a: 1, paths: [{ b: 2 }] }], ports: { http: 1 } })
-  t.ok(asked.includes('paths[0].paths'), 'asked with the place in the list')
+  t.ok(queried.includes('paths[0].paths'), 'asked with the place in the list')
   const twice = parseDocument('f', 'ports { http = 1 }\nports { dns = 2 }', 'hcl', listKeys)
   t.match(twice.diagnostics, [
     {

@@ -67,7 +67,7 @@ t.test('the locations of JSON keys and values agree with the momoa parser', asyn
   )
 
   function compare(node: ValueNode, path: readonly (string | number)[], document: Document): void {
-    assert.deepEqual(document.locate(path), place(node.loc.start))
+    assert.deepEqual(document.locate(path), position(node.loc.start))
     if (node.type === 'Array')
       node.elements.forEach((element, index) => {
         compare(element.value, [...path, index], document)
@@ -75,7 +75,7 @@ t.test('the locations of JSON keys and values agree with the momoa parser', asyn
     if (node.type !== 'Object') return
     for (const member of node.members) {
       const here = [...path, member.name.type === 'String' ? member.name.value : member.name.name]
-      assert.deepEqual(document.locate(here, 'key'), place(member.name.loc.start))
+      assert.deepEqual(document.locate(here, 'key'), position(member.name.loc.start))
       compare(member.value, here, document)
     }
   }
@@ -132,8 +132,8 @@ t.test('parsing arbitrary text never throws, and every diagnostic points inside 
       const result = parseDocument('f', text, format)
       if (!result.ok) assert.ok(result.diagnostics.length > 0, JSON.stringify(text))
       for (const { at, other, message } of result.diagnostics) {
-        for (const place of [at, other])
-          if (place !== undefined) assert.ok(inside(text, place), `${JSON.stringify(text)}: ${message}`)
+        for (const position of [at, other])
+          if (position !== undefined) assert.ok(inside(text, position), `${JSON.stringify(text)}: ${message}`)
         assert.ok(
           at !== undefined && message !== '' && !message.startsWith('not JSON5'),
           `${JSON.stringify(text)}: ${message}`,
@@ -145,7 +145,7 @@ t.test('parsing arbitrary text never throws, and every diagnostic points inside 
   )
 })
 
-const place = ({ line, column }: { line: number; column: number }) => ({ line, column })
+const position = ({ line, column }: { line: number; column: number }) => ({ line, column })
 
 function inside(text: string, { line, column }: { line: number; column: number }): boolean {
   const lines = text.split('\n')

@@ -10,12 +10,12 @@ import { until } from '../../../support/until.js'
  * Asks again for a change of members that gets no answer. etcd answers one such change before Raft has noted it as
  * applied, and Raft drops the next one without a word if it comes in between.
  */
-async function answered<Result>(change: () => Promise<Result>, attempts = 4): Promise<Result> {
+async function withRetries<Result>(change: () => Promise<Result>, attempts = 4): Promise<Result> {
   try {
     return await change()
   } catch (error) {
     if (attempts === 1 || !(error instanceof MusterError) || error.code !== 'STORE_UNREACHABLE') throw error
-    return answered(change, attempts - 1)
+    return withRetries(change, attempts - 1)
   }
 }
 
@@ -36,18 +36,18 @@ void t.test('the etcd admin client reports the status, and adds, updates and rem
     const alone = { id: status.member, name: 'm1', peerUrls: [etcd.peerUrl], learner: false }
     t.strictSame(await admin.members(true), [alone])
     const [before, after] = [`http://127.0.0.1:${9 + turn}`, 'http://127.0.0.1:19']
-    const { member, members } = await answered(() => admin.addLearner([before]))
+    const { member, members } = await withRetries(() => admin.addLearner([before]))
     t.matchStrict(member, { name: '', peerUrls: [before], learner: true })
     t.strictSame(new Set(members.map(({ id }) => id)), new Set([status.member, member.id]))
     await t.rejects(admin.promote(member.id), { code: 'STORE_REFUSED', message: /learner/ })
-    await answered(() => admin.update(member.id, [after]))
+    await withRetries(() => admin.update(member.id, [after]))
     t.strictSame((await admin.members(false)).find(({ id }) => id === member.id)?.peerUrls, [after])
-    await answered(() => admin.remove(member.id))
+    await withRetries(() => admin.remove(member.id))
     await t.rejects(
-      answered(() => admin.remove(member.id)),
+      withRetries(() => admin.remove(member.id)),
       { code: 'STORE_REFUSED' },
     )
-    await admin.disarm()
+    await admin.clearNoSpaceAlarm()
     await admin.defragment()
     t.strictSame(await admin.members(true), [alone])
   }

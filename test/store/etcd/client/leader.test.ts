@@ -3,13 +3,13 @@ import { milliseconds, seconds } from '../../../../src/lib/time/duration.js'
 import { openEtcdAdmin } from '../../../../src/store/index.js'
 import { startEtcdCluster } from '../../../support/etcd.js'
 import { until } from '../../../support/until.js'
-import { codeOf, following, opened, revived } from './opened.js'
+import { codeOf, loadAndWatch, opened, killAndRestart } from './opened.js'
 import { always, put } from '../../suite.js'
 
 void t.test('writes resume after the etcd leader is killed, and none is lost or applied twice', async t => {
   const etcds = await startEtcdCluster(t, 3)
   const stores = etcds.map(({ socket }) => opened(t, [socket]).store)
-  const followers = await Promise.all(stores.map(following))
+  const followers = await Promise.all(stores.map(loadAndWatch))
   const { members } = await until('it leads', async () => {
     const status = await stores[0]?.status()
     return status?.members.some(({ leader }) => leader) === true && status
@@ -80,7 +80,7 @@ void t.test('without a quorum, writes and barriers fail with "No cluster leader"
   const { store: fresh } = opened(t, [etcds[0]?.endpoint ?? ''], { holdTimeout: milliseconds(300) })
   const loading = fresh.load()
   await t.rejects(fresh.commit(always(put('c'))), expected)
-  if (etcds[1] !== undefined) await revived(etcds[1])
+  if (etcds[1] !== undefined) await killAndRestart(etcds[1])
   t.strictSame(
     (await loading).entries.map(({ key }) => key),
     ['a'],

@@ -3,7 +3,7 @@ import { seconds } from '../../../../src/lib/time/duration.js'
 import { EtcdChannel } from '../../../../src/store/etcd/client/channel.js'
 import { methods } from '../../../../src/store/etcd/client/protocol/methods.js'
 import { startEtcd } from '../../../support/etcd.js'
-import { following, opened } from './opened.js'
+import { loadAndWatch, opened } from './opened.js'
 import { always, put, remove } from '../../suite.js'
 
 void t.test('when etcd reaches its quota, puts fail with STORE_FULL and deletes still succeed', async t => {
@@ -55,7 +55,7 @@ void t.test('when etcd reaches its quota, puts fail with STORE_FULL and deletes 
 void t.test('the store adapts its batches to low etcd limits and rejects only oversized transactions', async t => {
   const etcd = await startEtcd(t, { args: ['--max-txn-ops=40', '--max-request-bytes=300000'] })
   const { store, events } = opened(t, [etcd.socket])
-  const follower = await following(store)
+  const follower = await loadAndWatch(store)
   const outcomes = await Promise.all(Array.from({ length: 1000 }, (_, i) => store.commit(always(put(`k/${i}`)))))
   t.ok(outcomes.every(({ ok }) => ok))
   t.match(events, [{ kind: 'limit', message: /40/, hint: /max-txn-ops/ }])
@@ -88,7 +88,7 @@ void t.test('the store adapts its batches to low etcd limits and rejects only ov
 void t.test('only the commits with a revoked lease are rejected from a batch', async t => {
   const etcd = await startEtcd(t)
   const { store } = opened(t, [etcd.socket])
-  const follower = await following(store)
+  const follower = await loadAndWatch(store)
   const leases = await Promise.all(Array.from({ length: 30 }, () => store.lease(seconds(60))))
   await leases[11]?.revoke()
   await leases[23]?.revoke()

@@ -28,17 +28,17 @@ export function opened(t: Test, endpoints: readonly string[], options: Partial<E
 }
 
 /** Loads a store and watches it from that revision. */
-export async function following(store: Store): Promise<Follower> {
+export async function loadAndWatch(store: Store): Promise<Follower> {
   const follower = new Follower(await store.load())
   store.watch(revision(follower.revision), follower.on)
   return follower
 }
 
 /** Loads the current entries in a comparable form. */
-export const standing = async (store: Store): Promise<unknown[]> => plain((await store.load()).entries)
+export const loadEntries = async (store: Store): Promise<unknown[]> => plain((await store.load()).entries)
 
 /** Also removes the leftover socket, which would make the restart fail. */
-export async function revived(etcd: TestEtcd): Promise<TestEtcd> {
+export async function killAndRestart(etcd: TestEtcd): Promise<TestEtcd> {
   await etcd.stop('SIGKILL')
   rmSync(etcd.socket.replace('unix://', ''), { force: true })
   return etcd.restart()

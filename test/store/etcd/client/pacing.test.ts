@@ -14,7 +14,8 @@ function after(stretches: readonly Stretch[]): Pacing {
   let now = 0
   for (const { groups, ms, pending, pause = 0 } of stretches) {
     now += pause
-    for (let count = 0; count < groups; count++, now += ms) pacing.note({ sentAt: now, answeredAt: now + ms, pending })
+    for (let count = 0; count < groups; count++, now += ms)
+      pacing.record({ sentAt: now, completedAt: now + ms, pending })
   }
   return pacing
 }

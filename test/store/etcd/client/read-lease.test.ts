@@ -38,7 +38,7 @@ async function server(
 }
 
 /** Reads until a server holds the lease. */
-const takes = ({ store, events }: Server): Promise<boolean> =>
+const acquireLease = ({ store, events }: Server): Promise<boolean> =>
   until('it holds the lease', async () => {
     for (let i = 0; i < 10; i++) await store.barrier()
     return events.includes(held)
@@ -56,7 +56,7 @@ void t.test('a read under the read lease sees every write that another server ac
   const holder = await server(t, `http://127.0.0.1:${proxy.port}`, peers, 'a')
   const never = { takesLease: false }
   const others = [await server(t, etcd.socket, peers, 'b', never), await server(t, etcd.socket, peers, 'c', never)]
-  await takes(holder)
+  await acquireLease(holder)
   let [shown, running, stalled] = [0, true, false]
   const show = (at: number): void => {
     shown = Math.max(shown, at)
@@ -96,7 +96,7 @@ void t.test('a read under the read lease sees every write that another server ac
     // Longer ones cost it the lease.
     await pause(random() * 220)
     stalled = false
-    proxy.flow()
+    proxy.resume()
   }
   running = false
   await Promise.all([...writers, ...readers])
@@ -112,14 +112,14 @@ void t.test(
     const peers = new MemoryPeers(seeded(1))
     const gone = await server(t, `http://127.0.0.1:${proxy.port}`, peers, 'a')
     const other = await server(t, etcd.socket, peers, 'b')
-    await takes(gone)
+    await acquireLease(gone)
     const read = await other.store.barrier()
     t.ok(read >= revision(1), 'others ask the holder')
     proxy.cut()
     peers.cut('a')
     const { ok } = await other.store.commit({ when: [], then: [put('k', '1')] })
     t.ok(ok)
-    await takes(other)
+    await acquireLease(other)
     t.ok(await other.store.barrier())
   },
 )
@@ -128,7 +128,7 @@ void t.test('a read lease holder that its peers cannot reach loses the lease, an
   const etcd = await startEtcd(t)
   const peers = new MemoryPeers(seeded(2))
   const [slow, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
-  await takes(slow)
+  await acquireLease(slow)
   // It renews the lease, but nobody hears from it.
   peers.cut('a')
   const committed = other.store.commit({ when: [], then: [put('k', '1')] })
@@ -146,13 +146,13 @@ void t.test('a starting server loads no change that the read lease holder could 
   const peers = new MemoryPeers(seeded(3))
   const holder = await server(t, `http://127.0.0.1:${proxy.port}`, peers, 'a')
   const writer = await server(t, etcd.socket, peers, 'b')
-  await takes(holder)
+  await acquireLease(holder)
   proxy.stall()
   const written = writer.store.commit({ when: [], then: [put('k', '1')] })
   const late = await server(t, etcd.socket, peers, 'c')
   const shown = await late.store.load()
   const reading = holder.store.barrier()
-  proxy.flow()
+  proxy.resume()
   t.ok((await written).ok)
   t.ok((await reading) >= (shown.entries[0]?.modified ?? 1))
 })
@@ -161,16 +161,16 @@ void t.test('a quorum barrier waits for etcd even on the server that holds the r
   const etcd = await startEtcd(t)
   const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
   const { store, events } = await server(t, `http://127.0.0.1:${proxy.port}`, new MemoryPeers(seeded(5)), 'a')
-  await takes({ store, events })
+  await acquireLease({ store, events })
   proxy.stall()
-  let isAnswered = false
+  let isResolved = false
   const ofMajority = store.barrier({ ofMajority: true }).then(at => {
-    isAnswered = true
+    isResolved = true
     return at
   })
   const underLease = await store.barrier()
-  t.notOk(isAnswered)
-  proxy.flow()
+  t.notOk(isResolved)
+  proxy.resume()
   t.ok((await ofMajority) >= underLease)
 })
 
@@ -178,12 +178,12 @@ void t.test('the read lease is released when reads stop, and when its holder clo
   const etcd = await startEtcd(t)
   const peers = new MemoryPeers(seeded(4))
   const [one, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
-  await takes(one)
+  await acquireLease(one)
   await until('it is given up', () => one.events.some(message => message.includes('released the read lease')))
-  await takes(one)
+  await acquireLease(one)
   await one.store.close()
-  const begun = performance.now()
+  const startedAt = performance.now()
   await other.store.commit({ when: [], then: [put('k', '1')] })
-  await takes(other)
-  t.comment(`${Math.round(performance.now() - begun)} ms`)
+  await acquireLease(other)
+  t.comment(`${Math.round(performance.now() - startedAt)} ms`)
 })

@@ -22,17 +22,17 @@ export class MemoryPeers {
       serve: source => {
         this.#sources.set(address, source)
       },
-      current: async at => {
+      readRevision: async at => {
         await this.#travel()
-        const revision = this.#reach(at).current()
+        const revision = this.#reach(at).readRevision()
         await this.#travel()
         this.#reach(at)
         return revision
       },
-      follow: (at, on, signal) =>
+      watch: (at, on, signal) =>
         new Promise((_resolve, reject) => {
           let last = Promise.resolve()
-          const following = this.#reach(at).follow(revision => {
+          const following = this.#reach(at).watch(revision => {
             // Deliver the revisions in order.
             last = last.then(async () => {
               await this.#travel()

@@ -10,7 +10,7 @@ import { startEtcd } from '../../../support/etcd.js'
 import { run } from '../../../support/run.js'
 import { temporaryDirectory } from '../../../support/temporary-directory.js'
 import { until } from '../../../support/until.js'
-import { following } from './opened.js'
+import { loadAndWatch } from './opened.js'
 import { always, put } from '../../suite.js'
 
 const freePort = (): Promise<number> =>
@@ -46,7 +46,7 @@ void t.test('the store logs in to etcd again when its token expires, and reports
   const auth = { user: 'agent', password: 'agentpw' }
   const store = openEtcdStore({ connection: { endpoints: [endpoint], auth }, prefix: 'm/' })
   t.teardown(() => store.close())
-  const follower = await following(store)
+  const follower = await loadAndWatch(store)
   const lease = await store.lease(seconds(20))
   await store.commit(always({ kind: 'put', key: 'leased', value: Buffer.alloc(0), lease: lease.id }))
   // Without use a token is forgotten after its second.
@@ -77,7 +77,7 @@ void t.test('the etcd JWT is renewed when users change, and when authentication 
   const connection = { endpoints: [etcd.endpoint], auth: { user: 'agent', password: 'agentpw' } }
   const store = openEtcdStore({ connection, prefix: 'm/' })
   t.teardown(() => store.close())
-  const follower = await following(store)
+  const follower = await loadAndWatch(store)
   await etcdctl('auth', 'enable')
   await store.commit(always(put('a')))
   await etcdctl('--user=root:rootpw', 'user', 'add', 'first:pw')

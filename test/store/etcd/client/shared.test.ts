@@ -1,7 +1,7 @@
 import t from 'tap'
 import { startEtcd } from '../../../support/etcd.js'
 import { until } from '../../../support/until.js'
-import { following, opened } from './opened.js'
+import { loadAndWatch, opened } from './opened.js'
 import { always, put } from '../../suite.js'
 
 void t.test('two stores on one etcd prefix lose no update, and a store with another prefix sees nothing', async t => {
@@ -9,9 +9,9 @@ void t.test('two stores on one etcd prefix lose no update, and a store with anot
   const pair = [opened(t, [etcd.endpoint]).store, opened(t, [etcd.socket]).store]
   const { store: stranger } = opened(t, [etcd.socket], { prefix: 'm' })
   const { store: neighbour } = opened(t, [etcd.socket], { prefix: 'm0' })
-  const seen = await following(neighbour)
+  const seen = await loadAndWatch(neighbour)
   await stranger.load()
-  const followers = await Promise.all(pair.map(following))
+  const followers = await Promise.all(pair.map(loadAndWatch))
   const rounds = 30
   await Promise.all(
     pair.flatMap((store, i) =>

@@ -14,5 +14,5 @@ storeSuite(
   'etcd',
   () => Promise.resolve(openEtcdStore({ connection: { endpoints: [endpoint] }, prefix: `muster/${opened++}/` })),
   {},
-  { sharesRevisions: true, stories: 25 },
+  { sharesRevisions: true, modelRuns: 25 },
 )

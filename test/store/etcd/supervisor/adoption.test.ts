@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { loopbackPlace } from '../../../support/place.js'
+import { loopbackHost } from '../../../support/agent-host.js'
 import { temporaryDirectory } from '../../../support/temporary-directory.js'
 import { until } from '../../../support/until.js'
 import { caught, livingPid, openChild } from './support/child.js'
@@ -9,15 +9,15 @@ import { openRemoteChild } from './support/remote-child.js'
 
 void t.test('etcd survives a killed agent, and the next agent adopts it', async t => {
   const directory = path.join(temporaryDirectory(t), 'etcd')
-  const place = await loopbackPlace()
-  const remote = openRemoteChild(t, place, directory, 'n1')
-  await remote.start({ how: 'found' })
+  const host = await loopbackHost()
+  const remote = openRemoteChild(t, host, directory, 'n1')
+  await remote.start({ how: 'bootstrap' })
   await until('it runs', async () => (await remote.state()) === 'running')
   const { cluster } = await remote.status()
   const pid = livingPid(directory)
-  const next = await openChild(t, { directory, address: place.address })
+  const next = await openChild(t, { directory, address: host.address })
   t.match(
-    await caught(next.process.start({ how: 'again' })),
+    await caught(next.process.start({ how: 'restart' })),
     { code: 'ETCD_LOCKED', hint: /stop that agent/ },
     'two agents never share a directory',
   )
@@ -29,11 +29,11 @@ void t.test('etcd survives a killed agent, and the next agent adopts it', async 
   await remote.kill()
   t.equal(livingPid(directory), pid, 'etcd lives')
 
-  await next.process.start({ how: 'again' })
+  await next.process.start({ how: 'restart' })
   await until('it runs', () => next.process.state === 'running')
   t.equal(livingPid(directory), pid, 'the very same process')
   t.equal((await next.process.admin.status()).cluster, cluster)
-  await next.process.admin.disarm()
+  await next.process.admin.clearNoSpaceAlarm()
   const messages = new Set(next.log.lines.map(({ message }) => message))
   t.notOk(messages.has('starting an etcd server'), 'what the agent before has heard is not told again')
 
@@ -51,15 +51,15 @@ void t.test('etcd survives a killed agent, and the next agent adopts it', async 
 
 void t.test('a running etcd with outdated flags is restarted instead of adopted', async t => {
   const directory = path.join(temporaryDirectory(t), 'etcd')
-  const place = await loopbackPlace()
-  const remote = openRemoteChild(t, place, directory, 'n1')
-  await remote.start({ how: 'found' })
+  const host = await loopbackHost()
+  const remote = openRemoteChild(t, host, directory, 'n1')
+  await remote.start({ how: 'bootstrap' })
   await until('it runs', async () => (await remote.state()) === 'running')
   const pid = livingPid(directory)
   await remote.kill()
-  const moved = await loopbackPlace()
+  const moved = await loopbackHost()
   const next = await openChild(t, { directory, address: moved.address, raftMultiplier: 1 })
-  await next.process.start({ how: 'again' })
+  await next.process.start({ how: 'restart' })
   await until('it runs', () => next.process.state === 'running')
   t.not(livingPid(directory), pid)
   t.match(
@@ -73,11 +73,11 @@ void t.test('a running etcd with outdated flags is restarted instead of adopted'
 
 void t.test('the data of an orphaned etcd can be discarded only after that etcd is stopped', async t => {
   const directory = path.join(temporaryDirectory(t), 'etcd')
-  const place = await loopbackPlace()
-  const remote = openRemoteChild(t, place, directory, 'n1')
-  await remote.start({ how: 'found' })
+  const host = await loopbackHost()
+  const remote = openRemoteChild(t, host, directory, 'n1')
+  await remote.start({ how: 'bootstrap' })
   await remote.kill()
-  const next = await openChild(t, { directory, address: place.address })
+  const next = await openChild(t, { directory, address: host.address })
   t.throws(
     () => {
       next.process.discard()
@@ -85,9 +85,9 @@ void t.test('the data of an orphaned etcd can be discarded only after that etcd 
     { code: 'ETCD_FAILED' },
     'not under an etcd that runs',
   )
-  await next.process.start({ how: 'again' })
+  await next.process.start({ how: 'restart' })
   await next.process.stop()
   next.process.discard()
   t.equal(livingPid(directory), undefined)
-  await next.process.start({ how: 'found' })
+  await next.process.start({ how: 'bootstrap' })
 })

@@ -13,9 +13,9 @@ function opened(left = 0) {
   const clock = new FakeClock()
   const runner = new ChildRunner(etcds, clock)
   /** Lets each of these come out well, one after the other. */
-  const answer = async (...whats: readonly Parameters<FakeEtcds['answer']>[0][]): Promise<void> => {
+  const complete = async (...whats: readonly Parameters<FakeEtcds['complete']>[0][]): Promise<void> => {
     for (const what of whats) {
-      etcds.answer(what)
+      etcds.complete(what)
       await clock.advance(0)
     }
   }
@@ -32,40 +32,40 @@ function opened(left = 0) {
     )
     return seen
   }
-  return { etcds, clock, runner, answer, outcome }
+  return { etcds, clock, runner, complete, outcome }
 }
 
 /** One that runs, and whose members know its address. */
 async function running() {
   const all = opened()
-  const start = all.runner.start({ how: 'found' })
-  await all.answer('open', 'launch', 'isUp', 'servesClients', 'readMembers')
+  const start = all.runner.start({ how: 'bootstrap' })
+  await all.complete('open', 'launch', 'isUp', 'servesClients', 'readMembers')
   await start
   return all
 }
 
 t.test('the supervisor starts etcd, polls it less often once it has settled, and stops it', async t => {
-  const { etcds, clock, runner, answer, outcome } = opened()
-  const start = outcome(runner.start({ how: 'found' }))
-  await answer('open', 'launch')
-  etcds.answer('isUp', false)
+  const { etcds, clock, runner, complete, outcome } = opened()
+  const start = outcome(runner.start({ how: 'bootstrap' }))
+  await complete('open', 'launch')
+  etcds.complete('isUp', false)
   await clock.advance(49)
   t.equal(etcds.waits, '')
   await clock.advance(1)
   t.equal(etcds.waits, 'isUp', 'asked again after 50 ms')
   t.equal(start.value, 'pending')
-  await answer('isUp')
+  await complete('isUp')
   t.equal(start.value, 'done')
-  etcds.answer('servesClients', false)
+  etcds.complete('servesClients', false)
   await clock.advance(0)
   t.equal(etcds.waits, 'readPeers', 'its peer port tells more while clients get no answer')
-  etcds.answer('readPeers', false)
+  etcds.complete('readPeers', false)
   await clock.advance(50)
-  await answer('servesClients')
+  await complete('servesClients')
   t.strictSame(etcds.states, ['starting', 'running'])
-  etcds.answer('readMembers', false)
+  etcds.complete('readMembers', false)
   await clock.advance(300)
-  await answer('servesClients', 'readMembers')
+  await complete('servesClients', 'readMembers')
   await clock.advance(1999)
   t.equal(etcds.waits, '', 'once settled it is looked at every 2 s')
   await clock.advance(1)
@@ -73,7 +73,7 @@ t.test('the supervisor starts etcd, polls it less often once it has settled, and
 
   const stop = outcome(runner.stop())
   t.strictSame(etcds.signals, [], 'the members are read once more')
-  await answer('readMembers')
+  await complete('readMembers')
   t.strictSame(etcds.signals, ['SIGTERM'])
   t.equal(stop.value, 'pending')
   etcds.crash(etcds.ours[0] ?? 0, { code: 0 })
@@ -99,43 +99,40 @@ t.test('an etcd that ignores SIGTERM is killed after 3 s', async t => {
   t.equal(stop.value, 'done')
 })
 
-t.test(
-  'the etcd restart delay doubles with each crash up to 10 s, and resets after a minute of uptime',
-  async t => {
-    const { etcds, clock, answer } = await running()
-    const waits: number[] = []
-    for (let round = 0; round < 9; round++) {
-      etcds.crash(etcds.ours[0] ?? 0)
-      await clock.advance(0)
-      const from = clock.monotonic()
-      while (etcds.waits !== 'launch' && clock.monotonic() - from < 20_000) await clock.advance(50)
-      waits.push(clock.monotonic() - from)
-      await answer('launch')
-      etcds.pending.length = 0
-    }
-    t.strictSame(waits, [100, 200, 400, 800, 1600, 3200, 6400, 10_000, 10_000])
-    t.equal(etcds.restarts, 9)
-    await clock.advance(backOff.forgottenAfterMs + 1)
+t.test('the etcd restart delay doubles with each crash up to 10 s, and resets after a minute of uptime', async t => {
+  const { etcds, clock, complete } = await running()
+  const waits: number[] = []
+  for (let round = 0; round < 9; round++) {
     etcds.crash(etcds.ours[0] ?? 0)
-    await clock.advance(100)
-    t.equal(etcds.waits, 'launch')
-  },
-)
+    await clock.advance(0)
+    const from = clock.monotonic()
+    while (etcds.waits !== 'launch' && clock.monotonic() - from < 20_000) await clock.advance(50)
+    waits.push(clock.monotonic() - from)
+    await complete('launch')
+    etcds.pending.length = 0
+  }
+  t.strictSame(waits, [100, 200, 400, 800, 1600, 3200, 6400, 10_000, 10_000])
+  t.equal(etcds.restarts, 9)
+  await clock.advance(backOff.resetAfterMs + 1)
+  etcds.crash(etcds.ours[0] ?? 0)
+  await clock.advance(100)
+  t.equal(etcds.waits, 'launch')
+})
 
 t.test('probe results of a crashed etcd are not applied to its successor', async t => {
-  const { etcds, clock, runner, answer } = await running()
+  const { etcds, clock, runner, complete } = await running()
   await clock.advance(2000)
   t.equal(etcds.waits, 'servesClients')
   etcds.crash(etcds.ours[0] ?? 0)
   await clock.advance(100)
   t.equal(etcds.waits, 'servesClients launch')
-  etcds.answer('launch')
+  etcds.complete('launch')
   await clock.advance(0)
   t.equal(etcds.waits, 'servesClients servesClients')
-  await answer('servesClients')
+  await complete('servesClients')
   t.equal(etcds.waits, 'servesClients')
   t.match(runner.phase, { kind: 'up', hasServed: false })
-  await answer('servesClients')
+  await complete('servesClients')
   t.equal(etcds.waits, 'readMembers')
   t.match(runner.phase, { kind: 'up', hasServed: true })
 })
@@ -165,9 +162,9 @@ t.test('a failed etcd restart is retried every 10 s, as long as its data exists'
 
 t.test('stopping etcd during its start rejects the start and stops any launched process', async t => {
   const early = opened()
-  const start = early.outcome(early.runner.start({ how: 'found' }))
+  const start = early.outcome(early.runner.start({ how: 'bootstrap' }))
   const stops = [early.outcome(early.runner.stop()), early.outcome(early.runner.stop())]
-  await early.answer('open')
+  await early.complete('open')
   t.strictSame(start.value, { why: 'stopped' })
   t.strictSame(
     stops.map(({ value }) => value),
@@ -176,10 +173,10 @@ t.test('stopping etcd during its start rejects the start and stops any launched 
   t.strictSame(early.etcds.launches, [])
 
   const late = opened()
-  const launched = late.outcome(late.runner.start({ how: 'found' }))
-  await late.answer('open')
+  const launched = late.outcome(late.runner.start({ how: 'bootstrap' }))
+  await late.complete('open')
   const stop = late.outcome(late.runner.stop())
-  await late.answer('launch')
+  await late.complete('launch')
   t.strictSame(late.etcds.signals, ['SIGTERM'])
   late.etcds.crash(late.etcds.ours[0] ?? 0, { signal: 'SIGTERM' })
   await late.clock.advance(0)
@@ -198,19 +195,19 @@ t.test('a stop requested from a state listener cancels the pending etcd restart'
   await clock.advance(0)
   t.equal(stop?.value, 'done')
   await clock.advance(60_000)
-  t.strictSame(etcds.launches, ['found'])
+  t.strictSame(etcds.launches, ['bootstrap'])
 })
 
 /** What may happen next. Numbers choose among what there is. */
 type Step =
-  | { readonly step: 'start'; readonly how: 'found' | 'again' }
+  | { readonly step: 'start'; readonly how: 'bootstrap' | 'restart' }
   | { readonly step: 'stop' | 'moved' | 'displace' }
   | { readonly step: 'succeed'; readonly at: number; readonly yes: boolean }
   | { readonly step: 'fail' | 'crash'; readonly at: number }
   | { readonly step: 'wait'; readonly ms: number }
 
 const step: fc.Arbitrary<Step> = fc.oneof(
-  { weight: 2, arbitrary: fc.record({ step: fc.constant('start'), how: fc.constantFrom('found', 'again') }) },
+  { weight: 2, arbitrary: fc.record({ step: fc.constant('start'), how: fc.constantFrom('bootstrap', 'restart') }) },
   { weight: 2, arbitrary: fc.record({ step: fc.constant('stop') }) },
   { weight: 16, arbitrary: fc.record({ step: fc.constant('succeed'), at: fc.nat(3), yes: fc.nat(3).map(n => n > 0) }) },
   { weight: 2, arbitrary: fc.record({ step: fc.constant('fail'), at: fc.nat(3) }) },
@@ -220,7 +217,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 )
 
 /** Carries a step out; one for which there is nothing to choose from does nothing. */
-async function take(all: ReturnType<typeof opened>, calls: { value: unknown }[], what: Step): Promise<void> {
+async function runStep(all: ReturnType<typeof opened>, calls: { value: unknown }[], what: Step): Promise<void> {
   const { etcds, clock, runner, outcome } = all
   switch (what.step) {
     case 'start':
@@ -230,10 +227,10 @@ async function take(all: ReturnType<typeof opened>, calls: { value: unknown }[],
       calls.push(outcome(runner.stop()))
       break
     case 'moved':
-      runner.dispatch({ on: 'bridge-needed' })
+      runner.dispatch({ on: 'proxy-needed' })
       break
     case 'displace':
-      etcds.inPlace = !etcds.inPlace
+      etcds.directoryIntact = !etcds.directoryIntact
       break
     case 'succeed':
       etcds.pending.splice(what.at % Math.max(1, etcds.pending.length), 1)[0]?.succeed(what.yes)
@@ -262,10 +259,10 @@ t.test('for any event order, at most one etcd runs, all calls settle and a stop 
       const { etcds, clock, runner, outcome } = all
       const calls: { value: unknown }[] = []
       for (const one of steps) {
-        await take(all, calls, one)
+        await runStep(all, calls, one)
         seen.add(runner.phase.kind)
-        if (etcds.ours.length > 1) etcds.faults.push('two at once')
-        if (clock.pending > 1) etcds.faults.push('two timers')
+        if (etcds.ours.length > 1) etcds.violations.push('two at once')
+        if (clock.pending > 1) etcds.violations.push('two timers')
       }
       const stop = outcome(runner.stop())
       // What is under way comes out, and what does not end by itself is killed in time.
@@ -282,7 +279,7 @@ t.test('for any event order, at most one etcd runs, all calls settle and a stop 
           isHeld: etcds.isHeld,
           phase: runner.phase.kind,
           timers: clock.pending,
-          faults: etcds.faults,
+          faults: etcds.violations,
           outOfBounds: delays.filter(ms => ms < backOff.firstMs || ms > backOff.maxMs),
         },
         {
@@ -292,7 +289,7 @@ t.test('for any event order, at most one etcd runs, all calls settle and a stop 
           isHeld: false,
           phase: 'stopped',
           timers: 0,
-          faults: [],
+          violations: [],
           outOfBounds: [],
         },
       )

@@ -7,70 +7,67 @@ import { openEtcdStore } from '../../../../src/store/index.js'
 import { killAll, processesOf } from '../../../support/processes.js'
 import { RecordingMetrics } from '../../../support/recording-metrics.js'
 import { until } from '../../../support/until.js'
-import { caught, livingPid, newcomer, openChild } from './support/child.js'
+import { caught, livingPid, addLearner, openChild } from './support/child.js'
 
-void t.test(
-  'a single etcd member can be bootstrapped, restarted and discarded in a private directory',
-  async t => {
-    const metrics = new RecordingMetrics()
-    const etcd = await openChild(t, { metrics })
-    t.equal(etcd.process.hasData, false)
-    t.equal(etcd.process.state, 'stopped')
-    await etcd.process.start({ how: 'found' })
-    t.equal(etcd.process.hasData, true)
-    await until('it runs', () => etcd.process.state === 'running')
-    const status = await etcd.process.admin.status()
-    t.equal(status.leader, status.member)
-    t.strictSame(etcd.states, ['starting', 'running'])
-    t.equal(fs.statSync(etcd.directory).mode & 0o777, 0o700)
-    t.match(
-      await until('the member is remembered', () => etcd.process.lastMembers.length > 0 && etcd.process.lastMembers),
-      [{ name: 'n1', peerUrls: [etcd.process.peerUrl] }],
-    )
-    t.match(await caught(etcd.process.start({ how: 'again' })), { code: 'ETCD_FAILED' }, 'it runs already')
-    t.throws(
-      () => {
-        etcd.process.discard()
-      },
-      { code: 'ETCD_FAILED' },
-    )
+void t.test('a single etcd member can be bootstrapped, restarted and discarded in a private directory', async t => {
+  const metrics = new RecordingMetrics()
+  const etcd = await openChild(t, { metrics })
+  t.equal(etcd.process.hasData, false)
+  t.equal(etcd.process.state, 'stopped')
+  await etcd.process.start({ how: 'bootstrap' })
+  t.equal(etcd.process.hasData, true)
+  await until('it runs', () => etcd.process.state === 'running')
+  const status = await etcd.process.admin.status()
+  t.equal(status.leader, status.member)
+  t.strictSame(etcd.states, ['starting', 'running'])
+  t.equal(fs.statSync(etcd.directory).mode & 0o777, 0o700)
+  t.match(
+    await until('the member is remembered', () => etcd.process.lastMembers.length > 0 && etcd.process.lastMembers),
+    [{ name: 'n1', peerUrls: [etcd.process.peerUrl] }],
+  )
+  t.match(await caught(etcd.process.start({ how: 'restart' })), { code: 'ETCD_FAILED' }, 'it runs already')
+  t.throws(
+    () => {
+      etcd.process.discard()
+    },
+    { code: 'ETCD_FAILED' },
+  )
 
-    await etcd.process.stop()
-    t.equal(etcd.process.state, 'stopped')
-    t.equal(livingPid(etcd.directory), undefined)
-    await etcd.process.start({ how: 'again' })
-    await until('it runs again', () => etcd.process.state === 'running')
-    t.match(await etcd.process.admin.status(), { member: status.member, cluster: status.cluster })
+  await etcd.process.stop()
+  t.equal(etcd.process.state, 'stopped')
+  t.equal(livingPid(etcd.directory), undefined)
+  await etcd.process.start({ how: 'restart' })
+  await until('it runs again', () => etcd.process.state === 'running')
+  t.match(await etcd.process.admin.status(), { member: status.member, cluster: status.cluster })
 
-    await etcd.process.stop()
-    etcd.process.discard()
-    t.equal(etcd.process.hasData, false)
-    t.strictSame(etcd.process.lastMembers, [])
-    t.match(await caught(etcd.process.start({ how: 'again' })), { code: 'ETCD_FAILED', message: /no etcd member data/ })
-    await etcd.process.start({ how: 'found' })
-    t.not(
-      (
-        await until(
-          'the new one runs',
-          async () => etcd.process.state === 'running' && (await etcd.process.admin.status()),
-        )
-      ).cluster,
-      status.cluster,
-      'another cluster',
-    )
-    await etcd.process.stop()
-    etcd.process.discard()
-    t.strictSame(
-      fs.readdirSync(etcd.directory).filter(name => name.startsWith('former-')),
-      ['former-2'],
-      'one former copy is kept',
-    )
-  },
-)
+  await etcd.process.stop()
+  etcd.process.discard()
+  t.equal(etcd.process.hasData, false)
+  t.strictSame(etcd.process.lastMembers, [])
+  t.match(await caught(etcd.process.start({ how: 'restart' })), { code: 'ETCD_FAILED', message: /no etcd member data/ })
+  await etcd.process.start({ how: 'bootstrap' })
+  t.not(
+    (
+      await until(
+        'the new one runs',
+        async () => etcd.process.state === 'running' && (await etcd.process.admin.status()),
+      )
+    ).cluster,
+    status.cluster,
+    'another cluster',
+  )
+  await etcd.process.stop()
+  etcd.process.discard()
+  t.strictSame(
+    fs.readdirSync(etcd.directory).filter(name => name.startsWith('former-')),
+    ['former-2'],
+    'one former copy is kept',
+  )
+})
 
 void t.test('etcd restarts after the largest transaction that it accepts, and rejects larger ones', async t => {
   const etcd = await openChild(t)
-  await etcd.process.start({ how: 'found' })
+  await etcd.process.start({ how: 'bootstrap' })
   const store = openEtcdStore({
     connection: { endpoints: [etcd.process.endpoint] },
     prefix: 'p/',
@@ -92,14 +89,14 @@ void t.test('etcd restarts after the largest transaction that it accepts, and re
   t.ok(size > 10_400_000)
   killAll(processesOf([etcd.directory], 'etcd'))
   await etcd.process.stop()
-  await etcd.process.start({ how: 'again' })
+  await etcd.process.start({ how: 'restart' })
   await until('it runs again', () => etcd.process.state === 'running')
   t.equal((await until('it is read', () => store.load().catch(() => undefined))).entries[0]?.value.length, size)
 })
 
 void t.test('etcd is stopped when its directory is moved or replaced, since its writes would be lost', async t => {
   const etcd = await openChild(t)
-  await etcd.process.start({ how: 'found' })
+  await etcd.process.start({ how: 'bootstrap' })
   await until('it runs', () => etcd.process.state === 'running')
   const pid = livingPid(etcd.directory)
   const away = `${etcd.directory}.away`
@@ -117,7 +114,7 @@ void t.test('etcd is stopped when its directory is moved or replaced, since its 
   t.ok(fs.existsSync(path.join(etcd.directory, 'owner.json')), 'what stands in its place is not touched')
   fs.rmSync(etcd.directory, { recursive: true })
   fs.renameSync(away, etcd.directory)
-  await etcd.process.start({ how: 'again' })
+  await etcd.process.start({ how: 'restart' })
   await until('it goes on', () => etcd.process.state === 'running')
 })
 
@@ -125,7 +122,7 @@ void t.test('a failed write of members.json is logged once and retried', async t
   const etcd = await openChild(t)
   const inTheWay = path.join(etcd.directory, 'members.json.tmp')
   fs.mkdirSync(inTheWay)
-  await etcd.process.start({ how: 'found' })
+  await etcd.process.start({ how: 'bootstrap' })
   await until('that it failed is told', () =>
     etcd.log.messages('warn').includes('failed to persist the list of members; retrying'),
   )
@@ -139,7 +136,7 @@ void t.test('a failed write of members.json is logged once and retried', async t
 
 void t.test("every line of etcd's log is copied to the agent's log once, with expected warnings at debug", async t => {
   const etcd = await openChild(t)
-  await etcd.process.start({ how: 'found' })
+  await etcd.process.start({ how: 'bootstrap' })
   await until('it runs', () => etcd.process.state === 'running')
   await etcd.process.stop()
   const logged = fs
@@ -166,8 +163,8 @@ void t.test("every line of etcd's log is copied to the agent's log once, with ex
 
 void t.test('a second etcd joins as a learner, is promoted, and is not restarted after its removal', async t => {
   const first = await openChild(t)
-  await first.process.start({ how: 'found' })
-  const { second, id } = await newcomer(t, first)
+  await first.process.start({ how: 'bootstrap' })
+  const { second, id } = await addLearner(t, first)
   await first.process.admin.promote(id)
   await until('both vote', async () => (await second.process.admin.members(false)).every(({ learner }) => !learner))
   await until('it remembers both', () => second.process.lastMembers.length === 2)
@@ -176,27 +173,27 @@ void t.test('a second etcd joins as a learner, is promoted, and is not restarted
   t.equal(livingPid(second.directory), undefined, 'it is not started again')
   t.strictSame(second.log.messages('error'), [])
   // The others tell it while it starts, or as soon as it runs.
-  const refused: unknown = await second.process.start({ how: 'again' }).then(
+  const rejection: unknown = await second.process.start({ how: 'restart' }).then(
     () => undefined,
     (error: unknown) => error,
   )
-  t.match(refused ?? { code: 'ETCD_REMOVED' }, { code: 'ETCD_REMOVED' })
+  t.match(rejection ?? { code: 'ETCD_REMOVED' }, { code: 'ETCD_REMOVED' })
   await until('it is told again that it was removed', () => second.process.state === 'removed')
   await second.process.stop()
   second.process.discard()
-  const again = await newcomer(t, first, second)
+  const again = await addLearner(t, first, second)
   t.ok(again.id, 'it enters afresh')
 })
 
 void t.test('an etcd without a quorum reports its Raft status, and can be forced into a new cluster', async t => {
   const first = await openChild(t)
-  await first.process.start({ how: 'found' })
-  const { second, id } = await newcomer(t, first)
+  await first.process.start({ how: 'bootstrap' })
+  const { second, id } = await addLearner(t, first)
   await first.process.admin.promote(id)
   const before = await second.process.admin.status()
   await second.process.stop()
   await first.process.stop()
-  await second.process.start({ how: 'again' })
+  await second.process.start({ how: 'restart' })
   t.equal(second.process.state, 'starting')
   const status = await second.process.admin.status()
   t.matchStrict(status, { leader: '', member: before.member, cluster: before.cluster, learner: false })
@@ -210,7 +207,7 @@ void t.test('an etcd without a quorum reports its Raft status, and can be forced
         .join() === 'n1,n2',
   )
   await second.process.stop()
-  await second.process.start({ how: 'alone' })
+  await second.process.start({ how: 'force-new-cluster' })
   await until('it goes on alone', () => second.process.state === 'running')
   await until('it leads', async () => (await second.process.admin.status()).leader !== '')
   t.strictSame(
@@ -226,7 +223,7 @@ void t.test('an etcd without a quorum reports its Raft status, and can be forced
 void t.test('a crashed etcd is restarted with backoff, and its last log lines are reported', async t => {
   const metrics = new RecordingMetrics()
   const etcd = await openChild(t, { metrics })
-  await etcd.process.start({ how: 'found' })
+  await etcd.process.start({ how: 'bootstrap' })
   await until('it runs', () => etcd.process.state === 'running')
   const { cluster } = await etcd.process.admin.status()
   for (let round = 1; round <= 2; round++) {
@@ -254,14 +251,14 @@ void t.test('a crashed etcd is restarted with backoff, and its last log lines ar
 
 void t.test('etcd with a damaged database fails to start, and the error has a hint', async t => {
   const etcd = await openChild(t)
-  await etcd.process.start({ how: 'found' })
+  await etcd.process.start({ how: 'bootstrap' })
   await until('it runs', () => etcd.process.state === 'running')
   await etcd.process.stop()
   const file = path.join(etcd.directory, 'data', 'member', 'snap', 'db')
   const bytes = fs.readFileSync(file)
   bytes.fill(0x5a, 0, 8192)
   fs.writeFileSync(file, bytes)
-  t.match(await caught(etcd.process.start({ how: 'again' })), {
+  t.match(await caught(etcd.process.start({ how: 'restart' })), {
     code: 'ETCD_FAILED',
     message: /its data is damaged/,
     hint: /moves its data aside/,
@@ -272,10 +269,10 @@ void t.test('etcd with a damaged database fails to start, and the error has a hi
 
 void t.test('etcd fails to start while its port is in use, and starts once it is free', async t => {
   const one = await openChild(t)
-  await one.process.start({ how: 'found' })
+  await one.process.start({ how: 'bootstrap' })
   const other = await openChild(t, { address: one.address })
-  t.match(await caught(other.process.start({ how: 'found' })), { code: 'ETCD_FAILED', message: /port is in use/ })
+  t.match(await caught(other.process.start({ how: 'bootstrap' })), { code: 'ETCD_FAILED', message: /port is in use/ })
   await one.process.stop()
-  await other.process.start({ how: 'found' })
+  await other.process.start({ how: 'bootstrap' })
   t.equal(other.process.hasData, true)
 })

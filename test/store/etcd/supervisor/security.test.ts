@@ -9,7 +9,7 @@ import type { PeerSecurity } from '../../../../src/store/etcd/supervisor/index.j
 import type { PeerKeys } from '../../../../src/store/etcd/supervisor/options.js'
 import { readEncryptionKey } from '../../../../src/lib/tls/index.js'
 import { until } from '../../../support/until.js'
-import { identityBy, livingPid, newcomer, openChild, raftPort, type Child } from './support/child.js'
+import { identityBy, livingPid, addLearner, openChild, raftPort, type Child } from './support/child.js'
 
 const newKey = (): string => randomBytes(32).toString('base64')
 const raftOf = ({ address }: Child): string => `${address}:${raftPort}`
@@ -19,8 +19,8 @@ async function pair(t: Test, keys: readonly string[], verifyOutgoing = true) {
   const identities = ['n1', 'n2'].map(name => identityBy(name, keys, verifyOutgoing))
   const [one, two] = identities
   const first = await openChild(t, { name: 'n1', ...(one && { identity: one }) })
-  await first.process.start({ how: 'found' })
-  const { second, id } = await newcomer(t, first, undefined, 'n2', two)
+  await first.process.start({ how: 'bootstrap' })
+  const { second, id } = await addLearner(t, first, undefined, 'n2', two)
   await until('it votes', () => first.process.admin.promote(id).then(() => true))
   const use = (next: readonly string[], encrypted: boolean): void => {
     for (const { keyring } of identities)
@@ -58,14 +58,14 @@ void t.test('etcd members with the same key use TLS, and reject peers with anoth
   const [first] = members
   t.match(first.process.peerUrl, /^https:/)
   t.equal(fs.statSync(path.join(first.directory, 'own.pem')).mode & 0o777, 0o600)
-  const asks = async (keys: readonly string[]): Promise<boolean> => {
+  const canReach = async (keys: readonly string[]): Promise<boolean> => {
     const other = await openChild(t, { name: 'n3', ...(keys.length > 0 && { identity: identityBy('n3', keys) }) })
-    await other.process.start({ how: 'found' })
-    return other.process.answersAt(raftOf(first))
+    await other.process.start({ how: 'bootstrap' })
+    return other.process.isPeerReachable(raftOf(first))
   }
-  t.ok(await asks([key]))
-  t.notOk(await asks([newKey()]), 'another key')
-  t.notOk(await asks([]), 'no key')
+  t.ok(await canReach([key]))
+  t.notOk(await canReach([newKey()]), 'another key')
+  t.notOk(await canReach([]), 'no key')
   // Not every version logs a caller that hangs up during the handshake, as the one with another key does.
   await until('its log says why', () =>
     first.log.lines.some(({ message }) => message.startsWith('rejected connection')),
@@ -75,7 +75,10 @@ void t.test('etcd members with the same key use TLS, and reject peers with anoth
   t.teardown(() => impostor.close())
   await once(impostor, 'listening')
   const { port } = impostor.address() as AddressInfo
-  t.notOk(await first.process.answersAt(`127.0.0.1:${port}`), 'who answers in clear text is not taken for a member')
+  t.notOk(
+    await first.process.isPeerReachable(`127.0.0.1:${port}`),
+    'who answers in clear text is not taken for a member',
+  )
 })
 
 void t.test('etcd members switch from plaintext to TLS and back, one at a time', async t => {
@@ -93,7 +96,7 @@ void t.test('etcd members switch from plaintext to TLS and back, one at a time',
   )
   const [first, second] = members
   await second.process.stop()
-  await second.process.start({ how: 'again' })
+  await second.process.start({ how: 'restart' })
   await until('it answers after a restart', async () => (await second.process.admin.status()).leader !== '')
   use([], false)
   for (const at of [0, 1]) await change(members, at)
@@ -101,16 +104,16 @@ void t.test('etcd members switch from plaintext to TLS and back, one at a time',
     members.map(({ process }) => process.peerUrl),
     [/^http:/, /^http:/],
   )
-  t.ok(await first.process.answersAt(raftOf(second)))
+  t.ok(await first.process.isPeerReachable(raftOf(second)))
 })
 
 void t.test('etcd members rotate to a new encryption key, and switch certificates without a restart', async t => {
-  const [former, next] = [newKey(), newKey()]
-  const { members, use } = await pair(t, [former])
-  const ids = [former, next].map(key => readEncryptionKey(key).id)
-  use([former, next], true)
+  const [previous, next] = [newKey(), newKey()]
+  const { members, use } = await pair(t, [previous])
+  const ids = [previous, next].map(key => readEncryptionKey(key).id)
+  use([previous, next], true)
   for (const at of [0, 1]) await change(members, at)
-  use([next, former], true)
+  use([next, previous], true)
   const before = members.map(({ directory }) => livingPid(directory))
   for (const { process } of members) await process.secure(process.security.wanted)
   t.strictSame(

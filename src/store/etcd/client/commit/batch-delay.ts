@@ -1,21 +1,21 @@
 import type { Clock, Timer } from '../../../../lib/async/clock.js'
 
 /** Latency and caller count are estimated from this many recent batches, none older than `ms`. */
-const sampleWindow = { groups: 8, ms: 1000 } as const
+const sampleWindow = { batches: 8, ms: 1000 } as const
 
 /** The minimum round trip time grows by this factor per batch, since a new leader may be farther away. */
-const aging = 1.002
+const minRoundTripGrowth = 1.002
 
 /** The interval between small batches is `factor` times the excess over the minimum round trip time, up to `maxMs`. */
-const interval = { factor: 4, maxMs: 50 } as const
+const pacingInterval = { factor: 4, maxMs: 50 } as const
 
 /** Fewer than `min` callers are never delayed, and a batch of `max` is always worth sending. */
-const callers = { min: 3, max: 16 } as const
+const callerLimits = { min: 3, max: 16 } as const
 
 /** A completed batch. Times are monotonic milliseconds. */
 interface RoundTrip {
   readonly sentAt: number
-  readonly answeredAt: number
+  readonly completedAt: number
   /** Transactions queued or in flight when it completed, including its own. */
   readonly pending: number
 }
@@ -27,21 +27,24 @@ interface RoundTrip {
  */
 export class Pacing {
   #recent: readonly RoundTrip[] = []
-  #quickestMs = Infinity
+  #minRoundTripMs = Infinity
   #intervalMs = 0
   /** The batch size worth waiting for. */
   #expected = 0
 
-  note(trip: RoundTrip): void {
+  record(trip: RoundTrip): void {
     this.#recent = [...this.#recent, trip]
-      .slice(-sampleWindow.groups)
-      .filter(({ answeredAt }) => trip.answeredAt - answeredAt <= sampleWindow.ms)
-    this.#quickestMs = Math.min(msOf(trip), this.#quickestMs * aging)
+      .slice(-sampleWindow.batches)
+      .filter(({ completedAt }) => trip.completedAt - completedAt <= sampleWindow.ms)
+    this.#minRoundTripMs = Math.min(roundTripMs(trip), this.#minRoundTripMs * minRoundTripGrowth)
     // Use the median, since a single stall is not overload.
-    const typicalMs = this.#recent.map(msOf).sort((a, b) => a - b)[(this.#recent.length - 1) >> 1] ?? 0
-    this.#intervalMs = Math.min(interval.maxMs, interval.factor * Math.max(0, typicalMs - this.#quickestMs))
-    const most = Math.max(...this.#recent.map(({ pending }) => pending))
-    this.#expected = trip.pending > 1 && most >= callers.min ? Math.min(most, callers.max) : 0
+    const medianMs = this.#recent.map(roundTripMs).sort((a, b) => a - b)[(this.#recent.length - 1) >> 1] ?? 0
+    this.#intervalMs = Math.min(
+      pacingInterval.maxMs,
+      pacingInterval.factor * Math.max(0, medianMs - this.#minRoundTripMs),
+    )
+    const maxPending = Math.max(...this.#recent.map(({ pending }) => pending))
+    this.#expected = trip.pending > 1 && maxPending >= callerLimits.min ? Math.min(maxPending, callerLimits.max) : 0
   }
 
   /** Minimum milliseconds between the start of the last batch and that of one with `size` transactions. */
@@ -50,7 +53,7 @@ export class Pacing {
   }
 }
 
-const msOf = ({ sentAt, answeredAt }: RoundTrip): number => answeredAt - sentAt
+const roundTripMs = ({ sentAt, completedAt }: RoundTrip): number => completedAt - sentAt
 
 /** The fraction of expected callers to wait for, since some do other work first. */
 const minExpectedShare = 0.9
@@ -75,73 +78,73 @@ export class BatchDelay {
   readonly #onReady: () => void
   readonly #pacing = new Pacing()
   #expected = 0
-  #answeredAt = -Infinity
-  #arrivedAt = -Infinity
+  #completedAt = -Infinity
+  #lastActivityAt = -Infinity
   #sentAt = -Infinity
-  #alarm: { readonly at: number; readonly timer: Timer } | undefined
+  #wakeUp: { readonly at: number; readonly timer: Timer } | undefined
   #closed = false
 
   /** @param onReady called when delayed transactions may be sent */
-  constructor(clock: Clock, over: () => void) {
+  constructor(clock: Clock, onReady: () => void) {
     this.#clock = clock
-    this.#onReady = over
+    this.#onReady = onReady
   }
 
-  came(): void {
-    this.#arrivedAt = this.#clock.monotonic()
+  onSubmit(): void {
+    this.#lastActivityAt = this.#clock.monotonic()
   }
 
   /**
    * Records that a batch was sent.
    * @returns a function to call on etcd's response, with the number of queued and in-flight transactions
    */
-  sent(): (pending: number) => void {
+  onSend(): (pending: number) => void {
     const sentAt = this.#clock.monotonic()
     this.#sentAt = sentAt
     return pending => {
-      this.#pacing.note({ sentAt, answeredAt: this.#clock.monotonic(), pending })
+      this.#pacing.record({ sentAt, completedAt: this.#clock.monotonic(), pending })
     }
   }
 
   /**
    * Records that `count` transactions completed while `queued` others were waiting. The next batch expects their sum.
    */
-  answered(count: number, waiting: number): void {
-    this.#expected = count + waiting
-    this.#answeredAt = this.#clock.monotonic()
-    this.#arrivedAt = this.#answeredAt
+  onComplete(count: number, queued: number): void {
+    this.#expected = count + queued
+    this.#completedAt = this.#clock.monotonic()
+    this.#lastActivityAt = this.#completedAt
   }
 
   /**
    * Whether to delay the `queued` transactions while `inFlight` others await a response. Check again when `onReady` is
    * called, a transaction arrives or a batch completes.
    */
-  holds(waiting: number, underWay = 0): boolean {
+  shouldWait(queued: number, inFlight = 0): boolean {
     if (this.#closed) return false
-    if (waiting < minBatchShare * underWay) return true
-    const expectsMore = underWay === 0 && waiting < minExpectedShare * this.#expected
+    if (queued < minBatchShare * inFlight) return true
+    const expectsMore = inFlight === 0 && queued < minExpectedShare * this.#expected
     const until = Math.max(
-      expectsMore ? Math.min(this.#answeredAt + maxHoldMs, this.#arrivedAt + quietMs) : -Infinity,
-      this.#sentAt + this.#pacing.intervalBefore(waiting),
+      expectsMore ? Math.min(this.#completedAt + maxHoldMs, this.#lastActivityAt + quietMs) : -Infinity,
+      this.#sentAt + this.#pacing.intervalBefore(queued),
     )
     if (this.#clock.monotonic() >= until) return false
-    this.#wakeBy(until)
+    this.#scheduleWakeUp(until)
     return true
   }
 
   /** Stops delaying transactions. */
   close(): void {
     this.#closed = true
-    this.#alarm?.timer.cancel()
+    this.#wakeUp?.timer.cancel()
   }
 
-  #wakeBy(at: number): void {
-    if (this.#alarm !== undefined && this.#alarm.at <= at) return
-    this.#alarm?.timer.cancel()
+  #scheduleWakeUp(at: number): void {
+    if (this.#wakeUp !== undefined && this.#wakeUp.at <= at) return
+    this.#wakeUp?.timer.cancel()
     const timer = this.#clock.after(Math.max(0, at - this.#clock.monotonic()), () => {
-      this.#alarm = undefined
+      this.#wakeUp = undefined
       this.#onReady()
     })
-    this.#alarm = { at, timer }
+    this.#wakeUp = { at, timer }
   }
 }

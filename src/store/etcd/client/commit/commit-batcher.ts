@@ -2,12 +2,12 @@ import type { Timer } from '../../../../lib/async/clock.js'
 import { leaseLost, storeClosed } from '../../../errors.js'
 import { revision, type Committed, type Transaction } from '../../../store.js'
 import { transactionError } from '../../../validate-transaction.js'
-import { AttemptBackoff, type Caller } from '../caller.js'
-import { footprintOf, type Claims } from './claims.js'
-import { encode } from './encode.js'
+import { AttemptBackoff, type EtcdClient } from '../etcd-client.js'
+import { footprintOf, type BatchFootprint } from './footprint.js'
+import { encodeTransaction } from './encode.js'
 import {
-  isEndpointFault,
-  isLeaseGone,
+  isEndpointError,
+  isLeaseNotFound,
   isNoSpace,
   isTooLarge,
   isTooManyOperations,
@@ -16,17 +16,17 @@ import {
   noLeader,
   noSpace,
   noSpaceHint,
-  refused,
+  toStoreError,
   uncertain,
-} from '../protocol/failures.js'
+} from '../protocol/errors.js'
 import type { Fence } from './fence.js'
-import type { Feed } from '../watch-feed.js'
+import type { WatchFeed } from '../watch-feed.js'
 import { BatchDelay } from './batch-delay.js'
 import type { Keyspace } from '../keyspace.js'
-import { Limits } from './limits.js'
+import { TransactionLimits } from './limits.js'
 import { leaseOf, hasPut, type CommitBatch, type PendingCommit } from './pending-commit.js'
 import type { TxnResponse } from '../protocol/etcd-messages.js'
-import { Queue } from './queue.js'
+import { CommitQueue } from './queue.js'
 import type { FeedSync } from '../feed-sync.js'
 import { detectLeaderChange } from '../leader-change-detector.js'
 import { methods } from '../protocol/methods.js'
@@ -46,9 +46,9 @@ const maxWatchWaitMs = 5
  */
 const fenceGraceMs = 50
 
-const nothing = Buffer.alloc(0)
+const emptyValue = Buffer.alloc(0)
 
-type Outcome = { readonly response: TxnResponse } | { readonly fault: unknown }
+type SendOutcome = { readonly response: TxnResponse } | { readonly error: unknown }
 
 /**
  * Group commit: concurrent transactions share one etcd transaction, each nested with its own conditions. The next batch
@@ -58,55 +58,55 @@ type Outcome = { readonly response: TxnResponse } | { readonly fault: unknown }
 export class CommitBatcher {
   /** Whether etcd is rejecting puts because its database has reached its quota. */
   full = false
-  readonly #caller: Caller
+  readonly #client: EtcdClient
   readonly #keys: Keyspace
-  readonly #feed: Feed
-  readonly #settle: FeedSync
+  readonly #feed: WatchFeed
+  readonly #feedSync: FeedSync
   readonly #fence: Fence
-  readonly #limits: Limits
-  readonly #queue = new Queue()
+  readonly #limits: TransactionLimits
+  readonly #queue = new CommitQueue()
   readonly #batchDelay: BatchDelay
   readonly #inFlight = new Set<CommitBatch>()
-  readonly #pauses = new AttemptBackoff()
+  readonly #backoff = new AttemptBackoff()
   #scheduled = false
-  #paused = false
+  #isBackingOff = false
   #closing = false
   /** Number of active requests to pause writes. */
-  #brakes = 0
-  #idle: (() => void)[] = []
-  #arrived: (() => void)[] = []
+  #pauseRequests = 0
+  #closeWaiters: (() => void)[] = []
+  #drainWaiters: (() => void)[] = []
   /** Applied batches that watchers have not seen yet. */
-  #unseen = 0
+  #unpublished = 0
 
-  constructor(parts: { caller: Caller; keys: Keyspace; feed: Feed; settle: FeedSync; fence: Fence }) {
-    this.#caller = parts.caller
-    this.#keys = parts.keys
-    this.#feed = parts.feed
-    this.#settle = parts.settle
-    this.#fence = parts.fence
-    this.#limits = new Limits(parts.caller, parts.keys)
-    this.#batchDelay = new BatchDelay(parts.caller.clock, () => {
-      this.#wake()
+  constructor(deps: { client: EtcdClient; keys: Keyspace; feed: WatchFeed; feedSync: FeedSync; fence: Fence }) {
+    this.#client = deps.client
+    this.#keys = deps.keys
+    this.#feed = deps.feed
+    this.#feedSync = deps.feedSync
+    this.#fence = deps.fence
+    this.#limits = new TransactionLimits(deps.client, deps.keys)
+    this.#batchDelay = new BatchDelay(deps.client.clock, () => {
+      this.#scheduleDispatch()
     })
   }
 
   submit(transaction: Transaction): Promise<Committed> {
     return new Promise((resolve, reject) => {
-      const fault = this.#closing ? storeClosed() : transactionError(transaction)
-      if (fault !== undefined) {
-        reject(fault)
+      const error = this.#closing ? storeClosed() : transactionError(transaction)
+      if (error !== undefined) {
+        reject(error)
         return
       }
       this.#queue.push({
         transaction,
         footprint: footprintOf(transaction),
-        encoded: encode(transaction, this.#keys),
-        since: this.#caller.clock.monotonic(),
+        encoded: encodeTransaction(transaction, this.#keys),
+        submittedAt: this.#client.clock.monotonic(),
         resolve,
         reject,
       })
-      this.#batchDelay.came()
-      this.#wake()
+      this.#batchDelay.onSubmit()
+      this.#scheduleDispatch()
     })
   }
 
@@ -115,26 +115,26 @@ export class CommitBatcher {
     this.#closing = true
     this.#batchDelay.close()
     return new Promise(resolve => {
-      this.#idle.push(resolve)
-      this.#wake()
+      this.#closeWaiters.push(resolve)
+      this.#scheduleDispatch()
     })
   }
 
   /** Resolves once no write is in flight. New writes wait until the returned function is called. */
-  async holdBack(): Promise<() => void> {
-    this.#brakes++
-    if (this.#inFlight.size + this.#unseen > 0)
+  async pauseWrites(): Promise<() => void> {
+    this.#pauseRequests++
+    if (this.#inFlight.size + this.#unpublished > 0)
       await new Promise<void>(resolve => {
-        this.#arrived.push(resolve)
+        this.#drainWaiters.push(resolve)
       })
     return () => {
-      this.#brakes--
-      this.#wake()
+      this.#pauseRequests--
+      this.#scheduleDispatch()
     }
   }
 
-  #wake(): void {
-    if (this.#scheduled || this.#paused) return
+  #scheduleDispatch(): void {
+    if (this.#scheduled || this.#isBackingOff) return
     this.#scheduled = true
     setImmediate(() => {
       this.#scheduled = false
@@ -144,211 +144,214 @@ export class CommitBatcher {
 
   #dispatch(): void {
     while (this.#canSend()) {
-      const group = this.#queue.take(this.#limits, this.#claims())
-      if (group === undefined) break
-      this.#inFlight.add(group)
-      void this.#commitBatch(group)
-        .catch((fault: unknown) => {
-          rejectAll(group.members, refused(fault))
+      const batch = this.#queue.takeBatch(this.#limits, this.#inFlightFootprints())
+      if (batch === undefined) break
+      this.#inFlight.add(batch)
+      void this.#commitBatch(batch)
+        .catch((error: unknown) => {
+          rejectAll(batch.commits, toStoreError(error))
         })
         .finally(() => {
-          this.#inFlight.delete(group)
-          this.#wake()
+          this.#inFlight.delete(batch)
+          this.#scheduleDispatch()
         })
     }
-    if (this.#inFlight.size + this.#unseen === 0) for (const arrived of this.#arrived.splice(0)) arrived()
-    if (this.#inFlight.size > 0 || this.#unseen > 0 || this.#queue.length > 0) return
-    for (const idle of this.#idle.splice(0)) idle()
+    if (this.#inFlight.size + this.#unpublished === 0) for (const resolve of this.#drainWaiters.splice(0)) resolve()
+    if (this.#inFlight.size > 0 || this.#unpublished > 0 || this.#queue.length > 0) return
+    for (const resolve of this.#closeWaiters.splice(0)) resolve()
   }
 
   #canSend(): boolean {
-    if (this.#paused || this.#brakes > 0 || this.#queue.length === 0) return false
+    if (this.#isBackingOff || this.#pauseRequests > 0 || this.#queue.length === 0) return false
     return (
-      this.#inFlight.size < maxInFlight && !this.#batchDelay.holds(this.#queue.length, this.#inFlightTransactions())
+      this.#inFlight.size < maxInFlight
+      && !this.#batchDelay.shouldWait(this.#queue.length, this.#inFlightTransactions())
     )
   }
 
   #inFlightTransactions(): number {
     let count = 0
-    for (const { members } of this.#inFlight) count += members.length
+    for (const { commits } of this.#inFlight) count += commits.length
     return count
   }
 
-  #claims(): Claims[] {
-    return [...this.#inFlight].map(({ claims }) => claims)
+  #inFlightFootprints(): BatchFootprint[] {
+    return [...this.#inFlight].map(({ batchFootprint }) => batchFootprint)
   }
 
-  async #commitBatch(group: CommitBatch): Promise<void> {
-    const sent = { fence: this.#fence.version, reached: this.#feed.reached.revision }
-    const endpoint = this.#caller.channel.endpoint
-    const cameBack = this.#batchDelay.sent()
-    const outcome = await this.#send(group)
+  async #commitBatch(batch: CommitBatch): Promise<void> {
+    const sent = { fence: this.#fence.version, published: this.#feed.published.revision }
+    const endpoint = this.#client.channel.endpoint
+    const onResponse = this.#batchDelay.onSend()
+    const outcome = await this.#send(batch)
     if ('response' in outcome) {
-      cameBack(this.#queue.length + this.#inFlightTransactions())
-      await this.#handleResponse(group, outcome.response)
+      onResponse(this.#queue.length + this.#inFlightTransactions())
+      await this.#handleResponse(batch, outcome.response)
       return
     }
-    const { fault } = outcome
-    if (isEndpointFault(fault)) this.#caller.channel.leave(endpoint)
-    if (isSafeToRetry(fault)) await this.#requeue(group, fault)
-    else if (isLeaseGone(fault)) this.#isolateLostLease(group)
-    else if (isNoSpace(fault)) this.#rejectFull(group, fault)
-    else if (isTooManyOperations(fault)) await this.#learnOperations(group, fault)
-    else if (isTooLarge(fault)) this.#learnBytes(group, fault)
-    else if (isUncertain(fault)) await this.#resolveUncertain(group, sent, fault)
-    else rejectAll(group.members, refused(fault))
+    const { error } = outcome
+    if (isEndpointError(error)) this.#client.channel.failOver(endpoint)
+    if (isSafeToRetry(error)) await this.#requeue(batch, error)
+    else if (isLeaseNotFound(error)) this.#isolateLostLease(batch)
+    else if (isNoSpace(error)) this.#rejectFull(batch, error)
+    else if (isTooManyOperations(error)) await this.#handleTooManyOperations(batch, error)
+    else if (isTooLarge(error)) this.#handleTooLarge(batch, error)
+    else if (isUncertain(error)) await this.#resolveUncertain(batch, sent, error)
+    else rejectAll(batch.commits, toStoreError(error))
   }
 
   /**
    * Sends a batch. If the Raft leader changes meanwhile, raises the fence instead of waiting for a response that will
    * not come.
    */
-  async #send({ members }: CommitBatch): Promise<Outcome> {
-    const left = this.#timeLeft(members)
+  async #send({ commits }: CommitBatch): Promise<SendOutcome> {
+    const remainingMs = this.#timeLeft(commits)
     // Do not send a batch that cannot complete in time: its outcome would be unknown.
-    if (left < minAttemptMs) return { fault: new Error('no leader') }
+    if (remainingMs < minAttemptMs) return { error: new Error('no leader') }
     let cancel: (() => void) | undefined
-    let release: (() => void) | undefined
+    let stopDetector: (() => void) | undefined
     const version = this.#fence.version
-    const call = this.#caller.channel
+    const call = this.#client.channel
       .call(
         methods.txn,
         {
           compare: [this.#fence.condition()],
-          success: members.map(({ encoded }) => ({ requestTxn: encoded.request })),
+          success: commits.map(({ encoded }) => ({ requestTxn: encoded.request })),
           // etcd checks its quota only for top-level puts in either branch, not for nested ones, so add a put to the
           // rarely taken failure branch.
-          failure: members.some(hasPut) ? [{ requestPut: { key: this.#keys.note('beat'), value: nothing } }] : [],
+          failure: commits.some(hasPut)
+            ? [{ requestPut: { key: this.#keys.internalKey('beat'), value: emptyValue } }]
+            : [],
         },
         {
-          timeout: left,
+          timeout: remainingMs,
           needsLeader: true,
-          begun: abort => {
+          onStart: abort => {
             cancel = abort
           },
         },
       )
       .then(
-        (response): Outcome => ({ response }),
-        (fault: unknown): Outcome => ({ fault }),
+        (response): SendOutcome => ({ response }),
+        (error: unknown): SendOutcome => ({ error }),
       )
-    const suspected = new Promise<void>(resolve => {
-      release = detectLeaderChange(this.#caller, this.#caller.term, resolve)
+    const leaderChanged = new Promise<void>(resolve => {
+      stopDetector = detectLeaderChange(this.#client, this.#client.term, resolve)
     })
-    const first = await Promise.race([call, suspected])
-    release?.()
+    const first = await Promise.race([call, leaderChanged])
+    stopDetector?.()
     if (first !== undefined) return first
-    const lost: Outcome = { fault: new Error('the leader changed') }
+    const leaderLost: SendOutcome = { error: new Error('the leader changed') }
     try {
       while (this.#fence.version <= version) await this.#fence.raise()
-      return await Promise.race([call, this.#caller.pause(fenceGraceMs).then(() => lost)])
-    } catch (fault) {
-      return { fault }
+      return await Promise.race([call, this.#client.pause(fenceGraceMs).then(() => leaderLost)])
+    } catch (error) {
+      return { error }
     } finally {
       cancel?.()
     }
   }
 
-  async #handleResponse({ members }: CommitBatch, { header, succeeded, responses }: TxnResponse): Promise<void> {
-    this.#caller.sawTerm(header.raftTerm)
-    this.#pauses.reset()
+  async #handleResponse({ commits }: CommitBatch, { header, succeeded, responses }: TxnResponse): Promise<void> {
+    this.#client.observeTerm(header.raftTerm)
+    this.#backoff.reset()
     if (!succeeded) {
       // The fence stopped the batch, so it was not applied.
-      await this.#fence.learn()
-      this.#queue.putBack(members)
+      await this.#fence.refresh()
+      this.#queue.requeue(commits)
       return
     }
-    const accepted = members.map((_, i) => responses[i]?.responseTxn?.succeeded === true)
-    if (this.full && members.some((member, i) => accepted[i] === true && hasPut(member))) {
+    const accepted = commits.map((_, i) => responses[i]?.responseTxn?.succeeded === true)
+    if (this.full && commits.some((commit, i) => accepted[i] === true && hasPut(commit))) {
       this.full = false
-      this.#caller.report({ kind: 'writable', message: 'etcd is accepting writes again' })
+      this.#client.report({ kind: 'writable', message: 'etcd is accepting writes again' })
     }
     // Wait so that callers whose commits resolve can join the next batch, but do not delay it for a slow watch.
-    let late: Timer | undefined
+    let timer: Timer | undefined
     await Promise.race([
-      this.#resolveWhenVisible(members, accepted, header.revision),
+      this.#resolveWhenVisible(commits, accepted, header.revision),
       new Promise<void>(resolve => {
-        late = this.#caller.clock.after(maxWatchWaitMs, resolve)
+        timer = this.#client.clock.after(maxWatchWaitMs, resolve)
       }),
     ])
-    late?.cancel()
+    timer?.cancel()
   }
 
   /** Resolves the commits once watchers have seen the writes. The next batch may already be in flight. */
   async #resolveWhenVisible(
-    members: readonly PendingCommit[],
+    commits: readonly PendingCommit[],
     accepted: readonly boolean[],
     at: number,
   ): Promise<void> {
-    this.#unseen++
+    this.#unpublished++
     try {
-      await this.#settle.until(at)
+      await this.#feedSync.waitFor(at)
       // etcd's revision also counts writes to other prefixes; report one that watchers will reach.
-      const seen = revision(Math.min(at, this.#feed.hub.revision))
+      const visibleRevision = revision(Math.min(at, this.#feed.hub.revision))
       // Update this before resolving; otherwise a single caller that commits again immediately would be delayed.
-      this.#batchDelay.answered(members.length, this.#queue.length)
-      members.forEach(({ resolve }, i) => {
-        resolve({ ok: accepted[i] === true, revision: seen })
+      this.#batchDelay.onComplete(commits.length, this.#queue.length)
+      commits.forEach(({ resolve }, i) => {
+        resolve({ ok: accepted[i] === true, revision: visibleRevision })
       })
-    } catch (fault) {
-      rejectAll(members, uncertain(fault))
+    } catch (error) {
+      rejectAll(commits, uncertain(error))
     } finally {
-      this.#unseen--
-      if (this.#closing || this.#arrived.length > 0) this.#wake()
+      this.#unpublished--
+      if (this.#closing || this.#drainWaiters.length > 0) this.#scheduleDispatch()
     }
   }
 
   /** Requeues an unapplied batch at the front and pauses. Rejects transactions whose hold timeout has passed. */
-  async #requeue(group: CommitBatch, fault: unknown): Promise<void> {
-    this.#queue.putBack(group.members)
-    this.#inFlight.delete(group)
-    if (!this.#paused) {
-      this.#paused = true
-      await this.#caller.pause(this.#pauses.next())
-      this.#paused = false
+  async #requeue(batch: CommitBatch, error: unknown): Promise<void> {
+    this.#queue.requeue(batch.commits)
+    this.#inFlight.delete(batch)
+    if (!this.#isBackingOff) {
+      this.#isBackingOff = true
+      await this.#client.pause(this.#backoff.next())
+      this.#isBackingOff = false
     }
-    rejectAll(this.#queue.expire(this.#caller.clock.monotonic() - this.#caller.hold), noLeader(fault))
+    rejectAll(this.#queue.expire(this.#client.clock.monotonic() - this.#client.holdTimeoutMs), noLeader(error))
   }
 
   /** A lease in the batch no longer exists, but etcd does not report which one, so bisect. */
-  #isolateLostLease({ members }: CommitBatch): void {
-    const leased = members.filter(member => leaseOf(member) !== undefined)
+  #isolateLostLease({ commits }: CommitBatch): void {
+    const leased = commits.filter(commit => leaseOf(commit) !== undefined)
     const only = leased.length === 1 ? leased[0] : undefined
-    if (only === undefined) this.#queue.putBackHalved(leased)
+    if (only === undefined) this.#queue.requeueSplit(leased)
     else only.reject(leaseLost(leaseOf(only) ?? ''))
-    this.#queue.putBack(members.filter(member => !leased.includes(member)))
+    this.#queue.requeue(commits.filter(commit => !leased.includes(commit)))
   }
 
-  #rejectFull({ members }: CommitBatch, fault: unknown): void {
+  #rejectFull({ commits }: CommitBatch, error: unknown): void {
     if (!this.full)
-      this.#caller.report({
+      this.#client.report({
         kind: 'full',
         message: 'etcd is rejecting writes: its database has reached its quota',
         hint: noSpaceHint,
       })
     this.full = true
     // A full etcd still accepts deletions.
-    rejectAll(members.filter(hasPut), noSpace(fault))
-    this.#queue.putBack(members.filter(member => !hasPut(member)))
+    rejectAll(commits.filter(hasPut), noSpace(error))
+    this.#queue.requeue(commits.filter(commit => !hasPut(commit)))
   }
 
-  async #learnOperations({ members, operations }: CommitBatch, fault: unknown): Promise<void> {
-    if (operations > this.#limits.operations || members.length === 1) await this.#limits.learnOperations(operations)
-    else await this.#limits.learnOperations(Math.min(operations, this.#limits.operations))
+  async #handleTooManyOperations({ commits, operations }: CommitBatch, error: unknown): Promise<void> {
+    if (operations > this.#limits.operations || commits.length === 1) await this.#limits.lowerOperationLimit(operations)
+    else await this.#limits.lowerOperationLimit(Math.min(operations, this.#limits.operations))
     const fits = ({ encoded }: PendingCommit): boolean => encoded.operations + 1 <= this.#limits.operations
-    for (const member of members)
-      if (!fits(member)) member.reject(this.#limits.tooManyOperations(member.encoded.operations, fault))
-    this.#queue.putBack(members.filter(fits))
+    for (const commit of commits)
+      if (!fits(commit)) commit.reject(this.#limits.tooManyOperationsError(commit.encoded.operations, error))
+    this.#queue.requeue(commits.filter(fits))
   }
 
-  #learnBytes({ members, bytes }: CommitBatch, fault: unknown): void {
-    const [only] = members
-    if (members.length === 1 && only !== undefined) {
-      only.reject(this.#limits.tooManyBytes(only.encoded.bytes, fault))
+  #handleTooLarge({ commits, bytes }: CommitBatch, error: unknown): void {
+    const [only] = commits
+    if (commits.length === 1 && only !== undefined) {
+      only.reject(this.#limits.tooManyBytesError(only.encoded.bytes, error))
       return
     }
-    this.#limits.learnBytes(bytes)
-    this.#queue.putBackHalved(members)
+    this.#limits.lowerByteLimit(bytes)
+    this.#queue.requeueSplit(commits)
   }
 
   /**
@@ -357,33 +360,33 @@ export class CommitBatcher {
    * The others fail as uncertain.
    */
   async #resolveUncertain(
-    { members }: CommitBatch,
-    sent: { readonly fence: number; readonly reached: number },
-    fault: unknown,
+    { commits }: CommitBatch,
+    sent: { readonly fence: number; readonly published: number },
+    error: unknown,
   ): Promise<void> {
     try {
-      if (this.#timeLeft(members) <= 0) throw uncertain(fault)
+      if (this.#timeLeft(commits) <= 0) throw uncertain(error)
       while (this.#fence.version <= sent.fence) await this.#fence.raise()
-      await this.#settle.until(this.#fence.revision)
-      const touched = members.filter(
+      await this.#feedSync.waitFor(this.#fence.revision)
+      const maybeApplied = commits.filter(
         ({ transaction, footprint }) =>
-          footprint.writes.some(key => this.#feed.changedAfter(key, sent.reached))
+          footprint.writes.some(key => this.#feed.changedAfter(key, sent.published))
           || transaction.then.some(({ kind }) => kind === 'delete-range'),
       )
-      rejectAll(touched, uncertain(fault))
-      this.#queue.putBack(members.filter(member => !touched.includes(member)))
+      rejectAll(maybeApplied, uncertain(error))
+      this.#queue.requeue(commits.filter(commit => !maybeApplied.includes(commit)))
     } catch {
-      rejectAll(members, uncertain(fault))
+      rejectAll(commits, uncertain(error))
     }
   }
 
   /** Milliseconds until the latest hold timeout among these transactions. */
-  #timeLeft(members: readonly PendingCommit[]): number {
-    const newest = members.reduce((newest, { since }) => Math.max(newest, since), 0)
-    return newest + this.#caller.hold - this.#caller.clock.monotonic()
+  #timeLeft(commits: readonly PendingCommit[]): number {
+    const newest = commits.reduce((newest, { submittedAt }) => Math.max(newest, submittedAt), 0)
+    return newest + this.#client.holdTimeoutMs - this.#client.clock.monotonic()
   }
 }
 
-const rejectAll = (members: readonly PendingCommit[], reason: Error): void => {
-  for (const { reject } of members) reject(reason)
+const rejectAll = (commits: readonly PendingCommit[], reason: Error): void => {
+  for (const { reject } of commits) reject(reason)
 }

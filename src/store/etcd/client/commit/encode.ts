@@ -1,4 +1,4 @@
-import type { Condition, Transaction, Write } from '../../../store.js'
+import type { Condition, Transaction, StoreWrite } from '../../../store.js'
 import type { Keyspace } from '../keyspace.js'
 import {
   compareResult,
@@ -9,7 +9,7 @@ import {
 } from '../protocol/etcd-messages.js'
 
 /** An etcd transaction request and its size, for checking against etcd's limits. */
-export interface Encoded {
+export interface EncodedTransaction {
   readonly request: TxnRequest
   /** Approximate size on the wire. */
   readonly bytes: number
@@ -18,34 +18,34 @@ export interface Encoded {
 }
 
 /** Estimated encoding overhead per key and value, in bytes. */
-const overhead = 24
+const overheadBytes = 24
 
-export function encode({ when, then }: Transaction, keys: Keyspace): Encoded {
+export function encodeTransaction({ when, then }: Transaction, keys: Keyspace): EncodedTransaction {
   const compare: Compare[] = []
   const success: RequestOp[] = []
-  let bytes = overhead
+  let bytes = overheadBytes
   for (const condition of when) {
-    const made = encodeCondition(condition, keys)
-    if (made === undefined) continue
-    compare.push(made)
-    bytes += overhead + made.key.length + (made.rangeEnd?.length ?? 0)
+    const encoded = encodeCondition(condition, keys)
+    if (encoded === undefined) continue
+    compare.push(encoded)
+    bytes += overheadBytes + encoded.key.length + (encoded.rangeEnd?.length ?? 0)
   }
   for (const write of then) {
-    const made = encodeWrite(write, keys)
-    if (made === undefined) continue
-    success.push(made)
+    const encoded = encodeWrite(write, keys)
+    if (encoded === undefined) continue
+    success.push(encoded)
     bytes +=
-      overhead
-      + (made.requestPut === undefined
-        ? (made.requestDeleteRange?.key.length ?? 0) + (made.requestDeleteRange?.rangeEnd?.length ?? 0)
-        : made.requestPut.key.length + made.requestPut.value.length)
+      overheadBytes
+      + (encoded.requestPut === undefined
+        ? (encoded.requestDeleteRange?.key.length ?? 0) + (encoded.requestDeleteRange?.rangeEnd?.length ?? 0)
+        : encoded.requestPut.key.length + encoded.requestPut.value.length)
   }
   return { request: { compare, success }, bytes, operations: Math.max(compare.length, success.length) }
 }
 
 /** Returns undefined for a condition that always holds. */
 function encodeCondition(condition: Condition, keys: Keyspace): Compare | undefined {
-  if (condition.test === 'quiet') {
+  if (condition.test === 'range-unmodified') {
     const range = keys.range(condition.from, condition.to)
     return (
       range && { result: compareResult.less, target: compareTarget.mod, ...range, modRevision: condition.since + 1 }
@@ -63,7 +63,7 @@ function encodeCondition(condition: Condition, keys: Keyspace): Compare | undefi
 }
 
 /** Returns undefined for a no-op. */
-function encodeWrite(write: Write, keys: Keyspace): RequestOp | undefined {
+function encodeWrite(write: StoreWrite, keys: Keyspace): RequestOp | undefined {
   switch (write.kind) {
     case 'put': {
       const { lease } = write

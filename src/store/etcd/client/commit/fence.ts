@@ -1,4 +1,4 @@
-import type { Caller } from '../caller.js'
+import type { EtcdClient } from '../etcd-client.js'
 import type { Keyspace } from '../keyspace.js'
 import { compareResult, compareTarget, type Compare } from '../protocol/etcd-messages.js'
 import { methods } from '../protocol/methods.js'
@@ -13,13 +13,13 @@ export class Fence {
   version = 0
   /** The revision at which it was last raised. */
   revision = 0
-  readonly #caller: Caller
+  readonly #client: EtcdClient
   readonly #key: Buffer
   #raising: Promise<void> | undefined
 
-  constructor(caller: Caller, keys: Keyspace, instance: string) {
-    this.#caller = caller
-    this.#key = keys.note(`fence/${instance}`)
+  constructor(client: EtcdClient, keys: Keyspace, instance: string) {
+    this.#client = client
+    this.#key = keys.internalKey(`fence/${instance}`)
   }
 
   condition(): Compare {
@@ -34,13 +34,13 @@ export class Fence {
   }
 
   /** Rereads the version, which is outdated if the response to a raise was lost. */
-  async learn(): Promise<void> {
-    const { kvs } = await this.#caller.ask(methods.range, { key: this.#key })
+  async refresh(): Promise<void> {
+    const { kvs } = await this.#client.call(methods.range, { key: this.#key })
     this.version = kvs[0]?.version ?? 0
   }
 
   async #put(): Promise<void> {
-    const { header, responses } = await this.#caller.ask(methods.txn, {
+    const { header, responses } = await this.#client.call(methods.txn, {
       compare: [],
       success: [{ requestPut: { key: this.#key, value: Buffer.alloc(0) } }, { requestRange: { key: this.#key } }],
     })

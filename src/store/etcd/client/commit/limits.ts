@@ -1,6 +1,6 @@
 import type { MusterError } from '../../../../lib/errors.js'
-import type { Caller } from '../caller.js'
-import { isTooManyOperations, tooLarge } from '../protocol/failures.js'
+import type { EtcdClient } from '../etcd-client.js'
+import { isTooManyOperations, tooLarge } from '../protocol/errors.js'
 import type { Keyspace } from '../keyspace.js'
 import { compareResult, compareTarget } from '../protocol/etcd-messages.js'
 import { methods } from '../protocol/methods.js'
@@ -14,51 +14,51 @@ const maxBytes = 64 * 1024
 
 /** The number of operations that any etcd accepts. */
 const minOperations = 8
-const usualBytes = '--max-request-bytes: just under 10 MiB for a managed etcd, otherwise 1.5 MiB by default'
+const byteLimitDescription = '--max-request-bytes: just under 10 MiB for a managed etcd, otherwise 1.5 MiB by default'
 
 /**
  * etcd's limits per transaction. A managed etcd is configured with sufficient limits. An external one does not report
  * its limits, so they are learned from its rejections.
  */
-export class Limits {
+export class TransactionLimits {
   operations = maxOperations
   bytes = maxBytes
-  readonly #caller: Caller
+  readonly #client: EtcdClient
   readonly #keys: Keyspace
   #probed = false
 
-  constructor(caller: Caller, keys: Keyspace) {
-    this.#caller = caller
+  constructor(client: EtcdClient, keys: Keyspace) {
+    this.#client = client
     this.#keys = keys
   }
 
   /** Finds the operation limit by binary search, using transactions that contain only conditions. */
-  async learnOperations(refused: number): Promise<void> {
+  async lowerOperationLimit(rejectedSize: number): Promise<void> {
     if (this.#probed) {
-      this.operations = Math.min(this.operations, Math.max(minOperations, refused - 1))
+      this.operations = Math.min(this.operations, Math.max(minOperations, rejectedSize - 1))
       return
     }
     this.#probed = true
-    let [taken, above] = [minOperations, refused]
-    while (taken + 1 < above) {
-      const middle = (taken + above) >>> 1
-      if (await this.#accepts(middle)) taken = middle
-      else above = middle
+    let [accepted, rejected] = [minOperations, rejectedSize]
+    while (accepted + 1 < rejected) {
+      const middle = (accepted + rejected) >>> 1
+      if (await this.#accepts(middle)) accepted = middle
+      else rejected = middle
     }
-    this.operations = Math.min(this.operations, taken)
-    this.#caller.report({
+    this.operations = Math.min(this.operations, accepted)
+    this.#client.report({
       kind: 'limit',
-      message: `etcd accepts at most ${taken} operations per transaction`,
+      message: `etcd accepts at most ${accepted} operations per transaction`,
       hint: 'larger transactions are faster; start etcd with --max-txn-ops=10000',
     })
   }
 
   /** Lowers the byte limit after etcd rejected a batch of this size. */
-  learnBytes(refused: number): void {
-    this.bytes = Math.min(this.bytes, Math.floor(refused / 2))
+  lowerByteLimit(rejectedSize: number): void {
+    this.bytes = Math.min(this.bytes, Math.floor(rejectedSize / 2))
   }
 
-  tooManyOperations(count: number, cause: unknown): MusterError {
+  tooManyOperationsError(count: number, cause: unknown): MusterError {
     return tooLarge(
       `a transaction of ${count} operations is`,
       `--max-txn-ops, here ${this.operations}`,
@@ -67,36 +67,36 @@ export class Limits {
     )
   }
 
-  tooManyBytes(count: number, cause: unknown): MusterError {
+  tooManyBytesError(count: number, cause: unknown): MusterError {
     return tooLarge(
       `a transaction of about ${count} bytes is`,
-      usualBytes,
+      byteLimitDescription,
       'split it, or start an external etcd with a higher --max-request-bytes',
       cause,
     )
   }
 
   async #accepts(count: number): Promise<boolean> {
-    const one = {
+    const condition = {
       result: compareResult.equal,
       target: compareTarget.version,
-      key: this.#keys.note('limit'),
+      key: this.#keys.internalKey('limit'),
       version: 0,
     }
     try {
-      await this.#caller.ask(
+      await this.#client.call(
         methods.txn,
-        { compare: Array.from({ length: count }, () => one), success: [] },
+        { compare: Array.from({ length: count }, () => condition), success: [] },
         {
-          refuse: fault => {
-            throw fault
+          mapError: error => {
+            throw error
           },
         },
       )
       return true
-    } catch (fault) {
-      if (isTooManyOperations(fault)) return false
-      throw fault
+    } catch (error) {
+      if (isTooManyOperations(error)) return false
+      throw error
     }
   }
 }

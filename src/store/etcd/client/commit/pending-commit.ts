@@ -1,23 +1,23 @@
 import type { MusterError } from '../../../../lib/errors.js'
 import type { Committed, LeaseId, Transaction } from '../../../store.js'
-import type { Claims, Footprint } from './claims.js'
-import type { Encoded } from './encode.js'
+import type { BatchFootprint, Footprint } from './footprint.js'
+import type { EncodedTransaction } from './encode.js'
 
 /** A submitted transaction whose promise has not settled yet. */
 export interface PendingCommit {
   readonly transaction: Transaction
   readonly footprint: Footprint
-  readonly encoded: Encoded
+  readonly encoded: EncodedTransaction
   /** Monotonic submission time, from which the hold timeout runs. */
-  readonly since: number
+  readonly submittedAt: number
   readonly resolve: (committed: Committed) => void
   readonly reject: (reason: MusterError | Error) => void
 }
 
 /** Commits that are sent together as one etcd transaction. */
 export interface CommitBatch {
-  readonly members: readonly PendingCommit[]
-  readonly claims: Claims
+  readonly commits: readonly PendingCommit[]
+  readonly batchFootprint: BatchFootprint
   readonly bytes: number
   /** Operations counted against etcd's limit, including the batch's own conditions. */
   readonly operations: number

@@ -1,12 +1,12 @@
-import { Claims } from './claims.js'
-import type { Limits } from './limits.js'
+import { BatchFootprint } from './footprint.js'
+import type { TransactionLimits } from './limits.js'
 import type { CommitBatch, PendingCommit } from './pending-commit.js'
 
 /** Maximum queued writes scanned per batch. Bounds the cost that many writes to one key impose on others. */
 const maxScanned = 8192
 
 /** The transactions that wait to be sent, in submission order. */
-export class Queue {
+export class CommitQueue {
   #waiting: PendingCommit[] = []
   /** Halves of a rejected batch, which are sent unchanged and before anything else. */
   readonly #splitBatches: (readonly PendingCommit[])[] = []
@@ -15,87 +15,88 @@ export class Queue {
     return this.#waiting.length + this.#splitBatches.length
   }
 
-  push(member: PendingCommit): void {
-    this.#waiting.push(member)
+  push(commit: PendingCommit): void {
+    this.#waiting.push(commit)
   }
 
   /** Requeues transactions at the front, preserving their order. */
-  putBack(members: readonly PendingCommit[]): void {
-    this.#waiting = [...members, ...this.#waiting]
+  requeue(commits: readonly PendingCommit[]): void {
+    this.#waiting = [...commits, ...this.#waiting]
   }
 
   /** Requeues transactions as two batches, to find a bad one by bisection. */
-  putBackHalved(members: readonly PendingCommit[]): void {
-    const half = Math.ceil(members.length / 2)
-    for (const piece of [members.slice(0, half), members.slice(half)])
-      if (piece.length > 0) this.#splitBatches.push(piece)
+  requeueSplit(commits: readonly PendingCommit[]): void {
+    const half = Math.ceil(commits.length / 2)
+    for (const split of [commits.slice(0, half), commits.slice(half)])
+      if (split.length > 0) this.#splitBatches.push(split)
   }
 
   /**
    * Removes and returns the next batch that may run alongside those in flight, or undefined if there is none. Preserves
    * order, except that a transaction that conflicts with an earlier one waits, as do all that depend on it.
    */
-  take(limits: Limits, underWay: readonly Claims[]): CommitBatch | undefined {
-    const piece = this.#splitBatches.findIndex(
-      members => !members.some(({ footprint }) => underWay.some(claims => claims.conflictsWith(footprint))),
+  takeBatch(limits: TransactionLimits, inFlight: readonly BatchFootprint[]): CommitBatch | undefined {
+    const split = this.#splitBatches.findIndex(
+      commits =>
+        !commits.some(({ footprint }) => inFlight.some(batchFootprint => batchFootprint.conflictsWith(footprint))),
     )
-    if (piece >= 0) return batchOf(this.#splitBatches.splice(piece, 1)[0] ?? [])
+    if (split >= 0) return batchOf(this.#splitBatches.splice(split, 1)[0] ?? [])
     // Split batches came first, so nothing may overtake them.
-    const blocked = new Claims()
-    for (const members of this.#splitBatches) for (const { footprint } of members) blocked.add(footprint)
-    const claims = new Claims()
-    const taken: PendingCommit[] = []
-    const left: PendingCommit[] = []
-    let [bytes, largest, at] = [0, 0, 0]
-    for (; at < this.#waiting.length && at < maxScanned; at++) {
-      const member = this.#waiting[at]
-      if (member === undefined) break
-      const { footprint, encoded } = member
+    const blocked = new BatchFootprint()
+    for (const commits of this.#splitBatches) for (const { footprint } of commits) blocked.add(footprint)
+    const batchFootprint = new BatchFootprint()
+    const selected: PendingCommit[] = []
+    const skipped: PendingCommit[] = []
+    let [bytes, largest, index] = [0, 0, 0]
+    for (; index < this.#waiting.length && index < maxScanned; index++) {
+      const commit = this.#waiting[index]
+      if (commit === undefined) break
+      const { footprint, encoded } = commit
       const full =
-        taken.length > 0
+        selected.length > 0
         && (bytes + encoded.bytes > limits.bytes
-          || taken.length + 1 + Math.max(largest, encoded.operations) > limits.operations)
+          || selected.length + 1 + Math.max(largest, encoded.operations) > limits.operations)
       if (full) break
       if (
         blocked.conflictsWith(footprint)
-        || claims.conflictsWith(footprint)
-        || underWay.some(other => other.conflictsWith(footprint))
+        || batchFootprint.conflictsWith(footprint)
+        || inFlight.some(other => other.conflictsWith(footprint))
       ) {
         blocked.add(footprint)
-        left.push(member)
+        skipped.push(commit)
         continue
       }
-      claims.add(footprint)
-      taken.push(member)
+      batchFootprint.add(footprint)
+      selected.push(commit)
       bytes += encoded.bytes
       largest = Math.max(largest, encoded.operations)
     }
-    if (taken.length === 0) return undefined
-    this.#waiting = left.length === 0 ? this.#waiting.slice(at) : [...left, ...this.#waiting.slice(at)]
-    return { members: taken, claims, bytes, operations: taken.length + largest }
+    if (selected.length === 0) return undefined
+    this.#waiting = skipped.length === 0 ? this.#waiting.slice(index) : [...skipped, ...this.#waiting.slice(index)]
+    return { commits: selected, batchFootprint, bytes, operations: selected.length + largest }
   }
 
   /** Removes and returns the transactions submitted up to a time. */
   expire(before: number): PendingCommit[] {
-    const expired = [...this.#splitBatches.flat(), ...this.#waiting].filter(({ since }) => since <= before)
+    const expired = [...this.#splitBatches.flat(), ...this.#waiting].filter(({ submittedAt }) => submittedAt <= before)
     if (expired.length === 0) return expired
-    this.#waiting = this.#waiting.filter(({ since }) => since > before)
-    const pieces = this.#splitBatches
+    this.#waiting = this.#waiting.filter(({ submittedAt }) => submittedAt > before)
+    const splits = this.#splitBatches
       .splice(0)
-      .map(members => members.filter(({ since }) => since > before))
+      .map(commits => commits.filter(({ submittedAt }) => submittedAt > before))
       .filter(({ length }) => length > 0)
-    this.#splitBatches.push(...pieces)
+    this.#splitBatches.push(...splits)
     return expired
   }
 }
 
-function batchOf(members: readonly PendingCommit[]): CommitBatch {
-  const claims = new Claims()
+function batchOf(commits: readonly PendingCommit[]): CommitBatch {
+  const batchFootprint = new BatchFootprint()
   let [bytes, largest] = [0, 0]
-  for (const { footprint, encoded } of members) {
-    claims.add(footprint)
+  for (const { footprint, encoded } of commits) {
+    batchFootprint.add(footprint)
     bytes += encoded.bytes
     largest = Math.max(largest, encoded.operations)
   }
-  return { members, claims, bytes, operations: members.length + largest }
+  return { commits, batchFootprint, bytes, operations: commits.length + largest }
 }

@@ -4,13 +4,13 @@
 export type Empty = Readonly<Record<string, never>>
 
 /** The store's state when the request was applied; part of every response. */
-export interface Header {
+export interface ResponseHeader {
   readonly revision: number
   readonly raftTerm: number
 }
 
 /** A response header with IDs, in which integers are strings. */
-export interface NamedHeader {
+export interface HeaderWithIds {
   readonly clusterId: string
   readonly memberId: string
   readonly revision: string
@@ -29,7 +29,7 @@ export interface RangeRequest {
   readonly serializable?: boolean
 }
 
-export interface KeyValue {
+export interface EtcdKeyValue {
   readonly key: Buffer
   readonly value: Buffer
   readonly createRevision: number
@@ -38,8 +38,8 @@ export interface KeyValue {
 }
 
 export interface RangeResponse {
-  readonly header: Header
-  readonly kvs: readonly KeyValue[]
+  readonly header: ResponseHeader
+  readonly kvs: readonly EtcdKeyValue[]
   readonly more: boolean
 }
 
@@ -81,7 +81,7 @@ export interface TxnRequest {
 }
 
 export interface TxnResponse {
-  readonly header: Header
+  readonly header: ResponseHeader
   readonly succeeded: boolean
   readonly responses: readonly ResponseOp[]
 }
@@ -113,11 +113,11 @@ export const eventType = { put: 0, delete: 1 } as const
 /** `type` is one of {@link eventType}. */
 export interface WatchEvent {
   readonly type: number
-  readonly kv: KeyValue
+  readonly kv: EtcdKeyValue
 }
 
 export interface WatchResponse {
-  readonly header: Header
+  readonly header: ResponseHeader
   /** -1 marks the response to a progress request, which applies to the whole stream. */
   readonly watchId: number
   readonly created: boolean
@@ -140,7 +140,7 @@ export interface LeaseRevokeRequest {
   readonly ID: string
 }
 export interface LeaseRevokeResponse {
-  readonly header: Header
+  readonly header: ResponseHeader
 }
 export interface KeepAliveRequest {
   readonly ID: string
@@ -151,7 +151,7 @@ export interface KeepAliveResponse {
   readonly TTL: string
 }
 
-export interface Member {
+export interface MemberMessage {
   readonly ID: string
   readonly name: string
   readonly peerURLs: readonly string[]
@@ -163,8 +163,8 @@ export interface MemberAddRequest {
   readonly isLearner: boolean
 }
 export interface MemberAddResponse {
-  readonly member: Member
-  readonly members: readonly Member[]
+  readonly member: MemberMessage
+  readonly members: readonly MemberMessage[]
 }
 export interface MemberIdRequest {
   readonly ID: string
@@ -177,7 +177,7 @@ export interface MemberListRequest {
   readonly linearizable: boolean
 }
 export interface MemberListResponse {
-  readonly members: readonly Member[]
+  readonly members: readonly MemberMessage[]
 }
 
 export const alarmAction = { get: 0, deactivate: 2 } as const
@@ -194,7 +194,7 @@ export interface AlarmResponse {
 }
 
 export interface StatusResponse {
-  readonly header: NamedHeader
+  readonly header: HeaderWithIds
   readonly version: string
   readonly dbSize: string
   readonly dbSizeInUse: string

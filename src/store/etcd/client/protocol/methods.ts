@@ -1,10 +1,10 @@
 import * as from from './read-messages.js'
 import * as to from './write-messages.js'
-import { decoded, type Read } from './read-messages.js'
-import { encoded, type Write } from './write-messages.js'
+import { decodeMessage, type MessageDecoder } from './read-messages.js'
+import { encodeMessage, type MessageEncoder } from './write-messages.js'
 
 /** An etcd API method: its path and message codecs. */
-export interface Method<Request, Response> {
+export interface EtcdMethod<Request, Response> {
   readonly path: string
   readonly encode: (request: Request) => Buffer
   /** @throws MalformedMessage */
@@ -13,12 +13,12 @@ export interface Method<Request, Response> {
 
 const method = <Request, Response>(
   name: string,
-  write: Write<Request>,
-  read: Read<Response>,
-): Method<Request, Response> => ({
+  write: MessageEncoder<Request>,
+  read: MessageDecoder<Response>,
+): EtcdMethod<Request, Response> => ({
   path: `/etcdserverpb.${name}`,
-  encode: request => encoded(write, request),
-  decode: bytes => decoded(read, bytes),
+  encode: request => encodeMessage(write, request),
+  decode: bytes => decodeMessage(read, bytes),
 })
 
 export const methods = {

@@ -2,15 +2,15 @@ import type {
   AlarmResponse,
   AuthenticateResponse,
   Empty,
-  Header,
+  ResponseHeader,
   KeepAliveResponse,
-  KeyValue,
+  EtcdKeyValue,
   LeaseGrantResponse,
   LeaseRevokeResponse,
-  Member,
+  MemberMessage,
   MemberAddResponse,
   MemberListResponse,
-  NamedHeader,
+  HeaderWithIds,
   RangeResponse,
   ResponseOp,
   StatusResponse,
@@ -18,140 +18,153 @@ import type {
   WatchEvent,
   WatchResponse,
 } from './etcd-messages.js'
-import { Reader } from '../../../../lib/data/protobuf.js'
+import { ProtobufReader } from '../../../../lib/data/protobuf.js'
 
 /** Reads all fields of a response. */
-export type Read<Response> = (reader: Reader) => Response
+export type MessageDecoder<Response> = (reader: ProtobufReader) => Response
 
 /**
  * Decodes a response. Its keys and values are views into `bytes`.
  * @throws MalformedMessage
  */
-export const decoded = <Response>(read: Read<Response>, bytes: Buffer): Response => read(new Reader(bytes))
+export const decodeMessage = <Response>(read: MessageDecoder<Response>, bytes: Buffer): Response =>
+  read(new ProtobufReader(bytes))
 
 /**
  * A protobuf tag combines the field number with the wire type. `varint3` below is the tag of field 3 as a varint, and
  * `bytes1` that of field 1 as length-delimited bytes.
  */
-const number = (field: number): number => field * 8
-const part = (field: number): number => field * 8 + 2
+const varintTag = (field: number): number => field * 8
+const bytesTag = (field: number): number => field * 8 + 2
 
-const [number1, number2, number3, number4, number5] = [number(1), number(2), number(3), number(4), number(5)]
-const [number6, number7, number9, number10] = [number(6), number(7), number(9), number(10)]
-const [part1, part2, part3, part4, part5] = [part(1), part(2), part(3), part(4), part(5)]
-const [part6, part8, part11] = [part(6), part(8), part(11)]
+const [varint1, varint2, varint3, varint4, varint5] = [
+  varintTag(1),
+  varintTag(2),
+  varintTag(3),
+  varintTag(4),
+  varintTag(5),
+]
+const [varint6, varint7, varint9, varint10] = [varintTag(6), varintTag(7), varintTag(9), varintTag(10)]
+const [bytes1, bytes2, bytes3, bytes4, bytes5] = [bytesTag(1), bytesTag(2), bytesTag(3), bytesTag(4), bytesTag(5)]
+const [bytes6, bytes8, bytes11] = [bytesTag(6), bytesTag(8), bytesTag(11)]
 
-const noHeader: Header = { revision: 0, raftTerm: 0 }
-const noNames: NamedHeader = { clusterId: '0', memberId: '0', revision: '0' }
-const nothing = Buffer.alloc(0)
-const noKeyValue: KeyValue = { key: nothing, value: nothing, createRevision: 0, modRevision: 0, version: 0 }
-const noMember: Member = { ID: '0', name: '', peerURLs: [], isLearner: false }
+const defaultHeader: ResponseHeader = { revision: 0, raftTerm: 0 }
+const defaultHeaderWithIds: HeaderWithIds = { clusterId: '0', memberId: '0', revision: '0' }
+const emptyBytes = Buffer.alloc(0)
+const defaultKeyValue: EtcdKeyValue = {
+  key: emptyBytes,
+  value: emptyBytes,
+  createRevision: 0,
+  modRevision: 0,
+  version: 0,
+}
+const defaultMember: MemberMessage = { ID: '0', name: '', peerURLs: [], isLearner: false }
 
 /** For responses whose content is not needed. */
-export const readEmpty: Read<Empty> = () => ({})
+export const readEmpty: MessageDecoder<Empty> = () => ({})
 
-const readHeader: Read<Header> = reader => {
+const readHeader: MessageDecoder<ResponseHeader> = reader => {
   let revision = 0
   let raftTerm = 0
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === number3) revision = reader.integer()
-    else if (tag === number4) raftTerm = reader.integer()
+    if (tag === varint3) revision = reader.integer()
+    else if (tag === varint4) raftTerm = reader.integer()
     else reader.skip(tag)
   }
   return { revision, raftTerm }
 }
 
-const readNamedHeader: Read<NamedHeader> = reader => {
-  let { clusterId, memberId, revision } = noNames
+const readHeaderWithIds: MessageDecoder<HeaderWithIds> = reader => {
+  let { clusterId, memberId, revision } = defaultHeaderWithIds
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === number1) clusterId = reader.id()
-    else if (tag === number2) memberId = reader.id()
-    else if (tag === number3) revision = reader.signedId()
+    if (tag === varint1) clusterId = reader.id()
+    else if (tag === varint2) memberId = reader.id()
+    else if (tag === varint3) revision = reader.signedId()
     else reader.skip(tag)
   }
   return { clusterId, memberId, revision }
 }
 
-const readKeyValue: Read<KeyValue> = reader => {
-  let { key, value, createRevision, modRevision, version } = noKeyValue
+const readKeyValue: MessageDecoder<EtcdKeyValue> = reader => {
+  let { key, value, createRevision, modRevision, version } = defaultKeyValue
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === part1) key = reader.bytes()
-    else if (tag === number2) createRevision = reader.integer()
-    else if (tag === number3) modRevision = reader.integer()
-    else if (tag === number4) version = reader.integer()
-    else if (tag === part5) value = reader.bytes()
+    if (tag === bytes1) key = reader.bytes()
+    else if (tag === varint2) createRevision = reader.integer()
+    else if (tag === varint3) modRevision = reader.integer()
+    else if (tag === varint4) version = reader.integer()
+    else if (tag === bytes5) value = reader.bytes()
     else reader.skip(tag)
   }
   return { key, value, createRevision, modRevision, version }
 }
 
-export const readRange: Read<RangeResponse> = reader => {
-  let header = noHeader
+export const readRange: MessageDecoder<RangeResponse> = reader => {
+  let header = defaultHeader
   let more = false
-  const kvs: KeyValue[] = []
+  const kvs: EtcdKeyValue[] = []
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === part1) header = reader.message(readHeader)
-    else if (tag === part2) kvs.push(reader.message(readKeyValue))
-    else if (tag === number3) more = reader.flag()
+    if (tag === bytes1) header = reader.message(readHeader)
+    else if (tag === bytes2) kvs.push(reader.message(readKeyValue))
+    else if (tag === varint3) more = reader.flag()
     else reader.skip(tag)
   }
   return { header, kvs, more }
 }
 
 /** Reads only whether a nested transaction's conditions held. */
-const readInnerTxn: Read<{ readonly succeeded: boolean }> = reader => {
+const readInnerTxn: MessageDecoder<{ readonly succeeded: boolean }> = reader => {
   let succeeded = false
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === number2) succeeded = reader.flag()
+    if (tag === varint2) succeeded = reader.flag()
     else reader.skip(tag)
   }
   return { succeeded }
 }
 
-const readResponseOp: Read<ResponseOp> = reader => {
+const readResponseOp: MessageDecoder<ResponseOp> = reader => {
   let response: ResponseOp = {}
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === part1) response = { responseRange: reader.message(readRange) }
-    else if (tag === part4) response = { responseTxn: reader.message(readInnerTxn) }
+    if (tag === bytes1) response = { responseRange: reader.message(readRange) }
+    else if (tag === bytes4) response = { responseTxn: reader.message(readInnerTxn) }
     else reader.skip(tag)
   }
   return response
 }
 
-export const readTxn: Read<TxnResponse> = reader => {
-  let header = noHeader
+export const readTxn: MessageDecoder<TxnResponse> = reader => {
+  let header = defaultHeader
   let succeeded = false
   const responses: ResponseOp[] = []
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === part1) header = reader.message(readHeader)
-    else if (tag === number2) succeeded = reader.flag()
-    else if (tag === part3) responses.push(reader.message(readResponseOp))
+    if (tag === bytes1) header = reader.message(readHeader)
+    else if (tag === varint2) succeeded = reader.flag()
+    else if (tag === bytes3) responses.push(reader.message(readResponseOp))
     else reader.skip(tag)
   }
   return { header, succeeded, responses }
 }
 
-const readEvent: Read<WatchEvent> = reader => {
+const readEvent: MessageDecoder<WatchEvent> = reader => {
   let type = 0
-  let kv = noKeyValue
+  let kv = defaultKeyValue
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === number1) type = reader.integer()
-    else if (tag === part2) kv = reader.message(readKeyValue)
+    if (tag === varint1) type = reader.integer()
+    else if (tag === bytes2) kv = reader.message(readKeyValue)
     else reader.skip(tag)
   }
   return { type, kv }
 }
 
-export const readWatch: Read<WatchResponse> = reader => {
-  let header = noHeader
+export const readWatch: MessageDecoder<WatchResponse> = reader => {
+  let header = defaultHeader
   let watchId = 0
   let compactRevision = 0
   let cancelReason = ''
@@ -161,133 +174,133 @@ export const readWatch: Read<WatchResponse> = reader => {
   const events: WatchEvent[] = []
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === part1) header = reader.message(readHeader)
-    else if (tag === number2) watchId = reader.integer()
-    else if (tag === number3) created = reader.flag()
-    else if (tag === number4) canceled = reader.flag()
-    else if (tag === number5) compactRevision = reader.integer()
-    else if (tag === part6) cancelReason = reader.text()
-    else if (tag === number7) fragment = reader.flag()
-    else if (tag === part11) events.push(reader.message(readEvent))
+    if (tag === bytes1) header = reader.message(readHeader)
+    else if (tag === varint2) watchId = reader.integer()
+    else if (tag === varint3) created = reader.flag()
+    else if (tag === varint4) canceled = reader.flag()
+    else if (tag === varint5) compactRevision = reader.integer()
+    else if (tag === bytes6) cancelReason = reader.text()
+    else if (tag === varint7) fragment = reader.flag()
+    else if (tag === bytes11) events.push(reader.message(readEvent))
     else reader.skip(tag)
   }
   return { header, watchId, created, canceled, compactRevision, cancelReason, fragment, events }
 }
 
-export const readLeaseGrant: Read<LeaseGrantResponse> = reader => {
+export const readLeaseGrant: MessageDecoder<LeaseGrantResponse> = reader => {
   let ID = '0'
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === number2) ID = reader.signedId()
+    if (tag === varint2) ID = reader.signedId()
     else reader.skip(tag)
   }
   return { ID }
 }
 
-export const readLeaseRevoke: Read<LeaseRevokeResponse> = reader => {
-  let header = noHeader
+export const readLeaseRevoke: MessageDecoder<LeaseRevokeResponse> = reader => {
+  let header = defaultHeader
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === part1) header = reader.message(readHeader)
+    if (tag === bytes1) header = reader.message(readHeader)
     else reader.skip(tag)
   }
   return { header }
 }
 
-export const readKeepAlive: Read<KeepAliveResponse> = reader => {
+export const readKeepAlive: MessageDecoder<KeepAliveResponse> = reader => {
   let [ID, TTL] = ['0', '0']
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === number2) ID = reader.signedId()
-    else if (tag === number3) TTL = reader.signedId()
+    if (tag === varint2) ID = reader.signedId()
+    else if (tag === varint3) TTL = reader.signedId()
     else reader.skip(tag)
   }
   return { ID, TTL }
 }
 
-const readMember: Read<Member> = reader => {
-  let { ID, name, isLearner } = noMember
+const readMember: MessageDecoder<MemberMessage> = reader => {
+  let { ID, name, isLearner } = defaultMember
   const peerURLs: string[] = []
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === number1) ID = reader.id()
-    else if (tag === part2) name = reader.text()
-    else if (tag === part3) peerURLs.push(reader.text())
-    else if (tag === number5) isLearner = reader.flag()
+    if (tag === varint1) ID = reader.id()
+    else if (tag === bytes2) name = reader.text()
+    else if (tag === bytes3) peerURLs.push(reader.text())
+    else if (tag === varint5) isLearner = reader.flag()
     else reader.skip(tag)
   }
   return { ID, name, peerURLs, isLearner }
 }
 
-export const readMemberAdd: Read<MemberAddResponse> = reader => {
-  let member = noMember
-  const members: Member[] = []
+export const readMemberAdd: MessageDecoder<MemberAddResponse> = reader => {
+  let member = defaultMember
+  const members: MemberMessage[] = []
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === part2) member = reader.message(readMember)
-    else if (tag === part3) members.push(reader.message(readMember))
+    if (tag === bytes2) member = reader.message(readMember)
+    else if (tag === bytes3) members.push(reader.message(readMember))
     else reader.skip(tag)
   }
   return { member, members }
 }
 
-export const readMemberList: Read<MemberListResponse> = reader => {
-  const members: Member[] = []
+export const readMemberList: MessageDecoder<MemberListResponse> = reader => {
+  const members: MemberMessage[] = []
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === part2) members.push(reader.message(readMember))
+    if (tag === bytes2) members.push(reader.message(readMember))
     else reader.skip(tag)
   }
   return { members }
 }
 
-const readAlarmMember: Read<AlarmResponse['alarms'][number]> = reader => {
+const readAlarmMember: MessageDecoder<AlarmResponse['alarms'][number]> = reader => {
   let [memberID, alarm] = ['0', 0]
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === number1) memberID = reader.id()
-    else if (tag === number2) alarm = reader.integer()
+    if (tag === varint1) memberID = reader.id()
+    else if (tag === varint2) alarm = reader.integer()
     else reader.skip(tag)
   }
   return { memberID, alarm }
 }
 
-export const readAlarm: Read<AlarmResponse> = reader => {
+export const readAlarm: MessageDecoder<AlarmResponse> = reader => {
   const alarms: AlarmResponse['alarms'][number][] = []
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === part2) alarms.push(reader.message(readAlarmMember))
+    if (tag === bytes2) alarms.push(reader.message(readAlarmMember))
     else reader.skip(tag)
   }
   return { alarms }
 }
 
-export const readStatus: Read<StatusResponse> = reader => {
-  let [header, version, dbSize, dbSizeInUse, leader] = [noNames, '', '0', '0', '0']
+export const readStatus: MessageDecoder<StatusResponse> = reader => {
+  let [header, version, dbSize, dbSizeInUse, leader] = [defaultHeaderWithIds, '', '0', '0', '0']
   let [raftIndex, raftTerm, raftAppliedIndex, isLearner] = ['0', '0', '0', false]
   const errors: string[] = []
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === part1) header = reader.message(readNamedHeader)
-    else if (tag === part2) version = reader.text()
-    else if (tag === number3) dbSize = reader.signedId()
-    else if (tag === number4) leader = reader.id()
-    else if (tag === number5) raftIndex = reader.id()
-    else if (tag === number6) raftTerm = reader.id()
-    else if (tag === number7) raftAppliedIndex = reader.id()
-    else if (tag === part8) errors.push(reader.text())
-    else if (tag === number9) dbSizeInUse = reader.signedId()
-    else if (tag === number10) isLearner = reader.flag()
+    if (tag === bytes1) header = reader.message(readHeaderWithIds)
+    else if (tag === bytes2) version = reader.text()
+    else if (tag === varint3) dbSize = reader.signedId()
+    else if (tag === varint4) leader = reader.id()
+    else if (tag === varint5) raftIndex = reader.id()
+    else if (tag === varint6) raftTerm = reader.id()
+    else if (tag === varint7) raftAppliedIndex = reader.id()
+    else if (tag === bytes8) errors.push(reader.text())
+    else if (tag === varint9) dbSizeInUse = reader.signedId()
+    else if (tag === varint10) isLearner = reader.flag()
     else reader.skip(tag)
   }
   return { header, version, dbSize, dbSizeInUse, leader, raftIndex, raftTerm, raftAppliedIndex, errors, isLearner }
 }
 
-export const readAuthenticate: Read<AuthenticateResponse> = reader => {
+export const readAuthenticate: MessageDecoder<AuthenticateResponse> = reader => {
   let token = ''
   while (reader.more) {
     const tag = reader.tag()
-    if (tag === part2) token = reader.text()
+    if (tag === bytes2) token = reader.text()
     else reader.skip(tag)
   }
   return { token }

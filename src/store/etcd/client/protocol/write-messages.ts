@@ -19,22 +19,22 @@ import type {
   TxnRequest,
   WatchRequest,
 } from './etcd-messages.js'
-import { Writer } from '../../../../lib/data/protobuf.js'
+import { ProtobufWriter } from '../../../../lib/data/protobuf.js'
 
 // Field numbers are from etcd's API. The writer fills its buffer backward, so fields are written in reverse order.
 
 /** Writes the fields of a request. */
-export type Write<Request> = (writer: Writer, request: Request) => void
+export type MessageEncoder<Request> = (writer: ProtobufWriter, request: Request) => void
 
-export function encoded<Request>(write: Write<Request>, request: Request): Buffer {
-  const writer = new Writer()
+export function encodeMessage<Request>(write: MessageEncoder<Request>, request: Request): Buffer {
+  const writer = new ProtobufWriter()
   write(writer, request)
   return writer.finish()
 }
 
-export const writeEmpty: Write<Empty> = () => undefined
+export const writeEmpty: MessageEncoder<Empty> = () => undefined
 
-export const writeRange: Write<RangeRequest> = (writer, request) => {
+export const writeRange: MessageEncoder<RangeRequest> = (writer, request) => {
   writer.integer(10, request.minModRevision)
   writer.flag(9, request.countOnly)
   writer.flag(8, request.keysOnly)
@@ -45,18 +45,18 @@ export const writeRange: Write<RangeRequest> = (writer, request) => {
   writer.bytes(1, request.key)
 }
 
-const writePut: Write<PutRequest> = (writer, { key, value, lease }) => {
+const writePut: MessageEncoder<PutRequest> = (writer, { key, value, lease }) => {
   writer.id(3, lease)
   writer.bytes(2, value)
   writer.bytes(1, key)
 }
 
-const writeDeleteRange: Write<DeleteRangeRequest> = (writer, { key, rangeEnd }) => {
+const writeDeleteRange: MessageEncoder<DeleteRangeRequest> = (writer, { key, rangeEnd }) => {
   writer.bytes(2, rangeEnd)
   writer.bytes(1, key)
 }
 
-const writeCompare: Write<Compare> = (writer, compare) => {
+const writeCompare: MessageEncoder<Compare> = (writer, compare) => {
   writer.bytes(64, compare.rangeEnd)
   writer.alternative(6, compare.modRevision)
   writer.alternative(5, compare.createRevision)
@@ -66,7 +66,7 @@ const writeCompare: Write<Compare> = (writer, compare) => {
   writer.integer(1, compare.result)
 }
 
-const writeRequestOp: Write<RequestOp> = (writer, operation) => {
+const writeRequestOp: MessageEncoder<RequestOp> = (writer, operation) => {
   writer.message(4, operation.requestTxn, writeTxn)
   writer.message(3, operation.requestDeleteRange, writeDeleteRange)
   writer.message(2, operation.requestPut, writePut)
@@ -74,18 +74,18 @@ const writeRequestOp: Write<RequestOp> = (writer, operation) => {
 }
 
 // A function declaration, since operations and transactions contain each other.
-export function writeTxn(writer: Writer, { compare, success, failure = [] }: TxnRequest): void {
+export function writeTxn(writer: ProtobufWriter, { compare, success, failure = [] }: TxnRequest): void {
   writer.messages(3, failure, writeRequestOp)
   writer.messages(2, success, writeRequestOp)
   writer.messages(1, compare, writeCompare)
 }
 
-export const writeCompaction: Write<CompactionRequest> = (writer, { revision, physical }) => {
+export const writeCompaction: MessageEncoder<CompactionRequest> = (writer, { revision, physical }) => {
   writer.flag(2, physical)
   writer.integer(1, revision)
 }
 
-const writeWatchCreate: Write<NonNullable<WatchRequest['createRequest']>> = (writer, request) => {
+const writeWatchCreate: MessageEncoder<NonNullable<WatchRequest['createRequest']>> = (writer, request) => {
   writer.flag(8, request.fragment)
   writer.flag(4, request.progressNotify)
   writer.integer(3, request.startRevision)
@@ -93,45 +93,45 @@ const writeWatchCreate: Write<NonNullable<WatchRequest['createRequest']>> = (wri
   writer.bytes(1, request.key)
 }
 
-export const writeWatch: Write<WatchRequest> = (writer, { createRequest, progressRequest }) => {
+export const writeWatch: MessageEncoder<WatchRequest> = (writer, { createRequest, progressRequest }) => {
   writer.message(3, progressRequest, writeEmpty)
   writer.message(1, createRequest, writeWatchCreate)
 }
 
-export const writeLeaseGrant: Write<LeaseGrantRequest> = (writer, { TTL }) => {
+export const writeLeaseGrant: MessageEncoder<LeaseGrantRequest> = (writer, { TTL }) => {
   writer.integer(1, TTL)
 }
 
 /** For requests that contain only a lease or member ID. */
-export const writeId: Write<LeaseRevokeRequest | KeepAliveRequest | MemberIdRequest> = (writer, { ID }) => {
+export const writeId: MessageEncoder<LeaseRevokeRequest | KeepAliveRequest | MemberIdRequest> = (writer, { ID }) => {
   writer.id(1, ID)
 }
 
-export const writeMemberAdd: Write<MemberAddRequest> = (writer, { peerURLs, isLearner }) => {
+export const writeMemberAdd: MessageEncoder<MemberAddRequest> = (writer, { peerURLs, isLearner }) => {
   writer.flag(2, isLearner)
   writer.texts(1, peerURLs)
 }
 
-export const writeMemberUpdate: Write<MemberUpdateRequest> = (writer, { ID, peerURLs }) => {
+export const writeMemberUpdate: MessageEncoder<MemberUpdateRequest> = (writer, { ID, peerURLs }) => {
   writer.texts(2, peerURLs)
   writer.id(1, ID)
 }
 
-export const writeMemberList: Write<MemberListRequest> = (writer, { linearizable }) => {
+export const writeMemberList: MessageEncoder<MemberListRequest> = (writer, { linearizable }) => {
   writer.flag(1, linearizable)
 }
 
-export const writeAlarm: Write<AlarmRequest> = (writer, { action, memberID, alarm }) => {
+export const writeAlarm: MessageEncoder<AlarmRequest> = (writer, { action, memberID, alarm }) => {
   writer.integer(3, alarm)
   writer.id(2, memberID)
   writer.integer(1, action)
 }
 
-export const writeMoveLeader: Write<MoveLeaderRequest> = (writer, { targetID }) => {
+export const writeMoveLeader: MessageEncoder<MoveLeaderRequest> = (writer, { targetID }) => {
   writer.id(1, targetID)
 }
 
-export const writeAuthenticate: Write<AuthenticateRequest> = (writer, { name, password }) => {
+export const writeAuthenticate: MessageEncoder<AuthenticateRequest> = (writer, { name, password }) => {
   writer.text(2, password)
   writer.text(1, name)
 }

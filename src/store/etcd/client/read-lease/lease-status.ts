@@ -4,20 +4,20 @@ import type { LeaseRecord, ServerRun } from './record.js'
 export const leaseMs = 1000
 
 /** How long other servers honor a lease after seeing its record, in milliseconds. The margin covers clock drift. */
-export const heedMs = leaseMs * 1.1
+export const honorMs = leaseMs * 1.1
 
 /**
  * Another server may serve reads from memory until `until`, in monotonic milliseconds. `runId` identifies its process.
  */
-export interface HeldElsewhere {
+export interface RemoteLease {
   readonly kind: 'other'
-  readonly life: string
+  readonly runId: string
   readonly address: string
   readonly until: number
 }
 
 /** Who holds the read lease: no server, this one, or another one. */
-export type ReadLeaseStatus = { readonly kind: 'free' } | { readonly kind: 'own' } | HeldElsewhere
+export type ReadLeaseStatus = { readonly kind: 'free' } | { readonly kind: 'own' } | RemoteLease
 
 /**
  * Returns the lease status after a record arrives at monotonic time `now`.
@@ -34,6 +34,6 @@ export function nextLeaseStatus(
   if (record.instance === self.instance)
     // A previous run of this server cannot be serving reads.
     return record.state === 'held' && life === self.life ? { kind: 'own' } : { kind: 'free' }
-  if (record.state === 'broken' && before.kind === 'other' && before.life === life) return before
-  return { kind: 'other', life, address, until: now + heedMs }
+  if (record.state === 'broken' && before.kind === 'other' && before.runId === life) return before
+  return { kind: 'other', runId: life, address, until: now + honorMs }
 }

@@ -1,10 +1,10 @@
 import type { Subscription } from '../../../store.js'
-import type { Caller } from '../caller.js'
+import type { EtcdClient } from '../etcd-client.js'
 import { compareResult, compareTarget } from '../protocol/etcd-messages.js'
 import type { Keyspace } from '../keyspace.js'
 import { methods } from '../protocol/methods.js'
-import { Gate } from './gate.js'
-import { OwnLease } from './own-lease.js'
+import { VisibilityGate } from './visibility-gate.js'
+import { LocalLease } from './local-lease.js'
 import { decodeRecord, encodeRecord, type LeaseRecord, type ServerRun } from './record.js'
 import type { ReadPeers, ReadSource } from './types.js'
 
@@ -12,7 +12,7 @@ import type { ReadPeers, ReadSource } from './types.js'
 const writeTimeoutMs = 500
 
 interface ReadLeaseDeps {
-  readonly caller: Caller
+  readonly client: EtcdClient
   readonly keys: Keyspace
   readonly self: ServerRun
   readonly peers: ReadPeers
@@ -21,10 +21,10 @@ interface ReadLeaseDeps {
 /** The watch feed whose changes the lease withholds. */
 interface GatedFeed {
   /** The revision that watchers have seen. */
-  readonly reached: { readonly revision: number }
-  until(revision: number): Promise<void>
+  readonly published: { readonly revision: number }
+  waitFor(revision: number): Promise<void>
   /** Publishes withheld changes that have become visible. */
-  release(): void
+  publishWithheld(): void
 }
 
 /**
@@ -34,35 +34,35 @@ interface GatedFeed {
 export class ReadLease implements ReadSource {
   readonly #deps: ReadLeaseDeps
   readonly #key: Buffer
-  readonly #gate: Gate
-  readonly #own: OwnLease
+  readonly #gate: VisibilityGate
+  readonly #localLease: LocalLease
   readonly #subscribers = new Set<(revision: number) => void>()
   #record: LeaseRecord | undefined
-  #recordAt = 0
-  #isKnown = false
+  #recordRevision = 0
+  #isRecordLoaded = false
   #feed: GatedFeed | undefined
   /** Resolvers of pending {@link waitUntilVisible} calls. */
-  #admitting: (() => void)[] = []
+  #visibilityWaiters: (() => void)[] = []
 
   constructor(deps: ReadLeaseDeps) {
-    const { caller, keys, self, peers } = deps
+    const { client, keys, self, peers } = deps
     this.#deps = deps
-    this.#key = keys.note('read-lease')
-    this.#gate = new Gate({
-      clock: caller.clock,
+    this.#key = keys.internalKey('read-lease')
+    this.#gate = new VisibilityGate({
+      clock: client.clock,
       self,
       peers,
       onOpen: () => {
-        this.#opened()
+        this.#onGateOpen()
       },
-      breakLease: () => this.#break(),
+      breakLease: () => this.#breakLease(),
     })
-    this.#own = new OwnLease({
-      clock: caller.clock,
-      standing: () => this.#gate.standing,
+    this.#localLease = new LocalLease({
+      clock: client.clock,
+      status: () => this.#gate.status,
       isReachable: () => peers.address() !== '',
       onHeld: isHeld => {
-        caller.report({
+        client.report({
           kind: 'lease',
           message: isHeld
             ? 'this server acquired the read lease'
@@ -74,8 +74,8 @@ export class ReadLease implements ReadSource {
   }
 
   /** Starts gating a feed and serving other servers. */
-  begin(followed: GatedFeed): void {
-    this.#feed = followed
+  attach(feed: GatedFeed): void {
+    this.#feed = feed
     this.#deps.peers.serve(this)
   }
 
@@ -86,12 +86,12 @@ export class ReadLease implements ReadSource {
 
   /** Applies a lease record from the watch feed. */
   observe(value: Uint8Array | undefined, revision: number): void {
-    if (revision <= this.#recordAt) return
-    this.#recordAt = revision
+    if (revision <= this.#recordRevision) return
+    this.#recordRevision = revision
     this.#record = value === undefined ? undefined : decodeRecord(value)
     if (this.#record?.state === 'broken' && this.#record.life === this.#deps.self.life) {
-      this.#own.broken()
-      this.#deps.caller.report({
+      this.#localLease.onBroken()
+      this.#deps.client.report({
         kind: 'lease-broken',
         message: 'another server revoked the read lease because this one was too slow to see its changes',
       })
@@ -100,60 +100,60 @@ export class ReadLease implements ReadSource {
   }
 
   /** Reads the record directly, for when the feed starts after it or has a gap. All changes are withheld until then. */
-  async learn(): Promise<void> {
-    this.#isKnown = false
-    const { header, kvs } = await this.#deps.caller.ask(methods.range, { key: this.#key }, { hold: Infinity })
+  async loadRecord(): Promise<void> {
+    this.#isRecordLoaded = false
+    const { header, kvs } = await this.#deps.client.call(methods.range, { key: this.#key }, { holdTimeoutMs: Infinity })
     const [found] = kvs
     // A missing record was never written, or was deleted by something other than a server.
     this.observe(found?.value, found?.modRevision ?? header.revision)
-    this.#isKnown = true
-    this.#opened()
+    this.#isRecordLoaded = true
+    this.#onGateOpen()
   }
 
   /** Waits until data read outside the feed, such as by a load, may be exposed at this revision. */
-  async admit(revision: number): Promise<void> {
+  async waitUntilVisible(revision: number): Promise<void> {
     while (!this.allows(revision)) {
       this.wait(revision)
       await new Promise<void>(resolve => {
-        this.#admitting.push(resolve)
+        this.#visibilityWaiters.push(resolve)
       })
     }
   }
 
   /** Whether watchers may see the changes at a revision. */
   allows(revision: number): boolean {
-    return this.#isKnown && this.#gate.allows(revision)
+    return this.#isRecordLoaded && this.#gate.allows(revision)
   }
 
   /** Makes the feed release its withheld changes once this revision is allowed. */
   wait(revision: number): void {
-    if (this.#isKnown) this.#gate.wait(revision)
+    if (this.#isRecordLoaded) this.#gate.wait(revision)
   }
 
   /** Reports the local watchers' revision to other servers. */
-  tell(revision: number): void {
+  announceRevision(revision: number): void {
     for (const on of this.#subscribers) on(revision)
   }
 
   /** Returns the published revision if this server holds the lease. Also counts as a read toward acquiring it. */
-  current(): number | undefined {
-    this.#own.read()
-    return this.#own.isValid ? this.#feed?.reached.revision : undefined
+  readRevision(): number | undefined {
+    this.#localLease.recordRead()
+    return this.#localLease.isValid ? this.#feed?.published.revision : undefined
   }
 
   /** Requests the read revision from the lease holder. Returns undefined if there is none or it does not respond. */
-  async ask(): Promise<number | undefined> {
+  async fetchHolderRevision(): Promise<number | undefined> {
     const address = this.#gate.holder
-    return address === undefined ? undefined : await this.#deps.peers.current(address).catch(() => undefined)
+    return address === undefined ? undefined : await this.#deps.peers.readRevision(address).catch(() => undefined)
   }
 
-  get isElsewhere(): boolean {
+  get isHeldRemotely(): boolean {
     return this.#gate.holder !== undefined
   }
 
-  follow(on: (revision: number) => void): Subscription {
+  watch(on: (revision: number) => void): Subscription {
     this.#subscribers.add(on)
-    if (this.#feed !== undefined) on(this.#feed.reached.revision)
+    if (this.#feed !== undefined) on(this.#feed.published.revision)
     return {
       close: () => {
         this.#subscribers.delete(on)
@@ -162,23 +162,23 @@ export class ReadLease implements ReadSource {
   }
 
   async close(): Promise<void> {
-    await this.#own.close()
+    await this.#localLease.close()
     this.#gate.close()
   }
 
-  #opened(): void {
-    this.#feed?.release()
-    for (const go of this.#admitting.splice(0)) go()
+  #onGateOpen(): void {
+    this.#feed?.publishWithheld()
+    for (const resolve of this.#visibilityWaiters.splice(0)) resolve()
   }
 
-  async #break(): Promise<void> {
+  async #breakLease(): Promise<void> {
     if (this.#record?.state === 'held') await this.#put({ ...this.#record, state: 'broken' })
   }
 
   /** Replaces the last seen record. Returns undefined on a conflict or if etcd does not respond in time. */
   async #put(record: LeaseRecord): Promise<number | undefined> {
     try {
-      const { header, succeeded } = await this.#deps.caller.channel.call(
+      const { header, succeeded } = await this.#deps.client.channel.call(
         methods.txn,
         {
           compare: [
@@ -186,7 +186,7 @@ export class ReadLease implements ReadSource {
               result: compareResult.equal,
               target: compareTarget.mod,
               key: this.#key,
-              modRevision: this.#record === undefined ? 0 : this.#recordAt,
+              modRevision: this.#record === undefined ? 0 : this.#recordRevision,
             },
           ],
           success: [{ requestPut: { key: this.#key, value: encodeRecord(record) } }],
@@ -194,7 +194,7 @@ export class ReadLease implements ReadSource {
         { timeout: writeTimeoutMs, needsLeader: true },
       )
       if (!succeeded) return undefined
-      await this.#feed?.until(header.revision)
+      await this.#feed?.waitFor(header.revision)
       return header.revision
     } catch {
       return undefined

@@ -20,15 +20,15 @@ export const encodeRecord = (record: LeaseRecord): Buffer => Buffer.from(JSON.st
 
 /** Treats an unreadable record as a broken lease with an unknown holder, so servers wait it out and continue. */
 export function decodeRecord(bytes: Uint8Array): LeaseRecord {
-  const unknown: LeaseRecord = { state: 'broken', instance: '', life: '', address: '' }
+  const unreadable: LeaseRecord = { state: 'broken', instance: '', life: '', address: '' }
   try {
-    const read: unknown = JSON.parse(Buffer.from(bytes).toString())
-    if (!isObject(read)) return unknown
-    const { state, instance, life, address } = read
-    if (state !== 'held' && state !== 'released' && state !== 'broken') return unknown
-    if (typeof instance !== 'string' || typeof life !== 'string' || typeof address !== 'string') return unknown
+    const parsed: unknown = JSON.parse(Buffer.from(bytes).toString())
+    if (!isObject(parsed)) return unreadable
+    const { state, instance, life, address } = parsed
+    if (state !== 'held' && state !== 'released' && state !== 'broken') return unreadable
+    if (typeof instance !== 'string' || typeof life !== 'string' || typeof address !== 'string') return unreadable
     return { state, instance, life, address }
   } catch {
-    return unknown
+    return unreadable
   }
 }

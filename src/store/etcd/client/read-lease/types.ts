@@ -6,12 +6,12 @@ export interface ReadSource {
    * Returns this server's revision if it holds the read lease, or undefined. Nothing acknowledged or exposed before the
    * call is newer.
    */
-  current(): number | undefined
+  readRevision(): number | undefined
   /**
    * Calls `on` with the revision that this server's watchers have seen, immediately and on every increase, until
    * closed.
    */
-  follow(on: (revision: number) => void): Subscription
+  watch(on: (revision: number) => void): Subscription
 }
 
 /** The calls between servers that the read lease needs. */
@@ -21,7 +21,7 @@ export interface ReadPeers {
   /** Starts serving peers from `source`. */
   serve(source: ReadSource): void
   /** Calls {@link ReadSource.readRevision} on a peer. Rejects if it does not respond. */
-  current(address: string): Promise<number | undefined>
+  readRevision(address: string): Promise<number | undefined>
   /** Calls {@link ReadSource.watch} on a peer. Settles when the stream ends or `signal` is aborted. */
-  follow(address: string, on: (revision: number) => void, signal: AbortSignal): Promise<void>
+  watch(address: string, on: (revision: number) => void, signal: AbortSignal): Promise<void>
 }

@@ -10,7 +10,7 @@ export type CompactionStep =
 /** One sample of etcd's status. `at` is monotonic milliseconds. */
 export interface StatusSample extends Pick<EtcdStatus, 'revision' | 'size' | 'inUse' | 'alarms'> {
   readonly at: number
-  readonly leads: boolean
+  readonly isLeader: boolean
 }
 
 interface GrowthSample {
@@ -24,11 +24,11 @@ export interface CompactionState {
   readonly quota: number
   readonly inUse: number | undefined
   /** Recent samples, oldest first. */
-  readonly seen: readonly GrowthSample[]
+  readonly samples: readonly GrowthSample[]
   /** The sample whose revision was last compacted to, and when that happened. */
-  readonly compacted: (GrowthSample & { readonly done: number }) | undefined
+  readonly compacted: (GrowthSample & { readonly doneAt: number }) | undefined
   /** In monotonic milliseconds. */
-  readonly defragmented: number | undefined
+  readonly defragmentedAt: number | undefined
 }
 
 /**
@@ -41,60 +41,66 @@ const followerThresholds = { grown: 1 / 8, urgent: 5 / 8 }
  * Fractions of the quota: the bytes in use below which defragmenting pays off, and the file size below which writes may
  * resume.
  */
-const share = { worthDefragmenting: 2 / 3, safe: 3 / 4 }
+const quotaShare = { worthDefragmenting: 2 / 3, safe: 3 / 4 }
 /**
  * `margin` is the recent history that a routine compaction retains: a watch normally lags by seconds at most, and one
  * that lags further reloads. The others are the minimum intervals between urgent compactions and between
  * defragmentations.
  */
-const time = { margin: 10_000, urgentAgain: 10_000, defragmentAgain: 20_000 }
+const durationMs = { margin: 10_000, urgentInterval: 10_000, defragmentInterval: 20_000 }
 
 export const initialCompactionState = (quota: number): CompactionState => ({
   quota,
   inUse: undefined,
-  seen: [],
+  samples: [],
   compacted: undefined,
-  defragmented: undefined,
+  defragmentedAt: undefined,
 })
 
 /** Returns the maintenance step that a sample calls for, if any, and the next state. */
 export function planCompaction(
   before: CompactionState,
-  look: StatusSample,
+  sample: StatusSample,
 ): { readonly state: CompactionState; readonly step: CompactionStep | undefined } {
-  const { quota, compacted, defragmented } = before
-  const { at, inUse, size, revision } = look
-  const now: GrowthSample = {
+  const { quota, compacted, defragmentedAt } = before
+  const { at, inUse, size, revision } = sample
+  const latest: GrowthSample = {
     at,
     revision,
-    grown: (before.seen.at(-1)?.grown ?? 0) + Math.max(0, inUse - (before.inUse ?? inUse)),
+    grown: (before.samples.at(-1)?.grown ?? 0) + Math.max(0, inUse - (before.inUse ?? inUse)),
   }
-  const aged = before.seen.findLastIndex(one => at - one.at >= time.margin)
-  const seen = [...before.seen.slice(Math.max(0, aged)), now]
-  const state: CompactionState = { ...before, seen, inUse }
+  const lastAgedIndex = before.samples.findLastIndex(one => at - one.at >= durationMs.margin)
+  const samples = [...before.samples.slice(Math.max(0, lastAgedIndex)), latest]
+  const state: CompactionState = { ...before, samples, inUse }
   const compact = (to: GrowthSample): ReturnType<typeof planCompaction> => ({
-    state: { ...state, compacted: { ...to, done: at } },
+    state: { ...state, compacted: { ...to, doneAt: at } },
     step: { do: 'compact', revision: to.revision },
   })
 
-  const limits = look.leads ? leaderThresholds : followerThresholds
-  const isFull = look.alarms.includes('NOSPACE')
-  if (isFull && size < quota * share.safe) return { state, step: { do: 'disarm' } }
+  const limits = sample.isLeader ? leaderThresholds : followerThresholds
+  const isFull = sample.alarms.includes('NOSPACE')
+  if (isFull && size < quota * quotaShare.safe) return { state, step: { do: 'disarm' } }
   const isUrgent = isFull || inUse > quota * limits.urgent
   if (
     isUrgent
-    && (compacted === undefined || (at - compacted.done >= time.urgentAgain && revision > compacted.revision))
+    && (compacted === undefined
+      || (at - compacted.doneAt >= durationMs.urgentInterval && revision > compacted.revision))
   )
-    return compact(now)
+    return compact(latest)
   // etcd updates the size in use only on the next write, and a full database accepts only deletions. So defragment a
   // full database once after each compaction, even if little seems to be free: an earlier defragmentation could not
   // reclaim what that compaction freed.
-  const isWorth = inUse < quota * share.worthDefragmenting || (compacted?.done ?? 0) >= (defragmented ?? 0)
-  if (isFull && isWorth && (defragmented === undefined || at - defragmented >= time.defragmentAgain))
-    return { state: { ...state, defragmented: at }, step: { do: 'defragment' } }
+  const isWorthDefragmenting =
+    inUse < quota * quotaShare.worthDefragmenting || (compacted?.doneAt ?? 0) >= (defragmentedAt ?? 0)
+  if (
+    isFull
+    && isWorthDefragmenting
+    && (defragmentedAt === undefined || at - defragmentedAt >= durationMs.defragmentInterval)
+  )
+    return { state: { ...state, defragmentedAt: at }, step: { do: 'defragment' } }
 
-  const [oldest = now] = seen
-  const isOld = at - oldest.at >= time.margin && oldest.revision > (compacted?.revision ?? 0)
+  const [oldest = latest] = samples
+  const isOld = at - oldest.at >= durationMs.margin && oldest.revision > (compacted?.revision ?? 0)
   const grown = oldest.grown - (compacted?.grown ?? 0)
   return isOld && grown > quota * limits.grown ? compact(oldest) : { state, step: undefined }
 }

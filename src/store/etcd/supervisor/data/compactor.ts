@@ -37,12 +37,12 @@ export class EtcdCompactor {
   }
 
   /** Starts the maintenance step that a status sample calls for. Samples that arrive during a step are ignored. */
-  look(status: EtcdStatus): void {
+  observe(status: EtcdStatus): void {
     if (this.#busy) return
     const { state, step } = planCompaction(this.#state, {
       ...status,
       at: this.#deps.clock.monotonic(),
-      leads: status.leader === status.member,
+      isLeader: status.leader === status.member,
     })
     this.#state = state
     if (step === undefined) return
@@ -66,7 +66,7 @@ export class EtcdCompactor {
           await admin.defragment()
           break
         case 'disarm':
-          await admin.disarm()
+          await admin.clearNoSpaceAlarm()
           log.warn('etcd accepts writes again: its database has free space')
       }
     } catch (error) {

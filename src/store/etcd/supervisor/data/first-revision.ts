@@ -8,7 +8,7 @@ import { ensureFolder } from '../../../../lib/fs/folder.js'
 import { dataFolder } from '../arguments.js'
 import { pollIntervalMs } from '../state-machine/timing.js'
 import type { EtcdProcess } from '../types.js'
-import { hasEtcdData, moveDataAside } from './data.js'
+import { hasEtcdData, moveDataAside } from './data-directory.js'
 import { seedDatabase } from './seed-database.js'
 import { startsAtSnapshot } from './wal-recovery.js'
 
@@ -44,5 +44,5 @@ export async function restartFromSnapshot(
     throw new MusterError('ETCD_FAILED', 'etcd stopped before it had written its first Raft snapshot', {
       hint: `see its log in ${directory}`,
     })
-  await etcd.start({ how: 'again' })
+  await etcd.start({ how: 'restart' })
 }

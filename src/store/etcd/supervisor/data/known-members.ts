@@ -1,15 +1,15 @@
 import { errorMessage } from '../../../../lib/errors.js'
 import type { Logger } from '../../../../lib/telemetry/index.js'
 import { readMembers, withPreviousUrls, writeMembers } from './member-file.js'
-import type { Renumbering } from '../peers/renumbering.js'
+import type { PeerRelocation } from '../peers/peer-relocation.js'
 import type { KnownPeer } from '../types.js'
 
 /** `self` is this member's name and advertised peer URL. */
 export interface KnownMembersOptions {
   readonly directory: string
-  readonly own: { readonly name: string; readonly peerUrl: () => string }
+  readonly self: { readonly name: string; readonly peerUrl: () => string }
   /** Notified of every change. */
-  readonly renumbering: Renumbering
+  readonly relocation: PeerRelocation
   readonly log: Logger
 }
 
@@ -23,7 +23,7 @@ export class KnownMembers {
   constructor(options: KnownMembersOptions) {
     this.#options = options
     this.#list = readMembers(options.directory)
-    options.renumbering.know(this.#list)
+    options.relocation.setMembers(this.#list)
   }
 
   get list(): readonly KnownPeer[] {
@@ -31,20 +31,20 @@ export class KnownMembers {
   }
 
   /** This member's current and previous peer URLs as known to the cluster, newest first. */
-  get ownUrls(): readonly string[] {
-    const own = this.#list.find(({ name }) => name === this.#options.own.name)
-    return own === undefined ? [] : [...own.peerUrls, ...[...(own.formerUrls ?? [])].reverse()]
+  get localUrls(): readonly string[] {
+    const self = this.#list.find(({ name }) => name === this.#options.self.name)
+    return self === undefined ? [] : [...self.peerUrls, ...[...(self.previousUrls ?? [])].reverse()]
   }
 
   /** Updates the member list and persists it if it changed. */
-  remember(members: readonly KnownPeer[]): void {
-    const { directory, own, renumbering, log } = this.#options
-    const seen = withPreviousUrls(this.#list, members, { name: own.name, peerUrl: own.peerUrl() })
-    if (JSON.stringify(seen) === JSON.stringify(this.#list) && !this.#isUnsaved) return
-    this.#list = seen
-    renumbering.know(seen)
+  update(members: readonly KnownPeer[]): void {
+    const { directory, self, relocation, log } = this.#options
+    const updated = withPreviousUrls(this.#list, members, { name: self.name, peerUrl: self.peerUrl() })
+    if (JSON.stringify(updated) === JSON.stringify(this.#list) && !this.#isUnsaved) return
+    this.#list = updated
+    relocation.setMembers(updated)
     try {
-      writeMembers(directory, seen)
+      writeMembers(directory, updated)
       this.#isUnsaved = false
     } catch (error) {
       if (!this.#isUnsaved) log.warn('failed to persist the list of members; retrying', { reason: errorMessage(error) })
@@ -53,8 +53,8 @@ export class KnownMembers {
   }
 
   /** Clears the list after its file was moved aside with the data. */
-  forget(): void {
+  clear(): void {
     this.#list = []
-    this.#options.renumbering.know([])
+    this.#options.relocation.setMembers([])
   }
 }

@@ -5,7 +5,7 @@ import type { Logger } from '../../../../lib/telemetry/index.js'
 import { EtcdLogParser } from '../logs/log-parser.js'
 import { MusterError, errorCode } from '../../../../lib/errors.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
-import { becomeOwner, isHeld, parseOwner, release, systemProcesses } from '../../../index.js'
+import { createOwner, isHeld, parseOwner, release, systemProcesses } from '../../../index.js'
 
 /** An etcd directory locked by this agent, and the tail of its log. */
 export class LockedDirectory {
@@ -22,17 +22,17 @@ export class LockedDirectory {
   }
 
   /** Undefined while the directory is not locked. */
-  get heard(): EtcdLogParser | undefined {
+  get logParser(): EtcdLogParser | undefined {
     return this.#parser
   }
 
   /** Whether the path still leads to the locked directory, or none is locked. */
-  get isInPlace(): boolean {
-    return this.#lock?.isInPlace() !== false
+  get isIntact(): boolean {
+    return this.#lock?.isIntact() !== false
   }
 
   /** @throws MusterError ETCD_LOCKED while another process holds it */
-  take(): void {
+  acquire(): void {
     this.#lock ??= lockDirectory(this.#directory)
     this.#parser ??= new EtcdLogParser(this.#directory, this.#clock, this.#log)
   }
@@ -47,7 +47,7 @@ export class LockedDirectory {
 
 interface DirectoryLock {
   /** Whether the locked directory has not been removed, moved or replaced. */
-  isInPlace(): boolean
+  isIntact(): boolean
   release(): void
 }
 
@@ -57,12 +57,12 @@ interface DirectoryLock {
  */
 function lockDirectory(directory: string): DirectoryLock {
   const file = join(directory, 'owner.json')
-  const owner = becomeOwner(systemProcesses)
-  const own = `${file}.${process.pid}-${owner.token}`
+  const owner = createOwner(systemProcesses)
+  const temporary = `${file}.${process.pid}-${owner.token}`
   try {
     // `link` fails if the lock exists, and makes the complete file appear atomically.
-    writeFileSync(own, JSON.stringify(owner), { mode: 0o600 })
-    while (!isLinked(own, file)) {
+    writeFileSync(temporary, JSON.stringify(owner), { mode: 0o600 })
+    while (!tryLink(temporary, file)) {
       const text = readOr(file, '')
       const holder = parseOwner(text)
       if (holder !== undefined && isHeld(holder, systemProcesses)) {
@@ -70,23 +70,23 @@ function lockDirectory(directory: string): DirectoryLock {
           hint: `stop that agent (pid ${holder.pid}) first, or give this one its own -data-dir`,
         })
       }
-      discardStale(file, text, `${own}.old`)
+      discardStale(file, text, `${temporary}.old`)
     }
   } catch (error) {
     release(owner)
     throw error
   } finally {
-    rmSync(own, { force: true })
+    rmSync(temporary, { force: true })
   }
-  const taken = statOf(file)
-  const isInPlace = (): boolean => {
-    const now = statOf(file)
-    return now !== undefined && now.ino === taken?.ino && now.dev === taken.dev
+  const lockStat = statOf(file)
+  const isIntact = (): boolean => {
+    const stat = statOf(file)
+    return stat !== undefined && stat.ino === lockStat?.ino && stat.dev === lockStat.dev
   }
   return {
-    isInPlace,
+    isIntact,
     release: () => {
-      if (isInPlace()) rmSync(file, { force: true })
+      if (isIntact()) rmSync(file, { force: true })
       release(owner)
     },
   }
@@ -100,7 +100,7 @@ function statOf(file: string) {
   }
 }
 
-function isLinked(from: string, to: string): boolean {
+function tryLink(from: string, to: string): boolean {
   try {
     linkSync(from, to)
     return true
@@ -114,17 +114,17 @@ function isLinked(from: string, to: string): boolean {
 function discardStale(file: string, text: string, aside: string): void {
   try {
     renameSync(file, aside)
-    if (readOr(aside, '') !== text) isLinked(aside, file)
+    if (readOr(aside, '') !== text) tryLink(aside, file)
     unlinkSync(aside)
   } catch (error) {
     if (errorCode(error) !== 'ENOENT') throw error
   }
 }
 
-function readOr(file: string, otherwise: string): string {
+function readOr(file: string, fallback: string): string {
   try {
-    return readSmallFile(file) ?? otherwise
+    return readSmallFile(file) ?? fallback
   } catch {
-    return otherwise
+    return fallback
   }
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { isString, isStringArray } from '../../../../lib/data/type-checks.js'
 import { removeFileSync, replaceFileSync } from '../../../../lib/fs/durable-files.js'
-import { isObject } from '../../../../lib/data/plain-data.js'
+import { isObject, type Fields } from '../../../../lib/data/plain-data.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
 import type { KnownPeer } from '../types.js'
 
@@ -10,12 +10,12 @@ const membersPath = (directory: string): string => join(directory, 'members.json
 /** Reads the persisted member list; empty if the file is missing or unreadable. */
 export function readMembers(directory: string): readonly KnownPeer[] {
   try {
-    const read: unknown = JSON.parse(readSmallFile(membersPath(directory)) ?? '[]')
-    return Array.isArray(read)
-      ? read.filter(isPeer).map(({ name, peerUrls, formerUrls }) => ({
+    const parsed: unknown = JSON.parse(readSmallFile(membersPath(directory)) ?? '[]')
+    return Array.isArray(parsed)
+      ? parsed.filter(isPeer).map(({ name, peerUrls, formerUrls: previousUrls }) => ({
           name,
           peerUrls,
-          ...(isStringArray(formerUrls) && { formerUrls }),
+          ...(isStringArray(previousUrls) && { previousUrls }),
         }))
       : []
   } catch {
@@ -25,11 +25,12 @@ export function readMembers(directory: string): readonly KnownPeer[] {
 
 /** Replaces the file atomically. */
 export function writeMembers(directory: string, members: readonly KnownPeer[]): void {
-  replaceFileSync(membersPath(directory), `${JSON.stringify(members)}\n`)
+  const stored = members.map(({ name, peerUrls, previousUrls }) => ({ name, peerUrls, formerUrls: previousUrls }))
+  replaceFileSync(membersPath(directory), `${JSON.stringify(stored)}\n`)
 }
 
 /** Maximum previous URLs retained per member. */
-const maxFormerUrls = 4
+const maxPreviousUrls = 4
 
 /**
  * Returns the current members, each with its previous peer URLs. `self` has this member's current URL, which the others
@@ -37,23 +38,27 @@ const maxFormerUrls = 4
  */
 export function withPreviousUrls(
   before: readonly KnownPeer[],
-  seen: readonly KnownPeer[],
-  own: { readonly name: string; readonly peerUrl: string },
+  current: readonly KnownPeer[],
+  self: { readonly name: string; readonly peerUrl: string },
 ): readonly KnownPeer[] {
-  return seen.map(({ name, peerUrls }) => {
+  return current.map(({ name, peerUrls }) => {
     const known = before.find(one => one.name === name)
-    const past = [
-      ...(known?.formerUrls ?? []),
+    const previous = [
+      ...(known?.previousUrls ?? []),
       ...(known?.peerUrls ?? []),
-      ...(name === own.name ? [own.peerUrl] : []),
+      ...(name === self.name ? [self.peerUrl] : []),
     ].filter(url => !peerUrls.includes(url))
-    return { name, peerUrls, ...(past.length > 0 && { formerUrls: [...new Set(past)].slice(-maxFormerUrls) }) }
+    return {
+      name,
+      peerUrls,
+      ...(previous.length > 0 && { previousUrls: [...new Set(previous)].slice(-maxPreviousUrls) }),
+    }
   })
 }
 
-export const forgetMembers = (directory: string): void => {
+export const removeMembersFile = (directory: string): void => {
   removeFileSync(membersPath(directory))
 }
 
-const isPeer = (value: unknown): value is KnownPeer =>
+const isPeer = (value: unknown): value is KnownPeer & Fields =>
   isObject(value) && isString(value.name) && isStringArray(value.peerUrls)

@@ -1,4 +1,4 @@
-import { MalformedMessage, Reader, Writer } from '../../../../lib/data/protobuf.js'
+import { MalformedMessage, ProtobufReader, ProtobufWriter } from '../../../../lib/data/protobuf.js'
 
 /*
  * The on-disk format of etcd's write-ahead log (3.4 to 3.6; see `wal/encoder.go`, `walpb/record.proto`,
@@ -7,7 +7,7 @@ import { MalformedMessage, Reader, Writer } from '../../../../lib/data/protobuf.
  */
 
 /** Record types (`wal.go`). Each file starts with a checksum record that holds the previous file's final checksum. */
-const kinds = { metadata: 1, entry: 2, state: 3, checksum: 4, snapshot: 5 } as const
+const recordTypes = { metadata: 1, entry: 2, state: 3, checksum: 4, snapshot: 5 } as const
 
 export interface EntryPosition {
   readonly term: number
@@ -22,7 +22,7 @@ export interface RaftState {
 }
 
 /** The last record of each type in one WAL segment file. */
-export interface WalPart {
+export interface WalSegment {
   readonly entry: EntryPosition | undefined
   /**
    * The newest snapshot recorded: a periodic local one, or one received from another member, which replaces all entries
@@ -38,37 +38,39 @@ export interface WalPart {
 }
 
 /** Reads one WAL file up to its end or the first unreadable record. */
-export function readWalPart(bytes: Buffer): WalPart {
+export function readWalSegment(bytes: Buffer): WalSegment {
   let entry: EntryPosition | undefined
   let snapshot: EntryPosition | undefined
   let state: RaftState | undefined
   let checksum = 0
   let at = 0
-  const part = (isClean: boolean): WalPart => ({ entry, snapshot, state, end: at, checksum, isClean })
+  const segment = (isClean: boolean): WalSegment => ({ entry, snapshot, state, end: at, checksum, isClean })
   while (at + 8 <= bytes.length) {
     const frame = readFrame(bytes, at)
-    if (frame === undefined) return part(isZero(bytes.subarray(at)))
+    if (frame === undefined) return segment(isZero(bytes.subarray(at)))
     const { kind, sum, data } = frame
     // The first record only seeds the checksum.
     const expected =
-      kind === kinds.checksum && at === 0 ? sum : crc32c(checksum, kind === kinds.checksum ? noBytes : data)
-    if (sum !== expected || kind < kinds.metadata || kind > kinds.snapshot) return part(false)
+      kind === recordTypes.checksum && at === 0 ? sum : crc32c(checksum, kind === recordTypes.checksum ? noBytes : data)
+    if (sum !== expected || kind < recordTypes.metadata || kind > recordTypes.snapshot) return segment(false)
     checksum = sum
     const fields =
-      kind === kinds.entry || kind === kinds.state || kind === kinds.snapshot ? readFields(data) : undefined
-    if (kind === kinds.entry)
+      kind === recordTypes.entry || kind === recordTypes.state || kind === recordTypes.snapshot
+        ? readFields(data)
+        : undefined
+    if (kind === recordTypes.entry)
       entry = { term: Number(fields?.numbers.get(2) ?? 0n), index: Number(fields?.numbers.get(3) ?? 0n) }
-    else if (kind === kinds.state)
+    else if (kind === recordTypes.state)
       state = {
         term: fields?.numbers.get(1) ?? 0n,
         vote: fields?.numbers.get(2) ?? 0n,
         commit: fields?.numbers.get(3) ?? 0n,
       }
-    else if (kind === kinds.snapshot)
+    else if (kind === recordTypes.snapshot)
       snapshot = { index: Number(fields?.numbers.get(1) ?? 0n), term: Number(fields?.numbers.get(2) ?? 0n) }
     at = frame.end
   }
-  return part(true)
+  return segment(true)
 }
 
 const zeros = Buffer.alloc(64 * 1024)
@@ -84,16 +86,16 @@ function isZero(bytes: Buffer): boolean {
 
 /** Encodes a `HardState` record for appending to a file that ends with `checksum`. */
 export function stateRecord({ term, vote, commit }: RaftState, checksum: number): Buffer {
-  const written = new Writer()
-  written.unsigned(3, commit)
-  written.unsigned(2, vote)
-  written.unsigned(1, term)
-  const data = written.finish()
-  const framed = new Writer()
-  framed.bytes(3, data)
-  framed.alternative(2, crc32c(checksum, data))
-  framed.alternative(1, kinds.state)
-  const record = framed.finish()
+  const stateWriter = new ProtobufWriter()
+  stateWriter.unsigned(3, commit)
+  stateWriter.unsigned(2, vote)
+  stateWriter.unsigned(1, term)
+  const data = stateWriter.finish()
+  const recordWriter = new ProtobufWriter()
+  recordWriter.bytes(3, data)
+  recordWriter.alternative(2, crc32c(checksum, data))
+  recordWriter.alternative(1, recordTypes.state)
+  const record = recordWriter.finish()
   const padding = (8 - (record.length % 8)) % 8
   const length = Buffer.alloc(8)
   length.writeBigUInt64LE(BigInt(record.length) | (padding === 0 ? 0n : BigInt(0x80 | padding) << 56n))
@@ -122,7 +124,7 @@ function readFrame(bytes: Buffer, at: number): Frame | undefined {
   return { kind: Number(kind), sum: Number(sum), data: fields.bytes.get(3) ?? noBytes, end }
 }
 
-interface Fields {
+interface ProtobufFields {
   readonly numbers: ReadonlyMap<number, bigint>
   readonly bytes: ReadonlyMap<number, Buffer>
 }
@@ -131,10 +133,10 @@ interface Fields {
  * Parses the varint and bytes fields of a protobuf message, the only types that these messages use. Returns undefined
  * for malformed input.
  */
-function readFields(message: Buffer): Fields | undefined {
+function readFields(message: Buffer): ProtobufFields | undefined {
   const numbers = new Map<number, bigint>()
   const bytes = new Map<number, Buffer>()
-  const reader = new Reader(message)
+  const reader = new ProtobufReader(message)
   try {
     while (reader.more) {
       const tag = reader.tag()
@@ -156,11 +158,11 @@ const noBytes = Buffer.alloc(0)
 /** CRC-32C (RFC 3720, appendix B.4), continuing from a previous checksum. */
 export function crc32c(from: number, bytes: Uint8Array): number {
   let sum = ~from
-  for (const byte of bytes) sum = (sum >>> 8) ^ (table[(sum ^ byte) & 0xff] ?? 0)
+  for (const byte of bytes) sum = (sum >>> 8) ^ (crcTable[(sum ^ byte) & 0xff] ?? 0)
   return ~sum >>> 0
 }
 
-const table = Int32Array.from({ length: 256 }, (_, byte) => {
+const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {
   let sum = byte
   for (let bit = 0; bit < 8; bit++) sum = (sum & 1) === 1 ? (sum >>> 1) ^ 0x82f63b78 : sum >>> 1
   return sum

@@ -4,7 +4,7 @@ import { replaceFile } from '../../../../lib/fs/durable-files.js'
 import { MusterError, errorMessage } from '../../../../lib/errors.js'
 import type { Logger } from '../../../../lib/telemetry/index.js'
 import { dataFolder } from '../arguments.js'
-import { readWalPart, stateRecord, type EntryPosition, type RaftState, type WalPart } from './wal-records.js'
+import { readWalSegment, stateRecord, type EntryPosition, type RaftState, type WalSegment } from './wal-records.js'
 
 /** The etcd versions whose WAL format the tests have appended to. */
 const testedVersions = /^3\.[45]\./
@@ -14,7 +14,7 @@ interface WalState {
   readonly last: EntryPosition
   readonly snapshot: EntryPosition | undefined
   readonly state: RaftState
-  readonly tail: WalPart
+  readonly tail: WalSegment
   readonly file: string
 }
 
@@ -64,8 +64,8 @@ export async function commitWholeLog(directory: string): Promise<number> {
   const log = await readLog(directory)
   if (log?.tail.isClean !== true) return 0
   const { last, state, tail, file } = log
-  const more = last.index - Number(state.commit)
-  if (more <= 0) return 0
+  const uncommitted = last.index - Number(state.commit)
+  if (uncommitted <= 0) return 0
   await backUp(file, directory)
   const handle = await open(file, 'r+')
   try {
@@ -75,7 +75,7 @@ export async function commitWholeLog(directory: string): Promise<number> {
   } finally {
     await handle.close()
   }
-  return more
+  return uncommitted
 }
 
 /** Replaces the copy of an earlier recovery, since a segment takes 64 MB. */
@@ -93,21 +93,21 @@ async function readLog(directory: string): Promise<WalState | undefined> {
     .filter(name => name.endsWith('.wal'))
     .sort()
     .reverse()
-  let tail: { readonly part: WalPart; readonly file: string } | undefined
+  let tail: { readonly segment: WalSegment; readonly file: string } | undefined
   let entry: EntryPosition | undefined
   let snapshot: EntryPosition | undefined
   let state: RaftState | undefined
   for (const name of names) {
     const file = join(folder, name)
-    const part = readWalPart(await readFile(file))
-    tail ??= { part, file }
-    entry ??= part.entry
-    snapshot ??= part.snapshot
-    state ??= part.state
+    const segment = readWalSegment(await readFile(file))
+    tail ??= { segment, file }
+    entry ??= segment.entry
+    snapshot ??= segment.snapshot
+    state ??= segment.state
     if (entry !== undefined && state !== undefined) break
   }
   const last = snapshot !== undefined && snapshot.index > (entry?.index ?? 0) ? snapshot : entry
   return last === undefined || state === undefined || tail === undefined
     ? undefined
-    : { last, snapshot, state, tail: tail.part, file: tail.file }
+    : { last, snapshot, state, tail: tail.segment, file: tail.file }
 }

@@ -6,7 +6,7 @@ import { lineText, type EtcdLine } from './log-line.js'
  * for the operator.
  */
 export interface ExitCause {
-  readonly kind: 'removed' | 'hopeless' | 'damaged' | 'crash'
+  readonly kind: 'removed' | 'permanent' | 'damaged' | 'crash'
   readonly reason: string
   readonly hint: string | undefined
 }
@@ -16,20 +16,20 @@ export interface ExitCause {
  * the next start.
  */
 export const displacedCause: ExitCause = {
-  kind: 'hopeless',
+  kind: 'permanent',
   reason: 'its directory was removed, moved away or replaced while it was running, so further writes would be lost',
   hint: 'put the directory back and restart the agent; if the directory is lost, restart the agent and the server rejoins its cluster as a new member',
 }
 
-interface Pattern {
-  readonly words: RegExp
-  readonly kind: 'hopeless' | 'damaged' | 'crash'
+interface ExitPattern {
+  readonly regex: RegExp
+  readonly kind: 'permanent' | 'damaged' | 'crash'
   readonly reason: string
   readonly hint: string
 }
 
 /** What etcd logs when it learns that its cluster has removed it. */
-const removal =
+const removalPattern =
   /data-dir used by this member must be removed|server error: the member has been permanently removed from the cluster/
 
 /**
@@ -39,62 +39,62 @@ const removal =
 export const indicatesRemoval = (line: EtcdLine): boolean =>
   /permanently removed from the cluster|failed to find local ID in cluster members/.test(lineText(line))
 
-const full: Pattern = {
-  words: /no space left on device|disk quota exceeded/i,
+const diskFullPattern: ExitPattern = {
+  regex: /no space left on device|disk quota exceeded/i,
   kind: 'crash',
   reason: 'the disk is full',
   hint: 'free up space on the disk of the data directory; etcd restarts automatically',
 }
 
 /** The first match wins, so a full disk is reported as the cause even if it also damaged a file. */
-const patterns: readonly Pattern[] = [
-  full,
+const patterns: readonly ExitPattern[] = [
+  diskFullPattern,
   {
-    words: /bind: address already in use/,
+    regex: /bind: address already in use/,
     kind: 'crash',
     reason: 'its port is in use by another program',
     hint: 'stop that program, or choose another ports.server',
   },
   {
-    words: /bind: cannot assign requested address/,
+    regex: /bind: cannot assign requested address/,
     kind: 'crash',
     reason: 'its listen address does not belong to this machine',
     hint: 'set bind_addr to an address of this machine',
   },
   {
-    words: /permission denied|operation not permitted|read-only file system/i,
-    kind: 'hopeless',
+    regex: /permission denied|operation not permitted|read-only file system/i,
+    kind: 'permanent',
     reason: 'it has no permission to use its files',
     hint: 'make the data directory and its contents writable by the user that runs the agent, for example with chown -R',
   },
   {
-    words: /flag provided but not defined|unknown flag|invalid value .* for flag/,
-    kind: 'hopeless',
+    regex: /flag provided but not defined|unknown flag|invalid value .* for flag/,
+    kind: 'permanent',
     reason: 'this etcd version does not support the required flags',
     hint: 'use etcd 3.4 or 3.5: apt-get install etcd-server',
   },
   {
-    words: /cannot be downgraded|invalid downgrade|incompatible with current running cluster/,
-    kind: 'hopeless',
+    regex: /cannot be downgraded|invalid downgrade|incompatible with current running cluster/,
+    kind: 'permanent',
     reason: 'its version is older than that of its cluster',
     hint: 'install the minor version of etcd that the other servers run; etcd cannot be downgraded',
   },
   {
-    words:
+    regex:
       /crc mismatch|cannot use none as id|failed to read WAL|failed to (?:recover|find|load).*snapshot|snapshot.*(?:corrupt|missing)|invalid database|page .* already freed|freelist|unexpected EOF|walpb:|wal: |snap: |tocommit\(\d+\) is out of range/i,
     kind: 'damaged',
     reason: 'its data is damaged',
     hint: 'if the other servers have a leader, this one moves its data aside and rejoins automatically. Otherwise, move the "etcd" folder out of its data directory, restart the servers and restore the latest snapshot with "muster snapshot restore"; or continue with the servers whose data is intact by listing them in raft/peers.json',
   },
   {
-    words:
+    regex:
       /member count is unequal|error validating peerURLs|mismatched cluster ID|unmatched member while checking PeerURLs/,
-    kind: 'hopeless',
+    kind: 'permanent',
     reason: 'the cluster does not expect it at this address',
     hint: 'it must join the cluster again',
   },
   {
-    words: /cannot fetch cluster info from peer urls/,
+    regex: /cannot fetch cluster info from peer urls/,
     kind: 'crash',
     reason: 'no member of the cluster responds',
     hint: 'check that port 8300 (ports.server) is open between the servers',
@@ -111,12 +111,12 @@ export function explainExit(
   lines: readonly EtcdLine[],
   code: number | undefined,
   signal: string | undefined,
-  lacksRoom = false,
+  isDiskFull = false,
 ): ExitCause {
   const texts = lines.map(lineText)
-  if (texts.some(text => removal.test(text)))
+  if (texts.some(text => removalPattern.test(text)))
     return { kind: 'removed', reason: 'its cluster has removed it', hint: undefined }
-  const end =
+  const exitText =
     signal !== undefined
       ? `it was terminated by ${signal}`
       : code !== undefined
@@ -124,8 +124,8 @@ export function explainExit(
         : 'it exited'
   const last = lines.findLast(({ level }) => level === 'error')
   // The Go runtime prints the error before its long list of goroutines.
-  const saying = lines.find(({ message }) => /^(panic|fatal error):/.test(message)) ?? last
-  const said = saying === undefined ? '' : `: ${lineText(saying).slice(0, 500)}`
+  const errorLine = lines.find(({ message }) => /^(panic|fatal error):/.test(message)) ?? last
+  const detail = errorLine === undefined ? '' : `: ${lineText(errorLine).slice(0, 500)}`
   // Ignore warnings, which are never fatal: a warning about a lost connection looks like one about a damaged file.
   const fatalLines = lines
     .filter(({ level, message }) => level === 'error' || message.startsWith('flag provided'))
@@ -134,12 +134,12 @@ export function explainExit(
   const pattern =
     signal === 'SIGKILL' || code === 0
       ? undefined
-      : patterns.find(({ words }) => fatalLines.some(text => words.test(text)))
+      : patterns.find(({ regex }) => fatalLines.some(text => regex.test(text)))
   // On a full disk etcd cannot write its own error message.
-  const isMute = code !== undefined && code !== 0 && pattern === undefined && last === undefined
-  if (lacksRoom && (pattern?.kind === 'damaged' || isMute))
-    return { kind: 'crash', reason: `${full.reason} (${end}${said})`, hint: full.hint }
+  const loggedNoError = code !== undefined && code !== 0 && pattern === undefined && last === undefined
+  if (isDiskFull && (pattern?.kind === 'damaged' || loggedNoError))
+    return { kind: 'crash', reason: `${diskFullPattern.reason} (${exitText}${detail})`, hint: diskFullPattern.hint }
   if (pattern !== undefined)
-    return { kind: pattern.kind, reason: `${pattern.reason} (${end}${said})`, hint: pattern.hint }
-  return { kind: 'crash', reason: `${end}${said}`, hint: undefined }
+    return { kind: pattern.kind, reason: `${pattern.reason} (${exitText}${detail})`, hint: pattern.hint }
+  return { kind: 'crash', reason: `${exitText}${detail}`, hint: undefined }
 }

@@ -44,9 +44,10 @@ export function parseLine(text: string): EtcdLine {
   }
   const { level, ts: _time, caller: _caller, stacktrace: _stack, msg, ...fields } = record
   const message = typeof msg === 'string' ? msg : ''
-  const line: EtcdLine = { level: levels[String(level)] ?? 'error', message, fields: shortened(fields) }
-  const isMeant = expectedWarnings.has(message) || (line.level === 'warn' && removedMemberPattern.test(lineText(line)))
-  return isMeant ? { ...line, level: 'debug' } : line
+  const line: EtcdLine = { level: levels[String(level)] ?? 'error', message, fields: truncateFields(fields) }
+  const isExpected =
+    expectedWarnings.has(message) || (line.level === 'warn' && removedMemberPattern.test(lineText(line)))
+  return isExpected ? { ...line, level: 'debug' } : line
 }
 
 /** Returns the message with its `error` field, for explaining an exit. */
@@ -55,7 +56,7 @@ export const lineText = ({ message, fields }: EtcdLine): string =>
 
 const levels: Readonly<Record<string, LogLevel>> = { debug: 'trace', info: 'debug', warn: 'warn' }
 
-const shortened = (fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> =>
+const truncateFields = (fields: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> =>
   Object.fromEntries(
     Object.entries(fields).map(([name, value]) => [
       name,

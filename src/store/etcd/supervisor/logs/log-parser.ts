@@ -3,7 +3,7 @@ import type { Logger } from '../../../../lib/telemetry/index.js'
 import { indicatesRemoval } from './exit-cause.js'
 import { parseLine, type EtcdLine } from './log-line.js'
 import { LogTail, readLog } from './log-tail.js'
-import { readRestored, type RestoredPosition } from '../waiting-status.js'
+import { readRestored, type RestoredPosition } from '../startup-fallback.js'
 
 const maxRetainedLines = 200
 
@@ -46,7 +46,7 @@ export class EtcdLogParser {
   }
 
   /** Resets for a new run. Call only while etcd is not running. */
-  begin(): void {
+  reset(): void {
     this.#tail.drain()
     this.#lines = []
     this.#restored = undefined

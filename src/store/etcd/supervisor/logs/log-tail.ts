@@ -34,20 +34,20 @@ export function readLog(directory: string): string {
  */
 export class LogTail {
   readonly #file: number
-  readonly #positions: number
+  readonly #positionFile: number
   readonly #clock: Clock
   readonly #onLine: (line: EtcdLine) => void
   readonly #chunk = Buffer.alloc(chunkSize)
   #position: number
-  #rest = Buffer.alloc(0)
+  #partialLine = Buffer.alloc(0)
   #timer: Timer | undefined
   #closed = false
 
   constructor(directory: string, clock: Clock, onLine: (line: EtcdLine) => void) {
     this.#file = openSync(logFile(directory), 'a+', 0o600)
-    this.#positions = openSync(positionFile(directory), 'a+', 0o600)
-    closeSync(this.#positions)
-    this.#positions = openSync(positionFile(directory), 'r+')
+    this.#positionFile = openSync(positionFile(directory), 'a+', 0o600)
+    closeSync(this.#positionFile)
+    this.#positionFile = openSync(positionFile(directory), 'r+')
     this.#clock = clock
     this.#onLine = onLine
     const stored = Number(readSmallFile(positionFile(directory))?.trim() ?? '0')
@@ -61,13 +61,13 @@ export class LogTail {
     const before = this.#position
     const chunk = this.#chunk
     for (;;) {
-      const read = readSync(this.#file, chunk, 0, chunk.length, this.#position + this.#rest.length)
-      if (read === 0) break
-      this.#splitLines(Buffer.concat([this.#rest, chunk.subarray(0, read)]))
+      const bytesRead = readSync(this.#file, chunk, 0, chunk.length, this.#position + this.#partialLine.length)
+      if (bytesRead === 0) break
+      this.#splitLines(Buffer.concat([this.#partialLine, chunk.subarray(0, bytesRead)]))
     }
     const { size } = fstatSync(this.#file)
-    const calm = this.#position === before && this.#rest.length === 0
-    if (size === this.#position && (size > truncateAtBytes.always || (size > truncateAtBytes.whenIdle && calm)))
+    const isIdle = this.#position === before && this.#partialLine.length === 0
+    if (size === this.#position && (size > truncateAtBytes.always || (size > truncateAtBytes.whenIdle && isIdle)))
       this.#truncate()
     else if (this.#position !== before) this.#savePosition()
   }
@@ -78,7 +78,7 @@ export class LogTail {
     this.#closed = true
     this.#timer?.cancel()
     closeSync(this.#file)
-    closeSync(this.#positions)
+    closeSync(this.#positionFile)
   }
 
   #splitLines(bytes: Buffer): void {
@@ -93,7 +93,7 @@ export class LogTail {
       from = bytes.length
     }
     this.#position += from
-    this.#rest = Buffer.from(bytes.subarray(from))
+    this.#partialLine = Buffer.from(bytes.subarray(from))
   }
 
   #emitLine(line: Buffer): void {
@@ -102,13 +102,13 @@ export class LogTail {
   }
 
   #savePosition(): void {
-    writeSync(this.#positions, `${String(this.#position).padStart(positionDigits)}\n`, 0)
+    writeSync(this.#positionFile, `${String(this.#position).padStart(positionDigits)}\n`, 0)
   }
 
   #truncate(): void {
     ftruncateSync(this.#file, 0)
     this.#position = 0
-    this.#rest = Buffer.alloc(0)
+    this.#partialLine = Buffer.alloc(0)
     this.#savePosition()
   }
 

@@ -5,19 +5,19 @@ import { bareHost, portOf } from '../../../../lib/http/http-url.js'
  * Returns the URLs in `others` that this machine can listen on in addition to `first`, an `ip:port`. Omits duplicates
  * and addresses that are not local or are in use.
  */
-export async function listenable(first: string, others: readonly string[]): Promise<readonly string[]> {
-  const held: net.Server[] = []
+export async function listenableUrls(first: string, others: readonly string[]): Promise<readonly string[]> {
+  const servers: net.Server[] = []
   const free: string[] = []
-  const own = await listen(`http://${first}`)
-  if (own !== undefined) held.push(own)
+  const firstServer = await listen(`http://${first}`)
+  if (firstServer !== undefined) servers.push(firstServer)
   for (const url of others) {
     const server = await listen(url)
     if (server === undefined) continue
-    held.push(server)
+    servers.push(server)
     free.push(url)
   }
   await Promise.all(
-    held.map(
+    servers.map(
       server =>
         new Promise(resolve => {
           server.close(resolve)

@@ -1,7 +1,7 @@
 import http from 'node:http'
 import https from 'node:https'
 import type { EtcdAdmin } from '../../../index.js'
-import type { PeerCallTls, PeerCredentials } from './peer-credentials.js'
+import type { PeerClientTls, PeerCredentials } from './peer-credentials.js'
 
 /**
  * Timeouts in ms. `response`: for a member to accept a stream. `replace`: for it to give up a blocked write, which
@@ -16,16 +16,16 @@ const streams = ['msgapp', 'message']
  * Wraps an admin, given as a plain object, so that `remove` does not stall the cluster. etcd halts Raft until its
  * writes to a removed member return, and a write blocks if that member is unreachable and the send buffer is full.
  */
-export const withStreamClosing = (admin: EtcdAdmin, credentials: Pick<PeerCredentials, 'forCalls'>): EtcdAdmin => ({
+export const withStreamClosing = (admin: EtcdAdmin, credentials: Pick<PeerCredentials, 'clientTls'>): EtcdAdmin => ({
   ...admin,
   remove: async id => {
-    await closeStreamsTo(id, admin, credentials.forCalls)
+    await closeStreamsTo(id, admin, credentials.clientTls)
     await admin.remove(id)
   },
 })
 
 /** Makes all other members close their streams to the member `id`. Skips members that do not respond. */
-async function closeStreamsTo(id: string, admin: EtcdAdmin, tls: PeerCallTls | undefined): Promise<void> {
+async function closeStreamsTo(id: string, admin: EtcdAdmin, tls: PeerClientTls | undefined): Promise<void> {
   const [{ member, cluster, version }, members] = await Promise.all([admin.status(), admin.members(false)])
   // A member that removes itself is reachable, and needs its streams to learn the result.
   if (id === member) return
@@ -42,7 +42,11 @@ async function closeStreamsTo(id: string, admin: EtcdAdmin, tls: PeerCallTls | u
  * Opens a stream on behalf of its receiver and closes it again. etcd has one stream per receiver, and replaces it once
  * no write is blocked. It does not report that, so the stream is opened twice: when one ends, it has been replaced too.
  */
-async function replaceStream(url: URL, headers: http.OutgoingHttpHeaders, tls: PeerCallTls | undefined): Promise<void> {
+async function replaceStream(
+  url: URL,
+  headers: http.OutgoingHttpHeaders,
+  tls: PeerClientTls | undefined,
+): Promise<void> {
   // Skip the host name check: the CA's signature proves that the peer is a server of this cluster.
   const open = (): http.ClientRequest =>
     url.protocol === 'https:'

@@ -17,7 +17,7 @@ import {
 import { tryListFolder } from '../../../../lib/fs/folder.js'
 
 /** TLS options for requests to an encrypted peer port. */
-export interface PeerCallTls {
+export interface PeerClientTls {
   readonly cert: string
   readonly key: string
   readonly ca: string
@@ -29,12 +29,12 @@ export interface PeerCredentialDeps {
     'directory' | 'identity' | 'name' | 'bindAddress' | 'advertiseAddress' | 'clock' | 'log'
   >
   /** This member's current and previous peer URLs as known to the cluster, newest first; empty before it joined. */
-  readonly ownUrls: () => readonly string[]
+  readonly localUrls: () => readonly string[]
 }
 
 /** This member's certificate. `from` and `until` are its validity in epoch milliseconds. */
-interface OwnCertificate {
-  readonly proves: string
+interface MemberCertificate {
+  readonly signerKeyId: string
   readonly from: number
   readonly until: number
 }
@@ -43,7 +43,7 @@ interface OwnCertificate {
  * Fractions of a certificate's lifetime. It is renewed above `max`, and also below `min`, which means that the clock
  * was set back.
  */
-const life = { begun: 1 / 8, half: 1 / 2 } as const
+const validAge = { min: 1 / 8, max: 1 / 2 } as const
 
 /** Retry delay after a certificate could not be written. */
 const retryMs = 60_000
@@ -56,10 +56,10 @@ const retryMs = 60_000
 export class PeerCredentials {
   readonly #deps: PeerCredentialDeps
   /** The settings of the running etcd; undefined if none is running. */
-  #started: Omit<PeerSecurity, 'proves'> | undefined
+  #running: Omit<PeerSecurity, 'proves'> | undefined
   /** The settings planned for the next start. */
   #planned: Omit<PeerSecurity, 'proves'> | undefined
-  #own: OwnCertificate | undefined
+  #certificate: MemberCertificate | undefined
   #failedAt = -Infinity
 
   constructor(deps: PeerCredentialDeps) {
@@ -68,7 +68,7 @@ export class PeerCredentials {
 
   /** The settings that etcd runs with, or will start with. */
   get now(): PeerSecurity {
-    return { ...(this.#started ?? this.#atStart()), proves: this.#own?.proves ?? '' }
+    return { ...(this.#running ?? this.#initialSettings()), proves: this.#certificate?.signerKeyId ?? '' }
   }
 
   /** The settings that this server's keyring calls for. */
@@ -83,16 +83,16 @@ export class PeerCredentials {
   }
 
   /** Whether the advertised peer URL should be https. */
-  get isReachedEncrypted(): boolean {
-    return (this.#planned ?? this.#started ?? this.#atStart()).encrypted
+  get advertisesHttps(): boolean {
+    return (this.#planned ?? this.#running ?? this.#initialSettings()).encrypted
   }
 
   /** TLS options for requests to peer ports; undefined without a key. */
-  get forCalls(): PeerCallTls | undefined {
-    const trusts = this.#started?.trusts ?? []
-    const own = this.#read(memberCertFile)
+  get clientTls(): PeerClientTls | undefined {
+    const trusts = this.#running?.trusts ?? []
+    const memberCert = this.#read(memberCertFile)
     const ca = trusts.length === 0 ? undefined : this.#read(trustFileOf(trusts))
-    return own === undefined || ca === undefined ? undefined : { cert: own, key: own, ca }
+    return memberCert === undefined || ca === undefined ? undefined : { cert: memberCert, key: memberCert, ca }
   }
 
   /**
@@ -100,32 +100,33 @@ export class PeerCredentials {
    * @throws the system error
    */
   prepare(): PeerSecurity {
-    const next = this.#planned ?? this.#started ?? this.#atStart()
+    const next = this.#planned ?? this.#running ?? this.#initialSettings()
     this.#planned = undefined
     const { directory } = this.#deps.options
     if (next.trusts.length > 0) {
       replaceFileSync(join(directory, trustFileOf(next.trusts)), this.#caCertificates(next.trusts))
-      this.#own = this.#readOwn()
+      this.#certificate = this.#readCertificate()
       const signer = this.#signer
       if (signer !== undefined) this.#issueCertificate(signer)
     }
-    const kept = next.trusts.length === 0 ? [] : [memberCertFile, trustFileOf(next.trusts)]
+    const needed = next.trusts.length === 0 ? [] : [memberCertFile, trustFileOf(next.trusts)]
     for (const name of readdirSync(directory))
-      if ((name === memberCertFile || isTrustFile(name)) && !kept.includes(name)) removeFileSync(join(directory, name))
-    this.#started = next
-    if (next.trusts.length === 0) this.#own = undefined
+      if ((name === memberCertFile || isTrustFile(name)) && !needed.includes(name))
+        removeFileSync(join(directory, name))
+    this.#running = next
+    if (next.trusts.length === 0) this.#certificate = undefined
     return this.now
   }
 
   /** Takes over the settings of an etcd that a previous agent started. */
   adopt(args: readonly string[]): void {
-    this.#started = securityOf(args)
-    this.#own = this.#readOwn()
+    this.#running = securityOf(args)
+    this.#certificate = this.#readCertificate()
   }
 
   /** Called once no etcd is running. */
   release(): void {
-    this.#started = undefined
+    this.#running = undefined
     this.#planned = undefined
   }
 
@@ -140,7 +141,7 @@ export class PeerCredentials {
   }
 
   /** Uses a certificate signed by the given key for new connections. Does nothing if the key is not in the keyring. */
-  setIdentity(id: string): void {
+  switchSigner(id: string): void {
     const key = this.#keys.find(one => one.id === id)
     if (key !== undefined) this.#issueCertificate(key)
   }
@@ -149,10 +150,10 @@ export class PeerCredentials {
   renew(): void {
     const { clock, log } = this.#deps.options
     const signer = this.#signer
-    if (this.#own === undefined || signer === undefined) return
-    const { from, until } = this.#own
-    const lived = (clock.now() - from) / (until - from)
-    if ((lived > life.begun && lived < life.half) || clock.monotonic() - this.#failedAt < retryMs) return
+    if (this.#certificate === undefined || signer === undefined) return
+    const { from, until } = this.#certificate
+    const age = (clock.now() - from) / (until - from)
+    if ((age > validAge.min && age < validAge.max) || clock.monotonic() - this.#failedAt < retryMs) return
     try {
       this.#issueCertificate(signer)
     } catch (error) {
@@ -166,7 +167,7 @@ export class PeerCredentials {
 
   /** The key that signs the next certificate: the current signer, while it is in the keyring. */
   get #signer(): EncryptionKey | undefined {
-    return this.#keys.find(({ id }) => id === this.#own?.proves) ?? this.#keys[0]
+    return this.#keys.find(({ id }) => id === this.#certificate?.signerKeyId) ?? this.#keys[0]
   }
 
   /** The keys that can sign certificates, which a client agent's key cannot. */
@@ -178,9 +179,9 @@ export class PeerCredentials {
    * Returns the settings for a first start: the scheme of the URL that the cluster knows, since peers dial that, and
    * the current keys. If no keys remain, the last run's files are used until the cluster has switched over.
    */
-  #atStart(): Omit<PeerSecurity, 'proves'> {
+  #initialSettings(): Omit<PeerSecurity, 'proves'> {
     const { wanted } = this
-    const [known] = this.#deps.ownUrls()
+    const [known] = this.#deps.localUrls()
     const encrypted = known === undefined ? wanted.encrypted : known.startsWith('https:')
     const trusts = encrypted && wanted.trusts.length === 0 ? this.#lastTrusted() : wanted.trusts
     return { encrypted: encrypted && trusts.length > 0, trusts }
@@ -189,8 +190,8 @@ export class PeerCredentials {
   /** Returns the key IDs in the last run's trust file; empty if those files are unusable. */
   #lastTrusted(): readonly string[] {
     const file = tryListFolder(this.#deps.options.directory).find(isTrustFile)
-    const own = this.#readOwn()
-    if (file === undefined || own === undefined || own.until < this.#deps.options.clock.now()) return []
+    const memberCert = this.#readCertificate()
+    if (file === undefined || memberCert === undefined || memberCert.until < this.#deps.options.clock.now()) return []
     return securityOf([`--peer-trusted-ca-file=${file}`]).trusts
   }
 
@@ -209,11 +210,11 @@ export class PeerCredentials {
       .join('')
   }
 
-  #readOwn(): OwnCertificate | undefined {
-    const own = this.#read(memberCertFile)
-    if (own === undefined) return undefined
-    const { issuer, validFrom, validTo } = new X509Certificate(own)
-    return { proves: issuer.split(' ').at(-1) ?? '', from: Date.parse(validFrom), until: Date.parse(validTo) }
+  #readCertificate(): MemberCertificate | undefined {
+    const memberCert = this.#read(memberCertFile)
+    if (memberCert === undefined) return undefined
+    const { issuer, validFrom, validTo } = new X509Certificate(memberCert)
+    return { signerKeyId: issuer.split(' ').at(-1) ?? '', from: Date.parse(validFrom), until: Date.parse(validTo) }
   }
 
   #issueCertificate({ servers: { issuer } }: EncryptionKey): void {
@@ -223,7 +224,7 @@ export class PeerCredentials {
     const names = { node, nodeId: name, datacenter, addresses: this.#addresses() }
     const { cert, key } = createAgentCertificate(issuer, names, clock.now())
     replaceFileSync(join(directory, memberCertFile), cert + key)
-    this.#own = this.#readOwn()
+    this.#certificate = this.#readCertificate()
   }
 
   /**
@@ -232,7 +233,7 @@ export class PeerCredentials {
    */
   #addresses(): readonly string[] {
     const { bindAddress, advertiseAddress } = this.#deps.options
-    const previous = this.#deps.ownUrls().map(url => new URL(url).hostname.replace(/^\[|\]$/g, ''))
+    const previous = this.#deps.localUrls().map(url => new URL(url).hostname.replace(/^\[|\]$/g, ''))
     return [...new Set([advertiseAddress, bindAddress, ...previous])].filter(one => one !== '0.0.0.0' && one !== '::')
   }
 

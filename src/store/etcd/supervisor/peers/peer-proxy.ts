@@ -27,8 +27,8 @@ export class PeerProxy {
         this.#forward(request, response)
       },
     )
-    this.#server.on('connect', (request, socket, first) => {
-      this.#tunnel(request.url ?? '', socket, first)
+    this.#server.on('connect', (request, socket, head) => {
+      this.#tunnel(request.url ?? '', socket, head)
     })
     this.#server.timeout = 0
     this.#server.unref()
@@ -71,79 +71,80 @@ export class PeerProxy {
   }
 
   /** Tunnels an encrypted connection from etcd to a member. */
-  #tunnel(stored: string, near: Duplex, first: Buffer): void {
+  #tunnel(stored: string, client: Duplex, head: Buffer): void {
     // This socket has no other error listener.
-    near.on('error', () => near.destroy())
-    const place = this.#targetOf(stored)
-    if (place === undefined) {
-      near.end('HTTP/1.1 502 Bad Gateway\r\n\r\n')
+    client.on('error', () => client.destroy())
+    const target = this.#targetOf(stored)
+    if (target === undefined) {
+      client.end('HTTP/1.1 502 Bad Gateway\r\n\r\n')
       return
     }
-    const far = net.connect({ ...place, noDelay: true })
-    for (const socket of [near, far]) {
+    const upstream = net.connect({ ...target, noDelay: true })
+    for (const socket of [client, upstream]) {
       this.#tunnels.add(socket)
       socket.once('close', () => this.#tunnels.delete(socket))
     }
-    far.setTimeout(dialTimeoutMs, () => far.destroy())
-    far.once('connect', () => {
-      far.setTimeout(0)
-      near.write('HTTP/1.1 200 Connection established\r\n\r\n')
-      far.write(first)
-      pipeline(near, far, near, () => undefined)
+    upstream.setTimeout(dialTimeoutMs, () => upstream.destroy())
+    upstream.once('connect', () => {
+      upstream.setTimeout(0)
+      client.write('HTTP/1.1 200 Connection established\r\n\r\n')
+      upstream.write(head)
+      pipeline(client, upstream, client, () => undefined)
     })
-    far.once('error', () => {
-      near.end('HTTP/1.1 502 Bad Gateway\r\n\r\n')
+    upstream.once('error', () => {
+      client.end('HTTP/1.1 502 Bad Gateway\r\n\r\n')
     })
-    far.once('close', () => near.destroy())
-    near.once('close', () => far.destroy())
+    upstream.once('close', () => client.destroy())
+    client.once('close', () => upstream.destroy())
   }
 
   #forward(request: http.IncomingMessage, response: http.ServerResponse): void {
     const url = URL.canParse(request.url ?? '') ? new URL(request.url ?? '') : undefined
-    const place = url === undefined ? undefined : this.#targetOf(`${url.hostname}:${url.port === '' ? '80' : url.port}`)
-    if (url === undefined || place === undefined) {
+    const target =
+      url === undefined ? undefined : this.#targetOf(`${url.hostname}:${url.port === '' ? '80' : url.port}`)
+    if (url === undefined || target === undefined) {
       request.resume()
       // Never respond with 403 or 410: etcd would conclude that its cluster has removed it.
       response.writeHead(502).end('not a member of the cluster\n')
       return
     }
     const { 'proxy-connection': _connection, 'proxy-authorization': _authorization, ...headers } = request.headers
-    const onward = http.request({
+    const upstream = http.request({
       agent: this.#agent,
-      ...place,
+      ...target,
       method: request.method,
       path: url.pathname + url.search,
       headers,
       setHost: false,
     })
-    onward.setNoDelay(true)
-    const late = setTimeout(() => {
-      onward.destroy(new Error('connection timed out'))
+    upstream.setNoDelay(true)
+    const dialTimer = setTimeout(() => {
+      upstream.destroy(new Error('connection timed out'))
     }, dialTimeoutMs)
-    onward.once('socket', socket => {
+    upstream.once('socket', socket => {
       if (socket.connecting)
         socket.once('connect', () => {
-          clearTimeout(late)
+          clearTimeout(dialTimer)
         })
-      else clearTimeout(late)
+      else clearTimeout(dialTimer)
     })
-    onward.once('close', () => {
-      clearTimeout(late)
+    upstream.once('close', () => {
+      clearTimeout(dialTimer)
     })
-    onward.once('response', answer => {
-      response.writeHead(answer.statusCode ?? 502, answer.headers)
+    upstream.once('response', upstreamResponse => {
+      response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers)
       response.flushHeaders()
-      pipeline(answer, response, () => {
-        onward.destroy()
+      pipeline(upstreamResponse, response, () => {
+        upstream.destroy()
       })
     })
-    onward.once('error', () => {
+    upstream.once('error', () => {
       if (response.headersSent) response.destroy()
       else response.writeHead(502).end('the member cannot be reached\n')
     })
     response.once('close', () => {
-      if (!response.writableFinished) onward.destroy()
+      if (!response.writableFinished) upstream.destroy()
     })
-    pipeline(request, onward, () => undefined)
+    pipeline(request, upstream, () => undefined)
   }
 }

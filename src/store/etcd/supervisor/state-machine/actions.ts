@@ -19,23 +19,23 @@ export type ChildAction =
   /** For a process that is not our child. Results in `exited`. */
   | { readonly do: 'await-exit'; readonly child: ChildProcess }
   | { readonly do: 'signal'; readonly child: ChildProcess; readonly signal: 'SIGTERM' | 'SIGKILL' }
-  | ({ readonly do: 'ask'; readonly question: number } & Probe)
+  | ({ readonly do: 'probe'; readonly probeId: number } & Probe)
   /** Results in `timer`. Replaces any running timer. */
   | { readonly do: 'start-timer'; readonly ms: number }
   | { readonly do: 'cancel-timer' }
   /** Releases the directory lock, the log tail and the proxy for servers that have moved. */
   | { readonly do: 'release' }
   | { readonly do: 'count-restart' }
-  | { readonly do: 'report'; readonly report: Report }
+  | { readonly do: 'report'; readonly report: ChildReport }
   /** Settles the pending `start` call. */
-  | { readonly do: 'answer-start'; readonly failure: StartFailure | undefined }
+  | { readonly do: 'settle-start'; readonly failure: StartFailure | undefined }
   /** Resolves all pending `stop` calls. */
-  | { readonly do: 'answer-stop' }
+  | { readonly do: 'resolve-stop' }
 
 /** A probe of etcd. Only the result of the latest probe counts. */
 export type Probe =
   /** Does it respond to peers or clients? Results in `boot-probed` or `boot-probe-failed`. */
-  | { readonly about: 'rising'; readonly child: ChildProcess }
+  | { readonly about: 'booting'; readonly child: ChildProcess }
   /** Is its directory intact, and does it serve clients? Results in `displaced` or `clients-probed`. */
   | { readonly about: 'serving' }
   /** What are the cluster's members, and does it know this member's address? Results in `members-read`. */
@@ -44,7 +44,7 @@ export type Probe =
   | { readonly about: 'peers' }
 
 /** A lifecycle event to log. */
-export type Report =
+export type ChildReport =
   | { readonly what: 'replaced'; readonly pid: number }
   | { readonly what: 'removed' }
   | { readonly what: 'given-up'; readonly cause: ExitCause; readonly lines: readonly EtcdLine[] }

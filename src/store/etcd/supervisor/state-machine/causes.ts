@@ -7,12 +7,12 @@ import type { ChildState } from './phases.js'
  * disk once there is space, so it gets one more start before its data counts as damaged.
  */
 export function causeOfExit<State extends ChildState>(
-  now: State,
-  { code, signal, lines, lacksRoom, isInPlace }: ExitDetails,
+  current: State,
+  { code, signal, lines, isDiskFull, isDirectoryIntact }: ExitDetails,
 ): { readonly cause: ExitCause; readonly state: State } {
-  if (!isInPlace) return { cause: displacedCause, state: now }
+  if (!isDirectoryIntact) return { cause: displacedCause, state: current }
   return {
-    cause: explainExit(lines, code, signal, lacksRoom || now.diskLackedRoom),
-    state: { ...now, diskLackedRoom: lacksRoom },
+    cause: explainExit(lines, code, signal, isDiskFull || current.wasDiskFull),
+    state: { ...current, wasDiskFull: isDiskFull },
   }
 }

@@ -21,17 +21,17 @@ export type ChildEvent =
   /** `open`, `adopt` or `launch` failed. `hasData` is whether the directory holds a member's data. */
   | { readonly on: 'failed'; readonly error: unknown; readonly hasData: boolean }
   | ({ readonly on: 'exited'; readonly at: number } & ExitDetails)
-  | { readonly on: 'checked'; readonly question: number; readonly isUp: boolean; readonly at: number }
-  | { readonly on: 'check-failed'; readonly question: number; readonly error: unknown }
-  | { readonly on: 'answered'; readonly question: number; readonly serves: boolean }
+  | { readonly on: 'boot-probed'; readonly probeId: number; readonly isUp: boolean; readonly at: number }
+  | { readonly on: 'boot-probe-failed'; readonly probeId: number; readonly error: unknown }
+  | { readonly on: 'clients-probed'; readonly probeId: number; readonly serves: boolean }
   /** The locked directory was removed, moved or replaced. */
-  | { readonly on: 'displaced'; readonly question: number }
+  | { readonly on: 'displaced'; readonly probeId: number }
   /** `isSettled` is whether the cluster knows this member's address and no other member has moved. */
-  | { readonly on: 'looked'; readonly question: number; readonly isSettled: boolean }
+  | { readonly on: 'members-read'; readonly probeId: number; readonly isSettled: boolean }
   /** `needsProxy` is whether some of the listed members are reachable only through the proxy. */
-  | { readonly on: 'peers-read'; readonly question: number; readonly needsBridge: boolean }
+  | { readonly on: 'peers-read'; readonly probeId: number; readonly needsProxy: boolean }
   /** A member has moved, and etcd was started without the proxy needed to reach it. */
-  | { readonly on: 'bridge-needed' }
+  | { readonly on: 'proxy-needed' }
   /** The peer connection settings changed, and etcd must restart now to apply them. */
   | { readonly on: 'change-planned' }
   | { readonly on: 'timer' }
@@ -43,9 +43,9 @@ export interface ExitDetails {
   /** The last lines of its log. */
   readonly lines: readonly EtcdLine[]
   /** Whether its disk has too little free space for etcd. */
-  readonly lacksRoom: boolean
+  readonly isDiskFull: boolean
   /** Whether its directory is still the one that was locked. */
-  readonly isInPlace: boolean
+  readonly isDirectoryIntact: boolean
 }
 
-export type EventOf<On extends ChildEvent['on']> = Extract<ChildEvent, { readonly on: On }>
+export type ChildEventOf<On extends ChildEvent['on']> = Extract<ChildEvent, { readonly on: On }>

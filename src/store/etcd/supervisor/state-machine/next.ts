@@ -1,33 +1,34 @@
-import { ending } from './end-phases.js'
+import { terminating } from './stop-phases.js'
 import type { ChildEvent } from './events.js'
-import type { ChildState, Phase } from './phases.js'
-import { adopting, announcing, cancelling, launching, opening, rising, stopped } from './start-phases.js'
-import type { Row, Transition } from './transition.js'
-import { backingOff, ended, parting, relaunching, up } from './up-phases.js'
+import type { ChildState, ChildPhase } from './phases.js'
+import { adopting, announcing, cancelling, launching, opening, booting, stopped } from './start-phases.js'
+import type { PhaseHandlers, ChildTransition } from './transition.js'
+import { backingOff, halted, preStop, relaunching, up } from './up-phases.js'
 
-const table: { readonly [Kind in Phase['kind']]: Row<Kind> } = {
+const handlersByPhase: { readonly [Kind in ChildPhase['kind']]: PhaseHandlers<Kind> } = {
   stopped,
   opening,
   adopting,
   announcing,
   launching,
-  rising,
+  booting,
   up,
-  parting,
-  ending,
+  'pre-stop': preStop,
+  terminating,
   'backing-off': backingOff,
   relaunching,
   cancelling,
-  ended,
+  halted,
 }
 
 /**
  * Returns the transition for an event. Pure: the caller performs the actions and feeds their results back as events.
  */
-export function next(state: ChildState, event: ChildEvent): Transition {
+export function next(state: ChildState, event: ChildEvent): ChildTransition {
   // The compiler cannot relate the row's phase to the cell's event.
-  const cell = table[state.phase.kind][event.on] as ((now: ChildState, event: ChildEvent) => Transition) | undefined
-  return cell?.(state, event) ?? { state, actions: [] }
+  const handler = handlersByPhase[state.phase.kind][event.on] as
+    ((current: ChildState, event: ChildEvent) => ChildTransition) | undefined
+  return handler?.(state, event) ?? { state, actions: [] }
 }
 
-export const mayStart = ({ kind }: Phase): boolean => kind === 'stopped' || kind === 'ended'
+export const mayStart = ({ kind }: ChildPhase): boolean => kind === 'stopped' || kind === 'halted'

@@ -13,7 +13,7 @@ export interface ChildProcess {
  * The phases of the etcd supervisor. A supervised process runs only in `booting`, `up`, `pre-stop` and `terminating`,
  * and may start in `launching`, `relaunching` and `cancelling`. `reportedState` is what callers see meanwhile.
  */
-export type Phase =
+export type ChildPhase =
   /** No process runs and no directory is locked. `isDamaged` is retained from the previous run until the next start. */
   | { readonly kind: 'stopped'; readonly isDamaged: boolean }
   /** First start: checking the etcd version, locking the directory and opening the log. */
@@ -25,7 +25,7 @@ export type Phase =
   /** First start: the process is being started. */
   | { readonly kind: 'launching'; readonly start: EtcdStart }
   /** First start: the process runs but does not respond to peers or clients yet. */
-  | { readonly kind: 'rising'; readonly child: ChildProcess }
+  | { readonly kind: 'booting'; readonly child: ChildProcess }
   /** Started. `hasServed` is whether it has served clients since; `since` is monotonic milliseconds. */
   | {
       readonly kind: 'up'
@@ -35,52 +35,57 @@ export type Phase =
       readonly backOffMs: number
     }
   /** A stop was requested; the members are read once more before the process is stopped. */
-  | { readonly kind: 'parting'; readonly child: ChildProcess }
+  | { readonly kind: 'pre-stop'; readonly child: ChildProcess }
   /** The process was signaled to exit, and is killed if it takes too long. */
-  | { readonly kind: 'ending'; readonly child: ChildProcess; readonly shown: EtcdState; readonly then: AfterExit }
+  | {
+      readonly kind: 'terminating'
+      readonly child: ChildProcess
+      readonly reportedState: EtcdState
+      readonly then: AfterExit
+    }
   /** Waiting to retry after a crash or a failed restart. */
-  | { readonly kind: 'backing-off'; readonly shown: EtcdState; readonly backOffMs: number }
+  | { readonly kind: 'backing-off'; readonly reportedState: EtcdState; readonly backOffMs: number }
   /** The process is being restarted. */
-  | { readonly kind: 'relaunching'; readonly shown: EtcdState; readonly backOffMs: number }
+  | { readonly kind: 'relaunching'; readonly reportedState: EtcdState; readonly backOffMs: number }
   /** A stop was requested during a step that cannot be interrupted; waiting for its result. */
   | {
       readonly kind: 'cancelling'
-      readonly shown: EtcdState
+      readonly reportedState: EtcdState
       readonly isStarting: boolean
       readonly found: readonly FoundEtcd[]
     }
   /** The process exited and is not restarted automatically. */
-  | { readonly kind: 'ended'; readonly as: 'failed' | 'removed'; readonly isDamaged: boolean }
+  | { readonly kind: 'halted'; readonly as: 'failed' | 'removed'; readonly isDamaged: boolean }
 
 /** What to do once a signaled process has exited. */
 export type AfterExit =
   /** `isStarting` is whether a pending start must fail. `found` lists other processes to stop. */
   | { readonly do: 'stop'; readonly isStarting: boolean; readonly found: readonly FoundEtcd[] }
   /** Continue the first start. `found` lists other processes to stop first. */
-  | { readonly do: 'clear'; readonly start: EtcdStart; readonly found: readonly FoundEtcd[] }
+  | { readonly do: 'continue-start'; readonly start: EtcdStart; readonly found: readonly FoundEtcd[] }
   /** Fail the first start with this error. */
   | { readonly do: 'fail-start'; readonly error: unknown }
   /** Restart immediately with the changed settings. */
   | { readonly do: 'relaunch'; readonly since: number; readonly backOffMs: number }
   /** Handle the exit as if the process had exited on its own. */
-  | { readonly do: 'judge'; readonly since: number; readonly backOffMs: number }
+  | { readonly do: 'handle-exit'; readonly since: number; readonly backOffMs: number }
 
 export interface ChildState {
-  readonly phase: Phase
+  readonly phase: ChildPhase
   /** The results of earlier probes are ignored. */
-  readonly questions: number
+  readonly lastProbeId: number
   /** Whether the disk was full when etcd last exited. */
-  readonly diskLackedRoom: boolean
+  readonly wasDiskFull: boolean
 }
 
 export const initialState: ChildState = {
   phase: { kind: 'stopped', isDamaged: false },
-  questions: 0,
-  diskLackedRoom: false,
+  lastProbeId: 0,
+  wasDiskFull: false,
 }
 
 /** Returns the state that callers see in a phase. */
-export function publicState(phase: Phase): EtcdState {
+export function publicState(phase: ChildPhase): EtcdState {
   switch (phase.kind) {
     case 'stopped':
       return 'stopped'
@@ -88,18 +93,18 @@ export function publicState(phase: Phase): EtcdState {
     case 'adopting':
     case 'announcing':
     case 'launching':
-    case 'rising':
+    case 'booting':
       return 'starting'
     case 'up':
       return phase.hasServed ? 'running' : 'starting'
-    case 'parting':
+    case 'pre-stop':
       return 'running'
-    case 'ending':
+    case 'terminating':
     case 'backing-off':
     case 'relaunching':
     case 'cancelling':
-      return phase.shown
-    case 'ended':
+      return phase.reportedState
+    case 'halted':
       return phase.as
   }
 }

@@ -1,10 +1,10 @@
 import type { Clock, Timer } from '../../../../lib/async/clock.js'
 import type { FoundEtcd } from '../etcd-processes.js'
 import type { EtcdStart, EtcdState } from '../types.js'
-import type { ChildAction, Probe, Report, StartFailure } from './actions.js'
+import type { ChildAction, Probe, ChildReport, StartFailure } from './actions.js'
 import type { ChildEvent, ExitDetails } from './events.js'
 import { next } from './next.js'
-import { initialState, publicState, type ChildProcess, type Phase } from './phases.js'
+import { initialState, publicState, type ChildProcess, type ChildPhase } from './phases.js'
 
 /** How a process exited. Both fields are unknown for an adopted process. */
 export interface ProcessExit {
@@ -13,7 +13,7 @@ export interface ProcessExit {
 }
 
 export interface LaunchedProcess extends ChildProcess {
-  readonly ended: Promise<ProcessExit>
+  readonly exited: Promise<ProcessExit>
 }
 
 /**
@@ -26,31 +26,31 @@ export interface ChildEffects {
   /** Adopts a running etcd if it matches the current configuration, and returns whether it did. May reject. */
   adopt(found: FoundEtcd): Promise<boolean>
   /** Stores this member's new address through an etcd that is about to be stopped. */
-  announce(found: FoundEtcd): Promise<void>
+  announceAddress(found: FoundEtcd): Promise<void>
   /** Rejects if nothing was started. */
   launch(start: EtcdStart): Promise<LaunchedProcess>
   /** Resolves when a process that is not our child has exited. */
-  untilGone(child: ChildProcess): Promise<void>
+  waitForExit(child: ChildProcess): Promise<void>
   signal(child: ChildProcess, signal: NodeJS.Signals): void
-  exitFacts(exit: ProcessExit): ExitDetails
+  exitDetails(exit: ProcessExit): ExitDetails
   /** Whether etcd responds to peers or clients. May reject. */
   isUp(child: ChildProcess): Promise<boolean>
   /** Whether the directory is still the one that was locked. */
-  isInPlace(): boolean
+  isDirectoryIntact(): boolean
   servesClients(): Promise<boolean>
   /**
    * Reads the members and stores them if `isCurrent` returns true. Returns whether the cluster needs no further
    * updates.
    */
-  readMembers(counts: () => boolean): Promise<boolean>
+  readMembers(isCurrent: () => boolean): Promise<boolean>
   /**
    * Like `readMembers`, but uses the peer port, which needs no quorum. Returns whether some members are reachable only
    * through the proxy.
    */
-  readPeers(counts: () => boolean): Promise<boolean>
+  readPeers(isCurrent: () => boolean): Promise<boolean>
   release(): void
   countRestart(): void
-  report(report: Report): void
+  report(report: ChildReport): void
   startError(failure: StartFailure): unknown
   stateChanged(state: EtcdState): void
 }
@@ -77,13 +77,13 @@ export class ChildRunner {
     this.#clock = clock
   }
 
-  get phase(): Phase {
+  get phase(): ChildPhase {
     return this.#state.phase
   }
 
   /** Call only if `mayStart` holds for the phase. Rejects with the error from `ChildEffects.startError`. */
   start(start: EtcdStart): Promise<void> {
-    if (this.phase.kind === 'ended') this.dispatch({ on: 'stop' })
+    if (this.phase.kind === 'halted') this.dispatch({ on: 'stop' })
     return new Promise((resolve, reject) => {
       this.#startCall = { resolve, reject }
       this.dispatch({ on: 'start', start })
@@ -104,7 +104,7 @@ export class ChildRunner {
     if (this.#isBusy) return
     this.#isBusy = true
     try {
-      for (let one = this.#events.shift(); one !== undefined; one = this.#events.shift()) this.#handle(one)
+      for (let queued = this.#events.shift(); queued !== undefined; queued = this.#events.shift()) this.#handle(queued)
     } finally {
       this.#isBusy = false
     }
@@ -115,36 +115,36 @@ export class ChildRunner {
     const { state, actions } = next(this.#state, event)
     this.#state = state
     for (const action of actions) this.#perform(action)
-    const shown = publicState(state.phase)
-    if (shown !== before) this.#effects.stateChanged(shown)
+    const reportedState = publicState(state.phase)
+    if (reportedState !== before) this.#effects.stateChanged(reportedState)
   }
 
   #perform(action: ChildAction): void {
     const effects = this.#effects
     switch (action.do) {
       case 'open':
-        this.#begin(effects.open(), found => ({ on: 'opened', found }))
+        this.#dispatchResult(effects.open(), found => ({ on: 'opened', found }))
         return
       case 'adopt':
-        this.#begin(effects.adopt(action.found), isAdopted => ({ on: isAdopted ? 'adopted' : 'not-adopted' }))
+        this.#dispatchResult(effects.adopt(action.found), isAdopted => ({ on: isAdopted ? 'adopted' : 'not-adopted' }))
         return
       case 'announce':
-        this.#begin(effects.announce(action.found), () => ({ on: 'announced' }))
+        this.#dispatchResult(effects.announceAddress(action.found), () => ({ on: 'announced' }))
         return
       case 'launch':
-        this.#begin(effects.launch(action.start), ({ ended, ...child }) => {
-          this.#awaitExit(ended)
+        this.#dispatchResult(effects.launch(action.start), ({ exited, ...child }) => {
+          this.#awaitExit(exited)
           return { on: 'launched', child, at: this.#clock.monotonic() }
         })
         return
       case 'await-exit':
-        this.#awaitExit(effects.untilGone(action.child).then(() => ({})))
+        this.#awaitExit(effects.waitForExit(action.child).then(() => ({})))
         return
       case 'signal':
         effects.signal(action.child, action.signal)
         return
-      case 'ask':
-        void this.#probe(action, action.question).then(event => {
+      case 'probe':
+        void this.#probe(action, action.probeId).then(event => {
           this.dispatch(event)
         })
         return
@@ -166,15 +166,15 @@ export class ChildRunner {
       case 'report':
         effects.report(action.report)
         return
-      case 'answer-start':
+      case 'settle-start':
         this.#settleStart(action.failure)
         return
-      case 'answer-stop':
+      case 'resolve-stop':
         for (const resolve of this.#stopCalls.splice(0)) resolve()
     }
   }
 
-  #begin<Outcome>(work: Promise<Outcome>, event: (outcome: Outcome) => ChildEvent): void {
+  #dispatchResult<Outcome>(work: Promise<Outcome>, event: (outcome: Outcome) => ChildEvent): void {
     void work.then(
       outcome => {
         this.dispatch(event(outcome))
@@ -185,30 +185,30 @@ export class ChildRunner {
     )
   }
 
-  #awaitExit(ended: Promise<ProcessExit>): void {
-    void ended.then(exit => {
-      this.dispatch({ on: 'exited', at: this.#clock.monotonic(), ...this.#effects.exitFacts(exit) })
+  #awaitExit(exited: Promise<ProcessExit>): void {
+    void exited.then(exit => {
+      this.dispatch({ on: 'exited', at: this.#clock.monotonic(), ...this.#effects.exitDetails(exit) })
     })
   }
 
-  async #probe(about: Probe, question: number): Promise<ChildEvent> {
+  async #probe(about: Probe, probeId: number): Promise<ChildEvent> {
     const effects = this.#effects
     const { kind } = this.phase
-    const counts = (): boolean => this.#state.questions === question && this.phase.kind === kind
+    const isCurrent = (): boolean => this.#state.lastProbeId === probeId && this.phase.kind === kind
     switch (about.about) {
-      case 'rising':
+      case 'booting':
         try {
-          return { on: 'checked', question, isUp: await effects.isUp(about.child), at: this.#clock.monotonic() }
+          return { on: 'boot-probed', probeId, isUp: await effects.isUp(about.child), at: this.#clock.monotonic() }
         } catch (error) {
-          return { on: 'check-failed', question, error }
+          return { on: 'boot-probe-failed', probeId, error }
         }
       case 'serving':
-        if (!effects.isInPlace()) return { on: 'displaced', question }
-        return { on: 'answered', question, serves: await effects.servesClients() }
+        if (!effects.isDirectoryIntact()) return { on: 'displaced', probeId }
+        return { on: 'clients-probed', probeId, serves: await effects.servesClients() }
       case 'members':
-        return { on: 'looked', question, isSettled: await effects.readMembers(counts) }
+        return { on: 'members-read', probeId, isSettled: await effects.readMembers(isCurrent) }
       case 'peers':
-        return { on: 'peers-read', question, needsBridge: await effects.readPeers(counts) }
+        return { on: 'peers-read', probeId, needsProxy: await effects.readPeers(isCurrent) }
     }
   }
 

@@ -8,109 +8,120 @@ import {
   stopProcess,
   stopFound,
   failStart,
-  go,
+  moveTo,
   stay,
   toStopped,
-  type Row,
+  type PhaseHandlers,
   type StateIn,
-  type Transition,
+  type ChildTransition,
 } from './transition.js'
 
 /** The phases of the first start, from no process to an etcd that responds to peers or clients. */
 
-export const stopped: Row<'stopped'> = {
-  start: (now, { start }) => go(now, { kind: 'opening', start }, { do: 'open' }),
-  stop: now => stay(now, { do: 'answer-stop' }),
+export const stopped: PhaseHandlers<'stopped'> = {
+  start: (current, { start }) => moveTo(current, { kind: 'opening', start }, { do: 'open' }),
+  stop: current => stay(current, { do: 'resolve-stop' }),
 }
 
-export const opening: Row<'opening'> = {
-  opened: (now, { found }) => {
-    const { start } = now.phase
+export const opening: PhaseHandlers<'opening'> = {
+  opened: (current, { found }) => {
+    const { start } = current.phase
     const [only] = found
-    if (only === undefined || found.length > 1 || start.how !== 'again') return clear(now, start, found)
-    return go(now, { kind: 'adopting', start, found: only }, { do: 'adopt', found: only })
+    if (only === undefined || found.length > 1 || start.how !== 'restart')
+      return stopFoundThenLaunch(current, start, found)
+    return moveTo(current, { kind: 'adopting', start, found: only }, { do: 'adopt', found: only })
   },
-  failed: (now, { error }) => failStart(now, { why: 'error', error }),
-  stop: now => cancel(now, []),
+  failed: (current, { error }) => failStart(current, { why: 'error', error }),
+  stop: current => cancel(current, []),
 }
 
-export const adopting: Row<'adopting'> = {
-  'adopted': now => {
-    const { pid, started } = now.phase.found
+export const adopting: PhaseHandlers<'adopting'> = {
+  'adopted': current => {
+    const { pid, started } = current.phase.found
     const child = { pid, started, isAdopted: true }
-    return probe(now, { kind: 'rising', child }, { about: 'rising', child }, { do: 'await-exit', child })
+    return probe(current, { kind: 'booting', child }, { about: 'booting', child }, { do: 'await-exit', child })
   },
-  'not-adopted': now => clear(now, now.phase.start, [now.phase.found]),
-  'failed': (now, { error }) => failStart(now, { why: 'error', error }),
-  'stop': now => cancel(now, [now.phase.found]),
+  'not-adopted': current => stopFoundThenLaunch(current, current.phase.start, [current.phase.found]),
+  'failed': (current, { error }) => failStart(current, { why: 'error', error }),
+  'stop': current => cancel(current, [current.phase.found]),
 }
 
-export const announcing: Row<'announcing'> = {
-  announced: now => {
-    const { start, found } = now.phase
+export const announcing: PhaseHandlers<'announcing'> = {
+  announced: current => {
+    const { start, found } = current.phase
     const [first, ...others] = found
-    if (first === undefined) return clear(now, start, [])
-    const { state, actions } = stopFound(now, first, 'starting', { do: 'clear', start, found: others })
+    if (first === undefined) return stopFoundThenLaunch(current, start, [])
+    const { state, actions } = stopFound(current, first, 'starting', { do: 'continue-start', start, found: others })
     return { state, actions: [{ do: 'report', report: { what: 'replaced', pid: first.pid } }, ...actions] }
   },
-  stop: now => cancel(now, now.phase.found),
+  stop: current => cancel(current, current.phase.found),
 }
 
-export const launching: Row<'launching'> = {
-  launched: (now, { child }) => probe(now, { kind: 'rising', child }, { about: 'rising', child }),
-  failed: (now, { error }) => failStart(now, { why: 'error', error }),
-  stop: now => cancel(now, []),
+export const launching: PhaseHandlers<'launching'> = {
+  launched: (current, { child }) => probe(current, { kind: 'booting', child }, { about: 'booting', child }),
+  failed: (current, { error }) => failStart(current, { why: 'error', error }),
+  stop: current => cancel(current, []),
 }
 
-export const rising: Row<'rising'> = {
-  'checked': (now, { question, isUp, at }) => {
-    if (question !== now.questions) return stay(now)
-    const { child } = now.phase
-    if (!isUp) return stay(now, { do: 'start-timer', ms: pollIntervalMs.starting })
+export const booting: PhaseHandlers<'booting'> = {
+  'boot-probed': (current, { probeId, isUp, at }) => {
+    if (probeId !== current.lastProbeId) return stay(current)
+    const { child } = current.phase
+    if (!isUp) return stay(current, { do: 'start-timer', ms: pollIntervalMs.starting })
     return probe(
-      now,
+      current,
       { kind: 'up', child, hasServed: false, since: at, backOffMs: backOff.firstMs },
       { about: 'serving' },
-      { do: 'answer-start', failure: undefined },
+      { do: 'settle-start', failure: undefined },
     )
   },
-  'check-failed': (now, { question, error }) =>
-    question === now.questions ? stopProcess(now, now.phase.child, 'starting', { do: 'fail-start', error }) : stay(now),
-  'timer': now => probe(now, now.phase, { about: 'rising', child: now.phase.child }),
-  'exited': (now, facts) => {
-    const { cause, state } = causeOfExit(now, facts)
+  'boot-probe-failed': (current, { probeId, error }) =>
+    probeId === current.lastProbeId
+      ? stopProcess(current, current.phase.child, 'starting', { do: 'fail-start', error })
+      : stay(current),
+  'timer': current => probe(current, current.phase, { about: 'booting', child: current.phase.child }),
+  'exited': (current, exit) => {
+    const { cause, state } = causeOfExit(current, exit)
     return failStart(state, { why: 'exited', cause })
   },
-  'stop': now => stopProcess(now, now.phase.child, 'starting', { do: 'stop', isStarting: true, found: [] }),
+  'stop': current => stopProcess(current, current.phase.child, 'starting', { do: 'stop', isStarting: true, found: [] }),
 }
 
 /** A stop was requested during a step; any process that the step yields is stopped. */
-export const cancelling: Row<'cancelling'> = {
-  'opened': (now, { found }) => cancelled(now, found),
-  'adopted': now => cancelled(now, now.phase.found),
-  'not-adopted': now => cancelled(now, now.phase.found),
-  'announced': now => cancelled(now, now.phase.found),
-  'launched': (now, { child }) =>
-    stopProcess(now, child, now.phase.shown, { do: 'stop', isStarting: now.phase.isStarting, found: [] }),
-  'failed': now => cancelled(now, now.phase.found),
+export const cancelling: PhaseHandlers<'cancelling'> = {
+  'opened': (current, { found }) => finishCancel(current, found),
+  'adopted': current => finishCancel(current, current.phase.found),
+  'not-adopted': current => finishCancel(current, current.phase.found),
+  'announced': current => finishCancel(current, current.phase.found),
+  'launched': (current, { child }) =>
+    stopProcess(current, child, current.phase.reportedState, {
+      do: 'stop',
+      isStarting: current.phase.isStarting,
+      found: [],
+    }),
+  'failed': current => finishCancel(current, current.phase.found),
 }
 
 /** Stops the etcd processes found, one at a time, then starts a new one. */
-export function clear(now: ChildState, start: EtcdStart, found: readonly FoundEtcd[]): Transition {
+export function stopFoundThenLaunch(
+  current: ChildState,
+  start: EtcdStart,
+  found: readonly FoundEtcd[],
+): ChildTransition {
   const [first] = found
   return first === undefined
-    ? go(now, { kind: 'launching', start }, { do: 'cancel-timer' }, { do: 'launch', start })
-    : go(now, { kind: 'announcing', start, found }, { do: 'cancel-timer' }, { do: 'announce', found: first })
+    ? moveTo(current, { kind: 'launching', start }, { do: 'cancel-timer' }, { do: 'launch', start })
+    : moveTo(current, { kind: 'announcing', start, found }, { do: 'cancel-timer' }, { do: 'announce', found: first })
 }
 
 /** Cancels the first start once the step in progress has finished. */
-const cancel = (now: ChildState, found: readonly FoundEtcd[]): Transition =>
-  go(now, { kind: 'cancelling', shown: 'starting', isStarting: true, found })
+const cancel = (current: ChildState, found: readonly FoundEtcd[]): ChildTransition =>
+  moveTo(current, { kind: 'cancelling', reportedState: 'starting', isStarting: true, found })
 
-function cancelled(now: StateIn<'cancelling'>, found: readonly FoundEtcd[]): Transition {
-  const { shown, isStarting } = now.phase
+function finishCancel(current: StateIn<'cancelling'>, found: readonly FoundEtcd[]): ChildTransition {
+  const { reportedState, isStarting } = current.phase
   const [first, ...others] = found
   return first === undefined
-    ? toStopped(now, isStarting ? { why: 'stopped' } : undefined)
-    : stopFound(now, first, shown, { do: 'stop', isStarting, found: others })
+    ? toStopped(current, isStarting ? { why: 'stopped' } : undefined)
+    : stopFound(current, first, reportedState, { do: 'stop', isStarting, found: others })
 }

@@ -5,7 +5,7 @@ export const pollIntervalMs = { starting: 50, settling: 300, settled: 2000 } as 
  * Restart backoff after a crash: the initial delay, the maximum delay (also used after a failed start), and the uptime
  * after which the backoff resets.
  */
-export const backOff = { firstMs: 100, maxMs: 10_000, forgottenAfterMs: 60_000 } as const
+export const backOff = { firstMs: 100, maxMs: 10_000, resetAfterMs: 60_000 } as const
 
 /** Timeout for one probe of etcd, including the last one before it is stopped. */
 export const probeTimeoutMs = 1000

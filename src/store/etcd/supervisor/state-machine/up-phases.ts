@@ -1,77 +1,91 @@
 import { causeOfExit } from './causes.js'
-import type { EventOf } from './events.js'
+import type { ChildEventOf } from './events.js'
 import { publicState, type ChildState } from './phases.js'
 import { probeTimeoutMs, backOff, pollIntervalMs } from './timing.js'
-import { probe, stopProcess, go, stay, toStopped, type Row, type StateIn, type Transition } from './transition.js'
+import {
+  probe,
+  stopProcess,
+  moveTo,
+  stay,
+  toStopped,
+  type PhaseHandlers,
+  type StateIn,
+  type ChildTransition,
+} from './transition.js'
 
 /** The phases of a started etcd: polling, exit and restart. */
 
-export const up: Row<'up'> = {
-  'answered': (now, { question, serves }) => {
-    if (question !== now.questions) return stay(now)
-    const { phase } = now
-    if (serves) return probe(now, { ...phase, hasServed: true }, { about: 'members' })
+export const up: PhaseHandlers<'up'> = {
+  'clients-probed': (current, { probeId, serves }) => {
+    if (probeId !== current.lastProbeId) return stay(current)
+    const { phase } = current
+    if (serves) return probe(current, { ...phase, hasServed: true }, { about: 'members' })
     // Without a quorum only the peer port lists the members.
-    return phase.hasServed ? schedulePoll(now, pollIntervalMs.starting) : probe(now, phase, { about: 'peers' })
+    return phase.hasServed ? schedulePoll(current, pollIntervalMs.starting) : probe(current, phase, { about: 'peers' })
   },
-  'looked': (now, { question, isSettled }) =>
-    question === now.questions
-      ? schedulePoll(now, isSettled ? pollIntervalMs.settled : pollIntervalMs.settling)
-      : stay(now),
-  'peers-read': (now, { question, needsBridge }) => {
-    if (question !== now.questions) return stay(now)
-    return needsBridge ? restartWithChanges(now) : schedulePoll(now, pollIntervalMs.starting)
+  'members-read': (current, { probeId, isSettled }) =>
+    probeId === current.lastProbeId
+      ? schedulePoll(current, isSettled ? pollIntervalMs.settled : pollIntervalMs.settling)
+      : stay(current),
+  'peers-read': (current, { probeId, needsProxy }) => {
+    if (probeId !== current.lastProbeId) return stay(current)
+    return needsProxy ? restartWithChanges(current) : schedulePoll(current, pollIntervalMs.starting)
   },
-  'timer': now => probe(now, now.phase, { about: 'serving' }),
-  'bridge-needed': now => (now.phase.hasServed ? stay(now) : restartWithChanges(now)),
+  'timer': current => probe(current, current.phase, { about: 'serving' }),
+  'proxy-needed': current => (current.phase.hasServed ? stay(current) : restartWithChanges(current)),
   'change-planned': restartWithChanges,
-  'displaced': (now, { question }) => {
-    if (question !== now.questions) return stay(now)
-    const { child, since, backOffMs } = now.phase
-    return stopProcess(now, child, publicState(now.phase), { do: 'judge', since, backOffMs })
+  'displaced': (current, { probeId }) => {
+    if (probeId !== current.lastProbeId) return stay(current)
+    const { child, since, backOffMs } = current.phase
+    return stopProcess(current, child, publicState(current.phase), { do: 'handle-exit', since, backOffMs })
   },
-  'exited': (now, facts) => handleExit(now, facts, now.phase),
-  'stop': now => {
-    const { child, hasServed } = now.phase
-    if (!hasServed) return stopProcess(now, child, 'starting', { do: 'stop', isStarting: false, found: [] })
+  'exited': (current, exit) => handleExit(current, exit, current.phase),
+  'stop': current => {
+    const { child, hasServed } = current.phase
+    if (!hasServed) return stopProcess(current, child, 'starting', { do: 'stop', isStarting: false, found: [] })
     // The next start must use the current list of members.
-    return probe(now, { kind: 'parting', child }, { about: 'members' }, { do: 'start-timer', ms: probeTimeoutMs })
+    return probe(current, { kind: 'pre-stop', child }, { about: 'members' }, { do: 'start-timer', ms: probeTimeoutMs })
   },
 }
 
-export const parting: Row<'parting'> = {
-  looked: (now, { question }) => (question === now.questions ? endParting(now, now.phase) : stay(now)),
-  timer: now => endParting(now, now.phase),
-  exited: now => toStopped(now),
+export const preStop: PhaseHandlers<'pre-stop'> = {
+  'members-read': (current, { probeId }) =>
+    probeId === current.lastProbeId ? finishPreStop(current, current.phase) : stay(current),
+  'timer': current => finishPreStop(current, current.phase),
+  'exited': current => toStopped(current),
 }
 
-export const backingOff: Row<'backing-off'> = {
-  timer: now => relaunch(now, now.phase),
-  stop: now => toStopped(now),
+export const backingOff: PhaseHandlers<'backing-off'> = {
+  timer: current => relaunch(current, current.phase),
+  stop: current => toStopped(current),
 }
 
-export const relaunching: Row<'relaunching'> = {
-  launched: (now, { child, at }) =>
+export const relaunching: PhaseHandlers<'relaunching'> = {
+  launched: (current, { child, at }) =>
     probe(
-      now,
-      { kind: 'up', child, hasServed: false, since: at, backOffMs: now.phase.backOffMs },
+      current,
+      { kind: 'up', child, hasServed: false, since: at, backOffMs: current.phase.backOffMs },
       { about: 'serving' },
     ),
-  failed: (now, { error, hasData }) => {
+  failed: (current, { error, hasData }) => {
     const report = { do: 'report', report: { what: 'not-launched', error } } as const
-    if (!hasData) return go(now, { kind: 'ended', as: 'failed', isDamaged: false }, report)
-    const { shown, backOffMs } = now.phase
-    return go(now, { kind: 'backing-off', shown, backOffMs }, report, { do: 'start-timer', ms: backOff.maxMs })
+    if (!hasData) return moveTo(current, { kind: 'halted', as: 'failed', isDamaged: false }, report)
+    const { reportedState, backOffMs } = current.phase
+    return moveTo(current, { kind: 'backing-off', reportedState, backOffMs }, report, {
+      do: 'start-timer',
+      ms: backOff.maxMs,
+    })
   },
-  stop: now => go(now, { kind: 'cancelling', shown: now.phase.shown, isStarting: false, found: [] }),
+  stop: current =>
+    moveTo(current, { kind: 'cancelling', reportedState: current.phase.reportedState, isStarting: false, found: [] }),
 }
 
-export const ended: Row<'ended'> = {
-  stop: now => toStopped(now),
+export const halted: PhaseHandlers<'halted'> = {
+  stop: current => toStopped(current),
 }
 
 /** A run of etcd that has exited. */
-interface Run {
+interface FinishedRun {
   /** Monotonic time in milliseconds at which it came up. */
   readonly since: number
   /** The restart delay, unless it ran long enough to reset the backoff. */
@@ -79,27 +93,27 @@ interface Run {
 }
 
 /** Handles an exit: gives up, or schedules a restart with backoff. */
-export function handleExit(now: ChildState, facts: EventOf<'exited'>, run: Run): Transition {
-  const { cause, state } = causeOfExit(now, facts)
-  const { lines } = facts
+export function handleExit(current: ChildState, exit: ChildEventOf<'exited'>, run: FinishedRun): ChildTransition {
+  const { cause, state } = causeOfExit(current, exit)
+  const { lines } = exit
   const cancel = { do: 'cancel-timer' } as const
   switch (cause.kind) {
     case 'removed':
-      return go(state, { kind: 'ended', as: 'removed', isDamaged: false }, cancel, {
+      return moveTo(state, { kind: 'halted', as: 'removed', isDamaged: false }, cancel, {
         do: 'report',
         report: { what: 'removed' },
       })
-    case 'hopeless':
+    case 'permanent':
     case 'damaged':
-      return go(state, { kind: 'ended', as: 'failed', isDamaged: cause.kind === 'damaged' }, cancel, {
+      return moveTo(state, { kind: 'halted', as: 'failed', isDamaged: cause.kind === 'damaged' }, cancel, {
         do: 'report',
         report: { what: 'given-up', cause, lines },
       })
     case 'crash': {
-      const delayMs = waitAfter(run, facts.at)
-      return go(
+      const delayMs = restartDelay(run, exit.at)
+      return moveTo(
         state,
-        { kind: 'backing-off', shown: 'restarting', backOffMs: Math.min(2 * delayMs, backOff.maxMs) },
+        { kind: 'backing-off', reportedState: 'restarting', backOffMs: Math.min(2 * delayMs, backOff.maxMs) },
         { do: 'report', report: { what: 'crashed', cause, lines, delayMs } },
         { do: 'start-timer', ms: delayMs },
       )
@@ -108,36 +122,40 @@ export function handleExit(now: ChildState, facts: EventOf<'exited'>, run: Run):
 }
 
 /** Restarts a process that was stopped deliberately. This is not a crash, so the backoff does not grow. */
-export function relaunchChanged(now: ChildState, facts: EventOf<'exited'>, run: Run): Transition {
-  const { state } = causeOfExit(now, facts)
-  return relaunch(state, { shown: 'starting', backOffMs: waitAfter(run, facts.at) })
+export function relaunchAfterChange(
+  current: ChildState,
+  exit: ChildEventOf<'exited'>,
+  run: FinishedRun,
+): ChildTransition {
+  const { state } = causeOfExit(current, exit)
+  return relaunch(state, { reportedState: 'starting', backOffMs: restartDelay(run, exit.at) })
 }
 
 const relaunch = (
-  now: ChildState,
-  { shown, backOffMs }: Pick<StateIn<'relaunching'>['phase'], 'shown' | 'backOffMs'>,
-): Transition =>
-  go(
-    now,
-    { kind: 'relaunching', shown, backOffMs },
+  current: ChildState,
+  { reportedState, backOffMs }: Pick<StateIn<'relaunching'>['phase'], 'reportedState' | 'backOffMs'>,
+): ChildTransition =>
+  moveTo(
+    current,
+    { kind: 'relaunching', reportedState, backOffMs },
     { do: 'cancel-timer' },
     { do: 'count-restart' },
-    { do: 'launch', start: { how: 'again' } },
+    { do: 'launch', start: { how: 'restart' } },
   )
 
 /**
  * Restarts etcd with new settings: the proxy for servers that have moved, if it needs them for a quorum, or changed TLS
  * settings.
  */
-function restartWithChanges(now: StateIn<'up'>): Transition {
-  const { child, since, backOffMs } = now.phase
-  return stopProcess(now, child, 'starting', { do: 'relaunch', since, backOffMs })
+function restartWithChanges(current: StateIn<'up'>): ChildTransition {
+  const { child, since, backOffMs } = current.phase
+  return stopProcess(current, child, 'starting', { do: 'relaunch', since, backOffMs })
 }
 
-const waitAfter = ({ since, backOffMs }: Run, at: number): number =>
-  at - since > backOff.forgottenAfterMs ? backOff.firstMs : backOffMs
+const restartDelay = ({ since, backOffMs }: FinishedRun, at: number): number =>
+  at - since > backOff.resetAfterMs ? backOff.firstMs : backOffMs
 
-const schedulePoll = (now: ChildState, ms: number): Transition => stay(now, { do: 'start-timer', ms })
+const schedulePoll = (current: ChildState, ms: number): ChildTransition => stay(current, { do: 'start-timer', ms })
 
-const endParting = (now: ChildState, { child }: StateIn<'parting'>['phase']): Transition =>
-  stopProcess(now, child, 'running', { do: 'stop', isStarting: false, found: [] })
+const finishPreStop = (current: ChildState, { child }: StateIn<'pre-stop'>['phase']): ChildTransition =>
+  stopProcess(current, child, 'running', { do: 'stop', isStarting: false, found: [] })

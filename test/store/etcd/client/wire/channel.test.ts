@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import type { ServerHttp2Stream } from 'node:http2'
 import fc from 'fast-check'
 import t from 'tap'
-import { Call } from '../../../../../src/lib/grpc/call.js'
+import { GrpcCall } from '../../../../../src/lib/grpc/call.js'
 import { GrpcConnection } from '../../../../../src/lib/grpc/connection.js'
 import { prefixed } from '../../../../../src/lib/grpc/message-reader.js'
 import type { DialTarget } from '../../../../../src/lib/net/dial.js'
@@ -63,21 +63,21 @@ void t.test('a 40 MB gRPC response arrives completely, as one message or as a st
   const server = await node(t, {}, stream => {
     respond(stream, Buffer.concat(Array.from({ length: 40 }, () => prefixed(large.subarray(0, 1_000_000)))))
   })
-  const fault = await new Promise<Error | undefined>((resolve, reject) => {
+  const error = await new Promise<Error | undefined>((resolve, reject) => {
     channelTo(t, server)
       .stream(echo, { data: ({ length }) => messages.push(length), end: resolve }, { timeout })
       .then(stream => {
         stream.write(Buffer.alloc(0))
       }, reject)
   })
-  t.equal(fault, undefined)
+  t.equal(error, undefined)
   t.strictSame(messages, Array(40).fill(1_000_000))
 })
 
 void t.test('the headers of a gRPC call do not depend on earlier calls', async t => {
-  const heard: unknown[] = []
+  const received: unknown[] = []
   const endpoint = await node(t, {}, (stream, headers) => {
-    heard.push(Object.fromEntries(Object.entries(headers)))
+    received.push(Object.fromEntries(Object.entries(headers)))
     respond(stream, prefixed(Buffer.alloc(0)))
   })
   const channel = channelTo(t, endpoint)
@@ -91,102 +91,102 @@ void t.test('the headers of a gRPC call do not depend on earlier calls', async t
     'te': 'trailers',
     'content-type': 'application/grpc',
   }
-  t.strictSame(heard, [plain, { ...plain, hasleader: 'true' }])
+  t.strictSame(received, [plain, { ...plain, hasleader: 'true' }])
 })
 
 void t.test('a percent-encoded grpc-message becomes the details of the error', async t => {
   const printable = fc.string({ minLength: 1, maxLength: 300 }).filter(text => !/^ | $/.test(text))
   const unicode = fc.string({ unit: 'grapheme', maxLength: 50 })
-  let says = ''
+  let statusMessage = ''
   const endpoint = await node(t, {}, stream => {
-    stream.respond({ ':status': 200, 'grpc-status': '9', 'grpc-message': says }, { endStream: true })
+    stream.respond({ ':status': 200, 'grpc-status': '9', 'grpc-message': statusMessage }, { endStream: true })
   })
   const channel = channelTo(t, endpoint)
   await fc.assert(
     fc.asyncProperty(fc.oneof(printable, unicode), async text => {
-      says = encodeURIComponent(text)
+      statusMessage = encodeURIComponent(text)
       await assert.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 9, details: text, sent: true })
     }),
     { numRuns: 100 },
   )
-  says = '100 % of it'
+  statusMessage = '100 % of it'
   await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 9, details: '100 % of it' })
 })
 
 void t.test('a reset or malformed response fails with the matching gRPC code, and the next call works', async t => {
-  for (const { what, answer, fault } of [
+  for (const { what, reply, error } of [
     {
       what: 'refused',
-      answer: (stream: ServerHttp2Stream): void => {
+      reply: (stream: ServerHttp2Stream): void => {
         stream.close(7)
       },
-      fault: { code: 14, sent: false },
+      error: { code: 14, sent: false },
     },
     {
       what: 'cancelled',
-      answer: (stream: ServerHttp2Stream): void => {
+      reply: (stream: ServerHttp2Stream): void => {
         stream.close(8)
       },
-      fault: { code: 1, sent: true },
+      error: { code: 1, sent: true },
     },
     {
       what: 'an internal error',
-      answer: (stream: ServerHttp2Stream): void => {
+      reply: (stream: ServerHttp2Stream): void => {
         stream.close(2)
       },
-      fault: { code: 13, sent: true },
+      error: { code: 13, sent: true },
     },
     {
       what: 'somebody in between',
-      answer: (stream: ServerHttp2Stream): void => {
+      reply: (stream: ServerHttp2Stream): void => {
         stream.respond({ ':status': 503 })
         stream.end('<html>')
       },
-      fault: { code: 14, sent: true },
+      error: { code: 14, sent: true },
     },
     {
       what: 'a status that is none',
-      answer: (stream: ServerHttp2Stream): void => {
+      reply: (stream: ServerHttp2Stream): void => {
         stream.respond({ ':status': 200, 'grpc-status': 'good' }, { endStream: true })
       },
-      fault: { code: 2, sent: true },
+      error: { code: 2, sent: true },
     },
     {
       what: 'two messages',
-      answer: (stream: ServerHttp2Stream): void => {
+      reply: (stream: ServerHttp2Stream): void => {
         respond(stream, Buffer.concat([prefixed(Buffer.alloc(1)), prefixed(Buffer.alloc(1))]))
       },
-      fault: { code: 13, sent: true },
+      error: { code: 13, sent: true },
     },
     {
       what: 'no message',
-      answer: (stream: ServerHttp2Stream): void => {
+      reply: (stream: ServerHttp2Stream): void => {
         respond(stream, Buffer.alloc(0))
       },
-      fault: { code: 13, sent: true },
+      error: { code: 13, sent: true },
     },
     {
       what: 'half a message',
-      answer: (stream: ServerHttp2Stream): void => {
+      reply: (stream: ServerHttp2Stream): void => {
         respond(stream, prefixed(Buffer.alloc(100)).subarray(0, 50))
       },
-      fault: { code: 13, sent: true },
+      error: { code: 13, sent: true },
     },
     {
       what: 'the connection',
-      answer: (stream: ServerHttp2Stream): void => {
+      reply: (stream: ServerHttp2Stream): void => {
         stream.session?.destroy()
       },
-      fault: { code: 14, sent: true },
+      error: { code: 14, sent: true },
     },
   ]) {
     let broken = true
     const endpoint = await node(t, {}, stream => {
-      if (broken) answer(stream)
+      if (broken) reply(stream)
       else respond(stream, prefixed(Buffer.from('well')))
     })
     const channel = channelTo(t, endpoint)
-    await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { name: 'GrpcFault', ...fault }, what)
+    await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { name: 'GrpcError', ...error }, what)
     broken = false
     t.strictSame(await channel.call(echo, Buffer.alloc(0), { timeout }), Buffer.from('well'), `${what}: the next call`)
   }
@@ -240,20 +240,20 @@ void t.test(
     let abort: (() => void) | undefined
     const never = channel.call({ ...echo, path: '/test/Never' }, Buffer.alloc(0), {
       timeout,
-      begun: cancel => {
+      onStart: cancel => {
         abort = cancel
       },
     })
-    const heard: string[] = []
+    const received: string[] = []
     let got: (() => void) | undefined
     const ends: unknown[] = []
     const handlers = {
       data: (bytes: Buffer) => {
-        heard.push(bytes.toString())
+        received.push(bytes.toString())
         got?.()
       },
-      end: (fault: unknown) => {
-        ends.push(fault)
+      end: (error: unknown) => {
+        ends.push(error)
       },
     }
     // The connection is open by the second one.
@@ -264,13 +264,13 @@ void t.test(
     ]
     await new Promise(resolve => setTimeout(resolve, 1.2 * short))
     for (const [at, name] of ['one', 'two'].entries()) {
-      const answer = new Promise<void>(resolve => {
+      const reply = new Promise<void>(resolve => {
         got = resolve
       })
       streams[at]?.write(Buffer.from(name))
-      await answer
+      await reply
     }
-    t.strictSame(heard, ['one', 'two'])
+    t.strictSame(received, ['one', 'two'])
     t.strictSame(ends, [])
     abort?.()
     await t.rejects(never, { code: 1 })
@@ -284,7 +284,7 @@ void t.test('a call to an unreachable endpoint fails as not sent, and the channe
   })
   const channel = channelTo(t, 'unix:///nonexistent/socket', endpoint)
   await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 14, sent: false, details: /ENOENT/ })
-  channel.leave('unix:///nonexistent/socket')
+  channel.failOver('unix:///nonexistent/socket')
   t.strictSame(await channel.call(echo, Buffer.alloc(0), { timeout }), Buffer.from('here'))
   channel.close()
   await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 'STORE_CLOSED' })
@@ -307,15 +307,15 @@ void t.test('keep-alive pings close only a silent connection', async t => {
       const keepAlive = { intervalMs: 20, timeoutMs: 300 }
       const origin = 'http://localhost'
       const connection = new GrpcConnection(target, { name: 'test', origin, timeoutMs: timeout, keepAlive })
-      new Call(
+      new GrpcCall(
         connection,
         { path: echo.path, metadata: {}, timeout, maxMessageBytes: 10 },
         {
-          begun: () => undefined,
+          opened: () => undefined,
           message: () => undefined,
-          end: fault => {
+          end: error => {
             connection.close()
-            resolve(fault?.details)
+            resolve(error?.details)
           },
         },
       )
@@ -328,8 +328,8 @@ void t.test('keep-alive pings close only a silent connection', async t => {
   })
   t.equal(await outcome({ socketPath: living.replace('unix://', '') }), undefined)
   const oversizedFrame = Buffer.from('004001000000000001', 'hex')
-  for (const answer of [[], oversizedFrame]) {
-    const { port } = new URL((await hostile(t, introduction, answer)).endpoint)
+  for (const reply of [[], oversizedFrame]) {
+    const { port } = new URL((await hostile(t, introduction, reply)).endpoint)
     t.match(await outcome({ host: '127.0.0.1', port: Number(port) }), /the connection was lost/)
   }
 })

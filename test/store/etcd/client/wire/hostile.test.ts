@@ -15,13 +15,13 @@ const headers = (hex: string, flags = 4): Buffer => frame(frameType.headers, fla
 void t.test('after a connection error, only calls above the last stream ID of a GOAWAY count as not sent', async t => {
   const goAway = (last: number, code: number): Buffer =>
     frame(frameType.goAway, 0, 0, Buffer.concat([word(last), word(code)]))
-  for (const [what, answer, sent] of [
+  for (const [what, response, sent] of [
     ['GOAWAY with an error, including the call', goAway(1, 2), true],
     ['GOAWAY with REFUSED_STREAM, including the call', goAway(1, 7), true],
     ['GOAWAY with an error, excluding the call', goAway(0, 2), false],
     ['a graceful GOAWAY, excluding the call', goAway(0, 0), false],
   ] as const) {
-    const server = await hostile(t, introduction, answer)
+    const server = await hostile(t, introduction, response)
     const channel = channelTo(t, server.endpoint)
     await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 14, sent }, what)
     await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 14, sent }, `${what}: again`)
@@ -30,17 +30,17 @@ void t.test('after a connection error, only calls above the last stream ID of a 
 })
 
 void t.test('a call that fails with an HTTP/2 protocol error counts as sent', async t => {
-  for (const answer of [Buffer.from('004001000000000001', 'hex'), headers('80')]) {
-    const { endpoint } = await hostile(t, introduction, answer)
+  for (const response of [Buffer.from('004001000000000001', 'hex'), headers('80')]) {
+    const { endpoint } = await hostile(t, introduction, response)
     await t.rejects(channelTo(t, endpoint).call(echo, Buffer.alloc(0), { timeout: 500 }), {
-      name: 'GrpcFault',
+      name: 'GrpcError',
       sent: true,
     })
   }
 })
 
 void t.test('an invalid gRPC message fails its call but leaves the connection usable', async t => {
-  for (const [what, answer, fault] of [
+  for (const [what, response, error] of [
     ['a message of 4 GiB', data('00ffffffff'), { code: 8, details: /4294967295 bytes/ }],
     ['a compressed message', data('010000000100'), { code: 13, details: /compressed/ }],
     ['no message of that kind', data('00000000020a05'), { code: 13, details: /malformed/ }],
@@ -51,10 +51,10 @@ void t.test('an invalid gRPC message fails its call but leaves the connection us
     ],
     ['the end without a status', data('0000000000', 1), { code: 2, details: /without a status/ }],
   ] as const) {
-    const server = await hostile(t, introduction, Buffer.concat([goodHeaders, answer]))
+    const server = await hostile(t, introduction, Buffer.concat([goodHeaders, response]))
     const channel = channelTo(t, server.endpoint)
     const method = { ...methods.range, path: echo.path }
-    await t.rejects(channel.call(method, { key: Buffer.alloc(1) }, { timeout }), { name: 'GrpcFault', ...fault }, what)
+    await t.rejects(channel.call(method, { key: Buffer.alloc(1) }, { timeout }), { name: 'GrpcError', ...error }, what)
     await t.rejects(channel.call(method, { key: Buffer.alloc(1) }, { timeout: 50 }), { code: 4 })
     t.equal(server.connections, 1, `${what}: the connection is as good as before`)
   }
@@ -86,7 +86,7 @@ void t.test('a call fails if the server is silent, drops the connection or does 
 })
 
 void t.test('a gRPC response is decoded from chunks of any size, despite pings, unknown frames and a 1xx', async t => {
-  const answer = Buffer.concat([
+  const response = Buffer.concat([
     frame(frameType.ping, 0, 0, Buffer.alloc(8)),
     frame(77, 0, 0, Buffer.from('what is this')),
     // `:status: 100`
@@ -98,9 +98,9 @@ void t.test('a gRPC response is decoded from chunks of any size, despite pings, 
     data('6263'),
     goodEnd,
   ])
-  for (const size of [1, 2, 7, 100, answer.length]) {
-    const pieces = Array.from({ length: Math.ceil(answer.length / size) }, (_, i) =>
-      answer.subarray(i * size, (i + 1) * size),
+  for (const size of [1, 2, 7, 100, response.length]) {
+    const pieces = Array.from({ length: Math.ceil(response.length / size) }, (_, i) =>
+      response.subarray(i * size, (i + 1) * size),
     )
     const { endpoint } = await hostile(t, introduction, pieces)
     t.strictSame(

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import type {
-  Header,
-  KeyValue,
-  Member,
-  NamedHeader,
+  ResponseHeader,
+  EtcdKeyValue,
+  MemberMessage,
+  HeaderWithIds,
   RangeRequest,
   RangeResponse,
   RequestOp,
@@ -13,7 +13,7 @@ import type {
   TxnResponse,
   WatchResponse,
 } from '../../../../../src/store/etcd/client/protocol/etcd-messages.js'
-import { methods, type Method } from '../../../../../src/store/etcd/client/protocol/methods.js'
+import { methods, type EtcdMethod } from '../../../../../src/store/etcd/client/protocol/methods.js'
 import { MalformedMessage } from '../../../../../src/lib/data/protobuf.js'
 import { decodeWith, encodeWith, plain } from './api.js'
 
@@ -85,7 +85,7 @@ const watchCreate = fc.record({
 /** The requests that muster makes, as protobufjs reads them. */
 function written<Request extends object>(
   type: string,
-  method: Method<Request, unknown>,
+  method: EtcdMethod<Request, unknown>,
   requests: fc.Arbitrary<Request>,
 ): void {
   void t.test(`etcd's ${type} is encoded to the same fields as by protobufjs`, t => {
@@ -127,9 +127,13 @@ const unread = fc.record(
   { requiredKeys: [] },
 )
 
-const header: fc.Arbitrary<Header> = fc.record({ revision: count, raftTerm: count })
-const namedHeader: fc.Arbitrary<NamedHeader> = fc.record({ clusterId: unsigned, memberId: unsigned, revision: signed })
-const keyValue: fc.Arbitrary<KeyValue> = fc.record({
+const header: fc.Arbitrary<ResponseHeader> = fc.record({ revision: count, raftTerm: count })
+const namedHeader: fc.Arbitrary<HeaderWithIds> = fc.record({
+  clusterId: unsigned,
+  memberId: unsigned,
+  revision: signed,
+})
+const keyValue: fc.Arbitrary<EtcdKeyValue> = fc.record({
   key: bytes,
   value: bytes,
   createRevision: count,
@@ -162,7 +166,7 @@ const watchResponse: fc.Arbitrary<WatchResponse> = fc.record({
   fragment: fc.boolean(),
   events: fc.array(fc.record({ type: fc.nat(1), kv: keyValue }), { maxLength: 5 }),
 })
-const member: fc.Arbitrary<Member> = fc.record({
+const member: fc.Arbitrary<MemberMessage> = fc.record({
   ID: unsigned,
   name: text,
   peerURLs: texts,
@@ -172,7 +176,7 @@ const member: fc.Arbitrary<Member> = fc.record({
 /** The responses of etcd as protobufjs writes them, with what muster does not read, and as muster reads them. */
 function read<Response extends object>(
   type: string,
-  method: Method<never, Response>,
+  method: EtcdMethod<never, Response>,
   responses: fc.Arbitrary<Response>,
 ): void {
   void t.test(`etcd's ${type} is decoded from the output of protobufjs, ignoring unknown fields`, t => {
@@ -183,8 +187,8 @@ function read<Response extends object>(
         assert.deepEqual(plain(method.decode(sent)), plain(response))
         try {
           method.decode(sent.subarray(0, cut % (sent.length + 1)))
-        } catch (fault) {
-          assert(fault instanceof MalformedMessage)
+        } catch (error) {
+          assert(error instanceof MalformedMessage)
         }
       }),
       { numRuns: runs },
@@ -241,8 +245,8 @@ void t.test('invalid protobuf bytes throw MalformedMessage and no other error', 
       for (const { decode } of Object.values(methods))
         try {
           decode(some)
-        } catch (fault) {
-          if (!(fault instanceof MalformedMessage)) throw fault
+        } catch (error) {
+          if (!(error instanceof MalformedMessage)) throw error
         }
     }),
     { numRuns: runs },

@@ -3,11 +3,11 @@ import net from 'node:net'
 import { join } from 'node:path'
 import type { Test } from 'tap'
 import { EtcdChannel } from '../../../../../src/store/etcd/client/channel.js'
-import type { Method } from '../../../../../src/store/etcd/client/protocol/methods.js'
+import type { EtcdMethod } from '../../../../../src/store/etcd/client/protocol/methods.js'
 import { temporaryDirectory } from '../../../../support/temporary-directory.js'
 
 /** A call whose messages are bytes. */
-export const echo: Method<Buffer, Buffer> = { path: '/test/Echo', encode: bytes => bytes, decode: bytes => bytes }
+export const echo: EtcdMethod<Buffer, Buffer> = { path: '/test/Echo', encode: bytes => bytes, decode: bytes => bytes }
 
 /** Opens a channel, and closes it on teardown. */
 export function channelTo(t: Test, ...endpoints: readonly string[]): EtcdChannel {
@@ -30,7 +30,7 @@ async function listening(t: Test, server: net.Server): Promise<string> {
 export async function node(
   t: Test,
   settings: http2.Settings,
-  answer: (stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders) => void,
+  handler: (stream: http2.ServerHttp2Stream, headers: http2.IncomingHttpHeaders) => void,
 ): Promise<string> {
   const server = http2.createServer({ settings })
   const sessions = new Set<http2.ServerHttp2Session>()
@@ -40,7 +40,7 @@ export async function node(
   })
   server.on('stream', (stream, headers) => {
     stream.on('error', () => undefined)
-    answer(stream, headers)
+    handler(stream, headers)
   })
   t.teardown(() => {
     for (const session of sessions) session.destroy()
@@ -86,15 +86,15 @@ export async function hostile(
     found.connections++
     socket.on('error', () => undefined)
     socket.write(first)
-    let heard = Buffer.alloc(0)
-    let answered = false
+    let received = Buffer.alloc(0)
+    let responded = false
     socket.on('data', chunk => {
-      heard = Buffer.concat([heard, chunk])
-      if (answered || !hasRequest(heard)) return
-      answered = true
+      received = Buffer.concat([received, chunk])
+      if (responded || !hasRequest(received)) return
+      responded = true
       if (then === 'close') socket.end()
       else if (then === 'reset') socket.resetAndDestroy()
-      else void say(socket, Buffer.isBuffer(then) ? [then] : then)
+      else void writePieces(socket, Buffer.isBuffer(then) ? [then] : then)
     })
   })
   t.teardown(() => {
@@ -117,7 +117,7 @@ function hasRequest(bytes: Buffer): boolean {
   return false
 }
 
-async function say(socket: net.Socket, pieces: readonly Buffer[]): Promise<void> {
+async function writePieces(socket: net.Socket, pieces: readonly Buffer[]): Promise<void> {
   socket.setNoDelay(true)
   for (const piece of pieces) {
     socket.write(piece)

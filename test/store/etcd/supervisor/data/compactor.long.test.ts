@@ -15,16 +15,16 @@ import { openChild } from '../support/child.js'
 const quota = 1600
 
 /** What a series of looks, two seconds apart unless told otherwise, calls for. */
-function steps(looks: readonly Partial<StatusSample>[]): readonly (CompactionStep | undefined)[] {
+function steps(samples: readonly Partial<StatusSample>[]): readonly (CompactionStep | undefined)[] {
   let state: CompactionState = initialCompactionState(quota)
-  return looks.map((given, i) => {
+  return samples.map((given, i) => {
     const outcome = planCompaction(state, {
       at: i * 2000,
       revision: revision(i + 1),
       size: given.inUse ?? 0,
       inUse: 0,
       alarms: [],
-      leads: true,
+      isLeader: true,
       ...given,
     })
     state = outcome.state
@@ -37,52 +37,52 @@ const full = { alarms: ['NOSPACE'], size: 1600 }
 
 const rows: readonly {
   readonly title: string
-  readonly looks: readonly Partial<StatusSample>[]
-  readonly asks: readonly (CompactionStep | undefined)[]
+  readonly samples: readonly Partial<StatusSample>[]
+  readonly expected: readonly (CompactionStep | undefined)[]
 }[] = [
   {
     title: "slow growth of etcd's database triggers no compaction",
-    looks: [10, 50, 110, 110, 110, 110, 110].map(inUse => ({ inUse })),
-    asks: Array.from({ length: 7 }, () => nothing),
+    samples: [10, 50, 110, 110, 110, 110, 110].map(inUse => ({ inUse })),
+    expected: Array.from({ length: 7 }, () => nothing),
   },
   {
     title: 'growth of 1/16 of the etcd quota is compacted once it is 10 s old',
-    looks: [10, 60, 111, 200, 200, 200, 200, 200, 100, 150, 200, 250, 250, 250, 250, 250].map(inUse => ({ inUse })),
-    asks: Array.from({ length: 16 }, (_, i) => (i === 7 ? compact(3) : i === 14 ? compact(10) : nothing)),
+    samples: [10, 60, 111, 200, 200, 200, 200, 200, 100, 150, 200, 250, 250, 250, 250, 250].map(inUse => ({ inUse })),
+    expected: Array.from({ length: 16 }, (_, i) => (i === 7 ? compact(3) : i === 14 ? compact(10) : nothing)),
   },
   {
     title: 'an etcd follower compacts only after more growth than the leader',
-    looks: [10, 111, 111, 212, 212, 212, 212, 212, 212].map(inUse => ({ inUse, leads: false })),
-    asks: Array.from({ length: 9 }, (_, i) => (i === 8 ? compact(4) : nothing)),
+    samples: [10, 111, 111, 212, 212, 212, 212, 212, 212].map(inUse => ({ inUse, isLeader: false })),
+    expected: Array.from({ length: 9 }, (_, i) => (i === 8 ? compact(4) : nothing)),
   },
   {
     title: 'frequent status samples do not cause extra etcd compactions',
-    looks: Array.from({ length: 100 }, (_, i) => ({ at: i * 200, inUse: i * 3 })),
-    asks: Array.from({ length: 100 }, (_, i) => (i === 84 ? compact(35) : nothing)),
+    samples: Array.from({ length: 100 }, (_, i) => ({ at: i * 200, inUse: i * 3 })),
+    expected: Array.from({ length: 100 }, (_, i) => (i === 84 ? compact(35) : nothing)),
   },
   {
     title: "the initial size of etcd's database does not count as growth",
-    looks: [700, 700, 700, 700, 700, 700, 700].map(inUse => ({ inUse })),
-    asks: Array.from({ length: 7 }, () => nothing),
+    samples: [700, 700, 700, 700, 700, 700, 700].map(inUse => ({ inUse })),
+    expected: Array.from({ length: 7 }, () => nothing),
   },
   {
     title: 'above half of the quota, etcd is compacted to the latest revision at most every 10 s',
-    looks: [801, 802, 803, 804, 805, 806, 807].map(inUse => ({ inUse })),
-    asks: [compact(1), nothing, nothing, nothing, nothing, compact(6), nothing],
+    samples: [801, 802, 803, 804, 805, 806, 807].map(inUse => ({ inUse })),
+    expected: [compact(1), nothing, nothing, nothing, nothing, compact(6), nothing],
   },
   {
     title: 'an etcd follower compacts urgently only above 5/8 of the quota',
-    looks: [801, 999, 1001].map(inUse => ({ inUse, leads: false })),
-    asks: [nothing, nothing, compact(3)],
+    samples: [801, 999, 1001].map(inUse => ({ inUse, isLeader: false })),
+    expected: [nothing, nothing, compact(3)],
   },
   {
     title: 'an urgent etcd compaction is not repeated without new writes',
-    looks: [801, 801, 801, 801, 801, 801, 801].map(inUse => ({ inUse, revision: revision(5) })),
-    asks: [compact(5), ...Array.from({ length: 6 }, () => nothing)],
+    samples: [801, 801, 801, 801, 801, 801, 801].map(inUse => ({ inUse, revision: revision(5) })),
+    expected: [compact(5), ...Array.from({ length: 6 }, () => nothing)],
   },
   {
     title: 'a full etcd is compacted and defragmented, and then its NOSPACE alarm is cleared',
-    looks: [
+    samples: [
       { ...full, inUse: 1600 },
       { ...full, inUse: 1200 },
       { ...full, inUse: 900 },
@@ -90,81 +90,82 @@ const rows: readonly {
       { ...full, inUse: 900, size: 950 },
       { inUse: 900, size: 950 },
     ],
-    asks: [compact(1), { do: 'defragment' }, nothing, nothing, { do: 'disarm' }, compact(6)],
+    expected: [compact(1), { do: 'defragment' }, nothing, nothing, { do: 'disarm' }, compact(6)],
   },
   {
     title: 'an etcd full of live keys is not compacted again until the revision changes',
-    looks: Array.from({ length: 30 }, (_, i) => ({ ...full, inUse: 1590, revision: revision(i < 20 ? 9 : 10) })),
-    asks: Array.from({ length: 30 }, (_, i) =>
+    samples: Array.from({ length: 30 }, (_, i) => ({ ...full, inUse: 1590, revision: revision(i < 20 ? 9 : 10) })),
+    expected: Array.from({ length: 30 }, (_, i) =>
       i === 0 ? compact(9) : i === 20 ? compact(10) : i === 1 || i === 21 ? { do: 'defragment' } : nothing,
     ),
   },
   {
     title: 'an etcd that fills up right after a compaction is compacted and defragmented again',
-    looks: [{ inUse: 801 }, ...Array.from({ length: 20 }, () => ({ ...full, inUse: 1590, revision: revision(2) }))],
-    asks: Array.from({ length: 21 }, (_, i) =>
+    samples: [{ inUse: 801 }, ...Array.from({ length: 20 }, () => ({ ...full, inUse: 1590, revision: revision(2) }))],
+    expected: Array.from({ length: 21 }, (_, i) =>
       i === 0 ? compact(1) : i === 5 ? compact(2) : i === 1 || i === 11 ? { do: 'defragment' } : nothing,
     ),
   },
-  { title: 'the compactor does not clear a CORRUPT alarm', looks: [{ alarms: ['CORRUPT'], size: 10, inUse: 10 }], asks: [nothing] },
+  {
+    title: 'the compactor does not clear a CORRUPT alarm',
+    samples: [{ alarms: ['CORRUPT'], size: 10, inUse: 10 }],
+    expected: [nothing],
+  },
 ]
-for (const { title, looks, asks } of rows)
+for (const { title, samples, expected } of rows)
   t.test(title, async t => {
-    t.strictSame(steps(looks), asks)
+    t.strictSame(steps(samples), expected)
   })
 
-t.test(
-  'a full etcd accepts writes again after automatic compaction, or once keys are deleted',
-  async t => {
-    const etcd = await openChild(t, { quotaBytes: 16 * 1024 * 1024 })
-    await etcd.process.start({ how: 'found' })
-    const store = openEtcdStore({
-      connection: { endpoints: [etcd.process.endpoint] },
-      prefix: 'p/',
-      holdTimeout: milliseconds(5000),
-    })
-    t.teardown(() => store.close())
-    const put = (key: string) =>
-      store.commit({ when: [], then: [{ kind: 'put', key, value: Buffer.alloc(64 * 1024) }] }).then(
-        () => true,
-        (error: unknown) => {
-          t.match(error, { code: 'STORE_FULL' })
-          return false
-        },
-      )
-    // Faster than anybody looks.
-    const fill = async (key: (i: number) => string): Promise<void> => {
-      for (let i = 0; i < 2000; i++) if (!(await put(key(i)))) return
-      t.fail('it is not full')
-    }
-    await fill(() => 'same')
-    await until('it takes writes again', () => put('same'))
-    const said = [
-      'defragmenting etcd: the database has reached its quota but has reclaimable space',
-      'etcd accepts writes again: its database has free space',
-    ]
-    // An etcd that is slow to forget what was compacted is rewritten once more.
-    t.strictSame([...new Set(etcd.log.messages('warn').filter(message => said.includes(message)))], said)
-    t.strictSame(
-      (await store.load()).entries.map(({ key }) => key),
-      ['same'],
+t.test('a full etcd accepts writes again after automatic compaction, or once keys are deleted', async t => {
+  const etcd = await openChild(t, { quotaBytes: 16 * 1024 * 1024 })
+  await etcd.process.start({ how: 'bootstrap' })
+  const store = openEtcdStore({
+    connection: { endpoints: [etcd.process.endpoint] },
+    prefix: 'p/',
+    holdTimeout: milliseconds(5000),
+  })
+  t.teardown(() => store.close())
+  const put = (key: string) =>
+    store.commit({ when: [], then: [{ kind: 'put', key, value: Buffer.alloc(64 * 1024) }] }).then(
+      () => true,
+      (error: unknown) => {
+        t.match(error, { code: 'STORE_FULL' })
+        return false
+      },
     )
-    t.ok((await etcd.process.admin.status()).size < 16 * 1024 * 1024)
+  // Faster than anybody looks.
+  const fill = async (key: (i: number) => string): Promise<void> => {
+    for (let i = 0; i < 2000; i++) if (!(await put(key(i)))) return
+    t.fail('it is not full')
+  }
+  await fill(() => 'same')
+  await until('it takes writes again', () => put('same'))
+  const warnings = [
+    'defragmenting etcd: the database has reached its quota but has reclaimable space',
+    'etcd accepts writes again: its database has free space',
+  ]
+  // An etcd that is slow to forget what was compacted is rewritten once more.
+  t.strictSame([...new Set(etcd.log.messages('warn').filter(message => warnings.includes(message)))], warnings)
+  t.strictSame(
+    (await store.load()).entries.map(({ key }) => key),
+    ['same'],
+  )
+  t.ok((await etcd.process.admin.status()).size < 16 * 1024 * 1024)
 
-    await fill(i => `k/${i}`)
-    await store.commit({ when: [], then: [{ kind: 'delete-range', from: 'k/', to: 'k0' }] })
-    await until('it takes writes again', () => put('other'))
-    t.strictSame(
-      (await store.load()).entries.map(({ key }) => key),
-      ['other', 'same'],
-    )
-  },
-)
+  await fill(i => `k/${i}`)
+  await store.commit({ when: [], then: [{ kind: 'delete-range', from: 'k/', to: 'k0' }] })
+  await until('it takes writes again', () => put('other'))
+  t.strictSame(
+    (await store.load()).entries.map(({ key }) => key),
+    ['other', 'same'],
+  )
+})
 
 t.test("overwriting a key repeatedly does not fill etcd's database", async t => {
   const metrics = new RecordingMetrics()
   const etcd = await openChild(t, { quotaBytes: 256 * 1024 * 1024, metrics })
-  await etcd.process.start({ how: 'found' })
+  await etcd.process.start({ how: 'bootstrap' })
   const store = openEtcdStore({
     connection: { endpoints: [etcd.process.endpoint] },
     prefix: 'p/',

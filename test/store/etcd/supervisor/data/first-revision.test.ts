@@ -4,14 +4,14 @@ import t from 'tap'
 import { seedDatabase } from '../../../../../src/store/etcd/supervisor/data/seed-database.js'
 import { openEtcdStore } from '../../../../../src/store/index.js'
 import { until } from '../../../../support/until.js'
-import { newcomer, openChild, type Child } from '../support/child.js'
+import { addLearner, openChild, type Child } from '../support/child.js'
 
 const revisionOf = async ({ process }: Child): Promise<number> => (await process.admin.status()).revision
 
 void t.test('a new cluster continues from a given revision, and so does a member that joins it', async t => {
   const revision = 5_000_000_000
   const first = await openChild(t)
-  await first.process.start({ how: 'found', revision })
+  await first.process.start({ how: 'bootstrap', revision })
   const store = openEtcdStore({ connection: { endpoints: [first.process.endpoint] }, prefix: 'muster/' })
   await store.load()
   const written = await store.commit({ when: [], then: [{ kind: 'put', key: 'a', value: Buffer.from('1') }] })
@@ -23,7 +23,7 @@ void t.test('a new cluster continues from a given revision, and so does a member
   const leftover = path.join(second.directory, 'data/member/snap/db')
   fs.mkdirSync(path.dirname(leftover), { recursive: true })
   fs.writeFileSync(leftover, seedDatabase(7))
-  await newcomer(t, first, second)
+  await addLearner(t, first, second)
   const applied = (await first.process.admin.status()).appliedIndex
   await until('it has caught up', async () => (await second.process.admin.status()).appliedIndex >= applied)
   t.equal(await revisionOf(second), await revisionOf(first))

@@ -35,22 +35,22 @@ void t.test('the last four previous peer URLs of each etcd member are retained',
     ],
     own,
   )
-  t.strictSame(moved[1], { name: 'b', peerUrls: [url(3)], formerUrls: [url(2)] })
+  t.strictSame(moved[1], { name: 'b', peerUrls: [url(3)], previousUrls: [url(2)] })
   t.strictSame(
     withPreviousUrls(moved, [{ name: 'b', peerUrls: [url(2)] }], own),
-    [{ name: 'b', peerUrls: [url(2)], formerUrls: [url(3)] }],
+    [{ name: 'b', peerUrls: [url(2)], previousUrls: [url(3)] }],
     'a view that is older turns them round',
   )
   t.strictSame(
     withPreviousUrls(first, [{ name: 'a', peerUrls: [url(1)] }], { name: 'a', peerUrl: url(9) }),
-    [{ name: 'a', peerUrls: [url(1)], formerUrls: [url(9)] }],
+    [{ name: 'a', peerUrls: [url(1)], previousUrls: [url(9)] }],
     'where this one is now, before the cluster has it',
   )
   const often = Array.from({ length: 9 }, (_, i) => url(10 + i)).reduce(
     (known, at) => withPreviousUrls(known, [{ name: 'b', peerUrls: [at] }], own),
     first,
   )
-  t.strictSame(often[0]?.formerUrls, [14, 15, 16, 17].map(url), 'no more than a few')
+  t.strictSame(often[0]?.previousUrls, [14, 15, 16, 17].map(url), 'no more than a few')
   t.end()
 })
 
@@ -58,7 +58,7 @@ void t.test('members.json round-trips the members, and an invalid file counts as
   const directory = t.testdir()
   const members = [
     { name: 'a', peerUrls: [url(1)] },
-    { name: 'b', peerUrls: [url(2)], formerUrls: [url(3)] },
+    { name: 'b', peerUrls: [url(2)], previousUrls: [url(3)] },
   ]
   t.strictSame(readMembers(directory), [])
   writeMembers(directory, members)

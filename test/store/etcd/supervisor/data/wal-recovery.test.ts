@@ -1,19 +1,19 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { crc32c, readWalPart, stateRecord } from '../../../../../src/store/etcd/supervisor/data/wal-records.js'
+import { crc32c, readWalSegment, stateRecord } from '../../../../../src/store/etcd/supervisor/data/wal-records.js'
 import { commitWholeLog, recoverWal, lastEntry } from '../../../../../src/store/etcd/supervisor/data/wal-recovery.js'
 import { milliseconds } from '../../../../../src/lib/time/duration.js'
 import { openEtcdStore, type Store } from '../../../../../src/store/index.js'
 import { killAll, processesOf } from '../../../../support/processes.js'
 import { until } from '../../../../support/until.js'
-import { newcomer, openChild, type Child } from '../support/child.js'
+import { addLearner, openChild, type Child } from '../support/child.js'
 
 /** Two members, so that the second is told that an entry is committed with the next one only. */
 async function pair(t: Test): Promise<{ readonly first: Child; readonly second: Child }> {
   const first = await openChild(t)
-  await first.process.start({ how: 'found' })
-  const { second, id } = await newcomer(t, first)
+  await first.process.start({ how: 'bootstrap' })
+  const { second, id } = await addLearner(t, first)
   await until('it is promoted', () =>
     first.process.admin.promote(id).then(
       () => true,
@@ -65,7 +65,7 @@ function recordsOf(bytes: Buffer): readonly number[] {
 }
 
 async function valuesAlone(t: Test, child: Child): Promise<readonly number[]> {
-  await child.process.start({ how: 'alone' })
+  await child.process.start({ how: 'force-new-cluster' })
   const store = openStore(child)
   t.teardown(() => store.close())
   const { entries } = await until('it is read', () => store.load().catch(() => undefined))
@@ -90,7 +90,7 @@ t.test('forcing a new cluster retains the last acknowledged write of a killed et
   const child = both.second
   await writeAndKill(both, ['one', 'second'])
   const [file = ''] = segments(child)
-  const before = readWalPart(fs.readFileSync(file))
+  const before = readWalSegment(fs.readFileSync(file))
   t.ok(before.isClean)
   t.equal(
     before.state?.commit,
@@ -112,7 +112,7 @@ t.test('WAL recovery finds the last entry in a log with several segments', async
   )
   const files = segments(child)
   t.ok(files.length > 1)
-  const parts = files.map(file => readWalPart(fs.readFileSync(file)))
+  const parts = files.map(file => readWalSegment(fs.readFileSync(file)))
   t.strictSame(
     parts.map(({ isClean }) => isClean),
     files.map(() => true),
@@ -129,11 +129,11 @@ t.test('WAL recovery finds the last entry in a log with several segments', async
   const newest = segments(child).at(-1) ?? ''
   const before = segments(child)
     .slice(0, -1)
-    .flatMap(file => readWalPart(fs.readFileSync(file)).entry ?? [])
+    .flatMap(file => readWalSegment(fs.readFileSync(file)).entry ?? [])
     .at(-1)
   const [, , , fourth = 0] = recordsOf(fs.readFileSync(newest))
   fs.writeFileSync(newest, Buffer.concat([fs.readFileSync(newest).subarray(0, fourth), Buffer.alloc(1 << 20)]))
-  t.equal(readWalPart(fs.readFileSync(newest)).entry, undefined)
+  t.equal(readWalSegment(fs.readFileSync(newest)).entry, undefined)
   t.ok(before)
   t.strictSame(await lastEntry(child.directory), before)
 })
@@ -144,8 +144,8 @@ t.test('a Raft state record round-trips extreme terms and 64-bit votes', async t
     { term: 300n, vote: 2n ** 64n - 1n, commit: 2n ** 40n },
   ]) {
     const opening = stateRecord({ term: 1n, vote: 2n, commit: 3n }, 0)
-    const part = readWalPart(
-      Buffer.concat([opening, stateRecord(state, readWalPart(opening).checksum), Buffer.alloc(64)]),
+    const part = readWalSegment(
+      Buffer.concat([opening, stateRecord(state, readWalSegment(opening).checksum), Buffer.alloc(64)]),
     )
     t.strictSame(part.state, state)
     t.equal(part.isClean, true)
@@ -159,7 +159,7 @@ t.test('a truncated or corrupt WAL is read up to the damage, and recovery edits 
   await writeAndKill(both, ['one', 'second'])
   const [file = ''] = segments(child)
   const whole = fs.readFileSync(file)
-  const { end, entry } = readWalPart(whole)
+  const { end, entry } = readWalSegment(whole)
   // Records of Raft's state stand behind the entry or not, as it came; the last record is found from what is left.
   const last = recordsOf(whole).at(-1) ?? 0
   // A file is preallocated with 64 MB of zeros; some of them are as good as all when it is read some hundred times.
@@ -167,19 +167,19 @@ t.test('a truncated or corrupt WAL is read up to the damage, and recovery edits 
   for (let cut = last + 1; cut < end; cut++) {
     const bytes = Buffer.concat([start.subarray(0, cut), Buffer.alloc(start.length - cut)])
     if (bytes.equals(start)) continue
-    const part = readWalPart(bytes)
+    const part = readWalSegment(bytes)
     t.equal(part.end, last, `cut at ${cut - last} of ${end - last}`)
   }
   for (let at = last + 8; at < end; at++) {
     const bytes = Buffer.from(start)
     bytes[at] = (bytes[at] ?? 0) ^ 0x10
-    const part = readWalPart(bytes)
+    const part = readWalSegment(bytes)
     // The padding is looked at by nobody.
     if (part.end !== end) t.match(part, { end: last, isClean: false }, `altered at ${at - last}`)
     else t.ok(at >= end - 7)
   }
   t.equal(
-    readWalPart(Buffer.concat([whole.subarray(0, end), Buffer.alloc(64), Buffer.from('left over')])).isClean,
+    readWalSegment(Buffer.concat([whole.subarray(0, end), Buffer.alloc(64), Buffer.from('left over')])).isClean,
     false,
   )
   const altered = Buffer.from(whole)
@@ -194,7 +194,7 @@ t.test('a truncated or corrupt WAL is read up to the damage, and recovery edits 
   t.equal(await commitWholeLog(child.directory), 1)
   t.ok(fs.readFileSync(path.join(child.directory, `${path.basename(file)}.before-recovery`)).equals(whole))
   t.equal(await commitWholeLog(child.directory), 0, 'once is enough')
-  t.match(readWalPart(fs.readFileSync(file)), { entry, isClean: true, state: { commit: BigInt(entry?.index ?? 0) } })
+  t.match(readWalSegment(fs.readFileSync(file)), { entry, isClean: true, state: { commit: BigInt(entry?.index ?? 0) } })
   t.equal(
     await lastEntry(path.join(child.directory, 'none')).catch(
       (error: unknown) => (error as NodeJS.ErrnoException).code,

@@ -5,16 +5,16 @@ import t, { type Test } from 'tap'
 import { openEtcdStore } from '../../../../../src/store/index.js'
 import { killAll, processesOf } from '../../../../support/processes.js'
 import { until } from '../../../../support/until.js'
-import { identityBy, newcomer, openChild, type Child } from '../support/child.js'
+import { identityBy, addLearner, openChild, type Child } from '../support/child.js'
 
 /** Starts three voters. */
 async function cluster(t: Test, key: string | undefined) {
   const identityOf = (name: string) => (key === undefined ? undefined : identityBy(name, [key]))
   const identity = identityOf('n1')
   const leader = await openChild(t, { raftMultiplier: 10, ...(identity && { identity }) })
-  await leader.process.start({ how: 'found' })
+  await leader.process.start({ how: 'bootstrap' })
   const addVoter = async (name: string) => {
-    const { second: child, id } = await newcomer(t, leader, undefined, name, identityOf(name))
+    const { second: child, id } = await addLearner(t, leader, undefined, name, identityOf(name))
     await until(`${name} votes`, () => leader.process.admin.promote(id).then(() => true))
     return { child, id }
   }

@@ -83,21 +83,21 @@ export const identityBy = (node: string, keys: readonly string[], verifyOutgoing
 })
 
 /** Adds a member as a learner through `first`, and resolves when it has a leader. */
-export async function newcomer(
+export async function addLearner(
   t: Test,
   first: Child,
-  former?: Child,
+  existing?: Child,
   name = 'n2',
   identity?: MemberIdentity,
 ): Promise<{ readonly second: Child; readonly id: string }> {
-  const second = former ?? (await openChild(t, { name, ...(identity && { identity }) }))
+  const second = existing ?? (await openChild(t, { name, ...(identity && { identity }) }))
   await until('the first leads', async () => (await first.process.admin.status()).leader !== '')
   // etcd may reject a membership change right after another one, so retry.
   const { member, members } = await until('etcd takes it', () =>
     first.process.admin.addLearner([second.process.peerUrl]).catch(() => undefined),
   )
   await second.process.start({
-    how: 'enter',
+    how: 'join',
     members: members.map(({ name, peerUrls }) => ({ name, peerUrl: peerUrls[0] ?? '' })),
   })
   await until(

@@ -1,4 +1,4 @@
-import type { Report, StartFailure } from '../../../../../src/store/etcd/supervisor/state-machine/actions.js'
+import type { ChildReport, StartFailure } from '../../../../../src/store/etcd/supervisor/state-machine/actions.js'
 import type { ExitDetails } from '../../../../../src/store/etcd/supervisor/state-machine/events.js'
 import type { ChildProcess } from '../../../../../src/store/etcd/supervisor/state-machine/phases.js'
 import type {
@@ -21,21 +21,21 @@ export interface Pending {
 interface Process {
   readonly isOurs: boolean
   readonly end: (exit: ProcessExit) => void
-  readonly ended: Promise<ProcessExit>
+  readonly exited: Promise<ProcessExit>
 }
 
 /** Fake etcd processes that record the supervisor's effects and let the test decide their results. */
 export class FakeEtcds implements ChildEffects {
   readonly pending: Pending[] = []
   readonly signals: NodeJS.Signals[] = []
-  readonly reports: Report[] = []
+  readonly reports: ChildReport[] = []
   readonly states: EtcdState[] = []
   readonly launches: EtcdStart['how'][] = []
   /** Invariants that the supervisor has violated. */
-  readonly faults: string[] = []
+  readonly violations: string[] = []
   hasData = true
   isHeld = false
-  inPlace = true
+  directoryIntact = true
   restarts = 0
   readonly #processes = new Map<number, Process>()
   #lastPid = 0
@@ -63,7 +63,7 @@ export class FakeEtcds implements ChildEffects {
   }
 
   /** Completes the oldest pending effect of this kind. */
-  answer(what: Pending['what'], yes = true): void {
+  complete(what: Pending['what'], yes = true): void {
     const at = this.pending.findIndex(one => one.what === what)
     const [found] = at === -1 ? [] : this.pending.splice(at, 1)
     if (found === undefined) throw new Error(`nobody waits for ${what}, but for: ${this.waits}`)
@@ -88,58 +88,58 @@ export class FakeEtcds implements ChildEffects {
       return yes
     })
   }
-  announce(): Promise<void> {
+  announceAddress(): Promise<void> {
     return this.#pend('announce', false, () => undefined)
   }
   launch({ how }: EtcdStart): Promise<LaunchedProcess> {
     this.launches.push(how)
-    if (this.pending.some(({ what }) => what === 'launch')) this.faults.push('launched twice at once')
+    if (this.pending.some(({ what }) => what === 'launch')) this.violations.push('launched twice at once')
     return this.#pend('launch', true, () => {
-      if (this.alive.length > 0) this.faults.push('launched beside another one')
-      if (!this.isHeld) this.faults.push('launched without the lock')
-      const { pid, ended } = this.#add(true)
-      return { pid, started: '', isAdopted: false, ended }
+      if (this.alive.length > 0) this.violations.push('launched beside another one')
+      if (!this.isHeld) this.violations.push('launched without the lock')
+      const { pid, exited } = this.#add(true)
+      return { pid, started: '', isAdopted: false, exited }
     })
   }
-  async untilGone({ pid }: ChildProcess): Promise<void> {
-    await this.#processes.get(pid)?.ended
+  async waitForExit({ pid }: ChildProcess): Promise<void> {
+    await this.#processes.get(pid)?.exited
   }
   signal({ pid }: ChildProcess, signal: NodeJS.Signals): void {
     this.signals.push(signal)
     if (signal === 'SIGKILL') this.crash(pid, { signal })
   }
-  exitFacts(exit: ProcessExit): ExitDetails {
-    return { ...exit, lines: [], lacksRoom: false, isInPlace: this.inPlace }
+  exitDetails(exit: ProcessExit): ExitDetails {
+    return { ...exit, lines: [], isDiskFull: false, isDirectoryIntact: this.directoryIntact }
   }
   isUp(): Promise<boolean> {
     return this.#pend('isUp', true, yes => yes)
   }
-  isInPlace(): boolean {
-    return this.inPlace
+  isDirectoryIntact(): boolean {
+    return this.directoryIntact
   }
   servesClients(): Promise<boolean> {
     return this.#pend('servesClients', false, yes => yes)
   }
   readMembers(counts: () => boolean): Promise<boolean> {
     return this.#pend('readMembers', false, yes => {
-      if (counts() && !this.isHeld) this.faults.push('kept what it read without the lock')
+      if (counts() && !this.isHeld) this.violations.push('kept what it read without the lock')
       return yes
     })
   }
   readPeers(counts: () => boolean): Promise<boolean> {
     return this.#pend('readPeers', false, yes => {
-      if (counts() && !this.isHeld) this.faults.push('kept what it read without the lock')
+      if (counts() && !this.isHeld) this.violations.push('kept what it read without the lock')
       return yes
     })
   }
   release(): void {
-    if (this.ours.length > 0) this.faults.push('let go while one of its own runs')
+    if (this.ours.length > 0) this.violations.push('let go while one of its own runs')
     this.isHeld = false
   }
   countRestart(): void {
     this.restarts++
   }
-  report(report: Report): void {
+  report(report: ChildReport): void {
     this.reports.push(report)
   }
   startError(failure: StartFailure): unknown {
@@ -152,10 +152,10 @@ export class FakeEtcds implements ChildEffects {
   #add(isOurs: boolean): Process & { readonly pid: number } {
     const pid = ++this.#lastPid
     let end: Process['end'] = () => undefined
-    const ended = new Promise<ProcessExit>(resolve => {
+    const exited = new Promise<ProcessExit>(resolve => {
       end = resolve
     })
-    const process = { isOurs, end, ended }
+    const process = { isOurs, end, exited }
     this.#processes.set(pid, process)
     return { pid, ...process }
   }

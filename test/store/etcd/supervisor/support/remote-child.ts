@@ -3,7 +3,7 @@ import { createInterface } from 'node:readline'
 import type { Test } from 'tap'
 import { builtProgram } from '../../../../support/built-program.js'
 import type { EtcdMember, EtcdStatus } from '../../../../../src/store/index.js'
-import type { Place } from '../../../../support/place.js'
+import type { AgentHost } from '../../../../support/agent-host.js'
 import { killAll, processesOf } from '../../../../support/processes.js'
 import type { RecordedLine } from '../../../../support/recording-log.js'
 import { raftPort } from './child.js'
@@ -26,11 +26,11 @@ export interface RemoteChild {
 }
 
 /** Starts a supervisor process on a host. Teardown kills it and its etcd. `key` enables TLS between peers. */
-export function openRemoteChild(t: Test, place: Place, directory: string, name: string, key = ''): RemoteChild {
-  const [program, args] = place.command(process.execPath, [
+export function openRemoteChild(t: Test, host: AgentHost, directory: string, name: string, key = ''): RemoteChild {
+  const [program, args] = host.command(process.execPath, [
     builtProgram('test/store/etcd/supervisor/support/remote-program'),
     directory,
-    place.address,
+    host.address,
     name,
     key,
   ])
@@ -56,8 +56,8 @@ export function openRemoteChild(t: Test, place: Place, directory: string, name: 
   })
   // One call at a time, since responses have no IDs.
   let last: Promise<unknown> = Promise.resolve()
-  const call = <Answer>(name: string, ...args: readonly string[]): Promise<Answer> => {
-    const answer = last
+  const call = <Result>(name: string, ...args: readonly string[]): Promise<Result> => {
+    const response = last
       .then(
         () =>
           new Promise<string>((resolve, reject) => {
@@ -69,16 +69,16 @@ export function openRemoteChild(t: Test, place: Place, directory: string, name: 
           }),
       )
       .then(line => {
-        const { result, error } = JSON.parse(line) as { result?: Answer; error?: string }
+        const { result, error } = JSON.parse(line) as { result?: Result; error?: string }
         if (error !== undefined) throw new Error(error)
-        return result as Answer
+        return result as Result
       })
-    last = answer.catch(() => undefined)
-    return answer
+    last = response.catch(() => undefined)
+    return response
   }
   return {
-    peerUrl: `${key === '' ? 'http' : 'https'}://${place.address}:${raftPort}`,
-    raft: `${place.address}:${raftPort}`,
+    peerUrl: `${key === '' ? 'http' : 'https'}://${host.address}:${raftPort}`,
+    raft: `${host.address}:${raftPort}`,
     kill,
     start: start => call('start', JSON.stringify(start)),
     stop: () => call('stop'),

@@ -1,0 +1,158 @@
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import { lanAddress } from '../../addresses.js'
+import {
+  initialBootstrapState,
+  planBootstrap,
+  recordVote,
+  withdrawVote,
+  type BootstrapState,
+  type BootstrapAction,
+  type PeerSnapshot,
+} from './bootstrap-votes.js'
+import { hasCatalogToImport, type MemberContext } from '../member-context.js'
+import { methods } from '../../server-messages.js'
+import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
+import { MessageReader } from '../../rpc/index.js'
+
+/** Number of rounds between log messages about what the search is waiting for. */
+const roundsPerProgressLog = 200
+const callTimeoutMs = 2000
+
+/** The result of a search: bootstrap a cluster, or join through another server. */
+export type SearchResult = Extract<BootstrapAction, { readonly do: 'bootstrap' | 'join' }>
+
+/** Searches for other servers until one of them belongs to a cluster or enough have voted for a bootstrap server. */
+export class ClusterSearch {
+  readonly #context: MemberContext
+  readonly #expect: number
+  #bootstrap: BootstrapState
+  #rounds = 0
+  readonly #conflicts: DeduplicatingLog
+  #conflict: MusterError | undefined
+
+  constructor(context: MemberContext, expect: number) {
+    this.#context = context
+    this.#expect = expect
+    this.#conflicts = new DeduplicatingLog(context.log, context.clock)
+    this.#bootstrap = this.#load()
+  }
+
+  get state(): BootstrapState {
+    return this.#bootstrap
+  }
+
+  /** The last conflict of etcd versions that prevented the bootstrap. */
+  get conflict(): MusterError | undefined {
+    return this.#conflict
+  }
+
+  reportConflict(error: MusterError): void {
+    this.#conflict = error
+    const { message, hint } = error
+    this.#conflicts.log('error', 'cannot bootstrap the cluster', message, { error: message, hint })
+  }
+
+  /** Resets the state from the persisted record. */
+  reset(): void {
+    this.#bootstrap = this.#load()
+  }
+
+  /** Updates the state, persisting a changed record before it returns. */
+  update(state: BootstrapState): void {
+    if (state.record !== this.#bootstrap.record) this.#context.record.set({ founding: state.record })
+    this.#bootstrap = state
+  }
+
+  /** Handshakes with all known servers and decides what to do next. */
+  async runRound(): Promise<SearchResult | undefined> {
+    const { knownServers, signal, record, newToken } = this.#context
+    await knownServers.handshakeAll(signal)
+    if (++this.#rounds % roundsPerProgressLog === 0) this.#logProgress()
+    if (record.data.removed === true) {
+      const clusterMember = knownServers.responding().find(({ cluster }) => cluster !== undefined)
+      return clusterMember?.cluster === undefined
+        ? undefined
+        : { do: 'join', id: clusterMember.id, cluster: clusterMember.cluster }
+    }
+    const { state, actions } = planBootstrap(this.#bootstrap, { ...this.#peers(), token: newToken() })
+    this.update(state)
+    for (const action of actions) {
+      if (action.do === 'bootstrap' || action.do === 'join') return action
+      if (action.do === 'verify') await this.#verifyVote(action.id, action.token)
+      else await Promise.all(action.ids.map(id => this.#requestVote(id, action.token)))
+    }
+    return undefined
+  }
+
+  #load(): BootstrapState {
+    const { self, previous, record } = this.#context
+    return initialBootstrapState(self.id, previous?.summary.records ?? 0, record.data.founding)
+  }
+
+  #peers(): Omit<PeerSnapshot, 'token'> {
+    const { knownServers } = this.#context
+    return { expect: this.#expect, reachable: knownServers.responding(), known: knownServers.list().length }
+  }
+
+  async #requestVote(id: string, token: string): Promise<void> {
+    const { self, newToken, process, log } = this.#context
+    const carries = hasCatalogToImport(this.#context)
+    try {
+      const etcd = await process.programVersion()
+      const response = new MessageReader(
+        await this.#call(id, methods.requestVote, { from: self.id, carries, token, etcd }),
+        'the response to a bootstrap vote request',
+      )
+      if (!response.has('cluster') && response.flag('promised'))
+        this.update(recordVote(this.#bootstrap, id, token, { ...this.#peers(), token: newToken() }))
+    } catch (error) {
+      if (error instanceof MusterError && error.code === 'ETCD_VERSION') this.reportConflict(error)
+      else log.debug('bootstrap vote request failed', { id, reason: errorMessage(error) })
+    }
+  }
+
+  async #verifyVote(id: string, token: string): Promise<void> {
+    try {
+      const response = new MessageReader(
+        await this.#call(id, methods.verifyVote, { token }),
+        'the response to a bootstrap vote query',
+      )
+      if (!response.flag('meant')) this.update(withdrawVote(this.#bootstrap, id, token))
+    } catch (error) {
+      this.#context.log.debug('the bootstrap server does not respond', { id, reason: errorMessage(error) })
+    }
+  }
+
+  #call(id: string, method: string, body: unknown): Promise<unknown> {
+    const { knownServers, rpc, signal } = this.#context
+    const info = knownServers.get(id)
+    if (info === undefined) return Promise.reject(new MusterError('CLUSTER_UNREACHABLE', `server ${id} is not known`))
+    return rpc.call(lanAddress(info), method, body, { timeout: callTimeoutMs, signal })
+  }
+
+  #logProgress(): void {
+    const { knownServers, log, record, self } = this.#context
+    const { promise } = this.#bootstrap.record
+    const fields = {
+      expect: this.#expect,
+      known: knownServers
+        .list()
+        .map(({ name }) => name)
+        .join(', '),
+    }
+    if (promise !== undefined && promise.to !== self.id) {
+      log.warn('voted for a bootstrap server that is not making progress', {
+        ...fields,
+        founder: knownServers.get(promise.to)?.name ?? promise.to,
+        hint: 'if it is permanently lost, stop this server, delete servers.json in its data directory and start it again',
+      })
+    } else if (record.data.removed === true) {
+      log.warn('this server previously belonged to a cluster but cannot find any of its servers', {
+        ...fields,
+        hint: 'join one of its servers; if the cluster no longer exists, delete servers.json in the data directory',
+      })
+    } else {
+      log.info('waiting for other servers', fields)
+    }
+  }
+}

@@ -1,0 +1,73 @@
+import type { Clock } from '../../../lib/async/clock.js'
+import { closingController } from '../../../lib/async/closing-controller.js'
+import type { Duration } from '../../../lib/time/duration.js'
+import { MusterError, errorMessage } from '../../../lib/errors.js'
+import type { Logger } from '../../../lib/telemetry/index.js'
+import { pause } from '../../../lib/async/pause.js'
+import { heartbeatInterval } from './lease-ttl.js'
+
+export interface LocalHeartbeatDeps {
+  readonly beat: () => Promise<Duration>
+  readonly clock: Clock
+  readonly random: () => number
+  readonly log: Logger
+}
+
+/** Delay before retrying a failed heartbeat, in milliseconds. */
+const retryDelay = 1000
+
+/** Sends a server's own heartbeats. If the server stops, its lease expires like any member's. */
+export class LocalHeartbeat {
+  readonly #deps: LocalHeartbeatDeps
+  readonly #closed = closingController()
+  #running: Promise<void> = Promise.resolve()
+  #lastError = ''
+
+  constructor(deps: LocalHeartbeatDeps) {
+    this.#deps = deps
+  }
+
+  start(): void {
+    this.#running = this.#run()
+  }
+
+  /** Resolves once no heartbeat is in flight. */
+  async close(): Promise<void> {
+    this.#closed.abort()
+    await this.#running
+  }
+
+  async #run(): Promise<void> {
+    const { clock, random } = this.#deps
+    const { signal } = this.#closed
+    while (!signal.aborted) {
+      const wait = await this.#beat()
+      await pause(clock, wait * (0.9 + random() * 0.1), signal)
+    }
+  }
+
+  /** Sends one heartbeat and resolves with the milliseconds until the next. */
+  async #beat(): Promise<number> {
+    try {
+      const ttl = await this.#deps.beat()
+      this.#lastError = ''
+      return heartbeatInterval(ttl)
+    } catch (error) {
+      this.#logFailure(error)
+      return retryDelay
+    }
+  }
+
+  /** Logs a repeated error only once. A missing leader is logged elsewhere. */
+  #logFailure(error: unknown): void {
+    const message = errorMessage(error)
+    if (message === this.#lastError || this.#closed.signal.aborted) return
+    this.#lastError = message
+    const hint = error instanceof MusterError && error.hint !== undefined ? { hint: error.hint } : {}
+    const expected = error instanceof MusterError && error.code.startsWith('STORE_')
+    this.#deps.log[expected ? 'debug' : 'error']('failed to register this server as a member; retrying', {
+      error: message,
+      ...hint,
+    })
+  }
+}

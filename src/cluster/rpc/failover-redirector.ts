@@ -1,0 +1,56 @@
+import type { ServerResponse } from 'node:http'
+import { MusterError } from '../../lib/errors.js'
+import { headers } from './protocol.js'
+import type { Failover } from './types.js'
+
+/** Sends callers to another server while this one cannot reach its store. It never interrupts a write. */
+export class FailoverRedirector {
+  readonly #failover: Failover
+  readonly #reads = new Set<ServerResponse>()
+
+  constructor(failover: Failover) {
+    this.#failover = failover
+    failover.onActive(() => {
+      // Callers repeat a read or a stream on the next server when its connection breaks.
+      for (const response of this.#reads) response.destroy()
+    })
+  }
+
+  /** Runs `serve`, or notifies the caller of a forwarded request that nothing was done. */
+  request(response: ServerResponse, isWrite: boolean, serve: () => void): void {
+    const decide = (isDiverted: boolean): void => {
+      if (isDiverted) redirectElsewhere(response)
+      else if (!response.destroyed) {
+        if (!isWrite) this.#track(response)
+        serve()
+      }
+    }
+    const isDiverted = isWrite ? this.#failover.check() : this.#failover.isActive
+    if (typeof isDiverted === 'boolean') decide(isDiverted)
+    else void isDiverted.then(decide)
+  }
+
+  /** @throws MusterError CLUSTER_UNREACHABLE, on which a caller tries its next server */
+  async call(response: ServerResponse, isStream: boolean): Promise<void> {
+    if (await this.#failover.check())
+      throw new MusterError('CLUSTER_UNREACHABLE', "this server's etcd is down or has no leader", { status: 503 })
+    if (isStream) this.#track(response)
+  }
+
+  #track(response: ServerResponse): void {
+    if (response.destroyed) return
+    this.#reads.add(response)
+    response.once('close', () => this.#reads.delete(response))
+  }
+}
+
+/**
+ * Redirects the caller to another agent. Waits for the end of the request, since its sender reads no response until
+ * then.
+ */
+export function redirectElsewhere(response: ServerResponse): void {
+  response.req.resume().once('end', () => {
+    response.setHeader(headers.elsewhere, '1')
+    response.writeHead(503, { 'content-length': 0 }).end()
+  })
+}

@@ -1,0 +1,34 @@
+import type { ServerResponse } from 'node:http'
+import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { encodeError, headers } from './protocol.js'
+
+export function respond(response: ServerResponse, status: number, json?: string): void {
+  if (response.destroyed || response.headersSent) return
+  if (json === undefined) response.writeHead(status).end()
+  else {
+    const body = Buffer.from(json)
+    endInOneWrite(
+      response.writeHead(status, { 'content-type': 'application/json', 'content-length': body.length }),
+      body,
+    )
+  }
+}
+
+export function respondError(response: ServerResponse, error: unknown): void {
+  if (response.destroyed || response.headersSent) return
+  const { status, json } = encodeError(error)
+  response.setHeader(headers.error, '1')
+  // Do not read the rest of the request's body.
+  if (!response.req.complete) response.setHeader('connection', 'close')
+  respond(response, status, json)
+}
+
+/** Writes an error in the HTTP API's format, since it reaches the original client. */
+export function respondTextError(response: ServerResponse, error: unknown): void {
+  const { status, hint } = error instanceof MusterError ? error : { status: 500, hint: undefined }
+  const bytes = Buffer.from(hint === undefined ? errorMessage(error) : `${errorMessage(error)}\n${hint}`)
+  if (!response.req.complete) response.setHeader('connection', 'close')
+  response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8', 'content-length': bytes.length })
+  response.end(bytes)
+}

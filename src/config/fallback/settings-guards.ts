@@ -1,0 +1,63 @@
+import { isDeepStrictEqual } from 'node:util'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import type { ConfigContent } from '../read/content.js'
+import { declaringKeys } from '../read/keys.js'
+import type { Diagnostic } from '../types.js'
+import type { VersionChoice } from './choose-versions.js'
+
+/** Merged settings as they are written, by top-level key. */
+type RawSettings = Readonly<Record<string, unknown>>
+
+/** Whether a file has an error outside its declarations. */
+export const hasInvalidSettings = ({ invalidParts }: ConfigContent): boolean =>
+  [...invalidParts].some(part => !declaringKeys.has(part.replace(/\/.*/, '')))
+
+/** Whether an invalid file may hold settings that cannot be read from it. */
+export function mayHideSettings({ file: { candidate }, content }: VersionChoice): boolean {
+  if (content === candidate) return false
+  if (candidate.parsed) return hasInvalidSettings(candidate)
+  // The last good version replaces the file, unless the file visibly has a security block.
+  return content === undefined || /\b(acl|encrypt|tls)["']?\s*[:={]/i.test(candidate.text)
+}
+
+/** Returns the top-level keys whose values differ. */
+export const changedKeys = (before: RawSettings, after: RawSettings): readonly string[] =>
+  Object.keys({ ...before, ...after }).filter(key => !isDeepStrictEqual(before[key], after[key]))
+
+const securityKey = /^(acl|enable_acl|encrypt|auto_encrypt|tls|verify_|server_name|(ca|cert|key)_(file|path))/
+
+/** Returns the settings for ACLs, encryption and TLS. */
+export function securityOf(written: RawSettings): RawSettings {
+  const nested = (name: string, block: unknown): readonly (readonly [string, unknown])[] =>
+    Object.entries(fieldsOf(block)).flatMap(([key, value]) =>
+      securityKey.test(key) ? [[`${name}.${key}`, value]] : [],
+    )
+  return Object.fromEntries([
+    ...Object.entries(written).filter(([key]) => securityKey.test(key)),
+    ...nested('store.etcd', fieldsOf(written.store).etcd),
+    ...nested('mirror', written.mirror),
+    ['ports.https', fieldsOf(written.ports).https],
+  ])
+}
+
+/** Returns the settings that flags can use to open the agent to others. */
+export const exposureOf = ({ client_addr, addresses, enable_script_checks }: RawSettings): RawSettings => ({
+  client_addr,
+  addresses,
+  enable_script_checks,
+})
+
+export const settingsBlockedBy = (file: string, keys: readonly string[]): Diagnostic => ({
+  severity: 'error',
+  code: 'settings-held',
+  at: { file, line: 1, column: 1 },
+  message: `the changes to ${keys.join(', ')} are not applied, because ${file} may hold security settings`,
+  hint: 'fix or remove that file',
+})
+
+export const unsafeToStart = (keys: readonly string[]): Diagnostic => ({
+  severity: 'error',
+  code: 'security-held',
+  message: `the agent cannot start with its previous settings, because ${keys.join(', ')} changed since then`,
+  hint: 'fix the other errors, so that all settings apply together',
+})

@@ -1,0 +1,49 @@
+import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { MusterError } from '../../../../lib/errors.js'
+import { flushFolderSync } from '../../../../lib/fs/durable-files.js'
+import { dataFolder, socketName } from '../arguments.js'
+import { findEtcds } from '../etcd-processes.js'
+import { removeMembersFile } from './member-file.js'
+
+/** Whether an etcd directory holds a member's data. Like etcd, this checks for a write-ahead log. */
+export function hasEtcdData(directory: string): boolean {
+  try {
+    return readdirSync(join(dataFolder(directory), 'member', 'wal')).some(name => name.endsWith('.wal'))
+  } catch {
+    return false
+  }
+}
+
+/** Moves the data to `former-<n>` and removes older such directories. */
+export function moveDataAside(directory: string): void {
+  const previous = readdirSync(directory).flatMap(name => (/^former-\d+$/.test(name) ? [Number(name.slice(7))] : []))
+  const next = Math.max(0, ...previous) + 1
+  if (existsSync(dataFolder(directory))) {
+    renameSync(dataFolder(directory), join(directory, `former-${next}`))
+    flushFolderSync(directory)
+  }
+  removeMembersFile(directory)
+  for (const generation of previous) rmSync(join(directory, `former-${generation}`), { recursive: true, force: true })
+}
+
+/**
+ * Moves the data aside, or deletes it with `erase`.
+ * @throws MusterError ETCD_FAILED if an etcd is using it, or the system error
+ */
+export function discardEtcdData(directory: string, { erase = false } = {}): void {
+  if (findEtcds(directory).length > 0) throw etcdRunningError()
+  if (erase) {
+    rmSync(dataFolder(directory), { recursive: true, force: true })
+    flushFolderSync(directory)
+    removeMembersFile(directory)
+  } else moveDataAside(directory)
+}
+
+export const etcdRunningError = (): MusterError =>
+  new MusterError('ETCD_FAILED', 'cannot move the data aside while etcd is running', { hint: 'stop it first' })
+
+/** Removes the socket left by a killed etcd, on which etcd 3.4 fails. Call only while no etcd runs. */
+export const removeSocket = (directory: string): void => {
+  rmSync(join(directory, socketName), { force: true })
+}

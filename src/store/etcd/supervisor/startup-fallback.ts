@@ -1,0 +1,89 @@
+import { statSync } from 'node:fs'
+import { join } from 'node:path'
+import { revision, type EtcdAdmin, type EtcdStatus } from '../../index.js'
+import { dataFolder } from './arguments.js'
+import type { PeerResponse } from './http-probes.js'
+
+/** A member's Raft log position, as it logs when starting from its data. */
+export interface RestoredPosition {
+  readonly member: string
+  readonly term: number
+  readonly index: number
+  readonly applied: number
+}
+
+/** Parses Raft's `newRaft` startup line; undefined for any other line. */
+export function readRestored(message: string): RestoredPosition | undefined {
+  const found =
+    /^newRaft ([0-9a-f]+) \[.*\], term: (\d+), commit: \d+, applied: (\d+), lastindex: (\d+), lastterm: \d+\]/.exec(
+      message,
+    )
+  return found === null
+    ? undefined
+    : { member: found[1] ?? '', term: Number(found[2]), applied: Number(found[3]), index: Number(found[4]) }
+}
+
+/** Sources of information about an etcd that does not serve clients yet. */
+export interface WaitingEtcd {
+  /** False as soon as it serves clients. */
+  readonly isWaiting: () => boolean
+  readonly restored: () => RestoredPosition | undefined
+  readonly fetchPeerMembers: () => Promise<PeerResponse | undefined>
+  readonly version: () => string
+  readonly directory: string
+}
+
+/**
+ * Wraps an admin so that `status` and `members(false)` also work while etcd waits for a quorum after starting. It
+ * serves no clients then, so the results come from its peer port and its log. They stay accurate, since nothing changes
+ * without a leader.
+ */
+export function withStartupFallback(admin: EtcdAdmin, waiting: WaitingEtcd): EtcdAdmin {
+  return {
+    status: async () => (waiting.isWaiting() ? ((await statusOf(waiting)) ?? admin.status()) : admin.status()),
+    members: async linearizable => {
+      if (linearizable || !waiting.isWaiting()) return admin.members(linearizable)
+      return (await waiting.fetchPeerMembers())?.members ?? admin.members(false)
+    },
+    addLearner: urls => admin.addLearner(urls),
+    promote: id => admin.promote(id),
+    remove: id => admin.remove(id),
+    update: (id, urls) => admin.update(id, urls),
+    moveLeader: to => admin.moveLeader(to),
+    clearNoSpaceAlarm: () => admin.clearNoSpaceAlarm(),
+    compact: at => admin.compact(at),
+    defragment: () => admin.defragment(),
+    close: () => {
+      admin.close()
+    },
+  }
+}
+
+async function statusOf(waiting: WaitingEtcd): Promise<EtcdStatus | undefined> {
+  const restored = waiting.restored()
+  const response = await waiting.fetchPeerMembers()
+  if (restored === undefined || response === undefined || !waiting.isWaiting()) return undefined
+  const size = sizeOf(join(dataFolder(waiting.directory), 'member', 'snap', 'db'))
+  return {
+    member: restored.member,
+    cluster: response.cluster,
+    leader: '',
+    learner: response.members.find(({ id }) => id === restored.member)?.learner ?? false,
+    term: restored.term,
+    raftIndex: restored.index,
+    appliedIndex: restored.applied,
+    revision: revision(1),
+    version: waiting.version(),
+    size,
+    inUse: size,
+    alarms: [],
+  }
+}
+
+function sizeOf(file: string): number {
+  try {
+    return statSync(file).size
+  } catch {
+    return 0
+  }
+}

@@ -1,0 +1,48 @@
+import { causeOfExit } from './causes.js'
+import type { ChildEventOf } from './events.js'
+import { stopFoundThenLaunch } from './start-phases.js'
+import {
+  stopFound,
+  failStart,
+  moveTo,
+  stay,
+  toStopped,
+  type PhaseHandlers,
+  type StateIn,
+  type ChildTransition,
+} from './transition.js'
+import { handleExit, relaunchAfterChange } from './up-phases.js'
+
+/** Transitions for a process that was signaled to exit. */
+export const terminating: PhaseHandlers<'terminating'> = {
+  timer: current => stay(current, { do: 'signal', child: current.phase.child, signal: 'SIGKILL' }),
+  exited: (current, exit) => afterExit(current, exit),
+  stop: current => {
+    const { then } = current.phase
+    const isStarting =
+      then.do === 'continue-start' || then.do === 'fail-start' || (then.do === 'stop' && then.isStarting)
+    const found = then.do === 'continue-start' || then.do === 'stop' ? then.found : []
+    return moveTo(current, { ...current.phase, then: { do: 'stop', isStarting, found } })
+  },
+}
+
+function afterExit(current: StateIn<'terminating'>, exit: ChildEventOf<'exited'>): ChildTransition {
+  const { then, reportedState } = current.phase
+  switch (then.do) {
+    case 'handle-exit':
+      return handleExit(current, exit, then)
+    case 'relaunch':
+      return relaunchAfterChange(current, exit, then)
+    case 'continue-start':
+      return stopFoundThenLaunch(current, then.start, then.found)
+    case 'fail-start':
+      return failStart(current, { why: 'error', error: then.error })
+    case 'stop': {
+      const [next, ...others] = then.found
+      if (next !== undefined) return stopFound(current, next, reportedState, { ...then, found: others })
+      if (!then.isStarting) return toStopped(current)
+      const { cause, state } = causeOfExit(current, exit)
+      return toStopped(state, { why: 'exited', cause })
+    }
+  }
+}

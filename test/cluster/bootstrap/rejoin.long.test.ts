@@ -1,0 +1,72 @@
+import t from 'tap'
+import { TestServers } from './test-servers.js'
+
+t.test('when the leader leaves a two-server cluster, the other continues and the first can rejoin', async t => {
+  const servers = new TestServers(t)
+  const [one, two] = await servers.cluster(2)
+  if (one === undefined || two === undefined) return
+  await one.put('k', 'v')
+  const leader = servers.leader([one, two])
+  const other = leader === one ? two : one
+  await leader.formation.leave()
+  t.equal(leader.formation.state.phase, 'left')
+  await servers.waitForCluster([other])
+  await other.put('k', 'w')
+  t.strictSame(
+    other.formation.servers().map(({ name }) => name),
+    [other.name],
+    'it is forgotten at once',
+  )
+  await leader.stop()
+  await leader.start()
+  await leader.formation.started
+  t.equal(leader.formation.state.phase, 'waiting', 'it does not look for its former fellows by itself')
+  t.equal(await leader.formation.join([other.address]), 1)
+  await servers.waitForCluster([one, two])
+  t.equal(await leader.get('k'), 'w')
+})
+
+t.test('a server that left rejoins its previous cluster when restarted with rejoinAfterLeave', async t => {
+  const servers = new TestServers(t)
+  const [one, two, three] = await servers.cluster(3)
+  if (one === undefined || two === undefined || three === undefined) return
+  await three.formation.leave()
+  await servers.waitForCluster([one, two])
+  await three.stop()
+  await three.start({ rejoinAfterLeave: true })
+  await servers.waitForCluster([one, two, three])
+})
+
+t.test('a server that was removed from Raft while it was down rejoins when it restarts', async t => {
+  const servers = new TestServers(t)
+  const [one, two, three] = await servers.cluster(3)
+  if (one === undefined || two === undefined || three === undefined) return
+  await three.kill()
+  t.equal(await one.formation.remove(three.id), true)
+  await servers.waitForCluster([one, two])
+  await two.put('k', 'v')
+  await three.start()
+  await servers.waitForCluster([one, two, three])
+  t.equal(await three.get('k'), 'v')
+})
+
+t.test('a server that lost its etcd data rejoins the cluster', async t => {
+  const servers = new TestServers(t)
+  const [one, two, three] = await servers.cluster(3)
+  if (one === undefined || two === undefined || three === undefined) return
+  await three.kill()
+  three.process.discard()
+  await three.start()
+  await servers.waitForCluster([one, two, three])
+})
+
+t.test('no data is lost when all servers are killed and restarted', async t => {
+  const servers = new TestServers(t)
+  const all = await servers.cluster(3)
+  await all[1]?.put('k', 'v')
+  await Promise.all(all.map(one => one.kill()))
+  await Promise.all(all.map(one => one.start()))
+  t.ok(all.every(one => one.formation.state.phase !== 'left'))
+  await servers.waitForCluster(all)
+  t.equal(await all[2]?.get('k'), 'v')
+})

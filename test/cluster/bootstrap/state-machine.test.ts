@@ -1,0 +1,395 @@
+import fc from 'fast-check'
+import t from 'tap'
+import type { FormationJob, JobName, FormationStep } from '../../../src/cluster/bootstrap/state-machine/action.js'
+import type { DiskState, FormationEvent, JobOutcome } from '../../../src/cluster/bootstrap/state-machine/event.js'
+import { initialTransition, next } from '../../../src/cluster/bootstrap/state-machine/state-machine.js'
+import type { FormationTransition } from '../../../src/cluster/bootstrap/state-machine/transition.js'
+import {
+  clusterOf,
+  reportedPhase,
+  type FormationPhase,
+  type FormationPhaseState,
+} from '../../../src/cluster/bootstrap/state-machine/state.js'
+import { EmptyObject } from '../../support/empty.js'
+import { propertyRuns } from '../../support/property-runs.js'
+
+const error = new Error('it failed')
+const disk: DiskState = { hasData: true, listed: undefined, cluster: 'c1', decided: false, addressChanged: false }
+const listed = [{ id: 'a', address: '10.0.0.1:8300' }]
+const position = { id: 'a', term: 2, index: 7 }
+
+const states = {
+  'starting': { phase: 'starting' },
+  'recovering': { phase: 'recovering', position: undefined },
+  'moving': { phase: 'moving', cluster: 'c1' },
+  'resuming': { phase: 'resuming', cluster: 'c1' },
+  'searching': { phase: 'searching' },
+  'bootstrapping': { phase: 'bootstrapping' },
+  'joining': { phase: 'joining', token: 't1' },
+  'awaiting-promotion': { phase: 'awaiting-promotion' },
+  'clearing': { phase: 'clearing', atStart: false, recovered: false },
+  'serving': { phase: 'serving', cluster: 'c1', since: 1000 },
+  'departing': { phase: 'departing', cluster: 'c1', since: 1000 },
+  'leaving': { phase: 'leaving', step: 'awaiting-job' },
+  'left': { phase: 'left' },
+  'halted': { phase: 'halted' },
+  'closing': { phase: 'closing', previous: { phase: 'searching' }, awaits: 'job' },
+  'closed': { phase: 'closed', previous: { phase: 'searching' } },
+} as const satisfies Readonly<Record<FormationPhase, FormationPhaseState>>
+
+/** The possible outcomes of each job, apart from failure. */
+const outcomes = {
+  'read-disk': [{ type: 'disk-read', disk }],
+  'recover': [{ type: 'recovered', cluster: 'c1', at: 5000 }, { type: 'superseded' }],
+  'announce-address': [{ type: 'address-announced' }],
+  'resume': [
+    { type: 'resumed', at: 5000 },
+    { type: 'unusable', reason: 'why' },
+  ],
+  'search': [
+    { type: 'nothing-discovered' },
+    { type: 'may-bootstrap' },
+    { type: 'cluster-discovered', through: 'b', token: 't2' },
+  ],
+  'bootstrap': [{ type: 'bootstrapped', cluster: 'c2', at: 5000 }],
+  'join': [{ type: 'joined', cluster: 'c2', at: 5000 }, { type: 'not-joined' }],
+  'await-promotion': [
+    { type: 'joined', cluster: 'c2', at: 5000 },
+    { type: 'not-joined' },
+    { type: 'unusable', reason: 'why' },
+  ],
+  'maintain': [
+    { type: 'maintained', at: 5000 },
+    { type: 'unusable', reason: 'why' },
+  ],
+  'pause': [{ type: 'paused' }],
+  'clear': [{ type: 'cleared' }],
+  'depart': [{ type: 'departed' }],
+  'release-membership': [{ type: 'membership-released' }],
+  'announce-leave': [{ type: 'leave-announced' }],
+  'stop-etcd': [{ type: 'etcd-stopped' }],
+} as const satisfies Readonly<Record<JobName, readonly JobOutcome[]>>
+
+const outcomesOf = (job: JobName): readonly JobOutcome[] => [...outcomes[job], { type: 'failed', job, error }]
+
+const jobs = ({ actions }: FormationTransition): readonly FormationJob[] =>
+  actions.flatMap(action => (action.do === 'run' ? [action.job] : []))
+const steps = ({ actions }: FormationTransition): readonly FormationStep[] =>
+  actions.filter((action): action is FormationStep => action.do !== 'run')
+const names = ({ actions }: FormationTransition): readonly string[] =>
+  actions.map(action => (action.do === 'run' ? `run ${action.job.do}` : action.do))
+
+/** Describes a transition in one line: the next phase and the actions. */
+const describeTransition = (state: FormationPhaseState, event: FormationEvent): string => {
+  const after = next(state, event)
+  return `${after.state.phase}: ${names(after).join(', ')}`
+}
+
+const becomeMember = 'record-membership, reset-search, finish-import, open-store'
+const rejoin = 'clearing: log, record, reset-search, run clear'
+const again = 'searching: log-failure, run pause'
+const rows: readonly (readonly [FormationPhaseState, FormationEvent, string])[] = [
+  [
+    states.starting,
+    { type: 'disk-read', disk: { ...disk, hasData: false, cluster: undefined } },
+    'searching: settle, run search',
+  ],
+  [states.starting, { type: 'disk-read', disk: { ...disk, hasData: false } }, 'searching: record, settle, run search'],
+  [
+    states.starting,
+    { type: 'disk-read', disk: { ...disk, hasData: false, listed } },
+    'searching: log, delete-recovery-file, record, settle, run search',
+  ],
+  [states.starting, { type: 'disk-read', disk: { ...disk, listed, addressChanged: true } }, 'recovering: run recover'],
+  [
+    states.starting,
+    { type: 'disk-read', disk: { ...disk, decided: true, cluster: undefined } },
+    'searching: settle, run search',
+  ],
+  [states.starting, { type: 'disk-read', disk: { ...disk, addressChanged: true } }, 'moving: run announce-address'],
+  [states.starting, { type: 'disk-read', disk }, 'resuming: update-peer-addresses, run resume'],
+  [states.starting, { type: 'failed', job: 'read-disk', error }, 'halted: settle'],
+  [states.recovering, { type: 'position-known', position }, 'recovering: '],
+  [
+    states.recovering,
+    { type: 'recovered', cluster: 'c1', at: 1 },
+    `serving: delete-recovery-file, ${becomeMember}, settle, reset-failure-log, run maintain`,
+  ],
+  [states.recovering, { type: 'superseded' }, rejoin],
+  [states.recovering, { type: 'failed', job: 'recover', error }, 'halted: settle'],
+  [states.moving, { type: 'address-announced' }, 'resuming: update-peer-addresses, run resume'],
+  [states.moving, { type: 'failed', job: 'announce-address', error }, 'halted: settle'],
+  [states.resuming, { type: 'resumed', at: 1 }, `serving: ${becomeMember}, settle, reset-failure-log, run maintain`],
+  [
+    { phase: 'resuming', cluster: undefined },
+    { type: 'resumed', at: 1 },
+    'awaiting-promotion: settle, run await-promotion',
+  ],
+  [states.resuming, { type: 'unusable', reason: 'why' }, rejoin],
+  [states.resuming, { type: 'failed', job: 'resume', error }, 'halted: settle'],
+  [states.searching, { type: 'nothing-discovered' }, 'searching: run pause'],
+  [states.searching, { type: 'paused' }, 'searching: run search'],
+  [states.searching, { type: 'may-bootstrap' }, 'bootstrapping: run bootstrap'],
+  [states.searching, { type: 'cluster-discovered', through: 'b', token: 't' }, 'joining: run join'],
+  [states.searching, { type: 'failed', job: 'search', error }, again],
+  [
+    states.bootstrapping,
+    { type: 'bootstrapped', cluster: 'c', at: 1 },
+    `serving: ${becomeMember}, reset-failure-log, run maintain`,
+  ],
+  [states.bootstrapping, { type: 'failed', job: 'bootstrap', error }, again],
+  [
+    states.joining,
+    { type: 'joined', cluster: 'c', at: 1 },
+    `serving: ${becomeMember}, reset-failure-log, run maintain`,
+  ],
+  [states.joining, { type: 'not-joined' }, 'searching: run pause'],
+  [states.joining, { type: 'failed', job: 'join', error }, again],
+  [
+    states['awaiting-promotion'],
+    { type: 'joined', cluster: 'c', at: 1 },
+    `serving: ${becomeMember}, reset-failure-log, run maintain`,
+  ],
+  [states['awaiting-promotion'], { type: 'not-joined' }, 'awaiting-promotion: run await-promotion'],
+  [states['awaiting-promotion'], { type: 'unusable', reason: 'why' }, rejoin],
+  [states['awaiting-promotion'], { type: 'failed', job: 'await-promotion', error }, again],
+  [states.clearing, { type: 'cleared' }, 'searching: run search'],
+  [{ phase: 'clearing', atStart: true, recovered: false }, { type: 'cleared' }, 'searching: settle, run search'],
+  [
+    { phase: 'clearing', atStart: true, recovered: true },
+    { type: 'cleared' },
+    'searching: delete-recovery-file, settle, run search',
+  ],
+  [states.clearing, { type: 'failed', job: 'clear', error }, again],
+  [{ phase: 'clearing', atStart: true, recovered: false }, { type: 'failed', job: 'clear', error }, 'halted: settle'],
+  [states.serving, { type: 'maintained', at: 5000 }, 'serving: reset-failure-log, run pause'],
+  [states.serving, { type: 'paused' }, 'serving: run maintain'],
+  [states.serving, { type: 'unusable', reason: 'why' }, rejoin],
+  [states.serving, { type: 'failed', job: 'maintain', error }, 'serving: log-failure, run pause'],
+  [states.serving, { type: 'leave' }, 'departing: run depart'],
+  [states.departing, { type: 'maintained', at: 5000 }, 'departing: reset-failure-log, run pause'],
+  [states.departing, { type: 'paused' }, 'departing: run maintain'],
+  [states.departing, { type: 'unusable', reason: 'why' }, 'departing: run pause'],
+  [states.departing, { type: 'failed', job: 'maintain', error }, 'departing: log-failure, run pause'],
+  [states.departing, { type: 'leave' }, 'departing: '],
+  [states.departing, { type: 'departed' }, 'leaving: abort'],
+  [states.departing, { type: 'failed', job: 'depart', error }, 'serving: settle'],
+  [states.leaving, { type: 'leave' }, 'leaving: '],
+  [{ phase: 'leaving', step: 'releasing-membership' }, { type: 'membership-released' }, 'leaving: run announce-leave'],
+  [{ phase: 'leaving', step: 'announcing-leave' }, { type: 'leave-announced' }, 'leaving: run clear'],
+  [{ phase: 'leaving', step: 'clearing' }, { type: 'cleared' }, 'left: record, log, settle'],
+  [{ phase: 'leaving', step: 'clearing' }, { type: 'failed', job: 'clear', error }, 'left: settle'],
+  [states.left, { type: 'leave' }, 'left: settle'],
+  [states.halted, { type: 'leave' }, 'leaving: abort, run release-membership'],
+  [states.closing, { type: 'leave' }, 'closing: settle'],
+  [{ phase: 'closing', previous: states.searching, awaits: 'etcd' }, { type: 'etcd-stopped' }, 'closed: settle'],
+  [
+    { phase: 'closing', previous: states.searching, awaits: 'etcd' },
+    { type: 'failed', job: 'stop-etcd', error },
+    'closed: settle',
+  ],
+  [states.closed, { type: 'leave' }, 'closed: settle'],
+  [states.closed, { type: 'close' }, 'closed: settle'],
+]
+
+t.test('each formation phase handles each event with the expected next phase and actions', async t => {
+  for (const [state, event, expected] of rows)
+    t.equal(describeTransition(state, event), expected, `${state.phase}, ${event.type}`)
+  const named = new Set(rows.map(([{ phase }]) => phase))
+  t.strictSame(
+    Object.keys(states).filter(phase => !named.has(phase as FormationPhase)),
+    [],
+    'every phase has its rows',
+  )
+})
+
+t.test('formation actions carry the expected tokens, delays, record changes and errors', async t => {
+  const last = <Value>(list: readonly Value[]): Value | undefined => list.at(-1)
+  t.strictSame(jobs(initialTransition), [{ do: 'read-disk' }])
+  t.strictSame(jobs(next(states.searching, { type: 'cluster-discovered', through: 'b', token: 't2' })), [
+    { do: 'join', through: 'b', token: 't2' },
+  ])
+  t.strictSame(next(states.searching, { type: 'cluster-discovered', through: 'b', token: 't2' }).state, {
+    phase: 'joining',
+    token: 't2',
+  })
+  t.strictSame(next(states.recovering, { type: 'position-known', position }).state, { phase: 'recovering', position })
+  t.strictSame(jobs(next(states.starting, { type: 'disk-read', disk: { ...disk, listed } })), [
+    { do: 'recover', listed },
+  ])
+  for (const [ms, at] of [
+    [500, 15_999],
+    [2000, 16_000],
+  ] as const)
+    t.strictSame(
+      jobs(next(states.serving, { type: 'maintained', at })),
+      [{ do: 'pause', ms }],
+      'a young cluster is tended often',
+    )
+  const lost = steps(next(states.resuming, { type: 'unusable', reason: 'its data is damaged' }))
+  t.match(lost, [
+    { do: 'log', level: 'warn', fields: { reason: 'its data is damaged' } },
+    // The server must not bootstrap another cluster before it has rejoined this one.
+    { do: 'record', change: { removed: true, cluster: undefined, entering: undefined, founding: EmptyObject } },
+    { do: 'reset-search' },
+  ])
+  t.strictSame(last(steps(next(states.starting, { type: 'failed', job: 'read-disk', error }))), {
+    do: 'settle',
+    to: 'start',
+    error,
+  })
+  t.strictSame(steps(next(states.departing, { type: 'failed', job: 'depart', error })), [
+    { do: 'settle', to: 'leave', error },
+  ])
+  t.match(steps(next(states.closed, { type: 'leave' })), [{ to: 'leave', error: { code: 'CLUSTER_CLOSED' } }])
+  for (const [state, phase] of [
+    [states.searching, 'waiting'],
+    [states.bootstrapping, 'forming'],
+    [states.joining, 'entering'],
+  ] as const)
+    t.match(steps(next(state, { type: 'failed', job: 'search', error })), [{ do: 'log-failure', phase }])
+})
+
+t.test('a leave before becoming a voter aborts the running job, then releases the Raft membership', async t => {
+  const jobsByPhase: Readonly<Partial<Record<FormationPhase, readonly JobName[]>>> = {
+    'starting': ['read-disk'],
+    'recovering': ['recover'],
+    'moving': ['announce-address'],
+    'resuming': ['resume'],
+    'searching': ['search', 'pause'],
+    'bootstrapping': ['bootstrap'],
+    'joining': ['join'],
+    'awaiting-promotion': ['await-promotion'],
+    'clearing': ['clear'],
+  }
+  for (const [phase, inFlight] of Object.entries(jobsByPhase)) {
+    const after = next(states[phase as keyof typeof states], { type: 'leave' })
+    t.strictSame(after, { state: { phase: 'leaving', step: 'awaiting-job' }, actions: [{ do: 'abort' }] }, phase)
+    t.equal(reportedPhase(after.state), 'left', 'nobody takes it for one that waits or is a member')
+    for (const outcome of inFlight.flatMap(outcomesOf)) {
+      const ended = next(after.state, outcome)
+      t.strictSame(ended.state, { phase: 'leaving', step: 'releasing-membership' }, `${phase}, ${outcome.type}`)
+      t.strictSame(
+        jobs(ended),
+        [{ do: 'release-membership', when: outcome.type === 'joined' ? 'always' : 'if-joining' }],
+        'a vote that came in this moment is given back as well',
+      )
+      t.ok(
+        steps(ended).every(step => step.do === 'settle' && step.to === 'start'),
+        'nothing else is done',
+      )
+    }
+  }
+  const departed = next(states.departing, { type: 'departed' })
+  for (const outcome of (['maintain', 'pause'] as const).flatMap(outcomesOf))
+    t.strictSame(jobs(next(departed.state, outcome)), [{ do: 'release-membership', when: 'if-joining' }])
+})
+
+t.test('a close in any formation phase stops etcd, after the running job has finished', async t => {
+  for (const state of Object.values<FormationPhaseState>(states)) {
+    if (state.phase === 'closing' || state.phase === 'closed') continue
+    const after = next(state, { type: 'close' })
+    t.strictSame(names(after).slice(0, 4), ['abort', 'reject-store', 'request-etcd-stop', 'settle'], state.phase)
+    t.equal(reportedPhase(after.state), reportedPhase(state), 'until its end it is what it was')
+    t.equal(clusterOf(after.state), clusterOf(state))
+    const idle = state.phase === 'left' || state.phase === 'halted'
+    t.match(after.state, { phase: 'closing', awaits: idle ? 'etcd' : 'job' })
+    t.strictSame(jobs(after), idle ? [{ do: 'stop-etcd' }] : [])
+  }
+  t.match(next({ phase: 'leaving', step: 'announcing-leave' }, { type: 'close' }).state, { awaits: 'etcd' }, 'given up')
+  t.strictSame(names(next(states.closing, { type: 'departed' })), [], 'nobody waits for leaving')
+  t.strictSame(names(next(states.closing, { type: 'failed', job: 'depart', error })), [])
+})
+
+/** The state, running jobs and history of a server in a simulated run of the state machine. */
+interface Simulation {
+  state: FormationPhaseState
+  inFlight: FormationJob[]
+  phases: FormationPhase[]
+  settledCalls: string[]
+}
+
+function simulate(choices: readonly number[]): Simulation {
+  const simulation: Simulation = {
+    state: initialTransition.state,
+    inFlight: [...jobs(initialTransition)],
+    phases: [],
+    settledCalls: [],
+  }
+  const apply = (transition: FormationTransition): void => {
+    simulation.state = transition.state
+    simulation.phases.push(transition.state.phase)
+    simulation.inFlight.push(...jobs(transition))
+    for (const action of transition.actions) if (action.do === 'settle') simulation.settledCalls.push(action.to)
+  }
+  const disks: readonly DiskState[] = [
+    disk,
+    { ...disk, hasData: false },
+    { ...disk, hasData: false, cluster: undefined },
+    { ...disk, listed },
+    { ...disk, cluster: undefined },
+    { ...disk, cluster: undefined, decided: true },
+    { ...disk, addressChanged: true },
+  ]
+  for (const choice of choices) {
+    if (choice % 17 === 0) apply(next(simulation.state, { type: choice % 2 === 0 ? 'leave' : 'close' }))
+    const job = simulation.inFlight.splice(choice % Math.max(1, simulation.inFlight.length), 1)[0]
+    if (job === undefined) continue
+    const ends: readonly JobOutcome[] =
+      job.do === 'read-disk'
+        ? [...disks.map(one => ({ type: 'disk-read', disk: one }) as const), { type: 'failed', job: job.do, error }]
+        : outcomesOf(job.do)
+    const outcome = ends[(choice >> 4) % ends.length]
+    if (outcome !== undefined) apply(next(simulation.state, outcome))
+  }
+  return simulation
+}
+
+const idlePhases: readonly FormationPhase[] = ['left', 'halted', 'closed']
+
+t.test('for any sequence of events, formation always has a job running until it reaches a final phase', async () => {
+  fc.assert(
+    fc.property(fc.array(fc.nat(1 << 16), { maxLength: 60 }), choices => {
+      const { state, inFlight, phases, settledCalls } = simulate(choices)
+      const main = inFlight.filter(job => job.do !== 'depart')
+      const departing = inFlight.length - main.length
+      if (departing > (phases.includes('departing') ? 1 : 0)) return false
+      if (idlePhases.includes(state.phase)) return settledCalls.length > 0
+      // A leave job may still be running when the server stops. Nothing waits for it then.
+      return state.phase === 'closing' ? main.length >= 1 : main.length === 1
+    }),
+    { numRuns: propertyRuns(5000) },
+  )
+})
+
+t.test('late job outcomes do not change the formation phases left and closed', async () => {
+  const late = fc.constantFrom<FormationEvent>(...(Object.keys(outcomes) as JobName[]).flatMap(outcomesOf))
+  fc.assert(
+    fc.property(late, event => {
+      const left = next(states.left, event)
+      const closed = next(states.closed, event)
+      return (
+        left.state === states.left
+        && closed.state === states.closed
+        && left.actions.length === 0
+        && closed.actions.length === 0
+      )
+    }),
+  )
+})
+
+t.test('every formation phase is reachable, and a server is reported as a member only while it is a voter', async t => {
+  const reached = new Set<FormationPhase>()
+  fc.assert(
+    fc.property(fc.array(fc.nat(1 << 16), { minLength: 10, maxLength: 40 }), choices => {
+      const { phases, state } = simulate(choices)
+      for (const phase of phases) reached.add(phase)
+      return (reportedPhase(state) === 'member') === (clusterOf(state) !== undefined)
+    }),
+    { numRuns: 5000, seed: 1 },
+  )
+  t.strictSame(
+    Object.keys(states).filter(phase => phase !== 'starting' && !reached.has(phase as FormationPhase)),
+    [],
+  )
+})

@@ -1,0 +1,49 @@
+import t from 'tap'
+import { startCluster } from '../support/cluster.js'
+import { until } from '../support/until.js'
+
+// Cluster guarantees that muster gives and Consul does not.
+
+t.test('an agent remains the owner of its services when other agents change them', async t => {
+  const cluster = await startCluster(t, { servers: 1, clients: 2 })
+  const [owner, other] = cluster.clients
+  const [server] = cluster.servers
+  if (owner === undefined || other === undefined || server === undefined) throw new Error('no agents')
+
+  await t.test('a deregistration on another agent is forwarded to the owner and survives its restart', async t => {
+    await owner.put('/v1/agent/service/register', { ID: 'web1', Name: 'web', Port: 80 })
+    await until('it is there', async () => (await other.get<unknown[]>('/v1/catalog/service/web')).length === 1)
+    const removed = await other.cli('services', 'deregister', '-id=web1')
+    t.equal(removed.code, 0, removed.err)
+    t.strictSame(await server.get('/v1/catalog/service/web'), [], 'at once')
+    t.notOk('web1' in (await owner.get<object>('/v1/agent/services')))
+    // An agent runs a full sync when it starts.
+    await owner.crash()
+    await owner.start()
+    await cluster.waitForMembers({ s1: 'alive', c1: 'alive', c2: 'alive' })
+    t.strictSame(await server.get('/v1/catalog/service/web'), [], 'its owner does not bring it back')
+  })
+
+  await t.test(
+    "a catalog write to a live agent's node returns a warning, and the agent reverts and logs it",
+    async t => {
+      const {
+        Member: { Addr },
+      } = await owner.get<{ Member: { Addr: string } }>('/v1/agent/self')
+      const response = await server.api('/v1/catalog/register', {
+        method: 'PUT',
+        body: JSON.stringify({ Node: 'c1', Address: Addr, Service: { ID: 'foreign', Service: 'foreign', Port: 1 } }),
+      })
+      t.equal(response.status, 200)
+      t.match(response.headers.get('x-muster-warning'), /c1/)
+      await owner.put('/v1/agent/service/register', { Name: 'own' })
+      await owner.crash()
+      await owner.start()
+      await until(
+        'it is gone again',
+        async () => (await server.get<unknown[]>('/v1/catalog/service/foreign')).length === 0,
+      )
+      await until('the owner says so', () => owner.output.includes('foreign'))
+    },
+  )
+})

@@ -1,0 +1,112 @@
+import t from 'tap'
+import { normalize } from '../../src/config/read/normalize.js'
+
+const cases: readonly [string, Record<string, unknown>, unknown, string[]][] = [
+  [
+    'keys are converted to lowercase',
+    { Service: { NAME: 'web', Tags: ['A'] } },
+    { service: { name: 'web', tags: ['A'] } },
+    [],
+  ],
+  [
+    'the keys of maps preserve their case',
+    { node_meta: { Rack: 'r1' }, dns_config: { service_ttl: { Web: '1s' } } },
+    { node_meta: { Rack: 'r1' }, dns_config: { service_ttl: { Web: '1s' } } },
+    [],
+  ],
+  [
+    'an alias is renamed to its canonical key',
+    { check: { serviceid: 'a', TLSSkipVerify: true } },
+    { check: { service_id: 'a', tls_skip_verify: true } },
+    [],
+  ],
+  [
+    'a flat legacy key is moved into a new block',
+    { acl_token: 'x' },
+    { acl: { tokens: { default: 'x' } } },
+    ['deprecated-key'],
+  ],
+  [
+    'a flat legacy key is moved into an existing block',
+    { acl_enable_key_list_policy: true, acl: { enabled: false } },
+    { acl: { enabled: false, enable_key_list_policy: true } },
+    ['deprecated-key'],
+  ],
+  [
+    'acl_datacenter also enables ACLs',
+    { acl_datacenter: 'dc1' },
+    { primary_datacenter: 'dc1', acl: { enabled: true } },
+    ['deprecated-key'],
+  ],
+  [
+    'acl_datacenter does not override acl.enabled = false',
+    { acl_datacenter: 'dc1', acl: { enabled: false } },
+    { primary_datacenter: 'dc1', acl: { enabled: false } },
+    ['deprecated-key'],
+  ],
+  ['a single recursor becomes a list', { recursor: '192.0.2.1' }, { recursors: ['192.0.2.1'] }, ['deprecated-key']],
+  [
+    '"script" becomes args that run a shell',
+    { services: [{ name: 'a', check: { script: 'x | y' } }] },
+    { services: [{ name: 'a', check: { args: ['/bin/sh', '-c', 'x | y'] } }] },
+    ['deprecated-key'],
+  ],
+  [
+    'the newer spelling of a key wins over the old one',
+    { recursor: '192.0.2.1', recursors: ['192.0.2.2'] },
+    { recursors: ['192.0.2.2'] },
+    ['ignored-key'],
+  ],
+  [
+    'a legacy key is ignored if its target block is not an object',
+    { acl_token: 'x', acl: 5 },
+    { acl: 5 },
+    ['ignored-key'],
+  ],
+  [
+    'a known key with the value null is removed',
+    { segments: null, service: { name: 'a', Tags: null, check: null, meta: { b: null } }, acl_token: null },
+    { service: { name: 'a', meta: { b: null } } },
+    [],
+  ],
+  ['an unknown key with the value null is unchanged', { Nonsense: null }, { Nonsense: null }, []],
+  ['an unknown key is unchanged', { Nonsense: { Deep: 1 } }, { Nonsense: { Deep: 1 } }, []],
+  [
+    'keys such as "constructor" are ordinary unknown keys',
+    { constructor: 1, toString: 2 },
+    { constructor: 1, toString: 2 },
+    [],
+  ],
+]
+for (const [name, value, expected, codes] of cases) {
+  t.test(name, t => {
+    const before = JSON.stringify(value)
+    const result = normalize(value)
+    t.strictSame(result.value, expected)
+    t.strictSame(
+      result.findings.map(({ code }) => code),
+      codes,
+    )
+    t.equal(JSON.stringify(value), before, 'what was read stays as it is')
+    t.end()
+  })
+}
+
+t.test('a config whose keys are already canonical is not copied', t => {
+  const value = { service: { name: 'web', checks: [{ ttl: '5s' }] }, node_meta: { a: '1' } }
+  t.equal(normalize(value).value, value)
+  t.end()
+})
+
+t.test('a normalized path maps back to its spelling in the file', t => {
+  const { originalPath } = normalize({
+    Services: [{ Name: 'a' }, { name: 'b', Check: { ServiceID: 'x' } }],
+    acl_token: 'y',
+  })
+  t.strictSame(originalPath(['services', 0, 'name']), ['Services', 0, 'Name'])
+  t.strictSame(originalPath(['services', 1, 'name']), ['Services', 1, 'name'])
+  t.strictSame(originalPath(['services', 1, 'check', 'service_id']), ['Services', 1, 'Check', 'ServiceID'])
+  t.strictSame(originalPath(['services', 1, 'check', 'absent']), ['Services', 1, 'Check', 'absent'])
+  t.strictSame(originalPath(['acl', 'tokens', 'default']), ['acl_token'])
+  t.end()
+})

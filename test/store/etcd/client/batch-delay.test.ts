@@ -1,0 +1,135 @@
+import t from 'tap'
+import { systemClock } from '../../../../src/lib/async/clock.js'
+import { BatchDelay } from '../../../../src/store/etcd/client/commit/batch-delay.js'
+import { startEtcd } from '../../../support/etcd.js'
+import { FakeClock } from '../../../support/fake-clock.js'
+import { opened } from './opened.js'
+import { always, put } from '../../suite.js'
+
+function newBatchDelay(): { clock: FakeClock; batchDelay: BatchDelay; readyCalls: () => number } {
+  const clock = new FakeClock()
+  let readyCalls = 0
+  return {
+    clock,
+    batchDelay: new BatchDelay(clock, () => {
+      readyCalls++
+    }),
+    readyCalls: () => readyCalls,
+  }
+}
+
+void t.test('a commit to an idle store is not delayed', async t => {
+  const { batchDelay } = newBatchDelay()
+  batchDelay.onSubmit()
+  t.equal(batchDelay.shouldWait(1), false)
+})
+
+void t.test('the commits of a single writer are never delayed', async t => {
+  const { batchDelay } = newBatchDelay()
+  batchDelay.onComplete(1, 0)
+  batchDelay.onSubmit()
+  t.equal(batchDelay.shouldWait(1), false)
+})
+
+void t.test("a batch is delayed until 90% of the previous batch's writers have committed again", async t => {
+  const { clock, batchDelay, readyCalls } = newBatchDelay()
+  batchDelay.onComplete(30, 10)
+  batchDelay.onSubmit()
+  t.equal(batchDelay.shouldWait(11), true)
+  t.equal(batchDelay.shouldWait(35), true)
+  t.equal(batchDelay.shouldWait(36), false, 'nine of ten are enough')
+  await clock.advance(1)
+  t.equal(readyCalls(), 1)
+})
+
+void t.test('a delayed batch is sent after 1 ms without a new commit', async t => {
+  const { clock, batchDelay, readyCalls } = newBatchDelay()
+  batchDelay.onComplete(30, 0)
+  await clock.advance(0.8)
+  batchDelay.onSubmit()
+  t.equal(batchDelay.shouldWait(1), true)
+  await clock.advance(0.8)
+  t.equal(batchDelay.shouldWait(1), true, 'one came since')
+  await clock.advance(0.4)
+  t.equal(readyCalls(), 1, 'told once, however often it was asked')
+  t.equal(batchDelay.shouldWait(1), false)
+})
+
+void t.test('a batch waits at most 4 ms for returning writers, even if commits still arrive', async t => {
+  const { clock, batchDelay } = newBatchDelay()
+  batchDelay.onComplete(1000, 0)
+  for (let submitted = 1; submitted <= 7; submitted++) {
+    await clock.advance(0.5)
+    batchDelay.onSubmit()
+    t.equal(batchDelay.shouldWait(submitted), true)
+  }
+  await clock.advance(0.5)
+  batchDelay.onSubmit()
+  t.equal(batchDelay.shouldWait(8), false)
+})
+
+void t.test('a small batch is not sent while a much larger one is in flight', async t => {
+  const { batchDelay } = newBatchDelay()
+  t.equal(batchDelay.shouldWait(14, 20), true)
+  t.equal(batchDelay.shouldWait(15, 20), false)
+})
+
+/** The last group set out 20 ms ago, and the next small one is due in 30 ms. */
+async function overloaded(): Promise<ReturnType<typeof newBatchDelay>> {
+  const parts = newBatchDelay()
+  for (const ms of [2, 20, 20, 20]) {
+    const onResponse = parts.batchDelay.onSend()
+    await parts.clock.advance(ms)
+    onResponse(5)
+  }
+  return parts
+}
+
+void t.test('under overload, a small batch is delayed until the pacing interval has passed', async t => {
+  const { clock, batchDelay, readyCalls } = await overloaded()
+  t.equal(batchDelay.shouldWait(1), true)
+  await clock.advance(29)
+  t.strictSame([batchDelay.shouldWait(2), readyCalls()], [true, 0])
+  await clock.advance(1)
+  t.strictSame([batchDelay.shouldWait(2), readyCalls()], [false, 1])
+})
+
+void t.test('a short batch delay replaces a longer one that is already scheduled', async t => {
+  const { clock, batchDelay, readyCalls } = await overloaded()
+  t.equal(batchDelay.shouldWait(1), true)
+  batchDelay.onComplete(30, 5)
+  t.equal(batchDelay.shouldWait(5), true)
+  await clock.advance(1)
+  t.strictSame([batchDelay.shouldWait(5), readyCalls()], [false, 1])
+})
+
+void t.test('closing the batch delay releases waiting commits and cancels its timer', async t => {
+  const { clock, batchDelay, readyCalls } = newBatchDelay()
+  batchDelay.onComplete(30, 0)
+  t.equal(batchDelay.shouldWait(1), true)
+  batchDelay.close()
+  t.equal(batchDelay.shouldWait(1), false)
+  await clock.advance(10)
+  t.equal(readyCalls(), 0)
+})
+
+void t.test('sequential commits to an etcd store start no batch delay timer', async t => {
+  const delays: number[] = []
+  const clock = {
+    ...systemClock,
+    after: (delay: number, run: () => void) => {
+      delays.push(delay)
+      return systemClock.after(delay, run)
+    },
+  }
+  const etcd = await startEtcd(t)
+  const { store } = opened(t, [etcd.socket], { clock })
+  await store.load()
+  for (let count = 0; count < 20; count++) await store.commit(always(put(`key/${count}`)))
+  t.strictSame(
+    delays.filter(delay => delay <= 4),
+    [],
+    'nobody is held back',
+  )
+  t.ok(delays.length >= 20, 'the clock that was given is the one that counts')
+})
