@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import { defaultLoadersSync } from 'cosmiconfig'
 import t from 'tap'
-import { readRules, unknownKeywordWarnings } from '../src/acl/policy/index.js'
+import { readRules, unknownKeywordWarnings } from '../src/policy/index.js'
 import { commands } from '../src/cli/commands.js'
 import { parseFlags } from '../src/lib/process/flags.js'
 import { validateText } from '../src/config/index.js'

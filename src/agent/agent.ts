@@ -4,7 +4,7 @@ import { deferred } from '../lib/async/deferred.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { waitAtMost } from '../lib/async/wait-at-most.js'
 import { MusterError } from '../lib/errors.js'
-import type { CheckStatus } from '../catalog/model/health.js'
+import type { CheckStatus } from '../model/catalog/health.js'
 import { type CheckDefinition, type Declared, type LoadedFile, type Origin, type Settings } from '../config/index.js'
 import {
   createAgentComponents,

@@ -1,6 +1,6 @@
 import type { CountedReads } from '../lib/data/counted-map.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
-import type { CheckStatus } from '../catalog/model/health.js'
+import type { CheckStatus } from '../model/catalog/health.js'
 import type {
   CheckDefinition,
   ConfigLoad,

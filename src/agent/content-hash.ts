@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import type { ServiceDefinition } from '../config/index.js'
-import { optionFields } from '../catalog/model/service-fields.js'
+import { optionFields } from '../model/catalog/service-fields.js'
 
 /**
  * Hashes the fields that `/v1/agent/service/:id` returns, which exclude checks. The result is 16 hex digits and

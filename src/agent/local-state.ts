@@ -1,6 +1,6 @@
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { CountedMap, type CountedReads } from '../lib/data/counted-map.js'
-import type { CheckStatus } from '../catalog/model/health.js'
+import type { CheckStatus } from '../model/catalog/health.js'
 import { sameData } from '../lib/data/plain-data.js'
 import type { CheckDefinition, ServiceDefinition } from '../config/index.js'
 import type { LocalCheck, LocalReads, LocalService } from './api.js'

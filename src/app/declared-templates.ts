@@ -1,6 +1,6 @@
 import type { Agent, Readiness } from '../agent/index.js'
 import type { Templates } from '../consumers/template/index.js'
-import { listsInstances } from '../consumers/model/templates.js'
+import { listsInstances } from '../model/consumers/templates.js'
 import type { HttpServer } from '../http/index.js'
 import { pause } from '../lib/async/pause.js'
 import type { Clock } from '../lib/async/clock.js'

@@ -1,5 +1,5 @@
-import type { Decisions } from '../acl/model/access.js'
-import { unrestrictedCaller } from '../acl/policy/index.js'
+import type { Decisions } from '../model/acl/access.js'
+import { unrestrictedCaller } from '../policy/index.js'
 import {
   exposedKinds,
   exposedNames,

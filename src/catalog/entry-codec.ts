@@ -1,10 +1,10 @@
 import { fieldsOf, objectsOf, type Fields } from '../lib/data/plain-data.js'
 import { revision, type StoreEntry } from '../store/index.js'
 import { bytes, number, parse } from './fields.js'
-import { storedCheckFields, type StoredCheck } from './model/check-fields.js'
-import type { FieldTable } from './model/field-table.js'
-import { nodeFields } from './model/node-fields.js'
-import { serviceFields } from './model/service-fields.js'
+import { storedCheckFields, type StoredCheck } from '../model/catalog/check-fields.js'
+import type { FieldTable } from '../model/catalog/field-table.js'
+import { nodeFields } from '../model/catalog/node-fields.js'
+import { serviceFields } from '../model/catalog/service-fields.js'
 import type { Check, Instance, Node, NodeData, Revisions, Service, ServiceData } from './types.js'
 
 export const encodeNode = (data: NodeData): Uint8Array => bytes(nodeFields.toStored(data))

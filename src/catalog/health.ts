@@ -1,4 +1,4 @@
-import { nodeMaintenanceCheckId, serviceMaintenancePrefix, type CheckStatus } from './model/health.js'
+import { nodeMaintenanceCheckId, serviceMaintenancePrefix, type CheckStatus } from '../model/catalog/health.js'
 import type { Check, Instance } from './types.js'
 
 /** The aggregated status of checks for `/v1/agent/health` and the UI; '' when a check has an unknown status. */

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { MusterError } from '../lib/errors.js'
-import { lengthError, maxIdBytes, maxNodeBytes } from './model/name-limits.js'
+import { lengthError, maxIdBytes, maxNodeBytes } from '../model/catalog/name-limits.js'
 import { compareText } from '../lib/text/text-order.js'
 
 /**

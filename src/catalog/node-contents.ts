@@ -1,5 +1,5 @@
-import { unrestrictedCaller } from '../acl/policy/index.js'
-import type { Caller } from '../acl/model/access.js'
+import { unrestrictedCaller } from '../policy/index.js'
+import type { Caller } from '../model/acl/access.js'
 import type { CatalogReads } from './api.js'
 import { nodeNamed } from './named-node.js'
 import type { NodeContents } from './types.js'

@@ -1,11 +1,11 @@
 import type { Revision } from '../store/index.js'
-import type { StoredCheck } from './model/check-fields.js'
-import type { NodeData } from './model/node-fields.js'
-import type { ServiceData } from './model/service-fields.js'
+import type { StoredCheck } from '../model/catalog/check-fields.js'
+import type { NodeData } from '../model/catalog/node-fields.js'
+import type { ServiceData } from '../model/catalog/service-fields.js'
 
-export type { CheckData } from './model/check-fields.js'
-export type { NodeAddresses, NodeData } from './model/node-fields.js'
-export type { ServiceAddresses, ServiceData, Weights } from './model/service-fields.js'
+export type { CheckData } from '../model/catalog/check-fields.js'
+export type { NodeAddresses, NodeData } from '../model/catalog/node-fields.js'
+export type { ServiceAddresses, ServiceData, Weights } from '../model/catalog/service-fields.js'
 
 /** Consul's CreateIndex and ModifyIndex. */
 export interface Revisions {

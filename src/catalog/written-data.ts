@@ -1,5 +1,5 @@
-import { anonymousAccessor } from '../acl/model/access.js'
-import type { DeclaredAclKind } from '../acl/policy/index.js'
+import { anonymousAccessor } from '../model/acl/access.js'
+import type { DeclaredAclKind } from '../policy/index.js'
 import { sameName } from '../lib/text/same-name.js'
 import { builtinPolicy } from './acl/management.js'
 import { declaredLocation } from './acl/origins.js'

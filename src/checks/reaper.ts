@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../lib/async/clock.js'
-import type { CheckStatus } from '../catalog/model/health.js'
-import type { CheckDefinition } from '../config/index.js'
+import type { CheckStatus } from '../model/catalog/health.js'
+import type { CheckDefinition } from './schema/index.js'
 
 /** Scan interval in milliseconds, as in Consul. A service may be deregistered up to this much later than configured. */
 const scanIntervalMs = 30_000

@@ -1,4 +1,4 @@
-import type { CheckDefinition } from '../config/index.js'
+import type { CheckDefinition } from './schema/index.js'
 
 /**
  * Replaces a check's definition when only fields such as name or notes changed, keeping its schedule and last result.

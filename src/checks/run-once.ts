@@ -1,11 +1,18 @@
-import type { CheckDefinition, Settings } from '../config/index.js'
+import type { CheckDefinition } from './schema/index.js'
 import { LightSignal, type AbortSignalLike } from '../lib/async/light-signal.js'
 import { errorMessage } from '../lib/errors.js'
 import { noTlsFiles } from '../lib/net/certificates/tls-settings.js'
 import type { SecretMask } from '../lib/text/secret-values.js'
-import { CertificateReloader } from '../lib/tls/index.js'
+import { CertificateReloader, type CertificateSettings } from '../lib/tls/index.js'
 import { runPolledCheck } from './runners.js'
 import type { CheckResult, CheckTls } from './types.js'
+
+/** The agent's TLS settings that concern checks. */
+interface AgentTls {
+  readonly enableAgentTlsForChecks: boolean
+  readonly internalRpc: CertificateSettings
+  readonly serverName: string
+}
 
 /**
  * Returns a function that runs a check once, as an agent with these settings would, but without thresholds. It resolves
@@ -13,7 +20,7 @@ import type { CheckResult, CheckTls } from './types.js'
  * @throws MusterError if checks use the agent's TLS files and one is unusable
  */
 export function runOnce(
-  { enableAgentTlsForChecks: usesAgentTls, internalRpc, serverName }: Settings['tls'],
+  { enableAgentTlsForChecks: usesAgentTls, internalRpc, serverName }: AgentTls,
   secrets: SecretMask,
   interrupted: AbortSignalLike,
 ): (check: CheckDefinition) => Promise<CheckResult | undefined> {

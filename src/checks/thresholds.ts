@@ -1,5 +1,5 @@
-import type { CheckStatus } from '../catalog/model/health.js'
-import type { CheckDefinition } from '../config/index.js'
+import type { CheckStatus } from '../model/catalog/health.js'
+import type { CheckDefinition } from './schema/index.js'
 import type { CheckResult } from './types.js'
 
 export interface ResultCounts {

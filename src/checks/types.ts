@@ -3,8 +3,8 @@ import type { KindName, PolledName, PolledOptions } from './schema/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { SecretMask } from '../lib/text/secret-values.js'
-import type { CheckStatus } from '../catalog/model/health.js'
-import type { CheckDefinition } from '../config/index.js'
+import type { CheckStatus } from '../model/catalog/health.js'
+import type { CheckDefinition } from './schema/index.js'
 
 /**
  * The result of one run. Set `bypassThresholds` for outcomes unrelated to the service's health, such as a script that

@@ -36,4 +36,3 @@ export function memberCounts(members: readonly Member[]): Readonly<Record<string
 
 /** Returns a list containing the agent if it is a server, otherwise an empty list. */
 export const asServer = (agent: AgentInfo): readonly ServerInfo[] => (agent.server ? [{ ...agent, server: true }] : [])
-

@@ -1,5 +1,5 @@
-import { checkPermission, checkAccessRequirements, unrestrictedCaller } from '../acl/policy/index.js'
-import type { Caller } from '../acl/model/access.js'
+import { checkPermission, checkAccessRequirements, unrestrictedCaller } from '../policy/index.js'
+import type { Caller } from '../model/acl/access.js'
 import { MusterError } from '../lib/errors.js'
 import type { RpcAuthorizer, IncomingCall } from './rpc/index.js'
 import type { ClusterKey } from './cluster-key.js'

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net'
 import { MusterError } from '../lib/errors.js'
-import { nodeNameError } from '../catalog/model/name-limits.js'
+import { nodeNameError } from '../model/catalog/name-limits.js'
 import type { AgentInfo, ServerInfo } from './types.js'
 import { MessageReader } from './rpc/index.js'
 

@@ -10,7 +10,7 @@ import {
   encodeNode,
   encodeService,
 } from '../catalog/entry-codec.js'
-import type { StoredCheck } from '../catalog/model/check-fields.js'
+import type { StoredCheck } from '../model/catalog/check-fields.js'
 import { checkKey, nodeKey, serviceKey } from '../catalog/keys.js'
 import type { NodeData, ServiceData } from '../catalog/types.js'
 import { readUpdate, type ViewProtocol, type ViewRow } from '../cluster/client/views/view-messages.js'

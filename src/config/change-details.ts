@@ -1,5 +1,5 @@
-import type { NamedPort } from '../catalog/model/ports.js'
-import { defaultPriority } from '../catalog/model/service-fields.js'
+import type { NamedPort } from '../model/catalog/ports.js'
+import { defaultPriority } from '../model/catalog/service-fields.js'
 import type { SecretValues } from '../lib/text/secret-values.js'
 import type { CheckDefinition, DeclaredChange, ServiceDefinition } from './types.js'
 import { formatDuration, milliseconds } from '../lib/time/duration.js'

@@ -1,8 +1,8 @@
 import type { ConsulVersionName } from '../consul-version.js'
-import type { AutopilotConfiguration } from '../catalog/model/autopilot.js'
+import type { AutopilotConfiguration } from '../model/catalog/autopilot.js'
 import type { Duration } from '../lib/time/duration.js'
 import type { AgentTls, ListenerTls } from '../lib/net/certificates/tls-settings.js'
-import type { Locality } from '../catalog/model/locality.js'
+import type { Locality } from '../model/catalog/locality.js'
 
 /** The tokens that an agent uses for its own operations and for requests without a token. */
 export type AgentToken = 'default' | 'agent' | 'agentRecovery' | 'replication' | 'configFileServiceRegistration' | 'dns'

@@ -1,6 +1,6 @@
-import type { DeclaredAclKind, DeclaredAclObject } from '../acl/policy/index.js'
-import type { CheckKindOptions } from '../checks/schema/index.js'
-import type { ServiceData } from '../catalog/model/service-fields.js'
+import type { DeclaredAclKind, DeclaredAclObject } from '../policy/index.js'
+import type { CheckDefinition } from '../checks/schema/index.js'
+import type { ServiceData } from '../model/catalog/service-fields.js'
 
 /**
  * A position in a file. `file` is the path as the user gave it (directory plus file name); line and column are 1-based.
@@ -30,35 +30,7 @@ export interface Diagnostic {
   readonly more?: { readonly errors: number; readonly warnings: number }
 }
 
-/** A check that does not run: its source declares the result, and declares it again when it changes. */
-export interface ContainerHealth {
-  readonly type: 'container'
-  readonly status: CheckDefinition['status']
-  readonly output: string
-}
-
-/** A check ready to run, with defaults applied, durations parsed and IDs assigned. */
-export interface CheckDefinition {
-  readonly id: string
-  readonly name: string
-  readonly notes: string
-  /** '' for a node check. */
-  readonly serviceId: string
-  readonly token: string
-  readonly status: 'passing' | 'warning' | 'critical'
-  /** Durations are in milliseconds. */
-  readonly kind: CheckKindOptions | ContainerHealth
-  readonly successBeforePassing: number
-  readonly failuresBeforeWarning: number
-  readonly failuresBeforeCritical: number
-  readonly outputMaxSize: number
-  /** In milliseconds; undefined means never. */
-  readonly deregisterCriticalServiceAfter?: number
-  /** The ID of the container that declares the check. Such a check runs with lower limits. */
-  readonly container?: string
-  /** The definition as written, with CamelCase keys and Go duration strings, for API responses. */
-  readonly written: Readonly<Record<string, unknown>>
-}
+export type { CheckDefinition, ContainerHealth } from '../checks/schema/index.js'
 
 /** A service ready to register, with defaults applied. The order of `checks` determines their numbered IDs. */
 export interface ServiceDefinition extends Omit<ServiceData, 'node'> {

@@ -1,5 +1,5 @@
 import { aclNotFound, type Instance, type PreparedQuery } from '../catalog/index.js'
-import type { Caller } from '../acl/model/access.js'
+import type { Caller } from '../model/acl/access.js'
 import { MusterError } from '../lib/errors.js'
 import type { DnsAccess } from './lookup-context.js'
 

@@ -1,5 +1,5 @@
 import type { HeaderList } from './header-list.js'
-import type { Caller, ResultFilter } from '../acl/model/access.js'
+import type { Caller, ResultFilter } from '../model/acl/access.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { Settings } from '../config/index.js'
 import type { ConsulVersion } from '../consul-version.js'

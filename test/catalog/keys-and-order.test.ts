@@ -10,8 +10,8 @@ import {
   encodeNode,
   encodeService,
 } from '../../src/catalog/entry-codec.js'
-import { storedCheckFields } from '../../src/catalog/model/check-fields.js'
-import { serviceFields } from '../../src/catalog/model/service-fields.js'
+import { storedCheckFields } from '../../src/model/catalog/check-fields.js'
+import { serviceFields } from '../../src/model/catalog/service-fields.js'
 import { pair } from '../../src/catalog/order.js'
 import { revision } from '../../src/store/index.js'
 import { checkData, nodeData, serviceData } from './samples.js'

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { checkKinds } from '../../src/checks/schema/index.js'
 import { createCheckRunner, type AliasedCheck, type CheckRunner } from '../../src/checks/index.js'
-import type { CheckStatus } from '../../src/catalog/model/health.js'
+import type { CheckStatus } from '../../src/model/catalog/health.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { definition, plainTls, someTcp } from './definition.js'
 

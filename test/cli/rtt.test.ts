@@ -1,5 +1,5 @@
 import t from 'tap'
-import { startCoordinate } from '../../src/catalog/model/coordinate.js'
+import { startCoordinate } from '../../src/model/catalog/coordinate.js'
 import { commandLine } from '../support/command-line.js'
 import { serve } from '../http/support/serve.js'
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { mergeDenials, DenialTracker, type MissingPermission } from '../../src/acl/policy/index.js'
+import { mergeDenials, DenialTracker, type MissingPermission } from '../../src/policy/index.js'
 import { registerDenialHandlers, collectDenials, DenialReporter } from '../../src/cluster/index.js'
 import type { RpcHandler, RpcServer } from '../../src/cluster/rpc/index.js'
 import { unreachable } from '../../src/cluster/rpc/unreachable.js'

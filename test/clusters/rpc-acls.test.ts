@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import t from 'tap'
-import { anonymousAccessor } from '../../src/acl/model/access.js'
+import { anonymousAccessor } from '../../src/model/acl/access.js'
 import { allBut, only } from '../http/access/holders.js'
 import { startCluster } from '../support/cluster.js'
 import { rpcMethodNames } from '../support/rpc-method-names.js'

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import t, { type Test } from 'tap'
 import { Client, pick } from '../../client/src/index.js'
-import { anonymousAccessor } from '../../src/acl/model/access.js'
+import { anonymousAccessor } from '../../src/model/acl/access.js'
 import { startAgent, type AgentProcess } from '../support/agent-process.js'
 import { consulProgram, consulToken, startConsul, withoutConsul, type Consul } from '../support/consul.js'
 import { consulToMigrate } from '../support/consul-to-migrate.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { startCoordinate } from '../../src/catalog/model/coordinate.js'
+import { startCoordinate } from '../../src/model/catalog/coordinate.js'
 import { EmptyArray } from '../support/empty.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'

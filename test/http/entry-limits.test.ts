@@ -1,6 +1,6 @@
 import t from 'tap'
 import { completeCheck, completeService, pushNode } from '../../src/catalog/index.js'
-import { storedOutput } from '../../src/catalog/model/entry-limits.js'
+import { storedOutput } from '../../src/model/catalog/entry-limits.js'
 import { completeService as fromFile } from '../../src/config/complete/complete-definition.js'
 import { serve } from './support/serve.js'
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { unrestrictedCaller } from '../../src/acl/policy/index.js'
+import { unrestrictedCaller } from '../../src/policy/index.js'
 import { healthGauges } from '../../src/http/serializers/health-gauges.js'
 import { serve } from './support/serve.js'
 

@@ -1,4 +1,4 @@
-import { unfiltered } from '../../src/acl/policy/index.js'
+import { unfiltered } from '../../src/policy/index.js'
 import fc from 'fast-check'
 import t from 'tap'
 import { gunzipSync } from 'node:zlib'

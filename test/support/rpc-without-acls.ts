@@ -1,4 +1,4 @@
-import { unrestrictedCaller } from '../../src/acl/policy/index.js'
+import { unrestrictedCaller } from '../../src/policy/index.js'
 import type { RpcAuthorizer, RpcRequirements } from '../../src/cluster/rpc/index.js'
 
 /** The RPC authorizer with ACLs disabled. */

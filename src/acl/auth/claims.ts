@@ -1,4 +1,4 @@
-import type { JwtConfig } from '../policy/index.js'
+import type { JwtConfig } from '../../policy/index.js'
 import type { Fields } from '../../lib/data/plain-data.js'
 import { loginFailed } from './errors.js'
 

@@ -1,4 +1,4 @@
-import type { JwtConfig, KeySource } from '../policy/index.js'
+import type { JwtConfig, KeySource } from '../../policy/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { assertClaims, assertIssuedClaims } from './claims.js'
 import { identityOfClaims } from './claim-mappings.js'

@@ -1,4 +1,4 @@
-import type { KubernetesConfig } from '../policy/index.js'
+import type { KubernetesConfig } from '../../policy/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { tryParseObject, fieldsOf, type Fields } from '../../lib/data/plain-data.js'
 import type { ProviderFetch, ProviderRequest, ProviderResponse } from './fetch.js'

@@ -1,4 +1,4 @@
-import { readAuthConfig, bindName, type AuthMethodType } from '../policy/index.js'
+import { readAuthConfig, bindName, type AuthMethodType } from '../../policy/index.js'
 import { methodNotFound, type LoginRequest } from '../store/index.js'
 import type { AuthMethod, BindingRule } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'

@@ -1,4 +1,4 @@
-import type { AuthMethodType } from '../policy/index.js'
+import type { AuthMethodType } from '../../policy/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { compileFilter, Meter } from '../../lib/filter/index.js'
 import { selectableFields, type VerifiedIdentity } from './identity.js'

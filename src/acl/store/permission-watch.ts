@@ -1,4 +1,4 @@
-import type { Caller } from '../model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { LightSignal } from '../../lib/async/light-signal.js'
 import { MusterError } from '../../lib/errors.js'

@@ -1,4 +1,4 @@
-import { nodeRules, serviceRules, templateRules, type PolicySource } from '../policy/index.js'
+import { nodeRules, serviceRules, templateRules, type PolicySource } from '../../policy/index.js'
 import type { CatalogReads } from '../../catalog/api.js'
 import type { Grants, Policy, Token } from '../../catalog/acl/types.js'
 

@@ -1,4 +1,4 @@
-import { declaredAclKinds, type DeclaredAclKind, type DeclaredAclObject } from '../policy/index.js'
+import { declaredAclKinds, type DeclaredAclKind, type DeclaredAclObject } from '../../policy/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { pause } from '../../lib/async/pause.js'

@@ -6,8 +6,8 @@ import {
   type DefaultPolicy,
   type MissingPermission,
   type MissingRules,
-} from '../policy/index.js'
-import type { Caller } from '../model/access.js'
+} from '../../policy/index.js'
+import type { Caller } from '../../model/acl/access.js'
 import type { Revision } from '../../store/index.js'
 import { isLive } from '../../catalog/acl/token-validity.js'
 import { invalidAcl, isRootName, unknownSecret } from '../../catalog/acl/names.js'

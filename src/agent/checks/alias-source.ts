@@ -1,6 +1,6 @@
 import type { AliasedCheck, AliasSource } from '../../checks/index.js'
 import { exactNode, type CatalogReads, type Check } from '../../catalog/index.js'
-import { isCheckStatus, type CheckStatus } from '../../catalog/model/health.js'
+import { isCheckStatus, type CheckStatus } from '../../model/catalog/health.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { LocalState } from '../local-state.js'
 import type { Clock } from '../../lib/async/clock.js'

@@ -1,4 +1,4 @@
-import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../catalog/model/health.js'
+import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
 import type { LocalCheck, LocalService } from '../api.js'
 import { apiOrigin } from '../sources/api/kind.js'
 

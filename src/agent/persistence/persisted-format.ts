@@ -1,9 +1,9 @@
 import { isKindOptions } from '../../checks/schema/index.js'
 import { hasAll, isNumber, isString, type FieldChecks } from '../../lib/data/type-checks.js'
-import { isCheckStatus } from '../../catalog/model/health.js'
+import { isCheckStatus } from '../../model/catalog/health.js'
 import { isObject } from '../../lib/data/plain-data.js'
 import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
-import { serviceFields } from '../../catalog/model/service-fields.js'
+import { serviceFields } from '../../model/catalog/service-fields.js'
 
 /** A persisted service. `Source` is informational. */
 export type PersistedService = { readonly Source: 'remote'; readonly Service: ServiceDefinition }

@@ -2,10 +2,10 @@ import type { CheckData, NodeData, ServiceData } from '../../catalog/index.js'
 import type { ServiceDefinition, Settings } from '../../config/index.js'
 import { nodeMetaOf } from '../../consul-version.js'
 import type { LocalCheck } from '../api.js'
-import { storedOutput } from '../../catalog/model/entry-limits.js'
-import { localityField } from '../../catalog/model/locality.js'
-import { checkFields } from '../../catalog/model/check-fields.js'
-import { serviceFields } from '../../catalog/model/service-fields.js'
+import { storedOutput } from '../../model/catalog/entry-limits.js'
+import { localityField } from '../../model/catalog/locality.js'
+import { checkFields } from '../../model/catalog/check-fields.js'
+import { serviceFields } from '../../model/catalog/service-fields.js'
 
 /** Returns this node's catalog entry. As in Consul, its meta always includes an empty network segment. */
 export function nodeData(settings: Settings, nodeId: string): NodeData {

@@ -8,14 +8,14 @@ import {
   type ServiceData,
   type SyncRequest,
 } from '../../catalog/index.js'
-import { serfHealthCheckId } from '../../catalog/model/health.js'
+import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import type { LocalCheck, LocalReads } from '../api.js'
 import { originText } from '../sources/source.js'
 import { checkData, serviceData } from './catalog-data.js'
-import { checkFields } from '../../catalog/model/check-fields.js'
-import { nodeFields } from '../../catalog/model/node-fields.js'
-import { serviceFields } from '../../catalog/model/service-fields.js'
+import { checkFields } from '../../model/catalog/check-fields.js'
+import { nodeFields } from '../../model/catalog/node-fields.js'
+import { serviceFields } from '../../model/catalog/service-fields.js'
 
 /** This server's `consul` service in the catalog. Undefined on a client agent. */
 export type ConsulService = Omit<ServiceData, 'node'> | undefined

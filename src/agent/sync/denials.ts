@@ -1,5 +1,5 @@
 import type { DeniedSyncEntry } from '../../catalog/index.js'
-import { isIdentityName } from '../../acl/model/identity-names.js'
+import { isIdentityName } from '../../model/acl/identity-names.js'
 import type { LocalReads, SyncDenial } from '../api.js'
 import type { EntryOrigin } from '../sources/source.js'
 import type { EntryTokens } from './entry-tokens.js'

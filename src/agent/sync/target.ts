@@ -7,7 +7,7 @@ import {
   type DeniedSyncEntry,
   type SyncTarget,
 } from '../../catalog/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 
 interface SyncAcl {
   /**

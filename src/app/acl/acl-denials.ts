@@ -1,4 +1,4 @@
-import { DenialTracker, ruleFor, type AccessDenied } from '../../acl/policy/index.js'
+import { DenialTracker, ruleFor, type AccessDenied } from '../../policy/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { DnsDenialListener } from '../../dns/index.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'

@@ -1,7 +1,7 @@
 import { replicatedKinds, type Catalog } from '../../catalog/index.js'
 import { replicateFromPrimary, type PrimaryResponse } from '../../acl/replication/index.js'
 import type { Wan } from '../../cluster/index.js'
-import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
+import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { untilClosed } from '../../lib/async/until-closed.js'

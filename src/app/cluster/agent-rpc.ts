@@ -1,5 +1,5 @@
 import path from 'node:path'
-import type { DenialTracker } from '../../acl/policy/index.js'
+import type { DenialTracker } from '../../policy/index.js'
 import { registerKeyringHandlers, registerKeylessHandlers, RpcAccess, ClusterKey } from '../../cluster/index.js'
 import {
   createRpcClient,

@@ -1,4 +1,4 @@
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import { localInstances, localNode } from '../../agent/index.js'
 import {
   PersistedViews,

@@ -1,5 +1,5 @@
-import type { Caller } from '../../acl/model/access.js'
-import { unrestrictedCaller } from '../../acl/policy/index.js'
+import type { Caller } from '../../model/acl/access.js'
+import { unrestrictedCaller } from '../../policy/index.js'
 import { problemSeverities, type Problem, type ProblemCode } from '../../lib/problem.js'
 import type { Metrics } from '../../lib/telemetry/index.js'
 

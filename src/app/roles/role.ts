@@ -1,4 +1,4 @@
-import type { DenialTracker } from '../../acl/policy/index.js'
+import type { DenialTracker } from '../../policy/index.js'
 import type { AgentApi } from '../../agent/index.js'
 import type { Catalog, RemoteDatacenters, SyncTarget } from '../../catalog/index.js'
 import type { TokenPermissions } from '../../acl/store/index.js'

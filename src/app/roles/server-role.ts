@@ -25,7 +25,7 @@ import {
   type Wan,
 } from '../../cluster/index.js'
 import { registerServerTimes } from '../../compat/server-times.js'
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { DnsPermissions, queryResultFilter } from '../../dns/index.js'
 import { registerCertificateHandler } from '../../cluster/rpc/index.js'

@@ -9,14 +9,14 @@ import type {
   Token,
 } from '../../catalog/index.js'
 import type { AuthMethodRequest, BindingRuleRequest } from '../../acl/store/index.js'
-import type { AutopilotConfiguration } from '../../catalog/model/autopilot.js'
+import type { AutopilotConfiguration } from '../../model/catalog/autopilot.js'
 import { milliseconds, type Duration } from '../../lib/time/duration.js'
 import { list, number, text, stringMap } from '../../lib/data/field-values.js'
 import { objectsOf, fieldsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
 import { revision } from '../../store/index.js'
-import { checkFields } from '../../catalog/model/check-fields.js'
-import { nodeFields } from '../../catalog/model/node-fields.js'
-import { serviceFields } from '../../catalog/model/service-fields.js'
+import { checkFields } from '../../model/catalog/check-fields.js'
+import { nodeFields } from '../../model/catalog/node-fields.js'
+import { serviceFields } from '../../model/catalog/service-fields.js'
 
 /** Seconds from Go's zero time (year 1) to the Unix epoch. */
 const goEpoch = 62_135_596_800n

@@ -1,5 +1,5 @@
 // Finds data that requires a token in the source of a migration, but would not in its destination.
-import type { Decisions } from '../../acl/model/access.js'
+import type { Decisions } from '../../model/acl/access.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { objectsOf } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'

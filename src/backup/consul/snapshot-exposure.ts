@@ -1,4 +1,4 @@
-import type { DefaultPolicy } from '../../acl/policy/index.js'
+import type { DefaultPolicy } from '../../policy/index.js'
 import { TokenPermissions } from '../../acl/store/index.js'
 import type { CatalogReads } from '../../catalog/index.js'
 import { allPublic, findExposed, publicBy, tokenSecrets, type CopiedObject, type PublicFilter } from './protection.js'

@@ -4,7 +4,7 @@ import {
   type NodeIdentity,
   type ServiceIdentity,
   type TemplatedPolicy,
-} from '../../acl/policy/index.js'
+} from '../../policy/index.js'
 import { milliseconds } from '../../lib/time/duration.js'
 import { objectsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
 import type { StoreEntry } from '../../store/index.js'

@@ -1,5 +1,5 @@
-import { checkPermission, denied } from '../../acl/policy/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import { checkPermission, denied } from '../../policy/index.js'
+import type { Caller } from '../../model/acl/access.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { MusterError } from '../../lib/errors.js'

@@ -1,4 +1,4 @@
-import { isAclName, type NamedObject } from '../../acl/policy/index.js'
+import { isAclName, type NamedObject } from '../../policy/index.js'
 import { MusterError } from '../../lib/errors.js'
 
 /** Creates an ACL validation error. Consul returns status 500 for nearly all of these. */

@@ -1,4 +1,4 @@
-import type { DeclaredAclKind } from '../../acl/policy/index.js'
+import type { DeclaredAclKind } from '../../policy/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { CatalogReads, CatalogCommand } from '../api.js'
 import { declaredKey } from '../keys.js'

@@ -5,8 +5,8 @@ import type {
   NodeIdentity,
   ServiceIdentity,
   TemplatedPolicy,
-} from '../../acl/policy/index.js'
-import { reservedPrefix } from '../../acl/model/access.js'
+} from '../../policy/index.js'
+import { reservedPrefix } from '../../model/acl/access.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { Revisions } from '../types.js'
 

@@ -20,9 +20,9 @@ import type { SessionData } from '../sessions/types.js'
 import type { Check, CheckData, Node, NodeData, Service, ServiceData } from '../types.js'
 import { invalidateSession } from './invalidate-session.js'
 import { KeyDraft } from './kv/key-draft.js'
-import { storedCheckFields, type StoredCheck } from '../model/check-fields.js'
-import { nodeFields } from '../model/node-fields.js'
-import { serviceFields } from '../model/service-fields.js'
+import { storedCheckFields, type StoredCheck } from '../../model/catalog/check-fields.js'
+import { nodeFields } from '../../model/catalog/node-fields.js'
+import { serviceFields } from '../../model/catalog/service-fields.js'
 
 /**
  * Builds a transaction on nodes, services and checks, including the sessions that it invalidates. Omits writes that

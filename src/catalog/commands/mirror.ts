@@ -1,4 +1,4 @@
-import { serfHealthCheckId } from '../model/health.js'
+import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import type { CatalogReads, CatalogCommand } from '../api.js'
 import { bytes } from '../fields.js'

@@ -7,14 +7,14 @@ import type { CheckData, NodeAddresses, ServiceData, Weights } from '../types.js
 import { drafted, type CatalogDraft } from './draft.js'
 import { nodeIdError } from './node-id.js'
 import { upsertNode } from './upsert-node.js'
-import { outputProblem, tagsProblem } from '../model/entry-limits.js'
+import { outputProblem, tagsProblem } from '../../model/catalog/entry-limits.js'
 import { impliedType } from '../../checks/schema/index.js'
 import { formatDuration, milliseconds, parseDuration } from '../../lib/time/duration.js'
-import { localityField, type Locality } from '../model/locality.js'
-import { defaultPort } from '../model/ports.js'
-import { serviceOptionsError } from '../model/service-options.js'
-import { checkFields } from '../model/check-fields.js'
-import { serviceWithDefaults } from '../model/service-fields.js'
+import { localityField, type Locality } from '../../model/catalog/locality.js'
+import { defaultPort } from '../../model/catalog/ports.js'
+import { serviceOptionsError } from '../../model/catalog/service-options.js'
+import { checkFields } from '../../model/catalog/check-fields.js'
+import { serviceWithDefaults } from '../../model/catalog/service-fields.js'
 
 type Definition = Readonly<Record<string, unknown>>
 

@@ -1,5 +1,5 @@
-import { AccessDenied, disclosableName } from '../../acl/policy/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import { AccessDenied, disclosableName } from '../../policy/index.js'
+import type { Caller } from '../../model/acl/access.js'
 import { MusterError } from '../../lib/errors.js'
 import { authorizeDeregister, authorizeRegister } from '../acl/authorize-registration.js'
 import type { CheckData, NodeData, ServiceData } from '../types.js'

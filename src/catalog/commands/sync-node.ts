@@ -1,4 +1,4 @@
-import { unrestrictedCaller } from '../../acl/policy/index.js'
+import { unrestrictedCaller } from '../../policy/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { sameName } from '../../lib/text/same-name.js'
@@ -9,7 +9,7 @@ import type { Check, CheckData, NodeContents, NodeData, ServiceData } from '../t
 import { drafted, type CatalogDraft } from './draft.js'
 import { upsertNode } from './upsert-node.js'
 import { SyncAuthorizer, type DeniedSyncEntry } from './sync-authorizer.js'
-import { storedOutput } from '../model/entry-limits.js'
+import { storedOutput } from '../../model/catalog/entry-limits.js'
 
 /**
  * An agent's changes to its own node. `put` holds entries to write and `remove` the IDs to delete; other entries are

@@ -1,9 +1,9 @@
 import { MusterError } from '../../lib/errors.js'
-import { serfHealthCheckId } from '../model/health.js'
+import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { assertNodeName, checkKey } from '../keys.js'
 import type { Node, NodeData } from '../types.js'
 import type { CatalogDraft } from './draft.js'
-import { localityError } from '../model/locality.js'
+import { localityError } from '../../model/catalog/locality.js'
 
 /**
  * Writes a node, identifying it by ID. A known ID with a new name renames the node and removes everything under the old

@@ -1,4 +1,4 @@
-import type { AutopilotConfiguration } from '../model/autopilot.js'
+import type { AutopilotConfiguration } from '../../model/catalog/autopilot.js'
 import { milliseconds } from '../../lib/time/duration.js'
 import { picked } from '../../lib/data/picked.js'
 import { isObject } from '../../lib/data/plain-data.js'

@@ -1,4 +1,4 @@
-import type { AutopilotConfiguration } from '../model/autopilot.js'
+import type { AutopilotConfiguration } from '../../model/catalog/autopilot.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { LeaseId } from '../../store/index.js'
 import type { Revisions } from '../types.js'

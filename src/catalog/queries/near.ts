@@ -1,4 +1,4 @@
-import { roundTrip, type Coordinate } from '../model/coordinate.js'
+import { roundTrip, type Coordinate } from '../../model/catalog/coordinate.js'
 import type { CatalogReads } from '../api.js'
 
 /** The agent and the client of a query, for `_agent` and `_ip`. */

@@ -1,5 +1,5 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
-import { maxIdBytes } from '../model/name-limits.js'
+import { maxIdBytes } from '../../model/catalog/name-limits.js'
 import { compileRegex, type Regex } from '../../lib/text/regex.js'
 import { parseInterpolation, type Interpolation, type InterpolationScope } from './interpolation.js'
 import type { PreparedQuery, QueryData, ServiceQuery } from './types.js'

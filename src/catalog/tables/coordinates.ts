@@ -1,4 +1,4 @@
-import { coordinateError, type Coordinate } from '../model/coordinate.js'
+import { coordinateError, type Coordinate } from '../../model/catalog/coordinate.js'
 import type { StoreChange, StoreEntry, Revision } from '../../store/index.js'
 import { bytes, number, parse, text, unreadable } from '../fields.js'
 import { coordinateKey } from '../keys.js'

@@ -1,5 +1,5 @@
-import { denied, type AccessDenied, type AclFilter, type Subject } from '../../acl/policy/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import { denied, type AccessDenied, type AclFilter, type Subject } from '../../policy/index.js'
+import type { Caller } from '../../model/acl/access.js'
 import type { CatalogReads } from '../api.js'
 import { nodesWritten } from '../acl/authorize-registration.js'
 import { entryId } from '../entry-id.js'

@@ -9,7 +9,7 @@ import type { Check, Node, Service } from '../types.js'
 import { failure, invalidOp, quoted } from './failure.js'
 import type { ResultsAfterWrite } from './kv-verbs.js'
 import type { CheckOp, NodeOp, ServiceOp, TxnResult } from './types.js'
-import { outputProblem, tagsProblem } from '../model/entry-limits.js'
+import { outputProblem, tagsProblem } from '../../model/catalog/entry-limits.js'
 
 const none: ResultsAfterWrite = () => []
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { isIdentityName } from '../../acl/model/identity-names.js'
+import { isIdentityName } from '../../model/acl/identity-names.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { putObject } from './api.js'
 import type { Links, ApiToken } from './objects.js'

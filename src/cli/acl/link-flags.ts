@@ -1,4 +1,4 @@
-import { readNodeIdentity, readServiceIdentity } from '../../acl/policy/index.js'
+import { readNodeIdentity, readServiceIdentity } from '../../policy/index.js'
 import { errorMessage } from '../../lib/errors.js'
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { SyntaxProblemError } from '../../lib/syntax/syntax-problem.js'

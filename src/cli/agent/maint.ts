@@ -4,7 +4,7 @@ import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
-import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../catalog/model/health.js'
+import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
 import { printable } from '../../lib/text/printable.js'
 
 interface MaintenanceCheckRow {

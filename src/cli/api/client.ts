@@ -1,5 +1,5 @@
 import type http from 'node:http'
-import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
+import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { dialRequest, KeepAliveAgent } from '../../lib/http/dial-request.js'
 import type { DialTls } from '../../lib/net/dial.js'

@@ -1,4 +1,4 @@
-import { roundTrip, type Coordinate } from '../../catalog/model/coordinate.js'
+import { roundTrip, type Coordinate } from '../../model/catalog/coordinate.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'

@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { jobEvent, type JobLocation } from '../../consumers/model/exec-job.js'
+import { jobEvent, type JobLocation } from '../../model/consumers/exec-job.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { kvQuery, kvWrite } from '../kv/keys.js'
 import { commandClock } from '../../lib/async/clock.js'

@@ -1,4 +1,4 @@
-import { anonymousAccessor } from '../../acl/model/access.js'
+import { anonymousAccessor } from '../../model/acl/access.js'
 import { MusterError } from '../../lib/errors.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { firstLine } from '../../lib/text/first-line.js'

@@ -1,5 +1,5 @@
 // Explains the verdict of DNS with the facts about a service. Pure.
-import { defaultPriority } from '../../catalog/model/service-fields.js'
+import { defaultPriority } from '../../model/catalog/service-fields.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { count } from '../../lib/text/count.js'
 import { sameName } from '../../lib/text/same-name.js'

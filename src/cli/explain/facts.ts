@@ -1,5 +1,5 @@
 // Fetches the DNS server's verdict on a name from the HTTP API, and the facts that explain it.
-import { serfHealthCheckId, silentAgentOutput } from '../../catalog/model/health.js'
+import { serfHealthCheckId, silentAgentOutput } from '../../model/catalog/health.js'
 import { verdictOfOlderAgent } from '../../compat/dns-verdict.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'

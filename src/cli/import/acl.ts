@@ -1,5 +1,5 @@
-import { readRules, readStoredRules, ruleText } from '../../acl/policy/index.js'
-import { anonymousAccessor } from '../../acl/model/access.js'
+import { readRules, readStoredRules, ruleText } from '../../policy/index.js'
+import { anonymousAccessor } from '../../model/acl/access.js'
 import { nameVariable, tokenSecrets } from '../../backup/consul/index.js'
 import { text } from '../../lib/data/field-values.js'
 import { MusterError } from '../../lib/errors.js'

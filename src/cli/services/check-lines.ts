@@ -1,4 +1,4 @@
-import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../catalog/model/health.js'
+import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
 
 /** The check fields common to `/v1/health/state` and `/v1/agent/checks`. */
 export interface CheckRow {

@@ -1,6 +1,6 @@
 import { firstLine } from '../../lib/text/first-line.js'
 import { MusterError } from '../../lib/errors.js'
-import { isCheckStatus } from '../../catalog/model/health.js'
+import { isCheckStatus } from '../../model/catalog/health.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { age, checkText, type CheckRow } from './check-lines.js'
 import { ApiClient } from '../api/client.js'

@@ -4,7 +4,7 @@ import { ConfigSource, diagnosticLine, type ServiceDefinition } from '../../conf
 import type { ParsedFlags } from '../../lib/process/flags.js'
 import { expansionOf } from '../config/expansion.js'
 import type { Io } from '../output/io.js'
-import { serviceFields } from '../../catalog/model/service-fields.js'
+import { serviceFields } from '../../model/catalog/service-fields.js'
 
 /**
  * Reads and validates the services in the files that the arguments name, as an agent would.

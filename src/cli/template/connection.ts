@@ -1,4 +1,4 @@
-import { listsInstances } from '../../consumers/model/templates.js'
+import { listsInstances } from '../../model/consumers/templates.js'
 import type { TemplateApiResponse, TemplateApi } from '../../consumers/template/index.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'

@@ -1,4 +1,4 @@
-import type { TemplateStatus } from '../../consumers/model/templates.js'
+import type { TemplateStatus } from '../../model/consumers/templates.js'
 import { commandEnv, Templates } from '../../consumers/template/index.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { deferred } from '../../lib/async/deferred.js'

@@ -1,5 +1,5 @@
-import { checkPermission } from '../../acl/policy/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import { checkPermission } from '../../policy/index.js'
+import type { Caller } from '../../model/acl/access.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Admission } from './join/admission.js'
 import { handleVoteRequest, isVoteValid, type BootstrapState } from './discovery/bootstrap-votes.js'

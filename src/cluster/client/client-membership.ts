@@ -1,5 +1,5 @@
-import { checkPermission } from '../../acl/policy/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import { checkPermission } from '../../policy/index.js'
+import type { Caller } from '../../model/acl/access.js'
 import type { AutoJoin } from '../../auto-join/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
@@ -15,7 +15,17 @@ import { hostPort } from '../../lib/net/host-port.js'
 import { lanAddress } from '../addresses.js'
 import { joinAddresses, retryJoin } from '../join.js'
 import { methods, readHello, readHelloResponse, type HelloResponse } from '../server-messages.js'
-import type { AgentInfo, ClusterOperator, ClusterReadiness, Member, Membership, ServerInfo, ReadinessSource, RestartPlan, LostContact } from '../types.js'
+import type {
+  AgentInfo,
+  ClusterOperator,
+  ClusterReadiness,
+  Member,
+  Membership,
+  ServerInfo,
+  ReadinessSource,
+  RestartPlan,
+  LostContact,
+} from '../types.js'
 import { HeartbeatSender } from './heartbeats.js'
 import { MemberListCache } from './member-list.js'
 import type { ServerPool } from './server-pool.js'

@@ -1,5 +1,5 @@
 import type { preparedQueries, Instance } from '../../catalog/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { evictOldest } from '../../lib/data/evict-oldest.js'

@@ -12,13 +12,13 @@ import type {
 } from '../../catalog/index.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
-import { nodeNameError } from '../../catalog/model/name-limits.js'
+import { nodeNameError } from '../../model/catalog/name-limits.js'
 import { MessageReader } from '../rpc/index.js'
-import { checkFields } from '../../catalog/model/check-fields.js'
-import type { FieldTable } from '../../catalog/model/field-table.js'
-import { nodeFields } from '../../catalog/model/node-fields.js'
-import { serviceFields } from '../../catalog/model/service-fields.js'
-import { serviceOptionsError } from '../../catalog/model/service-options.js'
+import { checkFields } from '../../model/catalog/check-fields.js'
+import type { FieldTable } from '../../model/catalog/field-table.js'
+import { nodeFields } from '../../model/catalog/node-fields.js'
+import { serviceFields } from '../../model/catalog/service-fields.js'
+import { serviceOptionsError } from '../../model/catalog/service-options.js'
 
 export const syncMethods = { read: 'sync/read', write: 'sync/write' } as const
 

@@ -1,5 +1,5 @@
-import { AuthorizerCache, type DefaultPolicy, type PolicySource } from '../../acl/policy/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import { AuthorizerCache, type DefaultPolicy, type PolicySource } from '../../policy/index.js'
+import type { Caller } from '../../model/acl/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { MusterError } from '../../lib/errors.js'

@@ -6,9 +6,9 @@ import {
   type CoordinateUpdate,
 } from '../../catalog/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
-import { readCoordinate } from '../../catalog/model/coordinate.js'
+import { readCoordinate } from '../../model/catalog/coordinate.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { maxNodeBytes } from '../../catalog/model/name-limits.js'
+import { maxNodeBytes } from '../../model/catalog/name-limits.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcServer } from '../rpc/index.js'

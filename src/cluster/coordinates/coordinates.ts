@@ -1,7 +1,7 @@
 import type { CoordinateUpdate } from '../../catalog/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
-import { readCoordinate, rawRoundTrip, type Coordinate } from '../../catalog/model/coordinate.js'
+import { readCoordinate, rawRoundTrip, type Coordinate } from '../../model/catalog/coordinate.js'
 import { errorMessage } from '../../lib/errors.js'
 import { jittered } from '../../lib/async/jittered.js'
 import type { Logger } from '../../lib/telemetry/index.js'

@@ -1,4 +1,4 @@
-import type { Coordinate } from '../../catalog/model/coordinate.js'
+import type { Coordinate } from '../../model/catalog/coordinate.js'
 import { isRoundTrip, applyMeasurement, initialVivaldiState } from './vivaldi.js'
 
 /** Number of samples per peer in the median filter, which discards a single outlier. */

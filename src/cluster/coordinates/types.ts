@@ -1,4 +1,4 @@
-import type { Coordinate } from '../../catalog/model/coordinate.js'
+import type { Coordinate } from '../../model/catalog/coordinate.js'
 
 export interface DatacenterCoordinates {
   readonly datacenter: string

@@ -6,7 +6,7 @@ import {
   rawRoundTrip,
   startCoordinate,
   type Coordinate,
-} from '../../catalog/model/coordinate.js'
+} from '../../model/catalog/coordinate.js'
 
 /**
  * A node's coordinate and its recent estimation errors in seconds, oldest first, from which the adjustment is computed.

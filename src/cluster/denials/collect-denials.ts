@@ -1,4 +1,4 @@
-import { mergeDenials, type DenialTracker, type DenialsByAccessor } from '../../acl/policy/index.js'
+import { mergeDenials, type DenialTracker, type DenialsByAccessor } from '../../policy/index.js'
 import type { MemberRecord } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { RpcClient } from '../rpc/index.js'

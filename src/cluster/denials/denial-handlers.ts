@@ -1,4 +1,4 @@
-import type { DenialTracker } from '../../acl/policy/index.js'
+import type { DenialTracker } from '../../policy/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { RpcRequirements, RpcServer } from '../rpc/index.js'

@@ -1,5 +1,5 @@
-import { maxNameLength, maxDenialsPerToken, type DenialRecord, type DenialsByAccessor } from '../../acl/policy/index.js'
-import type { Access, Resource } from '../../acl/model/access.js'
+import { maxNameLength, maxDenialsPerToken, type DenialRecord, type DenialsByAccessor } from '../../policy/index.js'
+import type { Access, Resource } from '../../model/acl/access.js'
 import { MusterError } from '../../lib/errors.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { MessageReader } from '../rpc/index.js'

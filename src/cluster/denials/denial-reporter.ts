@@ -1,4 +1,4 @@
-import { DenialHistory, type DenialRecord } from '../../acl/policy/index.js'
+import { DenialHistory, type DenialRecord } from '../../policy/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { isUnreachable } from '../rpc/index.js'

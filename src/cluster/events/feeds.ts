@@ -1,4 +1,4 @@
-import { AclFilter, unfiltered } from '../../acl/policy/index.js'
+import { AclFilter, unfiltered } from '../../policy/index.js'
 import { readEvents, type CatalogReads, type UserEvent } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { errorMessage } from '../../lib/errors.js'

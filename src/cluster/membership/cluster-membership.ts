@@ -9,7 +9,7 @@ import {
 } from '../../catalog/index.js'
 import { startTokenReaper } from '../../acl/store/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { maxAbsenceMs, serfHealthCheckId } from '../../catalog/model/health.js'
+import { maxAbsenceMs, serfHealthCheckId } from '../../model/catalog/health.js'
 import type { RpcServer } from '../rpc/index.js'
 import { raftAddress } from '../addresses.js'
 import type { ClusterOperator, Member, Membership, MemberStatus, RestartPlan, ServerInfo } from '../types.js'

@@ -1,7 +1,7 @@
 import type { ServiceData } from '../../catalog/index.js'
 import { apiVersion } from '../../version.js'
 import type { AgentInfo } from '../types.js'
-import { serviceWithDefaults } from '../../catalog/model/service-fields.js'
+import { serviceWithDefaults } from '../../model/catalog/service-fields.js'
 
 /** Returns the `consul` service that a server registers, or undefined for a client agent. */
 export const consulService = ({

@@ -10,7 +10,7 @@ import {
 import type { Clock } from '../../lib/async/clock.js'
 import { hours, type Duration } from '../../lib/time/duration.js'
 import { errorMessage } from '../../lib/errors.js'
-import { serfHealthCheckId } from '../../catalog/model/health.js'
+import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { pause } from '../../lib/async/pause.js'

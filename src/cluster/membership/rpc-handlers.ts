@@ -1,4 +1,4 @@
-import { checkPermission } from '../../acl/policy/index.js'
+import { checkPermission } from '../../policy/index.js'
 import type { Catalog } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'

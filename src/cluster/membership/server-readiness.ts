@@ -89,11 +89,11 @@ export function serverReadiness(input: ServerReadinessInput): ClusterReadiness {
 }
 
 function silenceText({ state, msSinceQuorum, now }: ServerReadinessInput): string {
-    const last =
-      msSinceQuorum === undefined
-        ? 'has not answered since the start of this agent'
-        : `was last heard ${timeOf(now - msSinceQuorum)}`
-    const majority = state === undefined ? 'the etcd' : 'a majority of the servers'
+  const last =
+    msSinceQuorum === undefined
+      ? 'has not answered since the start of this agent'
+      : `was last heard ${timeOf(now - msSinceQuorum)}`
+  const majority = state === undefined ? 'the etcd' : 'a majority of the servers'
   return `${majority} ${last}`
 }
 

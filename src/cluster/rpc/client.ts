@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
+import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { RequestBatcher } from './request-batcher.js'

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { tokenHeader } from '../../acl/model/token-header.js'
+import { tokenHeader } from '../../model/acl/token-header.js'
 import { headers, protocolRange } from './protocol.js'
 
 /** Hop-by-hop headers, which are never forwarded. */

@@ -1,7 +1,7 @@
 import http from 'node:http'
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
-import { tokenFromHeader, tokenHeader } from '../../acl/model/token-header.js'
+import { tokenFromHeader, tokenHeader } from '../../model/acl/token-header.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { LightSignal } from '../../lib/async/light-signal.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
@@ -17,7 +17,18 @@ import { PeerAcceptor, type PeerAcceptorDeps } from './peer-acceptor.js'
 import { checkProtocol, batchPaths, headers, methodPath, maxHops, pingPath, protocolRange } from './protocol.js'
 import { readJson } from './read-json.js'
 import { peerMayCall, noCertificateError, serversOnlyError } from './peer-access.js'
-import type { ApiListener, BatchHandler, RpcAuthorizer, RpcRequirements, Failover, RpcCaller, RpcHandler, RpcPort, RpcServer, RpcStreamHandler } from './types.js'
+import type {
+  ApiListener,
+  BatchHandler,
+  RpcAuthorizer,
+  RpcRequirements,
+  Failover,
+  RpcCaller,
+  RpcHandler,
+  RpcPort,
+  RpcServer,
+  RpcStreamHandler,
+} from './types.js'
 import { writeLines } from './write-lines.js'
 import { headersTooLarge, isRejected, rejectConnection } from '../../lib/http/reject-connection.js'
 import { respond, respondError, respondTextError } from './respond.js'

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Caller, Requirements, ResultFilter } from '../../acl/model/access.js'
+import type { Caller, Requirements, ResultFilter } from '../../model/acl/access.js'
 import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 
 export interface RpcCaller {

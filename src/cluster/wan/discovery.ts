@@ -1,5 +1,5 @@
-import type { Caller } from '../../acl/model/access.js'
-import type { Coordinate } from '../../catalog/model/coordinate.js'
+import type { Caller } from '../../model/acl/access.js'
+import type { Coordinate } from '../../model/catalog/coordinate.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { RpcCaller } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'

@@ -1,4 +1,4 @@
-import type { Coordinate } from '../../catalog/model/coordinate.js'
+import type { Coordinate } from '../../model/catalog/coordinate.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { MemberStatus, ServerInfo } from '../types.js'

@@ -1,4 +1,4 @@
-import { AclFilter } from '../../acl/policy/index.js'
+import { AclFilter } from '../../policy/index.js'
 import {
   readInstances,
   limited,

@@ -1,4 +1,4 @@
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { RpcRequirements } from '../rpc/index.js'

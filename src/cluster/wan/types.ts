@@ -1,7 +1,7 @@
 import type { AutoJoin } from '../../auto-join/index.js'
 import type { CatalogReads, RemoteDatacenters } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import type { Coordinate } from '../../catalog/model/coordinate.js'
+import type { Coordinate } from '../../model/catalog/coordinate.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'

@@ -1,4 +1,4 @@
-import { readCoordinate, type Coordinate } from '../../catalog/model/coordinate.js'
+import { readCoordinate, type Coordinate } from '../../model/catalog/coordinate.js'
 import { readServer } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'

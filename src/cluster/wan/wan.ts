@@ -1,5 +1,5 @@
 import type { Timer } from '../../lib/async/clock.js'
-import { roundTrip, type Coordinate } from '../../catalog/model/coordinate.js'
+import { roundTrip, type Coordinate } from '../../model/catalog/coordinate.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { DatacenterCoordinates } from '../coordinates/types.js'

@@ -1,4 +1,4 @@
-import { aliasCycles, formatCycle } from '../../catalog/model/alias-cycles.js'
+import { aliasCycles, formatCycle } from '../../model/catalog/alias-cycles.js'
 import { addTo } from '../../lib/data/grouped.js'
 import type { CheckDefinition, DeclaredEntries, Diagnostic, Origin } from '../types.js'
 

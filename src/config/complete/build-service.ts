@@ -3,10 +3,10 @@ import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition, TagCheck } from '../types.js'
-import type { FieldTable } from '../../catalog/model/field-table.js'
-import { defaultPort } from '../../catalog/model/ports.js'
+import type { FieldTable } from '../../model/catalog/field-table.js'
+import { defaultPort } from '../../model/catalog/ports.js'
 import { validLocality } from './locality-warning.js'
-import { serviceFields } from '../../catalog/model/service-fields.js'
+import { serviceFields } from '../../model/catalog/service-fields.js'
 
 type TaggedAddresses = NonNullable<ServiceDefinition['taggedAddresses']>
 

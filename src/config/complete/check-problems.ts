@@ -9,7 +9,7 @@ import {
 } from '../../checks/schema/index.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import { isCheckStatus } from '../../catalog/model/health.js'
+import { isCheckStatus } from '../../model/catalog/health.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import { minDeregister } from './build-check.js'
 import type { ProblemCollector } from './problem.js'

@@ -1,5 +1,5 @@
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import { lengthError, maxIdBytes } from '../../catalog/model/name-limits.js'
+import { lengthError, maxIdBytes } from '../../model/catalog/name-limits.js'
 import type { WrittenCheck, WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
 import { buildCheck, serviceCheckIdentity, type CheckIdentity } from './build-check.js'

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import type { WrittenTemplate } from '../../generated/types.js'
-import { checkedFile } from '../../consumers/model/templates.js'
+import { checkedFile } from '../../model/consumers/templates.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { quote } from '../read/key-diagnostic.js'

@@ -8,9 +8,9 @@ import {
 } from '../../checks/schema/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import { isCheckStatus } from '../../catalog/model/health.js'
-import { metaError } from '../../catalog/model/meta-limits.js'
-import { lengthError, maxIdBytes, maxServiceIdBytes } from '../../catalog/model/name-limits.js'
+import { isCheckStatus } from '../../model/catalog/health.js'
+import { metaError } from '../../model/catalog/meta-limits.js'
+import { lengthError, maxIdBytes, maxServiceIdBytes } from '../../model/catalog/name-limits.js'
 import { durationOf } from '../../lib/time/read-duration.js'
 import type { WrittenCheck, WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
@@ -18,11 +18,11 @@ import { decodeObject, fields, type RequestField, type RequestFields, type Field
 import { buildCheck, serviceCheckIdentity } from './build-check.js'
 import { buildService, configKey, isWildcard, readWritten, serviceId } from './build-service.js'
 import { ProblemCollector, type DefinitionLimits } from './problem.js'
-import { tagsProblem } from '../../catalog/model/entry-limits.js'
-import { serviceOptionsError } from '../../catalog/model/service-options.js'
+import { tagsProblem } from '../../model/catalog/entry-limits.js'
+import { serviceOptionsError } from '../../model/catalog/service-options.js'
 import { buildTagChecks, possibleTags } from './tag-checks.js'
-import { optionFields, serviceFields } from '../../catalog/model/service-fields.js'
-import type { Shape, Struct } from '../../catalog/model/shape.js'
+import { optionFields, serviceFields } from '../../model/catalog/service-fields.js'
+import type { Shape, Struct } from '../../model/catalog/shape.js'
 
 const rowOf = ({ spellings, name, value, fields: inner }: ApiKey): readonly [string, string, FieldType] => [
   spellings.join(' '),

@@ -1,4 +1,4 @@
-import { localityError, localityField, type Locality } from '../../catalog/model/locality.js'
+import { localityError, localityField, type Locality } from '../../model/catalog/locality.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 
 /*

@@ -1,15 +1,15 @@
 import { dnsAddressError } from '../../lib/net/dns-address.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import { metaError } from '../../catalog/model/meta-limits.js'
-import { lengthError, maxServiceIdBytes } from '../../catalog/model/name-limits.js'
+import { metaError } from '../../model/catalog/meta-limits.js'
+import { lengthError, maxServiceIdBytes } from '../../model/catalog/name-limits.js'
 import type { WrittenService } from '../../generated/types.js'
 import { isWildcard } from './build-service.js'
 import type { ProblemCollector } from './problem.js'
-import { tagsProblem } from '../../catalog/model/entry-limits.js'
-import { portsProblem } from '../../catalog/model/ports.js'
+import { tagsProblem } from '../../model/catalog/entry-limits.js'
+import { portsProblem } from '../../model/catalog/ports.js'
 import { localityWarning } from './locality-warning.js'
 import { possibleTags } from './tag-checks.js'
-import { optionFields } from '../../catalog/model/service-fields.js'
+import { optionFields } from '../../model/catalog/service-fields.js'
 
 /** Maximum length of a DNS label (RFC 1035). */
 const labelLimit = 63

@@ -1,6 +1,6 @@
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { readHttpUrl } from '../../lib/http/http-url.js'
-import { inapplicableKeys, watchTypes } from '../../consumers/model/watch-types.js'
+import { inapplicableKeys, watchTypes } from '../../model/consumers/watch-types.js'
 import type { WrittenWatch } from '../../generated/types.js'
 import { alternatives, quote, type KeyDiagnostic } from '../read/key-diagnostic.js'
 import type { Path } from '../read/keys.js'

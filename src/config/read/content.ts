@@ -10,7 +10,7 @@ import { normalize } from './normalize.js'
 import { schemaDiagnostics } from './schema-diagnostics.js'
 import { parseDocument, type ConfigFormat, type Document } from './syntax/index.js'
 import type { Diagnostic, Origin } from '../types.js'
-import { readRules, unknownKeywordWarnings } from '../../acl/policy/index.js'
+import { readRules, unknownKeywordWarnings } from '../../policy/index.js'
 import { MusterError } from '../../lib/errors.js'
 
 /** Diagnostics for conflicting files alternate between them, but never between more than a few. */

@@ -1,4 +1,4 @@
-import type { AutopilotConfiguration } from '../../catalog/model/autopilot.js'
+import type { AutopilotConfiguration } from '../../model/catalog/autopilot.js'
 import { isIPv6 } from 'node:net'
 import { isLookup, parseLookup } from '../../auto-join/index.js'
 import { MusterError } from '../../lib/errors.js'

@@ -19,7 +19,7 @@ import {
   type DeclaredRole,
   type DeclaredToken,
   type NamedObject,
-} from '../../acl/policy/index.js'
+} from '../../policy/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { formatDuration } from '../../lib/time/duration.js'
 import { nearest } from '../../lib/text/nearest.js'

@@ -1,4 +1,4 @@
-import { lengthError, maxNodeBytes, nodeNameError } from '../../catalog/model/name-limits.js'
+import { lengthError, maxNodeBytes, nodeNameError } from '../../model/catalog/name-limits.js'
 import { consulVersionName } from '../../consul-version.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { isUuid } from '../../lib/text/uuid.js'

@@ -36,7 +36,10 @@ const agentTlsKeys = [
   'auto_encrypt.allow_tls',
 ]
 
-function checkAutoEncrypt(reader: SettingsReader, { server, hasNoRole, autoEncrypt, encryption }: SecuritySettings): void {
+function checkAutoEncrypt(
+  reader: SettingsReader,
+  { server, hasNoRole, autoEncrypt, encryption }: SecuritySettings,
+): void {
   const reject = (key: string, message: string, hint: string): void => {
     reader.report(key, { code: 'bad-value', message, hint })
   }

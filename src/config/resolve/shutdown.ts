@@ -1,4 +1,4 @@
-import { maxAbsenceMs } from '../../catalog/model/health.js'
+import { maxAbsenceMs } from '../../model/catalog/health.js'
 import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
 

@@ -1,6 +1,6 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import type { JobLocation } from '../model/exec-job.js'
+import type { JobLocation } from '../../model/consumers/exec-job.js'
 import { sameName } from '../../lib/text/same-name.js'
 
 /** In-process access to this agent's HTTP API. Rejects when `signal` is aborted. */

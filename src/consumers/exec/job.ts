@@ -1,4 +1,4 @@
-import type { JobLocation } from '../model/exec-job.js'
+import type { JobLocation } from '../../model/consumers/exec-job.js'
 import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
 import { isUuid } from '../../lib/text/uuid.js'
 

@@ -1,7 +1,7 @@
 import type { DeclaredTemplate } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import type { GuardedText, TemplateStatus } from '../model/templates.js'
+import type { GuardedText, TemplateStatus } from '../../model/consumers/templates.js'
 import type { CommandResult } from './rounds.js'
 import { originOf } from './compile.js'
 import { commandHint } from './privilege-hint.js'

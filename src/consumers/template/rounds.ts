@@ -4,7 +4,7 @@ import { closingController } from '../../lib/async/closing-controller.js'
 import { pause } from '../../lib/async/pause.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
-import type { DataRead, TemplateStatus } from '../model/templates.js'
+import type { DataRead, TemplateStatus } from '../../model/consumers/templates.js'
 import type { Commands } from './commands.js'
 
 const retryMs = { min: 1000, max: 60_000 }

@@ -4,7 +4,7 @@ import type { DeclaredTemplate, Diagnostic, LastGoodStore } from '../../config/i
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { TemplateError } from '../../lib/go-template/index.js'
 import { noSecrets } from '../../lib/text/secret-values.js'
-import type { TemplatePreview, TemplateStatus } from '../model/templates.js'
+import type { TemplatePreview, TemplateStatus } from '../../model/consumers/templates.js'
 import { Baseline, type BaselineStore } from './baseline.js'
 import { Commands, type CommandsDeps } from './commands.js'
 import { compileTemplate, templateDiagnostics } from './compile.js'

@@ -1,7 +1,7 @@
 import { MusterError } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import { inapplicableKeys } from '../model/watch-types.js'
+import { inapplicableKeys } from '../../model/consumers/watch-types.js'
 import type { DeclaredWatch, Origin } from '../../config/index.js'
 import type { WatchHandler, WatchPlan, WatchQuery } from './types.js'
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'

@@ -1,5 +1,5 @@
 import type { Check, Instance } from '../../catalog/index.js'
-import { defaultPriority } from '../../catalog/model/service-fields.js'
+import { defaultPriority } from '../../model/catalog/service-fields.js'
 
 /**
  * Whether an instance is returned: none of its own or its node's checks is critical. With `onlyPassing`, all must pass.

@@ -3,7 +3,7 @@ import { wanTranslation, noTranslation, type Instance, type Node, type Service }
 import { parseAddress } from '../../lib/net/address-bytes.js'
 import { addressToHex } from './addresses.js'
 import { recordType } from '../wire/protocol.js'
-import type { NamedPort } from '../../catalog/model/ports.js'
+import type { NamedPort } from '../../model/catalog/ports.js'
 
 /** An IP address, or a host name that resolves to one. */
 export type DnsTarget = IpTarget | { readonly host: string }

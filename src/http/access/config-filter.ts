@@ -1,5 +1,5 @@
 import type { AgentApi, PlanReport, ReloadReport } from '../../agent/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import type { DeclaredChange, Diagnostic, FileSubject, LoadedFile } from '../../config/index.js'
 
 type AgentState = Pick<AgentApi, 'services' | 'settings'>

@@ -1,4 +1,4 @@
-import type { Requirement, Requirements } from '../../acl/model/access.js'
+import type { Requirement, Requirements } from '../../model/acl/access.js'
 import type { RequestQuery } from '../request/query.js'
 
 /** The parts of a request known before its body is read: the rest of the path and the query parameters. */

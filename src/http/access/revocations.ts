@@ -1,5 +1,5 @@
 import type { PermissionWatch } from '../../acl/store/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import { LightSignal, type AbortSignalLike } from '../../lib/async/light-signal.js'
 import type { ApiRequest } from '../route.js'
 import type { Clock } from '../../lib/async/clock.js'

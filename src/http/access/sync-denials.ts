@@ -1,5 +1,5 @@
 import type { AgentApi, SyncDenial } from '../../agent/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 
 /** The sync denials of entries that the caller may read. */
 export function visibleDenials(

@@ -1,5 +1,5 @@
 import type { LocalCheck } from '../../agent/index.js'
-import { aliasCycles } from '../../catalog/model/alias-cycles.js'
+import { aliasCycles } from '../../model/catalog/alias-cycles.js'
 import { dnsAddressError } from '../../lib/net/dns-address.js'
 import { addTo } from '../../lib/data/grouped.js'
 import { aliasTarget, cycleMessage, type CheckDefinition, type ServiceDefinition } from '../../config/index.js'

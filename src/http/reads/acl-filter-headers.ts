@@ -1,5 +1,5 @@
-import { allFilteredHint } from '../../acl/policy/index.js'
-import type { Caller, ResultFilter } from '../../acl/model/access.js'
+import { allFilteredHint } from '../../policy/index.js'
+import type { Caller, ResultFilter } from '../../model/acl/access.js'
 import { hintHeaders } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 

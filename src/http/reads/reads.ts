@@ -1,6 +1,6 @@
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import type { AbortSignalLike } from '../../lib/async/light-signal.js'
-import { AclFilter } from '../../acl/policy/index.js'
+import { AclFilter } from '../../policy/index.js'
 import type { CatalogReads, CatalogWrites, Topic, ViewedCatalog } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Settings } from '../../config/index.js'

@@ -1,4 +1,4 @@
-import type { AclFilter } from '../../acl/policy/index.js'
+import type { AclFilter } from '../../policy/index.js'
 import { nearestFirst, type CatalogReads, type Instance, type Node, type Topic } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { RequestQuery } from '../request/query.js'

@@ -1,8 +1,8 @@
-import { storedCheckFields } from '../../catalog/model/check-fields.js'
-import type { Field, FieldTable } from '../../catalog/model/field-table.js'
-import { nodeFields } from '../../catalog/model/node-fields.js'
-import { serviceFields } from '../../catalog/model/service-fields.js'
-import { mapMembers } from '../../catalog/model/shape.js'
+import { storedCheckFields } from '../../model/catalog/check-fields.js'
+import type { Field, FieldTable } from '../../model/catalog/field-table.js'
+import { nodeFields } from '../../model/catalog/node-fields.js'
+import { serviceFields } from '../../model/catalog/service-fields.js'
+import { mapMembers } from '../../model/catalog/shape.js'
 import type { SelectorTree } from '../../lib/filter/index.js'
 
 /* As in Consul, every JSON field can be selected except indexes, localities and service mesh fields. */

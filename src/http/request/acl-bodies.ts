@@ -1,4 +1,4 @@
-import type { PermissionQuery } from '../../acl/policy/index.js'
+import type { PermissionQuery } from '../../policy/index.js'
 import type { AuthMethodRequest, BindingRuleRequest, RoleRequest, TokenRequest } from '../../acl/store/index.js'
 import type { PolicyData } from '../../catalog/index.js'
 import type { ConsulVersion } from '../../consul-version.js'

@@ -6,12 +6,12 @@ import { anything, boolean, decodeBody, integer, list, map, object, string, type
 import { decodeFailed, invalidDuration } from './json-body.js'
 import { jsonExcess } from './json-limits.js'
 import { tryParseObject } from '../../lib/data/plain-data.js'
-import { checkFields, storedCheckFields } from '../../catalog/model/check-fields.js'
-import type { FieldTable } from '../../catalog/model/field-table.js'
-import { localityDescription } from '../../catalog/model/locality.js'
-import { nodeFields } from '../../catalog/model/node-fields.js'
-import { serviceFields, serviceWithDefaults } from '../../catalog/model/service-fields.js'
-import { mapMembers, type Shape } from '../../catalog/model/shape.js'
+import { checkFields, storedCheckFields } from '../../model/catalog/check-fields.js'
+import type { FieldTable } from '../../model/catalog/field-table.js'
+import { localityDescription } from '../../model/catalog/locality.js'
+import { nodeFields } from '../../model/catalog/node-fields.js'
+import { serviceFields, serviceWithDefaults } from '../../model/catalog/service-fields.js'
+import { mapMembers, type Shape } from '../../model/catalog/shape.js'
 
 /** A duration as a string or in nanoseconds; Go clients send both. */
 const duration: BodyReader<string | number> = (value, where) => {

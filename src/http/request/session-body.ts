@@ -1,6 +1,6 @@
 import type { SessionRequest } from '../../catalog/index.js'
 import { milliseconds, parseDuration, seconds, type Duration } from '../../lib/time/duration.js'
-import { serfHealthCheckId } from '../../catalog/model/health.js'
+import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { decodeBody, list, listOrNull, openObject, string, type BodyReader } from './decode.js'
 import { decodeFailed } from './json-body.js'
 

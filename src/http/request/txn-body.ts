@@ -13,7 +13,7 @@ import {
   service,
 } from './registration-body.js'
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
-import { nodeFields } from '../../catalog/model/node-fields.js'
+import { nodeFields } from '../../model/catalog/node-fields.js'
 
 /**
  * Decodes a JSON body without rounding integers, for readers that use {@link uint64}.

@@ -1,4 +1,4 @@
-import { AccessDenied } from '../../acl/policy/index.js'
+import { AccessDenied } from '../../policy/index.js'
 import type { AclObjectKind, ConsulVersion, Rejection } from '../../consul-version.js'
 import { MusterError } from '../../lib/errors.js'
 import { json, plainText, type ApiResponse } from './api-response.js'

@@ -1,4 +1,4 @@
-import type { AclFilter } from '../../acl/policy/index.js'
+import type { AclFilter } from '../../policy/index.js'
 import type { Node, Service } from '../../catalog/index.js'
 import { json, type ApiResponse } from '../response/api-response.js'
 import type { RouteDeps, ReadDeps } from '../deps.js'

@@ -1,6 +1,6 @@
-import { denied } from '../../acl/policy/index.js'
+import { denied } from '../../policy/index.js'
 import { authorizeNodeWrite, guarded, updateCoordinates, type NodeCoordinate } from '../../catalog/index.js'
-import { startCoordinate } from '../../catalog/model/coordinate.js'
+import { startCoordinate } from '../../model/catalog/coordinate.js'
 import { empty, json, type ApiResponse } from '../response/api-response.js'
 import { waiting } from '../parameters.js'
 import { readCoordinateUpdate } from '../request/coordinate-body.js'

@@ -1,4 +1,4 @@
-import { AclFilter } from '../../acl/policy/index.js'
+import { AclFilter } from '../../policy/index.js'
 import { fireEvent, type EventData, type UserEvent } from '../../catalog/index.js'
 import { EventLog, newEvent } from '../../cluster/index.js'
 import { json, type ApiResponse } from '../response/api-response.js'

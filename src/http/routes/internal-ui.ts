@@ -1,4 +1,4 @@
-import type { AclFilter } from '../../acl/policy/index.js'
+import type { AclFilter } from '../../policy/index.js'
 import { addTo } from '../../lib/data/grouped.js'
 import type { Check, Instance, Node, Service } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
@@ -13,7 +13,7 @@ import { required } from '../reads/selection.js'
 import { sessionJson } from '../serializers/session-json.js'
 import { checkJson, healthEntryJson, nodeServiceJson } from '../serializers/catalog-json.js'
 import { jsonList } from '../response/body-serializer.js'
-import { localityJson } from '../../catalog/model/locality.js'
+import { localityJson } from '../../model/catalog/locality.js'
 import type { Fragments } from '../serializers/fragments.js'
 
 /** `/v1/internal/ui/*`: aggregated node, service and session data for the web UI. */

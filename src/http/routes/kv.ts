@@ -1,4 +1,4 @@
-import { checkPermission, checkWritesTree, denied } from '../../acl/policy/index.js'
+import { checkPermission, checkWritesTree, denied } from '../../policy/index.js'
 import {
   kvAcquire,
   kvCas,
@@ -21,7 +21,7 @@ import { notFoundBody, builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { foldKeys, kvJson } from '../serializers/kv-json.js'
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import { jsonList, mappedJsonList } from '../response/body-serializer.js'
 
 /** `/v1/kv/*`. The rest of the path is the key, or a prefix with `recurse` and `keys`. */

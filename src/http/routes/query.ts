@@ -1,5 +1,5 @@
-import { checkPermission, denied, AclFilter } from '../../acl/policy/index.js'
-import type { Caller } from '../../acl/model/access.js'
+import { checkPermission, denied, AclFilter } from '../../policy/index.js'
+import type { Caller } from '../../model/acl/access.js'
 import { randomUUID } from 'node:crypto'
 import { isIP } from 'node:net'
 import {

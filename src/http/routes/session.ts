@@ -1,4 +1,4 @@
-import { checkPermission, type AclFilter } from '../../acl/policy/index.js'
+import { checkPermission, type AclFilter } from '../../policy/index.js'
 import { randomUUID } from 'node:crypto'
 import {
   assertSessionId,

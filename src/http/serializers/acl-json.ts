@@ -1,4 +1,4 @@
-import type { DeclaredAclKind, PolicyTemplate } from '../../acl/policy/index.js'
+import type { DeclaredAclKind, PolicyTemplate } from '../../policy/index.js'
 import {
   contentHash,
   declaredLocation,

@@ -4,7 +4,7 @@ import type { Member, LostContact } from '../../cluster/index.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
 import { checkJson, proxyJson, statusSinceJson, taggedAddresses } from './catalog-json.js'
 import type { ConsulVersion } from '../../consul-version.js'
-import { optionFields } from '../../catalog/model/service-fields.js'
+import { optionFields } from '../../model/catalog/service-fields.js'
 
 /** The state of a service's `tags_from_checks`. Like a check, each is critical until it has run. */
 function tagChecksJson({ definition: { tagChecks }, tagStatuses }: Omit<LocalService, 'origin' | 'contentHash'>) {

@@ -1,6 +1,6 @@
 import type { Check, Instance, Node, Service, ServiceAddresses } from '../../catalog/index.js'
-import { localityJson } from '../../catalog/model/locality.js'
-import { optionFields } from '../../catalog/model/service-fields.js'
+import { localityJson } from '../../model/catalog/locality.js'
+import { optionFields } from '../../model/catalog/service-fields.js'
 
 /** A node in `/v1/catalog/nodes`. */
 export const nodeJson = (node: Node, datacenter: string) => ({

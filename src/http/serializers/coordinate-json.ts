@@ -1,5 +1,5 @@
 import type { NodeCoordinate } from '../../catalog/index.js'
-import type { Coordinate } from '../../catalog/model/coordinate.js'
+import type { Coordinate } from '../../model/catalog/coordinate.js'
 
 export const coordinateJson = ({ vec, error, adjustment, height }: Coordinate) => ({
   Vec: vec,

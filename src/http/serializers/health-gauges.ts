@@ -1,4 +1,4 @@
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import type { AgentApi, LocalCheck } from '../../agent/index.js'
 import { isPassing, worstStatus, type CatalogReads } from '../../catalog/index.js'
 import { nextTurn } from '../../lib/async/next-turn.js'

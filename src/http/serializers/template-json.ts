@@ -1,5 +1,5 @@
-import type { Caller } from '../../acl/model/access.js'
-import type { DataRead, GuardedText, TemplatePreview, TemplateStatus } from '../../consumers/model/templates.js'
+import type { Caller } from '../../model/acl/access.js'
+import type { DataRead, GuardedText, TemplatePreview, TemplateStatus } from '../../model/consumers/templates.js'
 
 function mayRead({ authorizer }: Caller, read: DataRead): boolean {
   if (read.resource === 'unclassified') return authorizer.allows('acl', 'write')

@@ -1,9 +1,16 @@
-import type { Caller } from '../../acl/model/access.js'
-import { tokenForHeader, tokenHeader } from '../../acl/model/token-header.js'
-import { unrestrictedCaller, checkAccessRequirements } from '../../acl/policy/index.js'
+import type { Caller } from '../../model/acl/access.js'
+import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
+import { unrestrictedCaller, checkAccessRequirements } from '../../policy/index.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { consulVersions, type ConsulVersion } from '../../consul-version.js'
-import type { InternalResponse, BatchSource, BatchedRequest, InternalRequest, RpcPort, CompleteResponse } from '../../cluster/rpc/index.js'
+import type {
+  InternalResponse,
+  BatchSource,
+  BatchedRequest,
+  InternalRequest,
+  RpcPort,
+  CompleteResponse,
+} from '../../cluster/rpc/index.js'
 import { eitherSignal } from './either-signal.js'
 import type { Distribution } from '../../lib/telemetry/index.js'
 import { isAborted } from '../request/aborted.js'
@@ -13,7 +20,18 @@ import { acceptsGzip } from '../response/prepared-body.js'
 import { headerValue } from '../header-list.js'
 import { DisconnectSignals } from './disconnect-signals.js'
 import type { RouteDeps } from '../deps.js'
-import { agentHeader, consulOf, consulVersionHeader, homeDestination, destination, isBatchable, notForwardableError, forwardedTarget, type ForwardDestination, type ForwardingInput } from '../middleware/forwarding.js'
+import {
+  agentHeader,
+  consulOf,
+  consulVersionHeader,
+  homeDestination,
+  destination,
+  isBatchable,
+  notForwardableError,
+  forwardedTarget,
+  type ForwardDestination,
+  type ForwardingInput,
+} from '../middleware/forwarding.js'
 import type { Prepared } from './prepared.js'
 import { exchangeOf, batchedExchange, inProcessExchange, noBody, type ApiExchange } from './exchange.js'
 import { RequestQuery } from '../request/query.js'

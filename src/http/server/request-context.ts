@@ -1,4 +1,4 @@
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import type { ApiResponse } from '../response/api-response.js'
 import type { Prepared } from './prepared.js'
 import { noBody, type ApiExchange } from './exchange.js'
@@ -40,7 +40,6 @@ export function requestOf(
     filtersBy: operation.filtersBy,
   }
 }
-
 
 /** A parsed request target, with the settings in effect when it arrived. */
 export interface ParsedTarget extends Pick<ApiRequest, 'path' | 'query' | 'pretty' | 'abortSignal' | 'url' | 'consul'> {

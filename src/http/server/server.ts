@@ -2,7 +2,7 @@ import { PermissionWatch } from '../../acl/store/index.js'
 import { EventLog, catalogFeed, type ReadinessSource } from '../../cluster/index.js'
 import type { InternalResponse, ApiListener, BatchHandler } from '../../cluster/rpc/index.js'
 import { closingController } from '../../lib/async/closing-controller.js'
-import type { Caller } from '../../acl/model/access.js'
+import type { Caller } from '../../model/acl/access.js'
 import { clientCertificateError } from '../../lib/net/certificates/certificate-errors.js'
 import { isSecondary, type Settings } from '../../config/index.js'
 import { CertificateReloader } from '../../lib/tls/index.js'
@@ -13,7 +13,14 @@ import { Revocations } from '../access/revocations.js'
 import type { RouteDeps } from '../deps.js'
 import { Endpoints, type EndpointDeps } from './endpoint.js'
 import { FastPath } from './fast-path.js'
-import { listenerOpener, openListeners, type OpenListener, type BoundAddress, type HttpListener, type ListenerHandlers } from './listeners.js'
+import {
+  listenerOpener,
+  openListeners,
+  type OpenListener,
+  type BoundAddress,
+  type HttpListener,
+  type ListenerHandlers,
+} from './listeners.js'
 import { ViewReads } from './view-reads.js'
 import { ReadinessGate } from '../middleware/readiness.js'
 import { RequestLimiter } from '../middleware/request-limits.js'

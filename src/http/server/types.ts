@@ -96,4 +96,3 @@ export interface HttpServer {
    */
   close(): Promise<void>
 }
-

@@ -1,7 +1,7 @@
 export { createCertificate, type Issuer } from './certificate.js'
 export { expiriesOf } from './expiry.js'
 export { newKey } from './new-key.js'
-export { CertificateReloader } from './certificate-reloader.js'
+export { type CertificateSettings, CertificateReloader } from './certificate-reloader.js'
 export { TlsAcceptor } from './tls-acceptor.js'
 export { readIssuer } from './issuer.js'
 export { tlsFileErrorCodes, readTlsFiles, type KeyMaterial } from './read-files.js'

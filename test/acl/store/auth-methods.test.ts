@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import fc from 'fast-check'
 import t from 'tap'
-import { bindName } from '../../../src/acl/policy/index.js'
+import { bindName } from '../../../src/policy/index.js'
 import {
   createBindingRule,
   createLoginToken,

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import t from 'tap'
-import type { DeclaredAclObject } from '../../../src/acl/policy/index.js'
+import type { DeclaredAclObject } from '../../../src/policy/index.js'
 import { Catalog } from '../../../src/catalog/index.js'
 import {
   deletePolicy,

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import fc from 'fast-check'
 import t from 'tap'
-import { Authorizer, nodeRules, readRules, serviceRules } from '../../../src/acl/policy/index.js'
-import type { DefaultPolicy } from '../../../src/acl/policy/index.js'
+import { Authorizer, nodeRules, readRules, serviceRules } from '../../../src/policy/index.js'
+import type { DefaultPolicy } from '../../../src/policy/index.js'
 import {
   deletePolicy,
   deleteRole,

@@ -14,7 +14,7 @@ import {
   updateToken,
 } from '../../../src/acl/store/index.js'
 import { contentHash, linksOf, managementPolicyId } from '../../../src/catalog/index.js'
-import { anonymousAccessor } from '../../../src/acl/model/access.js'
+import { anonymousAccessor } from '../../../src/model/acl/access.js'
 import { hours, milliseconds, minutes, seconds } from '../../../src/lib/time/duration.js'
 import { EmptyArray } from '../../support/empty.js'
 import { openCatalog } from '../../catalog/samples.js'

@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import t from 'tap'
-import { unrestrictedCaller as caller } from '../../../src/acl/policy/index.js'
+import { unrestrictedCaller as caller } from '../../../src/policy/index.js'
 import { EtcdFailures } from '../../../src/app/problems/etcd-failures.js'
 import { moveProblems, unusedCatalogProblems } from '../../../src/app/problems/move-problems.js'
 import { etcdProcessProblems, quotaProblems, readinessProblems } from '../../../src/app/problems/server-problems.js'

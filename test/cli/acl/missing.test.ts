@@ -1,5 +1,5 @@
 import t from 'tap'
-import { readRules } from '../../../src/acl/policy/index.js'
+import { readRules } from '../../../src/policy/index.js'
 import { startApiStub } from '../../support/api-stub.js'
 import { runCommand } from './command-line.js'
 

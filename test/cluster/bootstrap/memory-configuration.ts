@@ -1,4 +1,4 @@
-import { defaultAutopilot } from '../../../src/catalog/model/autopilot.js'
+import { defaultAutopilot } from '../../../src/model/catalog/autopilot.js'
 import type { AutopilotConfiguration, ConfigurationStore } from '../../../src/cluster/index.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'
 import { revision } from '../../../src/store/index.js'

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
 import t from 'tap'
-import { defaultAutopilot } from '../../../src/catalog/model/autopilot.js'
+import { defaultAutopilot } from '../../../src/model/catalog/autopilot.js'
 import {
   Catalog,
   preparedQueries,

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { checkPermission } from '../../../src/acl/policy/index.js'
+import { checkPermission } from '../../../src/policy/index.js'
 import { RemoteTokenResolver } from '../../../src/cluster/index.js'
 import { pause } from '../../../src/lib/async/pause.js'
 import { MusterError } from '../../../src/lib/errors.js'

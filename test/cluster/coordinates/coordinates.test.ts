@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { Authorizer, unrestrictedCaller, readRules } from '../../../src/acl/policy/index.js'
+import { Authorizer, unrestrictedCaller, readRules } from '../../../src/policy/index.js'
 import { Catalog, register, type CoordinateUpdate } from '../../../src/catalog/index.js'
 import {
   createCoordinateBatch,
@@ -16,10 +16,10 @@ import {
 } from '../../../src/cluster/rpc/index.js'
 import { Neighbors } from '../../../src/cluster/coordinates/neighbors.js'
 import { movedEnough } from '../../../src/cluster/coordinates/coordinates.js'
-import type { Caller } from '../../../src/acl/model/access.js'
+import type { Caller } from '../../../src/model/acl/access.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { LightSignal } from '../../../src/lib/async/light-signal.js'
-import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
+import { startCoordinate } from '../../../src/model/catalog/coordinate.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { scaledClock, slowClock } from '../../support/scaled-clock.js'

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { dimensions, roundTrip, startCoordinate, type Coordinate } from '../../../src/catalog/model/coordinate.js'
+import { dimensions, roundTrip, startCoordinate, type Coordinate } from '../../../src/model/catalog/coordinate.js'
 import { CoordinateEstimator, median } from '../../../src/cluster/coordinates/estimator.js'
 import { applyMeasurement, initialVivaldiState, type VivaldiState } from '../../../src/cluster/coordinates/vivaldi.js'
 

@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { defaultAutopilot } from '../../../src/catalog/model/autopilot.js'
+import { defaultAutopilot } from '../../../src/model/catalog/autopilot.js'
 import { Catalog } from '../../../src/catalog/index.js'
 import {
   ClusterMembership,

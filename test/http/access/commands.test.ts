@@ -1,7 +1,7 @@
 import t from 'tap'
 import { register } from '../../../src/catalog/index.js'
 import { commands } from '../../../src/cli/commands.js'
-import { serfHealthCheckId } from '../../../src/catalog/model/health.js'
+import { serfHealthCheckId } from '../../../src/model/catalog/health.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'
 import { addToken } from '../../acl/store/requests.js'
 import { commandLine } from '../../support/command-line.js'

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { milliseconds } from '../../../src/lib/time/duration.js'
-import { watchTypes } from '../../../src/consumers/model/watch-types.js'
+import { watchTypes } from '../../../src/model/consumers/watch-types.js'
 import type { ParsedName } from '../../../src/dns/names.js'
 import { watchPlan } from '../../../src/consumers/watch/plan.js'
 import { queryDns, type Question } from '../../dns/support/dns-client.js'

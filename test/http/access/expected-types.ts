@@ -23,4 +23,3 @@ export interface Expected {
   /** The response to a token with exactly these permissions; defaults to 200. */
   readonly whenAllowed?: ExpectedReply
 }
-

@@ -1,4 +1,4 @@
-import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
+import { startCoordinate } from '../../../src/model/catalog/coordinate.js'
 import { ids } from './world.js'
 import type { Expected, ExpectedAccess, ExpectedReply } from './expected-types.js'
 

@@ -1,6 +1,6 @@
 import t from 'tap'
 import { register, updateCoordinates } from '../../../src/catalog/index.js'
-import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
+import { startCoordinate } from '../../../src/model/catalog/coordinate.js'
 import { startWorld } from './world.js'
 
 void t.test('?near does not reveal the coordinate of a node that the token cannot read', async t => {

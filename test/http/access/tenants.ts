@@ -1,5 +1,5 @@
 import { gunzipSync } from 'node:zlib'
-import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
+import { startCoordinate } from '../../../src/model/catalog/coordinate.js'
 import type { TestRequestOptions, Reply } from '../support/send-request.js'
 
 /**

@@ -18,7 +18,7 @@ import {
   updateCoordinates,
   type CatalogCommand,
 } from '../../../src/catalog/index.js'
-import { startCoordinate } from '../../../src/catalog/model/coordinate.js'
+import { startCoordinate } from '../../../src/model/catalog/coordinate.js'
 import { milliseconds } from '../../../src/lib/time/duration.js'
 import { checkFromApi, serviceFromApi } from '../../../src/config/index.js'
 import {

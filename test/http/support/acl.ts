@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { DenialTracker } from '../../../src/acl/policy/index.js'
+import { DenialTracker } from '../../../src/policy/index.js'
 import { TokenPermissions } from '../../../src/acl/store/index.js'
 import type { Catalog } from '../../../src/catalog/index.js'
 import { collectDenials } from '../../../src/cluster/index.js'

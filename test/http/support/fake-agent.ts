@@ -17,7 +17,7 @@ import {
   nodeMaintenanceCheckId,
   serviceMaintenancePrefix,
   type CheckStatus,
-} from '../../../src/catalog/model/health.js'
+} from '../../../src/model/catalog/health.js'
 import type { CheckDefinition, Declared, LoadedFile, Settings } from '../../../src/config/index.js'
 
 /** An in-memory agent that records calls and syncs nothing. Tests access its maps directly. */

@@ -1,4 +1,4 @@
-import { defaultAutopilot } from '../../../src/catalog/model/autopilot.js'
+import { defaultAutopilot } from '../../../src/model/catalog/autopilot.js'
 import type { AutopilotConfiguration, ClusterOperator, ServerHealth } from '../../../src/cluster/index.js'
 import { unknownPeer } from '../../../src/cluster/bootstrap/raft/unknown-peer.js'
 import { revision } from '../../../src/store/index.js'

@@ -1,4 +1,4 @@
-import type { DenialTracker } from '../../../src/acl/policy/index.js'
+import type { DenialTracker } from '../../../src/policy/index.js'
 import type { Test } from 'tap'
 import { Catalog } from '../../../src/catalog/index.js'
 import { aclFor } from './acl.js'

@@ -1,4 +1,4 @@
-import { defaultAutopilot } from '../../../src/catalog/model/autopilot.js'
+import { defaultAutopilot } from '../../../src/model/catalog/autopilot.js'
 import { milliseconds, minutes, seconds, hours } from '../../../src/lib/time/duration.js'
 import type { TlsSettings } from '../../../src/lib/net/certificates/tls-settings.js'
 import type { Settings } from '../../../src/config/index.js'

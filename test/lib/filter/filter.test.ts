@@ -216,12 +216,10 @@ void t.test('filter precedence is parentheses, then "not", then "and", then "or"
     and: fc
       .array(tie('not'), { minLength: 1, maxLength: 3 })
       .map(all => ({ text: all.map(({ text }) => text).join(' and '), isMatch: all.every(({ isMatch }) => isMatch) })),
-    not: fc
-      .tuple(fc.nat(2), tie('atom'))
-      .map(([nots, { text, isMatch }]) => ({
-        text: 'not '.repeat(nots) + text,
-        isMatch: nots === 1 ? !isMatch : isMatch,
-      })),
+    not: fc.tuple(fc.nat(2), tie('atom')).map(([nots, { text, isMatch }]) => ({
+      text: 'not '.repeat(nots) + text,
+      isMatch: nots === 1 ? !isMatch : isMatch,
+    })),
     atom: fc.oneof(
       { maxDepth: 3, depthIdentifier: 'atom' },
       leaf,

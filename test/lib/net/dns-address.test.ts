@@ -1,5 +1,5 @@
 import t from 'tap'
-import { aliasCycles } from '../../../src/catalog/model/alias-cycles.js'
+import { aliasCycles } from '../../../src/model/catalog/alias-cycles.js'
 import { dnsAddressError } from '../../../src/lib/net/dns-address.js'
 
 const fine = [

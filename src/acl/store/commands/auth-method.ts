@@ -1,5 +1,5 @@
 import { sameData } from '../../../lib/data/plain-data.js'
-import { authMethodTypes, readAuthConfig } from '../../policy/index.js'
+import { authMethodTypes, readAuthConfig } from '../../../policy/index.js'
 import { encodeAuthMethod } from '../../../catalog/acl/acl-codec.js'
 import { assertNamed, invalidAcl } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'

@@ -1,6 +1,6 @@
 import { sameData } from '../../../lib/data/plain-data.js'
 import { isUuid } from '../../../lib/text/uuid.js'
-import { bindName, bindTypes, readAuthConfig, variablesOf } from '../../policy/index.js'
+import { bindName, bindTypes, readAuthConfig, variablesOf } from '../../../policy/index.js'
 import { encodeBindingRule } from '../../../catalog/acl/acl-codec.js'
 import { assertDescription, invalidAcl } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'

@@ -1,6 +1,6 @@
 import { builtinPolicies } from '../../../catalog/acl/management.js'
 import { invalidAcl, permissionDenied } from '../../../catalog/acl/names.js'
-import { anonymousAccessor } from '../../model/access.js'
+import { anonymousAccessor } from '../../../model/acl/access.js'
 import { anonymousSecret, managementPolicyId, type TokenData } from '../../../catalog/acl/types.js'
 import { consulVersions, type ConsulVersion } from '../../../consul-version.js'
 import type { Revision } from '../../../store/index.js'

@@ -1,5 +1,5 @@
 import { createHash, randomUUID } from 'node:crypto'
-import type { DeclaredAclObject, DeclaredToken } from '../../policy/index.js'
+import type { DeclaredAclObject, DeclaredToken } from '../../../policy/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { uuidOf } from '../../../lib/text/uuid.js'
 import { encodeAclOrigin } from '../../../catalog/acl/acl-codec.js'

@@ -8,7 +8,7 @@ import {
   type NodeIdentity,
   type ServiceIdentity,
   type TemplatedPolicy,
-} from '../../policy/index.js'
+} from '../../../policy/index.js'
 import { compareText } from '../../../lib/text/text-order.js'
 import { invalidAcl } from '../../../catalog/acl/names.js'
 import type { Grants } from '../../../catalog/acl/types.js'

@@ -1,4 +1,4 @@
-import { readRules } from '../../policy/index.js'
+import { readRules } from '../../../policy/index.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { sameData } from '../../../lib/data/plain-data.js'
 import { invalidAcl, isRootName, permissionDenied } from '../../../catalog/acl/names.js'

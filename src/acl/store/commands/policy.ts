@@ -1,6 +1,6 @@
 import { sameData } from '../../../lib/data/plain-data.js'
 import { isUuid } from '../../../lib/text/uuid.js'
-import { isBuiltinName, readRules } from '../../policy/index.js'
+import { isBuiltinName, readRules } from '../../../policy/index.js'
 import { encodePolicy } from '../../../catalog/acl/acl-codec.js'
 import { assertNamed, invalidAcl } from '../../../catalog/acl/names.js'
 import { unlessDeclared } from '../../../catalog/acl/origins.js'

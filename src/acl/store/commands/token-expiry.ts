@@ -1,5 +1,5 @@
 import { laterVersionHint } from '../../../consul-version.js'
-import { minTokenLifetime } from '../../policy/index.js'
+import { minTokenLifetime } from '../../../policy/index.js'
 import { formatDuration, milliseconds, type Duration } from '../../../lib/time/duration.js'
 import { invalidAcl } from '../../../catalog/acl/names.js'
 

@@ -1,4 +1,4 @@
-import { reservedPrefix } from '../../model/access.js'
+import { reservedPrefix } from '../../../model/acl/access.js'
 import { isUuid } from '../../../lib/text/uuid.js'
 import { encodeToken } from '../../../catalog/acl/acl-codec.js'
 import { invalidAcl } from '../../../catalog/acl/names.js'

@@ -1,4 +1,4 @@
-import { anonymousAccessor } from '../../model/access.js'
+import { anonymousAccessor } from '../../../model/acl/access.js'
 import { sameData } from '../../../lib/data/plain-data.js'
 import { isUuid } from '../../../lib/text/uuid.js'
 import { isLive } from '../../../catalog/acl/token-validity.js'

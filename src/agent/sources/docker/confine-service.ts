@@ -1,4 +1,4 @@
-import { defaultPriority } from '../../../catalog/model/service-fields.js'
+import { defaultPriority } from '../../../model/catalog/service-fields.js'
 import type { ServiceDefinition } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { isPrintable } from '../../../lib/text/printable.js'

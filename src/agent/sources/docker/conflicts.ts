@@ -1,4 +1,4 @@
-import { nodeMaintenanceCheckId, serfHealthCheckId, serviceMaintenancePrefix } from '../../../catalog/model/health.js'
+import { nodeMaintenanceCheckId, serfHealthCheckId, serviceMaintenancePrefix } from '../../../model/catalog/health.js'
 import type { DeclaredCheck, DeclaredService, Diagnostic } from '../../../config/index.js'
 import type { LocalReads } from '../../api.js'
 import { originText, type Declarations } from '../source.js'

@@ -2,7 +2,7 @@ import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { number, text } from '../../../lib/data/field-values.js'
 import { limitedSignal } from '../../../lib/async/limited-signal.js'
 import type { Fields } from '../../../lib/data/plain-data.js'
-import { tokenForHeader, tokenHeader } from '../../../acl/model/token-header.js'
+import { tokenForHeader, tokenHeader } from '../../../model/acl/token-header.js'
 
 /** Connection settings for a Consul HTTP API. */
 export interface ConsulApi {

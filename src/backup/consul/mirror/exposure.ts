@@ -1,4 +1,4 @@
-import type { Decisions } from '../../../acl/model/access.js'
+import type { Decisions } from '../../../model/acl/access.js'
 import type { CatalogReads } from '../../../catalog/index.js'
 import { text } from '../../../lib/data/field-values.js'
 import { objectsOf } from '../../../lib/data/plain-data.js'

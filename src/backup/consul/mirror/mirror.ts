@@ -23,7 +23,7 @@ import { objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { retryDelay } from '../../../lib/async/retry-delay.js'
 import { queryConsul, findMissingObjects, keysPath, nodesPath, noNodesError, type ConsulApi } from './consul-client.js'
 import { checkOf, serviceOf } from '../consul-objects.js'
-import { nodeFields } from '../../../catalog/model/node-fields.js'
+import { nodeFields } from '../../../model/catalog/node-fields.js'
 
 /**
  * Builds the sync request that makes the local copy match a Consul node with its services and checks. The copy has no

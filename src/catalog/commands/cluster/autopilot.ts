@@ -2,7 +2,7 @@ import { sameData } from '../../../lib/data/plain-data.js'
 import type { CatalogCommand } from '../../api.js'
 import { autopilotKey } from '../../keys.js'
 import { encodeAutopilot } from '../../members/member-codec.js'
-import type { AutopilotConfiguration } from '../../model/autopilot.js'
+import type { AutopilotConfiguration } from '../../../model/catalog/autopilot.js'
 import { drafted } from '../draft.js'
 
 /**

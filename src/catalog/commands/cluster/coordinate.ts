@@ -1,4 +1,4 @@
-import { coordinateError, sameCoordinate, type Coordinate } from '../../model/coordinate.js'
+import { coordinateError, sameCoordinate, type Coordinate } from '../../../model/catalog/coordinate.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { CatalogCommand } from '../../api.js'
 import { coordinateKey } from '../../keys.js'

@@ -1,6 +1,6 @@
 import type { Duration } from '../../../lib/time/duration.js'
 import { MusterError } from '../../../lib/errors.js'
-import { serfHealthCheckId, silentAgentOutput } from '../../model/health.js'
+import { serfHealthCheckId, silentAgentOutput } from '../../../model/catalog/health.js'
 import { sameData } from '../../../lib/data/plain-data.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import type { Revision } from '../../../store/index.js'
@@ -12,7 +12,7 @@ import type { Absence, AgentInfo, LeaseMarkData, MemberData, MemberRecord } from
 import type { Node, ServiceData } from '../../types.js'
 import { drafted, type CatalogDraft } from '../draft.js'
 import { upsertNode } from '../upsert-node.js'
-import { localityField } from '../../model/locality.js'
+import { localityField } from '../../../model/catalog/locality.js'
 
 export interface MemberArrival {
   readonly info: AgentInfo

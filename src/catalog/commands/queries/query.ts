@@ -10,7 +10,7 @@ import { reservedNameKey, removeQuery } from './query-removal.js'
 import { parseDuration } from '../../../lib/time/duration.js'
 import { MusterError } from '../../../lib/errors.js'
 import { goDurationError } from '../../../lib/time/go-duration.js'
-import { metaError } from '../../model/meta-limits.js'
+import { metaError } from '../../../model/catalog/meta-limits.js'
 import { compileTemplate } from '../../queries/template.js'
 
 const hiddenToken = '<hidden>'

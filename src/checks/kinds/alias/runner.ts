@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../../lib/async/clock.js'
-import type { CheckDefinition } from '../../../config/index.js'
+import type { CheckDefinition } from '../../schema/index.js'
 import { firstBytes } from '../../../lib/http/first-bytes.js'
 import type { AliasedCheck, AliasSource, CheckResult } from '../../types.js'
 import { redefine } from '../../redefine.js'

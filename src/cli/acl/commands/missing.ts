@@ -1,4 +1,4 @@
-import { anonymousAccessor } from '../../../acl/model/access.js'
+import { anonymousAccessor } from '../../../model/acl/access.js'
 import { flagValue } from '../../../lib/process/flags.js'
 import { printable } from '../../../lib/text/printable.js'
 import { resolveId } from '../api.js'
@@ -66,7 +66,8 @@ function textOf({ Tokens: tokens, Unanswered: unreachable }: DenialReport): stri
 function section({ AccessorID: accessor, Description, Refused: denials, Rules, Denied }: TokenDenials): string {
   const times = denials.reduce((sum, { Count }) => sum + Count, 0)
   const last =
-    denials.map(({ LastTime }) => LastTime)
+    denials
+      .map(({ LastTime }) => LastTime)
       .sort()
       .at(-1) ?? ''
   const subject =

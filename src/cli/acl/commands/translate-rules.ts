@@ -1,6 +1,6 @@
 import { MusterError } from '../../../lib/errors.js'
 import { flagValue } from '../../../lib/process/flags.js'
-import { translateLegacyRules } from '../../../acl/policy/index.js'
+import { translateLegacyRules } from '../../../policy/index.js'
 import { accessorOf, resolveId } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags, stringFlag } from '../flags.js'

@@ -1,5 +1,5 @@
-import { AclFilter } from '../../../acl/policy/index.js'
-import type { Decisions } from '../../../acl/model/access.js'
+import { AclFilter } from '../../../policy/index.js'
+import type { Decisions } from '../../../model/acl/access.js'
 import type { CatalogReads, Topic } from '../../../catalog/index.js'
 import { isExact, type ViewId } from './view-messages.js'
 import { changeLine, difference, rowsOf, topicOf, snapshotLine, type EncodedRows } from './view-rows.js'

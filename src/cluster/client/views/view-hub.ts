@@ -1,7 +1,7 @@
 import { untilAborted, type AbortSignalLike } from '../../../lib/async/light-signal.js'
 import { PermissionWatch } from '../../../acl/store/index.js'
 import type { CatalogReads, CatalogWrites, Topic, ViewKind } from '../../../catalog/index.js'
-import type { Caller } from '../../../acl/model/access.js'
+import type { Caller } from '../../../model/acl/access.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { wholeViews } from '../../../compat/whole-views.js'

@@ -1,4 +1,4 @@
-import { unfiltered, type AclFilter } from '../../../acl/policy/index.js'
+import { unfiltered, type AclFilter } from '../../../policy/index.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import {
   checkKey,
@@ -15,8 +15,8 @@ import {
   type Topic,
 } from '../../../catalog/index.js'
 import { isExact, noFingerprint, type ViewId } from './view-messages.js'
-import { storedCheckFields } from '../../../catalog/model/check-fields.js'
-import { serviceFields } from '../../../catalog/model/service-fields.js'
+import { storedCheckFields } from '../../../model/catalog/check-fields.js'
+import { serviceFields } from '../../../model/catalog/service-fields.js'
 
 /** A view's rows by store key, each as the JSON of a {@link ViewRow}. */
 export type EncodedRows = ReadonlyMap<string, string>

@@ -1,5 +1,5 @@
 import type { Absence } from '../../../catalog/index.js'
-import { maxAbsenceMs } from '../../../catalog/model/health.js'
+import { maxAbsenceMs } from '../../../model/catalog/health.js'
 import type { Duration } from '../../../lib/time/duration.js'
 import { heartbeatInterval, suspicionMs } from '../leases/lease-ttl.js'
 

@@ -11,7 +11,7 @@ import {
   type Value,
 } from '../../../lib/go-template/index.js'
 import { formatDuration, milliseconds, parseDuration } from '../../../lib/time/duration.js'
-import { defaultPriority } from '../../../catalog/model/service-fields.js'
+import { defaultPriority } from '../../../model/catalog/service-fields.js'
 
 /* Converts API responses to the types of consul-template. Field order and type names show in a template's output. */
 

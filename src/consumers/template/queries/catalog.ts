@@ -1,7 +1,7 @@
 import { fieldsOf, objectsOf } from '../../../lib/data/plain-data.js'
 import { List, Struct, toBytes, toText } from '../../../lib/go-template/index.js'
 import { isAllowedInPath } from '../../../lib/text/printable.js'
-import type { DataRead } from '../../model/templates.js'
+import type { DataRead } from '../../../model/consumers/templates.js'
 import {
   instanceValue,
   nodeServiceValue,

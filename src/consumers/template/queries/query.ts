@@ -1,5 +1,5 @@
 import { fail, toText } from '../../../lib/go-template/index.js'
-import { unclassified, type DataRead } from '../../model/templates.js'
+import { unclassified, type DataRead } from '../../../model/consumers/templates.js'
 
 /** One input of a template: an API request or a local file. Queries with the same `path` share their result. */
 export interface TemplateQuery<Result = unknown> {

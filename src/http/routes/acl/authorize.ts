@@ -1,4 +1,4 @@
-import { evaluatePermissionQuery } from '../../../acl/policy/index.js'
+import { evaluatePermissionQuery } from '../../../policy/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'

@@ -1,5 +1,5 @@
 import { aclNotFound } from '../../../catalog/index.js'
-import { anonymousAccessor, type Caller } from '../../../acl/model/access.js'
+import { anonymousAccessor, type Caller } from '../../../model/acl/access.js'
 import { aclDisabled } from '../../access/acl-disabled.js'
 import type { ApiResponse } from '../../response/api-response.js'
 import type { AclEndpointDeps, RouteDeps } from '../../deps.js'

@@ -1,4 +1,4 @@
-import { explainPermissionQuery } from '../../../acl/policy/index.js'
+import { explainPermissionQuery } from '../../../policy/index.js'
 import { liveToken } from '../../../acl/store/index.js'
 import { permissionDenied } from '../../../catalog/index.js'
 import { json, type ApiResponse } from '../../response/api-response.js'

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { translateLegacyRules } from '../../../acl/policy/index.js'
+import { translateLegacyRules } from '../../../policy/index.js'
 import { destroyLegacyToken, liveToken, putLegacyToken } from '../../../acl/store/index.js'
 import { isLive, permissionDenied, type Token } from '../../../catalog/index.js'
 import { MusterError } from '../../../lib/errors.js'

@@ -1,4 +1,4 @@
-import type { MissingPermission, DenialRecord } from '../../../acl/policy/index.js'
+import type { MissingPermission, DenialRecord } from '../../../policy/index.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import type { Route } from '../../route.js'

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { unknownKeywordWarnings } from '../../../acl/policy/index.js'
+import { unknownKeywordWarnings } from '../../../policy/index.js'
 import { readOnlyPolicyId, type Policy } from '../../../catalog/index.js'
 import { createPolicy, deletePolicy, updatePolicy } from '../../../acl/store/index.js'
 import { MusterError } from '../../../lib/errors.js'

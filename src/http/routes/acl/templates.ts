@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import { policyTemplates, templatedPolicyError, templateRules, type PolicyTemplate } from '../../../acl/policy/index.js'
+import { policyTemplates, templatedPolicyError, templateRules, type PolicyTemplate } from '../../../policy/index.js'
 import { contentHash } from '../../../catalog/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { uuidOf } from '../../../lib/text/uuid.js'

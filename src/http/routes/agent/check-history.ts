@@ -1,4 +1,4 @@
-import { checkPermission } from '../../../acl/policy/index.js'
+import { checkPermission } from '../../../policy/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { RequestRequirements } from '../../access/requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'

@@ -1,7 +1,7 @@
 import { requireCheckWrite } from '../../access/agent-entries.js'
 import type { RequestRequirements } from '../../access/requirements.js'
 import { MusterError } from '../../../lib/errors.js'
-import { isCheckStatus, type CheckStatus } from '../../../catalog/model/health.js'
+import { isCheckStatus, type CheckStatus } from '../../../model/catalog/health.js'
 import { empty, type ApiResponse } from '../../response/api-response.js'
 import { rejectUnknownEntry } from '../../response/rejections.js'
 import { decodeBody, object, string } from '../../request/decode.js'

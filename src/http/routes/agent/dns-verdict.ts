@@ -1,6 +1,6 @@
 // Builds the verdict for a DNS lookup from its trace, filtered by the caller's token.
-import { tokenForHeader, tokenHeader } from '../../../acl/model/token-header.js'
-import type { Caller } from '../../../acl/model/access.js'
+import { tokenForHeader, tokenHeader } from '../../../model/acl/token-header.js'
+import type { Caller } from '../../../model/acl/access.js'
 import type { Instance } from '../../../catalog/index.js'
 import { limitedSignal } from '../../../lib/async/limited-signal.js'
 import { text } from '../../../lib/data/field-values.js'

@@ -1,4 +1,4 @@
-import { checkPermission } from '../../../acl/policy/index.js'
+import { checkPermission } from '../../../policy/index.js'
 import type { LocalCheck, LocalService } from '../../../agent/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { headerText, json, text, type ApiResponse } from '../../response/api-response.js'

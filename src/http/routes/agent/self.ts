@@ -1,4 +1,4 @@
-import { AclFilter } from '../../../acl/policy/index.js'
+import { AclFilter } from '../../../policy/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'

@@ -1,6 +1,6 @@
-import { checkPermission, type AclFilter } from '../../../acl/policy/index.js'
+import { checkPermission, type AclFilter } from '../../../policy/index.js'
 import { originText, type LocalService } from '../../../agent/index.js'
-import type { Caller } from '../../../acl/model/access.js'
+import type { Caller } from '../../../model/acl/access.js'
 import { checkFromApi, serviceFromApi } from '../../../config/index.js'
 import type { CountedReads } from '../../../lib/data/counted-map.js'
 import { MusterError } from '../../../lib/errors.js'

@@ -1,4 +1,4 @@
-import { defaultAutopilot } from '../../../catalog/model/autopilot.js'
+import { defaultAutopilot } from '../../../model/catalog/autopilot.js'
 import type { ServerHealth } from '../../../cluster/index.js'
 import { formatDuration, milliseconds, parseDuration, type Duration } from '../../../lib/time/duration.js'
 import { MusterError } from '../../../lib/errors.js'

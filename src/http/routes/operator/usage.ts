@@ -1,4 +1,4 @@
-import { tokenForHeader, tokenHeader } from '../../../acl/model/token-header.js'
+import { tokenForHeader, tokenHeader } from '../../../model/acl/token-header.js'
 import { anonymousSecret, type CatalogReads } from '../../../catalog/index.js'
 import { fieldsOf, tryParseObject, type Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { defaultAutopilot } from '../../../../src/catalog/model/autopilot.js'
+import { defaultAutopilot } from '../../../../src/model/catalog/autopilot.js'
 import {
   failureTolerance,
   isHealthy,

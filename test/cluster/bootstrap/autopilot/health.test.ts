@@ -1,5 +1,5 @@
 import t from 'tap'
-import { defaultAutopilot } from '../../../../src/catalog/model/autopilot.js'
+import { defaultAutopilot } from '../../../../src/model/catalog/autopilot.js'
 import { Autopilot } from '../../../../src/cluster/bootstrap/autopilot/autopilot.js'
 import type { RaftServer } from '../../../../src/cluster/types.js'
 import { FakeClock } from '../../../support/fake-clock.js'

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { Authorizer, unrestrictedCaller } from '../../../../src/acl/policy/index.js'
+import { Authorizer, unrestrictedCaller } from '../../../../src/policy/index.js'
 import { MusterError } from '../../../../src/lib/errors.js'
 import { pass } from '../../membership/samples.js'
 import { viewServers } from './servers.js'

@@ -65,7 +65,8 @@ export class PeerRelocation {
   async prepare(): Promise<RelocationSettings> {
     this.close()
     if (!this.isNeeded) return { previousUrls: [], proxyPort: undefined }
-    const { peerUrls = [], previousUrls: earlier = [] } = this.#stored.find(({ name }) => name === this.#self.name) ?? {}
+    const { peerUrls = [], previousUrls: earlier = [] } =
+      this.#stored.find(({ name }) => name === this.#self.name) ?? {}
     const own = [...earlier, ...peerUrls]
     const previousUrls = await listenableUrls(
       this.#self.listenAddress,

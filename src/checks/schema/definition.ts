@@ -1,0 +1,31 @@
+import type { CheckKindOptions } from './all.js'
+
+/** A check that does not run: its source declares the result, and declares it again when it changes. */
+export interface ContainerHealth {
+  readonly type: 'container'
+  readonly status: CheckDefinition['status']
+  readonly output: string
+}
+
+/** A check ready to run, with defaults applied, durations parsed and IDs assigned. */
+export interface CheckDefinition {
+  readonly id: string
+  readonly name: string
+  readonly notes: string
+  /** '' for a node check. */
+  readonly serviceId: string
+  readonly token: string
+  readonly status: 'passing' | 'warning' | 'critical'
+  /** Durations are in milliseconds. */
+  readonly kind: CheckKindOptions | ContainerHealth
+  readonly successBeforePassing: number
+  readonly failuresBeforeWarning: number
+  readonly failuresBeforeCritical: number
+  readonly outputMaxSize: number
+  /** In milliseconds; undefined means never. */
+  readonly deregisterCriticalServiceAfter?: number
+  /** The ID of the container that declares the check. Such a check runs with lower limits. */
+  readonly container?: string
+  /** The definition as written, with CamelCase keys and Go duration strings, for API responses. */
+  readonly written: Readonly<Record<string, unknown>>
+}

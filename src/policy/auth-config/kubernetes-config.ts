@@ -1,0 +1,41 @@
+import { assertCertificates } from './certificates.js'
+import { AuthConfigReader, invalidConfig, type RawAuthConfig } from './config-reader.js'
+import { tryParseJson } from '../../lib/data/plain-data.js'
+
+/** How to reach the Kubernetes API server that verifies bearer tokens. */
+export interface KubernetesConfig {
+  readonly type: 'kubernetes'
+  readonly host: string
+  readonly caCert: string
+  /** Authenticates requests to the API server. */
+  readonly serviceAccountJwt: string
+}
+
+/**
+ * Parses the config of a `kubernetes` auth method.
+ * @throws MusterError ACL_INVALID with Consul's message
+ */
+export function readKubernetesConfig(config: RawAuthConfig): KubernetesConfig {
+  const reader = new AuthConfigReader(config, ['Host', 'CACert', 'ServiceAccountJWT'])
+  const host = required(reader, 'Host')
+  const caCert = required(reader, 'CACert')
+  assertCertificates('CACert', caCert)
+  const serviceAccountJwt = required(reader, 'ServiceAccountJWT')
+  assertJwt(serviceAccountJwt)
+  return { type: 'kubernetes', host, caCert, serviceAccountJwt }
+}
+
+function required(reader: AuthConfigReader, key: string): string {
+  const value = reader.text(key)
+  if (value === '') throw invalidConfig(`Config.${key} is required`)
+  return value
+}
+
+/** Checks only the format. Kubernetes decides whether the token is valid. */
+function assertJwt(token: string): void {
+  const invalid = 'Config.ServiceAccountJWT is not a valid JWT'
+  const parts = token.split('.')
+  if (parts.length !== 3) throw invalidConfig(`${invalid}: square/go-jose: compact JWS format must have three parts`)
+  if (tryParseJson(Buffer.from(parts[0] ?? '', 'base64url').toString()) === undefined)
+    throw invalidConfig(`${invalid}: its header is not JSON`)
+}

@@ -1,0 +1,119 @@
+import type { Access, Caller, Requirement, Requirements, Resource, ResultFilter } from '../../model/acl/access.js'
+import { AccessDenied, type MissingPermission } from './missing-permission.js'
+import { ruleFor } from './rule-for.js'
+
+/**
+ * Checks the access requirements of an HTTP request or RPC before it is handled.
+ * @throws MusterError ACL_DENIED
+ */
+export function checkAccessRequirements<Request>(
+  caller: Caller,
+  requires: Requirements<Request>,
+  request: Request,
+): void {
+  if (caller.unrestricted || requires === 'nothing' || 'decidedInside' in requires) return
+  const name = requires.name?.(request)
+  if (!caller.authorizer.allows(requires.resource, requires.access, name))
+    throw denied(caller, requires.resource, requires.access, name, requires.denial)
+}
+
+/** The name of an object that a request looked up `by` an ID or another string. */
+export interface ResolvedName {
+  readonly found: string
+  readonly by: string
+}
+
+/** The name that a permission applies to: either supplied by the request or resolved from it. */
+export type Subject = string | ResolvedName
+
+/** @throws MusterError ACL_DENIED if the caller lacks the permission */
+export function checkPermission(
+  caller: Caller,
+  resource: Resource,
+  access: Access,
+  subject?: Subject,
+  denial?: DenialOptions,
+): void {
+  if (!caller.unrestricted && !caller.authorizer.allows(resource, access, nameOf(subject)))
+    throw denied(caller, resource, access, subject, denial)
+}
+
+const nameOf = (subject: Subject | undefined): string | undefined =>
+  typeof subject === 'object' ? subject.found : subject
+
+/**
+ * Returns the name if a denial may disclose it. A name that the request did not supply is disclosed only to callers who
+ * can read it, since IDs are easier to obtain than names.
+ */
+export const disclosableName = (
+  { authorizer }: Pick<Caller, 'authorizer'>,
+  resource: Resource,
+  subject: Subject,
+): string | undefined =>
+  typeof subject === 'string' || isNamedInRequest(subject) || authorizer.allows(resource, 'read', subject.found)
+    ? nameOf(subject)
+    : undefined
+
+/** Whether the request spelled out the name: as the ID itself, or in the check ID that is generated from it. */
+const isNamedInRequest = ({ found, by }: ResolvedName): boolean =>
+  by === found || by.replace(/:\d+$/, '') === `service:${found}`
+
+/**
+ * Checks that the caller can write every possible key under a prefix, as a recursive delete requires.
+ * @throws MusterError ACL_DENIED
+ */
+export function checkWritesTree(caller: Caller, prefix: string): void {
+  if (!caller.unrestricted && !caller.authorizer.allowsAll('key', 'write', prefix))
+    throw denied(caller, 'key', 'write', prefix, { isPrefix: true })
+}
+
+type DenialOptions = NonNullable<Requirement<never>['denial']>
+
+/** Creates the error for a missing permission. The hint identifies the token and a rule that would grant it. */
+export const denied = (
+  caller: Requester,
+  resource: Resource,
+  access: Access,
+  subject: Subject | undefined,
+  { message = 'Permission denied', status = 403, isPrefix = false }: Partial<DenialOptions & MissingPermission> = {},
+): AccessDenied => {
+  const name = subject === undefined ? undefined : disclosableName(caller, resource, subject)
+  const hint =
+    subject !== undefined && name === undefined && caller.unresolved !== true
+      ? `${describeToken(caller)} lacks ${resource}:${access} on the requested object, whose name it may not see`
+      : remedy(caller, { resource, access, name, isPrefix })
+  // ACL administrators get the actual name.
+  const missing: MissingPermission = { resource, access, name: nameOf(subject), isPrefix }
+  return new AccessDenied(message, { status, hint }, caller, missing, name)
+}
+
+type Requester = Pick<Caller, 'token' | 'authorizer' | 'secret' | 'unresolved'>
+
+/** Describes the token for messages, without its secret. */
+const describeToken = ({ secret, token }: Pick<Requester, 'token' | 'secret'>): string =>
+  secret === '' ? 'a request without a token' : token === undefined ? 'the recovery token' : `token ${token.accessor}`
+
+/** Describes the missing permission and a rule that would grant it. */
+function remedy(caller: Requester, permission: MissingPermission): string {
+  if (caller.unresolved === true)
+    return 'no server could be reached to resolve the token, so acl.down_policy applies; "muster ready" shows the cause'
+  const { resource, access, name, isPrefix } = permission
+  const target = name === undefined ? '' : ` on ${isPrefix ? 'all that begins with ' : ''}${JSON.stringify(name)}`
+  const lacks = `${describeToken(caller)} lacks ${resource}:${access}${target}`
+  const rule = ruleFor(permission)
+  return caller.secret === ''
+    ? `${lacks}; use a token that has ${rule} in a policy`
+    : `${lacks}; add ${rule} to one of its policies`
+}
+
+/**
+ * Returns a hint if the caller's rules filter out every possible result, or undefined if some may be visible. It
+ * depends only on the rules, so it reveals nothing about the data.
+ */
+export function allFilteredHint(caller: Caller, filtersBy: ResultFilter): string | undefined {
+  if (caller.unrestricted || filtersBy === 'nothing secret') return undefined
+  for (const resource of filtersBy)
+    if (resource !== 'secrets' && !caller.authorizer.allowsSome(resource, 'read'))
+      return remedy(caller, { resource, access: 'read', name: undefined, isPrefix: false })
+  return undefined
+}
