@@ -17,7 +17,7 @@ export type HandshakeOptions = Readonly<
     & Pick<TlsOptions, 'requestCert' | 'rejectUnauthorized' | 'SNICallback'>
 >
 
-type CertificateSettings = TlsSettings & Partial<ListenerTls>
+export type CertificateSettings = TlsSettings & Partial<ListenerTls>
 
 /**
  * The current certificates of one listener or kind of outgoing call. Read {@link options} for every handshake: it

@@ -17,7 +17,7 @@ function start(
   tokens: Partial<Acl['tokens']> = {},
 ): { readonly tokens: AgentTokens; readonly log: RecordingLog } {
   const log = new RecordingLog()
-  const acl = { ...plain, enabled: true, persistence, tokens: { ...plain.tokens, ...tokens } }
+  const acl = { ...plain, enabled: true, tokenPersistence: persistence, tokens: { ...plain.tokens, ...tokens } }
   return { tokens: new AgentTokens(settingsWith({ dataDir, acl }), log), log }
 }
 

@@ -10,7 +10,7 @@ type Options = ConstructorParameters<typeof RemoteTokenResolver>[0]
 const reads = {
   accessor: 'a1',
   defaultPolicy: 'deny',
-  overrides: [{ id: 'p1', policy: 'readers', rules: 'node_prefix "" { policy = "read" }', language: 'current' }],
+  parts: [{ id: 'p1', policy: 'readers', rules: 'node_prefix "" { policy = "read" }', language: 'current' }],
 }
 const gone = new MusterError('CLUSTER_UNREACHABLE', 'no server answers')
 const unknown = new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 })

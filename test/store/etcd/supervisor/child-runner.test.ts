@@ -279,7 +279,7 @@ t.test('for any event order, at most one etcd runs, all calls settle and a stop 
           isHeld: etcds.isHeld,
           phase: runner.phase.kind,
           timers: clock.pending,
-          faults: etcds.violations,
+          violations: etcds.violations,
           outOfBounds: delays.filter(ms => ms < backOff.firstMs || ms > backOff.maxMs),
         },
         {
