@@ -1,5 +1,7 @@
 import { spawn as spawnNode, type ChildProcess, type SpawnOptions as NodeSpawnOptions } from 'node:child_process'
-import { closeSync, openSync } from 'node:fs'
+import { errorMonitor } from 'node:events'
+import { closeSync, existsSync, openSync } from 'node:fs'
+import path from 'node:path'
 import type { Readable } from 'node:stream'
 
 export type { ChildProcess }
@@ -38,7 +40,18 @@ export function hideFromChildren(descriptors: readonly number[]): () => void {
  * @throws the system error for invalid arguments; other failures are emitted as the child's `error` event
  */
 export function spawn(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
-  return spawnNode(program, args, { ...options, stdio: maskHidden(options.stdio) })
+  const child = spawnNode(program, args, { ...options, stdio: maskHidden(options.stdio) })
+  // The PATH search reports EACCES for a missing program if any directory in PATH is inaccessible.
+  child.once(errorMonitor, (error: NodeJS.ErrnoException) => {
+    if (error.code === 'EACCES' && isMissingFromPath(program, options))
+      Object.assign(error, { code: 'ENOENT', message: `spawn ${program} ENOENT` })
+  })
+  return child
+}
+
+function isMissingFromPath(program: string, { env = process.env }: SpawnOptions): boolean {
+  const directories = env.PATH?.split(path.delimiter)
+  return !program.includes('/') && directories?.every(directory => !existsSync(path.join(directory, program))) === true
 }
 
 function maskHidden(stdio: SpawnOptions['stdio']): Stdio[] {
