@@ -18,16 +18,6 @@ const requireForPackages =
   "import { createRequire as createRequireForPackages } from 'node:module'; "
   + 'const require = createRequireForPackages(import.meta.url)'
 
-/** What test files import as tap: the test that tools/test/run-files.mjs has begun for the file. */
-const tapOfFile = `import top from '@tapjs/bundle'
-export * from '@tapjs/bundle'
-export { top, ofFile as default }
-let ofFile = top
-export const giveTestsTo = test => {
-  ofFile = test
-}
-`
-
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
 await generate()
@@ -64,8 +54,8 @@ async function bundle() {
 }
 
 /**
- * Writes build/: every file of test and bench as a module beside chunks that they share, since a process that loads what
- * it tests file by file computes half a second longer.
+ * Writes build/: a module for each file in test/ and bench/, and their shared chunks. Loading the sources file by file
+ * would cost each test process half a second more.
  */
 async function bundleTests() {
   fs.rmSync('build', { recursive: true, force: true })
@@ -82,45 +72,17 @@ async function bundleTests() {
     chunkNames: 'chunks/[name]-[hash]',
     bundle: true,
     splitting: true,
-    // What nobody calls would count as reached by `npm run coverage` if it were left out.
+    // `npm run coverage` would count removed code as covered.
     treeShaking: false,
-    // tap is the one below build/; the others find files of theirs at run time.
+    // These packages load their own files at run time.
     external: [...unbundled, 'tap', 'playwright-core', 'protobufjs', '@grpc/grpc-js'],
     format: 'esm',
     platform: 'node',
     target: 'node20.19',
     banner: { js: requireForPackages },
-    // Node.js reads the map of every module that it loads: with the sources in them that took a sixth of a test's start.
+    // Node.js reads the source map of every module that it loads, so the maps omit the sources.
     sourcemap: 'linked',
     sourcesContent: false,
     logLevel: 'warning',
   })
-  await bundleTap()
-}
-
-/**
- * Writes the package tap as one file below build/, where test files find it first: its 150 files cost every test file
- * 0.13 s of CPU. The file stands in a package whose name begins with @tapjs, because tap leaves the frames of those
- * packages out of the stack traces that it shows.
- */
-async function bundleTap() {
-  const code = "export * from 'tap'\nexport { default } from 'tap'\n"
-  await build({
-    stdin: { contents: code, resolveDir: '.' },
-    outfile: 'build/node_modules/@tapjs/bundle/index.js',
-    bundle: true,
-    format: 'esm',
-    platform: 'node',
-    target: 'node20.19',
-    alias: { 'async-hook-domain': './tools/test/error-domain.mjs' },
-    banner: { js: requireForPackages },
-    logLevel: 'warning',
-  })
-  fs.mkdirSync('build/node_modules/tap')
-  fs.writeFileSync('build/node_modules/tap/index.js', tapOfFile)
-  for (const name of ['tap', '@tapjs/bundle'])
-    fs.writeFileSync(
-      `build/node_modules/${name}/package.json`,
-      JSON.stringify({ name, type: 'module', exports: './index.js' }),
-    )
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Builds muster, then runs the test files and replays the recorded Consul cases, in parallel and the longest first.
+// Builds muster, then runs the test files and replays the recorded Consul cases as subprocesses of tap.
 // Tests whose programs or privileges are missing are skipped and listed; with CI=true a skip is a failure.
 //   node tools/test.mjs                     unit and system tests
 //   node tools/test.mjs test/dns            only these files and folders
@@ -7,31 +7,31 @@
 //   node tools/test.mjs --long              the long tests as well
 //   node tools/test.mjs --record [...]      also updates tools/test/durations.json
 import fs from 'node:fs'
+import os from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import t from 'tap'
 import { inspectNode } from './package/node.mjs'
-import { groupFiles } from './test/groups.mjs'
 import { isAvailable, remedies, run } from './test/programs.mjs'
-import { recordedCases } from './test/recorded-cases.mjs'
+import { replayTasks } from './test/recorded-cases.mjs'
+import { emptyResult, observe } from './test/report.mjs'
 import { requirementsOf } from './test/requirements.mjs'
-import { runTasks } from './test/schedule.mjs'
-import { runTestFiles } from './test/test-files.mjs'
+import { fileTasks, isLong, slowSeconds } from './test/tasks.mjs'
 
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
-
-const longEnding = '.long.test.ts'
-const durationsFile = 'tools/test/durations.json'
+// Only the subprocesses have a timeout, and report.mjs prints their results in place of the TAP stream.
+t.setTimeout(0)
+t.pipe(fs.createWriteStream(os.devNull))
 
 const args = process.argv.slice(2)
-const only = args.filter(arg => !arg.startsWith('-'))
+const paths = args.filter(arg => !arg.startsWith('-'))
 const unknown = args.find(arg => arg.startsWith('-') && !['--unit', '--long', '--record'].includes(arg))
 if (unknown !== undefined) {
   console.log('Usage: npm test [-- [--unit] [--long] [--record] [FILE or FOLDER ...]]. See CONTRIBUTING.md.')
   process.exit(['--help', '-h'].includes(unknown) ? 0 : 1)
 }
-const unit = args.includes('--unit')
-const long = args.includes('--long') || only.some(name => name.endsWith(longEnding))
-const skipsFail = ['true', '1'].includes(process.env.CI)
+const unitOnly = args.includes('--unit')
+const long = args.includes('--long') || paths.some(isLong)
 if (args.includes('--long')) {
   process.env.HISTORY_SECONDS ??= '120'
   process.env.LEAK_SECONDS ??= '60'
@@ -40,71 +40,83 @@ if (args.includes('--long')) {
 
 const results = []
 const missing = new Set()
-const files = [...new Set((only.length > 0 ? only : ['test']).flatMap(testFilesAt))]
-  .filter(file => !unit || requirementsOf(file).unit)
-  .filter(file => admit(file, requirementsOf(file).requires))
+const files = [...new Set((paths.length > 0 ? paths : ['test']).flatMap(findTestFiles))]
+  .filter(file => !unitOnly || requirementsOf(file).unit)
+  .filter(file => canRun(file, requirementsOf(file).requires))
 const replays =
-  only.length > 0 || unit ? [] : recordedCases({ long }).filter(task => admit(task.names[0], task.requires))
+  paths.length > 0 || unitOnly ? [] : replayTasks({ long }).filter(task => canRun(task.names[0], task.requires))
 
 // Packaging rebuilds dist/, so it must finish before any test starts.
 if (process.env.MUSTER_PACKAGES === undefined && files.some(needsPackages))
   run(process.execPath, ['tools/package.mjs', ...packageFlags()])
-run(process.execPath, ['tools/build.mjs', unit ? '--unit' : '--tests'])
+run(process.execPath, ['tools/build.mjs', unitOnly ? '--unit' : '--tests'])
+
+const durationsFile = 'tools/test/durations.json'
 const durations = JSON.parse(fs.readFileSync(durationsFile, 'utf8'))
-// A unit test that has not been measured is assumed to be short, so that it shares a process.
-for (const file of files) if (requirementsOf(file).unit && !file.endsWith(longEnding)) durations[file] ??= [2, 1]
-const isolated = files.filter(file => requirementsOf(file).requires.includes('own-network'))
-const others = files.filter(file => !isolated.includes(file))
-const groups = [...groupFiles(others, durations), ...isolated.map(file => [file])]
-const tasks = [...groups.map(names => ({ names, run: () => runTestFiles(names) })), ...replays].map(task => ({
-  ...task,
-  measured: measuredOf(task.names),
-}))
-const collect = (_task, { results: ended, lines }) => {
-  console.log(lines.join('\n'))
-  results.push(...ended)
-}
-// A drill checks the time limits of a whole deployment, so it has the machine to itself.
+const secondsOf = ({ names: [name] }) => durations[name] ?? (isLong(name) ? 300 : 0)
+const tasks = [...replays, ...fileTasks(files, durations)].sort((a, b) => secondsOf(b) - secondsOf(a))
 const drills = tasks.filter(({ names }) => names[0].startsWith('test/drill/'))
-await runTasks(
-  tasks.filter(task => !drills.includes(task)),
-  collect,
-)
-for (const task of drills) collect(task, await task.run())
-if (args.includes('--record')) saveDurations()
-report()
+const unitTasks = tasks.filter(task => task.unit)
+const systemTasks = tasks.filter(task => !task.unit && !drills.includes(task))
 
-/** Whether a test can run here. One that cannot is recorded as skipped. */
-function admit(name, requires) {
-  const absent = requires.filter(requirement => !isAvailable(requirement))
-  if (absent.length === 0) return true
-  for (const requirement of absent) missing.add(requirement)
-  results.push({ name, passed: 0, failed: 0, skips: [`needs ${absent.join(', ')}`] })
-  return false
+// System tests mostly wait for leases and elections, and unit tests mostly compute, so each kind has its own pool.
+const cores = os.availableParallelism()
+t.jobs = 2
+await Promise.all([runPool(systemTasks, cores * 3), runPool(unitTasks, cores)])
+// A drill checks the time limits of a whole deployment, so it has the machine to itself.
+await runPool(drills, 1)
+if (args.includes('--record')) saveDurations()
+printSummary()
+
+/** Runs tasks in order, at most `jobs` at a time. */
+function runPool(queue, jobs) {
+  return t.test('pool', { jobs }, async pool => {
+    const reports = new Map()
+    pool.on('spawn', spawn => reports.set(spawn, observe(spawn, spawn.options.context)))
+    pool.on('subtestEnd', spawn => results.push(...reports.get(spawn)()))
+    for (const task of queue) spawnTask(pool, task)
+  })
 }
 
-/** Prints what was skipped and what failed, then the totals, and sets the exit code. */
-function report() {
-  const skips = results.flatMap(({ name, skips = [] }) => skips.map(reason => `  ${name}: ${reason}`))
-  const failures = results.filter(result => result.failed > 0).map(result => `  ${result.name}`)
+function spawnTask(pool, task) {
+  const namespace = task.ownNetwork ? ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] : []
+  // t.spawn adds tap's coverage loader to NODE_OPTIONS, which would slow down the test and every agent that it starts.
+  const command = [`NODE_OPTIONS=${process.env.NODE_OPTIONS ?? ''}`, ...namespace, process.execPath, ...task.args]
+  void pool.spawn('/usr/bin/env', command, {
+    name: task.names[0],
+    context: task,
+    env: { ...process.env, ...task.env, TAP_TIMEOUT: String(task.timeout) },
+    timeout: task.timeout * 1000,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    silent: true,
+  })
+}
+
+/** Whether this machine meets the requirements of a test. Records the test as skipped if not. */
+function canRun(name, requires) {
+  const absent = requires.filter(requirement => !isAvailable(requirement))
+  for (const requirement of absent) missing.add(requirement)
+  if (absent.length > 0) results.push({ ...emptyResult(name), skips: [`needs ${absent.join(', ')}`] })
+  return absent.length === 0
+}
+
+/** Prints the skipped tests, the failed files and the totals, and sets the exit code. */
+function printSummary() {
+  const skipsFail = ['true', '1'].includes(process.env.CI)
+  const skips = results.flatMap(({ name, skips }) => skips.map(reason => `  ${name}: ${reason}`))
+  const failures = results.filter(({ errors }) => errors.length > 0).map(({ name }) => `  ${name}`)
   if (skips.length > 0) console.log(`\nskipped${skipsFail ? ', which is a failure in CI' : ''}:\n${skips.join('\n')}`)
   if (missing.size > 0) console.log(`\n${remedies([...missing]).join('\n')}`)
   if (failures.length > 0) console.log(`\nfailed:\n${failures.join('\n')}`)
-  const passed = sum(results.map(result => result.passed))
-  const failed = sum(results.map(result => result.failed)) + (skipsFail ? skips.length : 0)
-  const skipped = skipsFail ? 0 : skips.length
-  console.log(`\n${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`)
-  process.exitCode = failed === 0 && passed + skipped > 0 ? 0 : 1
-}
-
-function sum(numbers) {
-  return numbers.reduce((total, number) => total + number, 0)
-}
-
-/** `[seconds, computing seconds]` that all of them took in an earlier run; undefined when one of them was not there. */
-function measuredOf(names) {
-  const known = names.map(name => durations[name])
-  return known.includes(undefined) ? undefined : [0, 1].map(at => sum(known.map(measured => measured[at])))
+  const total = count => results.reduce((sum, result) => sum + count(result), 0)
+  const passed = total(result => result.passed)
+  // A file that fails outside of its tests counts as one failed test.
+  const failed = total(result => result.failed || Math.sign(result.errors.length)) + (skipsFail ? skips.length : 0)
+  const skipped = skipsFail || skips.length === 0 ? '' : `, ${skips.length} skipped`
+  const cases = replays.length > 0 ? ' and the recorded cases' : ''
+  console.log(`\nTests of ${files.length} file${files.length === 1 ? '' : 's'}${cases}:`)
+  console.log(`${passed} passed, ${failed} failed${skipped}`)
+  process.exitCode = failed === 0 && t.passing() && passed + skips.length > 0 ? 0 : 1
 }
 
 /** Packages are made for this machine, and for the platform of each Node.js in MUSTER_NODE. */
@@ -115,32 +127,27 @@ function packageFlags() {
 }
 
 function needsPackages(file) {
-  return file.endsWith(longEnding) && fs.readFileSync(file, 'utf8').includes('packageFile(')
+  return isLong(file) && fs.readFileSync(file, 'utf8').includes('packageFile(')
 }
 
-/** A file itself, or those in a folder. */
-function testFilesAt(place) {
-  if (!fs.existsSync(place)) {
-    console.error(`there is no ${place}`)
+function findTestFiles(fileOrFolder) {
+  if (!fs.existsSync(fileOrFolder)) {
+    console.error(`there is no ${fileOrFolder}`)
     process.exit(1)
   }
-  if (!fs.statSync(place).isDirectory()) return [place]
+  const relative = path.relative('.', fileOrFolder)
+  if (!fs.statSync(fileOrFolder).isDirectory()) return [relative]
   return fs
-    .readdirSync(place, { recursive: true })
-    .map(name => path.join(place, String(name)))
-    .filter(name => name.endsWith('.test.ts') && (long || !name.endsWith(longEnding)))
+    .readdirSync(fileOrFolder, { recursive: true })
+    .map(name => path.join(relative, String(name)))
+    .filter(name => name.endsWith('.test.ts') && (long || !isLong(name)))
     .sort()
 }
 
-/** Tests that exist but did not run keep their earlier durations. */
+/** Tests that exist but did not run retain their previous durations. */
 function saveDurations() {
-  const recorded = new Set(recordedCases({ long: true }).flatMap(task => task.names))
-  const kept = new Map(Object.entries(durations).filter(([name]) => recorded.has(name) || fs.existsSync(name)))
-  for (const { name, seconds, computing } of results) if (seconds !== undefined) kept.set(name, [seconds, computing])
-  const lines = [...kept]
-    .sort(([, a], [, b]) => b[0] - a[0])
-    .map(
-      ([name, [seconds, computing]]) => `  ${JSON.stringify(name)}: [${seconds.toFixed(1)}, ${computing.toFixed(1)}]`,
-    )
-  fs.writeFileSync(durationsFile, `{\n${lines.join(',\n')}\n}\n`)
+  const exists = name => !name.startsWith('test/') || fs.existsSync(name)
+  for (const { name, seconds } of results) if (seconds !== undefined) durations[name] = Math.round(seconds)
+  const slow = Object.entries(durations).filter(([name, seconds]) => seconds >= slowSeconds && exists(name))
+  fs.writeFileSync(durationsFile, `${JSON.stringify(Object.fromEntries(slow.sort()), null, 2)}\n`)
 }

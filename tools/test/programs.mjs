@@ -59,6 +59,8 @@ export const packages = {
 /** Requirements that are not simply a program on the PATH. */
 const probes = {
   'coreutils': () => ['cat', 'mkfifo', 'sha256sum', 'sleep'].every(onPath),
+  // A full clone, from which the test builds an earlier release.
+  'git-history': () => outputOf('git', ['rev-parse', '--is-shallow-repository']) === 'false',
   // The test runs alone in a network namespace that has only loopback.
   'own-network': () => ['root', 'ip'].every(isAvailable),
   'python3-consul': () => succeeds('/usr/bin/python3', ['-c', 'import consul']),
@@ -86,7 +88,7 @@ export function environmentsOf(names) {
   return environments.filter(({ programs }) => programs.some(program => names.includes(program)))
 }
 
-/** Lines that tell the user how to meet the missing requirements. */
+/** Instructions on how to meet the missing requirements. */
 export function remedies(missing) {
   const install = packagesOf(missing).join(' ')
   const lines = []
@@ -97,6 +99,7 @@ export function remedies(missing) {
     )
   if (environmentsOf(missing).length > 0)
     lines.push('To install the missing programs from conda-forge, with micromamba:', '  npm run test:setup -- --long')
+  if (missing.includes('git-history')) lines.push('To fetch the history of a shallow clone:', '  git fetch --unshallow')
   if (missing.includes('root') || missing.includes('own-network'))
     lines.push(
       'To run the tests that need root (a container also needs CAP_NET_ADMIN and CAP_SYS_ADMIN):',
@@ -115,6 +118,10 @@ export function run(program, args, options = {}) {
 
 function succeeds(program, args) {
   return spawnSync(program, args).status === 0
+}
+
+function outputOf(program, args) {
+  return spawnSync(program, args, { encoding: 'utf8' }).stdout?.trim()
 }
 
 function onPath(program) {

@@ -1,0 +1,49 @@
+import t, { Spawn, type Test } from 'tap'
+import { importTool } from '../packaging/node-builds.js'
+import { plainly } from './agent-process.js'
+
+interface Result {
+  readonly passed: number
+  readonly failed: number
+  readonly errors: readonly string[]
+}
+
+const { observe } = (await importTool('tools/test/report.mjs')) as {
+  observe: (spawn: Spawn, task: { names: readonly string[] }) => () => readonly Result[]
+}
+
+/** The runner's result for a test file with this code. */
+async function resultOf(t: Test, code: string): Promise<Result | undefined> {
+  const [command, args] = plainly(process.execPath, ['--input-type=module', '-e', `import t from 'tap'\n${code}`])
+  const spawn = new Spawn({ command, args, silent: true, stdio: ['ignore', 'pipe', 'pipe'] })
+  const finish = observe(spawn, { names: ['file'] })
+  await new Promise<void>(resolve => {
+    spawn.runMain(resolve)
+  })
+  const printed = t.capture(console, 'log')
+  const [result] = finish()
+  printed.restore()
+  return result
+}
+
+void t.test('the runner counts tests without subtests, and reports title, diff and location', async t => {
+  const result = await resultOf(
+    t,
+    `t.test('outer', async t => {
+      t.test('passes', async t => { t.pass(); t.pass() })
+      t.test('compares', async t => { t.equal(1, 2) })
+    })`,
+  )
+  t.match(result, { passed: 1, failed: 1, errors: [/^outer > compares > [^]*lineNumber: 4[^]*-2\n +\+1/] })
+})
+
+void t.test('a carriage return in a comment does not hide a failure', async t => {
+  const result = await resultOf(t, String.raw`t.test('fails', async t => { t.comment('a\rb'); t.fail() })`)
+  t.match(result, { passed: 0, failed: 1 })
+})
+
+void t.test('a file fails if it runs no tests or crashes after they passed', async t => {
+  t.match(await resultOf(t, ''), { errors: [/ran no tests/] })
+  const crash = `await t.test('passes', async t => { t.pass() }); process.kill(process.pid, 'SIGKILL')`
+  t.match((await resultOf(t, crash))?.errors.join(), /signal SIGKILL/)
+})

@@ -1,0 +1,54 @@
+// Turns test files into tasks. A task is one process that prints TAP: `{ names, args, env, timeout, ownNetwork }`.
+import fs from 'node:fs'
+import { isAvailable } from './programs.mjs'
+import { requirementsOf } from './requirements.mjs'
+
+/** A file that runs for this many seconds is slow: durations.json lists it, and it gets its own process. */
+export const slowSeconds = 15
+
+/** How many other files share a process. Loading Node.js, tap and muster takes longer than most of them. */
+const filesPerProcess = { unit: 16, system: 4 }
+
+/** Matches top-level code that uses the root test for more than `t.test`, such as `t.jobs = 4` or `start(t)`. */
+const usesRootTest = /^(?!import|\/|\s)(?!.*\bt\.test\().*\bt[.,)]/m
+
+export const isLong = file => file.endsWith('.long.test.ts')
+
+export function fileTasks(files, durations) {
+  const isAlone = file =>
+    isLong(file) || file in durations || needsOwnNetwork(file) || usesRootTest.test(fs.readFileSync(file, 'utf8'))
+  const shared = files.filter(file => !isAlone(file))
+  const unit = shared.filter(file => requirementsOf(file).unit)
+  const system = shared.filter(file => !unit.includes(file))
+  return [
+    ...files.filter(isAlone).map(file => [file]),
+    ...split(system, filesPerProcess.system),
+    ...split(unit, filesPerProcess.unit),
+  ].map(taskOf)
+}
+
+/** Splits a list into the fewest parts of at most `max` items, of about equal length. */
+export function split(list, max) {
+  const length = Math.ceil(list.length / Math.ceil(list.length / max))
+  return list.flatMap((_, index) => (index % length === 0 ? [list.slice(index, index + length)] : []))
+}
+
+function taskOf(names) {
+  // Only tests that download packages need the machine's extra CAs. Loading them triples the startup time of Node.js.
+  const downloads = names.some(name => isLong(name) || requirementsOf(name).requires.includes('npm'))
+  return {
+    names,
+    // tap derives the path of `t.testdir()` from the arguments, so they must differ between processes.
+    args: ['--enable-source-maps', 'tools/test/run-files.mjs', names[0]],
+    env: { TEST_FILES: JSON.stringify(names), ...(!downloads && { NODE_EXTRA_CA_CERTS: '' }) },
+    timeout: Math.max(isLong(names[0]) ? 1800 : 600, Number(process.env.HISTORY_SECONDS ?? 0) + 180),
+    unit: names.every(name => requirementsOf(name).unit),
+    ownNetwork: needsOwnNetwork(names[0]),
+  }
+}
+
+/** Chromium aborts its requests when any interface changes, and tests that run as root add interfaces. */
+function needsOwnNetwork(file) {
+  const { requires } = requirementsOf(file)
+  return (requires.includes('own-network') || requires.includes('chromium')) && isAvailable('own-network')
+}
