@@ -1,0 +1,123 @@
+// @requires git-history npm tar
+import path from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import t, { type Test } from 'tap'
+import { program } from '../support/agent-process.js'
+import { loopbackAddress } from '../support/loopback-address.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
+import { until } from '../support/until.js'
+import { ReleaseAgent } from './agent.js'
+import { buildRelease, nameOf, type Release } from './releases.js'
+import { aclSettings, managementToken, readAgent, readCatalog } from './sample-data.js'
+import { seedAgent, seedCatalog, seedNamedPorts, untilContains } from './sample-data.js'
+
+/** Three servers and two client agents; with ACLs and encryption where the release has them. */
+async function cluster(t: Test, { hasAcls }: Release): Promise<readonly ReleaseAgent[]> {
+  const agents: ReleaseAgent[] = []
+  t.teardown(() => Promise.all(agents.map(agent => agent.stop())))
+  const root = temporaryDirectory(t)
+  for (const name of ['s1', 's2', 's3', 'early', 'late']) {
+    const flags = /^s\d/.test(name) ? ['-server', '-bootstrap-expect=3'] : []
+    const token = hasAcls ? managementToken : undefined
+    agents.push(
+      new ReleaseAgent({ name, host: await loopbackAddress(), directory: path.join(root, name), flags, token }),
+    )
+  }
+  const settings = {
+    retry_join: agents.slice(0, 3).map(({ host }) => host),
+    retry_interval: '1s',
+    performance: { raft_multiplier: 2, leave_drain_time: '10ms' },
+    ...(hasAcls && { ...aclSettings, encrypt: Buffer.alloc(32, 7).toString('base64') }),
+  }
+  for (const agent of agents) agent.writeConf('agent.json', settings)
+  return agents
+}
+
+/** A service with keys that 0.1.0 lacks. Its checks ask the agent's own HTTP port. */
+const withNewKeys = ({ host }: ReleaseAgent) => ({
+  name: 'modern',
+  ports: [
+    { name: 'http', port: 80, default: true },
+    { name: 'metrics', port: 90 },
+  ],
+  priority: 2,
+  locality: { region: 'eu' },
+  check: { http: `http://${host}:8500/v1/absent`, interval: '1s', expect: { status: [404] } },
+  tags_from_checks: { primary: { tcp: `${host}:8500`, interval: '1s' } },
+})
+
+/** Concurrent writes, which a current client agent forwards in batches. */
+async function writeConcurrently(t: Test, agent: ReleaseAgent): Promise<void> {
+  const keys = Array.from({ length: 30 }, (_, at) => `/v1/kv/concurrent/${at}`)
+  const created = await Promise.all(keys.map(key => agent.json('PUT', `${key}?cas=0`, 'v')))
+  t.strictSame(
+    created,
+    keys.map(() => true),
+    `each write through ${agent.name} runs once`,
+  )
+  await Promise.all(keys.map(key => agent.json('DELETE', key)))
+}
+
+export function testRollingUpgrade(release: Release): void {
+  void t.test(`a cluster of ${nameOf(release)} is upgraded one agent at a time`, { timeout: 900_000 }, async t => {
+    const old = await buildRelease(release)
+    const agents = await cluster(t, release)
+    const [s1, s2, s3, early, late] = agents as [ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent]
+    await Promise.all(agents.map(agent => agent.start(old)))
+    await seedCatalog(s1)
+    if (release.version !== '0.1.0') await seedNamedPorts(s1)
+    for (const agent of [s1, late]) await seedAgent(agent)
+    const catalog = await readCatalog(s1)
+    const locals = [await readAgent(s1), await readAgent(late)]
+    const ports: number[] = []
+
+    // One client agent goes first, so that both directions of every call are mixed at some point.
+    for (const upgraded of [early, s1, s2, s3, late]) {
+      await upgraded.stop()
+      await upgraded.start(program)
+      for (const agent of agents) {
+        const port = ports.length + 1
+        const Service = { ID: 'probe', Service: `probe-${upgraded.name}`, Port: port }
+        await until(`${agent.name} accepts a write`, () =>
+          agent.json('PUT', '/v1/catalog/register', { Node: `probe-${port}`, Address: '192.0.2.9', Service }),
+        )
+        ports.push(port)
+        const expected = ports.slice(-agents.indexOf(agent) - 1)
+        for (const reader of agents) {
+          await until(`the DNS of ${reader.name} follows`, async () =>
+            isDeepStrictEqual(await reader.ports(`${Service.Service}.service.consul`), expected),
+          )
+          const instances = await reader.json<unknown[]>('GET', `/v1/health/service/${Service.Service}`)
+          t.equal(instances.length, expected.length, `${reader.name} reads what ${agent.name} wrote`)
+          await until(`the cached reads of ${reader.name} follow`, async () => {
+            const cached = await reader.json<unknown[]>('GET', `/v1/health/service/${Service.Service}?cached`)
+            return cached.length === expected.length
+          })
+        }
+        await untilContains(`${agent.name} has the catalog`, catalog, () => readCatalog(agent))
+      }
+      early.writeConf('modern.json', { service: withNewKeys(early) })
+      for (const reader of agents)
+        await until(`${reader.name} has the default port and the tag`, async () =>
+          isDeepStrictEqual(await reader.ports('primary.modern.service.consul'), [80]),
+        )
+      for (const agent of [early, late]) await writeConcurrently(t, agent)
+      await untilContains('local entries are whole', locals, () => Promise.all([readAgent(s1), readAgent(late)]))
+      for (const [cli, command] of [old, program].flatMap(cli =>
+        ['reload', 'plan', 'services'].map(one => [cli, one] as const),
+      ))
+        t.hasStrict(
+          await s2.command(cli, [command]),
+          { code: 0 },
+          `${command} of ${cli === old ? nameOf(release) : 'today'}`,
+        )
+    }
+    await until('the catalog has the named port', async () =>
+      isDeepStrictEqual(await late.ports('_metrics._tcp.modern.service.consul'), [90]),
+    )
+    if (release.hasAcls)
+      await until('the cluster has the read-only policy', () =>
+        late.json('GET', '/v1/acl/policy/name/builtin/global-read-only'),
+      )
+  })
+}
