@@ -19,7 +19,7 @@ import { requirementsOf } from './test/requirements.mjs'
 import { fileTasks, isLong, slowSeconds } from './test/tasks.mjs'
 
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
-// Only the subprocesses have a timeout, and report.mjs prints their results in place of the TAP stream.
+// Only the subprocesses have a timeout, and report.mjs prints their results instead of the TAP stream.
 t.setTimeout(0)
 t.pipe(fs.createWriteStream(os.devNull))
 

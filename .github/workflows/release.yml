@@ -31,7 +31,7 @@ jobs:
       # `uses: OWNER/muster@v1` is the newest release that begins with 1.
       - if: ${{ !contains(github.ref_name, '-') }}
         run: git push --force origin "HEAD:refs/tags/${GITHUB_REF_NAME%%.*}"
-  # The documents as a site. The repository's settings say that Pages come from GitHub Actions, and that tags may deploy
+  # The documents as a site. The repository's settings must publish Pages from GitHub Actions, and let tags deploy
   # to the environment github-pages.
   site:
     if: ${{ !contains(github.ref_name, '-') }}
