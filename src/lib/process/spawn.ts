@@ -1,5 +1,5 @@
 import { spawn as spawnNode, type ChildProcess, type SpawnOptions as NodeSpawnOptions } from 'node:child_process'
-import { errorMonitor } from 'node:events'
+import { errorMonitor, type EventEmitter } from 'node:events'
 import { closeSync, existsSync, openSync } from 'node:fs'
 import path from 'node:path'
 import type { Readable } from 'node:stream'
@@ -42,7 +42,8 @@ export function hideFromChildren(descriptors: readonly number[]): () => void {
 export function spawn(program: string, args: readonly string[], options: SpawnOptions): ChildProcess {
   const child = spawnNode(program, args, { ...options, stdio: maskHidden(options.stdio) })
   // The PATH search reports EACCES for a missing program if any directory in PATH is inaccessible.
-  child.once(errorMonitor, (error: NodeJS.ErrnoException) => {
+  const events: EventEmitter = child
+  events.once(errorMonitor, (error: NodeJS.ErrnoException) => {
     if (error.code === 'EACCES' && isMissingFromPath(program, options))
       Object.assign(error, { code: 'ENOENT', message: `spawn ${program} ENOENT` })
   })
