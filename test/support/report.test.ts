@@ -1,6 +1,6 @@
 import t, { Spawn, type Test } from 'tap'
 import { importTool } from '../packaging/node-builds.js'
-import { plainly } from './agent-process.js'
+import { withoutNodeOptions } from './agent-process.js'
 
 interface Result {
   readonly passed: number
@@ -14,7 +14,7 @@ const { observe } = (await importTool('tools/test/report.mjs')) as {
 
 /** The runner's result for a test file with this code. */
 async function resultOf(t: Test, code: string): Promise<Result | undefined> {
-  const [command, args] = plainly(process.execPath, ['--input-type=module', '-e', `import t from 'tap'\n${code}`])
+  const [command, args] = withoutNodeOptions(process.execPath, ['--input-type=module', '-e', `import t from 'tap'\n${code}`])
   const spawn = new Spawn({ command, args, silent: true, stdio: ['ignore', 'pipe', 'pipe'] })
   const finish = observe(spawn, { names: ['file'] })
   await new Promise<void>(resolve => {
