@@ -2,21 +2,14 @@ import fs from 'node:fs'
 import t from 'tap'
 import { checkFields } from '../../src/model/catalog/check-fields.js'
 import { optionFields, serviceFields } from '../../src/model/catalog/service-fields.js'
-import { toApiForm, type Shape } from '../../src/model/catalog/shape.js'
+import { toApiForm } from '../../src/model/catalog/shape.js'
 import { configKey } from '../../src/config/complete/build-service.js'
 import { mapValues } from '../../src/lib/data/map-values.js'
 import { startCluster } from '../support/cluster.js'
+import { sampleOf } from '../support/field-samples.js'
 import { until } from '../support/until.js'
 
 type Json = Record<string, unknown>
-
-/** A value that is not the default of any field. */
-function sampleOf(shape: Shape): unknown {
-  if (typeof shape === 'string')
-    return { string: 'x', number: 7, boolean: true, strings: ['b', 'a'], object: {} }[shape]
-  if ('map' in shape) return { key: sampleOf(shape.map) }
-  return 'struct' in shape ? mapValues(shape.struct, sampleOf) : [sampleOf({ struct: shape.structs })]
-}
 
 /** Every field, including any new one, in two services: a socket excludes an address and ports. */
 const variants = { network: ['socketPath', 'kind'], socket: ['address', 'port', 'ports', 'kind'] }

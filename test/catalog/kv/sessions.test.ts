@@ -281,3 +281,30 @@ void t.test('a failed session expiry is logged and retried, and a closed reaper 
   await create(catalog, { id: uuid('c'), ttl: '10s' })
   t.equal(clock.pending, 0)
 })
+
+void t.test('a renewal saves a session whose expiry is due but not yet planned', async t => {
+  const clock = new FakeClock()
+  const { catalog } = await openCatalog(t, { clock, store: openMemoryStore({ clock }) })
+  await prepare(catalog)
+  await create(catalog, { id: uuid('a'), ttl: '10s' })
+  let renewals = 1
+  const reaper = startSessionReaper({
+    catalog: {
+      watchSessions: listener => catalog.watchSessions(listener),
+      execute: async command => {
+        if (renewals-- > 0) t.match(await catalog.renewSession(uuid('a')), { id: uuid('a') })
+        return catalog.execute(command)
+      },
+    },
+    clock,
+  })
+  t.teardown(() => {
+    reaper.close()
+  })
+  await clock.advance(20_000)
+  t.equal(renewals, 0, 'the expiry was due')
+  await clock.advance(19_999)
+  t.ok(catalog.sessions.get(uuid('a')), 'the renewal counts')
+  await clock.advance(1)
+  t.equal(catalog.sessions.get(uuid('a')), undefined, 'and the session expires twice its TTL later')
+})

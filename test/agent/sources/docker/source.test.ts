@@ -184,6 +184,25 @@ t.test('listing containers periodically repairs lost events and failed inspectio
   })
 })
 
+t.test('a stop signal from before a restart does not count, even if the start event was lost', async t => {
+  const engine = await startEngine(t)
+  engine.start('a', web(1))
+  const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
+  const deps = { host: engine.host, containers, clock, log: new RecordingLog(), onChange: () => undefined }
+  const watcher = new ContainerWatcher(deps)
+  t.teardown(() => watcher.close())
+  await watcher.loaded
+  const { startedAt } = containers.get('a')!
+  engine.kill('a', 15)
+  await until('it is stopping', () => watcher.isStopping(containers.get('a')!))
+  engine.dropsEvents = true
+  engine.exit('a')
+  engine.start('a', web(1))
+  watcher.refresh()
+  await until('the restart is known', () => containers.get('a')!.startedAt > startedAt)
+  t.notOk(watcher.isStopping(containers.get('a')!))
+})
+
 t.test('a stopping container stays marked as stopping while the Docker engine is unreachable', async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1))

@@ -1,0 +1,65 @@
+import t from 'tap'
+import { LocalState } from '../../../src/agent/local-state.js'
+import { apiOrigin } from '../../../src/agent/sources/api/kind.js'
+import { checkData, serviceData } from '../../../src/agent/sync/catalog-data.js'
+import { compare, sameNode } from '../../../src/agent/sync/compare.js'
+import { checkFields } from '../../../src/model/catalog/check-fields.js'
+import { nodeFields } from '../../../src/model/catalog/node-fields.js'
+import { serviceFields } from '../../../src/model/catalog/service-fields.js'
+import { revision } from '../../../src/store/index.js'
+import { sampleOf } from '../../support/field-samples.js'
+import { check, service } from '../definitions.js'
+import { own } from '../syncing.js'
+
+const revisions = { created: revision(1), modified: revision(1) }
+
+/** Returns the corrections for a catalog whose copies of a service and a check differ in these fields. */
+function corrections(serviceChange: object, checkChange: object, ignoreOutput = false) {
+  const local = new LocalState({ discardOutput: false, now: () => 0 })
+  local.putService(service('web'), apiOrigin, { replaceChecks: 'none' })
+  local.putCheck(check('disk'), apiOrigin)
+  const stored = { ...checkData('n1', local.checks().get('disk')!), serviceName: '', serviceTags: [] }
+  const remote = {
+    node: { ...own, ...revisions },
+    services: [{ ...serviceData('n1', service('web')), ...revisions, ...serviceChange }],
+    checks: [{ ...stored, ...revisions, ...checkChange }],
+  }
+  const result = compare(local, remote, own, { ignoreOutput, consulService: undefined })
+  const written = [...result.changes.put.services, ...result.changes.put.checks].map(({ id }) => id)
+  return { written, reasons: result.corrections.map(({ entry, reason }) => `${entry}: ${reason}`) }
+}
+
+t.test('a full sync writes nothing if the catalog matches, even with null instead of empty maps', async t => {
+  t.strictSame(corrections({ meta: null, taggedAddresses: {} }, { since: 5 }), { written: [], reasons: [] })
+})
+
+t.test('a full sync corrects a difference in any one field of a service', async t => {
+  for (const { key, shape } of serviceFields.fields.filter(({ key }) => key !== 'node' && key !== 'id'))
+    t.strictSame(
+      corrections({ [key]: sampleOf(shape) }, {}),
+      { written: ['web'], reasons: ['service web: changed by someone else'] },
+      key,
+    )
+})
+
+t.test('a full sync corrects a difference in any one field of a check', async t => {
+  for (const { key, shape } of checkFields.apiFields.filter(({ key }) => key !== 'node' && key !== 'id'))
+    t.strictSame(
+      corrections({}, { [key]: sampleOf(shape) }),
+      { written: ['disk'], reasons: ['check disk: changed by someone else'] },
+      key,
+    )
+})
+
+t.test('a full sync that ignores check output still corrects the status', async t => {
+  t.strictSame(corrections({}, { output: 'other' }, true).written, [])
+  t.strictSame(corrections({}, { status: 'warning' }, true).written, ['disk'])
+})
+
+t.test('a node is out of date if any one field differs', async t => {
+  const isSame = (change: object) =>
+    sameNode({ node: { ...own, ...revisions, ...change }, services: [], checks: [] }, own)
+  t.ok(isSame({}))
+  for (const { key, shape } of nodeFields.apiFields.filter(({ key }) => key !== 'node'))
+    t.notOk(isSame({ [key]: sampleOf(shape) }), key)
+})
