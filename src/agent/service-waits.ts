@@ -1,4 +1,5 @@
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
+import { maxTimerMs } from '../lib/async/clock.js'
 
 /** Blocking queries that wait for a service to change or be removed, by service ID. */
 export class ServiceWaits {
@@ -20,7 +21,7 @@ export class ServiceWaits {
       const aborted = (): void => {
         finish(false)
       }
-      const timer = setTimeout(finish, Math.min(Math.max(ms, 0), 0x7fffffff), false)
+      const timer = setTimeout(finish, Math.min(Math.max(ms, 0), maxTimerMs), false)
       signal?.addEventListener('abort', aborted, { once: true })
       waiters.add(finish)
     })

@@ -1,6 +1,7 @@
 import type { Clock } from '../lib/async/clock.js'
 import { milliseconds, type Duration } from '../lib/time/duration.js'
 import { MusterError } from '../lib/errors.js'
+import { pause } from '../lib/async/pause.js'
 import {
   revision as revisionOf,
   type ChangeBatch,
@@ -109,9 +110,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
           if (self.#closed || (error instanceof MusterError && error.code === 'STORE_CLOSED')) throw error
           onLoadFailure?.(error)
         }
-        await new Promise<void>(resolve => {
-          self.#clock.after(loadDelay, resolve)
-        })
+        await pause(self.#clock, loadDelay)
       }
     })
   }

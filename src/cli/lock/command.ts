@@ -2,6 +2,7 @@ import { posix } from 'node:path'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { maxTimerMs } from '../../lib/async/clock.js'
 import { failureOf, startChild } from '../child.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
@@ -18,9 +19,6 @@ import type { DistributedLock } from './types.js'
  * means.
  */
 const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const
-
-/** The longest Node.js timer, about 24 days. A longer one would fire immediately. */
-const maxTimer = 2 ** 31 - 1
 
 /** Minimum timeout in milliseconds. A shorter timeout means "try once", which still takes several requests. */
 const minTimeout = 1000
@@ -134,7 +132,7 @@ function waitSignal(flags: ParsedFlags): LockWait {
   const timer =
     timeout === undefined || timeout === 0
       ? undefined
-      : setTimeout(stop, Math.min(Math.max(timeout, minTimeout), maxTimer))
+      : setTimeout(stop, Math.min(Math.max(timeout, minTimeout), maxTimerMs))
   const cancelTimeout = (): void => {
     clearTimeout(timer)
   }

@@ -5,6 +5,7 @@ import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import type { LogFileOptions, LogLevel } from '../../lib/telemetry/index.js'
 import { parseDuration } from '../../lib/time/duration.js'
+import { maxTimerMs } from '../../lib/async/clock.js'
 
 /* Converts flags to settings. Each function throws MusterError USAGE for an invalid value. */
 
@@ -23,11 +24,9 @@ function signalOf(flags: ParsedFlags, name: string): Signal | undefined {
 function durationOf(flags: ParsedFlags, name: string, defaultValue: number): number {
   const text = flagValue(flags, name)
   const value = text === undefined ? defaultValue : (parseDuration(text) ?? -1)
-  if (value >= 0) return Math.min(value, longestTimerMs)
+  if (value >= 0) return Math.min(value, maxTimerMs)
   throw new MusterError('USAGE', `-${name}: "${text ?? ''}" is not a duration`, { hint: 'write e.g. 10s' })
 }
-
-const longestTimerMs = 2 ** 31 - 1
 
 /** The signals that reload and stop `muster template` itself. */
 export function signalsOf(flags: ParsedFlags, hasChild: boolean): { readonly reload: Signal; readonly kill: Signal } {
@@ -47,7 +46,7 @@ export function retryPolicy(flags: ParsedFlags): RetryPolicy {
   const attempts = Number(flagValue(flags, 'consul-retry-attempts') ?? defaultRetry.attempts)
   return {
     min: durationOf(flags, 'consul-retry-backoff', 0) || defaultRetry.min,
-    max: durationOf(flags, 'consul-retry-max-backoff', defaultRetry.max) || longestTimerMs,
+    max: durationOf(flags, 'consul-retry-max-backoff', defaultRetry.max) || maxTimerMs,
     attempts: flagValue(flags, 'consul-retry') === 'false' ? 0 : attempts > 0 ? attempts : Infinity,
   }
 }

@@ -2,6 +2,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { JobLocation } from '../../model/consumers/exec-job.js'
 import { sameName } from '../../lib/text/same-name.js'
+import { pause } from '../../lib/async/pause.js'
 
 /** In-process access to this agent's HTTP API. Rejects when `signal` is aborted. */
 export interface InProcessApi {
@@ -104,9 +105,7 @@ export class JobReports {
         problem = errorMessage(error)
       }
       if (this.#clock.monotonic() >= until) throw jobOverError(`the servers are unavailable: ${problem}`)
-      await new Promise<void>(resolve => {
-        this.#clock.after(timingMs.retry, resolve)
-      })
+      await pause(this.#clock, timingMs.retry)
       this.#signal.throwIfAborted()
     }
   }

@@ -1,5 +1,6 @@
 import type { Readiness as AgentReadiness } from '../../agent/index.js'
 import { MusterError } from '../../lib/errors.js'
+import { pause } from '../../lib/async/pause.js'
 import { isSingleServer, type Settings } from '../../config/index.js'
 import type { RouteDeps } from '../deps.js'
 import type { Endpoint } from '../route.js'
@@ -69,9 +70,7 @@ export class ReadinessGate {
   async #pollUntil(ms: number, condition: () => boolean): Promise<boolean> {
     const { clock } = this.#deps
     for (const deadline = clock.monotonic() + ms; clock.monotonic() < deadline;) {
-      await new Promise<void>(resolve => {
-        clock.after(pollIntervalMs, resolve)
-      })
+      await pause(clock, pollIntervalMs)
       if (condition()) return true
     }
     return false

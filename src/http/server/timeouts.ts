@@ -1,13 +1,14 @@
 import type { RequestListener, ServerOptions } from 'node:http'
 import type { Settings } from '../../config/index.js'
+import { maxTimerMs } from '../../lib/async/clock.js'
 
-/** Node.js runs a longer timer at once. This leaves room for the second that it adds to the idle timeout. */
-const maxTimerMs = 2 ** 31 - 2000
+/** Leaves room for the second that Node.js adds to the idle timeout. */
+const maxTimeoutMs = maxTimerMs - 1999
 /** Bounds of the interval at which Node.js looks for slow requests. */
 const checkMs = { min: 50, max: 2000 }
 
 /** Converts a timeout of the settings, where 0 means none. */
-const timerMs = (timeout: number): number => (timeout === 0 ? maxTimerMs : Math.min(Math.ceil(timeout), maxTimerMs))
+const timerMs = (timeout: number): number => (timeout === 0 ? maxTimeoutMs : Math.min(Math.ceil(timeout), maxTimeoutMs))
 
 /** Returns the server options for the timeouts of requests and idle connections. */
 export function timeoutOptions({ readHeaderTimeout, readTimeout, idleTimeout }: Settings['http']) {

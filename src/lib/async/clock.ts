@@ -1,3 +1,6 @@
+/** The longest delay of a Node.js timer, 24.8 days. A longer one would fire at once. */
+export const maxTimerMs = 2 ** 31 - 1
+
 /** A running timer; `cancel` is safe to call more than once and after it fired. */
 export interface Timer {
   cancel(): void
@@ -14,7 +17,7 @@ export interface Clock {
   after(delay: number, run: () => void): Timer
 }
 
-/** The system clock. Delays are capped at the setTimeout maximum (24.8 days). */
+/** The system clock. Delays are capped at {@link maxTimerMs}. */
 export const systemClock: Clock = machineClock(timer => {
   timer.unref()
 })
@@ -30,7 +33,7 @@ function machineClock(onTimerCreated: (timer: NodeJS.Timeout) => void): Clock {
     now: () => Date.now(),
     monotonic: () => performance.now(),
     after: (delay, run) => {
-      const timer = setTimeout(run, Math.min(Math.max(delay, 0), 0x7fffffff))
+      const timer = setTimeout(run, Math.min(Math.max(delay, 0), maxTimerMs))
       onTimerCreated(timer)
       return {
         cancel: () => {

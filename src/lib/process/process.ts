@@ -5,6 +5,7 @@ import { openInput, openOutput, relay, socketOutput, untilClosed, type LaterOutp
 import { spawn, type ChildProcess } from './spawn.js'
 import { TailBuffer } from './tail-buffer.js'
 import { withDeadline } from '../async/with-deadline.js'
+import { maxTimerMs } from '../async/clock.js'
 
 /** How a child process exited, and the tail of its combined stdout and stderr. */
 export interface ProcessResult {
@@ -43,8 +44,6 @@ export interface ProcessLimits {
 
 /** With `leavesChildren`, how long after the exit output is still awaited, in milliseconds. */
 const drainMs = 100
-/** A longer timer would fire at once. */
-const longestTimerMs = 2 ** 31 - 1
 
 /**
  * Runs an executable without a shell, in its own process group. On timeout or abort, sends SIGKILL to the whole group
@@ -91,7 +90,7 @@ export async function runProcess(args: readonly string[], limits: ProcessLimits)
 }
 
 function waitForOutcome(child: ChildProcess, streams: readonly Readable[], limits: ProcessLimits) {
-  return withDeadline<ProcessResult['outcome']>(limits.signal, Math.min(limits.timeout, longestTimerMs), done => {
+  return withDeadline<ProcessResult['outcome']>(limits.signal, Math.min(limits.timeout, maxTimerMs), done => {
     let drain: NodeJS.Timeout | undefined
     const end = (): void => {
       const { exitCode: code, signalCode: signal } = child

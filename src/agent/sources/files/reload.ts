@@ -4,6 +4,7 @@ import { deferred, type Deferred } from '../../../lib/async/deferred.js'
 import { errorMessage } from '../../../lib/errors.js'
 import type { ConfigLoad, DeclaredChange, Diagnostic, LoadedFile, Origin, Settings } from '../../../config/index.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
+import { pause } from '../../../lib/async/pause.js'
 import type { AgentApi, ReloadReport, ReloadSummary } from '../../api.js'
 import { compareDeclared } from '../compare-declared.js'
 import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
@@ -254,9 +255,7 @@ export class Reloader {
         0,
       )
       if (remainingMs <= 0 || attempt >= maxReadAttempts || this.#closed) return load
-      await new Promise<void>(resolve => {
-        this.#deps.clock.after(remainingMs, resolve)
-      })
+      await pause(this.#deps.clock, remainingMs)
     }
   }
 

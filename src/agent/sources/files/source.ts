@@ -1,7 +1,7 @@
 import type { Clock } from '../../../lib/async/clock.js'
-import { pause } from '../../../lib/async/pause.js'
 import { isConfigFile, isNotTemporaryFile, type WatchTargets } from '../../../config/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
+import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import type { InitialLoad, Reloader } from './reload.js'
 import { ConfigWatcher, type WatchTarget } from './watcher.js'
 import type { ServiceSource, ApplyDeclarations } from '../source.js'
@@ -38,9 +38,7 @@ export class FileSource implements ServiceSource {
     reloader.start(update)
     if (!reloader.settings.autoReloadConfig) return
     // The watcher stats every file, which would delay the first sync.
-    const waiting = new AbortController()
-    await Promise.race([firstSync, pause(clock, watchAfterMs, waiting.signal)])
-    waiting.abort()
+    await waitAtMost(clock, watchAfterMs, firstSync)
     if (!this.#isClosed) await this.#watch()
   }
 

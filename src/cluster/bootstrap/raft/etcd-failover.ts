@@ -4,6 +4,7 @@ import { pause } from '../../../lib/async/pause.js'
 import type { EtcdProcess } from '../../../store/etcd/supervisor/index.js'
 import type { Failover, RpcClient } from '../../rpc/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
+import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { lanAddress } from '../../addresses.js'
 import { methods, readServerRaftStatus } from '../../server-messages.js'
 import type { Formation } from '../types.js'
@@ -91,21 +92,13 @@ export class EtcdFailover implements Failover {
     const { state } = formation
     if (state.phase !== 'member') return false
     const local: { health: EtcdHealth } = { health: 'down' }
-    await new Promise<void>(resolve => {
-      const timer = clock.after(timingMs.timeout, resolve)
-      void process.admin
-        .status()
-        .then(
-          ({ leader }) => {
-            local.health = leader === '' ? 'leaderless' : 'healthy'
-          },
-          () => undefined,
-        )
-        .finally(() => {
-          timer.cancel()
-          resolve()
-        })
-    })
+    const probed = process.admin.status().then(
+      ({ leader }) => {
+        local.health = leader === '' ? 'leaderless' : 'healthy'
+      },
+      () => undefined,
+    )
+    await waitAtMost(clock, timingMs.timeout, probed)
     const hasAlternative = local.health !== 'healthy' && (await this.#hasAlternative(state.cluster, local.health))
     // On a busy machine the status may have arrived late, while the other servers were queried.
     this.#health = local.health

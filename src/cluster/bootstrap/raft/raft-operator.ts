@@ -1,5 +1,6 @@
 import { MusterError } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
+import { pause } from '../../../lib/async/pause.js'
 import type { EtcdAdmin } from '../../../store/index.js'
 import {
   effectiveConfiguration,
@@ -201,9 +202,7 @@ export class RaftOperator implements ClusterOperator {
       if (isCurrent) await member.refresh()
       if (isCurrent && member.leader.address !== '' && done()) return
       if (clock.monotonic() >= deadline) throw noLeader()
-      await new Promise<void>(resolve => {
-        clock.after(50, resolve)
-      })
+      await pause(clock, 50)
     }
   }
 }

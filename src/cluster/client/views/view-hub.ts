@@ -6,6 +6,7 @@ import { MusterError } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { wholeViews } from '../../../compat/whole-views.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
+import { pause } from '../../../lib/async/pause.js'
 import { leaseTtl } from '../../membership/leases/lease-ttl.js'
 import { MessageReader, type RpcRequirements, type RpcServer, type RpcSink } from '../../rpc/index.js'
 import { LiveView, viewResources } from './live-view.js'
@@ -295,10 +296,6 @@ export class ViewHub {
     const { catalog, clock, ready } = this.#options
     const { signal } = shared.closed
     const { kind, name } = shared.view.id
-    const pause = () =>
-      new Promise<void>(resolve => {
-        clock.after(minRebuildIntervalMs, resolve)
-      })
     let topic = first
     // Copy the index, since the topic's own index keeps advancing.
     let after = first?.index
@@ -314,7 +311,7 @@ export class ViewHub {
         ))
       const isAvailable = signal.aborted || ready === undefined || (await ready(requireReducedKind(kind), name))
       if (signal.aborted) return
-      if (topic !== undefined && kind === 'address') await pause()
+      if (topic !== undefined && kind === 'address') await pause(clock, minRebuildIntervalMs)
       if (isAvailable) {
         const before = shared.view.state
         topic = shared.view.build(catalog)
@@ -322,7 +319,8 @@ export class ViewHub {
         if (shared.view.state !== before) for (const stream of shared.streams) stream.offer(shared)
       }
       // Pause, since waits return immediately on a closed catalog, and a failed remote query may succeed later.
-      if (!isAvailable || (!hasChanged && clock.monotonic() - startedAt < minRebuildIntervalMs)) await pause()
+      if (!isAvailable || (!hasChanged && clock.monotonic() - startedAt < minRebuildIntervalMs))
+        await pause(clock, minRebuildIntervalMs)
     }
   }
 }

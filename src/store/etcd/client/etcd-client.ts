@@ -1,5 +1,6 @@
 import type { Clock } from '../../../lib/async/clock.js'
 import type { MusterError } from '../../../lib/errors.js'
+import { pause } from '../../../lib/async/pause.js'
 import { storeClosed } from '../../errors.js'
 import type { EtcdChannel } from './channel.js'
 import {
@@ -81,17 +82,15 @@ export class EtcdClient {
         if (isNoSpace(error)) throw noSpace(error)
         if (!isSafeToRetry(error) && !isUncertain(error)) throw mapError(error)
         if (isEndpointError(error)) this.channel.failOver(endpoint)
-        const pause = backoff.next()
-        if (this.clock.monotonic() + pause >= deadline) throw noLeader(error)
-        await this.pause(pause)
+        const delay = backoff.next()
+        if (this.clock.monotonic() + delay >= deadline) throw noLeader(error)
+        await this.pause(delay)
       }
     }
   }
 
   pause(delay: number): Promise<void> {
-    return new Promise(resolve => {
-      this.clock.after(delay, resolve)
-    })
+    return pause(this.clock, delay)
   }
 
   observeTerm(term: number): void {
@@ -104,9 +103,9 @@ export class AttemptBackoff {
   #next = firstRetryDelayMs
 
   next(): number {
-    const pause = this.#next
-    this.#next = Math.min(maxRetryDelayMs, pause * 1.5)
-    return pause
+    const delay = this.#next
+    this.#next = Math.min(maxRetryDelayMs, delay * 1.5)
+    return delay
   }
 
   reset(): void {

@@ -1,4 +1,5 @@
 import { MusterError } from '../../../lib/errors.js'
+import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import type { EtcdClient } from './etcd-client.js'
 import { noLeader } from './protocol/errors.js'
 import type { WatchFeed } from './watch-feed.js'
@@ -78,21 +79,8 @@ export class FeedSync {
   }
 
   /** Whether the feed reaches the revision within `delay` milliseconds. */
-  #isReceivedWithin(revision: number, delay: number): Promise<boolean> {
-    return new Promise((resolve, reject) => {
-      const timer = this.#client.clock.after(delay, () => {
-        resolve(false)
-      })
-      this.#feed.received.waitFor(revision).then(
-        () => {
-          timer.cancel()
-          resolve(true)
-        },
-        (reason: unknown) => {
-          timer.cancel()
-          reject(reason instanceof Error ? reason : new Error(String(reason)))
-        },
-      )
-    })
+  async #isReceivedWithin(revision: number, delay: number): Promise<boolean> {
+    const received = this.#feed.received.waitFor(revision).then(() => true)
+    return (await waitAtMost(this.#client.clock, delay, received)) ?? false
   }
 }

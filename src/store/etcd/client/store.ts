@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { systemClock, type Clock } from '../../../lib/async/clock.js'
 import { milliseconds, type Duration } from '../../../lib/time/duration.js'
 import type { MusterError } from '../../../lib/errors.js'
+import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { compacted, storeClosed } from '../../errors.js'
 import {
   revision,
@@ -250,12 +251,9 @@ class EtcdStore implements Store {
    * @throws MusterError STORE_NO_LEADER
    */
   async #waitForStart(): Promise<Components> {
-    const started = this.#start()
-    const timeout = this.#client.pause(this.#client.holdTimeoutMs).then(() => {
+    const started = this.#start().then(() => true)
+    if (!(await waitAtMost(this.#client.clock, this.#client.holdTimeoutMs, started)))
       throw noLeader(new Error('the first load got no response'))
-    })
-    timeout.catch(() => undefined)
-    await Promise.race([started, timeout])
     if (this.#components === undefined) throw storeClosed()
     return this.#components
   }

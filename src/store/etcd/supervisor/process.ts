@@ -2,7 +2,7 @@ import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { hostPort, parseHostPort } from '../../../lib/net/host-port.js'
 import { ensureFolder } from '../../../lib/fs/folder.js'
 import { milliseconds } from '../../../lib/time/duration.js'
-import { pause } from '../../../lib/async/pause.js'
+import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { openEtcdAdmin, type PauseWrites, type EtcdAdmin } from '../../index.js'
 import { peerUrlOf } from './arguments.js'
 import { queryPeerPort, clusterVersion } from './http-probes.js'
@@ -228,7 +228,7 @@ class EtcdSupervisor implements EtcdProcess {
     }
     const timer = clock.after(writePauseMs.max, release)
     this.#resumeWrites = release
-    await Promise.race([paused, pause(clock, writePauseMs.drain)])
+    await waitAtMost(clock, writePauseMs.drain, paused)
   }
 }
 

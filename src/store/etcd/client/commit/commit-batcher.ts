@@ -1,4 +1,4 @@
-import type { Timer } from '../../../../lib/async/clock.js'
+import { waitAtMost } from '../../../../lib/async/wait-at-most.js'
 import { leaseLost, storeClosed } from '../../../errors.js'
 import { revision, type Committed, type Transaction } from '../../../store.js'
 import { transactionError } from '../../../validate-transaction.js'
@@ -267,14 +267,7 @@ export class CommitBatcher {
       this.#client.report({ kind: 'writable', message: 'etcd is accepting writes again' })
     }
     // Wait so that callers whose commits resolve can join the next batch, but do not delay it for a slow watch.
-    let timer: Timer | undefined
-    await Promise.race([
-      this.#resolveWhenVisible(commits, accepted, header.revision),
-      new Promise<void>(resolve => {
-        timer = this.#client.clock.after(maxWatchWaitMs, resolve)
-      }),
-    ])
-    timer?.cancel()
+    await waitAtMost(this.#client.clock, maxWatchWaitMs, this.#resolveWhenVisible(commits, accepted, header.revision))
   }
 
   /** Resolves the commits once watchers have seen the writes. The next batch may already be in flight. */

@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../../../lib/async/clock.js'
+import { pause } from '../../../../lib/async/pause.js'
 import type { LeaseRecord, ServerRun } from './record.js'
 import { nextLeaseStatus, type RemoteLease, type ReadLeaseStatus } from './lease-status.js'
 import type { ReadPeers } from './types.js'
@@ -131,9 +132,7 @@ export class VisibilityGate {
         )
         .catch(() => undefined)
       if (controller.signal.aborted) return
-      await new Promise<void>(resolve => {
-        this.#deps.clock.after(retryMs, resolve)
-      })
+      await pause(this.#deps.clock, retryMs)
       if (controller.signal.aborted) return
     }
     this.#holderWatch = undefined
