@@ -1,10 +1,10 @@
-import type { IncomingMessage } from 'node:http'
-import { limitedSignal } from '../lib/async/limited-signal.js'
+import { withTimeout } from '../lib/async/with-timeout.js'
 import { fieldsOf, tryParseObject, type Fields } from '../lib/data/plain-data.js'
-import { dialRequest } from '../lib/http/dial-request.js'
+import { dialRequest, responseTo } from '../lib/http/dial-request.js'
 import { bareHost, portOf } from '../lib/http/http-url.js'
 import { networkReason } from '../lib/net/dial-error.js'
 import { systemCas } from '../lib/tls/index.js'
+import { readAtMost } from '../lib/data/read-at-most.js'
 
 const timeoutMs = 10_000
 const maxResponseBytes = 16 * 1024 * 1024
@@ -20,33 +20,22 @@ interface LookupRequest {
 }
 
 /** Returns the body of a 200 response. Uses no proxy and follows no redirect, since requests carry credentials. */
-export async function requestText(url: URL, { body, ca, signal, ...options }: LookupRequest): Promise<string> {
-  const limit = limitedSignal(signal, timeoutMs)
-  try {
-    const tls = url.protocol === 'https:' ? { ca: ca ?? [...systemCas()] } : undefined
-    const target = { host: bareHost(url), port: portOf({ url }), tls }
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      dialRequest(target, { ...options, path: url.pathname + url.search, signal: limit.signal })
-        .on('response', resolve)
-        .on('error', reject)
-        .end(body)
-    })
-    const chunks: Buffer[] = []
-    let size = 0
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      if ((size += chunk.length) > maxResponseBytes) throw new Error(`the response exceeds ${maxResponseBytes} bytes`)
-      chunks.push(chunk)
+export const requestText = (url: URL, { body, ca, signal: parent, ...options }: LookupRequest): Promise<string> =>
+  withTimeout(parent, timeoutMs, async signal => {
+    try {
+      const tls = url.protocol === 'https:' ? { ca: ca ?? [...systemCas()] } : undefined
+      const target = { host: bareHost(url), port: portOf({ url }), tls }
+      const sent = dialRequest(target, { ...options, path: url.pathname + url.search, signal })
+      const response = await responseTo(sent, body)
+      const tooLarge = (): Error => new Error(`the response exceeds ${maxResponseBytes} bytes`)
+      const text = (await readAtMost(response, maxResponseBytes, tooLarge)).toString()
+      if (response.statusCode !== 200) throw new Error(`status ${response.statusCode ?? 0}${reasonIn(text)}`)
+      return text
+    } catch (cause) {
+      const reason = signal.aborted ? `no response within ${timeoutMs / 1000} s` : networkReason(cause)
+      throw new Error(`${url.origin}${url.pathname}: ${reason}`, { cause })
     }
-    const text = Buffer.concat(chunks).toString()
-    if (response.statusCode !== 200) throw new Error(`status ${response.statusCode ?? 0}${reasonIn(text)}`)
-    return text
-  } catch (cause) {
-    const reason = limit.signal.aborted ? `no response within ${timeoutMs / 1000} s` : networkReason(cause)
-    throw new Error(`${url.origin}${url.pathname}: ${reason}`, { cause })
-  } finally {
-    limit.release()
-  }
-}
+  })
 
 export async function requestJson(url: URL, request: LookupRequest): Promise<Fields> {
   const value = tryParseObject(await requestText(url, request))

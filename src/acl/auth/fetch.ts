@@ -1,8 +1,9 @@
 import { STATUS_CODES } from 'node:http'
 import { seconds } from '../../lib/time/duration.js'
 import { errorMessage } from '../../lib/errors.js'
-import { limitedSignal } from '../../lib/async/limited-signal.js'
+import { withTimeout } from '../../lib/async/with-timeout.js'
 import { trustAnchors } from '../../lib/text/pem-certificates.js'
+import { requestUrl } from '../../lib/http/request-url.js'
 import { providerError } from './errors.js'
 
 export interface ProviderRequest {
@@ -36,40 +37,26 @@ const maxReplyBytes = 1024 * 1024
 
 /** Uses a new connection for each request, since logins are rare and certificates may have changed. */
 export const providerFetch: ProviderFetch = async ({ url, caCert, body, bearer }, closing) => {
-  const { Agent, connector, request } = await import('../../lib/http/http-client.js')
-  const agent = new Agent({ connect: connector(caCert === '' ? {} : { ca: trustAnchors(caCert) }) })
-  const limit = limitedSignal(closing, timeout)
+  const request = {
+    method: body === undefined ? 'GET' : 'POST',
+    headers: {
+      accept: 'application/json',
+      ...(body !== undefined && { 'content-type': 'application/json' }),
+      ...(bearer !== undefined && { authorization: `Bearer ${bearer}` }),
+    },
+    body: body === undefined ? undefined : JSON.stringify(body),
+    tls: caCert === '' ? {} : { ca: trustAnchors(caCert) },
+    maxBytes: maxReplyBytes,
+  }
   try {
-    const response = await request(url, {
-      method: body === undefined ? 'GET' : 'POST',
-      headers: {
-        accept: 'application/json',
-        ...(body !== undefined && { 'content-type': 'application/json' }),
-        ...(bearer !== undefined && { authorization: `Bearer ${bearer}` }),
-      },
-      ...(body !== undefined && { body: JSON.stringify(body) }),
-      dispatcher: agent,
-      signal: limit.signal,
-    })
-    const status = response.statusCode
-    const statusLine = `${status} ${STATUS_CODES[status] ?? ''}`.trimEnd()
-    return { status, statusLine, text: await readText(response.body) }
+    const { status, body: received } = await withTimeout(
+      closing,
+      timeout,
+      signal => requestUrl(url, { ...request, signal }),
+      cause => new Error(`no answer within ${timeout / 1000} s`, { cause }),
+    )
+    return { status, statusLine: `${status} ${STATUS_CODES[status] ?? ''}`.trimEnd(), text: received.toString() }
   } catch (error) {
-    if (limit.signal.aborted && !closing.aborted) throw providerError(`no answer within ${timeout / 1000} s`, error)
     throw providerError(errorMessage(error), error)
-  } finally {
-    limit.release()
-    await agent.destroy()
   }
-}
-
-async function readText(body: AsyncIterable<Buffer>): Promise<string> {
-  const chunks: Buffer[] = []
-  let size = 0
-  for await (const chunk of body) {
-    size += chunk.length
-    if (size > maxReplyBytes) throw providerError(`the response is larger than ${maxReplyBytes} bytes`)
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks).toString('utf8')
 }

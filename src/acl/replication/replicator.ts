@@ -1,6 +1,6 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { limitedSignal } from '../../lib/async/limited-signal.js'
+import { withTimeout } from '../../lib/async/with-timeout.js'
 import { pause } from '../../lib/async/pause.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import type { CatalogReads, CatalogWrites } from '../../catalog/api.js'
@@ -145,14 +145,11 @@ class AclReplicator {
   /** @throws MusterError with a hint for the operator */
   async #request(kind: ReplicatedKind, query: string): Promise<PrimaryResponse> {
     const { request, source } = this.#deps
-    const { signal, release } = limitedSignal(this.#closed, longestWait * 1000 + responseTimeoutMs)
-    try {
-      const response = await request(`/v1/internal/acl/copies/${kind}?${query}`, signal)
-      if (response?.status !== 200) throw replicationError(source, kind, response)
-      return response
-    } finally {
-      release()
-    }
+    const response = await withTimeout(this.#closed, longestWait * 1000 + responseTimeoutMs, signal =>
+      request(`/v1/internal/acl/copies/${kind}?${query}`, signal),
+    )
+    if (response?.status !== 200) throw replicationError(source, kind, response)
+    return response
   }
 }
 

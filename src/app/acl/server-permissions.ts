@@ -7,7 +7,7 @@ import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { isSecondary, type Settings } from '../../config/index.js'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { MusterError } from '../../lib/errors.js'
-import { limitedSignal } from '../../lib/async/limited-signal.js'
+import { withTimeout } from '../../lib/async/with-timeout.js'
 import { isObject } from '../../lib/data/plain-data.js'
 
 /** Timeout for the primary datacenter. Short, because a client request waits for it. */
@@ -21,9 +21,8 @@ const primaryTokenResolver = (
   { datacenter, primaryDatacenter: source, acl: { defaultPolicy } }: Settings,
   wan: Pick<Wan, 'route'>,
 ): ConstructorParameters<typeof RemoteTokenResolver>[0]['pool'] => ({
-  call: async (_method, _body, { token = '' } = {}) => {
-    const { signal, release } = limitedSignal(new AbortController().signal, responseTimeoutMs)
-    try {
+  call: (_method, _body, { token = '' } = {}) =>
+    withTimeout(undefined, responseTimeoutMs, async signal => {
       const target = `/v1/internal/acl/rights?for=${datacenter}`
       const headers = token === '' ? [] : [tokenHeader, tokenForHeader(token)]
       const response = await wan.route(source)?.request({ method: 'GET', target, headers }, signal)
@@ -32,10 +31,7 @@ const primaryTokenResolver = (
       const description: unknown = response?.status === 200 ? JSON.parse(response.body) : undefined
       if (isObject(description)) return { ...description, defaultPolicy }
       throw new MusterError('CLUSTER_UNREACHABLE', `no server in ${source} could resolve the token`)
-    } finally {
-      release()
-    }
-  },
+    }),
 })
 
 const denialCode = (text: string): string => (text.includes('ACL not found') ? 'ACL_NOT_FOUND' : 'ACL_DENIED')

@@ -1,9 +1,10 @@
 import type http from 'node:http'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
-import { dialRequest, KeepAliveAgent } from '../../lib/http/dial-request.js'
+import { dialRequest, KeepAliveAgent, responseTo } from '../../lib/http/dial-request.js'
 import type { DialTls } from '../../lib/net/dial.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
+import { readAtMost } from '../../lib/data/read-at-most.js'
 import { clientSettings, type ClientSettings } from './client-settings.js'
 import type { Io } from '../output/io.js'
 import { explainTls } from '../tls/explain.js'
@@ -83,13 +84,10 @@ export class ApiClient {
     signal?: AbortSignal,
   ): Promise<AgentResponse> {
     const response = await this.#send(method, path, query, body, signal)
-    let bytes: Buffer
-    try {
-      bytes = await readResponseBody(response)
-    } catch (error) {
+    const bytes = await readAtMost(response, Infinity).catch((error: unknown) => {
       // The connection was lost while reading the response.
-      throw this.#unreachable(error instanceof Error ? error : new Error(String(error)))
-    }
+      throw this.#unreachable(error)
+    })
     return { status: response.statusCode ?? 0, headers: response.headers, body: bytes.toString('utf8') }
   }
 
@@ -102,7 +100,7 @@ export class ApiClient {
     query: ApiQuery = {},
   ): Promise<{ readonly headers: http.IncomingHttpHeaders; readonly bytes: Buffer }> {
     const response = await this.#send('GET', path, query)
-    const bytes = await readResponseBody(response)
+    const bytes = await readAtMost(response, Infinity)
     if (response.statusCode !== 200)
       throw unexpected({ status: response.statusCode ?? 0, headers: response.headers, body: bytes.toString('utf8') })
     return { headers: response.headers, bytes }
@@ -111,14 +109,12 @@ export class ApiClient {
   /** Streams a GET's body as text to `onData` until it ends or `signal` aborts. @throws as {@link ApiClient.get}. */
   async stream(path: string, query: ApiQuery, onData: (text: string) => void, signal: AbortSignal): Promise<void> {
     const response = await this.#send('GET', path, query, undefined, signal)
-    response.setEncoding('utf8')
     if (response.statusCode !== 200) {
-      let text = ''
-      for await (const chunk of response) text += chunk as string
+      const text = (await readAtMost(response, Infinity)).toString()
       throw unexpected({ status: response.statusCode ?? 0, headers: response.headers, body: text })
     }
     try {
-      for await (const chunk of response) onData(chunk as string)
+      for await (const chunk of response.setEncoding('utf8')) onData(chunk as string)
     } catch (error) {
       if (!signal.aborted)
         throw new MusterError('CLI_UNREACHABLE', `lost the connection to the agent: ${errorMessage(error)}`, {
@@ -167,12 +163,8 @@ export class ApiClient {
     }
     const address = target.kind === 'unix' ? { socketPath: target.path } : { host: target.host, port: target.port }
     const request = dialRequest({ ...address, tls: secure ? await dialTls(tls) : undefined }, options)
-    return new Promise((resolve, reject) => {
-      request.once('response', resolve)
-      request.once('error', error => {
-        reject(this.#unreachable(error))
-      })
-      request.end(body)
+    return responseTo(request, body).catch((error: unknown) => {
+      throw this.#unreachable(error)
     })
   }
 
@@ -194,7 +186,8 @@ export class ApiClient {
     return text === '' ? '' : `?${text}`
   }
 
-  #unreachable(error: Error): MusterError {
+  #unreachable(thrown: unknown): MusterError {
+    const error = thrown instanceof Error ? thrown : new Error(String(thrown))
     const { target, tls } = this.#settings
     const endpoint = target.kind === 'unix' ? target.path : `${target.host}:${target.port}`
     const explained =
@@ -226,12 +219,6 @@ export class ApiClient {
 async function dialTls({ ca, pair, serverName, verify }: ClientSettings['tls']): Promise<DialTls> {
   const { systemCas } = await import('../../lib/tls/index.js')
   return { ca: [...(ca ?? systemCas())], ...pair, serverName, rejectUnauthorized: verify }
-}
-
-async function readResponseBody(response: http.IncomingMessage): Promise<Buffer> {
-  const chunks: Buffer[] = []
-  for await (const chunk of response) chunks.push(chunk as Buffer)
-  return Buffer.concat(chunks)
 }
 
 /** The body that an HTTPS port returns for a plaintext request. */

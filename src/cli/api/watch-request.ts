@@ -1,4 +1,4 @@
-import { limitedSignal } from '../../lib/async/limited-signal.js'
+import { withTimeout } from '../../lib/async/with-timeout.js'
 import { MusterError } from '../../lib/errors.js'
 import { formatDuration, milliseconds, parseDuration } from '../../lib/time/duration.js'
 import type { AgentResponse, ApiClient } from './client.js'
@@ -11,7 +11,7 @@ const defaultLimits = { wait: 45_000, slack: 10_000, immediate: 30_000 }
  * connection that has gone silent is noticed within a minute.
  * @throws MusterError CLI_UNREACHABLE
  */
-export async function watchRequest(
+export function watchRequest(
   client: Pick<ApiClient, 'request'>,
   target: string,
   signal: AbortSignal,
@@ -24,15 +24,11 @@ export async function watchRequest(
   // The agent adds up to a sixteenth to the wait.
   const timeout = wait > 0 ? wait + wait / 16 + limits.slack : limits.immediate
   const query = Object.fromEntries([...search.keys()].map(name => [name, search.getAll(name)]))
-  const limited = limitedSignal(signal, timeout)
-  try {
-    return await client.request('GET', path, query, undefined, limited.signal)
-  } catch (error) {
-    if (signal.aborted || !limited.signal.aborted) throw error
-    throw new MusterError('CLI_UNREACHABLE', `the agent did not respond within ${Math.ceil(timeout / 1000)}s`, {
-      cause: error,
-    })
-  } finally {
-    limited.release()
-  }
+  return withTimeout(
+    signal,
+    timeout,
+    limited => client.request('GET', path, query, undefined, limited),
+    cause =>
+      new MusterError('CLI_UNREACHABLE', `the agent did not respond within ${Math.ceil(timeout / 1000)}s`, { cause }),
+  )
 }

@@ -17,6 +17,7 @@ import type { Io } from '../output/io.js'
 import { unreadableByAgent, userFlag } from './agent-user.js'
 import { expansionOf } from './expansion.js'
 import { count } from '../../lib/text/count.js'
+import { readAtMost } from '../../lib/data/read-at-most.js'
 
 /** Maximum bytes read from stdin, the same as for a file. Guards against an endless stream. */
 const stdinLimit = 16 * 1024 * 1024
@@ -116,13 +117,6 @@ async function validateInput(
 }
 
 async function readAll(io: Io): Promise<string> {
-  const chunks: Buffer[] = []
-  let size = 0
-  for await (const chunk of io.stdin) {
-    const bytes = chunk as Buffer
-    size += bytes.length
-    if (size > stdinLimit) throw new MusterError('USAGE', `standard input is longer than ${stdinLimit} bytes`)
-    chunks.push(bytes)
-  }
-  return decodeText(Buffer.concat(chunks), 'standard input')
+  const tooLarge = (): Error => new MusterError('USAGE', `standard input is longer than ${stdinLimit} bytes`)
+  return decodeText(await readAtMost(io.stdin, stdinLimit, tooLarge), 'standard input')
 }

@@ -1,5 +1,5 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { limitedSignal } from '../../lib/async/limited-signal.js'
+import { withTimeout } from '../../lib/async/with-timeout.js'
 import type { TarFile } from '../../backup/snapshot/index.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { commandClock } from '../../lib/async/clock.js'
@@ -89,32 +89,32 @@ export async function capture(
     }
   }
   for (const [target, path, name] of staticFiles) if (plan.targets.includes(target)) await get(path, name)
-  const { signal: finished, release } = limitedSignal(signal, plan.duration)
-  const deadline = performance.now() + plan.duration
-  let isProfiling = plan.targets.includes('pprof')
-  const logs = plan.targets.includes('logs') ? logOf(client, finished, reporter) : undefined
-  for (let i = 0; !finished.aborted; i++) {
-    const at = String(Math.floor(Date.now() / 1000))
-    reporter.info(`==> Beginning capture interval ${at} (${i})`)
-    if (plan.targets.includes('metrics')) await get('/v1/agent/metrics', `${at}/metrics.json`)
-    if (!isProfiling && !plan.targets.some(target => target === 'metrics' || target === 'logs')) break
-    const next = pause(commandClock, plan.interval, finished)
-    if (isProfiling) {
-      const captured = await profiles(
-        client,
-        Math.min(plan.interval, deadline - performance.now()),
-        text => {
-          reporter.warn(text)
-        },
-        signal,
-      )
-      isProfiling = captured !== undefined
-      for (const { name, data } of captured ?? []) files.push({ name: `${at}/${name}`, data })
+  await withTimeout(signal, plan.duration, async finished => {
+    const deadline = performance.now() + plan.duration
+    let isProfiling = plan.targets.includes('pprof')
+    const logs = plan.targets.includes('logs') ? logOf(client, finished, reporter) : undefined
+    for (let i = 0; !finished.aborted; i++) {
+      const at = String(Math.floor(Date.now() / 1000))
+      reporter.info(`==> Beginning capture interval ${at} (${i})`)
+      if (plan.targets.includes('metrics')) await get('/v1/agent/metrics', `${at}/metrics.json`)
+      if (!isProfiling && !plan.targets.some(target => target === 'metrics' || target === 'logs')) break
+      const next = pause(commandClock, plan.interval, finished)
+      if (isProfiling) {
+        const captured = await profiles(
+          client,
+          Math.min(plan.interval, deadline - performance.now()),
+          text => {
+            reporter.warn(text)
+          },
+          signal,
+        )
+        isProfiling = captured !== undefined
+        for (const { name, data } of captured ?? []) files.push({ name: `${at}/${name}`, data })
+      }
+      await next
     }
-    await next
-  }
-  if (logs !== undefined) files.push({ name: 'consul.log', data: await logs })
-  release()
+    if (logs !== undefined) files.push({ name: 'consul.log', data: await logs })
+  })
   return files
 }
 

@@ -1,6 +1,6 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
-import { limitedSignal } from '../../lib/async/limited-signal.js'
+import { withTimeout } from '../../lib/async/with-timeout.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
@@ -163,21 +163,16 @@ async function printReports(reports: ExecReportReader, wait: number, { io, logVe
   let lastReportAt = performance.now()
   for (;;) {
     const waitMs = acknowledged.size > exits.size ? 2 * wait : wait
-    const { signal: silence, release } = limitedSignal(
-      io.interrupted,
-      Math.max(0, lastReportAt + waitMs - performance.now()),
+    const remainingMs = Math.max(0, lastReportAt + waitMs - performance.now())
+    const received = await withTimeout(io.interrupted, remainingMs, silence =>
+      reports.next(silence).catch((error: unknown) => {
+        if (!silence.aborted) throw error
+      }),
     )
-    try {
-      const received = await reports.next(silence)
-      // A blocking query that times out does not count as a sign of life.
-      if (received.length > 0) lastReportAt = performance.now()
-      received.forEach(printReport)
-    } catch (error) {
-      if (silence.aborted) break
-      throw error
-    } finally {
-      release()
-    }
+    if (received === undefined) break
+    // A blocking query that times out does not count as a sign of life.
+    if (received.length > 0) lastReportAt = performance.now()
+    received.forEach(printReport)
   }
   io.out(`${exits.size} / ${acknowledged.size} node(s) completed / acknowledged\n`)
   if (io.interrupted.aborted) return 1

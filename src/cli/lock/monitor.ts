@@ -1,6 +1,6 @@
 import { parseDuration } from '../../lib/time/duration.js'
 import { MusterError } from '../../lib/errors.js'
-import { limitedSignal } from '../../lib/async/limited-signal.js'
+import { withTimeout } from '../../lib/async/with-timeout.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { responseTimeout, blockingWait, type DistributedLock } from './types.js'
@@ -36,9 +36,9 @@ export async function untilLost(
   const pacer = new PollPacer(commandClock)
   while (!signal.aborted) {
     await pacer.next(index, signal)
-    const limited = limitedSignal(signal, index === '' ? times.requestTimeout : times.blockingTimeout)
+    const timeout = index === '' ? times.requestTimeout : times.blockingTimeout
     try {
-      const state = await lock.isHeld(index, limited.signal).finally(limited.release)
+      const state = await withTimeout(signal, timeout, limited => lock.isHeld(index, limited))
       if (!state.held) return true
       index = state.index
       failures = 0

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http'
 import { declaredContentLength, takeBufferedBody } from '../../lib/http/buffered-body.js'
 import { MusterError } from '../../lib/errors.js'
+import { readAtMost } from '../../lib/data/read-at-most.js'
 
 /**
  * Reads an RPC's JSON body of at most `limit` bytes. Returns undefined if it is empty.
@@ -21,15 +22,10 @@ export async function readJson(request: IncomingMessage, limit: number): Promise
 }
 
 async function readChunks(request: IncomingMessage, limit: number): Promise<Buffer> {
-  const chunks: Buffer[] = []
-  let size = 0
+  const tooLarge = (): Error =>
+    new MusterError('CLUSTER_TOO_LARGE', `the RPC body is larger than ${limit} bytes`, { status: 413 })
   try {
-    for await (const chunk of request as AsyncIterable<Buffer>) {
-      size += chunk.length
-      if (size > limit)
-        throw new MusterError('CLUSTER_TOO_LARGE', `the RPC body is larger than ${limit} bytes`, { status: 413 })
-      chunks.push(chunk)
-    }
+    return await readAtMost(request, limit, tooLarge)
   } catch (error) {
     if (error instanceof MusterError) throw error
     throw new MusterError('CLUSTER_ABORTED', 'the caller disconnected before sending the whole RPC', {
@@ -37,5 +33,4 @@ async function readChunks(request: IncomingMessage, limit: number): Promise<Buff
       cause: error,
     })
   }
-  return Buffer.concat(chunks)
 }

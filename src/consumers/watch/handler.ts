@@ -2,10 +2,11 @@ import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { readHttpUrl } from '../../lib/http/http-url.js'
 import { jsonText } from '../../lib/json/write.js'
-import { limitedSignal } from '../../lib/async/limited-signal.js'
+import { withTimeout } from '../../lib/async/with-timeout.js'
 import { runProcess } from '../../lib/process/process.js'
 import { noSecrets, type SecretMask } from '../../lib/text/secret-values.js'
 import { afterRedirect, errorWithoutHost, maxRedirects, redactUrl, target, type Hop } from '../../lib/http/redirect.js'
+import { requestUrl } from '../../lib/http/request-url.js'
 import type { WatchHandler } from './types.js'
 
 /** Bytes of handler output retained for the log. */
@@ -69,26 +70,22 @@ async function callUrl(
 ): Promise<string> {
   // Log only the host: logs get shared for troubleshooting, and a webhook's path often contains its secret.
   const origin = originOf(redactUrl(handler.url))
-  const limited = limitedSignal(signal, handler.timeout)
+  const timeout = formatDuration(milliseconds(handler.timeout))
   try {
     const first = { url: target(handler.url), method: handler.method, headers: headersOf(handler, index), body }
-    const { status, text: fullText } = await requestWithRedirects(first, handler.tlsSkipVerify, limited.signal)
+    const { status, text: fullText } = await withTimeout(
+      signal,
+      handler.timeout,
+      limited => requestWithRedirects(first, handler.tlsSkipVerify, limited),
+      cause => new MusterError('WATCH_HANDLER', `${origin} did not answer within ${timeout}`, { cause }),
+    )
     const text = secrets.mask(fullText, Math.max(fullText.length - maxOutputBytes, 0))
     if (status >= 200 && status < 300) return text
     throw new MusterError('WATCH_HANDLER', `${origin} responded with status ${status}`, { hint: text })
   } catch (error) {
     if (error instanceof MusterError) throw error
-    if (limited.signal.aborted && !signal.aborted) {
-      throw new MusterError(
-        'WATCH_HANDLER',
-        `${origin} did not answer within ${formatDuration(milliseconds(handler.timeout))}`,
-        { cause: error },
-      )
-    }
     const reason = errorWithoutHost(handler.url, error) ?? errorMessage(error)
     throw new MusterError('WATCH_HANDLER', `${origin} cannot be called: ${reason}`, { cause: error })
-  } finally {
-    limited.release()
   }
 }
 
@@ -97,34 +94,21 @@ async function requestWithRedirects(
   tlsSkipVerify: boolean,
   signal: AbortSignal,
 ): Promise<{ readonly status: number; readonly text: string }> {
-  // Loaded lazily, because it takes several megabytes and most agents have no watches.
-  const { Agent, connector, request } = await import('../../lib/http/http-client.js')
-  const connect = connector({ rejectUnauthorized: !tlsSkipVerify })
-  const agent = new Agent({ connect, pipelining: 0, maxHeaderSize: 1 << 20 })
-  try {
-    let hop = first
-    for (let left = maxRedirects; ; left--) {
-      const { url, method, headers } = hop
-      const {
-        statusCode,
-        headers: responseHeaders,
-        body,
-      } = await request(url.url, {
-        method,
-        headers: { ...headers },
-        body: hop.body === '' ? null : hop.body,
-        dispatcher: agent,
-        signal,
-      })
-      const text = await body.text()
-      const { location } = responseHeaders
-      const next =
-        left === 0 ? undefined : afterRedirect(hop, statusCode, typeof location === 'string' ? location : undefined)
-      if (next === undefined) return { status: statusCode, text }
-      hop = next
-    }
-  } finally {
-    await agent.destroy()
+  for (let hop = first, left = maxRedirects; ; left--) {
+    const { status, headers, body } = await requestUrl(hop.url.url, {
+      method: hop.method,
+      headers: hop.headers,
+      body: hop.body === '' ? undefined : hop.body,
+      tls: { rejectUnauthorized: !tlsSkipVerify },
+      connection: { pipelining: 0, maxHeaderSize: 1 << 20 },
+      maxBytes: Infinity,
+      signal,
+    })
+    // undici returns a list for a repeated header.
+    const location = typeof headers.location === 'string' ? headers.location : undefined
+    const next = left === 0 ? undefined : afterRedirect(hop, status, location)
+    if (next === undefined) return { status, text: new TextDecoder().decode(body) }
+    hop = next
   }
 }
 

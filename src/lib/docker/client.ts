@@ -2,9 +2,10 @@
 import type { IncomingMessage } from 'node:http'
 import { fieldsOf, tryParseJson } from '../data/plain-data.js'
 import { MusterError } from '../errors.js'
-import { dialRequest } from '../http/dial-request.js'
+import { dialRequest, responseTo } from '../http/dial-request.js'
 import { networkReason } from '../net/dial-error.js'
 import type { DockerEndpoint } from './endpoint.js'
+import { readAtMost } from '../data/read-at-most.js'
 
 /** Enough for a list of 10,000 containers. */
 const maxResponseBytes = 32 * 1024 * 1024
@@ -30,13 +31,10 @@ export async function dockerRequest(
   const payload = body === undefined ? undefined : JSON.stringify(body)
   const method = payload === undefined ? 'GET' : 'POST'
   const headers = { host: 'docker', ...(payload !== undefined && { 'content-type': 'application/json' }) }
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = dialRequest(endpoint, { method, path, signal, headers }).on('response', resolve)
-    sent.on('error', error => {
-      const where = 'socketPath' in endpoint ? `unix ${endpoint.socketPath}` : `tcp ${endpoint.host}:${endpoint.port}`
-      reject(new Error(`dial ${where}: ${networkReason(error)}`, { cause: error }))
-    })
-    sent.end(payload)
+  const sent = dialRequest(endpoint, { method, path, signal, headers })
+  const response = await responseTo(sent, payload).catch((error: unknown) => {
+    const where = 'socketPath' in endpoint ? `unix ${endpoint.socketPath}` : `tcp ${endpoint.host}:${endpoint.port}`
+    throw new Error(`dial ${where}: ${networkReason(error)}`, { cause: error })
   })
   const status = response.statusCode ?? 0
   if (status >= 200 && status <= 299) return response
@@ -59,14 +57,8 @@ export function versionPrefix(version: unknown): string {
 }
 
 async function text(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = []
-  let size = 0
-  for await (const chunk of response) {
-    size += (chunk as Buffer).length
-    if (size > maxResponseBytes) throw new Error('the response is too large to be from a Docker engine')
-    chunks.push(chunk as Buffer)
-  }
-  return Buffer.concat(chunks).toString('utf8')
+  const tooLarge = (): Error => new Error('the response is too large to be from a Docker engine')
+  return (await readAtMost(response, maxResponseBytes, tooLarge)).toString()
 }
 
 function apiErrorMessage(status: number, body: string): string {

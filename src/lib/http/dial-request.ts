@@ -1,4 +1,11 @@
-import { Agent, request, type ClientRequest, type ClientRequestArgs, type RequestOptions } from 'node:http'
+import {
+  Agent,
+  request,
+  type ClientRequest,
+  type ClientRequestArgs,
+  type IncomingMessage,
+  type RequestOptions,
+} from 'node:http'
 import { dial, type DialTarget } from '../net/dial.js'
 
 type Connect = NonNullable<ClientRequestArgs['createConnection']>
@@ -53,3 +60,9 @@ export function dialRequest(
     ? sent.destroy(new DOMException('the request was aborted', 'AbortError'))
     : sent
 }
+
+/** Ends a request with `body`, and resolves when its response starts. Later errors surface in the response. */
+export const responseTo = (sent: ClientRequest, body?: string | Buffer): Promise<IncomingMessage> =>
+  new Promise((resolve, reject) => {
+    sent.on('response', resolve).on('error', reject).end(body)
+  })

@@ -1,4 +1,4 @@
-import { limitedSignal } from '../../../lib/async/limited-signal.js'
+import { withTimeout } from '../../../lib/async/with-timeout.js'
 import { fieldsOf, objectsOf, tryParseObject, type Fields } from '../../../lib/data/plain-data.js'
 import { dockerJson, dockerRequest, versionPrefix } from '../../../lib/docker/client.js'
 import type { DockerEndpoint } from '../../../lib/docker/endpoint.js'
@@ -59,16 +59,12 @@ export class DockerEngine {
   }
 }
 
-async function get(endpoint: DockerEndpoint, path: string, parentSignal: AbortSignal): Promise<unknown> {
-  const { signal, release } = limitedSignal(parentSignal, requestTimeoutMs)
-  try {
-    return await dockerJson(endpoint, path, { signal })
-  } catch (error) {
-    throw signal.aborted ? new Error(`no response within ${requestTimeoutMs / 1000}s`, { cause: error }) : error
-  } finally {
-    release()
-  }
-}
+const get = (endpoint: DockerEndpoint, path: string, parentSignal: AbortSignal): Promise<unknown> =>
+  withTimeout(parentSignal, requestTimeoutMs, signal =>
+    dockerJson(endpoint, path, { signal }).catch((error: unknown) => {
+      throw signal.aborted ? new Error(`no response within ${requestTimeoutMs / 1000}s`, { cause: error }) : error
+    }),
+  )
 
 /** Omits the uptime from `Status`, and sorts the ports, whose order varies between requests. */
 function summaryOf({ Names, State, Status, Ports, NetworkSettings }: Fields): string {

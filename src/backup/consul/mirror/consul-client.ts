@@ -1,7 +1,8 @@
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { number, text } from '../../../lib/data/field-values.js'
-import { limitedSignal } from '../../../lib/async/limited-signal.js'
+import { withTimeout } from '../../../lib/async/with-timeout.js'
 import type { Fields } from '../../../lib/data/plain-data.js'
+import { requestUrl } from '../../../lib/http/request-url.js'
 import { tokenForHeader, tokenHeader } from '../../../model/acl/token-header.js'
 
 /** Connection settings for a Consul HTTP API. */
@@ -95,28 +96,23 @@ async function send(
   { method, path, body: sent, timeoutMs }: ConsulRequest,
   signal: AbortSignal,
 ): Promise<{ readonly status: number; readonly index: number; readonly body: string }> {
-  const { Agent, connector, request } = await import('../../../lib/http/http-client.js')
-  const agent = new Agent({ connect: connector(caCert === '' ? {} : { ca: caCert }) })
-  const limit = limitedSignal(signal, timeoutMs)
+  const request = {
+    method,
+    body: sent,
+    headers: token === '' ? {} : { [tokenHeader]: tokenForHeader(token) },
+    tls: caCert === '' ? {} : { ca: caCert },
+    maxBytes,
+  }
   try {
-    const { statusCode, headers, body } = await request(address.replace(/\/$/, '') + path, {
-      method,
-      body: sent ?? null,
-      headers: token === '' ? {} : { [tokenHeader]: tokenForHeader(token) },
-      headersTimeout: 0,
-      bodyTimeout: 0,
-      dispatcher: agent,
-      signal: limit.signal,
-    })
-    return { status: statusCode, index: Number(headers['x-consul-index'] ?? 0), body: await readText(body) }
+    const { status, headers, body } = await withTimeout(signal, timeoutMs, limited =>
+      requestUrl(address.replace(/\/$/, '') + path, { ...request, signal: limited }),
+    )
+    return { status, index: Number(headers['x-consul-index'] ?? 0), body: body.toString() }
   } catch (cause) {
     throw new MusterError('MIRROR_UNREACHABLE', `${address} does not answer: ${errorMessage(cause)}`, {
       cause,
       hint: 'mirrored data stays unchanged until the source is reachable again',
     })
-  } finally {
-    limit.release()
-    await agent.destroy()
   }
 }
 
@@ -124,14 +120,3 @@ const statusError = (address: string, path: string, status: number, body: string
   new MusterError('MIRROR_REFUSED', `${address} returned ${status} for ${path}: ${body.trim().slice(0, 200)}`, {
     hint: 'set mirror.token to a token from that Consul cluster that can read nodes, services and keys',
   })
-
-async function readText(body: AsyncIterable<Buffer>): Promise<string> {
-  const chunks: Buffer[] = []
-  let size = 0
-  for await (const chunk of body) {
-    size += chunk.length
-    if (size > maxBytes) throw new Error(`the response is larger than ${maxBytes} bytes`)
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks).toString('utf8')
-}

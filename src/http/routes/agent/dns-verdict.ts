@@ -2,7 +2,7 @@
 import { tokenForHeader, tokenHeader } from '../../../model/acl/token-header.js'
 import type { Caller } from '../../../model/acl/access.js'
 import type { Instance } from '../../../catalog/index.js'
-import { limitedSignal } from '../../../lib/async/limited-signal.js'
+import { withTimeout } from '../../../lib/async/with-timeout.js'
 import { text } from '../../../lib/data/field-values.js'
 import { fieldsOf, objectsOf } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
@@ -93,22 +93,21 @@ async function readableInstances(
 }
 
 /** A token may have other permissions in another datacenter, so only a read there shows them. Undefined if it fails. */
-async function readRemote(
+function readRemote(
   { dispatch, closing }: RouteDeps,
   { secret }: Caller,
   path: string,
   datacenter: string,
 ): Promise<unknown> {
-  const { signal, release } = limitedSignal(closing, remoteTimeoutMs)
   const target = `${path}?stale&dc=${encodeURIComponent(datacenter)}`
   const headers = secret === '' ? [] : [tokenHeader, tokenForHeader(secret)]
-  try {
-    const { status, body } = await dispatch({ method: 'GET', target, headers }, signal)
-    return status === 200 ? JSON.parse(body) : undefined
-  } catch (error) {
-    if (signal.aborted) return undefined
-    throw error
-  } finally {
-    release()
-  }
+  return withTimeout(closing, remoteTimeoutMs, async (signal): Promise<unknown> => {
+    try {
+      const { status, body } = await dispatch({ method: 'GET', target, headers }, signal)
+      return status === 200 ? JSON.parse(body) : undefined
+    } catch (error) {
+      if (signal.aborted) return undefined
+      throw error
+    }
+  })
 }

@@ -1,5 +1,8 @@
-import http from 'node:http'
-import https from 'node:https'
+import type { IncomingHttpHeaders } from 'node:http'
+import { withTimeout } from '../../../lib/async/with-timeout.js'
+import { readAtMost } from '../../../lib/data/read-at-most.js'
+import { dialRequest, responseTo } from '../../../lib/http/dial-request.js'
+import type { DialTarget } from '../../../lib/net/dial.js'
 import type { EtcdMember } from '../../index.js'
 import type { PeerClientTls } from './peers/peer-credentials.js'
 
@@ -15,11 +18,11 @@ export interface PeerResponse {
 
 /** Whether etcd serves clients on a socket. While waiting for a quorum, it accepts connections but does not respond. */
 export const servesClients = async (socketPath: string, timeout: number): Promise<boolean> =>
-  (await get({ socketPath, path: '/version', timeout })) !== undefined
+  (await get({ socketPath }, '/version', timeout)) !== undefined
 
 /** The cluster's minor version; undefined while etcd does not respond or the cluster has not decided on one. */
 export async function clusterVersion(socketPath: string, timeout: number): Promise<string | undefined> {
-  const response = await get({ socketPath, path: '/version', timeout })
+  const response = await get({ socketPath }, '/version', timeout)
   return /"etcdcluster":\s*"(\d+\.\d+)/.exec(response?.body ?? '')?.[1]
 }
 
@@ -31,7 +34,9 @@ export async function queryPeerPort(
   timeout: number,
   tls?: PeerClientTls,
 ): Promise<PeerResponse | undefined> {
-  const response = await get({ host, port, path: '/members', timeout }, tls)
+  // Skip the host name check: the CA's signature proves that the peer is a server of this cluster.
+  const target = { host, port, tls: tls && { ...tls, checkServerIdentity: () => undefined } }
+  const response = await get(target, '/members', timeout)
   if (response === undefined) return undefined
   const header = response.headers['x-etcd-cluster-id']
   try {
@@ -56,37 +61,14 @@ function readMember(value: unknown): EtcdMember {
   return { id: BigInt(id).toString(16), name, peerUrls: peerURLs, learner: isLearner }
 }
 
-function get(
-  options: http.RequestOptions & { readonly timeout: number },
-  tls?: PeerClientTls,
-): Promise<{ readonly headers: http.IncomingHttpHeaders; readonly body: string } | undefined> {
-  return new Promise(resolve => {
-    const onResponse = (response: http.IncomingMessage): void => {
-      let body = ''
-      response.setEncoding('utf8')
-      response.on('data', (chunk: string) => {
-        body += chunk
-        if (body.length > maxResponseBytes) request.destroy()
-      })
-      response.once('end', () => {
-        resolve(response.statusCode === 200 ? { headers: response.headers, body } : undefined)
-      })
-    }
-    // Skip the host name check: the CA's signature proves that the peer is a server of this cluster.
-    const request =
-      tls === undefined
-        ? http.get({ ...options, agent: false }, onResponse)
-        : https.get({ ...options, ...tls, agent: false, checkServerIdentity: () => undefined }, onResponse)
-    const timer = setTimeout(() => {
-      request.destroy()
-    }, options.timeout)
-    timer.unref()
-    request.once('error', () => {
-      resolve(undefined)
-    })
-    request.once('close', () => {
-      clearTimeout(timer)
-      resolve(undefined)
-    })
-  })
-}
+/** Resolves to undefined unless a complete 200 response arrives in time. */
+const get = (
+  target: DialTarget,
+  path: string,
+  timeout: number,
+): Promise<{ readonly headers: IncomingHttpHeaders; readonly body: string } | undefined> =>
+  withTimeout(undefined, timeout, async signal => {
+    const response = await responseTo(dialRequest(target, { path, signal }))
+    const body = (await readAtMost(response, maxResponseBytes)).toString()
+    return response.statusCode === 200 ? { headers: response.headers, body } : undefined
+  }).catch(() => undefined)

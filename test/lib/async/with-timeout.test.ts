@@ -1,0 +1,33 @@
+import { getEventListeners } from 'node:events'
+import t from 'tap'
+import { untilAborted } from '../../../src/lib/async/light-signal.js'
+import { withTimeout } from '../../../src/lib/async/with-timeout.js'
+
+const failOnAbort = async (signal: AbortSignal): Promise<never> => {
+  await untilAborted(signal)
+  throw new Error('aborted')
+}
+const timeoutError = (cause: unknown): Error => new Error('timed out', { cause })
+
+void t.test('the work is aborted after the timeout, and its error is replaced if the caller wants that', async t => {
+  await t.rejects(withTimeout(undefined, 1, failOnAbort), { message: 'aborted' })
+  await t.rejects(withTimeout(new AbortController().signal, 1, failOnAbort, timeoutError), { message: 'timed out' })
+})
+
+void t.test('an abort of the parent or an early failure is not reported as a timeout', async t => {
+  const parent = new AbortController()
+  const running = withTimeout(parent.signal, 60_000, failOnAbort, timeoutError)
+  parent.abort()
+  await t.rejects(running, { message: 'aborted' })
+  await t.rejects(withTimeout(parent.signal, 60_000, failOnAbort, timeoutError), { message: 'aborted' })
+  const fail = (): Promise<never> => Promise.reject(new Error('failed'))
+  await t.rejects(withTimeout(undefined, 60_000, fail, timeoutError), { message: 'failed' })
+})
+
+void t.test('finished work leaves no timer and no listener behind', async t => {
+  const { signal: parent } = new AbortController()
+  const signal = await withTimeout(parent, 1, limited => Promise.resolve(limited))
+  await withTimeout(undefined, 5, untilAborted)
+  t.notOk(signal.aborted)
+  t.strictSame(getEventListeners(parent, 'abort'), [])
+})
