@@ -1,7 +1,7 @@
+import { MachineRunner } from '../../../lib/async/machine-runner.js'
 import type { Action, FormationJob, JobName, FormationStep } from './action.js'
 import type { FormationEvent, JobOutcome } from './event.js'
 import { initialTransition, next } from './state-machine.js'
-import type { FormationTransition } from './transition.js'
 import type { FormationPhaseState } from './state.js'
 
 /** The implementation of each action. The mapped types make a missing one a compile error. */
@@ -17,31 +17,30 @@ export interface Effects {
 /** Runs the actions of the state machine and feeds their outcomes back as events. */
 export class FormationRunner {
   readonly #effects: Effects
-  #state: FormationPhaseState = initialTransition.state
+  readonly #machine = new MachineRunner(initialTransition.state, {
+    next,
+    prepare: actions => {
+      for (const action of actions) if (action.do !== 'run') this.#step(action)
+    },
+    perform: actions => {
+      this.#startJobs(actions)
+    },
+  })
 
   constructor(effects: Effects) {
     this.#effects = effects
-    this.#apply(initialTransition, undefined)
+    this.#startJobs(initialTransition.actions)
   }
 
   get state(): FormationPhaseState {
-    return this.#state
+    return this.#machine.state
   }
 
   dispatch(event: FormationEvent): void {
-    this.#apply(next(this.#state, event), undefined)
+    this.#machine.dispatch(event)
   }
 
-  /** `finishedJob` is the job that led to this transition. It counts as failed if a step throws. */
-  #apply({ state, actions }: FormationTransition, finishedJob: JobName | undefined): void {
-    try {
-      for (const action of actions) if (action.do !== 'run') this.#step(action)
-    } catch (error) {
-      if (finishedJob === undefined) throw error
-      this.#apply(next(this.#state, { type: 'failed', job: finishedJob, error }), finishedJob)
-      return
-    }
-    this.#state = state
+  #startJobs(actions: readonly Action[]): void {
     for (const action of actions) if (action.do === 'run') void this.#run(action.job)
   }
 
@@ -58,6 +57,15 @@ export class FormationRunner {
     } catch (error) {
       outcome = { type: 'failed', job: job.do, error }
     }
-    this.#apply(next(this.#state, outcome), job.do)
+    this.#finish(job.do, outcome)
+  }
+
+  /** A job also counts as failed if a step that its outcome leads to throws. */
+  #finish(job: JobName, outcome: JobOutcome): void {
+    try {
+      this.dispatch(outcome)
+    } catch (error) {
+      this.#finish(job, { type: 'failed', job, error })
+    }
   }
 }

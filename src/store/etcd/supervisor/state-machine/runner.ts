@@ -1,4 +1,5 @@
 import type { Clock, Timer } from '../../../../lib/async/clock.js'
+import { MachineRunner } from '../../../../lib/async/machine-runner.js'
 import type { FoundEtcd } from '../etcd-processes.js'
 import type { EtcdStart, EtcdState } from '../types.js'
 import type { ChildAction, Probe, ChildReport, StartFailure } from './actions.js'
@@ -64,10 +65,14 @@ interface StartCall {
 export class ChildRunner {
   readonly #effects: ChildEffects
   readonly #clock: Clock
-  #state = initialState
-  /** Events queued while another is being handled. */
-  readonly #events: ChildEvent[] = []
-  #isBusy = false
+  readonly #machine = new MachineRunner(initialState, {
+    next,
+    perform: (actions, previous) => {
+      for (const action of actions) this.#perform(action)
+      const reportedState = publicState(this.phase)
+      if (reportedState !== publicState(previous.phase)) this.#effects.stateChanged(reportedState)
+    },
+  })
   #timer: Timer | undefined
   #startCall: StartCall | undefined
   #stopCalls: (() => void)[] = []
@@ -78,7 +83,7 @@ export class ChildRunner {
   }
 
   get phase(): ChildPhase {
-    return this.#state.phase
+    return this.#machine.state.phase
   }
 
   /** Call only if `mayStart` holds for the phase. Rejects with the error from `ChildEffects.startError`. */
@@ -100,23 +105,7 @@ export class ChildRunner {
 
   /** Handles an event after any that are already queued. */
   dispatch(event: ChildEvent): void {
-    this.#events.push(event)
-    if (this.#isBusy) return
-    this.#isBusy = true
-    try {
-      for (let queued = this.#events.shift(); queued !== undefined; queued = this.#events.shift()) this.#handle(queued)
-    } finally {
-      this.#isBusy = false
-    }
-  }
-
-  #handle(event: ChildEvent): void {
-    const before = publicState(this.phase)
-    const { state, actions } = next(this.#state, event)
-    this.#state = state
-    for (const action of actions) this.#perform(action)
-    const reportedState = publicState(state.phase)
-    if (reportedState !== before) this.#effects.stateChanged(reportedState)
+    this.#machine.dispatch(event)
   }
 
   #perform(action: ChildAction): void {
@@ -194,7 +183,7 @@ export class ChildRunner {
   async #probe(about: Probe, probeId: number): Promise<ChildEvent> {
     const effects = this.#effects
     const { kind } = this.phase
-    const isCurrent = (): boolean => this.#state.lastProbeId === probeId && this.phase.kind === kind
+    const isCurrent = (): boolean => this.#machine.state.lastProbeId === probeId && this.phase.kind === kind
     switch (about.about) {
       case 'booting':
         try {
