@@ -7,6 +7,7 @@ import type { Clock } from '../lib/async/clock.js'
 import { isNonEmpty } from '../lib/data/non-empty.js'
 import { errorMessage, MusterError } from '../lib/errors.js'
 import type { Logger, Metrics } from '../lib/telemetry/index.js'
+import { pollUntil } from '../lib/async/poll-until.js'
 import type { DeclaredTemplate, LastGoodStore } from '../config/index.js'
 import type { AgentTokens } from './acl/agent-tokens.js'
 import { withToken } from './local-api.js'
@@ -125,9 +126,7 @@ export class DeclaredTemplates {
 
   async #waitForSync(): Promise<void> {
     const { agent, clock } = this.#deps
-    const deadline = clock.monotonic() + syncWaitMs.limit
-    do await pause(clock, syncWaitMs.poll)
-    while (!agent.settled().ready && !this.#isClosed && clock.monotonic() < deadline)
+    await pollUntil(clock, syncWaitMs, () => agent.settled().ready || this.#isClosed)
     this.#syncWait = undefined
   }
 

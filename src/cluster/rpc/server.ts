@@ -7,7 +7,6 @@ import { LightSignal } from '../../lib/async/light-signal.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { containExceptions } from '../../lib/net/contain-exceptions.js'
 import { networks } from '../../lib/net/networks.js'
-import { pause } from '../../lib/async/pause.js'
 import { DeduplicatingLog, type Logger, type Metrics } from '../../lib/telemetry/index.js'
 import { serveBatch } from './serve-batch.js'
 import { cannotListen } from './cannot-listen.js'
@@ -31,6 +30,7 @@ import type {
 } from './types.js'
 import { writeLines } from './write-lines.js'
 import { headersTooLarge, isRejected, rejectConnection } from '../../lib/http/reject-connection.js'
+import { pollUntil } from '../../lib/async/poll-until.js'
 import { respond, respondError, respondTextError } from './respond.js'
 
 /**
@@ -147,11 +147,7 @@ class ClusterPort implements RpcServer {
   async retire(): Promise<void> {
     const { clock } = this.#options
     this.#retired = true
-    for (
-      const deadline = clock.monotonic() + timingMs.drain;
-      this.#writesInFlight.size > 0 && clock.monotonic() < deadline;
-    )
-      await pause(clock, timingMs.poll)
+    await pollUntil(clock, { limit: timingMs.drain, poll: timingMs.poll }, () => this.#writesInFlight.size === 0)
   }
 
   async close(): Promise<void> {

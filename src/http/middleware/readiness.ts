@@ -1,6 +1,6 @@
 import type { Readiness as AgentReadiness } from '../../agent/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { pause } from '../../lib/async/pause.js'
+import { pollUntil } from '../../lib/async/poll-until.js'
 import { isSingleServer, type Settings } from '../../config/index.js'
 import type { RouteDeps } from '../deps.js'
 import type { Endpoint } from '../route.js'
@@ -51,7 +51,7 @@ export class ReadinessGate {
       if (!catalog.loaded) throw new MusterError('NOT_READY', 'the catalog is being loaded', { status: 503 })
     } else if (endpoint.accepts !== 'forwarded') {
       await this.#waitForAgent(readiness => readiness.ready || readiness.restored === true, rpcHoldTimeout)
-    } else if (!catalog.loaded && !(await this.#pollUntil(rpcHoldTimeout, () => catalog.loaded))) {
+    } else if (!(await this.#pollUntil(rpcHoldTimeout, () => catalog.loaded))) {
       throw new MusterError('STORE_NO_LEADER', 'No cluster leader', { status: 500 })
     }
   }
@@ -61,18 +61,13 @@ export class ReadinessGate {
     const { agent } = this.#deps
     const isDecided = (readiness: AgentReadiness): boolean =>
       isSufficient(readiness) || (!readiness.ready && readiness.ending === true)
-    if (!isDecided(agent.readiness())) await this.#pollUntil(ms, () => isDecided(agent.readiness()))
+    await this.#pollUntil(ms, () => isDecided(agent.readiness()))
     const readiness = agent.readiness()
     if (!readiness.ready && !isSufficient(readiness))
       throw new MusterError('NOT_READY', readiness.reason, { status: 503 })
   }
 
-  async #pollUntil(ms: number, condition: () => boolean): Promise<boolean> {
-    const { clock } = this.#deps
-    for (const deadline = clock.monotonic() + ms; clock.monotonic() < deadline;) {
-      await pause(clock, pollIntervalMs)
-      if (condition()) return true
-    }
-    return false
+  #pollUntil(limit: number, condition: () => boolean): Promise<boolean> {
+    return pollUntil(this.#deps.clock, { limit, poll: pollIntervalMs }, condition)
   }
 }
