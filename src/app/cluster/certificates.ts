@@ -4,16 +4,10 @@ import type { MusterError } from '../../lib/errors.js'
 import { noTlsFiles, type TlsSettings } from '../../lib/net/certificates/tls-settings.js'
 import type { Diagnostic, Origin, Settings } from '../../config/index.js'
 import type { Metrics } from '../../lib/telemetry/index.js'
-import { tlsFileErrorCodes, CertificateReloader } from '../../lib/tls/index.js'
+import { tlsFileErrorCodes, CertificateReloader, expiryWarning } from '../../lib/tls/index.js'
 
 /** Poll interval for the certificate files, in milliseconds. */
 const pollIntervalMs = 1000
-
-/**
- * Certificates are normally renewed long before they expire, so warn when less than this fraction of the lifetime is
- * left.
- */
-const expiryWarningFraction = 0.1
 
 /** The `tls` sections whose certificates an agent presents. */
 type TlsSection = 'https' | 'internal_rpc'
@@ -92,7 +86,8 @@ export class AgentCertificates {
       if (validity === undefined) return []
       const { from, until } = validity
       const left = until - now
-      if (left >= (until - from) * expiryWarningFraction) return []
+      // Certificates are normally renewed long before they expire.
+      if (left >= (until - from) * expiryWarning.lifetimeShare) return []
       const expiresAt = new Date(until).toISOString()
       const message = left > 0 ? `expires at ${expiresAt}` : `expired at ${expiresAt}: peers reject it`
       return [{ listener, message: `the certificate in ${certFile} ${message}` }]

@@ -2,6 +2,7 @@ import { originText, type Agent, type Persistence } from '../../agent/index.js'
 import { visibleDenials } from '../../http/index.js'
 import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
+import { withoutRedundantChecks } from '../../model/acl/sync-denials.js'
 import type { ProblemSource } from './problem-list.js'
 
 /** The sync lag that counts as a problem. A leader election takes less time. */
@@ -11,17 +12,14 @@ const maxLagMs = 30_000
 export const deniedSyncProblems =
   (agent: Agent): ProblemSource =>
   caller => {
-    const denials = visibleDenials(agent, caller)
-    const causes = new Set(denials.flatMap(one => (one.kind === 'service' ? `${one.service}\n${one.reason}` : [])))
-    return denials
-      .filter(({ kind, service, reason }) => kind !== 'check' || !causes.has(`${service}\n${reason}`))
-      .map(({ kind, id, origin, permission, reason, fix }): Problem => {
-        const subject = `${kind} ${JSON.stringify(id)}`
-        const declared = origin === undefined ? '' : ` (${originText(origin)})`
-        const cause = `${subject}${declared} is not synced to the catalog, which requires ${permission}: ${reason}`
-        // The servers register a member's node themselves, so only its metadata is missing.
-        return { code: kind === 'node' ? 'sync-node-denied' : 'sync-denied', subject, cause, remedy: fix }
-      })
+    const denials = withoutRedundantChecks(visibleDenials(agent, caller), denial => denial)
+    return denials.map(({ kind, id, origin, permission, reason, fix }): Problem => {
+      const subject = `${kind} ${JSON.stringify(id)}`
+      const declared = origin === undefined ? '' : ` (${originText(origin)})`
+      const cause = `${subject}${declared} is not synced to the catalog, which requires ${permission}: ${reason}`
+      // The servers register a member's node themselves, so only its metadata is missing.
+      return { code: kind === 'node' ? 'sync-node-denied' : 'sync-denied', subject, cause, remedy: fix }
+    })
   }
 
 export const syncLagProblems =

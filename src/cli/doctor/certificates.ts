@@ -1,13 +1,10 @@
 import { X509Certificate } from 'node:crypto'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { TlsFiles } from '../../lib/net/certificates/tls-settings.js'
-import { expiriesOf, readTlsFiles } from '../../lib/tls/index.js'
+import { expiriesOf, readTlsFiles, expiryWarning } from '../../lib/tls/index.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
 const day = 86_400_000
-
-/** Warn this many days before expiry, since renewal may involve other people. */
-const expiryWarningDays = 14
 
 /** Checks that the configured certificates and CAs are usable and not about to expire. */
 export function examineCertificates({ settings: { tls, etcd, mirror } }: DoctorContext): readonly DoctorResult[] {
@@ -41,7 +38,7 @@ function examine(files: TlsFiles): DoctorResult {
     const { pair } = readTlsFiles(files)
     if (pair === undefined) return { topic, state: 'bad', message: `there is no key_file for ${files.certFile}` }
     const days = Math.floor((Date.parse(new X509Certificate(pair.cert).validTo) - Date.now()) / day)
-    if (days >= expiryWarningDays)
+    if (days >= expiryWarning.certificateDays)
       return { topic, state: 'good', message: `${files.certFile} is valid for ${days} days` }
     const message = days < 0 ? `${files.certFile} has expired` : `${files.certFile} expires in ${days} days`
     const remedy = 'replace the file; the next connection uses the new certificate'

@@ -3,9 +3,9 @@ import { anonymousAccessor } from '../../model/acl/access.js'
 import { nameVariable, tokenSecrets } from '../../backup/consul/index.js'
 import { text } from '../../lib/data/field-values.js'
 import { MusterError } from '../../lib/errors.js'
-import { fieldsOf, isObject, objectsOf, sameData, type Fields } from '../../lib/data/plain-data.js'
+import { fieldsOf, isObject, objectsOf, sameData, without, type Fields } from '../../lib/data/plain-data.js'
 import type { ApiClient } from '../api/client.js'
-import { contentOf, without } from './content.js'
+import { contentOf } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
 
 /*

@@ -3,9 +3,9 @@ import { MusterError } from '../../lib/errors.js'
 import { text } from '../../lib/data/field-values.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
-import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
+import { fieldsOf, without, type Fields } from '../../lib/data/plain-data.js'
 import { unexpected, type ApiClient } from '../api/client.js'
-import { contentOf, without } from './content.js'
+import { contentOf } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
 
 /** An external node (one without an agent) with its services and checks. */

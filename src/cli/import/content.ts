@@ -22,7 +22,3 @@ function withoutEmpty(value: unknown): unknown {
   const content = contentOf(value)
   return Object.keys(content).length === 0 ? undefined : content
 }
-
-/** Returns a copy without the named fields. */
-export const without = (fields: Fields, ...names: readonly string[]): Fields =>
-  Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)))

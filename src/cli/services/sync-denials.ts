@@ -1,4 +1,5 @@
 import { fieldsOf } from '../../lib/data/plain-data.js'
+import { withoutRedundantChecks } from '../../model/acl/sync-denials.js'
 import type { ApiClient } from '../api/client.js'
 
 /** An entry of `/v1/agent/sync`. */
@@ -23,11 +24,8 @@ export async function readDenials(client: ApiClient): Promise<readonly Denial[]>
 }
 
 /** Omits checks that are denied for the same reason as their service. */
-export function distinctDenials(denials: readonly Denial[]): readonly Denial[] {
-  const causeOf = ({ Service, Reason }: Denial): string => `${Service}\n${Reason}`
-  const causes = new Set(denials.filter(({ Kind }) => Kind === 'service').map(causeOf))
-  return denials.filter(denial => denial.Kind !== 'check' || !causes.has(causeOf(denial)))
-}
+export const distinctDenials = (denials: readonly Denial[]): readonly Denial[] =>
+  withoutRedundantChecks(denials, ({ Kind, Service, Reason }) => ({ kind: Kind, service: Service, reason: Reason }))
 
 /** One line: the entry, the permission and the cause. */
 export const denialText = ({ Kind, ID, Origin, Permission, Reason }: Denial): string =>

@@ -1,5 +1,5 @@
 import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
-import { fieldsOf, isObject, sameData, type Fields } from '../../lib/data/plain-data.js'
+import { fieldsOf, isObject, sameData, without, type Fields } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
 
@@ -15,9 +15,6 @@ const checkFields = ['ID', 'CheckID', 'Name', 'Notes', 'Status', 'ServiceID', 'I
 /** Always empty in a read. */
 const catalogFields = ['ExposedPort', 'Definition', 'CreateIndex', 'ModifyIndex']
 
-const without = (object: Fields, keys: readonly string[]): Fields =>
-  Object.fromEntries(Object.entries(object).filter(([key]) => !keys.includes(key)))
-
 const firstString = (...values: readonly unknown[]): string =>
   values.find((value): value is string => typeof value === 'string' && value !== '') ?? ''
 
@@ -31,13 +28,13 @@ export function serviceFromRead(
   secrets: SecretValues,
 ): unknown {
   if (!isObject(body) || !('Origin' in body || 'OriginAccessor' in body)) return body
-  const service = { Name: body.Service, ...without(body, serviceState) }
+  const service = { Name: body.Service, ...without(body, ...serviceState) }
   if (!isObject(body.TagsFromChecks)) return service
   const { tagChecks = [] } = existing(firstString(body.ID, service.Name)) ?? {}
   const checks = Object.entries(body.TagsFromChecks).map(([tag, check]) => {
     const registered = tagChecks.find(one => one.tag === tag)?.check
     const label = `the check of the tag ${JSON.stringify(tag)}`
-    return [tag, completeCheck(without(fieldsOf(check), ['Status']), registered, label, secrets)] as const
+    return [tag, completeCheck(without(fieldsOf(check), 'Status'), registered, label, secrets)] as const
   })
   // A read lists the tags whose checks pass among the fixed ones.
   const isFixed = (tag: unknown): boolean => !checks.some(([checked]) => checked === tag)
@@ -67,7 +64,7 @@ function completeCheck(
   secrets: SecretValues,
 ): Fields {
   const unset = ['Interval', 'Timeout'].filter(key => read[key] === '')
-  const check = without(read, [...checkState, ...catalogFields, ...unset])
+  const check = without(read, ...checkState, ...catalogFields, ...unset)
   const hasDefinition = Object.keys(check).some(key => !checkFields.includes(key))
   if (existing === undefined) {
     if (hasDefinition) return check

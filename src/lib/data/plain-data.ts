@@ -11,6 +11,10 @@ export const isObject = (value: unknown): value is Fields =>
 /** Returns the value if it is an object, otherwise an empty object. */
 export const fieldsOf = (value: unknown): Fields => (isObject(value) ? value : {})
 
+/** Returns a copy without the named fields. */
+export const without = (fields: Fields, ...names: readonly string[]): Fields =>
+  Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)))
+
 /**
  * Deep equality that ignores key order and, like JSON, keys whose value is undefined. Five times faster than
  * `isDeepStrictEqual`, which matters when comparing thousands of entries.

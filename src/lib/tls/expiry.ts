@@ -3,8 +3,11 @@ import type { TlsFiles } from '../net/certificates/tls-settings.js'
 import type { Problem } from '../problem.js'
 
 const dayMs = 86_400_000
-/** Days before the expiry from which to warn. A CA takes longer to replace, since every agent needs the new one. */
-const warningDays = { certificate: 14, ca: 30 }
+/**
+ * When to warn: this many days before the expiry, or in the last `lifetimeShare` of a certificate's lifetime. A CA takes
+ * longer to replace, since every agent needs the new one.
+ */
+export const expiryWarning = { certificateDays: 14, caDays: 30, lifetimeShare: 0.1 } as const
 /** A certificate with a shorter lifetime in days is renewed by a program, so only its last tenth counts. */
 const shortLifetimeDays = 7
 /** A larger bundle is a system's, which often holds expired CAs that nobody uses. */
@@ -33,9 +36,15 @@ export function expiriesOf(
       .map(one => ({ one, subject: caFile || caPath, isCa: true, isNeeded: cas.length === 1 || isIssuer(one) })),
   ].map(({ one, ...rest }) => {
     const [from, until] = [Date.parse(one.validFrom), Date.parse(one.validTo)]
-    const days = rest.isCa ? warningDays.ca : until - from > shortLifetimeDays * dayMs ? warningDays.certificate : 0
+    const { certificateDays, caDays, lifetimeShare } = expiryWarning
+    const days = rest.isCa ? caDays : until - from > shortLifetimeDays * dayMs ? certificateDays : 0
     const name = rest.isCa ? `the CA "${one.subject.replaceAll('\n', ', ')}"` : 'the certificate'
-    return { ...rest, name, until, warnsAt: until - Math.max(days * dayMs, rest.isCa ? 0 : (until - from) / 10) }
+    return {
+      ...rest,
+      name,
+      until,
+      warnsAt: until - Math.max(days * dayMs, rest.isCa ? 0 : (until - from) * lifetimeShare),
+    }
   })
   return now =>
     watched

@@ -1,5 +1,5 @@
 export { createCertificate, type Issuer } from './certificate.js'
-export { expiriesOf } from './expiry.js'
+export { expiriesOf, expiryWarning } from './expiry.js'
 export { newKey } from './new-key.js'
 export { type CertificateSettings, CertificateReloader } from './certificate-reloader.js'
 export { TlsAcceptor } from './tls-acceptor.js'
