@@ -55,25 +55,8 @@ export function runServiceOp(
   const id = entryId(input)
   const existing = draft.state.services.get(nodeName, id)
   const subject = `service ${quoted(id)} on node ${quoted(nodeName)}`
-  switch (verb) {
-    case 'get':
-      if (existing === undefined) throw failure(`${subject} doesn't exist`)
-      draft.requireUnchanged(serviceKey(nodeName, id), existing.modified)
-      return () => service(existing)
-    case 'delete-cas':
-      if (index === 0 || !matches(draft, serviceKey(nodeName, id), existing, index))
-        throw failure(`failed to delete ${subject}, index is stale`)
-      break
-    case 'cas':
-      if (!matches(draft, serviceKey(nodeName, id), existing, index))
-        throw failure(`failed to set ${subject}, index is stale`)
-      break
-    case 'set':
-    case 'delete':
-      break
-    default:
-      throw failure(`unknown Service verb ${quoted(verb)}`)
-  }
+  verifyOp(draft, { verb, index }, { kind: 'Service', subject, key: serviceKey(nodeName, id), existing })
+  if (verb === 'get') return () => service(existing)
   assertNodeNotMirrored(draft.state, nodeName)
   if (verb.startsWith('delete')) {
     if (existing !== undefined) draft.deleteService(existing)
@@ -95,25 +78,8 @@ export function runCheckOp(draft: CatalogDraft, { verb, check: input, index }: C
   const id = entryId(input)
   const existing = draft.state.checks.get(nodeName, id)
   const subject = `check ${quoted(id)} on node ${quoted(nodeName)}`
-  switch (verb) {
-    case 'get':
-      if (existing === undefined) throw failure(`${subject} doesn't exist`)
-      draft.requireUnchanged(checkKey(nodeName, id), existing.modified)
-      return () => check(existing)
-    case 'delete-cas':
-      if (index === 0 || !matches(draft, checkKey(nodeName, id), existing, index))
-        throw failure(`failed to delete ${subject}, index is stale`)
-      break
-    case 'cas':
-      if (!matches(draft, checkKey(nodeName, id), existing, index))
-        throw failure(`failed to set ${subject}, index is stale`)
-      break
-    case 'set':
-    case 'delete':
-      break
-    default:
-      throw failure(`unknown Check verb ${quoted(verb)}`)
-  }
+  verifyOp(draft, { verb, index }, { kind: 'Check', subject, key: checkKey(nodeName, id), existing })
+  if (verb === 'get') return () => check(existing)
   assertNodeNotMirrored(draft.state, nodeName)
   if (verb.startsWith('delete')) {
     if (existing !== undefined) draft.deleteCheck(existing)
@@ -128,6 +94,40 @@ export function runCheckOp(draft: CatalogDraft, { verb, check: input, index }: C
   const complete = { ...completeCheck(input, nodeName), type: input.type ?? '', node: owner }
   draft.putCheck(complete)
   return state => check(state.checks.get(owner, complete.id))
+}
+
+/** The service or check that an operation refers to. `subject` names it in errors. */
+interface OpTarget {
+  readonly kind: 'Service' | 'Check'
+  readonly subject: string
+  readonly key: string
+  readonly existing: Service | Check | undefined
+}
+
+/** Throws unless the verb is known and its precondition holds, which then becomes a condition of the commit. */
+function verifyOp(
+  draft: CatalogDraft,
+  { verb, index }: Pick<ServiceOp | CheckOp, 'verb' | 'index'>,
+  { kind, subject, key, existing }: OpTarget,
+): void {
+  switch (verb) {
+    case 'get':
+      if (existing === undefined) throw failure(`${subject} doesn't exist`)
+      draft.requireUnchanged(key, existing.modified)
+      return
+    case 'delete-cas':
+      if (index === 0 || !matches(draft, key, existing, index))
+        throw failure(`failed to delete ${subject}, index is stale`)
+      return
+    case 'cas':
+      if (!matches(draft, key, existing, index)) throw failure(`failed to set ${subject}, index is stale`)
+      return
+    case 'set':
+    case 'delete':
+      return
+    default:
+      throw failure(`unknown ${kind} verb ${quoted(verb)}`)
+  }
 }
 
 /** Returns a node's name as registered, and requires that the node exists at commit. */
