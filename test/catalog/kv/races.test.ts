@@ -182,7 +182,7 @@ void t.test('on two lagging servers, no lock outlives its session and no session
             const outcomes = await Promise.allSettled(round.map(take))
             for (const outcome of outcomes) {
               if (outcome.status === 'rejected')
-                assert.match(String(outcome.reason), /invalid session|Missing|critical state|met 10 other writes/)
+                assert.match(String(outcome.reason), /invalid session|Missing|critical state|conflicted with other writes/)
             }
             const fresh = await Catalog.open({ store: inner, clock })
             assertSound(fresh)
