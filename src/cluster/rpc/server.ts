@@ -95,7 +95,8 @@ class ClusterPort implements RpcServer {
   /** In-flight API requests that may write. */
   readonly #writesInFlight = new Set<ServerResponse>()
   #retired = false
-  #diversion: FailoverRedirector | undefined
+  readonly #readsInFlight = new Set<ServerResponse>()
+  #redirector: FailoverRedirector | undefined
   #perClient: number
 
   constructor(options: RpcServerOptions) {
@@ -123,7 +124,7 @@ class ClusterPort implements RpcServer {
   }
 
   setFailover(failover: Failover): void {
-    this.#diversion = new FailoverRedirector(failover)
+    this.#redirector = new FailoverRedirector(failover)
   }
 
   update(connectionsPerClient: number): void {
@@ -148,6 +149,8 @@ class ClusterPort implements RpcServer {
     const { clock } = this.#options
     this.#retired = true
     await pollUntil(clock, { limit: timingMs.drain, poll: timingMs.poll }, () => this.#writesInFlight.size === 0)
+    // These would fail when the store closes. Callers repeat a read on the next server when its connection breaks.
+    for (const response of this.#readsInFlight) response.destroy()
   }
 
   async close(): Promise<void> {
@@ -283,10 +286,11 @@ class ClusterPort implements RpcServer {
       })
     }
     const isWrite = request.method !== 'GET' && request.url !== batchPaths.reads
-    if (isWrite) {
-      this.#writesInFlight.add(response)
-      response.once('close', () => this.#writesInFlight.delete(response))
-    }
+    // No other server can respond for this agent's own services and checks.
+    const isOwn = request.url?.startsWith('/v1/agent/') === true
+    const inFlight = isWrite ? this.#writesInFlight : isOwn ? undefined : this.#readsInFlight
+    inFlight?.add(response)
+    response.once('close', () => inFlight?.delete(response))
     const { listener, batchHandler } = this.#api
     const serve = (): void => {
       if (!isBatch(request.url)) listener(request, response, portName)
@@ -295,9 +299,8 @@ class ClusterPort implements RpcServer {
           respondTextError(response, error)
         })
     }
-    // No other server can respond for this agent's own services and checks.
-    if (this.#diversion === undefined || request.url?.startsWith('/v1/agent/') === true) serve()
-    else this.#diversion.request(response, isWrite, serve)
+    if (this.#redirector === undefined || isOwn) serve()
+    else this.#redirector.request(response, isWrite, serve)
   }
 
   async #call(portName: RpcPort, path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -314,7 +317,7 @@ class ClusterPort implements RpcServer {
         if (!response.writableFinished) aborted.abort()
       })
       const body = await readJson(request, method.requirements.bodyLimit ?? defaultBodyLimit)
-      if (method.requirements.anyServer === true) await this.#diversion?.call(response, method.stream !== undefined)
+      if (method.requirements.anyServer === true) await this.#redirector?.call(response, method.stream !== undefined)
       const call = {
         method: name,
         body,

@@ -137,7 +137,7 @@ export interface RpcServer {
   setFailover(failover: Failover): void
   /**
    * Stops accepting API requests before shutdown, so that senders try another agent. Resolves when in-flight writes
-   * finish or time out.
+   * finish or time out, and then interrupts in-flight reads.
    */
   retire(): Promise<void>
   /** Updates the connection limit per address and port; 0 means unlimited. Existing connections stay open. */

@@ -96,3 +96,18 @@ void t.test('a request that a stopping agent rejects is run by another agent, ex
   await two.port.retire()
   t.equal((await put('nobody')).status, 502)
 })
+
+void t.test('a read that a stopping agent has not finished is repeated on another agent', async t => {
+  const [one, two] = [await open(t, 'one'), await open(t, 'two')]
+  two.release()
+  const client = createRpcClient({ clock })
+  t.teardown(() => {
+    client.close()
+  })
+  const read = sendRequest(await openAgent(t, client, [one, two]), '/v1/kv/a')
+  await until('it is in flight', () => one.seen.length === 1)
+  await one.port.retire()
+  // The store closes next, so this agent could only respond with an error.
+  one.release()
+  t.equal((await read).body, 'two')
+})
