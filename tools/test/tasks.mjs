@@ -10,7 +10,7 @@ export const slowSeconds = 15
 const filesPerProcess = { unit: 16, system: 4 }
 
 /** Matches top-level code that uses the root test for more than `t.test`, such as `t.jobs = 4` or `start(t)`. */
-const usesRootTest = /^(?!import|\/|\s)(?!.*\bt\.test\().*\bt[.,)]/m
+const usesRootTest = /^(?!import|\/|\s)(?!(?:void )?t\.test\().*\bt[.,)]/m
 
 export const isLong = file => file.endsWith('.long.test.ts')
 
