@@ -14,6 +14,8 @@ export function observe(spawn, { names, flat = false }) {
   }
   spawn.on('process', child => {
     child.stderr.setEncoding('utf8').on('data', text => (output += text))
+    // tap would kill the process a second after its own timeout, before its teardown has stopped the agents.
+    child.on('message', message => message.setTimeout > 0 && spawn.setTimeout(message.setTimeout + 30_000))
     // tap waits for the pipes to close, which a process that the test left behind would prevent.
     const closePipes = () => [child.stdout, child.stderr].map(pipe => pipe.push(null))
     child.once('exit', () => setTimeout(closePipes, 10_000).unref())
@@ -75,5 +77,6 @@ function observeTest(parser, currentResult, titles = []) {
   })
 }
 
-/** The diagnostics of an assertion, without the positions in build/. */
-const format = diag => stringify(diag, (key, value) => (key === 'generated' ? undefined : value), { lineWidth: 0 })
+/** The diagnostics of an assertion, without the positions in build/ and the listeners of open handles. */
+const format = diag =>
+  stringify(diag, (key, value) => (['generated', 'events'].includes(key) ? undefined : value), { lineWidth: 0 })
