@@ -62,7 +62,10 @@ const systemTasks = tasks.filter(task => !task.unit && !drills.includes(task))
 // System tests mostly wait for leases and elections, and unit tests mostly compute, so each kind has its own pool.
 const cores = os.availableParallelism()
 t.jobs = 2
-await Promise.all([runPool(systemTasks, cores * 3), runPool(unitTasks, cores)])
+const unitPool = runPool(unitTasks, systemTasks.length > 0 ? Math.ceil(cores / 2) : cores)
+await runPool(systemTasks, cores * 3)
+unitPool.subtest.jobs = cores
+await unitPool
 // A drill checks the time limits of a whole deployment, so it has the machine to itself.
 await runPool(drills, 1)
 if (args.includes('--record')) saveDurations()
