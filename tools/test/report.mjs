@@ -58,7 +58,8 @@ function observeTest(parser, currentResult, titles = []) {
   }
   parser.on('child', child => {
     hasSubtests = true
-    observeTest(child, currentResult, [...titles, child.name])
+    const result = currentResult()
+    observeTest(child, () => result, [...titles, child.name])
     child.on('complete', ({ ok }) => (subtestFailed = !ok))
   })
   parser.on('assert', ({ ok, name, skip, todo, diag, closingTestPoint }) => {
